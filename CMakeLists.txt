@@ -40,8 +40,8 @@ foreach(library verify client server)
   add_library(breakwater::${library} ALIAS breakwater_${library})
   set_target_properties(breakwater_${library} PROPERTIES EXPORT_NAME ${library} LINKER_LANGUAGE CXX)
 endforeach()
-file(GLOB public_headers CONFIGURE_DEPENDS sdk/include/breakwater/*.hpp)
-target_sources(breakwater_verify PUBLIC FILE_SET HEADERS BASE_DIRS sdk/include FILES ${public_headers})
+file(GLOB public_headers CONFIGURE_DEPENDS include/breakwater/*.hpp)
+target_sources(breakwater_verify PUBLIC FILE_SET HEADERS BASE_DIRS include FILES ${public_headers})
 target_compile_features(breakwater_verify PUBLIC cxx_std_23)
 set(verify_needs PkgConfig::SODIUM fmt::fmt tomlplusplus::tomlplusplus Threads::Threads)
 set(client_needs PkgConfig::ZMQ OpenSSL::SSL)
@@ -57,7 +57,7 @@ target_link_options(breakwater_server INTERFACE -Wl,--whole-archive $<TARGET_FIL
 # What our own code compiles with. tests/structure/layering.py checks which folder may include what.
 set(generated ${PROJECT_BINARY_DIR}/generated)
 add_library(bw_internal INTERFACE)
-target_include_directories(bw_internal INTERFACE ${PROJECT_SOURCE_DIR} sdk/include)
+target_include_directories(bw_internal INTERFACE ${PROJECT_SOURCE_DIR} include)
 target_include_directories(bw_internal SYSTEM INTERFACE ${generated})
 target_link_libraries(bw_internal INTERFACE ${verify_needs} ${client_needs} ${server_needs} CLI11::CLI11 Boost::headers
                       nlohmann_json::nlohmann_json)
@@ -78,21 +78,21 @@ endfunction()
 
 # Code that only parses, prints or waits is optimized less, because that compiles much faster. It comes last.
 # The lowest level is -Og. It compiles faster than -O0, which emits every small function of the standard library.
-breakwater_part(verify core -O2 core core/admission crypto)
+breakwater_part(verify core -O2 core core/admission core/engine core/sessions crypto crypto/hash store/table)
 breakwater_part(verify reconfig -O2 replica/reconfig)
-breakwater_part(verify booking -O2 booking)
+breakwater_part(verify booking -O2 booking booking/inventory)
 breakwater_part(verify pbft -O2 pbft pbft/evidence pbft/liveness)
 breakwater_part(verify raft -O2 raft)
 breakwater_part(verify config -O1 sdk/config sdk/verify store/files)
-breakwater_part(client codec -O2 net/codec)
-breakwater_part(client net -O2 net net/transport)
+breakwater_part(client codec -O2 net/codec pbft/codec raft/codec replica/reconfig/codec)
+breakwater_part(client net -O2 net/transport replica/reconfig/discovery)
 breakwater_part(client client -O2 sdk/client)
 breakwater_part(server store -O2 store store/lmdb store/wal)
-breakwater_part(server replica -O2 replica replica/membership replica/transfer)
+breakwater_part(server replica -O2 replica replica/reconfig/membership replica/transfer)
 breakwater_part(server sim -O2 faults/sim faults/sim/cluster faults/sim/crypto faults/sim/oracles faults/sim/plan)
 breakwater_part(server node -O2 app/node app/node/engines app/node/monitoring app/node/os)
 breakwater_part(server bench -O2 bench bench/live)
-breakwater_part(server audit -O1 replica/audit replica/audit/models)
+breakwater_part(server audit -O1 sdk/audit sdk/audit/export sdk/audit/models)
 breakwater_part(server http -O1 app/gateway/http)
 breakwater_part(server adversary -O1 faults/adversary faults/adversary/pbft faults/adversary/raft)
 breakwater_part(server events -O1 app/events)
@@ -102,8 +102,8 @@ breakwater_part(server admin -Og app/admin app/admin/backup app/admin/health app
                 app/admin/stores)
 breakwater_part(server scenario -Og faults/scenario app/scenario)
 breakwater_part(server report -Og bench/report)
-breakwater_part(server cli -Og app/cli app/cli/commands app/cli/output)
-breakwater_part(server parser -Og app/cli/parser)
+breakwater_part(server cli -Og cli cli/commands cli/commands/lab cli/output)
+breakwater_part(server parser -Og cli/parser)
 # Every replica executes every command, in many small functions. GCC's default limits stop inlining them too early.
 set(more_inlining --param=inline-unit-growth=200 --param=max-inline-insns-single=200 --param=max-inline-insns-auto=60)
 target_compile_options(bw_booking PRIVATE "$<$<AND:$<CXX_COMPILER_ID:GNU>,$<CONFIG:RelWithDebInfo>>:${more_inlining}>")
@@ -114,16 +114,15 @@ endif()
 target_compile_definitions(bw_http PRIVATE BOOST_DISABLE_ASSERTS)  # no build may assert on what a caller has sent
 target_compile_definitions(bw_feed PRIVATE BREAKWATER_HAS_LIBPQ=${has_libpq})
 # The codecs use the same names for different schemas.
-file(GLOB alone CONFIGURE_DEPENDS net/codec/*.cpp)
-set_source_files_properties(${alone} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+set_target_properties(bw_codec PROPERTIES UNITY_BUILD OFF)
 
-# The wire schema. Generated headers are included as "net/codec/schema/<name>_generated.h".
-file(GLOB schemas CONFIGURE_DEPENDS net/codec/schema/*.fbs)
+# The wire schema. Generated headers are included as "schema/<name>_generated.h".
+file(GLOB schemas CONFIGURE_DEPENDS net/codec/schema/*.fbs */codec/*.fbs replica/reconfig/codec/*.fbs)
 foreach(schema ${schemas})
   get_filename_component(stem ${schema} NAME_WE)
-  set(header ${generated}/net/codec/schema/${stem}_generated.h)
-  add_custom_command(OUTPUT ${header} COMMAND ${FLATC} --cpp --scoped-enums -o ${generated}/net/codec/schema ${schema}
-                     DEPENDS ${schemas} VERBATIM)
+  set(header ${generated}/schema/${stem}_generated.h)
+  add_custom_command(OUTPUT ${header} COMMAND ${FLATC} --cpp --scoped-enums -o ${generated}/schema
+                     -I ${PROJECT_SOURCE_DIR}/net/codec/schema ${schema} DEPENDS ${schemas} VERBATIM)
   target_sources(bw_codec PRIVATE ${header})
 endforeach()
 
@@ -141,7 +140,7 @@ endfunction()
 file(GLOB web CONFIGURE_DEPENDS app/gateway/web/* app/gateway/api/*.json)
 list(APPEND web ${DYGRAPHS}/dygraph.min.js ${DYGRAPHS}/dygraph.min.css)
 breakwater_embed(gateway app/gateway/dashboard/page.hpp gateway::dashboard_files ${web})
-file(GLOB fault_models CONFIGURE_DEPENDS app/scenario/fault_models/*.toml)
+file(GLOB fault_models CONFIGURE_DEPENDS faults/scenario/fault_models/*.toml)
 breakwater_embed(scenario app/scenario/embedded_files.hpp fault_model_files ${fault_models})
 file(GLOB attacks CONFIGURE_DEPENDS faults/scenario/attacks/*.toml)
 breakwater_embed(scenario app/scenario/embedded_files.hpp attack_files ${attacks})
@@ -154,7 +153,7 @@ set_source_files_properties(${generated}/version.cpp PROPERTIES SKIP_UNITY_BUILD
 
 include(allocator)
 
-add_executable(breakwater app/cli/main.cpp)
+add_executable(breakwater cli/main.cpp)
 target_link_libraries(breakwater PRIVATE bw_internal breakwater::server ${allocator})
 breakwater_optimize(breakwater -Og)
 

@@ -9,7 +9,7 @@
 
 #include "bench/window.hpp"
 #include "core/assert.hpp"
-#include "crypto/digest.hpp"
+#include "crypto/hash/digest.hpp"
 #include "crypto/keys.hpp"
 #include "crypto/statement.hpp"
 #include "store/store.hpp"

@@ -6,7 +6,7 @@
 
 #include "bench/report/figure.hpp"
 #include "core/assert.hpp"
-#include "core/plural.hpp"
+#include "core/text/plural.hpp"
 
 namespace breakwater::bench {
 

@@ -6,7 +6,7 @@
 #include <charconv>
 #include <fstream>
 
-#include "core/printable.hpp"
+#include "core/text/printable.hpp"
 #include "sdk/config/user_error.hpp"
 
 namespace breakwater::bench {

@@ -6,7 +6,7 @@
 #include <cmath>
 
 #include "bench/estimate.hpp"
-#include "core/plural.hpp"
+#include "core/text/plural.hpp"
 
 namespace breakwater::bench {
 

@@ -7,8 +7,8 @@
 #include "booking/results.hpp"
 #include "core/mutant.hpp"
 #include "core/request.hpp"
-#include "core/sessions.hpp"
-#include "crypto/digest.hpp"
+#include "core/sessions/sessions.hpp"
+#include "crypto/hash/digest.hpp"
 
 namespace breakwater::booking {
 

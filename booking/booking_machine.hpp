@@ -12,11 +12,11 @@
 #include "booking/bookings.hpp"
 #include "booking/control_plane.hpp"
 #include "booking/event.hpp"
-#include "booking/inventory.hpp"
+#include "booking/inventory/inventory.hpp"
 #include "booking/names.hpp"
 #include "breakwater/booking.hpp"
 #include "breakwater/state_machine.hpp"
-#include "core/expiring_table.hpp"
+#include "core/sessions/expiring_table.hpp"
 
 namespace breakwater::booking {
 

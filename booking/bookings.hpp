@@ -3,7 +3,7 @@
 
 #include <optional>
 
-#include "booking/inventory.hpp"
+#include "booking/inventory/inventory.hpp"
 #include "core/ids.hpp"
 
 namespace breakwater::booking {

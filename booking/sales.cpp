@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "booking/booking_machine.hpp"
+#include "booking/inventory/split_search.hpp"
+#include "booking/inventory/suite_search.hpp"
 #include "booking/results.hpp"
-#include "booking/split_search.hpp"
-#include "booking/suite_search.hpp"
 #include "core/mutant.hpp"
 
 namespace breakwater::booking {

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "faults/mutant_list.hpp"
+#include "core/mutant_list.hpp"
 
 namespace breakwater {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "core/mutant.hpp"
-#include "core/request_number.hpp"
+#include "core/sessions/request_number.hpp"
 
 namespace breakwater {
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "core/request.hpp"
-#include "crypto/digest.hpp"
+#include "crypto/hash/digest.hpp"
 
 namespace breakwater {
 

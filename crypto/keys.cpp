@@ -6,8 +6,8 @@
 #include <atomic>
 
 #include "core/assert.hpp"
-#include "crypto/digest.hpp"
-#include "crypto/digest_cache.hpp"
+#include "crypto/hash/digest.hpp"
+#include "crypto/hash/digest_cache.hpp"
 #include "crypto/memoization.hpp"
 
 namespace breakwater {

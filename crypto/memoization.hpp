@@ -5,7 +5,7 @@
 #include <map>
 #include <utility>
 
-#include "crypto/digest.hpp"
+#include "crypto/hash/digest.hpp"
 
 namespace breakwater {
 

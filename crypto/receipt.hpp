@@ -7,8 +7,8 @@
 #include "core/request.hpp"
 #include "core/results.hpp"
 #include "crypto/certificate.hpp"
-#include "crypto/digest.hpp"
-#include "crypto/merkle.hpp"
+#include "crypto/hash/digest.hpp"
+#include "crypto/hash/merkle.hpp"
 #include "crypto/roster.hpp"
 
 namespace breakwater {

@@ -2,7 +2,7 @@
 #include <sodium.h>
 
 #include <fmt/format.h>
-#include "crypto/digest.hpp"
+#include "crypto/hash/digest.hpp"
 #include "crypto/keys.hpp"
 
 namespace breakwater {

@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "core/message.hpp"
+#include "core/engine/message.hpp"
 #include "crypto/signer.hpp"
 
 namespace breakwater {

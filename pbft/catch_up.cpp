@@ -1,5 +1,5 @@
-// A replica that lacks decided slots, batches or a new-view asks one donor at a time for them (core/pull.hpp). The
-// request is a status with a window. The donor's next status ends the answer.
+// A replica that lacks decided slots, batches or a new-view asks one donor at a time for them (core/engine/pull.hpp).
+// The request is a status with a window. The donor's next status ends the answer.
 #include <algorithm>
 #include <ranges>
 #include <set>

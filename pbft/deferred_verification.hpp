@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "core/random.hpp"
-#include "core/sessions.hpp"
+#include "core/sessions/sessions.hpp"
 #include "pbft/messages.hpp"
 
 namespace breakwater::pbft {

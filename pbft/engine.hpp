@@ -1,4 +1,4 @@
-// The PBFT engine: Castro & Liskov, OSDI '99, with signatures throughout. Sans-I/O: see core/engine.hpp.
+// The PBFT engine: Castro & Liskov, OSDI '99, with signatures throughout. Sans-I/O: see core/engine/engine.hpp.
 #pragma once
 
 #include <map>
@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "core/admission/batcher.hpp"
-#include "core/engine.hpp"
-#include "core/outbox.hpp"
-#include "core/pull.hpp"
+#include "core/engine/engine.hpp"
+#include "core/engine/outbox.hpp"
+#include "core/engine/pull.hpp"
 #include "crypto/signer.hpp"
 #include "pbft/config.hpp"
 #include "pbft/deferred_verification.hpp"

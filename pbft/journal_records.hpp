@@ -14,7 +14,7 @@
 #include <optional>
 #include <variant>
 
-#include "core/record.hpp"
+#include "core/engine/record.hpp"
 #include "pbft/messages.hpp"
 
 namespace breakwater::pbft::journal {

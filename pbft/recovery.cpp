@@ -2,8 +2,8 @@
 #include <algorithm>
 
 #include <fmt/format.h>
+#include "core/engine/retention.hpp"
 #include "core/mutant.hpp"
-#include "core/retention.hpp"
 #include "pbft/engine.hpp"
 #include "pbft/limits.hpp"
 

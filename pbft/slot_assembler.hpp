@@ -1,7 +1,7 @@
 // A learner's half of the normal case: it counts commits, and sends nothing.
 #pragma once
 
-#include "core/slot_assembler.hpp"
+#include "core/engine/slot_assembler.hpp"
 #include "pbft/slot.hpp"
 
 namespace breakwater::pbft {

@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 #include "core/assert.hpp"
 #include "core/mutant.hpp"
-#include "core/plural.hpp"
+#include "core/text/plural.hpp"
 
 namespace breakwater::raft {
 

@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "core/admission/batcher.hpp"
-#include "core/engine.hpp"
-#include "core/outbox.hpp"
+#include "core/engine/engine.hpp"
+#include "core/engine/outbox.hpp"
 #include "raft/config.hpp"
 #include "raft/invariants.hpp"
 #include "raft/log.hpp"

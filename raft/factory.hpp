@@ -1,7 +1,7 @@
 // Makes Raft engines and reads their archive.
 #pragma once
 
-#include "core/engine.hpp"
+#include "core/engine/engine.hpp"
 #include "raft/config.hpp"
 #include "raft/messages.hpp"
 

@@ -4,7 +4,7 @@
 
 #include <memory>
 
-#include "core/message.hpp"
+#include "core/engine/message.hpp"
 #include "raft/entry.hpp"
 
 namespace breakwater::raft {
@@ -105,8 +105,8 @@ class AppendEntriesResult final : public RaftMessage {
 };
 
 // Offers a snapshot to a follower that needs entries which the leader's log no longer holds. Deviation: the message
-// only names the state by its root. The parts come by state transfer (core/transfer_messages.hpp), from all members and
-// not only from the leader.
+// only names the state by its root. The parts come by state transfer (core/engine/transfer_messages.hpp), from all
+// members and not only from the leader.
 class InstallSnapshot final : public RaftMessage {
  public:
   InstallSnapshot(ReplicaId from, ViewNumber t, SequenceNumber s, Bytes record, Digest r)

@@ -2,9 +2,9 @@
 #include <algorithm>
 
 #include "core/assert.hpp"
+#include "core/engine/pull.hpp"
+#include "core/engine/retention.hpp"
 #include "core/mutant.hpp"
-#include "core/pull.hpp"
-#include "core/retention.hpp"
 #include "raft/engine.hpp"
 
 namespace breakwater::raft {

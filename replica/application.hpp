@@ -6,10 +6,10 @@
 #include <optional>
 
 #include "breakwater/state_machine.hpp"
-#include "core/ready.hpp"
+#include "core/engine/ready.hpp"
 #include "core/reply.hpp"
-#include "core/sessions.hpp"
-#include "crypto/merkle.hpp"
+#include "core/sessions/sessions.hpp"
+#include "crypto/hash/merkle.hpp"
 #include "crypto/roster.hpp"
 #include "replica/call_table.hpp"
 #include "replica/reconfig/group_state.hpp"

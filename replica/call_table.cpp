@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "core/mutant.hpp"
-#include "crypto/digest.hpp"
+#include "crypto/hash/digest.hpp"
 
 namespace breakwater {
 

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "breakwater/state_machine.hpp"
-#include "core/call.hpp"
-#include "core/expiring_table.hpp"
+#include "core/sessions/call.hpp"
+#include "core/sessions/expiring_table.hpp"
 #include "replica/window_history.hpp"
 
 namespace breakwater {

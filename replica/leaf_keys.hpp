@@ -4,7 +4,7 @@
 
 #include <limits>
 
-#include "crypto/merkle.hpp"
+#include "crypto/hash/merkle.hpp"
 
 namespace breakwater {
 

@@ -4,9 +4,9 @@
 #include <algorithm>
 #include <ranges>
 
+#include "core/engine/retention.hpp"
 #include "core/mutant.hpp"
-#include "core/retention.hpp"
-#include "crypto/digest.hpp"
+#include "crypto/hash/digest.hpp"
 
 namespace breakwater {
 

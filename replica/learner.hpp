@@ -6,11 +6,11 @@
 #include <deque>
 #include <functional>
 
-#include "core/engine.hpp"
-#include "core/outbox.hpp"
-#include "core/pull.hpp"
-#include "core/slot_assembler.hpp"
-#include "replica/membership/membership_record.hpp"
+#include "core/engine/engine.hpp"
+#include "core/engine/outbox.hpp"
+#include "core/engine/pull.hpp"
+#include "core/engine/slot_assembler.hpp"
+#include "replica/reconfig/membership/membership_record.hpp"
 #include "replica/reconfig/messages.hpp"
 
 namespace breakwater {

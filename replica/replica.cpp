@@ -6,7 +6,7 @@
 #include "core/assert.hpp"
 #include "core/mutant.hpp"
 #include "crypto/receipt.hpp"
-#include "replica/membership/past_memberships.hpp"
+#include "replica/reconfig/membership/past_memberships.hpp"
 #include "replica/superseded_history.hpp"
 #include "store/repair.hpp"
 

@@ -7,9 +7,9 @@
 #include <map>
 #include <memory>
 
-#include "core/engine.hpp"
-#include "core/loop.hpp"
-#include "core/pull.hpp"
+#include "core/engine/engine.hpp"
+#include "core/engine/loop.hpp"
+#include "core/engine/pull.hpp"
 #include "core/reply.hpp"
 #include "crypto/authenticator.hpp"
 #include "crypto/signer.hpp"
@@ -103,9 +103,10 @@ class Replica final : private EffectHandler {
   // error: it pauses the replica. A paused replica neither votes nor answers. Every kRetryTicks, it retries its
   // transaction if there is more space. Once the transaction is durable, it continues as if the disk had been slow.
   std::expected<void, StoreError> run();
-  // A change of the engine takes three calls (replica/membership/reconfigurator.hpp). The replica must not be paused.
-  // After close(), run() saves what the engine has executed, together with `records`. Once that is done, leave()
-  // destroys the engine, and enter() must come next. The state, and the receipts of recent slots, stay in memory.
+  // A change of the engine takes three calls (replica/reconfig/membership/reconfigurator.hpp). The replica must not be
+  // paused. After close(), run() saves what the engine has executed, together with `records`. Once that is done,
+  // leave() destroys the engine, and enter() must come next. The state, and the receipts of recent slots, stay in
+  // memory.
   void close(std::vector<Record> records);
   void leave() {
     engine_.reset();

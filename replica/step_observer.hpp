@@ -3,7 +3,7 @@
 
 #include <span>
 
-#include "core/ready.hpp"
+#include "core/engine/ready.hpp"
 #include "replica/reconfig/chain.hpp"
 
 namespace breakwater {

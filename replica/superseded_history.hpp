@@ -8,7 +8,7 @@
 
 #include <set>
 
-#include "crypto/digest.hpp"
+#include "crypto/hash/digest.hpp"
 #include "store/store.hpp"
 
 namespace breakwater {

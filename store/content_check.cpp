@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 #include <algorithm>
 
-#include "core/plural.hpp"
+#include "core/text/plural.hpp"
 #include "store/layout.hpp"
 
 namespace breakwater {

@@ -9,8 +9,8 @@
 #include <span>
 #include <string>
 
-#include "core/record.hpp"
-#include "core/wait_cause.hpp"
+#include "core/engine/record.hpp"
+#include "core/engine/wait_cause.hpp"
 
 namespace breakwater {
 

@@ -3,7 +3,7 @@
 
 #include <array>
 
-#include "core/record.hpp"
+#include "core/engine/record.hpp"
 
 namespace breakwater {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstring>
 
-#include "crypto/digest.hpp"
+#include "crypto/hash/digest.hpp"
 
 namespace breakwater {
 

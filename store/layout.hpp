@@ -4,7 +4,7 @@
 
 #include <optional>
 
-#include "core/record.hpp"
+#include "core/engine/record.hpp"
 
 namespace breakwater {
 

@@ -4,7 +4,7 @@
 #include <memory>
 #include <set>
 
-#include "core/record.hpp"
+#include "core/engine/record.hpp"
 
 namespace breakwater {
 

@@ -6,7 +6,7 @@
 #include <array>
 #include <utility>
 
-#include "core/printable.hpp"
+#include "core/text/printable.hpp"
 
 namespace breakwater {
 

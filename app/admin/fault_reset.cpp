@@ -11,7 +11,7 @@
 #include "app/admin/process/start.hpp"
 #include "app/admin/reconfig/group_change.hpp"
 #include "app/admin/stores/cluster_audit.hpp"
-#include "core/named_replicas.hpp"
+#include "core/text/named_replicas.hpp"
 
 namespace breakwater {
 

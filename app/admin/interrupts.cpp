@@ -15,7 +15,7 @@
 #include "app/node/monitoring/log_queue.hpp"
 #include "app/node/monitoring/systemd.hpp"
 #include "app/node/os/signals.hpp"
-#include "core/printable.hpp"
+#include "core/text/printable.hpp"
 #include "sdk/config/user_error.hpp"
 #include "store/files/system_errors.hpp"
 

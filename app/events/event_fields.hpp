@@ -5,7 +5,7 @@
 
 #include "app/events/event.hpp"
 #include "booking/booking_machine.hpp"
-#include "core/call.hpp"
+#include "core/sessions/call.hpp"
 #include "replica/application.hpp"
 #include "replica/reconfig/chain.hpp"
 

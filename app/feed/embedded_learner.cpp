@@ -14,7 +14,7 @@
 #include "app/node/program.hpp"
 #include "app/node/replica_process.hpp"
 #include "breakwater/client.hpp"
-#include "core/printable.hpp"
+#include "core/text/printable.hpp"
 #include "sdk/config/key_files.hpp"
 #include "store/files/durable_file.hpp"
 #include "store/files/system_errors.hpp"

@@ -1,5 +1,5 @@
 #include "app/feed/event_text.hpp"
-#include "core/whole_number.hpp"
+#include "core/text/whole_number.hpp"
 
 #include <fmt/format.h>
 

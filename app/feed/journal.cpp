@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "core/whole_number.hpp"
-#include "crypto/digest.hpp"
+#include "core/text/whole_number.hpp"
+#include "crypto/hash/digest.hpp"
 #include "sdk/config/user_error.hpp"
 
 namespace breakwater::feed {

@@ -9,8 +9,8 @@
 #include "app/admin/interrupts.hpp"
 #include "app/feed/event_text.hpp"
 #include "app/feed/tables.hpp"
-#include "core/printable.hpp"
-#include "core/whole_number.hpp"
+#include "core/text/printable.hpp"
+#include "core/text/whole_number.hpp"
 #include "crypto/transport_key.hpp"
 
 namespace breakwater::feed {

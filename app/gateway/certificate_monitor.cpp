@@ -5,7 +5,7 @@
 #include <iostream>
 #include <utility>
 
-#include "core/printable.hpp"
+#include "core/text/printable.hpp"
 
 namespace breakwater::gateway {
 

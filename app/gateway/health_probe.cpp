@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "app/admin/health/health_check.hpp"
-#include "core/printable.hpp"
+#include "core/text/printable.hpp"
 
 namespace breakwater::gateway {
 

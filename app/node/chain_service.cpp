@@ -1,8 +1,8 @@
 #include "app/node/chain_service.hpp"
 
 #include "app/node/os/replica_lock.hpp"
-#include "net/codec/reconfig.hpp"
 #include "net/codec/transfer.hpp"
+#include "replica/reconfig/codec/codec.hpp"
 
 namespace breakwater {
 

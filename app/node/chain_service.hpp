@@ -4,7 +4,7 @@
 
 #include "app/node/os/clocks.hpp"
 #include "app/node/process_host.hpp"
-#include "net/discovery.hpp"
+#include "replica/reconfig/discovery/discovery.hpp"
 
 namespace breakwater {
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "core/sessions.hpp"
+#include "core/sessions/sessions.hpp"
 #include "net/transport/limits.hpp"
 
 namespace breakwater {

@@ -4,7 +4,7 @@
 #include <map>
 #include <vector>
 
-#include "core/request_number.hpp"
+#include "core/sessions/request_number.hpp"
 #include "net/transport/transport.hpp"
 
 namespace breakwater {

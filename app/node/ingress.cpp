@@ -3,8 +3,8 @@
 
 #include "app/node/node.hpp"
 #include "net/codec/hint.hpp"
-#include "net/codec/reconfig.hpp"
 #include "net/codec/transfer.hpp"
+#include "replica/reconfig/codec/codec.hpp"
 
 namespace breakwater {
 

@@ -3,7 +3,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include "core/printable.hpp"
+#include "core/text/printable.hpp"
 #include "store/files/descriptor.hpp"
 #include "store/files/durable_file.hpp"
 

@@ -8,7 +8,7 @@
 #include "app/node/engines/engine_config.hpp"
 #include "app/node/monitoring/systemd.hpp"
 #include "app/node/old_copy.hpp"
-#include "core/printable.hpp"
+#include "core/text/printable.hpp"
 #include "sdk/config/suggested_commands.hpp"
 
 namespace breakwater {

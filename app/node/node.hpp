@@ -16,7 +16,7 @@
 #include "app/node/monitoring/trace_buffer.hpp"
 #include "app/node/timing_estimator.hpp"
 #include "core/admission/admission_queue.hpp"
-#include "net/codec/reconfig.hpp"
+#include "replica/reconfig/codec/codec.hpp"
 
 namespace breakwater {
 

@@ -4,8 +4,8 @@
 
 #include "app/node/engines/engine_config.hpp"
 #include "app/node/os/ports.hpp"
-#include "net/codec/reconfig.hpp"
-#include "net/discovery.hpp"
+#include "replica/reconfig/codec/codec.hpp"
+#include "replica/reconfig/discovery/discovery.hpp"
 
 namespace breakwater {
 

@@ -5,7 +5,7 @@
 
 #include "app/node/client_routes.hpp"
 #include "app/node/net_sender.hpp"
-#include "replica/membership/reconfigurator.hpp"
+#include "replica/reconfig/membership/reconfigurator.hpp"
 
 namespace breakwater {
 

@@ -4,7 +4,7 @@
 #include <chrono>
 #include <vector>
 
-#include "core/round_trip_estimator.hpp"
+#include "core/engine/round_trip_estimator.hpp"
 #include "net/codec/hint.hpp"
 
 namespace breakwater {

@@ -10,7 +10,7 @@
 #include "app/admin/reconfig/group_change.hpp"
 #include "app/scenario/embedded_files.hpp"
 #include "app/scenario/live_testbed.hpp"
-#include "core/plural.hpp"
+#include "core/text/plural.hpp"
 #include "faults/scenario/file.hpp"
 
 namespace breakwater {

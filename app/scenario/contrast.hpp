@@ -1,10 +1,10 @@
-// The fault models of `contrast`: scenario files (app/scenario/fault_models/) on real processes, under both engines.
+// The fault models of `contrast`: scenario files (faults/scenario/fault_models/) on real processes, under both engines.
 #pragma once
 
 #include <chrono>
 #include <filesystem>
 
-#include "replica/audit/audit.hpp"
+#include "sdk/audit/audit.hpp"
 
 namespace breakwater {
 

@@ -7,7 +7,7 @@
 namespace breakwater {
 
 // Their contents, by file name.
-std::map<std::string_view, std::string_view> fault_model_files();  // app/scenario/fault_models/
+std::map<std::string_view, std::string_view> fault_model_files();  // faults/scenario/fault_models/
 std::map<std::string_view, std::string_view> attack_files();       // faults/scenario/attacks/
 
 }  // namespace breakwater

@@ -7,7 +7,7 @@
 #include "breakwater/client.hpp"
 #include "faults/scenario/answers.hpp"
 #include "faults/scenario/timeline.hpp"
-#include "replica/audit/audit.hpp"
+#include "sdk/audit/audit.hpp"
 #include "sdk/config/cluster_dir.hpp"
 
 namespace breakwater::scenario {

@@ -13,7 +13,7 @@
 #include "app/scenario/report.hpp"
 #include "app/scenario/steps.hpp"
 #include "booking/fields.hpp"
-#include "core/plural.hpp"
+#include "core/text/plural.hpp"
 
 namespace breakwater::scenario {
 

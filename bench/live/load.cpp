@@ -6,7 +6,7 @@
 
 #include "app/admin/interrupts.hpp"
 #include "app/admin/process/live_group.hpp"
-#include "core/plural.hpp"
+#include "core/text/plural.hpp"
 #include "sdk/config/key_files.hpp"
 
 namespace breakwater {

@@ -10,8 +10,8 @@
 #include "app/admin/interrupts.hpp"
 #include "app/admin/progress.hpp"
 #include "booking/limits.hpp"
-#include "core/plural.hpp"
-#include "core/whole_number.hpp"
+#include "core/text/plural.hpp"
+#include "core/text/whole_number.hpp"
 #include "crypto/transport_key.hpp"
 #include "sdk/client/private_numbers.hpp"
 

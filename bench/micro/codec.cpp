@@ -3,7 +3,7 @@
 
 #include "bench/micro/samples.hpp"
 #include "core/assert.hpp"
-#include "net/codec/pbft.hpp"
+#include "pbft/codec/codec.hpp"
 
 namespace breakwater::bench {
 namespace {

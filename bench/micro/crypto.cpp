@@ -2,7 +2,7 @@
 #include <benchmark/benchmark.h>
 
 #include "core/assert.hpp"
-#include "crypto/digest.hpp"
+#include "crypto/hash/digest.hpp"
 #include "crypto/keys.hpp"
 
 namespace breakwater::bench {

@@ -3,8 +3,8 @@
 
 #include "booking/booking_machine.hpp"
 #include "core/assert.hpp"
-#include "core/sessions.hpp"
-#include "crypto/merkle.hpp"
+#include "core/sessions/sessions.hpp"
+#include "crypto/hash/merkle.hpp"
 
 namespace breakwater::bench {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "bench/headline.hpp"
 #include "bench/report/figure.hpp"
-#include "core/plural.hpp"
+#include "core/text/plural.hpp"
 
 namespace breakwater::bench {
 

@@ -4,8 +4,8 @@
 
 #include <cmath>
 
-#include "core/plural.hpp"
-#include "core/printable.hpp"
+#include "core/text/plural.hpp"
+#include "core/text/printable.hpp"
 
 namespace breakwater::bench {
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "core/admission/request_queue.hpp"
-#include "core/timing.hpp"
+#include "core/engine/timing.hpp"
 
 namespace breakwater {
 

@@ -5,7 +5,7 @@
 #include "breakwater/state_machine.hpp"
 #include "core/assert.hpp"
 #include "core/mutant.hpp"
-#include "core/sessions.hpp"
+#include "core/sessions/sessions.hpp"
 
 namespace breakwater {
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "core/admission/fair_scheduler.hpp"
-#include "core/ready.hpp"
+#include "core/engine/ready.hpp"
 #include "core/reject_reason.hpp"
 #include "core/request.hpp"
 

@@ -1,6 +1,6 @@
 // A replica that orders honestly but sends a wrong state during state transfer (hazard 17), and wrong slots to
 // learners.
-#include "core/transfer_messages.hpp"
+#include "core/engine/transfer_messages.hpp"
 #include "crypto/batch.hpp"
 #include "faults/adversary/pbft/adversary.hpp"
 #include "replica/reconfig/messages.hpp"

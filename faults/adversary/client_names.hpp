@@ -4,7 +4,7 @@
 #include <string>
 
 #include "breakwater/types.hpp"
-#include "core/whole_number.hpp"
+#include "core/text/whole_number.hpp"
 
 namespace breakwater::adversary {
 

@@ -1,7 +1,7 @@
 // A replica that orders honestly but asks its peers for parts of the state that do not exist. The peers then search for
 // these parts instead of serving replicas that need the state. This works with both engines,
 // because state requests are not signed.
-#include "core/transfer_messages.hpp"
+#include "core/engine/transfer_messages.hpp"
 #include "faults/adversary/pbft/adversary.hpp"
 #include "faults/adversary/raft/adversary.hpp"
 #include "replica/leaf_keys.hpp"

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "core/transfer_messages.hpp"
+#include "core/engine/transfer_messages.hpp"
 #include "pbft/messages.hpp"
 #include "raft/messages.hpp"
 

@@ -7,7 +7,7 @@
 #include <array>
 #include <utility>
 
-#include "core/whole_number.hpp"
+#include "core/text/whole_number.hpp"
 #include "faults/adversary/client_names.hpp"
 #include "faults/adversary/options.hpp"
 #include "faults/adversary/rule_engine.hpp"

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "core/engine.hpp"
+#include "core/engine/engine.hpp"
 #include "crypto/signer.hpp"
 #include "pbft/config.hpp"
 #include "raft/config.hpp"

@@ -4,7 +4,7 @@
 
 #include "booking/command_kind.hpp"
 #include "faults/adversary/client_names.hpp"
-#include "replica/audit/history.hpp"
+#include "sdk/audit/history.hpp"
 
 namespace breakwater::scenario {
 

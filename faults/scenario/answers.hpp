@@ -2,7 +2,7 @@
 #pragma once
 
 #include "breakwater/booking.hpp"
-#include "replica/audit/audited_group.hpp"
+#include "sdk/audit/audited_group.hpp"
 #include "store/store.hpp"
 
 namespace breakwater::scenario {

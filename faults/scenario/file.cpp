@@ -3,7 +3,7 @@
 
 #include <fmt/ranges.h>
 
-#include "core/printable.hpp"
+#include "core/text/printable.hpp"
 #include "faults/scenario/file_parts.hpp"
 #include "faults/scenario/mutants.hpp"
 #include "replica/reconfig/engine_kind.hpp"

@@ -1,7 +1,7 @@
 // A [[rule]] of a scenario file.
 #include <algorithm>
 
-#include "core/named_replicas.hpp"
+#include "core/text/named_replicas.hpp"
 #include "faults/scenario/file_parts.hpp"
 
 namespace breakwater::scenario {

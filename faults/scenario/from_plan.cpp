@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "core/named_replicas.hpp"
+#include "core/text/named_replicas.hpp"
 #include "faults/scenario/file.hpp"
 #include "faults/scenario/simulate.hpp"
 #include "faults/sim/plan/plan_changes.hpp"

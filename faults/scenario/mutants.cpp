@@ -6,7 +6,7 @@
 
 #include "core/assert.hpp"
 #include "core/mutant.hpp"
-#include "core/spelling.hpp"
+#include "core/text/spelling.hpp"
 
 namespace breakwater::scenario {
 

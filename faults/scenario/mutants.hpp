@@ -1,4 +1,4 @@
-// The mutants of faults/mutant_list.hpp, by the names that users write.
+// The mutants of core/mutant_list.hpp, by the names that users write.
 #pragma once
 
 #include <expected>

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "core/named_replicas.hpp"
+#include "core/text/named_replicas.hpp"
 #include "faults/scenario/file.hpp"
 
 namespace breakwater::scenario {

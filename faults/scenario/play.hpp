@@ -4,7 +4,7 @@
 #include "faults/scenario/answers.hpp"
 #include "faults/scenario/scenario.hpp"
 #include "faults/scenario/timeline.hpp"
-#include "replica/audit/audit.hpp"
+#include "sdk/audit/audit.hpp"
 
 namespace breakwater::scenario {
 

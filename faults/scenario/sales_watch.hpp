@@ -2,7 +2,7 @@
 #pragma once
 
 #include "faults/sim/cluster/cluster.hpp"
-#include "replica/audit/models/sales.hpp"
+#include "sdk/audit/models/sales.hpp"
 
 namespace breakwater::scenario {
 

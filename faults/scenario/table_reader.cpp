@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "core/spelling.hpp"
+#include "core/text/spelling.hpp"
 
 namespace breakwater::scenario {
 

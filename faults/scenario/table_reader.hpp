@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "breakwater/types.hpp"
-#include "core/whole_number.hpp"
+#include "core/text/whole_number.hpp"
 
 namespace breakwater::scenario {
 

@@ -4,7 +4,7 @@
 #include "crypto/memoization.hpp"
 #include "faults/sim/oracles/oracles.hpp"
 #include "faults/sim/plan/plan.hpp"
-#include "replica/audit/audit.hpp"
+#include "sdk/audit/audit.hpp"
 
 namespace breakwater::sim {
 

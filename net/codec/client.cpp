@@ -5,7 +5,7 @@
 
 #include "crypto/certificate.hpp"
 #include "net/codec/frame.hpp"
-#include "net/codec/schema/client_generated.h"
+#include "schema/client_generated.h"
 
 namespace breakwater {
 

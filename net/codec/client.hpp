@@ -13,7 +13,7 @@
 #include "core/reject_reason.hpp"
 #include "core/reply.hpp"
 #include "core/request.hpp"
-#include "core/request_number.hpp"
+#include "core/sessions/request_number.hpp"
 #include "net/codec/status.hpp"
 
 namespace breakwater {

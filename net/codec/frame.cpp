@@ -3,7 +3,7 @@
 #include <bit>
 
 #include "crypto/batch.hpp"
-#include "net/codec/schema/common_generated.h"
+#include "schema/common_generated.h"
 
 namespace breakwater::wire {
 

@@ -2,7 +2,7 @@
 #include "net/codec/hint.hpp"
 
 #include "net/codec/frame.hpp"
-#include "net/codec/schema/hint_generated.h"
+#include "schema/hint_generated.h"
 
 namespace breakwater {
 

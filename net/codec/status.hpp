@@ -3,7 +3,7 @@
 
 #include <map>
 
-#include "core/engine_status.hpp"
+#include "core/engine/engine_status.hpp"
 #include "core/reject_reason.hpp"
 #include "core/request.hpp"
 

@@ -3,7 +3,7 @@
 
 #include "core/assert.hpp"
 #include "net/codec/frame.hpp"
-#include "net/codec/schema/transfer_generated.h"
+#include "schema/transfer_generated.h"
 
 namespace breakwater {
 

@@ -4,8 +4,8 @@
 #include <expected>
 #include <memory>
 
+#include "core/engine/transfer_messages.hpp"
 #include "core/reject_reason.hpp"
-#include "core/transfer_messages.hpp"
 
 namespace breakwater {
 

@@ -8,7 +8,7 @@
 
 #include "core/assert.hpp"
 #include "core/mutant.hpp"
-#include "crypto/digest.hpp"
+#include "crypto/hash/digest.hpp"
 #include "net/transport/limits.hpp"
 
 namespace breakwater {

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <mutex>
 
-#include "core/whole_number.hpp"
+#include "core/text/whole_number.hpp"
 #include "net/transport/detached_call.hpp"
 #include "net/transport/tcp_connection.hpp"
 #include "net/transport/transport.hpp"

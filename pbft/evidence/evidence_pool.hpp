@@ -5,7 +5,7 @@
 #include <set>
 #include <vector>
 
-#include "core/engine_status.hpp"
+#include "core/engine/engine_status.hpp"
 #include "pbft/config.hpp"
 #include "pbft/evidence/evidence.hpp"
 

@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "core/mutant.hpp"
-#include "crypto/digest.hpp"
+#include "crypto/hash/digest.hpp"
 #include "crypto/keys.hpp"
 
 namespace breakwater {

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <array>
 
-#include "crypto/digest.hpp"
+#include "crypto/hash/digest.hpp"
 
 namespace breakwater {
 

@@ -7,8 +7,8 @@
 #include <string_view>
 
 #include "core/assert.hpp"
+#include "core/engine/replica_role.hpp"
 #include "core/quorum.hpp"
-#include "core/replica_role.hpp"
 
 namespace breakwater {
 

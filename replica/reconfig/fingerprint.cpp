@@ -1,6 +1,6 @@
 #include "replica/reconfig/fingerprint.hpp"
 
-#include "crypto/digest.hpp"
+#include "crypto/hash/digest.hpp"
 
 namespace breakwater {
 

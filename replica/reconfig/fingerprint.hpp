@@ -3,7 +3,7 @@
 
 #include <map>
 
-#include "core/ready.hpp"
+#include "core/engine/ready.hpp"
 
 namespace breakwater {
 

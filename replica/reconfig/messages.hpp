@@ -4,7 +4,7 @@
 
 #include <variant>
 
-#include "core/ready.hpp"
+#include "core/engine/ready.hpp"
 #include "replica/reconfig/fingerprint.hpp"
 #include "replica/reconfig/group_state.hpp"
 
@@ -32,10 +32,11 @@ struct ChainResponse {
 // Learner to member.
 struct CatchUpRequest {
   SequenceNumber after;
-  std::uint32_t window = 0;  // bytes of slots (core/pull.hpp)
+  std::uint32_t window = 0;  // bytes of slots (core/engine/pull.hpp)
   bool with_checkpoint = false;
   std::uint64_t number = 0;
-  bool subscribes = false;  // to the member's proposals and last votes on the next slots (core/slot_assembler.hpp)
+  bool subscribes =
+      false;  // to the member's proposals and last votes on the next slots (core/engine/slot_assembler.hpp)
 };
 struct CatchUpResponse {
   SequenceNumber executed;

@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/ready.hpp"
+#include "core/engine/ready.hpp"
 #include "replica/transfer/state_source.hpp"
 
 namespace breakwater {

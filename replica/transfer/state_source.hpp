@@ -6,10 +6,10 @@
 #include <memory>
 #include <optional>
 
-#include "core/engine_status.hpp"
+#include "core/engine/engine_status.hpp"
+#include "core/engine/transfer_messages.hpp"
 #include "core/reject_reason.hpp"
-#include "core/transfer_messages.hpp"
-#include "crypto/merkle.hpp"
+#include "crypto/hash/merkle.hpp"
 #include "store/store.hpp"
 
 namespace breakwater {

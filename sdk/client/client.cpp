@@ -12,7 +12,7 @@
 #include "booking/command_kind.hpp"
 #include "booking/peek.hpp"
 #include "booking/results.hpp"
-#include "core/call.hpp"
+#include "core/sessions/call.hpp"
 #include "crypto/transport_key.hpp"
 #include "net/transport/client_io.hpp"
 #include "replica/reconfig/proof_envelope.hpp"

@@ -2,10 +2,10 @@
 
 #include <algorithm>
 
-#include "core/sessions.hpp"
+#include "core/sessions/sessions.hpp"
 #include "crypto/batch.hpp"
 #include "net/codec/hint.hpp"
-#include "net/codec/reconfig.hpp"
+#include "replica/reconfig/codec/codec.hpp"
 #include "sdk/client/receipts.hpp"
 
 namespace breakwater {

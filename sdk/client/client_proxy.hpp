@@ -7,12 +7,12 @@
 #include <memory>
 #include <set>
 
-#include "core/round_trip_estimator.hpp"
+#include "core/engine/round_trip_estimator.hpp"
 #include "crypto/receipt.hpp"
 #include "crypto/signer.hpp"
 #include "net/codec/hint.hpp"
-#include "net/codec/reconfig.hpp"
 #include "net/transport/transport.hpp"
+#include "replica/reconfig/codec/codec.hpp"
 #include "sdk/client/own_execution.hpp"
 #include "sdk/client/routing_policy.hpp"
 

@@ -5,7 +5,7 @@
 #include <memory>
 
 #include "crypto/keys.hpp"
-#include "net/discovery.hpp"
+#include "replica/reconfig/discovery/discovery.hpp"
 #include "sdk/client/session.hpp"
 #include "sdk/config/cluster_dir.hpp"
 

@@ -5,13 +5,13 @@
 #include <optional>
 #include <string>
 
-#include "core/request_number.hpp"
+#include "core/sessions/request_number.hpp"
 
 namespace breakwater {
 
-// A group remembers a window of numbers for each session (core/sessions.hpp). A request whose number leaves the window
-// can no longer execute, and nobody can tell whether it did before. So a number is in use from take() to release(), and
-// take() never moves the window past a number that is in use. One thread.
+// A group remembers a window of numbers for each session (core/sessions/sessions.hpp). A request whose number leaves
+// the window can no longer execute, and nobody can tell whether it did before. So a number is in use from take() to
+// release(), and take() never moves the window past a number that is in use. One thread.
 class NumberSource {
  public:
   virtual ~NumberSource() = default;

@@ -1,6 +1,6 @@
 #include "sdk/client/private_numbers.hpp"
 
-#include "core/sessions.hpp"
+#include "core/sessions/sessions.hpp"
 
 namespace breakwater {
 

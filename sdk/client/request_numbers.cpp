@@ -11,7 +11,7 @@
 #include <cstring>
 #include <thread>
 
-#include "core/sessions.hpp"
+#include "core/sessions/sessions.hpp"
 #include "store/files/descriptor.hpp"
 #include "store/files/durable_file.hpp"
 

@@ -13,7 +13,7 @@
 #include <fstream>
 #include <set>
 
-#include "core/printable.hpp"
+#include "core/text/printable.hpp"
 #include "crypto/certificate.hpp"
 #include "crypto/keys.hpp"
 #include "pbft/limits.hpp"

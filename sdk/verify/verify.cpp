@@ -1,7 +1,7 @@
 #include "breakwater/verify.hpp"
 
 #include "booking/command_kind.hpp"
-#include "core/call.hpp"
+#include "core/sessions/call.hpp"
 #include "sdk/config/cluster_dir.hpp"
 #include "sdk/verify/proofs.hpp"
 

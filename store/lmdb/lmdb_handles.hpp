@@ -8,7 +8,7 @@
 #include <memory>
 #include <optional>
 
-#include "core/record.hpp"
+#include "core/engine/record.hpp"
 
 namespace breakwater {
 

@@ -4,7 +4,7 @@
 
 #include <filesystem>
 
-#include "crypto/short_hash.hpp"
+#include "crypto/hash/short_hash.hpp"
 #include "store/disk.hpp"
 #include "store/files/descriptor.hpp"
 

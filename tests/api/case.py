@@ -7,7 +7,7 @@ import socket
 import breakwater
 from rig import LONG_TIMERS, TIMEOUT_S, ClusterTest, Gateway, SharedClusterTest, wait_until
 
-SESSION_WINDOW = 256  # request numbers; core/sessions.hpp
+SESSION_WINDOW = 256  # request numbers; core/sessions/sessions.hpp
 
 
 class Caller:

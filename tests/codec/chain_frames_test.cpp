@@ -1,7 +1,7 @@
 // Frames about configurations: valid frames survive a round trip, and hostile frames are refused with a reason.
 #include <boost/test/unit_test.hpp>
 
-#include "net/codec/reconfig.hpp"
+#include "replica/reconfig/codec/codec.hpp"
 #include "tests/codec/samples.hpp"
 #include "tests/support/chain_samples.hpp"
 

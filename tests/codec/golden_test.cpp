@@ -8,8 +8,8 @@
 #include <fstream>
 #include <set>
 
-#include "net/codec/pbft.hpp"
-#include "net/codec/reconfig.hpp"
+#include "pbft/codec/codec.hpp"
+#include "replica/reconfig/codec/codec.hpp"
 #include "tests/codec/samples.hpp"
 #include "tests/support/chain_samples.hpp"
 

@@ -3,7 +3,7 @@
 #include <boost/test/unit_test.hpp>
 #include <random>
 
-#include "net/codec/pbft.hpp"
+#include "pbft/codec/codec.hpp"
 #include "tests/codec/samples.hpp"
 
 namespace breakwater::hostile_test {

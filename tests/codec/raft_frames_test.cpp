@@ -4,9 +4,9 @@
 #include <set>
 
 #include "net/codec/frame.hpp"
-#include "net/codec/pbft.hpp"
-#include "net/codec/raft.hpp"
-#include "net/codec/schema/raft_generated.h"
+#include "pbft/codec/codec.hpp"
+#include "raft/codec/codec.hpp"
+#include "schema/raft_generated.h"
 #include "tests/codec/samples.hpp"
 
 namespace breakwater::raft_frames_test {

@@ -5,10 +5,10 @@
 #include <boost/test/unit_test.hpp>
 
 #include "net/codec/frame.hpp"
-#include "net/codec/pbft.hpp"
-#include "net/codec/schema/client_generated.h"
-#include "net/codec/schema/pbft_generated.h"
+#include "pbft/codec/codec.hpp"
 #include "pbft/limits.hpp"
+#include "schema/client_generated.h"
+#include "schema/pbft_generated.h"
 #include "tests/codec/samples.hpp"
 
 namespace breakwater::refusal_test {

@@ -7,9 +7,9 @@
 #include "crypto/authenticator.hpp"
 #include "crypto/keys.hpp"
 #include "net/codec/client.hpp"
-#include "net/codec/pbft.hpp"
-#include "net/codec/raft.hpp"
 #include "net/codec/transfer.hpp"
+#include "pbft/codec/codec.hpp"
+#include "raft/codec/codec.hpp"
 
 namespace breakwater::samples {
 

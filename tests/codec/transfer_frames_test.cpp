@@ -2,8 +2,8 @@
 #include <boost/test/unit_test.hpp>
 
 #include "net/codec/frame.hpp"
-#include "net/codec/schema/transfer_generated.h"
 #include "net/codec/transfer.hpp"
+#include "schema/transfer_generated.h"
 #include "tests/codec/samples.hpp"
 
 namespace breakwater::transfer_frames_test {

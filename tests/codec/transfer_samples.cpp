@@ -1,4 +1,4 @@
-#include "crypto/digest.hpp"
+#include "crypto/hash/digest.hpp"
 #include "tests/codec/samples.hpp"
 
 namespace breakwater::samples {

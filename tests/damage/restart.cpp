@@ -8,7 +8,7 @@
 
 #include "app/node/engines/engine_config.hpp"
 #include "booking/booking_machine.hpp"
-#include "crypto/digest.hpp"
+#include "crypto/hash/digest.hpp"
 #include "replica/replica.hpp"
 #include "store/lmdb/lmdb_disk.hpp"
 #include "store/repair.hpp"

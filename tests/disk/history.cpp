@@ -6,7 +6,7 @@
 #include <boost/test/unit_test.hpp>
 #include <stdexcept>
 
-#include "crypto/digest.hpp"
+#include "crypto/hash/digest.hpp"
 #include "faults/sim/run.hpp"
 #include "store/memory_disk.hpp"
 

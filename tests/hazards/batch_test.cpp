@@ -1,7 +1,7 @@
 // Batches that no honest primary proposes (hazards 7 to 9).
 #include <boost/test/unit_test.hpp>
 
-#include "net/codec/pbft.hpp"
+#include "pbft/codec/codec.hpp"
 #include "tests/hazards/fixture.hpp"
 
 using namespace breakwater;

@@ -7,8 +7,8 @@
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
 
-#include "replica/audit/audit.hpp"
 #include "replica/superseded_history.hpp"
+#include "sdk/audit/audit.hpp"
 #include "tests/hazards/fixture.hpp"
 
 using namespace breakwater;

@@ -1,7 +1,7 @@
 // A group whose replicas and clients are far from each other.
 #include <boost/test/unit_test.hpp>
 
-#include "core/round_trip_estimator.hpp"
+#include "core/engine/round_trip_estimator.hpp"
 #include "tests/hazards/fixture.hpp"
 
 using namespace breakwater;

@@ -1,7 +1,7 @@
 // Signatures in the wrong context, wrong clocks, and false sender names (hazards 31 to 33).
 #include <boost/test/unit_test.hpp>
 
-#include "net/codec/pbft.hpp"
+#include "pbft/codec/codec.hpp"
 #include "tests/hazards/fixture.hpp"
 
 using namespace breakwater;

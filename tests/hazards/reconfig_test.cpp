@@ -3,7 +3,7 @@
 #include "faults/sim/cluster/rosters.hpp"
 #include "faults/sim/plan/plan_changes.hpp"
 #include "raft/messages.hpp"
-#include "replica/membership/past_memberships.hpp"
+#include "replica/reconfig/membership/past_memberships.hpp"
 #include "tests/support/reconfig_cluster.hpp"
 
 namespace breakwater::hazards::reconfiguration_test {

@@ -1,5 +1,5 @@
 // A learner that counts the members' commits (docs/adr/0027-learners-count-commits.md).
-#include "core/slot_assembler.hpp"
+#include "core/engine/slot_assembler.hpp"
 #include "crypto/batch.hpp"
 #include "tests/support/reconfig_cluster.hpp"
 

@@ -4,7 +4,7 @@ import re
 import statistics
 
 MIB = 1 << 20
-# Each restart of a gateway leaves its session behind, until the client has kMaxSessions (core/sessions.hpp). That takes
+# Each restart of a gateway leaves its session behind, until the client has kMaxSessions (core/sessions/sessions.hpp). That takes
 # several hours. Also, the allocator keeps some of what a burst has needed, and the names of closed voyages stay.
 ALLOWED_GROWTH, ALLOWED_GROWTH_MIB = 0.1, 4
 

@@ -1,7 +1,7 @@
 // The directed scenarios for the mutants of shares: one greedy peer or client, and what is left for the others.
 #include <boost/test/unit_test.hpp>
 
-#include "core/transfer_messages.hpp"
+#include "core/engine/transfer_messages.hpp"
 #include "net/transport/connection_table.hpp"
 #include "net/transport/limits.hpp"
 #include "net/transport/send_buffer.hpp"

@@ -19,7 +19,7 @@ class RemoveARule(unittest.TestCase):
     def test_the_lists_are_complete(self):
         self.assertEqual({row["name"] for row in self.scenario("list")["scenarios"]},
                          {file.stem.replace("_", "-") for file in ROOT.glob("faults/scenario/attacks/*.toml")})
-        self.assertEqual(len(self.scenario("mutants")["mutants"]), (ROOT / "faults/mutant_list.hpp").read_text().count("  X("))
+        self.assertEqual(len(self.scenario("mutants")["mutants"]), (ROOT / "core/mutant_list.hpp").read_text().count("  X("))
 
     def test_the_search_sells_a_suite_twice_but_only_under_the_mutant(self):
         self.file.write_text("# mine")

@@ -4,7 +4,7 @@
 #include <memory>
 #include <optional>
 
-#include "core/sessions.hpp"
+#include "core/sessions/sessions.hpp"
 #include "sdk/client/cluster_client.hpp"
 
 namespace breakwater::overload {

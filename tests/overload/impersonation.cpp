@@ -3,8 +3,8 @@
 
 #include "app/node/engines/engine_config.hpp"
 #include "bench/workload.hpp"
-#include "core/pull.hpp"
-#include "net/codec/pbft.hpp"
+#include "core/engine/pull.hpp"
+#include "pbft/codec/codec.hpp"
 #include "tests/overload/attacker.hpp"
 #include "tests/overload/randomized_signature.hpp"
 

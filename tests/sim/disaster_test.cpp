@@ -4,7 +4,7 @@
 
 #include "faults/sim/oracles/audit_oracle.hpp"
 #include "faults/sim/run.hpp"
-#include "replica/audit/longest_history.hpp"
+#include "sdk/audit/export/longest_history.hpp"
 
 namespace breakwater::sim::disaster_test {
 namespace {

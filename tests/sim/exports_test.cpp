@@ -1,7 +1,7 @@
 // Exports that are forged, contradict each other, or lack a certificate.
 #include <boost/test/unit_test.hpp>
 
-#include "replica/audit/longest_history.hpp"
+#include "sdk/audit/export/longest_history.hpp"
 #include "tests/support/chain_rig.hpp"
 
 namespace breakwater::audit::testing::exports_test {

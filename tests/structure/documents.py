@@ -21,7 +21,7 @@ def exists(root, path):
 
 
 def subcommands(root):
-    text = "".join(f.read_text(encoding="utf-8") for f in root.glob("app/cli/commands/*.cpp"))
+    text = "".join(f.read_text(encoding="utf-8") for f in root.glob("cli/commands/*.cpp"))
     return set(re.findall(r'add(?:_subcommand)?\(\s*"([a-z-]+)"', text))
 
 
@@ -54,6 +54,6 @@ def missing(root):
         found += [f"{name} names {test}, which is not there" for test in TEST_NAME.findall(text) if test not in words]
     for file in sources:
         for path in FILE_IN_CODE.findall(file.read_text(encoding="utf-8")):
-            if not exists(root, path) and not exists(root / "sdk/include", path):
+            if not exists(root, path) and not exists(root / "include", path):
                 found.append(f"{file.relative_to(root)} names {path}, which is not there")
     return found

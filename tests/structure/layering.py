@@ -2,7 +2,7 @@
 import pathlib
 import re
 
-PUBLIC = "sdk/include"  # included as "breakwater/NAME.hpp"
+PUBLIC = "include"  # included as "breakwater/NAME.hpp"
 BASE = {PUBLIC, "core", "crypto"}
 ENGINES = {"pbft", "raft"}
 NET = {"net", "net/codec", "net/transport"}
@@ -22,7 +22,7 @@ ALLOWED = {
     "store/wal": BASE | {"store", "store/files", "store/lmdb"},
     "replica/reconfig": BASE | {"core/admission"},
     "replica": BASE | REPLICA,
-    "replica/audit": BASE | REPLICA | ENGINES | {"booking", "sdk/verify"},
+    "sdk/audit": BASE | REPLICA | ENGINES | {"booking", "sdk/verify"},
     "net/codec": BASE | ENGINES | {"replica/reconfig", "net/transport"},
     "net/transport": BASE,
     "net": BASE | NET | {"replica/reconfig"},
@@ -32,19 +32,19 @@ ALLOWED = {
     "sdk/examples": {PUBLIC},
     "faults": set(),
     "faults/adversary": BASE | REPLICA | ENGINES,
-    "faults/sim": BASE | REPLICA | ENGINES | {"booking", "replica/audit", "faults/adversary", "sdk/verify"},
+    "faults/sim": BASE | REPLICA | ENGINES | {"booking", "sdk/audit", "faults/adversary", "sdk/verify"},
     "app/events": BASE | REPLICA | ENGINES | {"booking", "store/files", "faults/adversary"},
 }
 ALLOWED["faults/scenario"] = ALLOWED["faults/sim"] | {"faults/sim"}
 RUNTIME = BASE | REPLICA | ENGINES | NET | {"booking", "store/files", "store/lmdb", "store/wal", "sdk/config", "sdk/verify"}
 ALLOWED["app/node"] = RUNTIME | {"app/events", "faults/adversary", "faults/scenario"}
-ALLOWED["app/admin"] = RUNTIME | {"app/node", "replica/audit", "sdk/client"}
+ALLOWED["app/admin"] = RUNTIME | {"app/node", "sdk/audit", "sdk/client"}
 ALLOWED["app/feed"] = RUNTIME | {"app/node", "app/admin", "sdk/client"}
 ALLOWED["app/gateway"] = RUNTIME | {"app/node", "app/admin", "app/events", "app/feed", "faults/adversary", "sdk/client"}
-ALLOWED["app/scenario"] = ALLOWED["app/gateway"] | {"app/gateway", "faults/sim", "faults/scenario", "replica/audit"}
+ALLOWED["app/scenario"] = ALLOWED["app/gateway"] | {"app/gateway", "faults/sim", "faults/scenario", "sdk/audit"}
 ALLOWED["bench"] = RUNTIME | {"faults/sim"}
-ALLOWED["bench/live"] = RUNTIME | {"app/node", "app/admin", "bench", "replica/audit", "sdk/client"}
-ALLOWED["app/cli"] = set(ALLOWED) - {"sdk/examples"}
+ALLOWED["bench/live"] = RUNTIME | {"app/node", "app/admin", "bench", "sdk/audit", "sdk/client"}
+ALLOWED["cli"] = set(ALLOWED) - {"sdk/examples"}
 # Narrower than the layer: the codec knows the engines' messages, not the engines.
 ONLY_HEADERS = {("net/codec", "pbft"): {"pbft/messages.hpp", "pbft/limits.hpp"},
                 ("net/codec", "raft"): {"raft/messages.hpp", "raft/entry.hpp"},
@@ -53,7 +53,7 @@ ONLY_HEADERS = {("net/codec", "pbft"): {"pbft/messages.hpp", "pbft/limits.hpp"},
 ONLY_USERS = {"sodium": ("crypto/",), "lmdb.h": ("store/lmdb/",), "zmq.h": ("net/transport/",),
               "openssl/": ("net/transport/", "app/gateway/http/"),
               "boost/": ("app/gateway/http/",), "sqlite3.h": ("app/feed/",), "libpq-fe.h": ("app/feed/",),
-              "nlohmann/": ("app/", "bench/report/"), "spdlog/": ("app/",), "CLI/": ("app/cli/parser/command_line.cpp",),
+              "nlohmann/": ("app/", "bench/report/"), "spdlog/": ("app/",), "CLI/": ("cli/parser/command_line.cpp",),
               "toml++/": ("sdk/config/", "faults/scenario/")}
 # An engine is a pure state machine. Neither pbft/ nor the code that it builds on may include these.
 IMPURE_HEADERS = {"thread", "mutex", "atomic", "chrono", "random", "fstream", "iostream", "filesystem", "ctime", "unistd.h",
@@ -90,7 +90,7 @@ def why_forbidden(name, layer, included):
         return f"{layer}/ has no clock, thread, randomness or I/O"
     if included == NOT_IN_HEADERS and name.endswith(".hpp"):
         return "only source files may"
-    if (name, included) == (NOT_IN_HEADERS, "faults/mutant_list.hpp"):
+    if (name, included) == (NOT_IN_HEADERS, "core/mutant_list.hpp"):
         return None  # the one list of mutants names faults in all layers
     if other not in (None, layer, *ALLOWED[layer]):
         return f"{layer}/ may not use {other}/"

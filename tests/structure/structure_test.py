@@ -36,13 +36,13 @@ class Layering(unittest.TestCase):
         for folder, line in [("pbft", '#include "store/store.hpp"'), ("booking", '#include "pbft/engine.hpp"'),
                              ("pbft/liveness", "#include <thread>"), ("pbft", "#include <unordered_map>"),
                              ("app/node", "#include <lmdb.h>"), ("sdk/client", "#include <zmq.hpp>"),
-                             ("net/codec", '#include "pbft/engine.hpp"'), ("core", '#include "crypto/digest.hpp"'),
-                             ("app/admin", '#include "app/cli/app.hpp"'), ("bench", '#include "bench/live/load.hpp"'),
-                             ("app/cli", "#include <CLI/CLI.hpp>"), ("app/node", "auto t = Clock::now();"),
+                             ("net/codec", '#include "pbft/engine.hpp"'), ("core", '#include "crypto/hash/digest.hpp"'),
+                             ("app/admin", '#include "cli/app.hpp"'), ("bench", '#include "bench/live/load.hpp"'),
+                             ("cli", "#include <CLI/CLI.hpp>"), ("app/node", "auto t = Clock::now();"),
                              ("pbft", '#include "core/mutant.hpp"'), ("core", "int max_desks;"),
                              ("sdk/client", '#include "store/store.hpp"'), ("sdk/examples", '#include "core/ids.hpp"'),
-                             ("sdk/include/breakwater", "#include <fmt/format.h>"),
-                             ("sdk/include/breakwater", '#include "core/ids.hpp"')]:
+                             ("include/breakwater", "#include <fmt/format.h>"),
+                             ("include/breakwater", '#include "core/ids.hpp"')]:
             with self.subTest(line=line), tree({f"{folder}/a.hpp": line + "\n"}) as root:
                 self.assertEqual(len(layering.violations(root)), 1)
 
@@ -56,7 +56,7 @@ class Documents(unittest.TestCase):
         self.assertEqual(documents.missing(ROOT), [])
 
     def test_each_booking_command_is_described(self):
-        names = re.findall(r'kKind\{\s*\d+,\s*"([a-z-]+)"', (ROOT / "sdk/include/breakwater/booking.hpp").read_text(encoding="utf-8"))
+        names = re.findall(r'kKind\{\s*\d+,\s*"([a-z-]+)"', (ROOT / "include/breakwater/booking.hpp").read_text(encoding="utf-8"))
         page = (ROOT / "docs/booking.md").read_text(encoding="utf-8")
         self.assertIn("reserve", names)
         self.assertEqual([name for name in names if f"`{name}" not in page], [])
@@ -112,7 +112,7 @@ class Sources(unittest.TestCase):
 
     def test_a_gateway_forwards_every_method_to_its_state_machine(self):
         # With the default of a method, it would execute slots differently from the replicas.
-        interface = (ROOT / "sdk/include/breakwater/state_machine.hpp").read_text().partition("class TextStateMachine")[0]
+        interface = (ROOT / "include/breakwater/state_machine.hpp").read_text().partition("class TextStateMachine")[0]
         wrapper = (ROOT / "app/feed/locked_machine.hpp").read_text()
         self.assertEqual([name for name in re.findall(r"virtual .*? (\w+)\(", interface) if f".{name}(" not in wrapper], [])
 

@@ -12,7 +12,7 @@
 #include "crypto/keys.hpp"
 #include "pbft/messages.hpp"
 #include "replica/application.hpp"
-#include "replica/audit/audit.hpp"
+#include "sdk/audit/audit.hpp"
 #include "store/memory_disk.hpp"
 
 namespace breakwater::audit {

@@ -5,7 +5,7 @@
 
 #include "raft/entry.hpp"
 #include "replica/leaf_keys.hpp"
-#include "replica/membership/past_memberships.hpp"
+#include "replica/reconfig/membership/past_memberships.hpp"
 #include "replica/superseded_history.hpp"
 #include "tests/support/audit_rig.hpp"
 

@@ -1,7 +1,7 @@
 // An engine that accepts everything and does nothing. Tests override the methods that they need.
 #pragma once
 
-#include "core/engine.hpp"
+#include "core/engine/engine.hpp"
 
 namespace breakwater::testing {
 

@@ -5,7 +5,7 @@
 #include <sstream>
 
 #include "app/admin/stores/proof_file.hpp"
-#include "crypto/digest.hpp"
+#include "crypto/hash/digest.hpp"
 
 namespace breakwater {
 

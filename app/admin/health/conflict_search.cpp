@@ -4,9 +4,9 @@
 #include <set>
 
 #include "app/admin/interrupts.hpp"
-#include "core/pull.hpp"
-#include "net/codec/reconfig.hpp"
-#include "replica/audit/signatures.hpp"
+#include "core/engine/pull.hpp"
+#include "replica/reconfig/codec/codec.hpp"
+#include "sdk/audit/signatures.hpp"
 #include "sdk/client/cluster_client.hpp"
 #include "sdk/config/key_files.hpp"
 

@@ -7,8 +7,8 @@
 #include "app/admin/health/disputes.hpp"
 #include "app/admin/process/hosts.hpp"
 #include "app/node/monitoring/shared_settings.hpp"
-#include "core/named_replicas.hpp"
-#include "core/plural.hpp"
+#include "core/text/named_replicas.hpp"
+#include "core/text/plural.hpp"
 #include "store/files/system_errors.hpp"
 
 namespace breakwater {

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "core/printable.hpp"
+#include "core/text/printable.hpp"
 
 namespace breakwater {
 

@@ -11,9 +11,9 @@
 #include "app/admin/process/process.hpp"
 #include "app/node/os/ports.hpp"
 #include "app/node/os/replica_lock.hpp"
-#include "core/printable.hpp"
-#include "net/codec/reconfig.hpp"
+#include "core/text/printable.hpp"
 #include "net/transport/resolver.hpp"
+#include "replica/reconfig/codec/codec.hpp"
 #include "sdk/config/key_files.hpp"
 
 namespace breakwater {

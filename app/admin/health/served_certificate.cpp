@@ -6,7 +6,7 @@
 
 #include <fstream>
 
-#include "core/printable.hpp"
+#include "core/text/printable.hpp"
 #include "store/files/descriptor.hpp"
 
 namespace breakwater {

@@ -15,7 +15,7 @@
 
 #include "app/node/monitoring/health.hpp"
 #include "app/node/os/replica_lock.hpp"
-#include "core/printable.hpp"
+#include "core/text/printable.hpp"
 
 namespace breakwater {
 

@@ -6,7 +6,7 @@
 
 #include "app/admin/file_lock.hpp"
 #include "app/admin/process/process.hpp"
-#include "core/named_replicas.hpp"
+#include "core/text/named_replicas.hpp"
 #include "sdk/config/user_error.hpp"
 
 namespace breakwater {

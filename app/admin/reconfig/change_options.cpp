@@ -10,8 +10,8 @@
 #include "app/admin/reconfig/key_request.hpp"
 #include "app/admin/reconfig/operator_session.hpp"
 #include "app/admin/stores/proof_file.hpp"
-#include "core/whole_number.hpp"
-#include "crypto/digest.hpp"
+#include "core/text/whole_number.hpp"
+#include "crypto/hash/digest.hpp"
 #include "sdk/config/host_name.hpp"
 #include "sdk/config/key_files.hpp"
 

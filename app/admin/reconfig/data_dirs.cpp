@@ -16,7 +16,7 @@
 #include "app/admin/stores/supported_lmdb.hpp"
 #include "app/node/last_error.hpp"
 #include "app/node/old_copy.hpp"
-#include "replica/membership/membership_record.hpp"
+#include "replica/reconfig/membership/membership_record.hpp"
 #include "sdk/config/key_files.hpp"
 #include "store/files/descriptor.hpp"
 #include "store/files/durable_file.hpp"

@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "app/admin/health/group_status.hpp"
-#include "net/discovery.hpp"
+#include "replica/reconfig/discovery/discovery.hpp"
 #include "sdk/config/key_files.hpp"
 
 namespace breakwater {

@@ -13,7 +13,7 @@
 #include "app/admin/reconfig/key_request.hpp"
 #include "app/admin/reconfig/resume_file.hpp"
 #include "app/admin/reconfig/timeouts.hpp"
-#include "core/named_replicas.hpp"
+#include "core/text/named_replicas.hpp"
 #include "replica/reconfig/proof_of_possession.hpp"
 #include "sdk/config/key_files.hpp"
 

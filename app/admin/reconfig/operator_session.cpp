@@ -6,7 +6,7 @@
 
 #include "app/admin/health/group_status.hpp"
 #include "app/admin/reconfig/key_request.hpp"
-#include "net/codec/reconfig.hpp"
+#include "replica/reconfig/codec/codec.hpp"
 
 namespace breakwater {
 

@@ -8,8 +8,8 @@
 #include "app/admin/process/process.hpp"
 #include "app/admin/reconfig/group_change.hpp"
 #include "app/admin/reconfig/newcomer_progress.hpp"
-#include "core/printable.hpp"
-#include "net/codec/reconfig.hpp"
+#include "core/text/printable.hpp"
+#include "replica/reconfig/codec/codec.hpp"
 #include "sdk/config/key_files.hpp"
 
 namespace breakwater {

@@ -11,8 +11,8 @@
 #include "app/admin/stores/offline_store.hpp"
 #include "app/admin/stores/proof_file.hpp"
 #include "app/admin/stores/store_files.hpp"
-#include "crypto/digest.hpp"
-#include "replica/membership/membership_record.hpp"
+#include "crypto/hash/digest.hpp"
+#include "replica/reconfig/membership/membership_record.hpp"
 #include "replica/reconfig/proof_envelope.hpp"
 #include "store/wal/store_guard.hpp"
 

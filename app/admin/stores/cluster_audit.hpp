@@ -2,7 +2,7 @@
 #pragma once
 
 #include "app/node/program.hpp"
-#include "replica/audit/audit.hpp"
+#include "sdk/audit/audit.hpp"
 #include "sdk/config/cluster_dir.hpp"
 
 namespace breakwater {

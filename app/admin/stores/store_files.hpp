@@ -2,7 +2,7 @@
 #pragma once
 
 #include "app/node/program.hpp"
-#include "replica/audit/audited_group.hpp"
+#include "sdk/audit/audited_group.hpp"
 #include "sdk/config/cluster_dir.hpp"
 #include "store/store.hpp"
 #include "store/wal/wal_disk.hpp"

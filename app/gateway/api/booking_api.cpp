@@ -13,7 +13,7 @@
 #include "app/gateway/api/reads.hpp"
 #include "app/gateway/dashboard/page.hpp"
 #include "app/gateway/health_probe.hpp"
-#include "core/printable.hpp"
+#include "core/text/printable.hpp"
 #include "sdk/config/cluster_dir.hpp"
 #include "sdk/config/key_files.hpp"
 

@@ -7,7 +7,7 @@
 #include "app/feed/snapshot_cache.hpp"
 #include "app/gateway/api/reads.hpp"
 #include "app/gateway/api/request_fields.hpp"
-#include "core/printable.hpp"
+#include "core/text/printable.hpp"
 
 namespace breakwater::gateway {
 

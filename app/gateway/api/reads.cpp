@@ -5,7 +5,7 @@
 #include "app/gateway/http/body.hpp"
 #include "app/gateway/http/shared_bodies.hpp"
 #include "booking/results.hpp"
-#include "core/whole_number.hpp"
+#include "core/text/whole_number.hpp"
 
 namespace breakwater::gateway {
 

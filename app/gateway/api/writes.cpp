@@ -6,7 +6,7 @@
 #include "app/gateway/api/request_fields.hpp"
 #include "app/gateway/api/responses.hpp"
 #include "app/gateway/http/body.hpp"
-#include "crypto/digest.hpp"
+#include "crypto/hash/digest.hpp"
 
 namespace breakwater::gateway {
 

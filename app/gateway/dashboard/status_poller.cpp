@@ -10,7 +10,7 @@
 #include "app/events/tracer.hpp"
 #include "app/gateway/dashboard/audit_runner.hpp"
 #include "app/gateway/dashboard/report_reader.hpp"
-#include "core/printable.hpp"
+#include "core/text/printable.hpp"
 
 namespace breakwater::gateway {
 

@@ -5,7 +5,7 @@
 #include <charconv>
 #include <ranges>
 
-#include "crypto/digest.hpp"
+#include "crypto/hash/digest.hpp"
 
 namespace breakwater::gateway {
 

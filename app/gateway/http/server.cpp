@@ -19,7 +19,7 @@
 // clang-format on
 
 #include "app/gateway/http/wire.hpp"
-#include "core/whole_number.hpp"
+#include "core/text/whole_number.hpp"
 #include "net/transport/resolver.hpp"
 #include "sdk/config/host_name.hpp"
 #include "sdk/config/user_error.hpp"

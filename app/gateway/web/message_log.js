@@ -3,7 +3,7 @@
 const MAX_LIVE_TOPICS = 150, MAX_LIVE_EVENTS = 500, MAX_NOTES = 500;  // for each replica; for each replica and topic; in all
 const ABOUT_TOPIC = ["sent", "lost", "arrived", "refused", "quorum", "convicted", "proposed", "heard", "executed", "view_left"];
 
-// A sentence about the replica for each `why` of a "view_left" event (core/view_change_reason.hpp).
+// A sentence about the replica for each `why` of a "view_left" event (core/engine/view_change_reason.hpp).
 export const VIEW_CHANGE_REASONS = new Map([
   ["planned hand-over", "The primary hands over as planned."],
   ["before this replica restarted", "It had left the view before it restarted."],

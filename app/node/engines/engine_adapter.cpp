@@ -1,8 +1,8 @@
 #include "app/node/engines/engine_adapter.hpp"
 
 #include "app/node/engines/engine_adapters.hpp"
-#include "net/codec/reconfig.hpp"
 #include "net/codec/transfer.hpp"
+#include "replica/reconfig/codec/codec.hpp"
 
 namespace breakwater {
 

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "crypto/digest.hpp"
+#include "crypto/hash/digest.hpp"
 #include "crypto/transport_key.hpp"
 #include "sdk/verify/verification_config.hpp"
 

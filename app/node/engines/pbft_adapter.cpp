@@ -5,7 +5,7 @@
 #include "app/node/engines/engine_config.hpp"
 #include "crypto/keys.hpp"
 #include "crypto/unsigned.hpp"
-#include "net/codec/pbft.hpp"
+#include "pbft/codec/codec.hpp"
 #include "pbft/engine.hpp"
 #include "pbft/factory.hpp"
 #include "pbft/validation.hpp"

@@ -2,7 +2,7 @@
 #include "app/node/engines/engine_adapters.hpp"
 #include "app/node/engines/engine_config.hpp"
 #include "crypto/keys.hpp"
-#include "net/codec/raft.hpp"
+#include "raft/codec/codec.hpp"
 #include "raft/factory.hpp"
 
 namespace breakwater {

@@ -5,7 +5,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "core/named_replicas.hpp"
+#include "core/text/named_replicas.hpp"
 
 namespace breakwater {
 

@@ -9,8 +9,8 @@
 
 #include "app/node/monitoring/log_queue.hpp"
 #include "app/node/monitoring/systemd.hpp"
-#include "core/plural.hpp"
-#include "core/printable.hpp"
+#include "core/text/plural.hpp"
+#include "core/text/printable.hpp"
 #include "sdk/config/cluster_config.hpp"
 
 namespace breakwater {

@@ -11,7 +11,7 @@
 #include <mutex>
 #include <thread>
 
-#include "core/plural.hpp"
+#include "core/text/plural.hpp"
 
 namespace breakwater {
 

@@ -6,8 +6,8 @@
 #include <map>
 
 #include "app/node/os/clocks.hpp"
-#include "core/message.hpp"
-#include "core/slow_disk_detector.hpp"
+#include "core/engine/message.hpp"
+#include "core/engine/slow_disk_detector.hpp"
 #include "net/codec/status.hpp"
 
 namespace breakwater {

@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "app/node/engines/engine_config.hpp"
-#include "crypto/digest.hpp"
+#include "crypto/hash/digest.hpp"
 
 namespace breakwater {
 

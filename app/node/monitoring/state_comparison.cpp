@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "crypto/digest.hpp"
+#include "crypto/hash/digest.hpp"
 #include "net/codec/hint.hpp"
 
 namespace breakwater {

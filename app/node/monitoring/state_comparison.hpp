@@ -11,7 +11,7 @@
 #include <functional>
 #include <map>
 
-#include "core/ready.hpp"
+#include "core/engine/ready.hpp"
 #include "net/codec/client.hpp"
 #include "net/codec/hint.hpp"
 #include "replica/reconfig/chain.hpp"

@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "crypto/digest.hpp"
+#include "crypto/hash/digest.hpp"
 #include "faults/adversary/pbft/adversary.hpp"
 #include "pbft/validation.hpp"
 

@@ -1,7 +1,7 @@
 // A replica whose view-changes lie about what it prepared and what is stable (hazard 11).
 #include <utility>
 
-#include "crypto/digest.hpp"
+#include "crypto/hash/digest.hpp"
 #include "faults/adversary/pbft/adversary.hpp"
 
 namespace breakwater::adversary {

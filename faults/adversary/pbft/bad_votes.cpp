@@ -1,6 +1,6 @@
 // A replica that sends votes and proofs with invalid signatures. The receiver needs a full verification to reject each
 // of them.
-#include "crypto/digest.hpp"
+#include "crypto/hash/digest.hpp"
 #include "faults/adversary/options.hpp"
 #include "faults/adversary/pbft/adversary.hpp"
 

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "core/call.hpp"
+#include "core/sessions/call.hpp"
 #include "faults/sim/cluster/cluster.hpp"
 
 namespace breakwater::sim {

@@ -6,7 +6,7 @@
 #include <cstdio>
 
 #include "core/assert.hpp"
-#include "core/round_trip_estimator.hpp"
+#include "core/engine/round_trip_estimator.hpp"
 #include "faults/sim/cluster/message_bytes.hpp"
 #include "faults/sim/cluster/rosters.hpp"
 #include "store/repair.hpp"

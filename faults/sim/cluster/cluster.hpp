@@ -14,8 +14,8 @@
 
 #include "booking/booking_machine.hpp"
 #include "breakwater/booking.hpp"
-#include "core/call.hpp"
-#include "core/slow_disk_detector.hpp"
+#include "core/engine/slow_disk_detector.hpp"
+#include "core/sessions/call.hpp"
 #include "faults/adversary/replica_faults.hpp"
 #include "faults/sim/cluster/caller.hpp"
 #include "faults/sim/cluster/network.hpp"
@@ -29,7 +29,7 @@
 #include "faults/sim/plan/faults.hpp"
 #include "faults/sim/random.hpp"
 #include "pbft/evidence/evidence.hpp"
-#include "replica/membership/reconfigurator.hpp"
+#include "replica/reconfig/membership/reconfigurator.hpp"
 #include "store/memory_disk.hpp"
 
 namespace breakwater::sim {
@@ -53,7 +53,7 @@ class Cluster {
     RequestPtr request;
     std::optional<booking::Result> result;    // set once f+1 replicas agree
     std::optional<GroupResult> group_result;  // the same for a group command
-    std::optional<CallStatus> status;         // the same for its last command; see core/call.hpp
+    std::optional<CallStatus> status;         // the same for its last command; see core/sessions/call.hpp
     Results results;                          // the same, as they came
     bool is_open = true;
     bool is_refused = false;  // its client was revoked

@@ -1,6 +1,6 @@
 #include "faults/sim/cluster/message_bytes.hpp"
 
-#include "core/transfer_messages.hpp"
+#include "core/engine/transfer_messages.hpp"
 #include "crypto/batch.hpp"
 #include "pbft/messages.hpp"
 #include "raft/messages.hpp"

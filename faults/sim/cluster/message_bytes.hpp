@@ -1,7 +1,7 @@
 // The approximate size of a message on the wire. It decides how long the message takes on a thin link.
 #pragma once
 
-#include "core/message.hpp"
+#include "core/engine/message.hpp"
 
 namespace breakwater::sim {
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "pbft/evidence/evidence.hpp"
-#include "replica/membership/reconfigurator.hpp"
+#include "replica/reconfig/membership/reconfigurator.hpp"
 
 namespace breakwater::sim {
 

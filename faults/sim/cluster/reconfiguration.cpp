@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "core/assert.hpp"
-#include "core/transfer_messages.hpp"
+#include "core/engine/transfer_messages.hpp"
 #include "faults/sim/cluster/cluster.hpp"
 
 namespace breakwater::sim {

@@ -5,8 +5,8 @@
 #include <memory>
 #include <set>
 
-#include "crypto/digest.hpp"
-#include "crypto/digest_cache.hpp"
+#include "crypto/hash/digest.hpp"
+#include "crypto/hash/digest_cache.hpp"
 #include "crypto/keys.hpp"
 #include "crypto/roster.hpp"
 

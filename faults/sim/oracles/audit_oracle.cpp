@@ -7,8 +7,8 @@
 
 #include "crypto/batch.hpp"
 #include "pbft/messages.hpp"
-#include "replica/audit/decided_slot.hpp"
 #include "replica/superseded_history.hpp"
+#include "sdk/audit/decided_slot.hpp"
 #include "store/content_check.hpp"
 
 namespace breakwater::sim {

@@ -6,7 +6,7 @@
 
 #include "faults/sim/cluster/cluster.hpp"
 #include "faults/sim/oracles/oracles.hpp"
-#include "replica/audit/audit.hpp"
+#include "sdk/audit/audit.hpp"
 
 namespace breakwater::sim {
 

@@ -6,7 +6,7 @@
 
 #include "faults/adversary/client_names.hpp"
 #include "faults/sim/cluster/rosters.hpp"
-#include "replica/audit/models/sales.hpp"
+#include "sdk/audit/models/sales.hpp"
 
 namespace breakwater::sim {
 

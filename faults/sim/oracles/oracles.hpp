@@ -8,10 +8,10 @@
 #include <string>
 
 #include "faults/sim/cluster/observer.hpp"
-#include "replica/audit/models/calls.hpp"
-#include "replica/audit/models/fencing.hpp"
-#include "replica/audit/models/occupancy.hpp"
-#include "replica/audit/models/permissions.hpp"
+#include "sdk/audit/models/calls.hpp"
+#include "sdk/audit/models/fencing.hpp"
+#include "sdk/audit/models/occupancy.hpp"
+#include "sdk/audit/models/permissions.hpp"
 
 namespace breakwater::sim {
 

@@ -2,8 +2,8 @@
 #include <algorithm>
 
 #include "core/assert.hpp"
-#include "crypto/digest.hpp"
-#include "replica/audit/checkpoint_file.hpp"
+#include "crypto/hash/digest.hpp"
+#include "sdk/audit/export/checkpoint_file.hpp"
 #include "store/lmdb/lmdb_check.hpp"
 #include "tests/codec/fuzz/targets.hpp"
 

@@ -4,10 +4,10 @@
 #include "core/assert.hpp"
 #include "net/codec/client.hpp"
 #include "net/codec/hint.hpp"
-#include "net/codec/pbft.hpp"
-#include "net/codec/raft.hpp"
-#include "net/codec/reconfig.hpp"
 #include "net/codec/transfer.hpp"
+#include "pbft/codec/codec.hpp"
+#include "raft/codec/codec.hpp"
+#include "replica/reconfig/codec/codec.hpp"
 #include "tests/codec/fuzz/targets.hpp"
 #include "tests/support/chain_samples.hpp"
 

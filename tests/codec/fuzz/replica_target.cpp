@@ -7,7 +7,7 @@
 #include <cstdio>
 
 #include "booking/booking_machine.hpp"
-#include "net/codec/pbft.hpp"
+#include "pbft/codec/codec.hpp"
 #include "pbft/factory.hpp"
 #include "replica/replica.hpp"
 #include "store/memory_disk.hpp"

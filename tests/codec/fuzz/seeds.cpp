@@ -2,15 +2,15 @@
 #include <fmt/format.h>
 
 #include "booking/booking_machine.hpp"
-#include "core/sessions.hpp"
+#include "core/sessions/sessions.hpp"
 #include "crypto/batch.hpp"
 #include "crypto/receipt.hpp"
 #include "net/codec/hint.hpp"
-#include "net/codec/reconfig.hpp"
 #include "net/transport/channel.hpp"
 #include "pbft/evidence/evidence.hpp"
-#include "replica/audit/checkpoint_file.hpp"
 #include "replica/call_table.hpp"
+#include "replica/reconfig/codec/codec.hpp"
+#include "sdk/audit/export/checkpoint_file.hpp"
 #include "sdk/config/cluster_config.hpp"
 #include "store/lmdb/lmdb_check.hpp"
 #include "store/lmdb/lmdb_disk.hpp"

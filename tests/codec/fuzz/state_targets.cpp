@@ -4,8 +4,8 @@
 
 #include "booking/state_events.hpp"
 #include "core/assert.hpp"
-#include "core/call.hpp"
-#include "core/sessions.hpp"
+#include "core/sessions/call.hpp"
+#include "core/sessions/sessions.hpp"
 #include "crypto/batch.hpp"
 #include "replica/application.hpp"
 #include "tests/codec/fuzz/targets.hpp"

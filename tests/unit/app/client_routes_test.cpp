@@ -2,7 +2,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "app/node/client_routes.hpp"
-#include "core/sessions.hpp"
+#include "core/sessions/sessions.hpp"
 
 namespace breakwater::client_routes_test {
 namespace {

@@ -525,8 +525,8 @@ BOOST_AUTO_TEST_CASE(malformed_bytes_are_told_so) {
   }
 }
 
-// Computed by hand from the layouts in booking/inventory.cpp and booking/bookings.hpp. Changing a leaf changes the
-// state root.
+// Computed by hand from the layouts in booking/inventory/inventory.cpp and booking/bookings.hpp. Changing a leaf
+// changes the state root.
 BOOST_AUTO_TEST_CASE(golden_leaves) {
   Group group = full_voyage();
   const auto first_page = [&](std::string_view table) {

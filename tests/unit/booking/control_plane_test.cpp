@@ -8,7 +8,7 @@
 
 #include <fmt/format.h>
 #include "booking/booking_machine.hpp"
-#include "replica/audit/models/fencing.hpp"
+#include "sdk/audit/models/fencing.hpp"
 
 namespace breakwater::booking::control_plane_test {
 namespace {

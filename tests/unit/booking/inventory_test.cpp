@@ -1,5 +1,5 @@
 // Suites by position, and which of them are free.
-#include "booking/inventory.hpp"
+#include "booking/inventory/inventory.hpp"
 
 #include <boost/test/data/monomorphic.hpp>
 #include <boost/test/data/test_case.hpp>

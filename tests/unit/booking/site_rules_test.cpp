@@ -4,8 +4,8 @@
 #include "booking/booking_machine.hpp"
 #include "booking/results.hpp"
 #include "faults/sim/plan/plan_commands.hpp"
-#include "replica/audit/models/occupancy.hpp"
-#include "replica/audit/models/permissions.hpp"
+#include "sdk/audit/models/occupancy.hpp"
+#include "sdk/audit/models/permissions.hpp"
 
 namespace breakwater::booking::site_rules_test {
 namespace {

@@ -1,4 +1,4 @@
-// The engine contract (core/engine.hpp) lets several kinds of effect meet in one round. These tests try every
+// The engine contract (core/engine/engine.hpp) lets several kinds of effect meet in one round. These tests try every
 // allowed order, on a real replica with a scripted engine. tests/unit/replica/long_rounds_test.cpp covers both real
 // engines.
 #include <boost/test/data/monomorphic.hpp>

@@ -1,5 +1,5 @@
 // The loop that performs an engine's effects: persist before send, and what waits while the disk is full.
-#include "core/loop.hpp"
+#include "core/engine/loop.hpp"
 
 #include <boost/test/unit_test.hpp>
 #include <deque>

@@ -1,5 +1,5 @@
 // Whom a replica that is behind asks, for how much, and how long it waits.
-#include "core/pull.hpp"
+#include "core/engine/pull.hpp"
 
 #include <boost/test/unit_test.hpp>
 #include <functional>

@@ -3,7 +3,7 @@
 #include <map>
 #include <random>
 
-#include "core/sessions.hpp"
+#include "core/sessions/sessions.hpp"
 
 namespace breakwater::session_eviction_test {
 namespace {

@@ -1,5 +1,5 @@
 // Exactly once per (client, number): verdicts, the window's edges, and leaves that a donor may have forged.
-#include "core/sessions.hpp"
+#include "core/sessions/sessions.hpp"
 
 #include <boost/test/data/monomorphic.hpp>
 #include <boost/test/data/test_case.hpp>

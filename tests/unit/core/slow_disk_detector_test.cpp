@@ -1,7 +1,7 @@
 // When a replica calls its own disk slow.
 #include <boost/test/unit_test.hpp>
 
-#include "core/slow_disk_detector.hpp"
+#include "core/engine/slow_disk_detector.hpp"
 
 namespace breakwater::slow_disk_detector_test {
 namespace {

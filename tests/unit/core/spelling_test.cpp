@@ -1,5 +1,5 @@
 // Suggesting the nearest known word for a misspelt one.
-#include "core/spelling.hpp"
+#include "core/text/spelling.hpp"
 
 #include <boost/test/data/monomorphic.hpp>
 #include <boost/test/data/test_case.hpp>

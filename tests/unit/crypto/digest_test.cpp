@@ -2,7 +2,7 @@
 #include <boost/test/unit_test.hpp>
 #include <set>
 
-#include "crypto/digest.hpp"
+#include "crypto/hash/digest.hpp"
 
 namespace breakwater::crypto_digest_test {
 namespace {

@@ -4,8 +4,8 @@
 #include <boost/test/unit_test.hpp>
 #include <thread>
 
-#include "crypto/digest.hpp"
-#include "crypto/digest_cache.hpp"
+#include "crypto/hash/digest.hpp"
+#include "crypto/hash/digest_cache.hpp"
 #include "crypto/keys.hpp"
 
 namespace breakwater::crypto_keys_test {

@@ -1,5 +1,5 @@
 // The incremental tree over the state, and the tree with paths over a slot's results.
-#include "crypto/merkle.hpp"
+#include "crypto/hash/merkle.hpp"
 
 #include <boost/test/data/monomorphic.hpp>
 #include <boost/test/data/test_case.hpp>
@@ -7,7 +7,7 @@
 #include <random>
 #include <set>
 
-#include "crypto/digest.hpp"
+#include "crypto/hash/digest.hpp"
 
 namespace breakwater::merkle_test {
 namespace {

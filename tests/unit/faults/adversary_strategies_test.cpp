@@ -6,7 +6,7 @@
 #include <boost/test/unit_test.hpp>
 #include <set>
 
-#include "core/transfer_messages.hpp"
+#include "core/engine/transfer_messages.hpp"
 #include "faults/sim/cluster/cluster.hpp"
 #include "pbft/messages.hpp"
 

@@ -2,7 +2,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "crypto/batch.hpp"
-#include "crypto/merkle.hpp"
+#include "crypto/hash/merkle.hpp"
 #include "faults/sim/cluster/cluster.hpp"
 #include "pbft/messages.hpp"
 #include "store/memory_disk.hpp"

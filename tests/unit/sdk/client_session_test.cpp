@@ -5,7 +5,7 @@
 #include <boost/test/unit_test.hpp>
 #include <fstream>
 
-#include "core/sessions.hpp"
+#include "core/sessions/sessions.hpp"
 #include "sdk/client/private_numbers.hpp"
 #include "sdk/client/request_numbers.hpp"
 #include "tests/support/client_rig.hpp"

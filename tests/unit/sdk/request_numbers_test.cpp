@@ -14,7 +14,7 @@
 #include <mutex>
 #include <thread>
 
-#include "core/sessions.hpp"
+#include "core/sessions/sessions.hpp"
 #include "tests/support/scratch.hpp"
 
 namespace breakwater::request_numbers_test {

@@ -4,7 +4,7 @@
 #include <boost/test/unit_test.hpp>
 #include <map>
 
-#include "core/sessions.hpp"
+#include "core/sessions/sessions.hpp"
 #include "crypto/batch.hpp"
 
 namespace breakwater::admission_queue_test {

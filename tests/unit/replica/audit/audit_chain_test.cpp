@@ -1,7 +1,7 @@
 // The audit of a group that changed: each slot and each signature counts only in its own configuration.
 #include <boost/test/unit_test.hpp>
 
-#include "replica/audit/store_report.hpp"
+#include "sdk/audit/store_report.hpp"
 #include "tests/support/chain_rig.hpp"
 
 namespace breakwater::audit::audit_chain_test {

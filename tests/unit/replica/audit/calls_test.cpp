@@ -1,5 +1,5 @@
 // The model of calls must object to wrong outcomes of the call table, and to nothing else.
-#include "replica/audit/models/calls.hpp"
+#include "sdk/audit/models/calls.hpp"
 
 #include <boost/test/unit_test.hpp>
 

@@ -1,10 +1,10 @@
 // A checkpoint as a portable file: what it holds, who believes it, and what a store made of it may do.
-#include "replica/audit/checkpoint_file.hpp"
+#include "sdk/audit/export/checkpoint_file.hpp"
 
 #include <boost/test/unit_test.hpp>
 
-#include "replica/audit/store_report.hpp"
 #include "replica/leaf_keys.hpp"
+#include "sdk/audit/store_report.hpp"
 #include "store/content_check.hpp"
 #include "store/lmdb/lmdb_disk.hpp"
 #include "tests/support/chain_rig.hpp"

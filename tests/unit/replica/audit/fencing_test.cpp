@@ -1,5 +1,5 @@
 // The model of who may write must object to each violation that it covers, and to nothing else.
-#include "replica/audit/models/fencing.hpp"
+#include "sdk/audit/models/fencing.hpp"
 #include "booking/results.hpp"
 
 #include <boost/test/unit_test.hpp>

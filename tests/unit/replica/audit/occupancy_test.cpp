@@ -1,5 +1,5 @@
 // Who has which suite, by the results alone.
-#include "replica/audit/models/occupancy.hpp"
+#include "sdk/audit/models/occupancy.hpp"
 
 #include <boost/test/data/monomorphic.hpp>
 #include <boost/test/data/test_case.hpp>

@@ -1,5 +1,5 @@
 // The model of who may change what must object to wrong results of the machine, and to nothing else.
-#include "replica/audit/models/permissions.hpp"
+#include "sdk/audit/models/permissions.hpp"
 #include "booking/limits.hpp"
 #include "booking/results.hpp"
 

@@ -1,7 +1,7 @@
 // One replay for several stores.
 #include <boost/test/unit_test.hpp>
 
-#include "replica/audit/history.hpp"
+#include "sdk/audit/history.hpp"
 #include "tests/support/audit_rig.hpp"
 
 namespace breakwater::audit::replay_test {

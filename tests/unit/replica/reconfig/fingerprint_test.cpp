@@ -4,7 +4,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "crypto/batch.hpp"
-#include "crypto/digest.hpp"
+#include "crypto/hash/digest.hpp"
 #include "replica/reconfig/messages.hpp"
 
 namespace breakwater::fingerprint_test {

@@ -2,8 +2,8 @@
 #include <boost/test/unit_test.hpp>
 
 #include "pbft/journal_records.hpp"
-#include "replica/audit/checkpoint_file.hpp"
-#include "replica/audit/store_report.hpp"
+#include "sdk/audit/export/checkpoint_file.hpp"
+#include "sdk/audit/store_report.hpp"
 #include "sdk/verify/proofs.hpp"
 #include "tests/support/chain_rig.hpp"
 

@@ -1,0 +1,43 @@
+// Finds how a stay fits into a class with the fewest changes of suite.
+#pragma once
+
+#include <expected>
+#include <span>
+
+#include "booking/inventory/inventory.hpp"
+
+namespace breakwater::booking {
+
+// It goes through the voyages in order. A guest keeps a suite while that is free, and then takes the one that stays
+// free longest. No other choice needs fewer changes, by the exchange argument for Belady's rule ("A Study of
+// Replacement Algorithms for a Virtual-Storage Computer", 1966). Among equals, it takes the lowest suite.
+class SplitSearch {
+ public:
+  // The suites in `own` count as free. All arguments must outlive the search, and the inventory must not change. It
+  // takes its cost from `work_left`.
+  SplitSearch(const Inventory& inventory, const ClassLegs& classes, const Legs& own, std::uint64_t& work_left);
+
+  // Returns a split for all of these bookings, or else sold_out or too_much_at_once. Call it once.
+  std::expected<SplitView, Reason> find(std::span<const BookingId> ids);
+
+ private:
+  // Here and below, a voyage is a position in `classes_`.
+  struct Run {
+    std::string_view suite;
+    std::size_t end = 0;  // the first voyage on which the suite is not free
+  };
+
+  std::optional<std::string_view> lowest_free(std::size_t at, std::string_view from) const;
+  Run longest_run(std::size_t begin);
+  bool take_step();
+
+  const Inventory& inventory_;
+  const ClassLegs& classes_;
+  std::vector<std::optional<std::uint32_t>> own_places_;  // for each voyage
+  std::vector<Run> runs_;                                 // the present one of each booking
+  std::uint64_t& work_left_;
+  std::uint64_t steps_ = 0;
+  bool is_out_of_work_ = false;
+};
+
+}  // namespace breakwater::booking

@@ -1,0 +1,27 @@
+#include "booking/inventory/suite_search.hpp"
+
+namespace breakwater::booking {
+
+std::expected<Legs, Reason> SuiteSearch::next() {
+  Legs legs(classes_.size());
+  std::optional<std::string_view> candidate;
+  for (std::size_t i = 0, agreeing = 0; agreeing < legs.size(); i = i + 1 < legs.size() ? i + 1 : 0) {
+    if (candidate && ++steps_ % kSearchStepsPerWork == 0) {
+      if (work_left_ == 0) return std::unexpected(Reason::too_much_at_once);
+      --work_left_;
+    }
+    const Voyage& voyage = inventory_.voyage(classes_[i].voyage);
+    const SuiteClass& suite_class = voyage.suite_class(classes_[i].suite_class);
+    const std::optional<std::uint32_t> place =
+        suite_class.free.lowest_from(candidate ? voyage.place_of(classes_[i].suite_class, *candidate) : place_);
+    if (!place) return std::unexpected(Reason::sold_out);
+    legs[i] = {classes_[i].voyage, suite_class.suites[*place]};
+    const std::string_view name = voyage.suite_name(legs[i].suite);
+    agreeing = name == candidate ? agreeing + 1 : 1;
+    candidate = name;
+  }
+  place_ = inventory_.suite(legs.front()).place + 1;
+  return legs;
+}
+
+}  // namespace breakwater::booking

@@ -1,0 +1,29 @@
+// Finds the suites of a class that are free on all of several voyages.
+#pragma once
+
+#include <expected>
+
+#include "booking/inventory/inventory.hpp"
+
+namespace breakwater::booking {
+
+// Voyages may have different suites, so it compares names. The voyages take turns: each skips to its lowest free suite
+// that is not below the candidate, until all agree (Veldhuizen, "Leapfrog Triejoin", ICDT 2014, §3.1).
+class SuiteSearch {
+ public:
+  // All arguments must outlive the search, and the inventory must not change. It takes its cost from `work_left`.
+  SuiteSearch(const Inventory& inventory, const ClassLegs& classes, std::uint64_t& work_left)
+      : inventory_(inventory), classes_(classes), work_left_(work_left) {}
+
+  // Returns the next such suite in natural order, or else sold_out or too_much_at_once.
+  std::expected<Legs, Reason> next();
+
+ private:
+  const Inventory& inventory_;
+  const ClassLegs& classes_;
+  std::uint64_t& work_left_;
+  std::uint64_t steps_ = 0;
+  std::uint32_t place_ = 0;  // on the first voyage; all suites before it are done
+};
+
+}  // namespace breakwater::booking

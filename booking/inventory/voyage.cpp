@@ -1,0 +1,116 @@
+#include "booking/inventory/voyage.hpp"
+
+#include <algorithm>
+#include <numeric>
+
+#include "booking/names.hpp"
+#include "core/assert.hpp"
+
+namespace breakwater::booking {
+
+std::optional<std::uint32_t> Voyage::find_class(std::string_view name) const {
+  constexpr std::size_t kFewClasses = 8;  // then it is faster to compare them all, and the caller reads one next
+  for (std::uint32_t position = 0; position < std::min(classes_.size(), kFewClasses); ++position) {
+    if (classes_[position].name == name) return position;
+  }
+  const auto found = class_at_.find(name);
+  return found == class_at_.end() ? std::nullopt : std::optional(found->second);
+}
+
+std::string_view Voyage::suite_name(SuiteIndex index) const {
+  const std::uint32_t begin = index == 0 ? 0 : suites_[index - 1].name_end;
+  return std::string_view(names_).substr(begin, suites_[index].name_end - begin);
+}
+
+std::optional<SuiteIndex> Voyage::find_suite(std::string_view name) const {
+  const std::uint32_t place = place_in(by_name_, name);
+  if (place == by_name_.size() || suite_name(by_name_[place]) != name) return std::nullopt;
+  return by_name_[place];
+}
+
+std::uint32_t Voyage::place_in(const SuiteList& list, std::string_view name) const {
+  const auto name_at = [this](SuiteIndex index) { return suite_name(index); };
+  return static_cast<std::uint32_t>(std::ranges::lower_bound(list, name, NaturalLess{}, name_at) - list.begin());
+}
+
+bool Voyage::add_suites(const std::string& class_name, const std::vector<std::string>& names) {
+  const auto is_out_of_order = [](const std::string& a, const std::string& b) { return !NaturalLess()(a, b); };
+  const auto is_known = [this](const std::string& name) { return find_suite(name).has_value(); };
+  if (names.empty() || size() + names.size() > kMaxSuitesPerVoyage ||
+      std::ranges::adjacent_find(names, is_out_of_order) != names.end() || std::ranges::any_of(names, is_known))
+    return false;
+  const auto [entry, is_new] = class_at_.emplace(class_name, static_cast<std::uint32_t>(classes_.size()));
+  if (is_new) classes_.emplace_back().name = class_name;
+  const SuiteIndex first_new = size();
+  suites_.reserve(size() + names.size());
+  for (const std::string& name : names) {
+    names_ += name;
+    suites_.push_back({.name_end = static_cast<std::uint32_t>(names_.size()),
+                       .suite_class = static_cast<std::uint16_t>(entry->second)});
+  }
+  names_.shrink_to_fit();
+  merge_into(by_name_, first_new);
+  SuiteList& members = classes_[entry->second].suites;
+  for (std::uint32_t place = merge_into(members, first_new); place < members.size(); ++place) {
+    suites_[members[place]].place = place % (1u << 15);
+    update_free_set(suites_[members[place]]);
+  }
+  return true;
+}
+
+// Adds the suites from `first_new` on. Returns the first place that changes.
+std::uint32_t Voyage::merge_into(SuiteList& list, SuiteIndex first_new) const {
+  const std::uint32_t place = place_in(list, suite_name(first_new));
+  const SuiteList later(list.begin() + place, list.end());
+  SuiteList added(size() - first_new);
+  std::iota(added.begin(), added.end(), static_cast<std::uint16_t>(first_new));
+  list.resize(list.size() + added.size());
+  std::ranges::merge(later, added, list.begin() + place,
+                     [this](SuiteIndex a, SuiteIndex b) { return NaturalLess()(suite_name(a), suite_name(b)); });
+  return place;
+}
+
+void Voyage::occupy(SuiteIndex index, BookingRow booking) {
+  Suite& suite = suites_[index];
+  BW_ASSERT(!suite.is_taken());
+  suite.booking = booking;
+  update_free_set(suite);
+}
+
+void Voyage::vacate(SuiteIndex index) {
+  suites_[index].booking = StateTable::kNoRow;
+  update_free_set(suites_[index]);
+}
+
+void Voyage::set_closed(SuiteIndex index, bool is_closed) {
+  suites_[index].is_closed = is_closed;
+  update_free_set(suites_[index]);
+}
+
+void Voyage::update_free_set(const Suite& suite) {
+  FreeSuites& free = classes_[suite.suite_class].free;
+  if (suite.is_taken() || suite.is_closed) free.erase(suite.place);
+  else free.insert(suite.place);
+}
+
+void Voyage::join_waitlist(std::uint32_t position, const Waiter& waiter) {
+  std::vector<Waiter>& waitlist = classes_[position].waitlist;
+  waitlist.insert(std::ranges::lower_bound(waitlist, waiter), waiter);
+  ++waiting_;
+}
+
+void Voyage::leave_waitlist(std::uint32_t position, const Waiter& waiter) {
+  std::vector<Waiter>& waitlist = classes_[position].waitlist;
+  const auto place = std::ranges::lower_bound(waitlist, waiter);
+  BW_ASSERT(place != waitlist.end() && *place == waiter);
+  waitlist.erase(place);
+  --waiting_;
+}
+
+void Voyage::drop_first_waiters(std::uint32_t position, std::size_t count) {
+  std::vector<Waiter>& waitlist = classes_[position].waitlist;
+  waitlist.erase(waitlist.begin(), waitlist.begin() + static_cast<std::ptrdiff_t>(count));
+  waiting_ -= count;
+}
+
+}  // namespace breakwater::booking

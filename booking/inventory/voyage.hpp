@@ -1,0 +1,93 @@
+// The suites and classes of one voyage, with their bookings and waitlists.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "booking/inventory/free_suites.hpp"
+#include "booking/limits.hpp"
+#include "breakwater/booking_results.hpp"
+#include "breakwater/state_table.hpp"
+
+namespace breakwater::booking {
+
+// Suites are numbered in the order in which they were added, and so are classes. That is the same on all replicas.
+using SuiteIndex = std::uint32_t;
+using SuiteList = std::vector<std::uint16_t>;
+static_assert(kMaxSuitesPerVoyage < 1 << 15);
+
+using BookingRow = StateTable::Row;
+
+struct Suite {
+  std::uint32_t name_end;  // in the names of its voyage
+  BookingRow booking = StateTable::kNoRow;
+  std::uint16_t suite_class;     // position in the voyage
+  std::uint16_t place : 15 = 0;  // among the suites of its class
+  bool is_closed : 1 = false;
+
+  bool is_taken() const { return booking != StateTable::kNoRow; }
+};
+
+struct Waiter {
+  std::uint64_t ticket;
+  BookingId booking;
+  auto operator<=>(const Waiter&) const = default;
+};
+
+struct SuiteClass {
+  std::string name;
+  SuiteList suites;              // in natural order of their names
+  FreeSuites free;               // positions in `suites` that are neither taken nor closed
+  std::vector<Waiter> waitlist;  // by ticket; empty while a suite is free
+};
+
+// A suite takes 16 bytes and its name. One thread. References and views are valid until suites are added.
+class Voyage {
+ public:
+  explicit Voyage(std::string name) : name_(std::move(name)) {}
+
+  const std::string& name() const { return name_; }
+  const std::map<std::string, std::uint32_t, std::less<>>& classes() const { return class_at_; }  // positions
+  const SuiteClass& suite_class(std::uint32_t position) const { return classes_[position]; }
+  std::optional<std::uint32_t> find_class(std::string_view name) const;        // its position
+  SuiteIndex size() const { return static_cast<SuiteIndex>(suites_.size()); }  // suites of all classes
+  const Suite& suite(SuiteIndex index) const { return suites_[index]; }
+  std::string_view suite_name(SuiteIndex index) const;
+  std::optional<SuiteIndex> find_suite(std::string_view name) const;
+  // The place in that class of the first suite whose name is not below `name`.
+  std::uint32_t place_of(std::uint32_t position, std::string_view name) const {
+    return place_in(classes_[position].suites, name);
+  }
+
+  // Adds the class too, if it is new. Returns false, and changes nothing, unless the names are new, in natural order,
+  // and at least one, and the voyage has room for them.
+  bool add_suites(const std::string& suite_class, const std::vector<std::string>& names);
+
+  // The caller guarantees that the suite is free.
+  void occupy(SuiteIndex index, BookingRow booking);
+  void vacate(SuiteIndex index);
+  void set_closed(SuiteIndex index, bool is_closed);
+
+  std::size_t waiting() const { return waiting_; }  // in all classes
+  void join_waitlist(std::uint32_t position, const Waiter& waiter);
+  void leave_waitlist(std::uint32_t position, const Waiter& waiter);
+  void drop_first_waiters(std::uint32_t position, std::size_t count);
+
+ private:
+  std::uint32_t place_in(const SuiteList& list, std::string_view name) const;
+  std::uint32_t merge_into(SuiteList& list, SuiteIndex first_new) const;
+  void update_free_set(const Suite& suite);
+
+  std::string name_;
+  std::vector<SuiteClass> classes_;
+  std::vector<Suite> suites_;
+  std::string names_;  // of the suites, one after the other
+  SuiteList by_name_;  // in natural order
+  std::map<std::string, std::uint32_t, std::less<>> class_at_;
+  std::size_t waiting_ = 0;
+};
+
+}  // namespace breakwater::booking

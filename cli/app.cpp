@@ -1,0 +1,234 @@
+#include "cli/app.hpp"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <poll.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cmath>
+#include <csignal>
+#include <cstdlib>
+#include <iostream>
+
+#include "app/admin/interrupts.hpp"
+#include "app/node/monitoring/systemd.hpp"
+#include "app/node/os/scheduling.hpp"
+#include "breakwater/version.hpp"
+#include "cli/commands/commands.hpp"
+#include "core/text/printable.hpp"
+#include "replica/command_failure.hpp"
+#include "sdk/config/cluster_config.hpp"
+#include "sdk/config/cluster_dir.hpp"
+#include "store/files/system_errors.hpp"
+#include "store/layout.hpp"
+
+namespace breakwater::cli {
+
+namespace {
+
+constexpr const char* kQuickStart = R"(Breakwater: a Byzantine-fault-tolerant booking authority.
+
+  breakwater start --detach                               start four replicas on this machine
+  breakwater book --as operator open --voyage V1 --class C --suites 12
+  breakwater book reserve --voyage V1 --class C --booking 8841
+  breakwater status                                       show the group's state
+  breakwater doctor                                       find what is wrong, and how to fix it
+  breakwater audit                                        check every store
+  breakwater stop
+
+With a replica that lies:
+
+  breakwater init --dir trial --fault-injection
+  breakwater start --dir trial --detach --byzantine 0=equivocate
+
+What Byzantine tolerance costs on this machine:
+
+  breakwater bench
+
+'breakwater --help' lists all commands; each has its own --help.
+)";
+
+std::string one_line(std::string text) {
+  while (!text.empty() && text.back() == '\n') text.pop_back();
+  for (char& c : text) {
+    if (c == '\n') c = ' ';
+  }
+  return printable(std::move(text));
+}
+
+int fail_with(const std::string& line) {
+  if (is_stderr_journal()) std::cerr << journal_prefix(Severity::error);
+  std::cerr << "breakwater: " << one_line(line) << "\n";
+  return kUserError;
+}
+
+// If a standard descriptor stayed closed, the next file opened (perhaps a store) would get its number, and the log
+// would go into that file. Writes to these placeholders fail, as they do on a closed descriptor.
+void occupy_standard_descriptors() {
+  for (int fd = ::open("/dev/null", O_RDONLY); fd >= 0; fd = ::open("/dev/null", O_RDONLY)) {
+    if (fd <= STDERR_FILENO) continue;
+    ::close(fd);
+    return;
+  }
+}
+
+// A name also stands for the commands under it.
+constexpr std::string_view kWithoutCluster[] = {"scenario",     "contrast",   "sim",   "bench compare",
+                                                "bench export", "completion", "manual"};
+constexpr std::string_view kWaitingForGroup[] = {
+    "start",         "stop",          "replica",     "status",        "doctor",       "health",      "gateway",
+    "group show",    "group change",  "group lead",  "group approve", "group cancel", "client list", "client add",
+    "client rotate", "client revoke", "book",        "send",          "changes",      "replay",      "load",
+    "bench",         "fault set",     "fault clear", "fault reset",   "links",        "store export"};
+
+// Every command takes the global options, and none may ignore one silently.
+void apply_global_options(const GlobalOptions& options, const std::string& command) {
+  const auto names_it = [&](std::string_view name) { return (command + " ").starts_with(std::string(name) + " "); };
+  const bool has_no_cluster = std::ranges::any_of(kWithoutCluster, names_it);
+  if (has_no_cluster) options.note_unused_dir(fmt::format("'{}' does not work on an existing cluster", command));
+  if (names_it("scenario search")) return;  // it ends by itself after --timeout, with the best that it has found
+  if (has_no_cluster || std::ranges::none_of(kWaitingForGroup, names_it)) options.limit_duration();
+}
+
+void add_commands(Subcommand app, GlobalOptions& options) {
+  app.add_option("--dir", options.dir, "the cluster directory (default: $BREAKWATER_DIR, then ./cluster)")
+      .not_empty("must name a directory");
+  app.add_flag("--json", options.json, "print one JSON document on one line of stdout");
+  app.add_option("--timeout", options.timeout_s,
+                 "how many seconds to wait for the group; a command that needs no group stops after so many")
+      .range(0.001, 1e6);
+  app.has_version(fmt::format("breakwater {} (commit {}, rules up to {}, store format {})", version(), source_commit(),
+                              options.program.latest_rules, kStoreFormat));
+  add_init_command(app, options);
+  add_start_command(app, options);
+  add_stop_command(app, options);
+  add_replica_command(app, options);
+  add_status_command(app, options);
+  add_doctor_command(app, options);
+  add_health_command(app, options);
+  app.list_under("Run a cluster");
+  if (options.program.books()) {
+    add_book_command(app, options);
+    add_changes_command(app, options);
+    add_replay_command(app, options);
+    add_load_command(app, options);
+  } else {
+    add_send_command(app, options);
+  }
+  add_gateway_command(app, options);
+  app.list_under("Use it");
+  add_group_commands(app, options);
+  add_client_command(app, options);
+  add_store_command(app, options);
+  app.list_under("Change and repair it");
+  add_log_command(app, options);
+  add_audit_command(app, options);
+  add_evidence_command(app, options);
+  add_receipt_command(app, options);
+  app.list_under("Check what it decided");
+  add_fault_command(app, options);
+  add_links_command(app, options);
+  add_sim_command(app, options);
+  if (options.program.books()) {
+    add_scenario_command(app, options);
+    add_contrast_command(app, options);
+    add_bench_command(app, options);
+  }
+  app.list_under("Attack and measure");
+  add_help_commands(app, options);
+  app.list_under("Set up your shell");
+}
+
+// As `head` does when it has seen enough.
+bool has_reader_of_stdout_gone() {
+  pollfd out{STDOUT_FILENO, 0, 0};
+  return ::poll(&out, 1, 0) > 0 && (out.revents & (POLLERR | POLLHUP)) != 0;
+}
+
+}  // namespace
+
+std::filesystem::path GlobalOptions::cluster() const {
+  const char* const variable = std::getenv("BREAKWATER_DIR");
+  const std::string given = !dir.empty() ? dir : variable != nullptr && *variable != 0 ? variable : "cluster";
+  std::filesystem::path path = std::filesystem::absolute(given).lexically_normal();
+  const std::filesystem::path file = path / "cluster.toml";
+  std::error_code unreadable;
+  if (is_service_checked_ || !std::filesystem::is_regular_file(file, unreadable)) return path;
+  if (const auto config =
+          load_cluster_config(file)) {  // otherwise the command reports the fault when it reads the file
+    expect_own_service(*config, file);
+    is_service_checked_ = true;
+  }
+  return path;
+}
+
+void GlobalOptions::expect_own_service(const ClusterConfig& config, const std::filesystem::path& file) const {
+  if (config.service == program.service) return;
+  throw UserError(
+      fmt::format("{} belongs to the service '{}', but this program runs '{}'; use the program that made that cluster, "
+                  "or name another cluster",
+                  file.string(), config.service, program.service));
+}
+
+std::filesystem::path GlobalOptions::roster(const std::string& given) const {
+  if (given.empty()) return cluster() / "cluster.toml";
+  std::error_code missing;
+  if (std::filesystem::exists(given, missing) &&
+      !std::filesystem::equivalent(given, std::filesystem::path(dir) / "cluster.toml", missing))
+    note_unused_dir("--roster names the public keys");
+  return given;
+}
+
+void GlobalOptions::note_unused_dir(const std::string& reason) const {
+  if (!dir.empty()) std::cerr << "breakwater: --dir is not used, because " << reason << "\n";
+}
+
+void GlobalOptions::limit_duration() const {
+  if (!timeout_s) return;
+  interrupt_after(timeout_or(0),
+                  fmt::format("breakwater: stopping after --timeout {} s; give a longer one, or none\n", *timeout_s),
+                  kUnknown);
+}
+
+std::chrono::milliseconds GlobalOptions::timeout_or(double seconds) const {
+  return std::chrono::milliseconds(std::llround(timeout_s.value_or(seconds) * 1000));
+}
+
+}  // namespace breakwater::cli
+
+int breakwater::run(int argc, char** argv, const Program& program) {
+  using namespace cli;
+  occupy_standard_descriptors();
+  std::signal(SIGXFSZ, SIG_IGN);  // report a file size limit as a full disk
+  std::signal(SIGCHLD, SIG_DFL);  // if the caller ignores this signal, the exit codes of children are lost
+  allow_many_connections();
+  if (argc == 1) {
+    std::cout << (program.books() ? kQuickStart
+                                  : "Try: start --detach, send COMMAND, audit, stop. --help lists all commands.\n");
+    return kDone;
+  }
+  GlobalOptions options;
+  options.program = program;
+  if (!program.books()) options.program_name = argv[0];
+  int exit_code = kDone;
+  try {
+    if (const auto failure = start_crypto()) throw *failure;
+    exit_code = run_command_line(
+        argc, argv, [&](Subcommand app) { add_commands(app, options); },
+        [&](const std::string& command) { apply_global_options(options, command); });
+  } catch (const UserError& error) {
+    return fail_with(error.what());
+  } catch (const std::system_error& error) {  // about a file, or a thread
+    return fail_with(fmt::format("{}; {}", error.what(), fix_for_errno(error.code().value(), "check that path")));
+  } catch (const CommandFailure& failure) {
+    return fail_with(failure.what());
+  } catch (const std::bad_alloc&) {
+    return fail_with(fmt::format("there is not enough memory for this command; {}", fix_for_errno(ENOMEM)));
+  }
+  std::cout.flush();
+  if (std::cout.good() || has_reader_of_stdout_gone()) return exit_code;
+  std::cerr << "breakwater: " << (exit_code == kDone ? "the command succeeded, but its" : "the")
+            << " output could not be written; free space at its destination\n";
+  return exit_code == kDone ? kUnknown : exit_code;
+}

@@ -1,0 +1,327 @@
+#include "cli/booking_request.hpp"
+
+#include <fmt/format.h>
+#include <iostream>
+#include <variant>
+
+#include "app/admin/health/group_status.hpp"
+#include "app/admin/interrupts.hpp"
+#include "booking/command_kind.hpp"
+#include "booking/limits.hpp"
+#include "booking/results.hpp"
+#include "cli/output/output.hpp"
+#include "cli/receipt_writer.hpp"
+#include "core/text/plural.hpp"
+#include "sdk/verify/proofs.hpp"
+
+namespace breakwater::cli {
+
+namespace {
+
+constexpr auto kProcessCheckDelay = std::chrono::milliseconds(300);  // without an answer by then, check the processes
+
+// What is known about a request after the wait.
+struct Answer : SendResult {
+  std::optional<booking::Result> result;  // what the group decided, if that is known
+};
+
+std::optional<booking::Result> result_of(const Outcome& outcome) {
+  if (outcome.status != ReplyStatus::executed || outcome.results.size() != 1) return std::nullopt;
+  return booking::decode_result(outcome.results[0]);
+}
+
+Answer ask(const ClusterDir& cluster, ClusterClient& client, const booking::Command& command,
+           ClientProxy::Clock::duration timeout) {
+  const SendResult send_result = send_and_wait(cluster, client, booking::encode(command), timeout);
+  return {send_result, send_result.outcome ? result_of(*send_result.outcome) : std::nullopt};
+}
+
+// The outcome is that of the last page, with the time of all.
+Answer ask_for_all_pages(const ClusterDir& cluster, ClusterClient& client, const booking::Show& show,
+                         ClientProxy::Clock::duration timeout) {
+  Answer answer;
+  std::chrono::microseconds latency{};
+  answer.result = booking::show_all_pages(show, [&](const booking::Show& page) {
+    answer = ask(cluster, client, page, timeout - latency);
+    if (answer.outcome) latency = answer.outcome->latency += latency;
+    return answer.result;
+  });
+  return answer;
+}
+
+// The flags of `book show` that tell whether a command happened. Empty if the command only reads.
+std::string show_flags_for(const booking::Command& command) {
+  const std::string name(booking::describe_kind(command).shown_by);
+  if (name.empty()) return "";
+  const auto* party = std::get_if<booking::Party>(&command);
+  const Json value = party != nullptr ? Json(party->bookings.front()) : command_json(command)[name];
+  if (value.is_null()) return "--" + name;
+  return fmt::format("--{} {}", name, shell_word(value.is_string() ? value.get<std::string>() : value.dump()));
+}
+
+std::string why_not_sent(const ClusterDir& cluster, const std::string& as, std::size_t answering) {
+  const Quorums quorums = cluster.quorums();
+  const std::string status = command_for(cluster.dir, "status");
+  if (is_stopped(cluster)) return "no replica runs; start them with: " + start_command(cluster);
+  if (answering == 0) return "no replica answered in time (after a restore, take the new cluster.toml); see " + status;
+  if (answering < quorums.quorum) {
+    return fmt::format("only {} of {} replicas answered in time, and a quorum needs {}; see {}", answering, quorums.n,
+                       quorums.quorum, status);
+  }
+  return fmt::format(
+      "time ran out; if another process books as {} and waits for an answer, book as another client (--as)", as);
+}
+
+std::string why_unknown(const Answer& answer, const Quorums& quorums) {
+  if (!answer.outcome) return "interrupted";
+  if (answer.outcome->status == ReplyStatus::expired) {
+    return fmt::format("the group has forgotten the outcome of request {}", answer.outcome->number.value);
+  }
+  if (answer.outcome->status == ReplyStatus::key_refused) return "this client was revoked, or has new keys";
+  if (answer.outcome->status) return "this program does not understand the answer";
+  if (quorums.weak == 1) return "no replica answered in time";
+  return fmt::format("fewer than {} replicas agreed in time", quorums.weak);
+}
+
+// Tells the user what is known and what to do next, in at most two lines.
+std::string unknown_outcome_text(const ClusterDir& cluster, const std::string& as, const Answer& answer,
+                                 std::size_t answering, const booking::Command& command) {
+  if (!answer.is_sent()) {
+    const std::string why = was_interrupted() ? "interrupted" : why_not_sent(cluster, as, answering);
+    return "not sent, nothing has happened: " + why;
+  }
+  const std::string why = "unknown: " + why_unknown(answer, cluster.quorums());
+  const std::string question = show_flags_for(command);
+  if (question.empty()) return why + "; ask again";
+  return fmt::format("{}; it may have happened, or may still happen\n  ask with: {} show {}", why,
+                     command_for(cluster.dir, "book --as " + shell_word(as)), question);
+}
+
+Json answer_json(const Answer& answer, const std::string& client, const Clients& clients) {
+  const Outcome outcome = answer.outcome.value_or(Outcome{});
+  Json replies = Json::array();
+  for (const ReplicaId id : outcome.replicas) replies.push_back(id.value);
+  Json json = {{"outcome", "unknown"},
+               {"reason", nullptr},
+               {"sequence", answer.result ? Json(outcome.sequence.value) : Json(nullptr)},
+               {"view", outcome.view.value},
+               {"client", client},
+               {"request", answer.sent.value},
+               {"result", nullptr},
+               {"replies", std::move(replies)},
+               {"sent", answer.is_sent()}};
+  if (answer.result) json.update(outcome_json(*answer.result, clients));
+  return json;
+}
+
+std::string view_text(const booking::ShardView& view) {
+  return fmt::format("shard {}, {}, epoch {}", view.shard, view.owner ? "owner " + *view.owner : "no owner",
+                     view.epoch);
+}
+
+std::string view_text(const booking::JobView& view) {
+  const std::string job = fmt::format("job {}, ", view.job);
+  if (view.lease) {
+    return fmt::format("{}token {}, held by {} until {}", job, view.token, view.lease->candidate,
+                       utc_text(view.lease->expires_us));
+  }
+  return job + (view.token == 0 ? "never held" : fmt::format("free, last token {}", view.token));
+}
+
+std::string view_text(const booking::EpochView& view) { return fmt::format("epoch {}", view.epoch); }
+
+std::string booking_line(const booking::BookingView& view) {
+  const std::string voyages =
+      view.voyages.size() == 1 ? "voyage " + view.voyages[0] : "voyages " + voyages_text(view.voyages);
+  const std::string line = fmt::format("booking {}, {}, suite {}", view.booking, voyages, view.suite);
+  const bool is_held = view.state == booking::SuiteState::held && view.hold_expires_us;
+  return is_held ? fmt::format("{}, held until {}", line, utc_text(*view.hold_expires_us)) : line;
+}
+
+std::string view_text(const booking::BookingView& view) { return booking_line(view) + voyage_lines(view.voyages); }
+
+std::string view_text(const booking::OpenView& view) {
+  return fmt::format("{} of class {} on voyage {}", plural(view.suites, "suite"), view.suite_class, view.voyage);
+}
+
+std::string view_text(const booking::VoyageView& view) {
+  std::string lines = "voyage " + view.voyage;
+  for (const booking::SuiteView& s : view.suites) {
+    lines += fmt::format("\n  {}  {}", s.suite, name_of(s.state));
+    if (s.booking) lines += fmt::format("  {}", *s.booking);
+  }
+  if (view.has_more)
+    lines += "\n  more suites follow; to see them, add --after " + shell_word(view.suites.back().suite);
+  return lines;
+}
+
+std::string view_text(const booking::PartyView& view) {
+  std::string lines = fmt::format("a party of {}", view.bookings.size());
+  for (const booking::BookingView& booking : view.bookings) lines += "\n  " + booking_line(booking);
+  return view.bookings.empty() ? lines : lines + voyage_lines(view.bookings.front().voyages);
+}
+
+std::string view_text(const booking::WaitView& view) {
+  return fmt::format("booking {}, voyage {}, place {} on the waitlist of class {}", view.booking, view.voyage,
+                     view.place, view.suite_class);
+}
+
+std::string view_text(const booking::ClosedView& view) {
+  return fmt::format("voyage {} is closed; {} had a suite on it", view.voyage, plural(view.bookings, "booking"));
+}
+
+// Only refusals have these.
+std::string view_text(std::monostate) { return ""; }
+std::string view_text(const booking::ClassesView&) { return ""; }
+std::string view_text(const booking::SplitView& view) {
+  std::string lines;
+  for (const auto& [booking, suite, voyages] : view.parts)
+    lines +=
+        fmt::format("\n  booking {}: suite {} on {}{}", booking, suite, voyages_text(voyages), voyage_lines(voyages));
+  return lines;
+}
+
+std::string result_text(const booking::Result& result) {
+  return std::visit([](const auto& view) { return view_text(view); }, result.view);
+}
+
+// `show` also tells the state and the owner of a booking.
+std::string shown_text(const booking::Result& result, const Clients& clients) {
+  if (const auto* view = std::get_if<booking::WaitView>(&result.view))
+    return fmt::format("{}, owner {}", view_text(*view), audit::client_name(clients, view->owner));
+  const auto* view = std::get_if<booking::BookingView>(&result.view);
+  if (view == nullptr) return result_text(result);
+  const std::string state = view->state == booking::SuiteState::held ? "" : fmt::format(", {}", name_of(view->state));
+  return fmt::format("{}{}, owner {}{}", booking_line(*view), state, audit::client_name(clients, view->owner),
+                     voyage_lines(view->voyages));
+}
+
+std::string agreement(const Outcome& outcome) {
+  if (outcome.replicas.size() == 1) return fmt::format("replica {} answered", outcome.replicas[0].value);
+  return fmt::format("{} replicas agree", outcome.replicas.size());
+}
+
+// Describes the limits of a command, because the group only answers "malformed".
+std::string limits_of(const booking::Command& command, const ClusterDir& cluster) {
+  std::string names = fmt::format("a name has 1 to {} bytes", booking::kMaxNameBytes);
+  if (booking::describe_kind(command).since_rules > cluster.config.rules)
+    return "this command needs later rules; upgrade the programs, and run 'breakwater group change --rules latest'";
+  if (std::holds_alternative<booking::Open>(command) || std::holds_alternative<booking::Extend>(command)) {
+    return fmt::format(
+        "a class has 1 to {} suites, a voyage {}; --names takes {} at a time, each unique in its voyage; {}",
+        booking::kMaxSuitesPerClass, booking::kMaxSuitesPerVoyage, booking::kMaxNamesPerOpen, names);
+  }
+  if (std::holds_alternative<booking::Hold>(command) || std::holds_alternative<booking::Prolong>(command) ||
+      std::holds_alternative<booking::Party>(command)) {
+    return fmt::format("a hold lasts 1 to {} seconds; {}",
+                       cluster.config.protocol.service.get(booking::kMaxHoldSeconds), names);
+  }
+  if (std::holds_alternative<booking::Acquire>(command) || std::holds_alternative<booking::Renew>(command)) {
+    return fmt::format("a lease lasts 1 to {} seconds; {}", booking::kMaxTtlSeconds, names);
+  }
+  return names;
+}
+
+std::string unknown_voyage_hint(const booking::Command& command) {
+  const Json json = command_json(command);
+  if (json.contains("voyages") && json["voyages"].size() > 1)
+    return "at least one of the voyages is not open; if a comma is part of a name, write it as '\\,'";
+  const bool is_list = std::holds_alternative<booking::Wait>(command) && json.value("voyage", "").contains(',');
+  return is_list ? "a booking can wait for one voyage only" : "";
+}
+
+// What to do about a refusal. Empty if the reason says enough.
+std::string hint_for(const booking::Result& result, const booking::Command& command, const ClusterDir& cluster) {
+  using enum booking::Reason;
+  switch (result.reason) {
+    case malformed: return limits_of(command, cluster);
+    case not_permitted:
+      return std::holds_alternative<booking::Open>(command) ? "only an operator opens a voyage; add --as operator" : "";
+    case unknown_voyage: return unknown_voyage_hint(command);
+    case booking_exists:
+      if (std::holds_alternative<std::monostate>(result.view))
+        return "the id belongs to a different booking, or to another client; choose another id";
+      return "it is already exactly that: " + shown_text(result, cluster.config.clients);
+    case no_single_suite:
+      return "it fits only with a change of suite; book each part under an id of its own" + result_text(result);
+    case not_held: return "only a hold can be prolonged; this booking is reserved or confirmed, and does not expire";
+    case hold_is_longer: return "the hold already lasts longer; --ttl counts from now, so give a larger one";
+    case booking_cancelled: return "this id was cancelled a short time ago; choose another id";
+    case too_many_tombstones: return "this client has cancelled too many bookings recently; try again later";
+    default: return "";
+  }
+}
+
+std::string refusal(const booking::Result& result, const booking::Command& command, const ClusterDir& cluster) {
+  std::string line = fmt::format("refused: {}", name_of(result.reason));
+  if (const std::string hint = hint_for(result, command, cluster); !hint.empty()) line += ": " + hint;
+  const auto* has = std::get_if<booking::ClassesView>(&result.view);
+  if (has == nullptr || has->classes.empty()) return line;
+  line += fmt::format(": voyage {} has the class{}", has->voyage, has->count == 1 ? "" : "es");
+  for (const std::string& name : has->classes) line += (name == has->classes.front() ? " " : ", ") + name;
+  const std::size_t others = has->count - has->classes.size();
+  return others == 0 ? line : fmt::format("{} and {} more", line, others);
+}
+
+}  // namespace
+
+SendResult send_and_wait(const ClusterDir& cluster, ClusterClient& client, Bytes command,
+                         ClientProxy::Clock::duration timeout) {
+  SendResult answer;
+  client.submit({std::move(command)}, timeout, [&](const Outcome& outcome) { answer.outcome = outcome; });
+  const ClientProxy::Clock::time_point check_at = ClientProxy::Clock::now() + kProcessCheckDelay;
+  bool has_checked = false;
+  while (!answer.outcome && !was_interrupted()) {
+    pump({&client});
+    answer.sent = std::max(answer.sent, client.client().first_outstanding());
+    if (has_checked || ClientProxy::Clock::now() < check_at) continue;
+    has_checked = true;
+    if (!answer.is_sent() && client.client().announce_replies() == 0 && is_stopped(cluster)) break;
+  }
+  if (answer.outcome) answer.sent = std::max(answer.sent, answer.outcome->number);
+  return answer;
+}
+
+int book(const GlobalOptions& options, const std::string& as, const std::string& receipt_file,
+         const booking::Command& command) {
+  const ClusterDir cluster = open_cluster(options.cluster());
+  if (const std::size_t bytes = booking::encode(command).size(); bytes > kMaxCommandBytes) {
+    throw UserError(fmt::format("this command has {} bytes, but the limit is {}; use shorter names, or fewer at a time",
+                                bytes, kMaxCommandBytes));
+  }
+  catch_interrupts();
+  std::optional<ReceiptWriter> receipt;
+  if (!receipt_file.empty()) receipt.emplace(cluster, receipt_file);
+  ClusterClient client(cluster, as, nullptr, ClusterClient::kOne);
+  if (receipt) receipt->ask(client);
+  const auto* const show = std::get_if<booking::Show>(&command);
+  // A receipt proves the result of one request, so it is for one page.
+  const Answer answer = show != nullptr && !receipt ? ask_for_all_pages(cluster, client, *show, options.timeout_or(30))
+                                                    : ask(cluster, client, command, options.timeout_or(30));
+  if (receipt && answer.outcome) receipt->save(*answer.outcome, client.chain());
+  if (options.json) {
+    Json json = answer_json(answer, as, cluster.config.clients);
+    const auto* has = answer.result ? std::get_if<booking::ClassesView>(&answer.result->view) : nullptr;
+    if (has != nullptr) json["classes"] = has->classes;
+    if (receipt) json["receipt"] = receipt->is_saved() ? Json(receipt->file()) : Json(nullptr);
+    print_json(json);
+  }
+  if (!answer.result) {
+    if (!options.json)
+      std::cout << unknown_outcome_text(cluster, as, answer, client.client().announce_replies(), command) << "\n";
+    return kUnknown;
+  }
+  const booking::Result& result = *answer.result;
+  if (!options.json) {
+    const bool is_show = show != nullptr;
+    if (!result.accepted) std::cout << refusal(result, command, cluster) << "\n";
+    else
+      std::cout << "accepted  " << (is_show ? shown_text(result, cluster.config.clients) : result_text(result)) << "\n";
+    std::cout << "  slot " << answer.outcome->sequence.value << ", " << agreement(*answer.outcome) << ", "
+              << static_cast<double>(answer.outcome->latency.count()) / 1000 << " ms\n";
+  }
+  const int exit_code = result.accepted ? kDone : kRefused;
+  return receipt ? receipt->report(options, exit_code) : exit_code;
+}
+
+}  // namespace breakwater::cli

@@ -1,0 +1,291 @@
+// changes: prints the booking events in order, or keeps a database up to date with them.
+#include <fmt/format.h>
+#include <iostream>
+#include <memory>
+#include <thread>
+
+#include "app/admin/interrupts.hpp"
+#include "app/admin/progress.hpp"
+#include "app/feed/embedded_learner.hpp"
+#include "app/feed/read_model.hpp"
+#include "cli/commands/commands.hpp"
+#include "cli/output/output.hpp"
+#include "sdk/config/cluster_dir.hpp"
+
+namespace breakwater::cli {
+
+namespace {
+
+struct ChangesArguments {
+  std::string after = "0", to, as;
+  bool follow = false, checkpoint = false;
+  bool rebuilds = false;  // we have emptied the database, so refill it from a checkpoint if old events are gone
+};
+
+void print_event(std::string_view line) {
+  const Json event = Json::parse(line, nullptr, false);
+  if (!event.is_object())
+    throw UserError("the follower's journal is damaged; remove 'followers' from the cluster directory");
+  std::cout << (event["id"].is_null() ? "state" : event["id"].get<std::string>()) << "  "
+            << event["type"].get<std::string>();
+  for (const auto& [key, value] : event.items()) {
+    if (value.is_null() || key == "id" || key == "slot" || key == "type" || key.ends_with("voyages")) continue;
+    std::cout << " " << key << "=";
+    if (key == "suites") {
+      std::cout << value.size();
+    } else if (key.ends_with("voyage")) {  // all of them, as the option --voyage takes them
+      const char* comma = "";
+      for (const Json& name : event.at(key + "s")) std::cout << std::exchange(comma, ",") << as_word(name);
+    } else {
+      std::cout << as_word(value);
+    }
+  }
+  std::cout << "\n";
+}
+
+std::optional<feed::ReadModel> open_model(const ClusterDir& cluster, const ChangesArguments& a,
+                                          std::chrono::milliseconds timeout) {
+  if (a.to.empty()) return std::nullopt;
+  return feed::ReadModel(a.to, to_hex(cluster.config.cluster.view()), a.follow ? std::nullopt : std::optional(timeout));
+}
+
+class ChangeReader {
+ public:
+  ChangeReader(const GlobalOptions& options, const ClusterDir& cluster, const ChangesArguments& arguments,
+               feed::EventId after)
+      : options_(options),
+        a_(arguments),
+        cluster_(cluster),
+        at_(after),
+        model_(open_model(cluster, a_, options.timeout_or(30))),
+        learner_(cluster, {model_ ? "database-" + model_->name() : "changes", a_.as, a_.follow}) {
+    if (model_) at_ = {model_->position()};
+  }
+
+  // Returns the exit code, or nothing if the database was emptied, and a new reader must fill it.
+  std::optional<int> run() {
+    try {
+      return read();
+    } catch (const HistoryDiscarded&) {
+      if (!model_)
+        return fail(kRefused,
+                    "the group does not have the history of the earlier events; begin again with --checkpoint");
+      model_->reset(model_name_);
+      if (was_interrupted()) return kUnknown;
+      std::cerr << "breakwater: the database held a history that the group does not have; its tables are rebuilt\n";
+      return std::nullopt;
+    }
+  }
+
+ private:
+  using Clock = std::chrono::steady_clock;
+  struct HistoryDiscarded : std::exception {};
+  static constexpr std::chrono::milliseconds kPause{10};
+  static constexpr std::size_t kPageBytes = std::size_t{256} * 1024;
+
+  int read() {
+    expect_same_history();
+    const std::optional<feed::EventId> position = ids_.place_of(at_);
+    const feed::EventId given = at_;
+    const std::string refusal = fmt::format("{}; begin again with --checkpoint", ids_.why_refused(given));
+    if (!position) return fail(kRefused, refusal);
+    at_ = *position;
+    // Until now a signal ends the process at once, because opening a locked database may take for ever.
+    catch_interrupts();
+    learner_.start([] {});
+    const std::jthread guard(end_soon_after_interrupt, a_.follow ? kDone : kUnknown);
+    if (!catch_up() && !was_interrupted())
+      return fail(kUnknown,
+                  "too few replicas answer, or those that do lack the next slot (after a restore, take the new "
+                  "cluster.toml); see 'breakwater status'");
+    if (was_interrupted()) return a_.follow ? kDone : kUnknown;
+    if (feed::is_of_later_restore(given, learner_.progress().group_slot)) return fail(kRefused, refusal);
+    if (!model_ && at_.slot == 0) ids_ = learner_.progress().ids;  // it has nothing from an earlier history
+    const std::uint64_t end = learner_.progress().span.last;
+    if (a_.checkpoint && !model_) take_checkpoint();
+    while (!was_interrupted() && std::cout.good()) {
+      const feed::EmbeddedLearner::Progress now = learner_.progress();
+      expect_same_history();
+      const bool has_more = at_ < feed::EventId{now.span.last};
+      if (has_more && model_ && at_.slot == 0 && (a_.checkpoint || (a_.rebuilds && now.span.has_lost(at_)))) {
+        take_checkpoint();
+        continue;
+      }
+      if (has_more && !take_page()) {
+        return fail(kRefused,
+                    fmt::format("history is gone up to slot {}; begin from the present state with --checkpoint{}",
+                                now.span.pruned_to, empty_database_hint()));
+      }
+      if (!a_.follow && at_.slot >= end) break;
+      if (has_more) continue;
+      if (!a_.follow)
+        return fail(kUnknown, "the output is incomplete: this follower started over; run the command again");
+      emit_heartbeat({now.span.last}, now.is_connected);
+      if (!now.is_connected) expect_same_group();
+      refresh_model();
+      std::this_thread::sleep_for(kPause);
+    }
+    if (model_ && options_.json) print_json({{"slot", at_.slot}, {"events", events_}});
+    else if (model_) std::cout << "the database is at slot " << at_.slot << "; events applied: " << events_ << "\n";
+    return was_interrupted() && !a_.follow ? kUnknown : kDone;
+  }
+
+  // Call it after each read from the learner, before the data is used. Emptying a database renames it, and each name
+  // has its own learner. So if that learner has ever discarded a history, the tables still hold that history.
+  void expect_same_history() const {
+    const feed::EventIds now = learner_.progress().ids;
+    if (now != ids_ || (model_ && (now.discarded_to > 0 || model_->name() != model_name_))) throw HistoryDiscarded();
+  }
+
+  static int fail(int code, const std::string& line) {
+    std::cerr << "breakwater: " << line << "\n";
+    return code;
+  }
+  std::string empty_database_hint() const { return model_ ? " and an empty database" : ""; }
+
+  // A full pipe or a locked database can hold the main thread for ever. Exiting at any moment loses no data.
+  static void end_soon_after_interrupt(const std::stop_token& stop, int code) {
+    constexpr int kPauses = 300;
+    for (int pauses = 0; !stop.stop_requested(); std::this_thread::sleep_for(kPause)) {
+      if (was_interrupted() && ++pauses > kPauses) std::_Exit(code);
+    }
+  }
+
+  // The timeout counts only while neither slots nor state come. With --follow it has no default.
+  bool catch_up() {
+    std::optional<ProgressLine> line;
+    std::uint64_t reached = 0, fetched = 0;
+    for (Clock::time_point moved = Clock::now(); !was_interrupted(); std::this_thread::sleep_for(kPause)) {
+      const feed::EmbeddedLearner::Progress now = learner_.progress();
+      if (now.has_caught_up) return true;
+      if (std::exchange(reached, now.span.last) != now.span.last) moved = Clock::now();
+      if (std::exchange(fetched, now.fetched_bytes) != now.fetched_bytes) moved = Clock::now();
+      if ((!a_.follow || options_.timeout_s) && Clock::now() - moved > options_.timeout_or(30)) break;
+      // A heartbeat would look like the end of an empty checkpoint.
+      if (a_.follow && now.is_isolated && !a_.checkpoint) emit_heartbeat(at_, false);
+      if (now.is_isolated) expect_same_group();
+      if (!line && now.group_slot > reached) line.emplace("slots", now.group_slot);
+      if (line) line->show(reached, "");
+    }
+    return false;
+  }
+
+  void take_checkpoint() {
+    const std::shared_ptr<const feed::StateSnapshot> state = learner_.snapshot();
+    expect_same_history();
+    const auto lines = [&](const auto& visit) {
+      std::optional<ProgressLine> progress;
+      if (model_) progress.emplace("events", std::nullopt);
+      booking::StateEvents events(state->machine);
+      for (std::uint64_t done = 0; const std::optional<booking::Event> event = events.next(); ++done) {
+        visit(state->line_of(*event));
+        if (progress) progress->show(done);
+      }
+    };
+    take(lines, state->end.slot);
+    if (!model_)
+      std::cout << (options_.json ? feed::heartbeat_json(state->end, true)
+                                  : fmt::format("that was the state at slot {}", state->end.slot))
+                << std::endl;
+  }
+
+  bool take_page() {
+    const std::optional<feed::Journal::Page> page = journal_.read(at_, kPageBytes, true);
+    expect_same_history();
+    if (!page) throw UserError("this follower's journal has lost events; run it again");
+    if (page->is_gone) return false;
+    const auto lines = [&](const auto& visit) {
+      for (const feed::Journal::Line& line : page->lines) visit(line.json);
+    };
+    take(lines, page->end.slot);
+    return true;
+  }
+
+  void take(const feed::ReadModel::Events& lines, std::uint64_t end) {
+    if (model_) {
+      events_ += model_->advance(lines, end);
+      at_ = {model_->position()};
+      return;
+    }
+    at_ = {end};
+    lines([&](std::string_view line) {
+      if (options_.json) std::cout << line << "\n";
+      else print_event(line);
+    });
+    std::cout.flush();
+  }
+
+  // After a restore, the directory holds a group that this reader cannot follow. Other errors in the file may pass.
+  void expect_same_group() {
+    const FileStamp stamp = learner_.cluster_file_stamp();
+    if (std::exchange(checked_file_, stamp) != stamp && load_cluster_config(cluster_.cluster_file()))
+      open_again(cluster_);
+  }
+
+  // A database that fails over may lose its last commits, also while no slot comes.
+  void refresh_model() {
+    if (!model_ || Clock::now() < next_refresh_) return;
+    model_->refresh();
+    at_ = {model_->position()};
+    next_refresh_ = Clock::now() + feed::kHeartbeatInterval;
+  }
+
+  void emit_heartbeat(feed::EventId end, bool is_connected) {
+    if (model_ || !options_.json || Clock::now() < next_heartbeat_) return;
+    next_heartbeat_ = Clock::now() + feed::kHeartbeatInterval;
+    const bool is_within_slot = end.index != feed::EventId::kEnd;
+    std::cout << feed::heartbeat_json(is_within_slot ? end : ids_.end_of(end.slot), is_connected, is_within_slot)
+              << std::endl;
+  }
+
+  const GlobalOptions& options_;
+  const ChangesArguments& a_;
+  const ClusterDir cluster_;
+  FileStamp checked_file_;
+  feed::EventId at_;
+  std::uint64_t events_ = 0;
+  Clock::time_point next_heartbeat_, next_refresh_;
+  std::optional<feed::ReadModel> model_;
+  feed::EmbeddedLearner learner_;
+  const std::string model_name_ = model_ ? model_->name() : "";
+  feed::EventIds ids_ = learner_.progress().ids;
+  feed::Journal journal_{learner_.journal_file()};
+};
+
+}  // namespace
+
+void add_changes_command(Subcommand app, const GlobalOptions& options) {
+  Subcommand command =
+      app.add_subcommand("changes", "print the verified booking events in order, or copy them to a database");
+  const auto a = std::make_shared<ChangesArguments>();
+  const Option after =
+      command.add_option("--after", a->after, "begin after this slot, or after the event with this id").show_default();
+  command.add_flag("--follow", a->follow, "keep running, and print new events as they happen");
+  command.add_flag("--checkpoint", a->checkpoint, "begin with the present state instead of the history");
+  command
+      .add_option("--to", a->to,
+                  "sqlite:FILE or postgresql:URL: keep tables there up to date; continues where it stopped")
+      .not_empty("name a database")
+      .excludes(after);
+  command.add_option("--as", a->as, "the reader or operator whose key to use (default: one whose key is here)");
+  command.runs([&options, a] {
+    const auto position = feed::EventId::parse(a->after);
+    if (!position)
+      throw UserError(fmt::format("--after {}: give a slot such as 12, or an event's id such as 12/0", a->after));
+    if (a->checkpoint && a->after != "0") throw UserError("give --after or --checkpoint, but not both");
+    const auto read = [&] {
+      for (;; a->rebuilds = true) {
+        ChangeReader reader(options, open_cluster(options.cluster()), *a, *position);
+        try {
+          if (const std::optional<int> code = reader.run()) return *code;
+        } catch (UserError& error) {
+          if (a->to.empty()) error.is_transient = false;  // another attempt would print the same events again
+          throw;
+        }
+      }
+    };
+    return a->follow ? run_as_daemon(read) : read();
+  });
+}
+
+}  // namespace breakwater::cli

@@ -1,0 +1,48 @@
+// The subcommands: one file each. Each function registers its command.
+#pragma once
+
+#include "cli/app.hpp"
+#include "cli/parser/command_line.hpp"
+
+namespace breakwater {
+struct InitArguments;
+}
+
+namespace breakwater::cli {
+
+// Returns the options that say where the replicas are.
+std::vector<Option> add_init_options(Subcommand command, InitArguments& arguments);
+void add_init_command(Subcommand app, const GlobalOptions& options);
+void add_start_command(Subcommand app, const GlobalOptions& options);
+void add_stop_command(Subcommand app, const GlobalOptions& options);
+void add_replica_command(Subcommand app, const GlobalOptions& options);
+void add_status_command(Subcommand app, const GlobalOptions& options);
+void add_doctor_command(Subcommand app, const GlobalOptions& options);
+void add_health_command(Subcommand app, const GlobalOptions& options);
+void add_gateway_command(Subcommand app, const GlobalOptions& options);
+void add_help_commands(Subcommand app, const GlobalOptions& options);
+void add_group_commands(Subcommand app, const GlobalOptions& options);
+void add_restore_commands(Subcommand group, const GlobalOptions& options);
+int show_group(const GlobalOptions& options, bool only_clients);
+void add_client_command(Subcommand app, const GlobalOptions& options);
+void add_book_command(Subcommand app, const GlobalOptions& options);
+void add_send_command(Subcommand app, const GlobalOptions& options);
+void add_changes_command(Subcommand app, const GlobalOptions& options);
+void add_replay_command(Subcommand app, const GlobalOptions& options);
+void add_load_command(Subcommand app, const GlobalOptions& options);
+void add_log_command(Subcommand app, const GlobalOptions& options);
+void add_audit_command(Subcommand app, const GlobalOptions& options);
+void add_evidence_command(Subcommand app, const GlobalOptions& options);
+void add_receipt_command(Subcommand app, const GlobalOptions& options);
+std::uint32_t parse_loss(const std::string& text);  // in parts per million; throws UserError
+void add_fault_command(Subcommand app, const GlobalOptions& options);
+void add_links_command(Subcommand app, const GlobalOptions& options);
+void add_contrast_command(Subcommand app, const GlobalOptions& options);
+void add_bench_command(Subcommand app, const GlobalOptions& options);
+void add_bench_result_commands(Subcommand parent, const GlobalOptions& options);
+void add_store_command(Subcommand app, const GlobalOptions& options);
+void add_store_file_commands(Subcommand store, const GlobalOptions& options);
+void add_scenario_command(Subcommand app, const GlobalOptions& options);
+void add_sim_command(Subcommand app, const GlobalOptions& options);
+
+}  // namespace breakwater::cli

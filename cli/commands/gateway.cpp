@@ -1,0 +1,221 @@
+// gateway: serves bookings, the dashboard, the metrics and the health of a group over HTTP, or plays a recording.
+#include <fmt/format.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include <cstdlib>
+#include <fstream>
+#include <iostream>
+#include <memory>
+
+#include "app/admin/health/group_status.hpp"
+#include "app/admin/interrupts.hpp"
+#include "app/gateway/api/booking_api.hpp"
+#include "app/gateway/certificate_monitor.hpp"
+#include "app/gateway/dashboard/page.hpp"
+#include "app/gateway/dashboard/status_poller.hpp"
+#include "app/gateway/monitoring.hpp"
+#include "app/gateway/routes.hpp"
+#include "app/node/monitoring/log_queue.hpp"
+#include "app/node/monitoring/systemd.hpp"
+#include "app/node/os/scheduling.hpp"
+#include "cli/commands/commands.hpp"
+#include "cli/output/output.hpp"
+
+namespace breakwater::cli {
+
+namespace {
+
+struct GatewayArguments {
+  std::string listen = "127.0.0.1:8080";
+  std::vector<std::string> names;
+  std::string play, page;
+  std::string as, reader, operator_client, token_file;
+  std::string tls_cert, tls_key;
+  bool no_auth = false;
+  std::optional<gateway::CertificateMonitor> certificate;  // from those two files
+};
+
+int serve_site(const GlobalOptions& options, GatewayArguments& a, gateway::HttpServer& server,
+               const gateway::RouteContext& site, gateway::BookingApi* booking_api = nullptr,
+               const std::string& token_file = "") {
+  catch_interrupts();
+  if (a.certificate) {
+    server.use_tls(a.certificate->certificate());
+    a.certificate->tick();
+  }
+  const std::string url = (a.certificate ? "https://" : "http://") + server.address();
+  const std::string dashboard = url + (site.fault_injector != nullptr ? "/#token=" + site.fault_token : "/");
+  if (options.json) {
+    print_json({{"url", url},
+                {"board", dashboard},
+                {"token", site.fault_injector != nullptr ? Json(site.fault_token) : Json(nullptr)},
+                {"token_file", token_file.empty() ? Json(nullptr) : Json(token_file)}});
+  } else {
+    std::cout << "the dashboard is at " << dashboard << "\n";
+    if (site.is_live) std::cout << "also serving " << url << "/metrics, /readyz and /healthz\n";
+    if (booking_api != nullptr && booking_api->read_replica() != nullptr)
+      std::cout << "bookings are at " << url << "/v1; /openapi.json describes them\n";
+    const bool takes_writes = booking_api != nullptr && booking_api->takes_writes();
+    if (takes_writes && site.auth.trusts_direct_calls)
+      std::cout << "anyone on this machine may write without a token; do not put a proxy in front of this gateway\n";
+    else if (takes_writes && !token_file.empty())
+      std::cout << "to write, send 'Authorization: Bearer TOKEN' with the token in " << token_file << "\n";
+  }
+  std::cout.flush();
+  notify_systemd("READY=1\nSTATUS=serving");
+  const auto should_stop = [&] {
+    if (booking_api != nullptr) booking_api->tick();
+    if (a.certificate) a.certificate->tick();
+    if (!was_interrupted()) return false;
+    if (!server.is_stopping()) {
+      exit_on_next_interrupt();
+      notify_systemd("STOPPING=1");
+    }
+    return true;
+  };
+  server.run(gateway::make_routes(server, site), should_stop, options.timeout_or(10));
+  return kDone;
+}
+
+// The gateway has eight clients. They need most files while they try to reach members that are down.
+std::size_t own_files(const ClusterDir& cluster) { return 256 + 64 * cluster.config.replicas.size(); }
+
+void expect_files_for(const ClusterDir& cluster) {
+  const rlim_t needed = std::max<rlim_t>(1024, own_files(cluster) + 256);
+  rlimit files{};
+  if (::getrlimit(RLIMIT_NOFILE, &files) == 0 && files.rlim_cur < needed)
+    throw UserError(fmt::format("the gateway needs {} open files; raise the limit (ulimit -Hn)", needed));
+}
+
+// The variable may have been set for another gateway. So it gives way to options that ask for the token.
+bool trusts_direct_calls(const GatewayArguments& a, const gateway::HttpServer& server) {
+  if (a.no_auth && !server.is_on_loopback())
+    throw UserError(fmt::format("--no-auth would let anyone write to {}; drop it, or listen on 127.0.0.1", a.listen));
+  const char* const variable = std::getenv("BREAKWATER_NO_AUTH");
+  if (a.no_auth || variable == nullptr || std::string_view(variable) != "1") return a.no_auth;
+  if (server.is_on_loopback() && a.token_file.empty()) return true;
+  std::cerr << "breakwater: writes need the token; BREAKWATER_NO_AUTH counts only on loopback, without --token-file\n";
+  return false;
+}
+
+// Returns "" if the gateway can do without a token, and has no place for one.
+std::string token_file_of(const GatewayArguments& a, const ClusterDir& cluster, bool is_needed) {
+  if (!a.token_file.empty()) return a.token_file;
+  const std::filesystem::path file = cluster.dir / "gateway-token";
+  if (std::filesystem::exists(file) || ::access(cluster.dir.c_str(), W_OK) == 0) return file.string();
+  if (!is_needed) return "";
+  throw UserError(fmt::format("{} is read-only, so the gateway cannot make its token there; give --token-file FILE",
+                              cluster.dir.string()));
+}
+
+int serve_group(const GlobalOptions& options, GatewayArguments& a) {
+  prefer_throughput();  // each write passes through several threads
+  const ClusterDir cluster = open_cluster(options.cluster());
+  keys_of_client(cluster, asking_client(cluster));  // report a missing key now, and not to each caller
+  expect_files_for(cluster);
+  gateway::HttpServer server(a.listen, own_files(cluster));
+  gateway::WriteAuth auth{.token = "", .trusts_direct_calls = trusts_direct_calls(a, server)};
+  const std::string token_file = options.program.books() ? token_file_of(a, cluster, !auth.trusts_direct_calls) : "";
+  if (!token_file.empty()) auth.token = gateway::token_from(token_file);
+  std::optional<gateway::BookingApi> booking_api;
+  if (options.program.books()) {
+    booking_api.emplace(server, gateway::BookingApi::Options{cluster, a.as, a.reader, a.operator_client, auth,
+                                                             options.timeout_or(10), options.timeout_or(2)});
+  }
+  gateway::Monitoring monitoring(server, cluster, booking_api ? &*booking_api : nullptr, options.timeout_or(2));
+  gateway::EventBuffer event_buffer;
+  const gateway::StatusPoller poller(cluster, event_buffer);
+  std::optional<gateway::FaultInjector> fault_injector;
+  if (cluster.config.fault_injection) fault_injector.emplace(cluster, event_buffer);
+  if (a.certificate) a.certificate->record_in(cluster.dir);
+  return serve_site(options, a, server,
+                    {event_buffer,
+                     true,
+                     fault_injector ? &*fault_injector : nullptr,
+                     {a.names.begin(), a.names.end()},
+                     to_hex(random_bytes(16)),
+                     auth,
+                     monitoring.routes()},
+                    booking_api ? &*booking_api : nullptr, token_file);
+}
+
+int export_page(const GlobalOptions& options, const GatewayArguments& a, const gateway::EventBuffer& event_buffer) {
+  std::error_code none;
+  if (std::filesystem::equivalent(a.play, a.page, none))
+    throw UserError("--export names the recording; name another file");
+  std::ofstream out(a.page);
+  out << gateway::dashboard_page(R"({"live":false,"exported":true})", event_buffer.all());
+  out.close();
+  if (!out)
+    throw UserError(fmt::format(
+        "--export: {} cannot be written; name a file in a directory that exists and has free space", a.page));
+  if (options.json) print_json({{"page", a.page}});
+  else std::cout << "open " << a.page << " in a browser; it needs no other file\n";
+  return kDone;
+}
+
+int run_gateway(const GlobalOptions& options, GatewayArguments& a) {
+  if (a.play.empty() && !a.page.empty())
+    throw UserError("--export needs --play FILE; 'sim --seed N --trace FILE' writes such a file");
+  if (!a.tls_cert.empty()) a.certificate.emplace(a.tls_cert, a.tls_key);
+  if (a.play.empty()) {
+    queue_stdout();
+    return run_as_daemon([&] { return serve_group(options, a); });
+  }
+  catch_interrupts();
+  if (!a.page.empty()) options.limit_duration();
+  gateway::EventBuffer event_buffer(a.play);
+  options.note_unused_dir("--play names the recording");
+  if (!a.page.empty()) return export_page(options, a, event_buffer);
+  queue_stderr();
+  gateway::HttpServer server(a.listen);
+  return serve_site(options, a, server, {event_buffer, false, nullptr, {a.names.begin(), a.names.end()}, "", {}});
+}
+
+}  // namespace
+
+void add_gateway_command(Subcommand app, const GlobalOptions& options) {
+  Subcommand command =
+      app.add_subcommand("gateway", "serve bookings, the change feed, the dashboard and metrics over HTTP");
+  const auto a = std::make_shared<GatewayArguments>();
+  const Option listen =
+      command.add_option("--listen", a->listen, "HOST:PORT; port 0 chooses a free port").show_default();
+  const Option name =
+      command.add_option("--name", a->names, "a host name under which callers may reach it").one_value_each_time();
+  const Option no_auth =
+      command.add_flag("--no-auth", a->no_auth,
+                       "on loopback, let callers write without the token, unless a proxy says that it forwarded them; "
+                       "BREAKWATER_NO_AUTH=1 does the same");
+  const Option tls_cert =
+      command
+          .add_option("--tls-cert", a->tls_cert,
+                      "serve HTTPS with this PEM certificate chain; it is read again when it changes")
+          .not_empty("give a PEM file");
+  const Option tls_key = command.add_option("--tls-key", a->tls_key, "the certificate's PEM key").needs(tls_cert);
+  tls_cert.needs(tls_key);
+  const Option play =
+      command.add_option("--play", a->play, "show a recording instead: a file written by 'sim --trace'");
+  command.add_option("--export", a->page, "with --play: write the recording as one self-contained HTML page, and exit")
+      .excludes(listen)
+      .excludes(name)
+      .excludes(tls_cert)
+      .excludes(no_auth);
+  const auto add_for_bookings = [&](const char* option, std::string& value, const char* help) {
+    if (options.program.books()) command.add_option(option, value, help).excludes(play);
+  };
+  add_for_bookings("--as", a->as,
+                   "the desk that sends the bookings; use the same for all gateways of a site (default: the first "
+                   "whose key is here)");
+  add_for_bookings("--reader", a->reader,
+                   "the client that follows the log (default: a reader here, or else an operator)");
+  add_for_bookings("--operator", a->operator_client,
+                   "the operator whose key lets callers open and close voyages and suites");
+  add_for_bookings(
+      "--token-file", a->token_file,
+      "writes and receipts need the token in this file; a missing file is created (default: gateway-token in the "
+      "cluster directory)");
+  command.runs([&options, a] { return run_gateway(options, *a); });
+}
+
+}  // namespace breakwater::cli

@@ -1,0 +1,102 @@
+// bench compare and bench export: work on results that `bench --json` has printed.
+#include <fmt/format.h>
+
+#include <iostream>
+#include <memory>
+
+#include "bench/report/comparison.hpp"
+#include "bench/report/figure.hpp"
+#include "cli/commands/commands.hpp"
+#include "cli/output/result_files.hpp"
+
+namespace breakwater::cli {
+
+namespace {
+
+struct SavedResults {
+  std::string before, after, exported;
+  ResultFiles files;
+};
+
+Json comparison_json(const Json& before, const Json& after, const bench::Comparison& comparison) {
+  const auto origin = [](const Json& result) {
+    Json json;
+    for (const char* name : {"version", "commit", "date", "machine"}) json[name] = bench::field_at(result, name);
+    return json;
+  };
+  Json differences = Json::array();
+  for (const bench::Difference& d : comparison.differences) {
+    differences.push_back({{"name", d.name},
+                           {"figure", d.figure},
+                           {"old", d.before},
+                           {"new", d.after},
+                           {"ratio", rounded(d.after / d.before)},
+                           {"exceeds_noise", d.exceeds_noise ? Json(*d.exceeds_noise) : Json(nullptr)}});
+  }
+  return {
+      {"old", origin(before)}, {"new", origin(after)}, {"differences", differences}, {"warnings", comparison.warnings}};
+}
+
+void print_differences(const std::vector<bench::Difference>& differences) {
+  constexpr const char* kRow = "  {:<20}{:>10}{:>10}{:>9}  {}\n";
+  std::cout << fmt::format("\n{:>32}{:>10}{:>9}\n", "old", "new", "new/old");
+  std::string name;
+  for (const bench::Difference& d : differences) {
+    if (std::exchange(name, d.name) != d.name) std::cout << name << "\n";
+    const auto shown = [&](double value) { return value < 100 ? fmt::format("{:.2f}", value) : bench::figure(value); };
+    const bool is_better = (d.after > d.before) == d.figure.ends_with("_per_s");
+    std::cout << fmt::format(kRow, d.figure, shown(d.before), shown(d.after), fmt::format("{:.2f}", d.after / d.before),
+                             !d.exceeds_noise    ? "noise unknown: too few windows"
+                             : !*d.exceeds_noise ? "within the noise"
+                             : is_better         ? "BETTER, beyond the noise"
+                                                 : "WORSE, beyond the noise");
+  }
+  std::cout
+      << "\nA difference is beyond the noise if the two 95 % intervals do not overlap. An interval shows only what\n"
+         "varied within its run, so repeat both runs before you trust a small difference.\n";
+}
+
+int compare_saved(const GlobalOptions& options, const SavedResults& a) {
+  const Json before = read_result(a.before), after = read_result(a.after);
+  const bench::Comparison comparison = bench::compare_results(before, after);
+  if (comparison.differences.empty()) {
+    throw UserError(fmt::format("{} and {} have no measured case in common; run bench with the same options for both",
+                                a.before, a.after));
+  }
+  if (options.json) {
+    print_json(comparison_json(before, after, comparison));
+    return kDone;
+  }
+  std::cout << fmt::format("old: {}, {}\nnew: {}, {}\n", a.before, bench::origin_of(before), a.after,
+                           bench::origin_of(after));
+  for (const std::string& warning : comparison.warnings) std::cout << "warning: " << warning << "\n";
+  print_differences(comparison.differences);
+  return kDone;
+}
+
+int export_saved(const GlobalOptions& options, const SavedResults& a) {
+  if (!a.files.report && !a.files.csv)
+    throw UserError("name what to write: --report FILE.html, --report FILE.svg or --csv FILE");
+  a.files.check();
+  a.files.write(read_result(a.exported));
+  const auto name = [](const std::optional<std::string>& file) { return file ? Json(*file) : Json(nullptr); };
+  if (options.json) print_json({{"report", name(a.files.report)}, {"csv", name(a.files.csv)}});
+  return kDone;
+}
+
+}  // namespace
+
+void add_bench_result_commands(Subcommand parent, const GlobalOptions& options) {
+  const auto a = std::make_shared<SavedResults>();
+  const Subcommand compare = parent.add_subcommand("compare", "compare two results of bench --json, case by case");
+  compare.add_option("old-file", a->before, "the earlier result").required();
+  compare.add_option("new-file", a->after, "the later result").required();
+  compare.runs([&options, a] { return compare_saved(options, *a); });
+  const Subcommand write =
+      parent.add_subcommand("export", "write the report or the CSV of a saved result, without measuring");
+  write.add_option("file", a->exported, "a file with the output of bench --json").required();
+  add_result_file_options(write, a->files);
+  write.runs([&options, a] { return export_saved(options, *a); });
+}
+
+}  // namespace breakwater::cli

@@ -1,0 +1,195 @@
+// contrast: compares Raft and PBFT under the four fault models, and changes from one to the other, on real processes.
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <iostream>
+#include <memory>
+#include <sstream>
+
+#include "app/admin/interrupts.hpp"
+#include "app/admin/process/live_group.hpp"
+#include "app/admin/temporary_directory.hpp"
+#include "app/scenario/contrast.hpp"
+#include "app/scenario/live_testbed.hpp"
+#include "cli/commands/commands.hpp"
+#include "cli/output/output.hpp"
+#include "faults/adversary/strategies.hpp"
+#include "sdk/config/cluster_dir.hpp"
+
+namespace breakwater::cli {
+
+namespace {
+
+struct ContrastArguments {
+  std::string keep, only, strategy;
+  bool over_budget = false;
+};
+
+struct Row : ContrastRow {
+  FaultModel fault;
+
+  bool as_expected() const { return (!raft || raft->as_expected) && pbft.as_expected; }
+};
+
+// Holds the cluster directories. It is removed at the end unless the user wants to keep it.
+class WorkDirectory {
+ public:
+  explicit WorkDirectory(const std::string& keep) {
+    path_ = keep.empty() ? make_temporary_directory("contrast") : scenario::directory_to_keep(keep);
+    if (keep.empty()) temporary_.emplace(path_);
+  }
+
+  const std::filesystem::path& path() const { return path_; }
+  bool is_kept() const { return !temporary_; }
+
+ private:
+  std::filesystem::path path_;
+  std::optional<TemporaryDirectory> temporary_;
+};
+
+Json contrast_json(const std::optional<ContrastResult>& r, bool kept) {
+  if (!r) return nullptr;
+  Json accused = Json::array();
+  for (const ReplicaId id : r->accused) accused.push_back(id.value);
+  return {{"n", r->quorums.n},
+          {"f", r->quorums.f},
+          {"safe", r->safe},
+          {"live", r->live},
+          {"over_f", r->over_f ? Json({{"safe", r->over_f->safe}, {"live", r->over_f->live}}) : Json(nullptr)},
+          {"double_sold", sales_json(r->double_sold)},
+          {"recovery_ms", r->recovery ? Json(r->recovery->count()) : Json(nullptr)},
+          {"accused", std::move(accused)},
+          {"proofs", r->proofs},
+          {"slots", r->slots ? Json({{"from", r->slots->from.value}, {"to", r->slots->to.value}}) : Json(nullptr)},
+          {"dir", kept ? Json(r->cluster.string()) : Json(nullptr)},
+          {"as_expected", r->as_expected},
+          {"detail", r->detail}};
+}
+
+std::string accused_text(const ContrastResult& r) {
+  if (r.accused.empty()) return r.safe ? "-" : "nobody: nothing is signed";
+  return fmt::format("replica {} ({})", listed({r.accused.begin(), r.accused.end()}), fmt::join(r.proofs, ", "));
+}
+
+void print_line(const std::string& fault, const ContrastResult& r) {
+  const std::string back =
+      r.recovery ? fmt::format("{:.1f} s", static_cast<double>(r.recovery->count()) / 1000) : "never";
+  const std::string over = !r.over_f        ? ""
+                           : r.over_f->live ? "GOES ON"
+                           : r.over_f->safe ? "stops, safe"
+                                            : "stops, UNSAFE";
+  std::cout << fmt::format("{:<16}{:<6}{:<3}{:<6}{:<6}{:>10}{:>11}  {:<13}{}{}\n", fault, r.engine, r.quorums.n,
+                           r.safe ? "yes" : "NO", r.live ? "yes" : "NO", r.double_sold.size(), back, over,
+                           accused_text(r), r.as_expected ? "" : "   <-- NOT as the fault model says");
+}
+
+// Prints an indented, wrapped paragraph.
+void print_paragraph(const std::string& heading, const std::string& text) {
+  constexpr std::size_t kWidth = 110;
+  std::cout << "\n" << heading << "\n";
+  std::istringstream words(text);
+  std::string line = " ";
+  for (std::string word; words >> word;) {
+    if (line.size() + 1 + word.size() > kWidth) {
+      std::cout << line << "\n";
+      line = " ";
+    }
+    line += " " + word;
+  }
+  std::cout << line << "\n";
+}
+
+void print_rows(const std::vector<Row>& rows, const WorkDirectory& work_dir) {
+  std::cout
+      << "fault           engine n safe  live  sold twice  back after  beyond f     convicted, on what evidence\n";
+  for (const Row& row : rows) {
+    if (row.raft) print_line(std::string(row.fault.name), *row.raft);
+    print_line(row.raft ? "" : std::string(row.fault.name), row.pbft);
+  }
+  for (const Row& row : rows) {
+    const std::string heading = fmt::format("{}: {}", row.fault.name, row.fault.what);
+    std::string text;
+    if (row.raft) text += fmt::format("Raft: {} ", row.raft->detail);
+    text += "PBFT: " + row.pbft.detail;
+    print_paragraph(heading, text);
+  }
+  if (work_dir.is_kept()) {
+    std::cout << "\nThe cluster directories are in " << work_dir.path().string()
+              << "; audit one: " << command_for(rows.front().pbft.cluster, "audit") << "\n";
+  }
+}
+
+Row run_row(const FaultModel& fault, const WorkDirectory& work_dir) {
+  if (::isatty(STDERR_FILENO) != 0) std::cerr << "\r\033[K" << fault.name << " ..." << std::flush;
+  return {contrast_fault_model(work_dir.path(), std::string(fault.name)), fault};
+}
+
+std::vector<FaultModel> chosen_faults(const ContrastArguments& a) {
+  std::vector<FaultModel> faults = fault_models();
+  const bool is_named = a.only == kOverBudget.name;
+  if (!a.only.empty() && !is_named) {
+    std::string known;
+    for (const FaultModel& fault : faults) known += fmt::format("{}, ", fault.name);
+    std::erase_if(faults, [&](const FaultModel& fault) { return fault.name != a.only; });
+    if (faults.empty()) {
+      throw UserError(fmt::format("--only {}: the faults are {}{}", a.only, known, kOverBudget.name));
+    }
+  }
+  if (is_named) faults.clear();
+  if (is_named || a.over_budget) faults.push_back(kOverBudget);
+  return faults;
+}
+
+int contrast(const GlobalOptions& options, const ContrastArguments& a) {
+  catch_interrupts();
+  for (const adversary::ProtocolKind group : {adversary::ProtocolKind::pbft, adversary::ProtocolKind::raft}) {
+    const auto strategy = adversary::parse_strategy(a.strategy, group);
+    if (!a.strategy.empty() && !strategy) throw UserError("--lie: " + strategy.error());
+  }
+  const std::vector<FaultModel> faults = a.strategy.empty() ? chosen_faults(a) : std::vector<FaultModel>();
+  const WorkDirectory work_dir(a.keep);
+  std::vector<Row> rows;
+  try {
+    for (const FaultModel& fault : faults) rows.push_back(run_row(fault, work_dir));
+    if (!a.strategy.empty())
+      rows.push_back({contrast_strategy(work_dir.path(), a.strategy), {"byzantine", a.strategy}});
+  } catch (const ExperimentFailed& failure) {
+    if (was_interrupted()) {
+      std::cerr << "breakwater: contrast: interrupted; nothing is left running\n";
+      return kUnknown;
+    }
+    throw UserError(fmt::format("contrast: {}; nothing is left running", failure.what()));
+  }
+  if (::isatty(STDERR_FILENO) != 0) std::cerr << "\r\033[K";
+  if (options.json) {
+    Json json = Json::array();
+    for (const Row& row : rows) {
+      json.push_back({{"fault", row.fault.name},
+                      {"raft", contrast_json(row.raft, work_dir.is_kept())},
+                      {"pbft", contrast_json(row.pbft, work_dir.is_kept())}});
+    }
+    print_json({{"rows", std::move(json)}});
+  } else {
+    print_rows(rows, work_dir);
+  }
+  const bool as_expected = std::ranges::all_of(rows, [](const Row& row) { return row.as_expected(); });
+  return as_expected ? kDone : kRefused;
+}
+
+}  // namespace
+
+void add_contrast_command(Subcommand app, const GlobalOptions& options) {
+  Subcommand command =
+      app.add_subcommand("contrast", "compare Raft and PBFT under four fault models, on real processes");
+  const auto a = std::make_shared<ContrastArguments>();
+  command.add_option("--keep", a->keep, "keep the cluster directories in this new directory, for an audit");
+  const Option only = command.add_option(
+      "--only", a->only, "run one row: crash-stop, crash-recovery, partition, byzantine, raft-to-pbft, over-budget");
+  const Option lie = command.add_option("--lie", a->strategy, "run one row, in which replica 0 lies with this strategy")
+                         .excludes(only);
+  command.add_flag("--over-budget", a->over_budget, "also let f+1 replicas lie together, more than PBFT survives")
+      .excludes(lie);
+  command.runs([&options, a] { return contrast(options, *a); });
+}
+
+}  // namespace breakwater::cli

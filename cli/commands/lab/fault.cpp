@@ -1,0 +1,138 @@
+// fault: explains the strategies, and makes running replicas play them.
+#include <fmt/format.h>
+#include <iostream>
+#include <memory>
+
+#include "app/admin/fault_reset.hpp"
+#include "app/admin/health/group_status.hpp"
+#include "app/admin/process/link_faults.hpp"
+#include "app/admin/stores/isolated_read.hpp"
+#include "app/events/event.hpp"
+#include "cli/commands/commands.hpp"
+#include "cli/output/group_output.hpp"
+#include "core/text/named_replicas.hpp"
+#include "faults/adversary/strategies.hpp"
+
+namespace breakwater::cli {
+
+namespace {
+
+struct FaultArguments {
+  std::optional<std::uint32_t> id;
+  std::string strategy;
+};
+
+// With --dir, it lists only the strategies that this cluster's engine has.
+int list_strategies(const GlobalOptions& options) {
+  const bool has_cluster = !options.dir.empty() && std::filesystem::exists(options.cluster() / "cluster.toml");
+  const bool is_raft = has_cluster && open_cluster(options.cluster()).config.engine == "raft";
+  Json strategies = Json::array();
+  std::string table = fmt::format("{:<22}{:<12}what the replica does\n", "strategy", "engines");
+  for (const adversary::StrategyDescription& s : adversary::strategy_descriptions()) {
+    if (is_raft && !s.in_raft) continue;
+    strategies.push_back({{"name", s.name},
+                          {"summary", s.summary},
+                          {"option", s.option.empty() ? Json(nullptr) : Json(s.option)},
+                          {"engines", s.in_raft ? Json::array({"pbft", "raft"}) : Json::array({"pbft"})}});
+    table += fmt::format("{:<22}{:<12}{}\n", s.name, s.in_raft ? "pbft, raft" : "pbft", s.summary);
+    if (!s.option.empty()) table += fmt::format("{:<34}option: {}\n", "", s.option);
+  }
+  if (options.json) print_json({{"strategies", std::move(strategies)}});
+  else
+    std::cout << table << "\nEach also takes from=SLOT, and then begins at that slot. In a cluster that was made "
+              << "with --fault-injection:\n\n  breakwater fault set 0 equivocate\n  breakwater fault clear\n  "
+                 "breakwater fault reset\n";
+  if (!has_cluster) options.note_unused_dir("it holds no cluster");  // last, so that the table does not hide it
+  return kDone;
+}
+
+// `id` has just been told to lie.
+void warn_beyond_fault_bound(const ClusterDir& cluster, ReplicaId id) {
+  const GroupStatus group = ask_group(cluster, std::chrono::seconds(2), false);
+  std::set<ReplicaId> faulty = group.convicted(cluster.config);
+  for (const ReplicaId other : cluster.quorums().ids()) {
+    const auto report = group.reports.find(other);
+    const bool is_down = report == group.reports.end();
+    if (other == id || is_down || !report->second.byzantine.empty() ||
+        report->second.cut_off.size() > cluster.quorums().f)
+      faulty.insert(other);
+  }
+  if (faulty.size() <= cluster.quorums().f) return;
+  std::cerr << fmt::format(
+      "breakwater: warning: {} are now faulty (lying, convicted, down or cut off), and the group tolerates only {}, "
+      "so it may stop or fork; to start afresh, run: {}\n",
+      named_replicas(faulty), cluster.quorums().f, command_for(cluster.dir, "fault reset"));
+}
+
+int reset_cluster(const GlobalOptions& options) {
+  expect_fault_injection(open_cluster(options.cluster()), "'fault reset'");
+  continue_in_child_process(options.cluster());  // for the audit
+  return as_operator(options, "", [&](OperatorSession& session) {
+    const std::set<ReplicaId> pardoned = reset_faults(session, options.program);
+    const Configuration& now = session.cluster().config;
+    if (options.json)
+      return print_json(
+          {{"outcome", "reset"}, {"configuration", now.number}, {"pardoned", events::numbers_of(pardoned)}});
+    if (!pardoned.empty()) std::cout << "pardoned " << named_replicas(pardoned) << "\n";
+    std::cout << fmt::format("the cluster is reset, and has kept its bookings; replica {} leads\n", now.first.value);
+  });
+}
+
+// Without an id, it changes all replicas that run.
+int change_strategy(const GlobalOptions& options, const FaultArguments& a) {
+  const ClusterDir cluster = open_cluster(options.cluster());
+  std::set<ReplicaId> ids;
+  for (const auto& [id, member] : cluster.config.replicas) {
+    if (!member.is_vacant() && process_of(cluster, member) != ReplicaProcess::gone) ids.insert(id);
+  }
+  if (a.id) ids = {ReplicaId(*a.id)};
+  const std::set<ReplicaId> unconfirmed = set_strategies(cluster, ids, a.strategy, options.timeout_or(10));
+  if (!a.strategy.empty()) warn_beyond_fault_bound(cluster, ReplicaId(*a.id));
+  std::erase_if(ids, [&](ReplicaId id) { return unconfirmed.contains(id); });
+  if (options.json) {
+    print_json({{"strategy", a.strategy.empty() ? Json(nullptr) : Json(a.strategy)},
+                {"confirmed", events::numbers_of(ids)},
+                {"unconfirmed", events::numbers_of(unconfirmed)}});
+  } else if (!a.strategy.empty() && !ids.empty()) {
+    std::cout << fmt::format("{} now plays '{}', until it restarts or you run: {}\n", named_replicas(ids), a.strategy,
+                             command_for(cluster.dir, fmt::format("fault clear {}", *a.id)));
+  } else if (!ids.empty()) {
+    std::cout << named_replicas(ids) << (ids.size() == 1 ? " follows" : " follow")
+              << " the protocol; any conviction stays until you run: " << command_for(cluster.dir, "fault reset")
+              << "\n";
+  }
+  if (unconfirmed.empty()) return kDone;
+  std::cerr << fmt::format("breakwater: {} did not confirm the change in time; to see if it was made, run: {}\n",
+                           named_replicas(unconfirmed), command_for(cluster.dir, "status"));
+  return kUnknown;
+}
+
+}  // namespace
+
+void add_fault_command(Subcommand app, const GlobalOptions& options) {
+  Subcommand command = app.add_subcommand("fault", "make a running replica lie, or stop lying (fault injection)");
+  command.needs_subcommand();
+  command.add_subcommand("list", "explain the strategies with which a replica can lie").runs([&options] {
+    return list_strategies(options);
+  });
+  const auto a = std::make_shared<FaultArguments>();
+  const auto change = [&options, a] { return change_strategy(options, *a); };
+
+  Subcommand set = command.add_subcommand("set", "make a running replica play a strategy, without a restart");
+  set.add_option("id", a->id, "the replica").required();
+  set.add_option("strategy", a->strategy, "STRATEGY[:key=value,...]; see 'breakwater fault list'")
+      .required()
+      .not_empty("name a strategy of 'breakwater fault list'");
+  set.runs(change);
+
+  Subcommand clear = command.add_subcommand("clear", "make a running replica follow the protocol again");
+  clear.add_option("id", a->id, "the replica (default: all that run)");
+  clear.runs(change);
+
+  command
+      .add_subcommand(
+          "reset", "end all lies, heal the links, start stopped replicas, and pardon the convicted; the bookings stay")
+      .runs([&options] { return reset_cluster(options); });
+}
+
+}  // namespace breakwater::cli

@@ -1,0 +1,178 @@
+// links: makes the links between running replicas slow, thin, lossy or cut, and heals them.
+#include <fmt/format.h>
+#include <charconv>
+#include <cmath>
+#include <iostream>
+#include <memory>
+
+#include "app/admin/process/link_faults.hpp"
+#include "bench/live/region_links.hpp"
+#include "cli/commands/commands.hpp"
+#include "cli/output/output.hpp"
+#include "cli/region_options.hpp"
+#include "core/text/named_replicas.hpp"
+
+namespace breakwater::cli {
+
+namespace {
+
+struct LinksArguments {
+  std::optional<std::uint32_t> delay_ms;
+  std::uint32_t jitter_ms = 0;
+  std::optional<std::uint32_t> kbit_per_s;
+  std::string loss = "0", between;
+  RegionOptions regions;
+};
+
+// Parses "0:1,2,3".
+std::array<std::set<ReplicaId>, 2> parse_between(const std::string& text, const ClusterDir& cluster) {
+  const auto wrong = [&](const std::string& why) {
+    return UserError(fmt::format("--between '{}': {}; write the two sides as 0:1,2 or clients:0, with replicas from {}",
+                                 text, why, ids_of(cluster.config)));
+  };
+  if (std::ranges::count(text, ':') != 1) throw wrong("there must be two sides");
+  std::array<std::set<ReplicaId>, 2> sides;
+  for (std::size_t at = 0; at <= text.size();) {
+    const std::size_t end = std::min(text.find_first_of(",:", at), text.size());
+    const std::string word = text.substr(at, end - at);
+    ReplicaId id = kAllClients;
+    if (word != "clients") {
+      const auto [stop, error] = std::from_chars(text.data() + at, text.data() + end, id.value);
+      if (error != std::errc() || stop != text.data() + end)
+        throw wrong(word.empty() ? "a replica's number is missing" : word + " is not a replica's number");
+      if (!cluster.config.replicas.contains(id)) throw wrong("there is no replica " + word);
+    }
+    if (sides[0].contains(id) || !sides[at > text.find(':') ? 1 : 0].insert(id).second)
+      throw wrong(fmt::format("{}{} is named twice", id == kAllClients ? "" : "replica ", word));
+    at = end + 1;
+  }
+  return sides;
+}
+
+std::string side_in_words(std::set<ReplicaId> side) {
+  if (side.erase(kAllClients) == 0) return listed(side);
+  return side.empty() ? "clients" : listed(side) + ", clients";
+}
+
+std::string bandwidth_in_words(const LinkFault& fault) {
+  return fault.kbit_per_s == 0 ? "" : fmt::format(", at {} kbit/s", fault.kbit_per_s);
+}
+
+std::string link_in_words(const LinkFault& fault) {
+  if (fault == LinkFault{}) return "normal";
+  if (fault.is_cut()) return "cut";
+  const std::string up_to = fault.jitter_ms > 0 ? fmt::format(" to {}", fault.delay_ms + fault.jitter_ms) : "";
+  return fmt::format("faulty: in each direction, {}{} ms of delay and {:g} % loss{}", fault.delay_ms, up_to,
+                     100.0 * fault.loss_ppm / LinkFault::kAllLost, bandwidth_in_words(fault));
+}
+
+// What the command did, for people and for scripts.
+struct LinksChange {
+  std::set<ReplicaId> unconfirmed;
+  std::string text;
+  Json json = Json::object();
+};
+
+LinksChange set_equal_links(const ClusterDir& cluster, const std::string& between, const LinkFault& fault,
+                            std::chrono::milliseconds timeout) {
+  if (between.empty()) return {set_links(cluster, fault, timeout), "all links are " + link_in_words(fault) + "\n"};
+  const auto [one, other] = parse_between(between, cluster);
+  return {set_links(cluster, one, other, fault, timeout),
+          fmt::format("the links between {} and {} are {}\n", side_in_words(one), side_in_words(other),
+                      link_in_words(fault)),
+          {{"between", between}}};
+}
+
+LinksChange set_region_links(const ClusterDir& cluster, const RegionOptions& regions, const LinkFault& common,
+                             std::chrono::milliseconds timeout) {
+  const std::vector<ReplicaId> ids = cluster.quorums().ids();
+  const bench::RegionMatrix matrix = bench::read_region_matrix(regions.file);
+  const bench::Placement placement =
+      regions.placement(matrix, ids.size(), fmt::format("the group has {} replicas", ids.size()));
+  const auto requests = region_links(ids, delays_of(matrix, placement), common);
+  LinksChange change{
+      send_link_faults(cluster, requests, timeout),
+      fmt::format("the links have the delays of {}, with the clients in {}:\n", matrix.file, placement.client),
+      {{"delay_ms", nullptr}, {"client_region", placement.client}}};
+  for (std::size_t i = 0; i < ids.size(); ++i) {
+    const SetLinkFaults& own = requests.at(ids[i]);
+    Json to_replicas = Json::object();
+    change.text += fmt::format("  replica {} in {}: ", ids[i].value, placement.replicas[i]);
+    for (const auto& [to, fault] : own.links) {
+      to_replicas[std::to_string(to.value)] = fault.delay_ms;
+      change.text += fmt::format("{} ms to replica {}, ", fault.delay_ms, to.value);
+    }
+    change.text += fmt::format("{} ms to and from clients\n", own.clients->delay_ms);
+    change.json["replicas"].push_back({{"id", ids[i].value},
+                                       {"region", placement.replicas[i]},
+                                       {"delay_ms", std::move(to_replicas)},
+                                       {"client_delay_ms", own.clients->delay_ms}});
+  }
+  if (common != LinkFault{}) {
+    change.text += fmt::format("each link also has up to {} ms of jitter and {:g} % loss{}\n", common.jitter_ms,
+                               100.0 * common.loss_ppm / LinkFault::kAllLost, bandwidth_in_words(common));
+  }
+  return change;
+}
+
+int links(const GlobalOptions& options, const LinksArguments& a) {
+  const LinkFault fault{a.delay_ms.value_or(0), a.jitter_ms, parse_loss(a.loss), a.kbit_per_s.value_or(0)};
+  const bool has_regions = a.regions.are_given();
+  if (has_regions && (a.delay_ms || !a.between.empty())) {
+    throw UserError(fmt::format("--regions sets the delay of every link; leave out {}, or give it in a second command",
+                                a.delay_ms ? "--delay-ms" : "--between"));
+  }
+  const ClusterDir cluster = open_cluster(options.cluster());
+  const LinksChange change = has_regions ? set_region_links(cluster, a.regions, fault, options.timeout_or(5))
+                                         : set_equal_links(cluster, a.between, fault, options.timeout_or(5));
+  if (options.json) {
+    Json json = {{"between", nullptr},
+                 {"delay_ms", fault.delay_ms},
+                 {"jitter_ms", fault.jitter_ms},
+                 {"loss", static_cast<double>(fault.loss_ppm) / LinkFault::kAllLost},
+                 {"bandwidth_kbit", a.kbit_per_s ? Json(*a.kbit_per_s) : Json(nullptr)},
+                 {"not_told", Json::array()}};
+    for (const ReplicaId id : change.unconfirmed) json["not_told"].push_back(id.value);
+    json.update(change.json);
+    print_json(json);
+  } else if (change.unconfirmed.empty()) {
+    std::cout << change.text;
+  } else {
+    std::cout << named_replicas(change.unconfirmed) << " did not confirm the change in time\n";
+  }
+  return change.unconfirmed.empty() ? kDone : kUnknown;
+}
+
+}  // namespace
+
+std::uint32_t parse_loss(const std::string& text) {
+  const bool is_percent = text.ends_with('%');
+  const char* const end = text.data() + text.size() - (is_percent ? 1 : 0);
+  double share = -1;
+  const bool is_number = std::from_chars(text.data(), end, share).ptr == end;
+  if (is_percent) share /= 100;
+  if (!is_number || !(share >= 0 && share <= 1))
+    throw UserError(fmt::format("--loss {}: give a share such as 0.01 or 1%; 1 or 100% cuts the links", text));
+  return static_cast<std::uint32_t>(std::lround(share * LinkFault::kAllLost));
+}
+
+void add_links_command(Subcommand app, const GlobalOptions& options) {
+  Subcommand command = app.add_subcommand(
+      "links", "slow down or cut the links of running replicas; without options, heal them (fault injection)");
+  const auto a = std::make_shared<LinksArguments>();
+  command.add_option("--delay-ms", a->delay_ms, "the delay in each direction").range(0, LinkFault::kMaxDelayMs);
+  command.add_option("--jitter-ms", a->jitter_ms, "add a random delay of up to this much")
+      .range(0, LinkFault::kMaxDelayMs);
+  command.add_option("--bandwidth-kbit", a->kbit_per_s, "kilobits per second on each link, in each direction")
+      .range(1, 100'000'000);
+  command.add_option("--loss", a->loss, "the share of messages that is lost, such as 0.01 or 1%; 1 cuts the links");
+  command
+      .add_option("--between", a->between,
+                  "IDS:IDS, such as 0:1,2,3 or clients:0; other links stay as they are (default: all links, also those "
+                  "of clients)")
+      .not_empty("name two sides, such as 0:1,2,3");
+  add_region_options(command, a->regions, "give every link the delay between its two ends");
+  command.runs([&options, a] { return links(options, *a); });
+}
+
+}  // namespace breakwater::cli

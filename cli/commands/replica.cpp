@@ -1,0 +1,108 @@
+// replica: runs one replica in the foreground.
+#include <fmt/format.h>
+#include <iostream>
+#include <memory>
+
+#include "app/admin/reconfig/client_change.hpp"
+#include "app/admin/stores/supported_lmdb.hpp"
+#include "app/node/os/signals.hpp"
+#include "app/node/replica_process.hpp"
+#include "cli/commands/commands.hpp"
+#include "cli/output/group_output.hpp"
+#include "sdk/config/host_name.hpp"
+#include "sdk/config/key_files.hpp"
+
+namespace breakwater::cli {
+
+namespace {
+
+struct ReplicaArguments {
+  std::optional<std::uint32_t> id;
+  std::string byzantine, as;
+  std::optional<std::string> listen;
+  bool learn = false, controlled = false;
+};
+
+// A learner outside the group connects as a reader. On a machine with an operator's key, that reader is added first.
+SecretKeys reader_keys(const GlobalOptions& options, std::string name) {
+  if (name.empty())
+    name = local_client_name(options.cluster(), open_cluster(options.cluster()).config.clients, ClientRole::reader)
+               .value_or("");
+  if (name.empty()) {
+    name = "learner-" + to_hex(random_bytes(3));
+    const ClusterDir cluster = open_cluster(options.cluster());
+    try {
+      OperatorSession session(cluster, operator_name(cluster, ""), options.timeout_or(30), std::cerr);
+      add_client(session, name, ClientRole::reader, "");
+    } catch (const std::runtime_error& failure) {  // GroupCommandError or UserError
+      throw UserError(
+          fmt::format("a learner needs the key of a reader, from 'breakwater client add NAME --role reader', and none "
+                      "could be added: {}",
+                      failure.what()));
+    }
+    std::cerr << "breakwater: added the reader " << name << " for this learner\n";
+  }
+  const ClusterDir cluster = open_cluster(options.cluster());
+  const SecretKeys keys = keys_of_client(cluster, name);
+  if (cluster.config.client_named(name)->second.role != ClientRole::reader) {
+    throw UserError(
+        fmt::format("--as {}: a learner needs a client with the role reader; see 'breakwater client add'", name));
+  }
+  return keys;
+}
+
+std::string host_to_listen_on(const ReplicaArguments& a) {
+  const char* const variable = std::getenv("BREAKWATER_LISTEN");
+  std::string host = a.listen.value_or(variable == nullptr ? "" : variable);
+  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
+  if ((!a.listen && host.empty()) || host == "*" || is_host(host)) return host;
+  throw UserError(fmt::format("{} '{}': give an address or a name of this machine, without a port, or '*' for all",
+                              a.listen ? "--listen" : "BREAKWATER_LISTEN", host));
+}
+
+int run_one(const GlobalOptions& options, const ReplicaArguments& a) {
+  ignore_incidental_signals();
+  const ExitOnStopSignal until_it_runs;
+  expect_supported_lmdb();
+  if (!a.id && !a.learn) throw UserError("--id is required; it says which replica to run");
+  if (!a.learn && !a.as.empty()) throw UserError("--as goes only with --learn");
+  if (!a.learn && options.timeout_s) throw UserError("a member waits for its group for ever; leave --timeout out");
+  ReplicaOptions replica{options.cluster(), ReplicaId(a.id.value_or(kUnnamedLearner)), std::nullopt, kSystemClocks,
+                         options.program};
+  if (!a.byzantine.empty()) replica.byzantine = a.byzantine;
+  replica.is_controlled = a.controlled;
+  replica.listen = host_to_listen_on(a);
+  replica.logs_json = options.json;
+  if (a.learn) {
+    const ClusterDir cluster = open_cluster(options.cluster());
+    const KeyFiles files(cluster.replica_dir(replica.id));
+    if (files.current() || (cluster.config.member(replica.id) != nullptr && files.spares().empty())) {
+      throw UserError(fmt::format("--id {} belongs to a member; give the learner another id", replica.id.value));
+    }
+    if (files.spares().empty() && a.listen) throw UserError("a learner opens no port; leave --listen out");
+    if (files.spares().empty()) replica.reader = reader_keys(options, a.as);  // a newcomer learns under its own keys
+    std::filesystem::create_directories(cluster.replica_dir(replica.id));
+  }
+  const auto code = run_replica(replica);
+  if (!code) throw UserError(code.error().message);
+  return *code;
+}
+
+}  // namespace
+
+void add_replica_command(Subcommand app, const GlobalOptions& options) {
+  Subcommand command =
+      app.add_subcommand("replica", "run one replica in the foreground; it logs to stderr, with --json as JSON");
+  const auto a = std::make_shared<ReplicaArguments>();
+  command.add_option("--id", a->id, fmt::format("the replica's id (a learner's default: {})", kUnnamedLearner));
+  command.add_option("--listen", a->listen,
+                     "HOST: listen here, whatever address the others use; '*' for all interfaces (default: "
+                     "$BREAKWATER_LISTEN, or its address in cluster.toml)");
+  command.add_flag("--learn", a->learn, "run as a learner: follow and verify the log, but do not vote");
+  command.add_option("--as", a->as, "the reader whose key a learner uses (default: one whose key is here)");
+  command.add_option("--byzantine", a->byzantine, "STRATEGY[:key=value,...]: make this replica lie");
+  command.add_flag("--controlled", a->controlled, "wait for the faults of 'scenario run --live'").hidden();
+  command.runs([&options, a] { return run_one(options, *a); });
+}
+
+}  // namespace breakwater::cli

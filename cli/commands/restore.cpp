@@ -1,0 +1,158 @@
+// group restore plan, sign, apply: found a new group from exports.
+#include "app/admin/backup/restore.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <iostream>
+#include <memory>
+
+#include "app/admin/process/hosts.hpp"
+#include "app/admin/reconfig/key_request.hpp"
+#include "cli/commands/commands.hpp"
+#include "cli/output/group_output.hpp"
+#include "core/text/plural.hpp"
+#include "core/text/printable.hpp"
+
+namespace breakwater::cli {
+
+namespace {
+
+struct RestoreArguments {
+  std::vector<std::string> files;  // the exports, and then the manifest
+  std::string into, as;
+  ChangeOptions change_options;
+  bool dry_run = false, trusts_state = false;
+
+  RestoreInput input(const GlobalOptions& options) const {
+    if (files.size() < 2) throw UserError("give the files from 'store export', and then the name of the manifest");
+    return {{files.begin(), files.end() - 1}, files.back(), into, options.program, trusts_state};
+  }
+  std::string command(const ClusterDir& old, std::string step, const std::string& options = "") const {
+    for (const std::string& file : files) step += " " + shell_word(file);
+    return command_for(old.dir, "group restore " + step + (trusts_state ? " --trust-state" : "") + options);
+  }
+};
+
+Json restore_json(const char* outcome, const ClusterConfig& next) {
+  Json members = Json::array();
+  for (const auto& [id, member] : next.replicas) {
+    members.push_back(member_json(member, "votes"));
+    members.back()["fingerprint"] = fingerprint(member.keys());
+  }
+  return {{"outcome", outcome},
+          {"cluster", to_hex(next.cluster.view())},
+          {"from", next.first_state.slot.value + 1},
+          {"members", std::move(members)}};
+}
+
+// Shows all that a plan can choose, and the clients that only the exports know.
+void print_manifest(const GlobalOptions& options, const RestoreArguments& a, const ClusterDir& old,
+                    const RestorePlan& plan, const char* outcome) {
+  const Manifest& manifest = plan.manifest;
+  const ClusterConfig next = manifest.group(a.files.back());
+  const std::vector<std::string> signers = manifest.signers(old.config);
+  const std::uint32_t needed = next.protocol.operators_needed;
+  if (options.json) {
+    Json json = restore_json(outcome, next);
+    json.update({{"sequence", manifest.snapshot.slot.value},
+                 {"decided", plan.decided.value},
+                 {"uncertainties", plan.uncertainties},
+                 {"signers", signers},
+                 {"operators_needed", needed}});
+    return print_json(json);
+  }
+  std::cout << fmt::format("the new group {} will be {}\n", to_hex(next.cluster.view().first(8)), summary(next));
+  for (const auto& [id, member] : next.replicas)
+    print_member_line(member, "with the keys of fingerprint " + fingerprint(member.keys()));
+  for (const Setting& setting : all_settings()) {
+    const std::uint64_t before = setting.get(old.config.protocol), after = setting.get(next.protocol);
+    if (before != after) std::cout << fmt::format("  {} {} -> {}\n", setting.name, before, after);
+  }
+  for (const auto& [id, client] : next.clients) {
+    if (old.config.clients.contains(id) && old.config.clients.at(id) == client) continue;
+    std::cout << fmt::format("  the exports add or change the client {} ({}), with the keys of fingerprint {}\n",
+                             printable(client.name), name_of(client.role), fingerprint(client.keys()));
+  }
+  const SequenceNumber last = manifest.snapshot.slot;
+  std::cout << "It continues the history up to slot " << last.value;
+  std::cout << (plan.time.value == 0 ? "" : ", of " + utc_text(plan.time.value)) << ".\n";
+  if (last > plan.decided)
+    std::cout << "The survivors had only voted for the slots after " << plan.decided.value
+              << ". They count, because callers may have their results.\n";
+  for (const std::string& sentence : plan.uncertainties) std::cout << sentence << "\n";
+  std::cout << fmt::format("{} must sign; {}\n", plural(needed, "operator"),
+                           signers.empty() ? "none has" : fmt::format("signed by {}", fmt::join(signers, ", ")));
+  if (signers.size() < needed)
+    std::cout << "next, with the old group stopped, each signer in turn: " << a.command(old, "sign") << "\n";
+  else std::cout << "next, wherever the new keys are: " << a.command(old, "apply", " --into NEW_DIR") << "\n";
+}
+
+void print_applied(const GlobalOptions& options, const ClusterDir& cluster) {
+  if (options.json) return print_json(restore_json("restored", cluster.config));
+  std::cout << fmt::format("{} holds the group {}, which begins with slot {}\n", cluster.dir.string(),
+                           cluster.id().substr(0, 16), cluster.config.first_state.slot.value + 1);
+  bool runs_here = false;
+  if (std::ranges::none_of(cluster.config.replicas,
+                           [&](const auto& member) { return cluster.has_store(member.first); }))
+    std::cout << "No replica's keys are there. Also apply the manifest where the keys were made; if they are lost, "
+                 "make a new plan.\n";
+  for (const auto& [id, member] : cluster.config.replicas) {
+    if (!cluster.has_store(id)) continue;
+    const bool is_here = is_local(member.host);
+    runs_here |= is_here;
+    print_member_line(member, is_here ? "is ready" : "is ready; unless this is its host, move its directory there");
+  }
+  std::cout
+      << "Give its cluster.toml to all clients, gateways and learners, and restart them. The old group must never "
+         "run again.\nnext: "
+      << (runs_here ? start_command(cluster) : command_for(cluster.dir, "status --wait")) << "\n";
+}
+
+}  // namespace
+
+void add_restore_commands(Subcommand group, const GlobalOptions& options) {
+  const auto a = std::make_shared<RestoreArguments>();
+  const Subcommand restore = group.add_subcommand("restore", "after a disaster: begin a new group from exports");
+  restore.needs_subcommand();
+  const auto add_step = [&](const char* name, const char* help, const std::function<void(const ClusterDir&)>& run) {
+    const Subcommand step = restore.add_subcommand(name, help);
+    step.add_option("FILES", a->files,
+                    "EXPORT... MANIFEST: a file from 'store export' for each survivor, and then the file that "
+                    "describes the new group")
+        .required();
+    step.add_flag("--trust-state", a->trusts_state, "accept a survivor's state although nothing proves it");
+    step.runs([&options, run] { return run_group_command(options, [&] { run(open_cluster(options.cluster())); }); });
+    return step;
+  };
+
+  Subcommand step =
+      add_step("plan", "write the manifest; --dir is the old group", [&options, a](const ClusterDir& old) {
+        print_manifest(options, *a, old, plan_restore(old, a->input(options), a->change_options), "planned");
+      });
+  ChangeOptions& changes = a->change_options;
+  const Option request = step.add_option("--request", changes.requests,
+                                         "a host's file from 'group request --new'; give one for each replica")
+                             .one_value_each_time();
+  request.excludes(step.add_option("--into", a->into, "without requests: make all keys in this new cluster directory"));
+  request.excludes(step.add_option("--add", changes.add, "HOST[:PORT]: add a replica there").one_value_each_time());
+  request.excludes(step.add_option("--remove", changes.remove, "leave out this replica").one_value_each_time());
+  request.excludes(step.add_option("--move", changes.move, "ID=HOST[:PORT]: give this replica another address")
+                       .one_value_each_time());
+  step.add_option("--set", changes.set, "NAME=VALUE: change a setting under [protocol]").one_value_each_time();
+
+  step = add_step("sign", "check the manifest, and sign it as an operator", [&options, a](const ClusterDir& old) {
+    const RestorePlan plan = sign_restore(old, a->input(options), a->dry_run ? "" : operator_name(old, a->as));
+    print_manifest(options, *a, old, plan, a->dry_run ? "dry_run" : "signed");
+  });
+  step.add_option("--as", a->as, "the operator (default: one whose key is here)")
+      .excludes(step.add_flag("--dry-run", a->dry_run, "only check and show what you would sign"));
+
+  step =
+      add_step("apply", "make the new cluster directory from the signed manifest",
+               [&options, a](const ClusterDir& old) { print_applied(options, apply_restore(old, a->input(options))); });
+  step.add_option("--into", a->into, "the new cluster directory, with the keys of its replicas if it has any")
+      .required()
+      .not_empty("name a directory");
+}
+
+}  // namespace breakwater::cli

@@ -1,0 +1,186 @@
+// start: starts the local replicas of the cluster that are not running.
+#include <fmt/format.h>
+#include <iostream>
+#include <memory>
+#include <thread>
+
+#include "app/admin/file_lock.hpp"
+#include "app/admin/init.hpp"
+#include "app/admin/interrupts.hpp"
+#include "app/admin/process/hosts.hpp"
+#include "app/admin/process/link_faults.hpp"
+#include "app/admin/process/start.hpp"
+#include "app/admin/stores/supported_lmdb.hpp"
+#include "app/node/engines/engine_adapter.hpp"
+#include "cli/commands/commands.hpp"
+#include "cli/output/output.hpp"
+#include "core/text/named_replicas.hpp"
+#include "sdk/client/client_proxy.hpp"
+#include "sdk/config/key_files.hpp"
+
+namespace breakwater::cli {
+
+namespace {
+
+struct StartArguments {
+  InitArguments init;
+  bool detach = false;
+  std::vector<std::uint32_t> ids;
+  std::vector<std::string> byzantine;
+};
+
+// After `group request`, a replica has only spare keys. It answers nobody until a configuration names them.
+bool awaits_admission(const ClusterDir& cluster, ReplicaId id) {
+  const KeyFiles keys(cluster.replica_dir(id));
+  const Member* const member = cluster.config.member(id);
+  return !keys.current() && !keys.spares().empty() && (member == nullptr || !keys.has_spare(member->keys()));
+}
+
+// `option` is what named the replica, for the error.
+ReplicaId startable_member(const ClusterDir& cluster, std::uint32_t id, const std::string& option) {
+  if (awaits_admission(cluster, ReplicaId(id))) {
+    throw UserError(fmt::format("{}: the group has not admitted the keys of replica {} yet; run it with: {}", option,
+                                id, command_for(cluster.dir, fmt::format("replica --id {}", id))));
+  }
+  const Member* const member = cluster.config.member(ReplicaId(id));
+  if (member == nullptr)
+    throw UserError(fmt::format("{}: this cluster has replicas {}", option, ids_of(cluster.config)));
+  if (!is_local(member->host))
+    throw UserError(fmt::format("{}: replica {} lives on {}; start it there", option, id, member->host));
+  if (member->is_vacant()) {
+    throw UserError(fmt::format("{}: replica {} has no keys of this configuration; run: {}", option, id,
+                                command_for(cluster.dir, fmt::format("group change --replace {}", id))));
+  }
+  return member->id;
+}
+
+// Parses items such as "0=equivocate:from=20", which makes replica 0 lie. If `only` has one replica, "0=" may be left
+// out. Runs before anything is started.
+std::map<ReplicaId, std::string> parse_byzantine(const ClusterDir& cluster, const std::set<ReplicaId>& only,
+                                                 const std::vector<std::string>& given) {
+  std::map<ReplicaId, std::string> out;
+  for (std::string item : given) {
+    const std::string option = fmt::format("--byzantine '{}'", item);
+    if (only.size() == 1 && item.find_first_of("0123456789") != 0)
+      item = fmt::format("{}={}", only.begin()->value, item);
+    const std::size_t equals = item.find('=');
+    const std::string id_text = item.substr(0, equals);
+    if (equals == std::string::npos || id_text.empty() || id_text.size() > 4 ||
+        id_text.find_first_not_of("0123456789") != std::string::npos) {
+      throw UserError(option + ": write it as ID=STRATEGY[:key=value,...]");
+    }
+    const ReplicaId id = startable_member(cluster, static_cast<std::uint32_t>(std::stoul(id_text)), option);
+    if (!only.empty() && !only.contains(id))
+      throw UserError(fmt::format("{}: this command does not start that replica; add --id {}", option, id.value));
+    const auto strategy = parse_strategy(cluster.config, item.substr(equals + 1));
+    if (!strategy) throw UserError("--byzantine: " + strategy.error());
+    expect_fault_injection(cluster, "--byzantine");
+    if (!out.emplace(id, item.substr(equals + 1)).second)
+      throw UserError(fmt::format("--byzantine names replica {} twice", id_text));
+  }
+  return out;
+}
+
+// Throws UserError if the options contradict the existing cluster, which `start` never changes.
+void expect_matching_options(const ClusterDir& cluster, const InitArguments& wanted) {
+  const std::string options = conflicting_options(wanted, cluster.config);
+  if (options.empty()) return;
+  throw UserError(
+      fmt::format("{} exists already (a {} group of {}), and start cannot change its {}; leave that out, or name a new "
+                  "directory with --dir",
+                  cluster.dir.string(), cluster.config.engine, cluster.config.replicas.size(), options));
+}
+
+// A replica may be started alone, so a missing quorum is then not a failure.
+void print_started(const GlobalOptions& options, const ClusterDir& cluster, const StartedReplicas& started,
+                   std::size_t voting) {
+  const Quorums quorums = cluster.quorums();
+  const bool is_ready = started.only().empty() || voting >= quorums.quorum;
+  if (!started.only().empty()) {
+    for (const ReplicaId id : started.found_running())
+      std::cerr << "breakwater: replica " << id.value << " was running already\n";
+  }
+  if (options.json)
+    return print_json({{"ready", is_ready}, {"started", started.count()}, {"dir", cluster.dir.string()}});
+  if (is_ready) std::cout << "ready" << std::endl;
+  else
+    std::cout << "running, but the group has no quorum: it needs " << quorums.quorum << " replicas that vote, and has "
+              << voting << std::endl;
+}
+
+int start(const GlobalOptions& options, const StartArguments& arguments) {
+  expect_supported_lmdb();
+  if (!std::filesystem::exists(options.cluster() / "cluster.toml")) {
+    if (!arguments.byzantine.empty() && !arguments.init.fault_injection) {
+      throw UserError("--byzantine needs a cluster with fault injection: add --fault-injection to create one");
+    }
+    try {
+      init_cluster(options.cluster(), arguments.init);
+    } catch (const UserError&) {
+      if (!std::filesystem::exists(options.cluster() / "cluster.toml")) throw;  // if it exists, another `start` won
+    }
+  }
+  const ClusterDir cluster = open_cluster(options.cluster());
+  expect_matching_options(cluster, arguments.init);
+  std::set<ReplicaId> only;
+  for (const std::uint32_t id : arguments.ids) only.insert(startable_member(cluster, id, fmt::format("--id {}", id)));
+  const std::map<ReplicaId, std::string> byzantine = parse_byzantine(cluster, only, arguments.byzantine);
+  catch_interrupts();
+  FileLock lock(cluster.dir / "start.lock");  // two commands would each start some replicas, and miss the rest
+  const auto deadline = ClientProxy::Clock::now() + options.timeout_or(30);
+  while (!lock.take() && !was_interrupted()) {
+    if (ClientProxy::Clock::now() >= deadline)
+      throw UserError("another 'breakwater start' of this cluster is still running");
+    std::this_thread::sleep_for(std::chrono::milliseconds(20));
+  }
+  StartedReplicas started(cluster, only, byzantine);
+  std::vector<std::string> exit_messages;
+  const bool have_answered =
+      wait_for_answers(cluster, started, options.timeout_or(30 + seconds_to_read_stores(cluster)), exit_messages);
+  const std::size_t voting = have_answered ? wait_for_remaining_replicas(cluster, started, exit_messages).size() : 0;
+  lock.release();
+  for (const ReplicaId id : started.reap_exited()) exit_messages.push_back(started.describe_exit(id));
+  for (const std::string& message : exit_messages) std::cerr << "breakwater: " << message << "\n";
+  if (!have_answered) {
+    if (!arguments.detach || was_interrupted()) started.stop();
+    const std::string who = only.empty() ? "no quorum answered" : named_replicas(only) + " did not answer";
+    if (was_interrupted()) std::cerr << "breakwater: interrupted; the started replicas were stopped\n";
+    else std::cerr << "breakwater: " << who << " in time; " << started.advice() << "\n";
+    if (options.json) print_json({{"ready", false}, {"started", started.count()}, {"dir", cluster.dir.string()}});
+    return kUnknown;
+  }
+  if (!only.empty() && std::ranges::none_of(only, [&](ReplicaId id) { return started.runs(id); })) return kUserError;
+  print_started(options, cluster, started, voting);
+  if (arguments.detach) return exit_messages.empty() ? kDone : kUserError;
+  // If the reader of "ready" is gone, nobody else would stop the replicas.
+  while (!was_interrupted() && std::cout) {
+    for (const ReplicaId id : started.reap_exited()) std::cerr << "breakwater: " << started.describe_exit(id) << "\n";
+    started.adopt_restarted();
+    if (started.count() == 0) return started.has_failure() ? kUserError : kDone;
+    std::this_thread::sleep_for(std::chrono::milliseconds(100));
+  }
+  started.adopt_restarted();
+  started.stop();
+  return std::cout ? kDone : kUnknown;
+}
+
+}  // namespace
+
+void add_start_command(Subcommand app, const GlobalOptions& options) {
+  Subcommand command =
+      app.add_subcommand("start", "start the replicas of this machine; create the cluster directory if needed");
+  const auto a = std::make_shared<StartArguments>();
+  a->init.service = options.program.service;
+  command.add_option("--id", a->ids, "start only this replica, and do not insist on a quorum; repeat it for several")
+      .comma_separated();
+  command.add_flag("--detach", a->detach, "leave the replicas in the background, and return when a quorum answers");
+  command
+      .add_option("--byzantine", a->byzantine,
+                  "ID=STRATEGY[:key=value,...]: make this replica lie, for example 0=equivocate; 'fault list' "
+                  "explains the strategies")
+      .one_value_each_time();
+  add_init_options(command, a->init);
+  command.runs([&options, a] { return start(options, *a); });
+}
+
+}  // namespace breakwater::cli

@@ -1,0 +1,263 @@
+#include "cli/output/output.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <algorithm>
+#include <cmath>
+#include <ctime>
+#include <iostream>
+
+#include "booking/command_kind.hpp"
+#include "booking/fields.hpp"
+#include "core/text/printable.hpp"
+#include "replica/reconfig/commands.hpp"
+#include "sdk/verify/proofs.hpp"
+
+namespace breakwater::cli {
+
+namespace {
+
+constexpr std::size_t kMaxVoyagesInLine = 4, kVoyageLineColumns = 100;
+
+template <class T>
+Json field_json(const T& value) {
+  return value;
+}
+template <class T>
+Json field_json(const std::optional<T>& value) {
+  return *value;
+}
+
+void put_guard(Json& json, const booking::Guard& guard) {
+  if (guard.fence) json["fence"] = fmt::format("{}:{}", guard.fence->job, guard.fence->token);
+  if (guard.epoch) json["epoch"] = *guard.epoch;
+  if (guard.unless_cancelled) json["unless_cancelled"] = true;
+}
+
+void put_voyages(Json& json, const std::vector<std::string>& voyages) {
+  if (!voyages.empty()) json["voyage"] = voyages.front();
+  json["voyages"] = voyages;
+}
+
+Json booking_json(const booking::BookingView& view, const Clients& clients) {
+  Json json = {{"booking", view.booking}};
+  put_voyages(json, view.voyages);
+  json["suite"] = view.suite;
+  json["class"] = view.suite_class;
+  json["state"] = name_of(view.state);
+  json["owner"] = audit::client_name(clients, view.owner);
+  if (view.hold_expires_us) json["hold_expires_us"] = *view.hold_expires_us;
+  return json;
+}
+
+Json suite_json(const booking::SuiteView& suite) {
+  return {{"suite", suite.suite},
+          {"class", suite.suite_class},
+          {"state", name_of(suite.state)},
+          {"booking", suite.booking ? Json(*suite.booking) : Json(nullptr)}};
+}
+
+std::string short_name(const Digest& digest) { return to_hex(digest.view()).substr(0, 16); }
+
+Json group_command_json(const GroupCommand& command) {
+  return std::visit(
+      booking::Overloaded{
+          [](const Approve& approve) { return Json{{"kind", "approve"}, {"proposal", describe(approve.proposal)}}; },
+          [](const ReadinessCheck&) { return Json{{"kind", "roll-call"}}; },
+          [](const Reconfigure& request) {
+            Json ready = Json::array();
+            for (const auto& [id, signature] : request.ready) ready.push_back(id);
+            return Json{{"kind", "reconfigure"},
+                        {"plan", short_name(request.plan)},
+                        {"roll_call", request.readiness_check.value},
+                        {"ready", std::move(ready)}};
+          },
+      },
+      command);
+}
+
+Json group_outcome_json(const GroupResult& result) {
+  const bool is_done = result.reason == GroupReason::none, counts = result.reason == GroupReason::approvals_missing;
+  Json details = nullptr;
+  if (counts) details["approvals"] = result.approvals;
+  for (const ReplicaId id : result.missing) details["missing"].push_back(id.value);
+  return {{"outcome", is_done || counts ? "accepted" : "refused"},
+          {"reason", is_done ? Json(nullptr) : Json(name_of(result.reason))},
+          {"result", std::move(details)}};
+}
+
+Json view_json(const booking::Result& result, const Clients& clients) {
+  return std::visit(
+      booking::Overloaded{
+          [](std::monostate) { return Json(nullptr); },
+          [](const booking::OpenView& v) {
+            return Json{{"voyage", v.voyage}, {"class", v.suite_class}, {"suites", v.suites}};
+          },
+          [&](const booking::BookingView& v) { return booking_json(v, clients); },
+          [&](const booking::PartyView& v) {
+            Json bookings = Json::array();
+            for (const booking::BookingView& booking : v.bookings) bookings.push_back(booking_json(booking, clients));
+            return Json{{"bookings", std::move(bookings)}};
+          },
+          [&](const booking::WaitView& v) {
+            return Json{{"booking", v.booking},   {"voyage", v.voyage}, {"voyages", Json::array({v.voyage})},
+                        {"class", v.suite_class}, {"state", "waiting"}, {"owner", audit::client_name(clients, v.owner)},
+                        {"place", v.place}};
+          },
+          [](const booking::ClosedView& v) { return Json{{"voyage", v.voyage}, {"bookings", v.bookings}}; },
+          [](const booking::VoyageView& v) {
+            Json suites = Json::array();
+            for (const booking::SuiteView& suite : v.suites) suites.push_back(suite_json(suite));
+            Json json{{"voyage", v.voyage}, {"suites", std::move(suites)}};
+            if (v.has_more) json["has_more"] = true;
+            return json;
+          },
+          [](const booking::ShardView& v) {
+            return Json{{"shard", v.shard}, {"owner", v.owner ? Json(*v.owner) : Json(nullptr)}, {"epoch", v.epoch}};
+          },
+          [](const booking::JobView& v) {
+            return Json{{"job", v.job},
+                        {"token", v.token},
+                        {"candidate", v.lease ? Json(v.lease->candidate) : Json(nullptr)},
+                        {"lease_expires_us", v.lease ? Json(v.lease->expires_us) : Json(nullptr)}};
+          },
+          [](const booking::EpochView& v) { return Json{{"epoch", v.epoch}}; },
+          [](const booking::ClassesView&) { return Json(nullptr); },  // of a refusal
+          [](const booking::SplitView&) { return Json(nullptr); },
+      },
+      result.view);
+}
+
+Json executed_json(ByteView encoded, const Program& program, const Clients& clients) {
+  if (const auto result = decode_group_result(encoded)) return group_outcome_json(*result);
+  if (!program.books()) return {{"outcome", "executed"}, {"reason", nullptr}, {"result", {{"text", as_text(encoded)}}}};
+  const auto result = booking::decode_result(encoded);
+  return result ? outcome_json(*result, clients) : Json(nullptr);
+}
+
+}  // namespace
+
+Json rounded(double value) { return std::round(value * 1000) / 1000; }
+Json rounded(const std::optional<double>& value) { return value ? rounded(*value) : Json(nullptr); }
+
+std::string as_word(const Json& value) {
+  const auto is_plain = [](char c) { return c > ' ' && c <= '~' && c != ',' && c != '=' && c != '"'; };
+  if (value.is_string() && std::ranges::all_of(value.get<std::string>(), is_plain)) return value.get<std::string>();
+  return value.dump(-1, ' ', false, Json::error_handler_t::replace);
+}
+
+std::vector<std::pair<std::string, std::string>> field_words(const Json& object) {
+  std::vector<std::pair<std::string, std::string>> words;
+  const bool has_several = object.contains("voyages") && object["voyages"].size() > 1;
+  for (const auto& [key, value] : object.items()) {
+    if (key == "kind" || key == (has_several ? "voyage" : "voyages")) continue;
+    words.emplace_back(key, key == "voyages" ? voyages_text(value.get<std::vector<std::string>>()) : as_word(value));
+  }
+  return words;
+}
+
+std::string voyages_text(const std::vector<std::string>& voyages) {
+  if (voyages.size() > kMaxVoyagesInLine)
+    return fmt::format("{},...,{} ({})", as_word(voyages.front()), as_word(voyages.back()), voyages.size());
+  std::string text;
+  for (const std::string& voyage : voyages) text += (text.empty() ? "" : ",") + as_word(voyage);
+  return text;
+}
+
+std::string voyage_lines(const std::vector<std::string>& voyages) {
+  if (voyages.size() <= kMaxVoyagesInLine) return "";
+  std::string lines;
+  for (const std::string& voyage : voyages) {
+    const std::string word = " " + as_word(voyage);
+    if (lines.empty() || lines.size() - lines.rfind('\n') + word.size() > kVoyageLineColumns) lines += "\n   ";
+    lines += word;
+  }
+  return lines;
+}
+
+std::string call_text(const Json& call) {
+  std::vector<std::string> parts;
+  if (!call["key"].is_null()) parts.push_back("key " + printable(as_word(call["key"])));
+  if (!call["deadline_us"].is_null()) parts.push_back("deadline " + utc_text(call["deadline_us"]));
+  return fmt::format("{}", fmt::join(parts, ", "));
+}
+
+std::string utc_text(std::uint64_t us) {
+  const auto seconds = static_cast<std::time_t>(us / 1'000'000);
+  std::tm parts{};
+  char text[64];
+  if (::gmtime_r(&seconds, &parts) == nullptr || std::strftime(text, sizeof text, "%F %T UTC", &parts) == 0) {
+    return fmt::format("{} us", us);
+  }
+  return text;
+}
+
+void print_json(const Json& json) {
+  // Names are free text within limits. Invalid UTF-8 was already refused as malformed.
+  std::cout << json.dump(-1, ' ', false, Json::error_handler_t::replace) << std::endl;
+}
+
+Json command_json(ByteView encoded, const Program& program) {
+  if (const auto command = decode_group_command(encoded)) return group_command_json(*command);
+  if (!program.books()) return {{"kind", "send"}, {"text", as_text(encoded)}};
+  return command_json(booking::decode_command(encoded));
+}
+
+Json outcome_json(const CommandOutcome& outcome, const Program& program, const Clients& clients) {
+  if (outcome.status == CallStatus::results_dropped)
+    return {{"outcome", "unknown"}, {"reason", nullptr}, {"result", nullptr}, {"repeated", true}};
+  if (outcome.status != CallStatus::executed && outcome.status != CallStatus::repeated)
+    return {{"outcome", "not_run"}, {"reason", name_of(outcome.status)}, {"result", nullptr}};
+  Json json = executed_json(outcome.result, program, clients);
+  if (outcome.status == CallStatus::repeated && !json.is_null())
+    json.update({{"repeated", true}, {"first_sequence", outcome.first_slot.value}});
+  return json;
+}
+
+Json call_json(const CallHeader& call) {
+  return {{"key", call.key.empty() ? Json(nullptr) : Json(call.key)},
+          {"deadline_us", call.deadline.value == 0 ? Json(nullptr) : Json(call.deadline.value)}};
+}
+
+Json command_json(const std::optional<booking::Command>& command) {
+  if (!command) return {{"kind", "malformed"}};
+  Json json = {{"kind", booking::kind_of(*command)}};
+  const auto put = [&]<class T>(const booking::Field& field, const T& value) {
+    if (!field.is_required && value == T{}) return;
+    if constexpr (std::is_same_v<T, std::vector<std::string>>) {
+      if (std::string_view(field.name) == "voyages") return put_voyages(json, value);
+    }
+    json[field.name] = field_json(value);
+  };
+  std::visit([&]<class C>(const C& c) { C::fields(c, put); }, *command);
+  if (const auto* wait = std::get_if<booking::Wait>(&*command)) put_voyages(json, {wait->voyage});
+  if (std::holds_alternative<booking::ShowEpoch>(*command)) json["epoch"] = true;
+  put_guard(json, guard_of(*command));
+  return json;
+}
+
+Json outcome_json(const booking::Result& result, const Clients& clients) {
+  Json view = view_json(result, clients);
+  if (result.accepted) return {{"outcome", "accepted"}, {"reason", nullptr}, {"result", std::move(view)}};
+  Json json = {{"outcome", "refused"}, {"reason", name_of(result.reason)}, {"result", nullptr}};
+  if (const auto* split = std::get_if<booking::SplitView>(&result.view)) {
+    for (const auto& [booking, suite, voyages] : split->parts)
+      json["split"].push_back({{"booking", booking}, {"suite", suite}, {"voyages", voyages}});
+    json["fewest_changes"] = split->is_fewest;
+  }
+  if (!view.is_null()) json["existing"] = std::move(view);
+  return json;
+}
+
+Json sales_json(const std::vector<audit::DoubleSale>& double_sold) {
+  Json sales = Json::array();
+  for (const audit::DoubleSale& sale : double_sold) {
+    sales.push_back({{"voyage", sale.suite.voyage},
+                     {"suite", sale.suite.suite},
+                     {"bookings", sale.bookings},
+                     {"sequence", sale.sequence.value}});
+  }
+  return sales;
+}
+
+}  // namespace breakwater::cli

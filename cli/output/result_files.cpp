@@ -1,0 +1,71 @@
+#include "cli/output/result_files.hpp"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <fstream>
+
+#include "bench/report/csv.hpp"
+#include "bench/report/report.hpp"
+#include "cli/output/whole_file.hpp"
+#include "sdk/config/user_error.hpp"
+
+namespace breakwater::cli {
+
+namespace {
+
+void expect_result_file(std::string_view option, const std::filesystem::path& file) {
+  std::error_code ignored;
+  const std::filesystem::path directory = file.parent_path() / ".";
+  const bool is_there = std::filesystem::exists(file, ignored);
+  if (std::filesystem::is_directory(file, ignored) || ::access((is_there ? file : directory).c_str(), W_OK) != 0) {
+    throw UserError(
+        fmt::format("{} {}: cannot be written; name a file in a directory that exists and that you may write to",
+                    option, file.string()));
+  }
+}
+
+}  // namespace
+
+void ResultFiles::check() const {
+  if (report) expect_result_file("--report", *report);
+  if (csv) expect_result_file("--csv", *csv);
+  if (report && report == csv)
+    throw UserError(fmt::format("--report and --csv both name {}; give each its own file", *csv));
+}
+
+void ResultFiles::write(const Json& result) const {
+  if (csv) write_whole_file(*csv, bench::result_csv(result));
+  if (!report) return;
+  const auto content = report->ends_with(".svg") ? bench::report_chart(result) : bench::report_page(result);
+  if (!content)
+    throw UserError(
+        fmt::format("--report {}: nothing was measured, so there is no chart; name an .html file", *report));
+  write_whole_file(*report, *content);
+}
+
+void add_result_file_options(Subcommand command, ResultFiles& files) {
+  command.add_option("--report", files.report,
+                     "write a page with charts to this file; FILE.svg gets only the first chart");
+  command.add_option("--csv", files.csv, "write a table to this file, with a row for each case");
+}
+
+Json read_result(const std::string& file) {
+  constexpr int kMaxDepth = 16;  // copying a value takes stack space for each level
+  const auto wrong = [&](std::string_view what) {
+    return UserError(fmt::format("{}: {}; save a result with: breakwater bench --json > FILE", file, what));
+  };
+  std::ifstream in(file);
+  if (!in || std::filesystem::is_directory(file)) throw wrong("cannot be read");
+  const auto limit_depth = [&](int depth, Json::parse_event_t, Json&) {
+    if (depth > kMaxDepth) throw wrong("is nested too deeply for a result");
+    return true;
+  };
+  Json result = Json::parse(in, limit_depth, /*allow_exceptions=*/false);
+  if (result.is_discarded()) throw wrong("is not valid JSON");
+  if (!bench::field_at(result, "cases").is_array() && !bench::field_at(result, "headline").is_object())
+    throw wrong("has no \"headline\" and no \"cases\", so it is not a result of bench");
+  return result;
+}
+
+}  // namespace breakwater::cli

@@ -1,0 +1,23 @@
+// The files of a benchmark's result. Each is made from the JSON of `bench`, so a saved result gives the same files.
+#pragma once
+
+#include "cli/output/output.hpp"
+#include "cli/parser/command_line.hpp"
+
+namespace breakwater::cli {
+
+struct ResultFiles {
+  std::optional<std::string> report;  // a page; or only its first chart, if the name ends in .svg
+  std::optional<std::string> csv;
+
+  // Call it before measuring, so that a wrong name does not waste an hour. It changes no file. Throws UserError.
+  void check() const;
+  // `result` is what `bench --json` prints. Throws UserError.
+  void write(const Json& result) const;
+};
+void add_result_file_options(Subcommand command, ResultFiles& files);
+
+// Reads a file that holds the output of `bench --json`. Throws UserError.
+Json read_result(const std::string& file);
+
+}  // namespace breakwater::cli

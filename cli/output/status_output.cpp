@@ -1,0 +1,238 @@
+#include "cli/output/status_output.hpp"
+
+#include <fmt/format.h>
+#include <algorithm>
+
+#include "app/admin/process/hosts.hpp"
+#include "app/admin/process/process.hpp"
+#include "app/events/event.hpp"
+#include "core/text/named_replicas.hpp"
+
+namespace breakwater::cli {
+
+namespace {
+
+std::string_view name_of(ReplicaProcess process) {
+  switch (process) {
+    case ReplicaProcess::runs: return "runs";
+    case ReplicaProcess::suspended: return "suspended";
+    case ReplicaProcess::gone: return "gone";
+    case ReplicaProcess::elsewhere: return "elsewhere";
+  }
+  return "";
+}
+
+Json counters_json(const StatusReport& r) {
+  std::map<std::string, std::uint64_t> all = {{"slots", r.slots},
+                                              {"requests", r.requests},
+                                              {"commands", r.commands},
+                                              {"transactions", r.transactions},
+                                              {"signatures_made", r.signatures_made},
+                                              {"verifications_done", r.verifications_done},
+                                              {"bytes_in", r.bytes_in},
+                                              {"bytes_out", r.bytes_out},
+                                              {"dropped_sends", r.dropped_sends},
+                                              {"refused_handshakes", r.refused_handshakes},
+                                              {"clock_ms", r.clock_ms},
+                                              {"agreed_time_ahead_ms", r.agreed_time_ahead_ms},
+                                              {"capacity_used_percent", r.capacity_used_percent},
+                                              {"quorum_round_trip_us", r.quorum_round_trip_us},
+                                              {"first_event", r.first_event},
+                                              {"fetches_state", r.fetches_state()},
+                                              {"settled_slot", r.settled.value},
+                                              {"slow_disk", r.has_slow_disk}};
+  all.insert(r.debug_counters.begin(), r.debug_counters.end());
+  for (const auto& [reason, count] : r.rejected)
+    all[fmt::format("rejected_{}", kRejectReasonNames[static_cast<std::size_t>(reason)])] = count;
+  for (const auto& [reason, count] : r.view_changes) all["view_changes: " + label_of(reason)] = count;
+  for (const auto& [peer, us] : r.round_trips_us) all[fmt::format("round_trip_us_to_{}", peer.value)] = us;
+  for (const auto& [peer, count] : r.missed_votes) all[fmt::format("missed_votes_of_{}", peer.value)] = count;
+  for (const auto& [peer, slot] : r.mismatches) all[fmt::format("state_differs_from_{}", peer.value)] = slot.value;
+  for (const ReplicaId peer : r.under_other_rules) all[fmt::format("other_rules_at_{}", peer.value)] = 1;
+  for (const auto& [name, durations] :
+       std::map<std::string, Durations>{{"commit", r.commits}, {"store_sync", r.syncs}}) {
+    for (const auto& [us, count] : durations.counts)
+      all[us == Durations::kUnbounded ? name + "_longer" : fmt::format("{}_to_{}_us", name, us)] = count;
+    all[name + "_sum_us"] = durations.sum_us;
+    all[name + "_lately_us"] = durations.recent_us;
+  }
+  return all;
+}
+
+Json replica_json(const ClusterDir& cluster, const Member& replica, const GroupStatus& group) {
+  const ReplicaId id = replica.id;
+  const auto it = group.reports.find(id);
+  if (it == group.reports.end()) {
+    return {{"id", id.value},          {"up", false},
+            {"votes", false},          {"process", name_of(process_of(cluster, replica))},
+            {"role", nullptr},         {"version", nullptr},
+            {"view", nullptr},         {"chosen", nullptr},
+            {"executed", nullptr},     {"stable_checkpoint", nullptr},
+            {"state_digest", nullptr}, {"suspects", Json::array()},
+            {"byzantine", nullptr},    {"cut_off", Json::array()},
+            {"slowed", Json::array()}, {"uptime_s", nullptr},
+            {"rss_bytes", nullptr}};
+  }
+  const StatusReport& r = it->second;
+  return {{"id", id.value},
+          {"up", true},
+          {"votes", group.voting().contains(id)},
+          {"role", name_of(r.role)},
+          {"version", r.version.empty() ? Json(nullptr) : Json(r.version)},
+          {"configuration", std::max(r.configuration, 1u)},
+          {"view", r.view.value},
+          {"hand_overs", view_changes_of(r).planned},
+          {"unplanned_view_changes", view_changes_of(r).unplanned},
+          {"chosen", r.chosen.value},
+          {"executed", r.executed.value},
+          {"stable_checkpoint", r.stable_checkpoint.value},
+          {"state_digest", to_hex(r.state_digest.view())},
+          {"suspects", events::numbers_of(r.suspects)},
+          {"byzantine", r.byzantine.empty() ? Json(nullptr) : Json(r.byzantine)},
+          {"cut_off", events::numbers_of(r.cut_off)},
+          {"slowed", events::numbers_of(r.slowed)},
+          {"uptime_s", r.uptime_s},
+          {"rss_bytes", r.rss_bytes},
+          {"waiting_for", r.waiting_for},
+          {"wait_cause", name_of(r.cause)},
+          {"stalled_ms", r.stalled_ms},
+          {"lag_slots", group.lag_of(r, cluster.quorums())},
+          {"counters", counters_json(r)}};
+}
+
+// Describes a replica that did not answer.
+std::string silent_replica_text(const ClusterDir& cluster, const Member& replica) {
+  if (replica.is_vacant() && !is_known_to_be_local(replica.host))
+    return "has no keys of this configuration; on its host: breakwater " + lost_store_request(replica.id);
+  if (replica.is_vacant())
+    return "has no keys of this configuration: " +
+           lost_store_command(cluster.replica_dir(replica.id) / "store", replica.id);
+  switch (process_of(cluster, replica)) {
+    case ReplicaProcess::runs:
+      if (const auto problem = host_problem_of(cluster, replica.id)) return "waits for " + *problem;
+      return "no answer, though its process runs: see " + (cluster.replica_dir(replica.id) / "log").string();
+    case ReplicaProcess::suspended: {
+      const auto pid = replica_pid(cluster, replica.id);
+      return fmt::format("suspended{}", pid ? fmt::format(": 'kill -CONT {}' resumes it", *pid) : std::string());
+    }
+    case ReplicaProcess::gone: return "down";
+    case ReplicaProcess::elsewhere: break;
+  }
+  return "no answer from " + replica.host;
+}
+
+std::size_t slot_column_width(const GroupStatus& group) {
+  std::size_t width = 10;
+  for (const auto& [id, report] : group.reports)
+    width = std::max(width, std::to_string(report.chosen.value).size() + 2);
+  return width;
+}
+
+void print_replica(std::ostream& out, const ClusterDir& cluster, const StatusReport& r, const GroupStatus& group) {
+  out << fmt::format("{0:<13}{1:>6}{2:>{7}}{3:>{7}}{4:>{7}}  {5}  {6}\n", name_of(r.role), r.view.value, r.chosen.value,
+                     r.executed.value, r.stable_checkpoint.value, to_hex(r.state_digest.view()).substr(0, 8),
+                     r.version.empty() ? "older" : r.version, slot_column_width(group));
+  const auto note = [&](const std::string& text) { out << "      " << text << "\n"; };
+  if (!group.voting().contains(r.replica))
+    note(group.behind.contains(r.replica) ? "does not vote, because it has fallen behind the others" : "does not vote");
+  if (const auto skew = group.skewed_clocks.find(r.replica); skew != group.skewed_clocks.end()) {
+    const auto s = std::chrono::duration_cast<std::chrono::seconds>(skew->second).count();
+    note(fmt::format("its clock is {} s {} most others', so it cannot lead: let NTP set it", std::abs(s),
+                     s > 0 ? "ahead of" : "behind"));
+  }
+  if (group.unheard.contains(r.replica)) note("the others have heard nothing from it for some seconds");
+  else if (group.not_receiving.contains(r.replica)) {
+    note("it hears too few others: check its firewall, and restart the others if its address has changed");
+  } else if (const auto others = group.disconnected_peers.find(r.replica); others != group.disconnected_peers.end()) {
+    note(fmt::format("it and {} have heard nothing from each other for some seconds", named_replicas(others->second)));
+  }
+  if (!r.byzantine.empty()) note("BYZANTINE: " + r.byzantine);
+  if (!r.cut_off.empty()) note("CUT OFF from " + named_replicas(r.cut_off));
+  if (!r.slowed.empty()) note("SLOWED to " + named_replicas(r.slowed));
+  const std::set<ReplicaId> all_convicted = group.convicted(cluster.config);
+  std::set<ReplicaId> convicted, claimed;  // one replica's word may be a lie
+  for (const ReplicaId suspect : r.suspects) (all_convicted.contains(suspect) ? convicted : claimed).insert(suspect);
+  if (!convicted.empty()) note("holds evidence against " + named_replicas(convicted));
+  if (!claimed.empty()) note(fmt::format("claims that {} lied; an audit checks that", named_replicas(claimed)));
+  if (!r.waiting_for.empty()) note("waits for " + r.waiting_for);
+  const std::uint64_t ahead_ms = r.agreed_time_ahead_ms;
+  constexpr std::uint64_t kReportThresholdMs = 60'000;
+  if (ahead_ms > kReportThresholdMs) {
+    note(fmt::format("agreed time is {} s ahead of its clock: until then no hold and no lease ends by itself",
+                     ahead_ms / 1000));
+  }
+}
+
+}  // namespace
+
+std::string verdict_line(const Diagnosis& diagnosis) {
+  std::string word(name_of(diagnosis.verdict));
+  if (diagnosis.verdict != Diagnosis::Verdict::healthy)
+    std::ranges::transform(word, word.begin(),
+                           [](char c) { return c == '_' ? ' ' : static_cast<char>(std::toupper(c)); });
+  return fmt::format("{}: {}", word, diagnosis.summary);
+}
+
+void print_status(std::ostream& out, const HealthCheck& health_check, const Diagnosis& diagnosis) {
+  const ClusterDir& cluster = health_check.cluster;
+  const GroupStatus& group = health_check.group;
+  const Quorums q = cluster.quorums();
+  out << "cluster " << to_hex(cluster.config.cluster.view()).substr(0, 16) << "  configuration "
+      << cluster.config.number << "  engine " << cluster.config.engine << "  n " << q.n << "  "
+      << survives(cluster.config.kind(), q) << "\n"
+      << verdict_line(diagnosis)
+      << (group.can_decide && group.reports.size() < q.quorum
+              ? fmt::format("; only {} of {} can be reached from here\n", group.reports.size(), q.n)
+              : fmt::format("; {} of {} vote, and a quorum needs {}\n", group.voting().size(), q.n, q.quorum));
+  if (const std::string warning = cluster.config.bench.warning(); !warning.empty()) {
+    out << "*** " << warning << " ***\n";
+  }
+  out << fmt::format("  id  role           view{0:>{3}}{1:>{3}}{2:>{3}}  state     version\n", "decided", "executed",
+                     "stable", slot_column_width(group));
+  for (const auto& [id, replica] : cluster.config.replicas) {
+    out << fmt::format("{:>4}  ", id.value);
+    const auto it = group.reports.find(id);
+    if (it != group.reports.end()) print_replica(out, cluster, it->second, group);
+    else out << silent_replica_text(cluster, replica) << "\n";
+  }
+  for (const Finding& finding : diagnosis.findings) {  // the table shows the other causes
+    if (finding.cause == "fork" || finding.cause == "state_differs" || finding.cause == "liar")
+      out << "WARNING: " << finding.what << "\n";
+  }
+  const bool is_any_gone = std::ranges::any_of(cluster.config.replicas, [&](const auto& replica) {
+    return !group.reports.contains(replica.first) && process_of(cluster, replica.second) == ReplicaProcess::gone;
+  });
+  if (is_any_gone) out << "Start the stopped replicas: " << start_command(cluster) << "\n";
+  else if (diagnosis.verdict != Diagnosis::Verdict::healthy)
+    out << "For causes and fixes: " << command_for(cluster.dir, "doctor") << "\n";
+  out << std::flush;
+}
+
+Json status_json(const HealthCheck& health_check, const Diagnosis& diagnosis) {
+  const ClusterDir& cluster = health_check.cluster;
+  const GroupStatus& group = health_check.group;
+  const Quorums q = cluster.quorums();
+  const std::string warning = cluster.config.bench.warning();
+  const std::optional<std::uint32_t> spare = diagnosis.faults_left;
+  Json replicas = Json::array();
+  for (const auto& [id, replica] : cluster.config.replicas) replicas.push_back(replica_json(cluster, replica, group));
+  Json convicted = Json::array();
+  for (const ReplicaId id : group.convicted(cluster.config)) convicted.push_back(id.value);
+  return {{"engine", cluster.config.engine},
+          {"configuration", cluster.config.number},
+          {"n", q.n},
+          {"f", q.f},
+          {"quorum", q.quorum},
+          {"verdict", name_of(diagnosis.verdict)},
+          {"quorum_healthy", spare.has_value()},
+          {"cluster", to_hex(cluster.config.cluster.view())},
+          {"survives", survives(cluster.config.kind(), q)},
+          {"voting", group.voting().size()},
+          {"absent", group.absent(q)},
+          {"spare", spare ? Json(*spare) : Json(nullptr)},
+          {"convicted", std::move(convicted)},
+          {"insecure", warning.empty() ? Json(nullptr) : Json(warning)},
+          {"replicas", std::move(replicas)}};
+}
+
+}  // namespace breakwater::cli

@@ -1,0 +1,293 @@
+#include "cli/parser/command_line.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <charconv>
+#include <cmath>
+#include <iostream>
+#include <set>
+#include <span>
+
+#include "core/text/spelling.hpp"
+#include "core/text/whole_number.hpp"
+#include "sdk/config/user_error.hpp"
+
+namespace breakwater::cli {
+
+namespace {
+
+constexpr const char* kNoHeading = "Commands";
+
+// Accepts only a whole decimal number, and strips its leading zeros. CLI11 alone would read 010 as eight, 0x10 as
+// sixteen, and a number that is too large as the maximum.
+std::string decimal(std::string& text, std::uint64_t maximum) {
+  const std::optional<std::uint64_t> value = whole_number(text);
+  if (!value || *value > maximum) {
+    return fmt::format("'{}' is not a whole number from 0 to {} in decimal digits", text, maximum);
+  }
+  text = std::to_string(*value);
+  return "";
+}
+
+// Rejects "nan", which would pass a range check.
+std::string finite(std::string& text) {
+  double value = 0;
+  const char* const end = text.data() + text.size();
+  const auto [stop, error] = std::from_chars(text.data(), end, value);
+  return stop == end && error == std::errc{} && std::isfinite(value) ? "" : fmt::format("'{}' is not a number", text);
+}
+
+template <class T>
+constexpr bool kHas32Bits = std::is_same_v<T, std::uint32_t> || std::is_same_v<T, std::optional<std::uint32_t>> ||
+                            std::is_same_v<T, std::vector<std::uint32_t>>;
+
+// The names of the commands that the line has chosen so far, such as {"group", "change"}.
+std::vector<std::string> chosen_path(const CLI::App* app) {
+  std::vector<std::string> path;
+  while (!app->get_subcommands().empty()) {
+    app = app->get_subcommands().front();
+    path.push_back(app->get_name());
+  }
+  return path;
+}
+
+std::vector<std::string> commands_of(const CLI::App& app) {
+  std::vector<std::string> names;
+  for (const CLI::App* under : app.get_subcommands([](const CLI::App*) { return true; })) {
+    names.push_back(under->get_name());
+  }
+  return names;
+}
+
+// Searches a command and its parents, because a command also takes its parents' options.
+const CLI::Option* find_option(const CLI::App* app, const std::string& name) {
+  for (; app != nullptr; app = app->get_parent()) {
+    if (const CLI::Option* option = app->get_option_no_throw(name)) return option;
+  }
+  return nullptr;
+}
+
+// Some versions of CLI11 list the parents' options too (findings/cli11-lists-options-of-parents.sh).
+std::vector<const CLI::Option*> own_options(const CLI::App* app) {
+  std::vector<const CLI::Option*> options = app->get_options();
+  if (const CLI::App* parent = app->get_parent()) {
+    for (const CLI::Option* inherited : parent->get_options()) std::erase(options, inherited);
+  }
+  return options;
+}
+
+std::vector<std::string> options_of(const CLI::App* app) {
+  std::vector<std::string> names;
+  for (; app != nullptr; app = app->get_parent()) {
+    for (const CLI::Option* option : own_options(app)) {
+      for (const std::string& name : option->get_lnames()) names.push_back("--" + name);
+    }
+  }
+  return names;
+}
+
+std::string full_name(const CLI::App* app) {
+  const std::string& name = app->get_name();
+  return app->get_parent() == nullptr ? name : fmt::format("{} {}", full_name(app->get_parent()), name);
+}
+
+std::string unknown_word(const CLI::App* app, const char* kind, const std::string& word,
+                         const std::vector<std::string>& known) {
+  const std::string line = fmt::format("'{}' has no {} '{}'", full_name(app), kind, word);
+  if (const auto meant = nearest(word, known)) return fmt::format("{}; did you mean '{}'?", line, *meant);
+  return fmt::format("{}; see '{} --help'", line, full_name(app));
+}
+
+// Explains a refused command line: its first misplaced word, or the missing subcommand. Nothing if all words fit.
+std::optional<std::string> misspelt(const CLI::App& app, const std::vector<std::string>& words) {
+  const CLI::App* at = &app;
+  std::set<const CLI::Option*> given;
+  for (std::size_t i = 0; i < words.size(); ++i) {
+    const std::string& word = words[i];
+    if (word == "--") return std::nullopt;
+    if (word.size() > 1 && word[0] == '-') {
+      const std::string name = word.substr(0, word.find('='));
+      const CLI::Option* option = find_option(at, name);
+      if (option == nullptr) return unknown_word(at, "option", name, options_of(at));
+      if (!given.insert(option).second && option->get_expected_max() == 1)
+        return fmt::format("{} is there twice; give it once", name);
+      if (name.size() == word.size() && option->get_expected_max() > 0 && ++i == words.size())
+        return fmt::format("{} has no value; give one, or leave the option out", name);
+      continue;
+    }
+    const std::vector<std::string> commands = commands_of(*at);
+    if (commands.empty()) continue;  // for example, a file name
+    if (std::ranges::find(commands, word) == commands.end()) return unknown_word(at, "command", word, commands);
+    at = at->get_subcommand(word);
+  }
+  const std::vector<std::string> commands = commands_of(*at);
+  if (commands.empty() || at->get_require_subcommand_min() == 0) return std::nullopt;
+  return fmt::format("'{}' needs a command: {}", full_name(at), fmt::join(commands, ", "));
+}
+
+// CLI11's messages name the options that conflict, but not the fix.
+std::string explained(const CLI::App& app, const CLI::ParseError& error) {
+  if (error.get_name() == "ExcludesError") return fmt::format("{}; give only one of them", error.what());
+  if (error.get_name() == "RequiresError") return fmt::format("{}; give both, or neither", error.what());
+  std::string command = app.get_name();
+  for (const std::string& name : chosen_path(&app)) command += " " + name;
+  return fmt::format("{}; see '{} --help'", error.what(), command);
+}
+
+// Option::one_of() keeps its values in the name of the type, as "TEXT:{a,b}".
+OptionNode node_of(const CLI::Option& option) {
+  const std::string name = option.get_name(), type = option.get_type_name();
+  OptionNode node{name,
+                  option.get_description(),
+                  option.get_default_str(),
+                  option.get_expected_max() > 0,
+                  option.get_required(),
+                  {},
+                  type.starts_with("TEXT") ? "VALUE" : "N"};
+  if (!name.starts_with('-')) node.placeholder = to_upper(name);
+  if (const std::size_t open = type.find('{'); open != std::string::npos) {
+    node.values = CLI::detail::split(type.substr(open + 1, type.find('}') - open - 1), ',');
+    node.placeholder = fmt::format("{}", fmt::join(node.values, "|"));
+  }
+  return node;
+}
+
+}  // namespace
+
+Option Option::required(bool is_required) const { return Option(option_->required(is_required)); }
+Option Option::one_of(const std::vector<std::string>& values) const {
+  const auto check = [values](const std::string& given) {
+    if (std::ranges::find(values, given) != values.end()) return std::string();
+    return fmt::format("'{}' is not one of {}", given, fmt::join(values, ", "));
+  };
+  return Option(option_->check(check, fmt::format("{{{}}}", fmt::join(values, ","))));
+}
+Option Option::not_empty(const std::string& message) const {
+  const auto check = [message](std::string& given) { return given.empty() ? message : ""; };
+  return Option(option_->transform(CLI::Validator(check, "")));  // it runs before the other checks
+}
+Option Option::excludes(Option other) const { return Option(option_->excludes(other.option_)); }
+Option Option::needs(Option other) const { return Option(option_->needs(other.option_)); }
+Option Option::comma_separated() const { return Option(option_->delimiter(',')); }
+Option Option::one_value_each_time() const { return Option(option_->allow_extra_args(false)); }
+Option Option::show_default() const { return Option(option_->capture_default_str()); }
+Option Option::show_default(const std::string& text) const { return Option(option_->default_str(text)); }
+Option Option::hidden() const { return Option(option_->group("")); }
+
+Option Option::range(double minimum, double maximum) const {
+  return Option(option_->check([=](const std::string& given) {
+    double value = 0;
+    std::from_chars(given.data(), given.data() + given.size(), value);
+    if (value >= minimum && value <= maximum) return std::string();
+    return fmt::format("{} is not between {} and {}", given, minimum, maximum);
+  }));
+}
+
+Subcommand Subcommand::add_subcommand(const std::string& name, const std::string& help) const {
+  return {app_->add_subcommand(name, help)->fallthrough()->group(kNoHeading), chosen_};
+}
+
+template <class T>
+Option Subcommand::add_option(const std::string& name, T& value, const std::string& help) const {
+  CLI::Option* const option = app_->add_option(name, value, help);
+  const std::string type = option->get_type_name();
+  const auto whole = [](std::string& text) { return decimal(text, kHas32Bits<T> ? UINT32_MAX : UINT64_MAX); };
+  if (type.starts_with("UINT")) option->transform(CLI::Validator(whole, ""));
+  if (type.starts_with("FLOAT")) option->transform(CLI::Validator(finite, ""));
+  if constexpr (std::is_same_v<T, std::string>) {
+    option->check([option](const std::string& given) -> std::string {
+      return given.empty() && !option->get_required() ? "its value is empty; give one, or leave the option out" : "";
+    });
+  }
+  return Option(option);
+}
+
+Option Subcommand::add_flag(const std::string& name, bool& value, const std::string& help) const {
+  return Option(app_->add_flag(name, value, help));
+}
+
+void Subcommand::needs_subcommand() const { app_->require_subcommand(1); }
+
+void Subcommand::list_under(const std::string& heading) const {
+  for (CLI::App* under : app_->get_subcommands([](CLI::App* any) { return any->get_group() == kNoHeading; }))
+    under->group(heading);
+}
+
+void Subcommand::has_version(const std::string& text) const {
+  app_->set_version_flag("--version", text, "print the program's version");
+}
+
+CommandNode Subcommand::tree() const {
+  CommandNode node{app_->get_name(), app_->get_description(), app_->get_group(), {}, {}};
+  node.runs_alone = app_->get_parent() != nullptr && app_->get_require_subcommand_min() == 0;
+  for (const CLI::Option* option : own_options(app_)) {
+    const bool is_inherited = option == app_->get_help_ptr() && app_->get_parent() != nullptr;
+    if (!option->get_group().empty() && !is_inherited) node.options.push_back(node_of(*option));
+  }
+  for (CLI::App* under : app_->get_subcommands([](CLI::App*) { return true; }))
+    node.commands.push_back(Subcommand(under, chosen_).tree());
+  return node;
+}
+
+void Subcommand::runs(std::function<int()> action) const {
+  app_->callback([app = app_, chosen = chosen_, run = std::move(action)] {
+    if (app->get_subcommands().empty()) {
+      *chosen = run;
+      return;
+    }
+    for (const CLI::Option* option : own_options(app)) {
+      if (option->count() == 0) continue;
+      throw UserError(fmt::format("'{}' does not take {}; leave it out", full_name(app->get_subcommands().front()),
+                                  option->get_name()));
+    }
+  });
+}
+
+int run_command_line(int argc, char** argv, const std::function<void(Subcommand)>& describe,
+                     const std::function<void(const std::string&)>& prepare) {
+  CLI::App app("A Byzantine-fault-tolerant booking authority.", "breakwater");
+  app.set_help_flag("-h,--help", "print this help");
+  std::function<int()> chosen;
+  const Subcommand root(app.fallthrough(), &chosen);
+  describe(root);
+  if (argc > 1 && std::string_view(argv[1]) == "--complete") {
+    std::cout << completions(root.tree(), {argv + 2, argv + argc});
+    return 0;
+  }
+  for (const std::string_view word : std::span(argv, argc)) {  // CLI11 would read the next option as the value
+    if (word.starts_with("--") && word.find('=') == word.size() - 1) {
+      throw UserError(fmt::format("{} has no value; give one, or leave the option out", word));
+    }
+  }
+  app.require_subcommand(0, 1);
+  try {
+    app.parse(argc, argv);
+  } catch (const CLI::CallForHelp&) {
+    std::cout << help_text(root.tree(), chosen_path(&app));
+    return 0;
+  } catch (const CLI::Success& version) {
+    return app.exit(version);
+  } catch (const CLI::ParseError& error) {
+    throw UserError(misspelt(app, {argv + 1, argv + argc}).value_or(explained(app, error)));
+  }
+  if (!chosen) throw UserError("no command given; 'breakwater --help' lists them");
+  prepare(fmt::format("{}", fmt::join(chosen_path(&app), " ")));
+  return chosen();
+}
+
+using Text = const std::string&;
+template Option Subcommand::add_option(Text, std::string&, Text) const;
+template Option Subcommand::add_option(Text, std::uint32_t&, Text) const;
+template Option Subcommand::add_option(Text, std::uint64_t&, Text) const;
+template Option Subcommand::add_option(Text, double&, Text) const;
+template Option Subcommand::add_option(Text, std::optional<std::string>&, Text) const;
+template Option Subcommand::add_option(Text, std::optional<std::uint32_t>&, Text) const;
+template Option Subcommand::add_option(Text, std::optional<std::uint64_t>&, Text) const;
+template Option Subcommand::add_option(Text, std::optional<double>&, Text) const;
+template Option Subcommand::add_option(Text, std::vector<std::string>&, Text) const;
+template Option Subcommand::add_option(Text, std::vector<std::uint32_t>&, Text) const;
+template Option Subcommand::add_option(Text, std::vector<std::uint64_t>&, Text) const;
+
+}  // namespace breakwater::cli

@@ -1,0 +1,70 @@
+// A thin wrapper around CLI11. That library takes seconds to compile, so only command_line.cpp includes it.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "cli/parser/command_tree.hpp"
+
+namespace CLI {
+class App;
+class Option;
+}  // namespace CLI
+
+namespace breakwater::cli {
+
+// Option and Subcommand are handles. They are valid until run_command_line() returns.
+class Option {
+ public:
+  explicit Option(CLI::Option* option) : option_(option) {}
+
+  Option required(bool is_required = true) const;
+  Option range(double minimum, double maximum) const;
+  Option one_of(const std::vector<std::string>& values) const;
+  Option not_empty(const std::string& message) const;
+  Option excludes(Option other) const;
+  Option needs(Option other) const;
+  Option comma_separated() const;
+  Option one_value_each_time() const;
+  // For --help.
+  Option show_default() const;
+  Option show_default(const std::string& text) const;
+  Option hidden() const;
+
+ private:
+  CLI::Option* option_;
+};
+
+// A subcommand also takes the options of the commands above it.
+class Subcommand {
+ public:
+  Subcommand(CLI::App* app, std::function<int()>* chosen) : app_(app), chosen_(chosen) {}
+
+  Subcommand add_subcommand(const std::string& name, const std::string& help) const;
+  // `value` must live until the command has run. The end of command_line.cpp lists the types that work. An
+  // optional std::string refuses an empty value, which would look as if the option were left out.
+  template <class T>
+  Option add_option(const std::string& name, T& value, const std::string& help = "") const;
+  Option add_flag(const std::string& name, bool& value, const std::string& help) const;
+  void needs_subcommand() const;
+  // --help lists the commands that were added since the last call under this heading.
+  void list_under(const std::string& heading) const;
+  // Adds --version, which prints `text` and ends the program.
+  void has_version(const std::string& text) const;
+  CommandNode tree() const;
+  // `action` returns the program's exit code. If this command also has subcommands, they refuse its options.
+  void runs(std::function<int()> action) const;
+
+ private:
+  CLI::App* app_;
+  std::function<int()>* chosen_;  // the parser puts the action of the chosen command here
+};
+
+// Lets `describe` add the commands, then runs the chosen one and returns its exit code. Throws UserError for a wrong
+// command line. If the first word is --complete, it prints what may follow the other words instead. `prepare` runs just
+// before the command, and gets its name, such as "store check".
+int run_command_line(int argc, char** argv, const std::function<void(Subcommand)>& describe,
+                     const std::function<void(const std::string&)>& prepare);
+
+}  // namespace breakwater::cli

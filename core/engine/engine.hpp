@@ -1,0 +1,141 @@
+// core/ holds what both engines share. This file is their contract: inputs go in, effects come out.
+// replica/ joins an engine to a store and an application. app/node/ runs that as a process, with sockets and clocks.
+//
+// "OSDI '99" is Castro & Liskov, "Practical Byzantine Fault Tolerance". "Dissertation" is Ongaro, "Consensus: Bridging
+// Theory and Practice" (2014). A Raft term is a ViewNumber, and a Raft index is a SequenceNumber.
+#pragma once
+
+#include <cstdint>
+#include <expected>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/engine/engine_status.hpp"
+#include "core/engine/ready.hpp"
+#include "core/engine/timing.hpp"
+#include "core/verified.hpp"
+
+namespace breakwater {
+
+// A consensus engine: a state machine without I/O, clock or randomness. The same inputs give the same effects, byte for
+// byte. One thread makes all calls, and no call blocks.
+//
+// The caller works in rounds. It admits and authenticates inputs, and passes them to step(), submit() and tick(). Then
+// EffectLoop (core/engine/loop.hpp) takes the effects with finish_round(), performs them, and reports back.
+//
+// Errors: no content of a message or request makes a call throw or stop the process. The engine reports an input that
+// it ignores in Ready::rejected. A caller that breaks a guarantee stated here may fail an assertion. Pointers that are
+// passed in are never null, unless a method allows it.
+class Engine {
+ public:
+  virtual ~Engine() = default;
+
+  // --- before authentication
+
+  // Cheap checks that run before any signature check: sender, view, watermarks, duplicates and capacity (OSDI '99,
+  // section 4.2). step() and submit() check again.
+  //
+  // Returns the reason to drop a message, or the part of it that is worth a signature check now, which is never null.
+  // `from` is the replica whose channel the message came over, if that is known.
+  virtual std::expected<MessagePtr, RejectReason> admit(MessagePtr message, std::optional<ReplicaId> from) const = 0;
+  // Returns the reason to drop a request, or nothing.
+  virtual std::optional<RejectReason> admit(const RequestHead& request) const = 0;
+
+  // --- inputs
+
+  // Handles one message of another replica (OSDI '99, sections 4.2 to 4.4; dissertation, figure 3.1). Returns whether
+  // it was useful. Otherwise its sender could repeat such messages without limit, and the caller charges it.
+  virtual bool step(Verified<MessagePtr> message) = 0;
+  // The same for a message that relays a request for which submit() would get `is_read`.
+  virtual bool step_read(Verified<MessagePtr> relayed) { return step(std::move(relayed)); }
+  // Lets the engine suspect or convict the sender. The engine reports the rejection if the fault is provable, and
+  // otherwise the caller counts it.
+  virtual void on_fault(Verified<Fault>) {}
+  // Queues a client's request for a slot (OSDI '99, section 4.1; dissertation 6.2). `is_read` may be set only under
+  // EngineFactory::serves_reads. The request may then appear in Ready::answer instead of a slot (dissertation 6.4).
+  virtual void submit(Verified<RequestPtr> request, bool is_read) = 0;
+  // Records a request authenticator that came over the client's own channel, so that the check of the request's
+  // signature can be deferred (docs/protocol.md). `key` is the version of that channel's key. Returns whether it was
+  // useful.
+  virtual bool add_request_auth(ClientId, KeyVersion /*key*/, const RequestAuth&) { return false; }
+  // Advances all timers by one tick; they advance only here. Call it every Config::tick_us microseconds. `wall_clock`
+  // is in microseconds since the Unix epoch. A primary proposes it as agreed time, and a backup checks proposals
+  // against it (OSDI '99, section 4.6). After a pause, the caller drains its input and ticks once.
+  virtual void tick(AgreedTime wall_clock) = 0;
+  // Passes the host's latest measurements, in microseconds. Optional. The caller repeats it before each round's
+  // effects.
+  virtual void set_timing(const Timing&) {}
+  // No slot after `last` may be proposed, handed out, archived or read from any more. `last` is executing or has
+  // executed. The engine still votes and answers, and its next effects archive all slots up to `last`. It hands out no
+  // slot after one that may_end_configuration() until that one has executed, so this call never comes too late.
+  virtual void end_at(SequenceNumber last) = 0;
+
+  // --- effects, and their completions
+
+  // Ends a round of inputs and hands out all effects since the last call, each once. A primary proposes here, so that a
+  // burst of requests forms one batch. Completions may cause more effects, so call it until the result is empty.
+  virtual Ready finish_round() = 0;
+  // Reports that Ready::persist is synced. No input comes between finish_round() and this call.
+  virtual void persisted(const Persisted&) {}
+  // Reports that a slot of Ready::execute was applied. The caller guarantees the same order, each slot once, and a
+  // root in `execution` exactly if a checkpoint was due (OSDI '99, section 4.3).
+  virtual void executed(const Committed& slot, const Execution& execution) = 0;
+  // Completes Ready::load_snapshot with the last checkpoint, or with null if there is none (dissertation 5.1).
+  virtual void snapshot_loaded(SnapshotPtr) {}
+  // Completes Ready::fetch, in any later round; the engine ignores a fetch that it no longer wants. True: the
+  // checkpoint's complete state is stored beside the replica's own, ready for an Install. False: no peer holds that
+  // checkpoint any more. The next fetch can reuse the parts that arrived.
+  virtual void fetched(SequenceNumber, bool) {}
+  // Completes Ready::install, exactly once. False means that the fetched state no longer exists, and nothing has
+  // changed.
+  virtual void installed(bool) {}
+
+  // --- queries
+
+  // Describes the engine as it is now. It allocates, so do not call it for each message.
+  virtual EngineStatus status(Detail detail = Detail::brief) const = 0;
+  // Whether a submitted request went on to EngineStatus::redirect, and waits for its slot or its read index. This
+  // replica must answer it, even if EngineStatus::answers is false.
+  virtual bool has_relayed(const RequestKey&) const { return false; }
+  // The Timing::now at which a lingering primary needs another round, even without input; 0 if it needs none.
+  virtual std::uint64_t wake_time() const { return 0; }
+};
+
+// What the store held when the process started. Every slot from `archived_from` to `delivered` is in the archive;
+// all up to `delivered` were applied.
+struct Recovered {
+  std::vector<std::pair<Bytes, Bytes>> journal;  // Table::journal, key and value, in key order
+  SequenceNumber delivered;                      // the engine hands out the slot after this one next
+  SequenceNumber archived_from;                  // the first slot in the archive; 0 when it is empty
+  SequenceNumber oldest_archived;                // the same, with the slots from before a state transfer
+  std::vector<Bytes> evidence;                   // values of Table::evidence, but none against a cleared member
+  // Set if the journal is empty: the replica may have joined its configuration at this checkpoint.
+  SnapshotPtr checkpoint = nullptr;
+  bool keys_are_new = false;      // this process knows that its keys have never voted
+  std::uint64_t state_bytes = 0;  // see Execution
+};
+
+class SlotAssembler;  // core/engine/slot_assembler.hpp
+
+// Makes the engine of one configuration, and decodes the records that it left in the archive. Any thread may call the
+// const methods.
+class EngineFactory {
+ public:
+  virtual ~EngineFactory() = default;
+  // Makes an engine that keeps every promise in `recovered`, and copies what it needs from there. The engine is never
+  // null, and may have effects before its first input. The error is one line that names the journal record that does
+  // not decode. After an error, do not trust the store.
+  virtual std::expected<std::unique_ptr<Engine>, std::string> create(const Recovered& recovered) = 0;
+  // These turn a value of Table::archive into a slot to apply, or into a message for a peer that lacks the slot. They
+  // check no signature, and return nothing or null if the record does not decode.
+  virtual std::optional<Committed> read_archived(ByteView record) const = 0;
+  virtual MessagePtr slot_message(ByteView record) const = 0;
+  // For a learner. Returns null if the votes of this engine prove nothing to others.
+  virtual std::shared_ptr<SlotAssembler> make_assembler() const { return nullptr; }
+
+  bool serves_reads = false;  // its engines may answer a read-only request without a slot
+};
+
+}  // namespace breakwater

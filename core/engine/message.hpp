@@ -1,0 +1,48 @@
+// A message between replicas, as everybody but its engine sees it. It is immutable once it is shared, so any thread
+// may read it.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string_view>
+
+#include "core/engine/message_kind.hpp"
+#include "core/ids.hpp"
+#include "core/request.hpp"
+
+namespace breakwater {
+
+// What a message means for a slot, in words that fit every engine. Only metrics use it.
+struct Step {
+  // proposal: a pre-prepare, or an append with entries. last_vote: a commit, or the acceptance of an append.
+  enum class Kind : std::uint8_t { proposal, last_vote } kind;
+  SequenceNumber slot;  // the highest, if the message is about several
+};
+
+// A message between replicas. Each engine has its own kinds; everyone else passes them on unread.
+class Message {
+ public:
+  virtual ~Message() = default;
+  // It also tells the class of the message, among those of one engine.
+  virtual MessageKind kind() const = 0;
+  std::string_view name() const { return name_of(kind()); }
+  // The replica that the message names as its author. This is only a claim until the message is Verified.
+  virtual ReplicaId sender() const = 0;
+  // If this message only relays a client's request, returns that request. A request that has already executed need not
+  // reach the engine.
+  virtual RequestPtr relayed_client_request() const { return nullptr; }
+  // Returns nothing unless the message is a proposal or a last vote.
+  virtual std::optional<Step> step() const { return std::nullopt; }
+};
+using MessagePtr = std::shared_ptr<const Message>;
+
+// A message that no correct replica sends.
+struct Fault {
+  MessagePtr message;  // never null
+  // True: its outer signature is valid, and what that covers is not, so anybody can convict the signer. False: it came
+  // over its sender's authenticated channel with a wrong signature or digest, which only the receiver knows.
+  bool is_provable;
+};
+
+}  // namespace breakwater

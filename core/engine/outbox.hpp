@@ -1,0 +1,51 @@
+// Collects an engine's effects until the round ends.
+#pragma once
+
+#include <utility>
+
+#include "core/engine/ready.hpp"
+
+namespace breakwater {
+
+inline constexpr std::size_t kMaxDeferredRecords = 64;  // archive records that wait for a transaction
+
+// It numbers the transactions, so that a message can wait for the one that holds its promise. One thread.
+class Outbox {
+ public:
+  void persist(Record record) { ready_.persist.push_back(std::move(record)); }
+  void put(Table table, Bytes key, Bytes value) { persist({table, std::move(key), std::move(value)}); }
+  void erase(Table table, Bytes key) { persist({table, std::move(key), std::nullopt}); }
+  bool has_records() const { return !ready_.persist.empty(); }
+
+  // Without `to`, a message goes to all other replicas.
+  void send_now(MessagePtr message, std::optional<ReplicaId> to) {
+    ready_.send.push_back({to, std::move(message), std::nullopt});
+  }
+  // The message leaves when every record so far is on disk, including those of earlier rounds.
+  void send_after_persist(MessagePtr message, std::optional<ReplicaId> to) {
+    ready_.send.push_back({to, std::move(message), latest_token()});
+  }
+  void reject(RejectReason reason) { ready_.rejected.push_back({reason}); }
+  void reject(RejectReason reason, const Message& message) {
+    const bool is_input = input_ != nullptr && input_->kind() == message.kind() && input_->sender() == message.sender();
+    ready_.rejected.push_back({reason, is_input ? input_ : nullptr});
+  }
+  // Names the message that the engine is handling, or null, for Rejected::input.
+  void set_input(MessagePtr input) { input_ = std::move(input); }
+  // For the other kinds of effects.
+  Ready& ready() { return ready_; }
+
+  Ready take() {
+    ready_.token = taken_ = latest_token();
+    return std::exchange(ready_, {});
+  }
+
+ private:
+  PersistToken latest_token() const { return has_records() ? taken_.next() : taken_; }
+
+  Ready ready_;
+  MessagePtr input_;
+  PersistToken taken_{0};
+};
+
+}  // namespace breakwater

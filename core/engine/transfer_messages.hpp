@@ -1,0 +1,75 @@
+// The messages of state transfer, for every engine. A replica that needs a checkpoint's state asks for parts of its
+// Merkle tree, and any peer that still holds the checkpoint answers. The messages promise nothing, and only the channel
+// identifies their sender. The asker checks each part against a root that it trusts.
+#pragma once
+
+#include "core/bytes.hpp"
+#include "core/engine/message.hpp"
+#include "core/engine/pull.hpp"
+
+namespace breakwater {
+
+inline constexpr std::size_t kMaxStateWants = 1024;      // in one request
+inline constexpr std::size_t kMaxStateLeaves = 16384;    // leaves asked for in one request
+inline constexpr std::uint32_t kStateNodesPerWant = 64;  // a node is answered with the level six below it
+
+class TransferMessage : public Message {
+ public:
+  TransferMessage(ReplicaId from, std::uint64_t request_id, SequenceNumber at)
+      : sender_(from), id(request_id), checkpoint(at) {}
+  ReplicaId sender() const override { return sender_; }
+
+ private:
+  ReplicaId sender_;
+
+ public:
+  std::uint64_t id;  // chosen by the asker; the answer repeats it
+  SequenceNumber checkpoint;
+};
+
+// Which level of the tree a request is about.
+enum class StatePart : std::uint8_t {
+  nodes = 1,   // of a node (heap index): the digests of the level six below it
+  bucket = 2,  // of a bucket: the digests of its leaves, in key order; or all leaves, if the asker has none
+  leaves = 3,  // of a bucket: the leaves at some places of that order
+};
+
+class StateRequest final : public TransferMessage {
+ public:
+  struct Want {
+    std::uint32_t index;                // of the node or bucket
+    std::vector<std::uint32_t> places;  // of leaves: ascending. {0} for a bucket: the asker has none of its leaves
+    auto operator<=>(const Want&) const = default;
+  };
+  StateRequest(ReplicaId from, std::uint64_t request_id, SequenceNumber at, StatePart p, std::vector<Want> w)
+      : TransferMessage(from, request_id, at), part(p), wants(std::move(w)) {}
+  MessageKind kind() const override { return MessageKind::state_request; }
+  StatePart part;
+  std::vector<Want> wants;  // none: it only asks whether the donor holds the checkpoint
+  std::uint32_t window = kMaxWindowBytes;
+};
+
+// As many of the requested parts as fill the window, in the requested order. `held` is false if the sender does not
+// have that checkpoint (any more).
+class StateAnswer final : public TransferMessage {
+ public:
+  struct Leaf {
+    std::uint32_t place;
+    Bytes key, value;
+    auto operator<=>(const Leaf&) const = default;
+  };
+  struct Given {
+    std::uint32_t index;
+    std::vector<Digest> digests;  // of nodes and buckets
+    std::vector<Leaf> leaves;
+    auto operator<=>(const Given&) const = default;
+  };
+  StateAnswer(ReplicaId from, std::uint64_t request_id, SequenceNumber at, StatePart p, bool has)
+      : TransferMessage(from, request_id, at), part(p), held(has) {}
+  MessageKind kind() const override { return MessageKind::state_answer; }
+  StatePart part;
+  bool held;
+  std::vector<Given> given;
+};
+
+}  // namespace breakwater

@@ -1,0 +1,146 @@
+#include "core/sessions/expiring_table.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace breakwater {
+
+ExpiringTable::Record ExpiringTable::read_record(Reader& in) {
+  return {in.fixed<Key>(), ClientId(in.u32()), AgreedTime(in.u64()), in.blob(in.remaining())};
+}
+
+ExpiringTable::Record ExpiringTable::record_at(const Place& place) const {
+  Reader in(ByteView(pages_.at(place.page()).records).subspan(place.offset));
+  return read_record(in);
+}
+
+ExpiringTable::Lookup ExpiringTable::look_up(const Key& key) const {
+  const std::uint64_t hash = hash_of_(as_text(key.view()));
+  return {hash, index_.find(hash, [&](const Place& place) { return record_at(place).key == key; })};
+}
+
+std::optional<ExpiringTable::Entry> ExpiringTable::find(const Digest& key, AgreedTime now) const {
+  const std::optional<Place> place = pages_.empty() ? std::nullopt : look_up(key_of(key)).newest;
+  if (!place) return std::nullopt;
+  const Record record = record_at(*place);
+  return now <= record.expiry ? std::optional(Entry{record.value, record.expiry}) : std::nullopt;
+}
+
+bool ExpiringTable::make_room(ClientId owner, std::uint64_t capacity, AgreedTime now) {
+  while (!has_room(owner, capacity)) {
+    if (!drop_expired_page(now)) return false;
+  }
+  return true;
+}
+
+bool ExpiringTable::has_room(ClientId owner, std::uint64_t capacity) const {
+  const auto own = memory_of_.find(owner);
+  return (own == memory_of_.end() ? 0 : own->second) + memory_ < capacity;
+}
+
+std::uint64_t ExpiringTable::demand() const {
+  std::uint64_t most = 0;
+  for (const auto& [owner, memory] : memory_of_) most = std::max(most, memory);
+  return most + memory_;
+}
+
+// An idle group drops no page, because its agreed time stands still.
+double ExpiringTable::usage(std::uint64_t capacity, AgreedTime now) const {
+  if (pages_.empty() || std::max(pages_.begin()->second.expiry, pages_.rbegin()->second.expiry) < now) return 0;
+  const double most = pages_.begin()->second.expiry < now ? 0.99 : 1;
+  return std::min(most, static_cast<double>(demand()) / static_cast<double>(capacity));
+}
+
+std::uint64_t ExpiringTable::page_for(AgreedTime expiry, const Lookup& older, const CommandContext& context) {
+  std::uint64_t first = 0, span = UINT64_MAX;  // the numbers to choose from
+  if (context.rules_version >= kRulesOfRelease2) {
+    constexpr std::uint64_t kSpansPerWindow = 16;
+    span = idempotency_window_us(context.settings) / kSpansPerWindow + 1;
+    first = (expiry.value / span + 1) * span;
+    // The index takes the last record of a key for the newest.
+    if (older.newest) first = std::max(first, older.newest->page());
+  }
+  auto page = pages_.lower_bound(first + span);
+  if (page == pages_.begin() || std::prev(page)->first < first) return first;
+  std::uint64_t number = (--page)->first;
+  for (; page != pages_.end() && page->first == number && page->second.records.size() >= kPageBytes; ++page, ++number)
+    page->second.records.shrink_to_fit();
+  return number;
+}
+
+void ExpiringTable::add(const Digest& key, ByteView value, AgreedTime expiry, const CommandContext& context) {
+  const Record record{key_of(key), context.client, expiry, value};
+  const Lookup older = look_up(record.key);
+  const std::uint64_t number = page_for(expiry, older, context);
+  Page& page = pages_[number];
+  page.expiry = std::max(page.expiry, expiry);
+  index(record, older, number, page.records.size());
+  Writer head;
+  head.fixed(record.key).u32(record.owner.value).u64(expiry.value).u32(static_cast<std::uint32_t>(value.size()));
+  for (const ByteView part : {head.bytes(), value}) page.records.insert(page.records.end(), part.begin(), part.end());
+  changed_.insert(number);
+}
+
+// Pages load in any order, so a newer record of the key may be known already.
+void ExpiringTable::index(const Record& record, const Lookup& known, std::uint64_t page, std::size_t offset) {
+  const Place place{static_cast<std::uint32_t>(page >> 32), static_cast<std::uint32_t>(page),
+                    static_cast<std::uint32_t>(offset)};
+  if (known.newest) index_.erase(known.hash, *known.newest);
+  index_.insert(known.hash, std::max(known.newest.value_or(place), place));
+  memory_of_[record.owner] += record.memory();
+  memory_ += record.memory();
+}
+
+bool ExpiringTable::drop_expired_page(AgreedTime now) {
+  if (pages_.empty() || now <= pages_.begin()->second.expiry) return false;
+  const auto& [number, page] = *pages_.begin();
+  for (Reader in(page.records); in.remaining() > 0;) {
+    const Record record = read_record(in);
+    if (const auto [hash, newest] = look_up(record.key); newest && newest->page() == number)
+      index_.erase(hash, *newest);
+    memory_of_[record.owner] -= record.memory();
+    memory_ -= record.memory();
+  }
+  changed_.insert(number);
+  pages_.erase(pages_.begin());
+  return true;
+}
+
+std::vector<Bytes> ExpiringTable::take_changed() {
+  std::vector<Bytes> keys;
+  for (const std::uint64_t number : std::exchange(changed_, {}))
+    keys.push_back(Writer().raw(as_bytes(prefix_)).ordered_u64(number).take());
+  return keys;
+}
+
+std::optional<std::uint64_t> ExpiringTable::page_number(ByteView key) const {
+  if (!owns(key)) return std::nullopt;
+  Reader in(key.subspan(prefix_.size()));
+  const std::uint64_t number = in.ordered_u64();
+  return in.finished() ? std::optional(number) : std::nullopt;
+}
+
+std::optional<Bytes> ExpiringTable::leaf(ByteView key) const {
+  const std::optional<std::uint64_t> number = page_number(key);
+  const auto page = number ? pages_.find(*number) : pages_.end();
+  return page == pages_.end() ? std::nullopt : std::optional(page->second.records);
+}
+
+bool ExpiringTable::load_leaf(ByteView key, ByteView value) {
+  const std::optional<std::uint64_t> number = page_number(key);
+  Reader check(value);
+  do read_record(check);
+  while (!check.failed() && check.remaining() > 0);
+  if (!number || check.failed() || pages_.contains(*number)) return false;
+  Page& page = pages_[*number];
+  page.records.assign(value.begin(), value.end());
+  for (Reader in(value); in.remaining() > 0;) {
+    const std::size_t offset = value.size() - in.remaining();
+    const Record record = read_record(in);
+    page.expiry = std::max(page.expiry, record.expiry);
+    index(record, look_up(record.key), *number, offset);
+  }
+  return true;
+}
+
+}  // namespace breakwater

@@ -1,0 +1,128 @@
+// Client sessions: exactly once per (client, request number), as replicated state.
+#pragma once
+
+#include <deque>
+#include <map>
+#include <optional>
+#include <ranges>
+#include <set>
+#include <vector>
+
+#include "core/bytes.hpp"
+#include "core/ids.hpp"
+#include "core/request.hpp"
+#include "core/results.hpp"
+#include "core/sessions/request_number.hpp"
+
+namespace breakwater {
+
+// How many outstanding numbers a session may have. A number this far below the session's highest is spent, answered or
+// not. Only this and the eviction of a session spend a number that has not executed. Otherwise a client could not know
+// which of its requests may still run.
+inline constexpr std::uint64_t kSessionWindow = 256;
+// The sessions kept for one client, besides the shared one. A new session evicts the least recently used. A client has
+// at most this many connections to a replica (net/transport/limits.hpp), so its running processes all fit.
+inline constexpr std::size_t kMaxSessions = 64;
+// Encoded bytes of results kept for one session. Above this limit, the results of the oldest numbers are dropped, and a
+// repetition of those requests is answered as expired. The results of the newest number stay.
+inline constexpr std::size_t kMaxCachedBytesPerSession = 1280 * 1024;
+// Results longer than this get their own leaf, which is encoded, hashed and written once. All other results share the
+// session's leaf, which changes with each request of that session. This limit keeps that leaf within 80 KiB; a usual
+// result has 40 bytes. Long results of read-only requests are not part of the state. Otherwise every checkpoint would
+// write 1 MiB for each client that reads long lists. A replica keeps them only while it runs, and the state treats them
+// as dropped.
+inline constexpr std::size_t kMaxSharedResultBytes = 256;
+// Limits the long results of all clients in the state. A replica may keep the same amount again outside the state. The
+// sessions with most lose results first. Without this limit, a hundred clients that read long lists would take 125 MiB.
+inline constexpr std::size_t kMaxLongBytes = 32 * 1024 * 1024;
+
+// It must be equal on all replicas. So it omits the view: replicas may decide one slot in different views.
+struct CachedResult {
+  Digest request;  // of the body that executed
+  SequenceNumber sequence;
+  Results results;  // one per command; none once they were dropped
+};
+
+// The session table never says `key_refused`; the application does, for a fresh request.
+enum class SessionVerdict { fresh, duplicate, number_reused, expired, key_refused };
+
+// Requests are classified when they are applied, so all replicas agree, whatever they knew when they voted. The table
+// is part of the checkpoint. Its leaves have the key "s" + client id (u32, little-endian), followed by:
+// - nothing for the shared session, or the id (u16, little-endian) of another session: floor u64 | count u32 | per
+//   cached number, ascending: number u64, request digest 32, sequence u64, length u32 of its results (0: dropped), and
+//   these unless they are long.
+// - a number (u64, big-endian): long results (core/results.hpp).
+// - "e": the highest position (u64) that executed in a session which was evicted since.
+class SessionTable {
+ public:
+  SessionVerdict classify(ClientId client, RequestNumber number, const Digest& request) const;
+  // Returns the record of an executed number that is still within the window.
+  std::optional<CachedResult> find(ClientId client, RequestNumber number) const;
+  std::size_t result_bytes(ClientId client, RequestNumber number) const;  // as encoded; 0 when none are kept
+  // The client's numbers that are permanently spent.
+  SpentNumbers spent(ClientId client) const;
+  // The position above which a process continues in `session`; 0 if the client is new. For the shared session, that is
+  // its highest executed position. For any other, it is the highest of all the others, so that evicting one of them
+  // spends no new number.
+  std::uint64_t last_position(ClientId client, SessionId session) const;
+  // The caller guarantees classify(...) == fresh.
+  void remember(ClientId client, RequestNumber number, const CachedResult& result);
+  // For long results of a read-only request. They stay outside the state, because losing them does no harm.
+  void remember_locally(ClientId client, RequestNumber number, const CachedResult& result);
+  // Drops the results of that number, if it has any. The number stays spent.
+  void acknowledge(ClientId client, RequestNumber number);
+  static bool are_long(const Results& results);
+
+  // As in StateMachine (breakwater/state_machine.hpp). A loaded leaf does not count as changed. A second load of one
+  // leaf is refused, and so are long results that their session does not name.
+  std::vector<Bytes> take_changed();
+  std::optional<Bytes> leaf(ByteView key) const;
+  bool load_leaf(ByteView key, ByteView value);
+  static bool owns(ByteView key) { return !key.empty() && key[0] == 's'; }
+
+ private:
+  struct Cached {
+    Digest request;
+    SequenceNumber sequence;
+    Results results;        // empty once dropped
+    std::size_t bytes = 0;  // their size in the state; also 0 if only this replica has them
+  };
+  struct Session {
+    RequestNumber floor;                     // numbers up to here are permanently spent
+    std::map<RequestNumber, Cached> cached;  // above the floor; never empty
+    std::size_t cached_bytes = 0;
+    std::deque<std::pair<RequestNumber, std::size_t>> local_results = {};  // with their sizes, oldest first
+    std::size_t local_bytes = 0;
+  };
+  using RequestId = std::pair<ClientId, RequestNumber>;
+  using SessionKey = std::pair<ClientId, SessionId>;
+  using Sessions = std::map<SessionKey, Session>;
+
+  std::ranges::subrange<Sessions::const_iterator> own_sessions(ClientId client) const;  // all but the shared one
+  std::uint64_t evicted_position(ClientId client) const;
+  RequestNumber floor(const SessionKey& key) const;
+  const Cached* held(ClientId client, RequestNumber number) const;
+  Session& open(const SessionKey& key);
+  void evict(Sessions::const_iterator session);
+  void move_window(ClientId client, Session& session);
+  Session& add(ClientId client, RequestNumber number, Cached cached);
+  void limit_state_bytes();
+  void limit_local_bytes();
+  void evict_local(Session& session, std::size_t limit, std::size_t kept);
+  void drop(const RequestId& place, Session& session, Cached& cached);
+  void discount(const RequestId& place, Session& session, const Cached& cached);
+  bool load_session(const SessionKey& key, ByteView value);
+  bool load_evicted_position(ClientId client, ByteView value);
+  bool load_long_results(const RequestId& place, ByteView value);
+  bool join(const RequestId& place, const Results& results);
+
+  Sessions sessions_;
+  std::map<ClientId, std::uint64_t> evicted_;     // see evicted_position()
+  std::size_t long_bytes_ = 0, local_bytes_ = 0;  // of all sessions
+  std::set<SessionKey> changed_;
+  std::set<ClientId> changed_evicted_;
+  std::set<RequestId> changed_long_;
+  std::map<RequestId, Results> early_;  // long results that were loaded before their session; leaves load in any order
+};
+
+}  // namespace breakwater

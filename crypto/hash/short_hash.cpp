@@ -1,0 +1,20 @@
+#include "crypto/hash/short_hash.hpp"
+
+#include <sodium.h>
+
+namespace breakwater {
+
+ShortHashKey random_short_hash_key() {
+  static_assert(ShortHashKey::kSize == crypto_shorthash_KEYBYTES);
+  ShortHashKey key;
+  crypto_shorthash_keygen(key.bytes.data());
+  return key;
+}
+
+std::uint64_t short_hash(const ShortHashKey& key, ByteView bytes) {
+  std::array<std::uint8_t, crypto_shorthash_BYTES> out{};
+  crypto_shorthash(out.data(), bytes.data(), bytes.size(), key.bytes.data());
+  return Reader(out).u64();
+}
+
+}  // namespace breakwater

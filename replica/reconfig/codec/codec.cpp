@@ -1,0 +1,34 @@
+// Frames about configurations. Anybody may send them.
+#include "replica/reconfig/codec/codec.hpp"
+
+#include "net/codec/frame.hpp"
+#include "schema/reconfig_generated.h"
+
+namespace breakwater {
+
+Bytes encode_chain_frame(const ChainMessage::Body& body) {
+  const Bytes bytes = encode(body);
+  flatbuffers::FlatBufferBuilder builder(bytes.size() + 64);
+  const auto envelope = wire::reconfig::CreateEnvelope(builder, wire::kProtocol, wire::put_bytes(builder, bytes));
+  wire::reconfig::FinishEnvelopeBuffer(builder, envelope);
+  return wire::take_frame(builder);
+}
+
+bool is_chain_frame(ByteView frame) {
+  return frame.size() >= wire::kMinFrameBytes && wire::reconfig::EnvelopeBufferHasIdentifier(frame.data());
+}
+
+std::expected<ChainMessage::Body, RejectReason> decode_chain_frame(ByteView frame) {
+  constexpr std::size_t kMaxFraming = 64;
+  if (frame.size() > wire::kMaxReplicaFrameBytes) return std::unexpected(RejectReason::oversized);
+  const wire::AlignedFrame aligned(frame);
+  const auto in = wire::open_envelope<wire::reconfig::Envelope>(aligned, wire::reconfig::EnvelopeIdentifier(), 1);
+  if (!in) return std::unexpected(in.error());
+  const ByteView bytes = wire::view_of((*in)->body());
+  if (frame.size() > bytes.size() + kMaxFraming) return std::unexpected(RejectReason::oversized);
+  std::optional<ChainMessage::Body> body = decode_chain_body(bytes);
+  if (!body) return std::unexpected(RejectReason::malformed);
+  return std::move(*body);
+}
+
+}  // namespace breakwater

@@ -1,0 +1,63 @@
+// What a store remembers for an audit about its replica's own part in earlier configurations. It is in Table::meta.
+#pragma once
+
+#include <set>
+
+#include "replica/reconfig/membership/membership_record.hpp"
+
+namespace breakwater {
+
+inline constexpr std::string_view kVotedInKey = "voted in ";  // and the name of a configuration
+
+// Goes into the transaction in which the store stops voting in that configuration.
+inline Record voted_in_record(const Digest& chain_entry) {
+  return {Table::meta, Writer().raw(as_bytes(kVotedInKey)).fixed(chain_entry).take(), Bytes{1}};
+}
+
+// Returns the names of the configurations in which the replica voted with this store. In between, its id may have voted
+// on another host.
+inline std::expected<std::set<Digest>, StoreError> voted_in(const Store& store, const MembershipRecord& membership,
+                                                            const Chain& chain) {
+  std::set<Digest> entries;
+  if (membership.votes) entries.insert(membership.chain_entry);
+  if (membership.votes_from.value > 0) entries.insert(chain.of_slot(membership.votes_from).name);
+  const auto read = store.scan(Table::meta, as_bytes(kVotedInKey), [&](ByteView key, ByteView) {
+    if (!as_text(key).starts_with(kVotedInKey)) return false;
+    if (const auto chain_entry = Digest::from(key.subspan(kVotedInKey.size()))) entries.insert(*chain_entry);
+    return true;
+  });
+  if (!read) return std::unexpected(read.error());
+  return entries;
+}
+
+// A state that the replica computed itself, and gave up for another. Under Raft, clients believed its answers from that
+// state. Its slots do not show if the state was wrong, and an installation erases its roots.
+struct AbandonedState {
+  Digest chain_entry;  // the configuration in which the replica computed it
+  SequenceNumber slot;
+  Digest root;
+};
+inline Bytes abandoned_states_key() { return to_bytes("given-up states"); }
+
+inline std::expected<std::vector<AbandonedState>, StoreError> abandoned_states(const Store& store) {
+  const auto value = store.get(Table::meta, abandoned_states_key());
+  if (!value) return std::unexpected(value.error());
+  std::vector<AbandonedState> states;
+  if (!*value) return states;
+  for (Reader in(**value); in.remaining() >= sizeof(std::uint64_t) + 2 * Digest::kSize;) {
+    states.push_back({in.fixed<Digest>(), SequenceNumber(in.u64()), in.fixed<Digest>()});
+  }
+  return states;
+}
+
+inline Record abandoned_states_record(const std::vector<AbandonedState>& states) {
+  Writer value;
+  for (const auto& [chain_entry, slot, root] : states) value.fixed(chain_entry).u64(slot.value).fixed(root);
+  return {Table::meta, abandoned_states_key(), value.take()};
+}
+
+// Returns the record that adds `present` and the store's last checkpoint, and drops the states before `first_kept`.
+std::expected<Record, StoreError> abandon_state(const Store& store, const AbandonedState& present,
+                                                SequenceNumber first_kept);
+
+}  // namespace breakwater

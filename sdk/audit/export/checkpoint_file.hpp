@@ -1,0 +1,75 @@
+// An export: a store's checkpoint and all its later slots, with their proofs, as a portable file. Verifying it needs
+// only the public keys in cluster.toml, and it can become the store of a replica on any machine.
+#pragma once
+
+#include "sdk/audit/audited_group.hpp"
+#include "store/store.hpp"
+
+namespace breakwater::audit {
+
+inline constexpr std::size_t kMaxCheckpointBytes = std::size_t{1} << 32;
+
+struct CheckpointFile {
+  Digest cluster;
+  std::string engine;  // of the configuration that decided slot `sequence`
+  SequenceNumber sequence;
+  Digest root;
+  std::optional<Certificate> certificate;  // a quorum's signatures on the root; nothing where replicas sign nothing
+  Bytes slot;                              // the archive's record of slot `sequence`
+  std::vector<std::pair<Bytes, Bytes>> leaves;  // key and value, in key order
+  // From the first configuration on, all reconfigurations up to last_decided(). One at `sequence` certifies the root.
+  std::vector<Reconfiguration> reconfigurations = {};
+
+  std::uint32_t format = 3;            // 1 and 2 are of version 1.0.0, and lack the fields below
+  ReplicaId replica = {};              // whose store it was
+  std::optional<Signature> vote = {};  // that replica's signature on the checkpoint, if it has no certificate yet
+  std::vector<Bytes> decided = {};     // the archive's records of the slots after `sequence`, without gaps
+  std::vector<Bytes> undecided = {};   // see sdk/audit/undecided_slots.hpp
+
+  SequenceNumber last_decided() const { return sequence.plus(decided.size()); }
+  // Null unless the checkpoint is at a reconfiguration.
+  const Reconfiguration* reconfiguration() const;
+};
+
+// A replica saves its state before a quorum has signed it, and a disaster may come between the two.
+enum class Uncertified { refuse, accept };
+
+// Magic "breakwater checkpoint\n" | format u32 | cluster 32 | engine text | sequence u64 | root 32 | certified u8 and
+// the certificate, if so | slot blob | count u64 of leaves, a key blob and a value blob each | from format 2, the
+// reconfigurations | from format 3: replica u32, voted u8 and the signature, if so, then for the decided and the
+// undecided slots a count u64 and a blob each | digest 32 of all before.
+Bytes encode(const CheckpointFile& file);
+// The error says briefly what is wrong with the bytes.
+std::expected<CheckpointFile, std::string> decode_checkpoint_file(ByteView bytes);
+
+// Returns the reason why a reader who trusts `trusted` must not trust the file, or nothing. That chain may be older or
+// newer than the file. A file is refused if it belongs to another group or history, its leaves do not hash to its root,
+// a slot is out of place, or it has too few valid signatures. Between its reconfigurations, a group that
+// signs nothing has to take the file's content on trust.
+std::optional<std::string> refusal_of(const CheckpointFile& file, const Chain& trusted,
+                                      Uncertified uncertified = Uncertified::refuse);
+
+// Whether the file's configuration signs its checkpoints, and neither the file nor `chain` certifies this one.
+bool lacks_certificate(const CheckpointFile& file, const Chain& chain);
+
+// Reads the file from a sound store, whose replica may be running. Before the first checkpoint, it begins with the
+// empty state of slot 0. It also does so in place of an uncertified checkpoint, if the archive is whole and small.
+// Returns an error if the replica has made another checkpoint meanwhile.
+std::expected<CheckpointFile, StoreError> read_checkpoint(Store& store, Chain trusted,
+                                                          Uncertified uncertified = Uncertified::refuse);
+
+// Returns the root of the state that has these leaves.
+Digest root_of(const std::vector<std::pair<Bytes, Bytes>>& leaves);
+
+// For the functions below, the file must have passed refusal_of().
+
+// Returns `trusted` with the reconfigurations that only the file has.
+Chain chain_with(const CheckpointFile& file, Chain trusted);
+
+// Fills an empty store with the checkpoint, in transactions of a bounded size. The identity is written last, so a store
+// that a crash left incomplete is refused at the next start. With `votes`, the file must hold the chain's first state,
+// and the store becomes that of a first member; otherwise that of a learner.
+std::expected<void, StoreError> fill(Store& empty, const CheckpointFile& file, const Chain& trusted,
+                                     bool votes = false);
+
+}  // namespace breakwater::audit

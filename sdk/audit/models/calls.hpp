@@ -1,0 +1,66 @@
+// Tracks the outcome of each call, using only the commands and their results. This model is independent of the call
+// table, so that each exposes bugs in the other.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "breakwater/state_machine.hpp"
+#include "core/sessions/call.hpp"
+#include "crypto/hash/digest.hpp"
+#include "replica/application.hpp"
+
+namespace breakwater::audit {
+
+// A broken promise about a call.
+struct CallViolation {
+  SequenceNumber sequence;
+  ClientId client;
+  std::string what;  // one line, safe to print
+  auto operator<=>(const CallViolation&) const = default;
+};
+
+// Takes the executed requests of one history, in order. It reports these violations:
+// - a call executes after its deadline;
+// - until a window after its deadline, a call executes twice, or an attempt gets another outcome than the first;
+// - a deadline beyond the window is accepted, or a call is refused for a deadline within it;
+// - an attempt gets the outcome of a call that its client never made;
+// - the table takes a call although those within the window need all of its bytes and its reserve already.
+// A reader changes nothing, so its calls may execute again. One thread.
+class CallModel {
+ public:
+  // Sets the number, the agreed time, the settings and the version of the rules of the next slot.
+  void at_slot(SequenceNumber sequence, AgreedTime now, const ServiceSettings& settings,
+               std::uint32_t rules = kLatestRules);
+  // Records the outcome of a request in that slot. Returns the violations.
+  std::vector<CallViolation> note(const Application::Answer& answer, ClientRole role);
+
+ private:
+  using CallId = std::pair<ClientId, std::string>;
+  struct Outcome {
+    Digest commands;
+    std::optional<Digest> results;  // nothing if the deadline had passed
+    SequenceNumber sequence;
+    std::uint64_t bytes;            // the least that a table needs to remember it
+    std::uint64_t promised_us = 0;  // the table must remember it until this time
+    std::uint64_t allowed_us = 0;   // and may until this one
+  };
+
+  std::optional<std::string> note_attempt(const CallId& id, Outcome attempt, AgreedTime deadline,
+                                          const CallResult& result);
+  void keep(const CallId& id, const Outcome& outcome);
+  void forget(const CallId& id);
+  static std::optional<std::string> compare(const Outcome& first, const Outcome& attempt, const CallResult& result);
+
+  SequenceNumber sequence_;
+  AgreedTime now_;
+  bool keeps_deadlines_ = true;
+  std::uint64_t window_us_ = 0, max_bytes_ = 0, bytes_ = 0;
+  std::map<CallId, Outcome> calls_;  // the first of each
+  std::set<std::pair<std::uint64_t, CallId>> by_allowed_us_;
+};
+
+}  // namespace breakwater::audit

@@ -1,0 +1,38 @@
+// Compares every state that an audit learns of: replayed, certified, kept as a root, installed, or given up.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+
+#include "core/ids.hpp"
+#include "crypto/hash/digest.hpp"
+
+namespace breakwater::audit {
+
+class StateComparator {
+ public:
+  // `is_proof`: nothing is signed in that slot's configuration, and the root comes from a member or from the
+  // reconfiguration that ends it.
+  void note(SequenceNumber slot, const Digest& root, const std::string& where, bool is_proof) {
+    if (is_proof) proofs_differ_ |= proofs_.try_emplace(slot, root).first->second != root;
+    const auto& [first_root, first_place] = first_.try_emplace(slot, root, where).first->second;
+    if (first_root == root || (differ_at_ && *differ_at_ <= slot)) return;
+    differ_at_ = slot;
+    differing_places_ = first_place + " and " + where;
+  }
+
+  bool knows(SequenceNumber slot) const { return first_.contains(slot); }
+  std::optional<SequenceNumber> differ_at() const { return differ_at_; }  // the first such slot
+  const std::string& differing_places() const { return differing_places_; }
+  bool proofs_differ() const { return proofs_differ_; }
+
+ private:
+  std::map<SequenceNumber, std::pair<Digest, std::string>> first_;  // the first that was seen of each slot
+  std::map<SequenceNumber, Digest> proofs_;
+  std::optional<SequenceNumber> differ_at_;
+  std::string differing_places_;
+  bool proofs_differ_ = false;
+};
+
+}  // namespace breakwater::audit
