@@ -15,11 +15,17 @@ add_library(bw_test_main OBJECT support/main.cpp)
 target_link_libraries(bw_test_main PUBLIC bw_internal Boost::unit_test_framework)
 target_precompile_headers(bw_test_main REUSE_FROM bw_precompiled_tests)
 
-# The C++ suites: one program test_<suite> for each. Their subfolders mirror the product.
-foreach(suite unit paper sim hazards disk codec damage mutants)
-  file(GLOB sources CONFIGURE_DEPENDS ${suite}/*.cpp)
-  file(GLOB_RECURSE in_subfolders CONFIGURE_DEPENDS ${suite}/*_test.cpp)
-  add_executable(test_${suite} ${sources} ${in_subfolders})
+# The C++ suites. Each of these folders is a program test_<folder>, and test_unit has all other files *_test.cpp.
+file(GLOB_RECURSE unit_tests CONFIGURE_DEPENDS *_test.cpp)
+foreach(folder pbft faults/sim system/hazards store/disk store/damage formats/codec mutants)
+  cmake_path(GET folder FILENAME suite)
+  file(GLOB sources CONFIGURE_DEPENDS ${folder}/*.cpp ${folder}/*/*_test.cpp)
+  add_executable(test_${suite} ${sources})
+  list(REMOVE_ITEM unit_tests ${sources})
+  list(APPEND suites ${suite})
+endforeach()
+add_executable(test_unit ${unit_tests})
+foreach(suite unit ${suites})
   target_link_libraries(test_${suite} PRIVATE bw_test_main breakwater::server)
   target_precompile_headers(test_${suite} REUSE_FROM bw_precompiled_tests)
 endforeach()
@@ -27,7 +33,7 @@ target_compile_definitions(test_codec PRIVATE BREAKWATER_SOURCE_DIR="${PROJECT_S
 foreach(suite sim hazards mutants)  # the simulator runs faster with it
   target_link_libraries(test_${suite} PRIVATE ${allocator})
 endforeach()
-foreach(suite unit paper hazards disk codec mutants)
+foreach(suite unit pbft hazards disk codec mutants)
   add_test(NAME ${suite} COMMAND test_${suite} --color_output=no)
 endforeach()
 add_test(NAME sim COMMAND test_sim --color_output=no --run_test=!swarm/every_seed_*)
@@ -35,7 +41,7 @@ add_test(NAME sim_long COMMAND test_sim --color_output=no --run_test=swarm/every
 set_tests_properties(sim_long PROPERTIES LABELS long)  # only scripts/test --full runs this label
 
 # Floods and liars against real processes. Only the full tier builds it.
-file(GLOB overload CONFIGURE_DEPENDS overload/*.cpp)
+file(GLOB overload CONFIGURE_DEPENDS system/overload/*.cpp)
 add_executable(test_overload EXCLUDE_FROM_ALL ${overload})
 target_link_libraries(test_overload PRIVATE bw_internal breakwater::server ${allocator})
 breakwater_optimize(test_overload -O1)  # or the attackers would be too slow
@@ -44,43 +50,43 @@ add_test(NAME overload_build COMMAND ${CMAKE_COMMAND} --build ${PROJECT_BINARY_D
 set_tests_properties(overload_build PROPERTIES LABELS long FIXTURES_SETUP overload RUN_SERIAL TRUE)
 set_tests_properties(overload PROPERTIES LABELS long FIXTURES_REQUIRED overload RUN_SERIAL TRUE)  # it takes all processors
 
-# The Python modules: tests/FOLDER/NAME_test.py is the test FOLDER_NAME.
+# The Python modules: FOLDER/NAME_test.py is the test FOLDER_NAME.
 set(environment BREAKWATER_PROGRAM=$<TARGET_FILE:breakwater> BREAKWATER_HAS_LIBPQ=${has_libpq}
                 BREAKWATER_CMAKE=${CMAKE_COMMAND} PYTHONPATH=${PROJECT_SOURCE_DIR}/sdk/python)
 if(sanitized)
   list(APPEND environment BREAKWATER_SANITIZED=1)
 endif()
-file(GLOB modules CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} */*_test.py)
+file(GLOB_RECURSE modules CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} *_test.py)
 foreach(module ${modules})
-  string(REGEX REPLACE "(.*)/(.*)_test.py" "\\1_\\2" name ${module})
-  string(REGEX REPLACE "(.*)/(.*).py" "\\1.\\2" module ${module})
+  string(REGEX REPLACE ".*/(.*)/(.*)_test.py" "\\1_\\2" name /${module})
   add_test(NAME ${name} COMMAND Python3::Interpreter -B -m unittest -v ${module} WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
   set_tests_properties(${name} PROPERTIES ENVIRONMENT "${environment}")
 endforeach()
 
 # What those modules run or preload, besides the program.
-add_executable(next_program reconfig/next_program.cpp)
+add_executable(next_program app/reconfig/next_program.cpp)
 target_link_libraries(next_program PRIVATE bw_internal breakwater::server)
-foreach(source disk/preload/failing_sync disk/preload/dying_reader disk/preload/other_lmdb observability/bad_host)
+foreach(source store/disk/preload/failing_sync store/disk/preload/dying_reader store/disk/preload/other_lmdb
+               app/observability/bad_host)
   cmake_path(GET source FILENAME name)
   add_library(bw_${name} MODULE ${source}.cpp)
   target_link_libraries(bw_${name} PRIVATE ${CMAKE_DL_LIBS})
 endforeach()
 
 # What is fuzzed, and a test that runs the committed corpus.
-file(GLOB fuzz_targets CONFIGURE_DEPENDS codec/fuzz/*target*.cpp)
-add_library(bw_fuzz OBJECT ${fuzz_targets} codec/fuzz/seeds.cpp codec/samples.cpp codec/raft_samples.cpp
-            codec/transfer_samples.cpp)
+file(GLOB fuzz_targets CONFIGURE_DEPENDS fuzz/*target*.cpp)
+add_library(bw_fuzz OBJECT ${fuzz_targets} fuzz/seeds.cpp formats/codec/samples.cpp formats/codec/raft_samples.cpp
+            formats/codec/transfer_samples.cpp)
 target_link_libraries(bw_fuzz PUBLIC bw_internal breakwater::server)
-add_executable(test_corpus codec/fuzz/corpus_main.cpp)
+add_executable(test_corpus fuzz/corpus_main.cpp)
 target_link_libraries(test_corpus PRIVATE bw_fuzz)
-target_compile_definitions(test_corpus PRIVATE BREAKWATER_CORPUS="${CMAKE_CURRENT_SOURCE_DIR}/codec/corpus")
+target_compile_definitions(test_corpus PRIVATE BREAKWATER_CORPUS="${CMAKE_CURRENT_SOURCE_DIR}/fuzz/corpus")
 foreach(target bw_fuzz test_corpus next_program)
   breakwater_optimize(${target} -Og)
 endforeach()
-add_test(NAME corpus COMMAND test_corpus ${CMAKE_CURRENT_SOURCE_DIR}/codec/corpus)
+add_test(NAME corpus COMMAND test_corpus ${CMAKE_CURRENT_SOURCE_DIR}/fuzz/corpus)
 if(BREAKWATER_FUZZERS)  # scripts/fuzz builds and runs it
-  add_executable(fuzzer codec/fuzz/fuzzer.cpp)
+  add_executable(fuzzer fuzz/fuzzer.cpp)
   target_link_libraries(fuzzer PRIVATE bw_fuzz)
   target_link_options(fuzzer PRIVATE -fsanitize=fuzzer)
 endif()
@@ -92,5 +98,5 @@ if(CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo")
 endif()
 
 # A new build directory knows no durations. The longest suites must start first all the same.
-set_tests_properties(sim hazards unit cli_process observability_verdict integration_recipes package_ansible
+set_tests_properties(sim hazards unit cli_process observability_verdict system_recipes package_ansible
                      PROPERTIES COST 100)

@@ -21,8 +21,8 @@ import sys
 
 SEEDS = 1000
 STEP = 25
-FAULTS = pathlib.Path(__file__).resolve().parents[2] / "faults"
-MUTANTS = [name.replace("_", "-") for name in re.findall(r'X\((\w+),\s*"', (FAULTS / "mutant_list.hpp").read_text(encoding="utf-8"))]
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+MUTANTS = [name.replace("_", "-") for name in re.findall(r'X\((\w+),\s*"', (ROOT / "core/mutant_list.hpp").read_text(encoding="utf-8"))]
 
 
 @dataclasses.dataclass
@@ -119,7 +119,7 @@ def problems_of_attacks(build, chosen):
         found = json.loads(done.stdout)
         return "unsafe" if not found["safe"] else "stall" if not found["live"] else "safe and live"
 
-    for attack in sorted(FAULTS.glob("scenario/attacks/*.toml")):
+    for attack in sorted(ROOT.glob("faults/scenario/attacks/*.toml")):
         for line in re.findall(r"(?m)^# Mutant: .*", attack.read_text(encoding="utf-8")):
             named = re.match(r"# Mutant: (\S+) makes it (unsafe|stall)\b", line)
             if not named:

@@ -12,7 +12,7 @@ BOOKINGS = itertools.count(1_000_000)
 def make_trace(cluster, seed, commands):
     """Returns the path of a new trace. The same seed and length give the same trace."""
     file = cluster.tmp / f"trace-{seed}.csv"
-    file.write_bytes(subprocess.check_output([sys.executable, "-IS", ROOT / "tests/oracle/make_trace.py", str(seed), str(commands)]))
+    file.write_bytes(subprocess.check_output([sys.executable, "-IS", ROOT / "tests/booking/oracle/make_trace.py", str(seed), str(commands)]))
     return file
 
 

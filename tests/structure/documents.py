@@ -2,13 +2,13 @@
 import pathlib
 import re
 
-TOP_FOLDERS = "app bench booking core crypto docs faults findings net pbft raft replica scripts sdk store tests".split()
+TOP_FOLDERS = "app bench booking cli core crypto docs faults findings include net pbft raft replica scripts sdk store tests".split()
 TOP = f"(?:{'|'.join(TOP_FOLDERS)})"
 PATH = re.compile(rf"(?<![\w/.-])({TOP}/[\w./*-]*\w\*?|[A-Z][\w]*\.(?:md|txt|json))(?![\w/])")
 LINK = re.compile(r"\]\(([^)#\s]+)[^)]*\)")
 COMMAND = re.compile(r"(?:\bbreakwater|\$B)[ \t]+([a-z][a-z-]*)\b")
 CODE_SPAN = re.compile(r"`([^`\n]+)`|^(?: {4}|```)(.*)$", re.MULTILINE)
-# Other names have fewer words, or are in the code too. tests/observability checks the metrics against a live gateway.
+# Other names have fewer words, or are in the code too. tests/app/observability checks the metrics against a live gateway.
 TEST_NAME = re.compile(r"`(?!breakwater_)([a-z0-9]+(?:_[a-z0-9]+){3,})`")
 FILE_IN_CODE = re.compile(r"\bdocs/[\w./-]*\w\b|(?<![\w/.<\"-])[a-z]+/[\w/]+\.[ch]pp\b")
 
@@ -36,7 +36,7 @@ def missing(root):
     known = subcommands(root)
     sources = [file for folder in TOP_FOLDERS
                for file in sorted([*root.glob(f"{folder}/**/*.hpp"), *root.glob(f"{folder}/**/*.cpp")])]
-    code_files = [*sources, *root.glob("tests/*/*.py")]
+    code_files = [*sources, *root.glob("tests/**/*.py")]
     words = {word for file in code_files for word in re.findall(r"\w+", file.read_text(encoding="utf-8"))}
     for document in documents(root):
         text = document.read_text(encoding="utf-8")

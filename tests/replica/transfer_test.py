@@ -1,0 +1,51 @@
+"""A replica that missed more slots than the others hold in memory catches up."""
+from rig.groups import expect_one_history, followers
+from rig import ClusterTest
+from rig.replay import Replay, executed, expect_certified, slots_of
+
+WINDOW = 16
+SETTINGS = {"checkpoint_interval": WINDOW // 2, "log_window": WINDOW}
+
+
+def work(cluster, seed, commands):
+    """One desk, so that each command takes a slot. Many suites, so that no replay finds them all sold."""
+    Replay(cluster, seed, commands, "--desks", 1, "--capacity", "default=5000").expect_all_answered()
+
+
+class StateTransfer(ClusterTest):
+    def test_a_replica_fetches_the_state_although_a_donor_lies(self):
+        cluster = self.cluster
+        cluster.init("--fault-injection", settings=SETTINGS)
+        cluster.start("--byzantine", "1=bad-transfer")
+        work(cluster, 6, 20)
+        for attempt in range(25):  # the missed slots also arrive one by one, and may all arrive before the state
+            cluster.kill(3)
+            missed_from = executed(cluster)
+            work(cluster, 100 + attempt, 200)
+            cluster.start()
+            cluster.wait_for_agreement()
+            work(cluster, 200 + attempt, 10)  # the checkpoint may have been the group's last slot
+            cluster.wait_for_agreement()
+            first = slots_of(cluster, 3)[0]["sequence"]
+            if first > 1:
+                break
+        self.assertGreater(first, missed_from + WINDOW)  # it has the slots from a checkpoint on
+        self.assertEqual(slots_of(cluster, 0)[0]["sequence"], 1)
+
+        cluster.kill(0)  # from here on, the group needs the vote of replica 3
+        work(cluster, 8, 10)
+        self.assertEqual(expect_certified(cluster)["accused"], [])
+
+
+class RaftCatchUp(ClusterTest):
+    engine = "raft"
+
+    def test_a_follower_that_was_away_catches_up(self):
+        cluster = self.cluster
+        cluster.init(settings=SETTINGS)
+        cluster.start()
+        cluster.kill(followers(cluster)[0])
+        work(cluster, 4, 150)
+        self.assertGreater(executed(cluster), 8 * WINDOW)
+        cluster.start()
+        expect_one_history(cluster)

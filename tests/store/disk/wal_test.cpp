@@ -1,0 +1,189 @@
+// The write-ahead log of a replica that was killed: damage never passes for a torn end (docs/disk.md).
+#include <boost/test/unit_test.hpp>
+
+#include "core/random.hpp"
+#include "store/memory_disk.hpp"
+#include "tests/store/disk/calls.hpp"
+#include "tests/store/disk/history.hpp"
+#include "tests/support/sample.hpp"
+#include "tests/support/scratch.hpp"
+
+namespace breakwater::disk_tests::wal_test {
+namespace {
+
+using testing::content_of_file;
+using testing::write_to_file;
+
+Bytes random_value(Random& random, std::size_t size) {
+  Bytes value(size);
+  for (std::uint8_t& byte : value) byte = static_cast<std::uint8_t>(random.below(256));
+  return value;
+}
+
+// A running store with votes in two generations of its log.
+struct Voter {
+  Voter() {
+    BOOST_REQUIRE(running.store.claim().has_value());
+    on_disk_call = [this](DiskCall call) {
+      if (call.kind == DiskCall::Kind::write) (call.is_in_log ? log_writes : lmdb_writes).push_back(std::move(call));
+      return 0;
+    };
+    for (std::uint8_t n = 0; n < 6; ++n) {
+      if (n == 3) data_before_checkpoint = file("data.mdb");
+      if (n == 3) commit({Table::leaves, Bytes{1}, Bytes{2}});
+      commit({Table::journal, Bytes{n}, random_value(random, n % 2 == 0 ? 100 : 9000)});
+    }
+  }
+  ~Voter() { on_disk_call = nullptr; }
+  void commit(const Record& record) { BOOST_REQUIRE(running.store.commit({&record, 1}).has_value()); }
+  Bytes file(const char* name) const { return content_of_file(scratch.store() / name); }
+  // Starts on a copy of the store that has these files, and returns its content, or nothing after a refusal.
+  std::optional<Digest> restart(const std::optional<Bytes>& log, const Bytes& data = {}) {
+    on_disk_call = nullptr;
+    copy.clear();
+    std::filesystem::create_directory(copy.store());
+    write_to_file(copy.store() / "data.mdb", data.empty() ? file("data.mdb") : data);
+    if (log) write_to_file(copy.store() / "wal", *log);
+    const bool is_sound = check_in_process(copy.store()).value().check.sound();
+    const auto disk = WalDisk::open(copy.store(), OpenMode::read_write);
+    BOOST_TEST(disk.has_value() == is_sound);
+    return disk ? std::optional(content_of(**disk)) : std::nullopt;
+  }
+
+  Scratch scratch, copy;
+  TrustedStore running = open_trusted(scratch.store(), {Digest{{1}}, ReplicaId(0)}).value();
+  Bytes empty_log = file("wal"), data_before_checkpoint;
+  std::vector<DiskCall> log_writes, lmdb_writes;
+  Random random{1};
+};
+
+BOOST_FIXTURE_TEST_SUITE(wal, Voter)
+
+BOOST_AUTO_TEST_CASE(damage_in_a_synced_record_stops_the_start_and_other_damage_has_no_effect) {
+  const Bytes sound = file("wal");
+  for (const std::uint64_t seed : testing::sampled_seeds(30)) {
+    Random choice(seed);
+    const DiskCall& write = seed % 2 == 0 ? log_writes.back() : log_writes[choice.below(log_writes.size())];
+    const bool is_behind_end = seed % 10 == 0;
+    const std::size_t at = write.offset + choice.below(write.length) + (is_behind_end ? write.length : 0);
+    Bytes log = sound;
+    std::uint8_t* const sector = &log[at / 512 * 512];
+    switch (choice.below(is_behind_end ? 3 : 4)) {
+      case 0: log[at] ^= static_cast<std::uint8_t>(1 + choice.below(255)); break;
+      case 1: std::fill_n(sector, 512, 0); break;
+      case 2: std::copy_n(sound.end() - 512, 512, sector); break;  // an unused sector, in the wrong place
+      default: std::fill_n(&log[write.offset], write.length, 0);
+    }
+    BOOST_TEST((restart(log) == (is_behind_end ? std::optional(content_of(*running.disk)) : std::nullopt)), seed);
+  }
+}
+
+BOOST_AUTO_TEST_CASE(only_the_last_record_may_be_torn) {
+  const Digest before = content_of(*running.disk);
+  commit({Table::journal, Bytes{9}, random_value(random, 9000)});
+  for (const DiskCall& write : log_writes) {
+    for (const std::size_t at : {write.offset, write.offset + write.length - 512}) {
+      Bytes log = file("wal");
+      std::copy_n(&empty_log[at], 512, &log[at]);
+      BOOST_TEST((restart(log) == (&write == &log_writes.back() ? std::optional(before) : std::nullopt)));
+    }
+  }
+}
+
+BOOST_AUTO_TEST_CASE(the_two_files_must_belong_together) {
+  const Bytes log = file("wal");
+  BOOST_TEST((restart(log) == content_of(*running.disk)));
+  BOOST_TEST(!restart(std::nullopt));
+  BOOST_TEST(!restart(Bytes(log.begin(), log.end() - 4096)));
+  BOOST_TEST(!restart(Voter().file("wal")));
+  BOOST_TEST(!restart(log, data_before_checkpoint));
+}
+
+BOOST_AUTO_TEST_CASE(a_start_writes_the_last_record_again_because_its_sync_may_have_failed) {
+  std::filesystem::copy(scratch.store(), copy.store());
+  const DiskCall last = std::exchange(log_writes, {}).back();
+  BOOST_REQUIRE(WalDisk::open(copy.store(), OpenMode::read_write).has_value());
+  BOOST_REQUIRE(log_writes.size() == 1u);
+  BOOST_TEST((log_writes[0].offset == last.offset && log_writes[0].data == last.data));
+}
+
+BOOST_AUTO_TEST_CASE(a_deleted_log_stops_the_next_vote_and_loses_no_earlier_one) {
+  std::filesystem::remove(scratch.store() / "wal");
+  const auto voted = running.store.commit(std::array{Record{Table::journal, Bytes{9}, Bytes{9}}});
+  BOOST_REQUIRE(!voted);
+  BOOST_TEST(voted.error().message.ends_with("wal was deleted while it was in use"));
+  const Digest content = content_of(*running.disk);
+  running.disk = nullptr;
+  BOOST_TEST((restart(std::nullopt) == content));
+}
+
+BOOST_AUTO_TEST_CASE(an_overwritten_log_stops_the_next_vote) {
+  const std::filesystem::path log = scratch.store() / "wal";
+  for (const bool is_same : {true, false}) {
+    write_to_file(log, is_same ? file("wal") : empty_log);
+    std::filesystem::last_write_time(log, std::filesystem::last_write_time(log) + std::chrono::seconds(1));
+    BOOST_TEST(running.store.commit(std::array{Record{Table::journal, Bytes{9}, Bytes{9}}}).has_value() == is_same);
+  }
+}
+
+BOOST_AUTO_TEST_CASE(a_log_without_a_manifest_is_deleted_only_if_it_was_flushed) {
+  const Bytes flushed_log = file("wal");
+  const Digest content = content_of(*running.disk);
+  running.disk = nullptr;
+  const Bytes stopped = file("data.mdb");
+  BOOST_TEST((restart(flushed_log) == content));
+  running = open_trusted(scratch.store(), running.store.identity()).value();
+  for (std::uint8_t n = 0; n < 2; ++n) commit({Table::journal, Bytes{n}, Bytes{n}});
+  write_to_file(copy.store() / "data.mdb", stopped);
+  write_to_file(copy.store() / "wal", file("wal"));
+  BOOST_TEST(!WalDisk::open(copy.store(), OpenMode::read_write).has_value());
+}
+
+BOOST_AUTO_TEST_CASE(a_batch_enters_the_log_once_and_lmdb_once) {
+  constexpr std::size_t kBatchBytes = 1 << 20;
+  const Bytes batch = random_value(random, kBatchBytes);
+  commit({Table::journal, Bytes{9}, batch});
+  commit({Table::archive, Bytes{9}, Writer().text("a certificate").blob(batch).take()});
+  commit({Table::leaves, Bytes{1}, Bytes{3}});
+  commit({Table::journal, Bytes{9}, std::nullopt});
+  commit({Table::leaves, Bytes{1}, Bytes{4}});
+  for (const auto* writes : {&log_writes, &lmdb_writes}) {
+    std::size_t bytes = 0;
+    for (const DiskCall& write : *writes) bytes += write.length;
+    BOOST_TEST(bytes / kBatchBytes == 1u);
+  }
+}
+
+// Few keys and few values, so that records replace each other and share their ends. Some fill the log.
+BOOST_AUTO_TEST_CASE(reads_and_restarts_agree_with_a_disk_in_memory) {
+  on_disk_call = nullptr;
+  MemoryDisk model;
+  const std::array tables{Table::journal, Table::journal, Table::archive, Table::archive, Table::meta};
+  const std::array values{Bytes(), random_value(random, 200), random_value(random, 5000), Bytes(400'000, 7)};
+  const Scratch other;
+  const auto disk = WalDisk::open(other.store(), OpenMode::read_write).value();
+  BOOST_REQUIRE(disk->start_log().has_value());
+  for (int step = 0; step < 300; ++step) {
+    std::vector<Record> records;
+    for (std::uint64_t count = 1 + random.below(4); count > 0; --count) {
+      Record& record =
+          records.emplace_back(Record{random.percent(2) ? Table::leaves : tables[random.below(tables.size())], {}, {}});
+      record.key = {static_cast<std::uint8_t>(random.below(4) * 60)};
+      if (random.percent(60))
+        record.value = Writer().raw(random_value(random, random.below(3))).raw(values[random.below(4)]).take();
+    }
+    BOOST_REQUIRE((disk->commit(records) && model.commit(records)));
+    BOOST_TEST((disk->last_key(records[0].table).value() == model.last_key(records[0].table).value()));
+    BOOST_TEST((disk->get(Table::archive, Bytes{0}).value() == model.get(Table::archive, Bytes{0}).value()));
+    if (step % 15 != 0) continue;
+    copy.clear();
+    std::filesystem::copy(other.store(), copy.store());
+    BOOST_TEST((content_of(*disk) == content_of(model)));
+    BOOST_TEST((content_of(*WalDisk::open(copy.store(), OpenMode::read_only).value()) == content_of(model)));
+  }
+}
+
+BOOST_AUTO_TEST_SUITE_END()
+
+}  // namespace
+}  // namespace breakwater::disk_tests::wal_test

@@ -1,0 +1,54 @@
+// What a lie leaves behind must not block the liar for good (docs/protocol.md, "When the lying ends").
+#include <boost/test/data/test_case.hpp>
+#include <boost/test/unit_test.hpp>
+
+#include "tests/system/hazards/fixture.hpp"
+
+namespace breakwater::hazards::former_liars_test {
+namespace {
+
+sim::ClusterOptions where_all_may_lie() {
+  sim::ClusterOptions options = group_of(4, {{0, ""}, {1, ""}, {2, ""}, {3, ""}});
+  options.view_change_timeout_ticks = 30;
+  options.primary_term_ticks = 30;
+  return options;
+}
+
+void lie_under_load(Fixture& fixture, const Ids& liars, const std::string& strategy) {
+  for (const std::uint32_t id : liars) fixture.set_strategy(id, strategy);
+  for (std::uint32_t i = 0; i < 50; ++i, fixture.run_for(100)) fixture.reserve(1 + i % 16, fixture.submissions());
+  for (const std::uint32_t id : liars) fixture.set_strategy(id, "");
+}
+
+// A restart would forget some of the lies, so each replica is only cut off.
+void expect_to_do_without_each_replica(Fixture& fixture) {
+  for (std::uint32_t id = 0; id < 4; ++id) {
+    fixture.cut_off(id);
+    for (std::uint64_t slot = 0; slot <= fixture.options().log_window; ++slot) {
+      fixture.reserve(1, fixture.submissions());
+      BOOST_REQUIRE_MESSAGE(fixture.answered(), "no answer without replica " << id);
+    }
+  }
+}
+
+BOOST_AUTO_TEST_SUITE(former_liars)
+
+BOOST_DATA_TEST_CASE(each_replica_lies_in_turn,
+                     boost::unit_test::data::make({"equivocate", "view-flood", "bad-view-change", "bad-new-view"}),
+                     strategy) {
+  Fixture fixture(where_all_may_lie());
+  for (std::uint32_t id = 0; id < 4; ++id) lie_under_load(fixture, {id}, strategy);
+  expect_to_do_without_each_replica(fixture);
+}
+
+BOOST_DATA_TEST_CASE(all_lie_at_once, boost::unit_test::data::make({"view-flood", "bad-checkpoint", "double-vote"}),
+                     strategy) {
+  Fixture fixture(where_all_may_lie());
+  lie_under_load(fixture, {0, 1, 2, 3}, strategy);
+  expect_to_do_without_each_replica(fixture);
+}
+
+BOOST_AUTO_TEST_SUITE_END()
+
+}  // namespace
+}  // namespace breakwater::hazards::former_liars_test
