@@ -3,7 +3,7 @@
 #pragma once
 
 #include "app/node/os/clocks.hpp"
-#include "app/node/process_host.hpp"
+#include "app/node/host/process_host.hpp"
 #include "replica/reconfig/discovery/discovery.hpp"
 
 namespace breakwater {

@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <fstream>
 
-#include "app/node/process_host.hpp"
-#include "app/node/rule_counts.hpp"
+#include "app/node/host/process_host.hpp"
+#include "app/node/faults/rule_counts.hpp"
 #include "faults/scenario/file.hpp"
 #include "store/files/durable_file.hpp"
 

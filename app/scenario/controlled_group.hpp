@@ -3,7 +3,7 @@
 
 #include <mutex>
 
-#include "app/node/rule_counts.hpp"
+#include "app/node/faults/rule_counts.hpp"
 #include "app/scenario/live_network.hpp"
 #include "faults/scenario/timeline.hpp"
 #include "sdk/client/cluster_client.hpp"

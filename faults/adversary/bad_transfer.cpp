@@ -2,7 +2,7 @@
 // learners.
 #include "core/engine/transfer_messages.hpp"
 #include "crypto/batch.hpp"
-#include "faults/adversary/pbft/adversary.hpp"
+#include "faults/pbft/adversary.hpp"
 #include "replica/reconfig/messages.hpp"
 
 namespace breakwater::adversary {

@@ -2,8 +2,8 @@
 // these parts instead of serving replicas that need the state. This works with both engines,
 // because state requests are not signed.
 #include "core/engine/transfer_messages.hpp"
-#include "faults/adversary/pbft/adversary.hpp"
-#include "faults/adversary/raft/adversary.hpp"
+#include "faults/pbft/adversary.hpp"
+#include "faults/raft/adversary.hpp"
 #include "replica/leaf_keys.hpp"
 
 namespace breakwater::adversary {

@@ -1,5 +1,5 @@
 // A replica that orders honestly and lies in its answers (hazard 36).
-#include "faults/adversary/pbft/adversary.hpp"
+#include "faults/pbft/adversary.hpp"
 
 namespace breakwater::adversary {
 

@@ -3,7 +3,7 @@
 #include "core/random.hpp"
 #include "faults/adversary/mutation.hpp"
 #include "faults/adversary/options.hpp"
-#include "faults/adversary/pbft/adversary.hpp"
+#include "faults/pbft/adversary.hpp"
 
 namespace breakwater::adversary {
 

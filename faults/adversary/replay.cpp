@@ -1,6 +1,6 @@
 // A replica that replays old messages, both its own and those of others (hazards 14, 30).
-#include "faults/adversary/pbft/adversary.hpp"
-#include "faults/adversary/raft/adversary.hpp"
+#include "faults/pbft/adversary.hpp"
+#include "faults/raft/adversary.hpp"
 
 namespace breakwater::adversary {
 

@@ -1,6 +1,6 @@
 // A replica that receives everything, and sends nothing to peers or clients (hazard 3).
-#include "faults/adversary/pbft/adversary.hpp"
-#include "faults/adversary/raft/adversary.hpp"
+#include "faults/pbft/adversary.hpp"
+#include "faults/raft/adversary.hpp"
 
 namespace breakwater::adversary {
 

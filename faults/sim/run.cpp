@@ -5,8 +5,8 @@
 #include <algorithm>
 
 #include "faults/sim/oracles/audit_oracle.hpp"
-#include "faults/sim/oracles/pbft_oracles.hpp"
-#include "faults/sim/oracles/raft_oracles.hpp"
+#include "faults/pbft/oracles.hpp"
+#include "faults/raft/oracles.hpp"
 #include "faults/sim/oracles/reconfig_oracles.hpp"
 #include "faults/sim/plan/plan_changes.hpp"
 

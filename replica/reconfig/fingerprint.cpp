@@ -1,4 +1,4 @@
-#include "replica/reconfig/fingerprint.hpp"
+#include "replica/reconfig/history_digest.hpp"
 
 #include "crypto/hash/digest.hpp"
 

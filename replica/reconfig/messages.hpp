@@ -5,7 +5,7 @@
 #include <variant>
 
 #include "core/engine/ready.hpp"
-#include "replica/reconfig/fingerprint.hpp"
+#include "replica/reconfig/history_digest.hpp"
 #include "replica/reconfig/group_state.hpp"
 
 namespace breakwater {

@@ -1,7 +1,7 @@
 // Which connections a client's answers go to.
 #include <boost/test/unit_test.hpp>
 
-#include "app/node/client_routes.hpp"
+#include "app/node/host/client_routes.hpp"
 #include "core/sessions/sessions.hpp"
 
 namespace breakwater::client_routes_test {

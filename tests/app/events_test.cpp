@@ -4,7 +4,7 @@
 #include "app/events/tracer.hpp"
 #include "app/gateway/dashboard/event_buffer.hpp"
 #include "app/gateway/dashboard/report_reader.hpp"
-#include "app/node/link_faults.hpp"
+#include "app/node/faults/link_faults.hpp"
 #include "raft/messages.hpp"
 
 namespace breakwater::events_test {

@@ -1,7 +1,7 @@
 // Which messages a rule matches, and what its action does to them.
 #include <boost/test/unit_test.hpp>
 
-#include "faults/adversary/pbft/byzantine_signer.hpp"
+#include "faults/pbft/byzantine_signer.hpp"
 #include "raft/messages.hpp"
 #include "tests/faults/byzantine_rig.hpp"
 

@@ -3,7 +3,7 @@
 
 #include "core/assert.hpp"
 #include "crypto/hash/digest.hpp"
-#include "sdk/audit/export/checkpoint_file.hpp"
+#include "sdk/audit/export/export_file.hpp"
 #include "store/lmdb/lmdb_check.hpp"
 #include "tests/fuzz/targets.hpp"
 

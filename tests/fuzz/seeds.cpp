@@ -10,7 +10,7 @@
 #include "pbft/evidence/evidence.hpp"
 #include "replica/call_table.hpp"
 #include "replica/reconfig/codec/codec.hpp"
-#include "sdk/audit/export/checkpoint_file.hpp"
+#include "sdk/audit/export/export_file.hpp"
 #include "sdk/config/cluster_config.hpp"
 #include "store/lmdb/lmdb_check.hpp"
 #include "store/lmdb/lmdb_disk.hpp"

@@ -4,7 +4,7 @@
 #include <chrono>
 #include <ostream>
 
-#include "sdk/audit/export/checkpoint_file.hpp"
+#include "sdk/audit/export/export_file.hpp"
 #include "sdk/config/cluster_dir.hpp"
 
 namespace breakwater {

@@ -6,7 +6,7 @@
 
 #include "app/node/monitoring/metrics.hpp"
 #include "app/node/os/clocks.hpp"
-#include "app/node/process_host.hpp"
+#include "app/node/host/process_host.hpp"
 #include "net/codec/client.hpp"
 #include "replica/replica.hpp"
 

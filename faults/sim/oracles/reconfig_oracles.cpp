@@ -5,8 +5,8 @@
 #include <algorithm>
 
 #include "faults/adversary/client_names.hpp"
-#include "faults/sim/oracles/pbft_oracles.hpp"
-#include "faults/sim/oracles/raft_oracles.hpp"
+#include "faults/pbft/oracles.hpp"
+#include "faults/raft/oracles.hpp"
 #include "store/layout.hpp"
 
 namespace breakwater::sim {

@@ -2,7 +2,7 @@
 // "Restoring a group", has the argument.
 #pragma once
 
-#include "sdk/audit/export/checkpoint_file.hpp"
+#include "sdk/audit/export/export_file.hpp"
 
 namespace breakwater::audit {
 

@@ -2,7 +2,7 @@
 //   breakwater sim --engine raft --seeds A..B --replicas mixed
 #include <boost/test/unit_test.hpp>
 
-#include "faults/sim/oracles/raft_oracles.hpp"
+#include "faults/raft/oracles.hpp"
 #include "faults/sim/run.hpp"
 #include "raft/messages.hpp"
 #include "store/layout.hpp"

@@ -2,7 +2,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "pbft/journal_records.hpp"
-#include "sdk/audit/export/checkpoint_file.hpp"
+#include "sdk/audit/export/export_file.hpp"
 #include "sdk/audit/store_report.hpp"
 #include "sdk/verify/proofs.hpp"
 #include "tests/support/chain_rig.hpp"

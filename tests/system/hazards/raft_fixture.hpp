@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "faults/sim/oracles/raft_oracles.hpp"
+#include "faults/raft/oracles.hpp"
 #include "faults/sim/run.hpp"
 #include "raft/messages.hpp"
 

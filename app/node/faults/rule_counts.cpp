@@ -1,0 +1,20 @@
+#include "app/node/faults/rule_counts.hpp"
+
+#include <fcntl.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+namespace breakwater {
+
+adversary::RuleCounts map_rule_counts(const std::filesystem::path& cluster_dir, std::size_t rules) {
+  const std::size_t bytes = rules * sizeof(std::uint64_t);
+  const int fd = rules == 0 ? -1 : ::open((cluster_dir / kRuleCountsFile).c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+  if (fd < 0) return nullptr;
+  const bool has_space = ::posix_fallocate(fd, 0, static_cast<off_t>(bytes)) == 0;
+  void* const at = has_space ? ::mmap(nullptr, bytes, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0) : MAP_FAILED;
+  ::close(fd);
+  if (at == MAP_FAILED) return nullptr;
+  return {static_cast<std::uint64_t*>(at), [bytes](std::uint64_t* counts) { ::munmap(counts, bytes); }};
+}
+
+}  // namespace breakwater

@@ -1,0 +1,109 @@
+// The parts of a replica process that change with its configuration: the engine's adapter and the connections.
+#pragma once
+
+#include <spdlog/logger.h>
+
+#include "app/node/host/client_routes.hpp"
+#include "app/node/host/net_sender.hpp"
+#include "replica/reconfig/membership/reconfigurator.hpp"
+
+namespace breakwater {
+
+// The transport knows learners that are not clients by these ids, plus the id of their replica.
+inline constexpr ClientId kFirstLateMember{0xFFFF'0000}, kFirstNewcomer{kFirstLateMember.value + 256};
+inline bool is_learner_only(ClientId id) { return id >= kFirstLateMember && id != kAnonymousClient; }
+
+// One thread. `cluster` and `log` must outlive it.
+class ProcessHost final : public ReplicaHost {
+ public:
+  struct Options {
+    ReplicaId self;
+    std::optional<std::string> byzantine;  // a strategy; it is played in each configuration whose engine knows it
+    std::uint32_t latest_rules;
+    std::filesystem::path data_dir;
+    Clocks clocks;
+    bool is_controlled = false;  // see ReplicaOptions
+    std::string listen = {};     // likewise
+  };
+  ProcessHost(const ClusterConfig& cluster, Options options, spdlog::logger& log);
+
+  std::expected<EngineParts, std::string> make_parts(const Assignment& assignment) override;
+  std::uint32_t latest_rules() const override { return options_.latest_rules; }
+  std::string refusal_to_host(const Member& self, const Configuration& next) const override;
+
+  // Admits the clients and newcomers that the state names. A newcomer learns its own address here. Cheap if nothing
+  // has changed. The error is one line.
+  std::expected<void, std::string> admit(const GroupState& group);
+  // Set if the connections could not be made, for a cause that may pass. A running replica goes on meanwhile, and
+  // calls retry_connecting() now and then.
+  const std::optional<TransportError>& transport_error() const { return transport_error_; }
+  void retry_connecting() {
+    if (transport_error_) static_cast<void>(connect({}));
+  }
+  // As the state and cluster.toml know them together.
+  const Clients& clients() const { return clients_; }
+  bool has_role(ClientId id, ClientRole role) const;
+
+  // These are valid after the first make_parts(). The adapter and the settings change with each one.
+  EngineAdapter& adapter() { return *adapter_; }
+  const Configuration& latest() const { return latest_.configuration; }
+  ReplicaTransport& transport() { return *transport_; }
+  NetSender& message_sender() { return sender_; }
+  ClientRoutes& routes() { return routes_; }
+  LinkFaults& links() { return links_; }
+  const std::optional<Member>& address() const { return address_; }
+  // Where this process listens if the others reach it at `host`; `*` for every interface.
+  std::string listen_host(const std::string& host) const;
+
+  // The sender for the replica. Only with fault injection is it a wrapper around message_sender().
+  MessageSender& replica_sender() { return byzantine_sender_ ? *byzantine_sender_ : sender_; }
+  // The caller guarantees that the cluster allows fault injection. A refused request changes nothing, and neither does
+  // a repeated one.
+  std::expected<void, RejectReason> set_faults(const SetFaults& faults);
+  bool is_controlled() const { return options_.is_controlled; }
+  std::string byzantine() const { return faults_ && faults_->strategy() ? faults_->strategy()->text : ""; }
+  // True once the replica has had a strategy in this configuration, or a scenario has called it Byzantine. It outlasts
+  // a restart.
+  bool may_have_lied() const { return may_have_lied_; }
+  adversary::ReplicaFaults* faults() { return faults_.get(); }  // null without fault injection
+
+  // Called once the adapter and the connections are those of the next configuration.
+  std::function<void()> on_reconfigure;
+
+ private:
+  ReplicaTransportConfig transport_config() const;
+  std::map<ClientId, TransportPublicKey> admitted() const;
+  std::expected<void, std::string> connect(ByteView final_frame);
+  void apply_strategy();
+  void update_may_have_lied(bool lies_now);
+  void announce(const Assignment& assignment, std::optional<MemberRole> before, bool has_reconfigured) const;
+
+  const ClusterConfig& cluster_;
+  const Options options_;
+  spdlog::logger& log_;
+  const Roster group_;  // all rosters of this process share its later keys
+  Clients clients_;
+  std::optional<std::uint64_t> changes_;  // of the state, when it was last admitted
+  std::map<ReplicaId, Member> newcomers_;
+
+  ChainEntry latest_;
+  std::vector<Member> leavers_;
+  std::optional<MemberRole> member_role_;
+  TransportKeyPair keys_;
+  std::optional<Member> address_;  // where the others reach it
+  std::optional<Roster> roster_;
+  std::unique_ptr<EngineAdapter> adapter_;
+
+  const std::unique_ptr<adversary::ReplicaFaults> faults_;  // null without fault injection
+  std::string strategy_, scenario_;                         // as they were last set
+  bool may_have_lied_ = false;
+
+  std::unique_ptr<ReplicaTransport> transport_;
+  std::optional<TransportError> transport_error_;
+  ClientRoutes routes_;
+  LinkFaults links_{random_u64()};
+  NetSender sender_{routes_, links_, faults_.get(), options_.clocks};
+  const std::unique_ptr<MessageSender> byzantine_sender_ = faults_ ? faults_->decorate(sender_) : nullptr;
+};
+
+}  // namespace breakwater

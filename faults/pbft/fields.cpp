@@ -1,0 +1,131 @@
+// The fields of PBFT's messages that a liar can mutate.
+#include <algorithm>
+
+#include "faults/adversary/mutation.hpp"
+#include "faults/pbft/byzantine_signer.hpp"
+
+namespace breakwater::adversary {
+
+namespace {
+
+// Offers the fields of one message.
+class PbftFields {
+ public:
+  PbftFields(Mutation& mutation, const ByzantineSigner* signer) : mutation_(mutation), signer_(signer) {}
+
+  template <class M>
+  MessagePtr mutate_as(const Message& message) {
+    auto changed = std::make_shared<M>(static_cast<const M&>(message));
+    offer(*changed);
+    return changed;
+  }
+
+ private:
+  void offer(Statement& s) {
+    mutation_.apply("view", s.view.value);
+    mutation_.apply("slot", s.sequence.value);
+    mutation_.apply("digest", s.digest);
+  }
+  void offer(Certificate& certificate) {
+    mutation_.apply("voted_view", certificate.statement.view.value);
+    mutation_.apply("voted_slot", certificate.statement.sequence.value);
+    mutation_.apply("voted_digest", certificate.statement.digest);
+    mutation_.apply("votes", certificate.entries);
+    if (!certificate.entries.empty()) mutation_.apply("signature", certificate.entries.front().signature);
+  }
+  void sign(SignedStatement& header, const Digest& digest) {
+    const Statement& s = header.statement;
+    if (signer_ != nullptr) header = signer_->sign(s.kind, s.view, s.sequence, digest);
+    else mutation_.apply("signature", header.signature);
+  }
+
+  // A vote, or the header of a view-change. A liar cannot forge the primary's signature, so a prepare keeps that one.
+  void offer(pbft::StatementMessage& m) {
+    offer(m.header.statement);
+    sign(m.header, m.digest());
+  }
+  void offer(pbft::PrePrepare& m) {
+    offer(m.header.statement);
+    const BatchPtr honest = m.batch;
+    mutation_.apply(m.batch);
+    sign(m.header, m.batch == honest ? m.digest() : m.batch == nullptr ? kNullDigest : m.batch->digest);
+  }
+  void offer(pbft::ViewChange& m) {
+    mutation_.apply("view", m.header.statement.view.value);
+    mutation_.apply("checkpoint", m.header.statement.sequence.value);
+    mutation_.apply("prepared", m.body.prepared);
+    if (!m.body.prepared.empty()) offer(m.body.prepared.back().prepares);
+    else if (m.body.stable_checkpoint) offer(*m.body.stable_checkpoint);
+    m.encoded_body = pbft::encode_body(m.body);
+    sign(m.header, pbft::view_change_body_digest(m.encoded_body));
+  }
+  // "digest" is that of the last batch in the O set.
+  void offer(pbft::NewView& m) {
+    mutation_.apply("view", m.header.statement.view.value);
+    mutation_.apply("checkpoint", m.header.statement.sequence.value);
+    mutation_.apply("view_changes", m.body.view_changes);
+    mutation_.apply("pre_prepares", m.body.pre_prepares);
+    const auto last = std::find_if(m.body.pre_prepares.rbegin(), m.body.pre_prepares.rend(),
+                                   [](const SignedStatement& p) { return p.statement.digest != kNullDigest; });
+    if (last != m.body.pre_prepares.rend()) {
+      mutation_.apply("digest", last->statement.digest);
+      sign(*last, last->statement.digest);
+    }
+    m.encoded_body = pbft::encode_body(m.body);
+    sign(m.header, pbft::new_view_body_digest(m.encoded_body));
+  }
+
+  void offer(pbft::Status& m) {
+    mutation_.apply("view", m.view.value);
+    mutation_.apply("view_changing", m.view_changing);
+    mutation_.apply("checkpoint", m.stable_checkpoint.value);
+    mutation_.apply("decided", m.decided.value);
+    mutation_.apply("slots", m.slots);
+    mutation_.apply("view_changes", m.view_changes);
+    mutation_.apply("wanted_batches", m.wanted_batches);
+  }
+  void offer(pbft::RelayedRequest& m) {
+    Request request = *m.request;
+    mutation_.apply("number", request.number.value);
+    m.request = std::make_shared<const Request>(std::move(request));
+  }
+  void offer(pbft::BatchBody& m) {
+    const BatchPtr honest = m.batch;
+    mutation_.apply(m.batch);
+    if (m.batch == nullptr) m.batch = honest;  // this message cannot be encoded without a batch
+  }
+  void offer(pbft::DecidedSlot& m) {
+    offer(m.commits);
+    mutation_.apply(m.batch);
+  }
+  void offer(pbft::StableCheckpoint& m) { offer(m.votes); }
+  void offer(pbft::Proof& m) { offer(m.second.statement); }
+
+  Mutation& mutation_;
+  const ByzantineSigner* const signer_;
+};
+
+}  // namespace
+
+MessagePtr mutate_pbft(const MessagePtr& message, Mutation& mutation, const ByzantineSigner* signer) {
+  if (dynamic_cast<const pbft::PbftMessage*>(message.get()) == nullptr) return message;  // Raft shares a kind
+  PbftFields fields(mutation, signer);
+  switch (message->kind()) {
+    case MessageKind::pre_prepare: return fields.mutate_as<pbft::PrePrepare>(*message);
+    case MessageKind::prepare: return fields.mutate_as<pbft::Prepare>(*message);
+    case MessageKind::commit: return fields.mutate_as<pbft::Commit>(*message);
+    case MessageKind::checkpoint: return fields.mutate_as<pbft::Checkpoint>(*message);
+    case MessageKind::view_change: return fields.mutate_as<pbft::ViewChange>(*message);
+    case MessageKind::view_change_header: return fields.mutate_as<pbft::ViewChangeHeader>(*message);
+    case MessageKind::new_view: return fields.mutate_as<pbft::NewView>(*message);
+    case MessageKind::status: return fields.mutate_as<pbft::Status>(*message);
+    case MessageKind::relayed_request: return fields.mutate_as<pbft::RelayedRequest>(*message);
+    case MessageKind::batch_body: return fields.mutate_as<pbft::BatchBody>(*message);
+    case MessageKind::decided_slot: return fields.mutate_as<pbft::DecidedSlot>(*message);
+    case MessageKind::stable_checkpoint: return fields.mutate_as<pbft::StableCheckpoint>(*message);
+    case MessageKind::proof: return fields.mutate_as<pbft::Proof>(*message);
+    default: return message;
+  }
+}
+
+}  // namespace breakwater::adversary

@@ -1,0 +1,108 @@
+#include "faults/pbft/oracles.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "pbft/messages.hpp"
+
+namespace breakwater::sim {
+
+PbftOracles::PbftOracles(std::uint32_t replicas, Digest cluster, const SignatureChecker& checker,
+                         std::function<bool(ReplicaId)> is_byzantine)
+    : quorum_((replicas + (replicas - 1) / 3 + 2) / 2),
+      cluster_(cluster),
+      checker_(checker),
+      is_byzantine_(std::move(is_byzantine)) {
+  for (std::uint32_t id = 0; id < replicas; ++id) members_.emplace(id);
+}
+
+void PbftOracles::sent_message(ReplicaId id, std::optional<ReplicaId>, const Message& message) {
+  const auto* statement = dynamic_cast<const pbft::StatementMessage*>(&message);
+  if (statement == nullptr || statement->sender() != id) return;
+  has_signed(id, statement->header.statement);
+  const auto* new_view = dynamic_cast<const pbft::NewView*>(statement);
+  if (new_view == nullptr) return;
+  for (const SignedStatement& s : new_view->body.pre_prepares) has_signed(id, s.statement);
+}
+
+void PbftOracles::wrote(ReplicaId id, const Record& record) {
+  if (record.table == Table::archive && record.value) archived(id, *record.value);
+}
+
+// A correct replica never contradicts itself, even across restarts. After asking for a view, it votes in no lower view.
+void PbftOracles::has_signed(ReplicaId id, const Statement& s) {
+  const bool is_vote =
+      s.kind == StatementKind::pre_prepare || s.kind == StatementKind::prepare || s.kind == StatementKind::commit;
+  const bool per_slot = is_vote || s.kind == StatementKind::checkpoint || s.kind == StatementKind::reply;
+  const std::string what =
+      fmt::format("{} signed a {} for view {}, {}", text_of(id), name_of(s.kind), s.view.value, text_of(s.sequence));
+  ViewNumber& asked_for = asked_for_[s.signer];
+  if (is_vote && s.view < asked_for) {
+    violated("no-contradiction", fmt::format("{} after it had asked for view {}", what, asked_for.value));
+  }
+  if (s.kind == StatementKind::view_change) asked_for = std::max(asked_for, s.view);
+  const auto once = [&](StatementKind kind, const Digest& digest) {
+    const auto [held, is_new] =
+        signed_digests_.try_emplace({s.signer, kind, s.view, per_slot ? s.sequence : SequenceNumber(0)}, digest);
+    return is_new || held->second == digest;
+  };
+  if (!once(s.kind, s.digest)) violated("no-contradiction", what + ", and a different one earlier");
+  if (s.kind == StatementKind::prepare || s.kind == StatementKind::commit) {
+    const auto other = signed_digests_.find(
+        {s.signer, s.kind == StatementKind::prepare ? StatementKind::commit : StatementKind::prepare, s.view,
+         s.sequence});
+    if (other != signed_digests_.end() && other->second != s.digest) {
+      violated("no-contradiction", what + ", and a vote of the other phase for another digest");
+    }
+  }
+  if (s.kind == StatementKind::checkpoint) {
+    const auto [held, is_new] = checkpoints_.try_emplace(s.sequence, s.digest);
+    if (!is_new && held->second != s.digest) {
+      violated("checkpoint-digests",
+               fmt::format("{} disagrees with others on the state after {}", text_of(id), text_of(s.sequence)));
+    }
+  }
+}
+
+void PbftOracles::executed(ReplicaId id, const Committed& slot, const std::vector<Application::Answer>& answers) {
+  Oracles::executed(id, slot, answers);
+  constexpr std::uint64_t kSkewUs = 5'000'000;
+  if (slot.batch != nullptr && latest_clock_ != AgreedTime(0) && slot.batch->time > latest_clock_.plus(kSkewUs)) {
+    violated("agreed-time", fmt::format("the time of {} is far ahead of every correct clock", text_of(slot.sequence)));
+  }
+}
+
+void PbftOracles::check_certificate(ReplicaId id, const Certificate& commits) {
+  const Statement& statement = commits.statement;
+  std::set<ReplicaId> signers;
+  for (const Certificate::Entry& entry : commits.entries) {
+    const SignedStatement vote = commits.signed_by(entry);
+    if (members_.contains(entry.signer) && checker_.verifies(vote)) signers.insert(entry.signer);
+  }
+  const bool sound =
+      statement.kind == StatementKind::commit && statement.cluster == cluster_ && signers.size() >= quorum_;
+  if (!sound) {
+    violated("certificate-soundness", fmt::format("{} decided {} by {} good commits of distinct replicas", text_of(id),
+                                                  text_of(statement.sequence), signers.size()));
+  }
+}
+
+void PbftOracles::archived(ReplicaId id, ByteView record) {
+  const auto slot = pbft::decode_archived(record);
+  if (!slot) return violated("certificate-soundness", text_of(id) + " archived a slot that does not decode");
+  check_certificate(id, slot->commits);
+  agree(id, slot->commits.statement.sequence, slot->commits.statement.digest);
+  kept(slot->commits.statement.sequence, slot->commits.statement.digest);
+  const Digest batch = slot->batch == nullptr ? kNullDigest : slot->batch->digest;
+  if (batch != slot->commits.statement.digest) {
+    violated("certificate-soundness", text_of(id) + " archived a batch that does not match its certificate");
+  }
+}
+
+void PbftOracles::convicted(ReplicaId id, const pbft::Conviction& conviction) {
+  if (is_byzantine_(conviction.accused)) return;
+  violated("no-innocent-convicted", fmt::format("{} holds evidence that {}", text_of(id), conviction.why));
+}
+
+}  // namespace breakwater::sim

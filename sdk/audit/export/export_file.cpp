@@ -1,0 +1,336 @@
+#include "sdk/audit/export/export_file.hpp"
+
+#include <fmt/format.h>
+#include <algorithm>
+
+#include "crypto/hash/digest.hpp"
+#include "crypto/hash/merkle.hpp"
+#include "crypto/keys.hpp"
+#include "pbft/journal_records.hpp"
+#include "replica/leaf_keys.hpp"
+#include "replica/reconfig/membership/membership_record.hpp"
+#include "replica/reconfig/proof_envelope.hpp"
+#include "replica/superseded_history.hpp"
+#include "sdk/audit/store_report.hpp"
+#include "sdk/audit/undecided_slots.hpp"
+#include "store/repair.hpp"
+
+namespace breakwater::audit {
+
+namespace {
+
+constexpr std::string_view kMagic = "breakwater checkpoint\n";
+constexpr std::size_t kMaxEngineBytes = 32;
+constexpr std::size_t kMaxBlob = std::size_t{64} << 20;
+constexpr std::size_t kRecordsPerTransaction = 1000;
+constexpr std::uint64_t kSmallArchiveBytes = std::uint64_t{32} << 20;  // its certificates are checked within seconds
+
+Digest sum_of(ByteView bytes) { return hash("checkpoint file", bytes); }
+
+std::string at(SequenceNumber n) { return fmt::format("checkpoint {}", n.value); }
+
+const Reconfiguration* reconfiguration_at(SequenceNumber n, const Chain& chain) {
+  const Reconfiguration* const end = chain.end_of(chain.of_slot(n));
+  return end != nullptr && end->slot == n ? end : nullptr;
+}
+
+// Returns the chain that the file's own reconfigurations lead to, if it is part of the history of `trusted`.
+std::expected<Chain, std::string> carried_chain(const CheckpointFile& file, const Chain& trusted) {
+  Chain carried = trusted.up_to(trusted.entries().front());
+  for (const Reconfiguration& reconfiguration : file.reconfigurations) {
+    if (reconfiguration.slot > file.last_decided())
+      return std::unexpected("it carries a reconfiguration after its last slot");
+    const auto added = carried.add(reconfiguration);
+    if (!added) return std::unexpected(fmt::format("its {}", added.error()));
+  }
+  const Chain known = chain_with(file, trusted);
+  if (known.of_slot(file.sequence).name != carried.of_slot(file.sequence).name) {
+    return std::unexpected(fmt::format("its configuration had ended before {}", at(file.sequence)));
+  }
+  for (const Reconfiguration* const reconfiguration :
+       {file.reconfiguration(), reconfiguration_at(file.sequence, known)}) {
+    if (reconfiguration == nullptr || reconfiguration->root == file.root) continue;
+    return std::unexpected(fmt::format("configuration {} began with another state", reconfiguration->next.number));
+  }
+  // Leaked keys of an ended configuration can sign another end of it.
+  for (const Reconfiguration& reconfiguration : file.reconfigurations) {
+    const ChainEntry* const ending = trusted.named(reconfiguration.previous);
+    const Reconfiguration* const real = ending == nullptr ? nullptr : trusted.end_of(*ending);
+    if (real == nullptr || real->name() == reconfiguration.name()) continue;
+    return std::unexpected(
+        fmt::format("it carries another end of configuration {} than cluster.toml: old keys have forged it",
+                    ending->configuration.number));
+  }
+  return carried;
+}
+
+std::optional<std::string> refusal_of_proof(const CheckpointFile& file, const Period& period) {
+  const std::optional<SignedGroup>& signers = period.signatures;
+  if (!file.slot.empty()) {
+    if (!signers && file.reconfiguration() != nullptr)
+      return "it carries a last slot that its reconfiguration does not vouch for";
+    const std::optional<DecidedSlot> slot = period.replay.decode(file.slot);
+    if (!slot || slot->sequence != file.sequence) return "its last slot is not the checkpoint's";
+    if (signers && !certifies(*signers, *slot))
+      return "its last slot was not decided under the keys in cluster.toml, which may be an old copy";
+  } else if (!signers && file.reconfiguration() == nullptr) {
+    return "it lacks its last slot, which is needed to continue the log";
+  }
+  if (!signers && file.certificate) return "it carries a certificate, but this group signs nothing";
+  const Statement voted{StatementKind::checkpoint,
+                        period.name(),
+                        {SignerRole::replica, file.replica.value},
+                        ViewNumber(0),
+                        file.sequence,
+                        file.root};
+  if (file.vote && !(signers && signers->checker.verifies({voted, *file.vote}))) return "its vote is for another state";
+  if (!file.certificate) return std::nullopt;
+  const Statement& vouched = file.certificate->statement;
+  if (vouched.sequence != file.sequence || vouched.digest != file.root) return "its certificate is for another state";
+  if (!certifies_checkpoint(*signers, *file.certificate)) return "its certificate does not hold";
+  return std::nullopt;
+}
+
+std::optional<std::string> refusal_of_slots(const CheckpointFile& file, const AuditedGroup& group) {
+  SequenceNumber n = file.sequence;
+  for (const Bytes& record : file.decided) {
+    const Period& period = group.of_slot(n = n.next());
+    const std::optional<DecidedSlot> slot = period.replay.decode(record);
+    if (!slot || slot->sequence != n) return fmt::format("its slot {} is missing or does not decode", n.value);
+    if (period.signatures && !certifies(*period.signatures, *slot))
+      return fmt::format("the certificate of its slot {} does not hold", n.value);
+  }
+  const auto holds = [&](const Bytes& record) { return verified_undecided(record, group.latest()).has_value(); };
+  if (!std::ranges::all_of(file.undecided, holds)) return "the proof of an undecided slot does not hold";
+  return std::nullopt;
+}
+
+// Reads the checkpoint's slot, and its certificate or else this replica's vote.
+std::expected<void, StoreError> read_proof(const Store& store, const Chain& chain, CheckpointFile& file) {
+  // The chain vouches for the state with which a configuration begins, and that needs nothing but the state.
+  if (file.sequence <= chain.first_state().slot || reconfiguration_at(file.sequence, chain) != nullptr) return {};
+  const auto slot = store.get(Table::archive, sequence_key(file.sequence));
+  if (!slot) return std::unexpected(slot.error());
+  file.slot = slot->value_or(Bytes{});
+  if (!chain.of_slot(file.sequence).configuration.kind().signs) return {};
+  if (decode_raft_slot(file.slot)) file.slot.clear();  // it is void
+  const auto stable = stable_certificate(store);
+  if (!stable) return std::unexpected(stable.error());
+  if (*stable && (*stable)->statement.sequence == file.sequence) file.certificate = **stable;
+  const Bytes key = pbft::journal::checkpoint_key(file.sequence);
+  const auto own = pbft::journal::read(key, store.get(Table::journal, key).value_or(std::nullopt).value_or(Bytes{}));
+  const Signature vote = own ? std::get<pbft::journal::OwnCheckpoint>(*own).vote.signature : Signature{};
+  if (!file.certificate && vote != Signature{}) file.vote = vote;
+  return {};
+}
+
+// A replica keeps a slot in its journal until the next checkpoint, so none is missed between the two reads.
+std::expected<void, StoreError> read_slots(const Store& store, const Chain& chain, CheckpointFile& file) {
+  const auto membership = membership_of(store);
+  if (!membership) return std::unexpected(membership.error());
+  const ChainEntry* const present = chain.named(membership->chain_entry);
+  const Reconfiguration* const end = present == nullptr ? nullptr : chain.end_of(*present);
+  const auto has_ended = [&] { return end != nullptr && file.last_decided() >= end->slot; };  // later slots are void
+  const auto scanned =
+      store.scan(Table::archive, sequence_key(file.sequence.next()), [&](ByteView key, ByteView record) {
+        if (has_ended() || sequence_of_key(key) != file.last_decided().next()) return false;
+        file.decided.emplace_back(record.begin(), record.end());
+        return true;
+      });
+  if (!scanned) return std::unexpected(scanned.error());
+  for (const Reconfiguration& reconfiguration : chain.reconfigurations()) {
+    if (reconfiguration.slot <= file.last_decided()) file.reconfigurations.push_back(reconfiguration);
+  }
+  if (present != &chain.of_slot(file.last_decided().next())) return {};
+  auto undecided = read_undecided(store, file.last_decided());
+  if (!undecided) return std::unexpected(undecided.error());
+  file.undecided = std::move(*undecided);
+  return {};
+}
+
+bool has_small_whole_archive(const Store& store) {
+  const auto installed = installed_checkpoints(store);
+  return installed && installed->empty() && begins_with_the_first_slot(store) &&
+         store.bytes_in(Table::archive) <= kSmallArchiveBytes;
+}
+
+// Leaves change only together with the checkpoint. So if that is still `checkpoint`, the frozen leaves belong to it.
+std::expected<void, StoreError> read_leaves(Store& store, SequenceNumber checkpoint, CheckpointFile& file) {
+  const StoreError moved_on{fmt::format("{}: its replica made another checkpoint meanwhile; try again", store.where())};
+  const auto frozen = store.freeze(Table::leaves);
+  if (!frozen) return std::unexpected(frozen.error());
+  const auto sequence = checkpoint_of(store);
+  if (!sequence) return std::unexpected(sequence.error());
+  if (*sequence != checkpoint) return std::unexpected(moved_on);
+  if (file.sequence.value == 0) return {};
+  const auto scanned = frozen->scan({}, [&](ByteView stored, ByteView value) {
+    const ByteView key = leaf_key(stored);
+    file.leaves.emplace_back(Bytes(key.begin(), key.end()), Bytes(value.begin(), value.end()));
+    return true;
+  });
+  if (!scanned) return std::unexpected(scanned.error());
+  if (!*scanned) return std::unexpected(moved_on);
+  return {};
+}
+
+}  // namespace
+
+const Reconfiguration* CheckpointFile::reconfiguration() const {
+  const auto found = std::ranges::find(reconfigurations, sequence, &Reconfiguration::slot);
+  return found == reconfigurations.end() ? nullptr : &*found;
+}
+
+Digest root_of(const std::vector<std::pair<Bytes, Bytes>>& leaves) {
+  StateTree tree;
+  for (const auto& [key, value] : leaves) tree.put(key, value);
+  return tree.root();
+}
+
+Bytes encode(const CheckpointFile& file) {
+  Writer out;
+  out.raw(as_bytes(kMagic)).u32(file.format).fixed(file.cluster).text(file.engine);
+  out.u64(file.sequence.value).fixed(file.root).u8(file.certificate ? 1 : 0);
+  if (file.certificate) encode(out, *file.certificate);
+  out.blob(file.slot).u64(file.leaves.size());
+  for (const auto& [key, value] : file.leaves) out.blob(key).blob(value);
+  if (file.format >= 2) encode(out, std::span<const Reconfiguration>(file.reconfigurations));
+  if (file.format >= 3) {
+    out.u32(file.replica.value).u8(file.vote ? 1 : 0);
+    if (file.vote) out.fixed(*file.vote);
+    for (const std::vector<Bytes>* records : {&file.decided, &file.undecided}) {
+      out.u64(records->size());
+      for (const Bytes& record : *records) out.blob(record);
+    }
+  }
+  out.fixed(sum_of(out.bytes()));
+  return out.take();
+}
+
+std::expected<CheckpointFile, std::string> decode_checkpoint_file(ByteView bytes) {
+  Reader in(bytes);
+  if (as_text(in.raw(kMagic.size())) != kMagic) return std::unexpected("it is not a Breakwater checkpoint");
+  const std::uint32_t format = in.u32();
+  if (!in.failed() && (format < 1 || format > 3)) {
+    return std::unexpected(fmt::format(
+        "it has checkpoint format {}, this program knows format 1 to format 3; use the program that wrote it", format));
+  }
+  if (in.remaining() < Digest::kSize ||
+      sum_of(bytes.first(bytes.size() - Digest::kSize)) != Digest::from(bytes.last(Digest::kSize))) {
+    return std::unexpected("it is damaged or cut short: its checksum does not hold");
+  }
+  CheckpointFile file;
+  file.format = format;
+  file.cluster = in.fixed<Digest>();
+  file.engine = in.text(kMaxEngineBytes);
+  file.sequence = SequenceNumber(in.u64());
+  file.root = in.fixed<Digest>();
+  if (in.u8() != 0) file.certificate = decode_certificate(in);
+  const ByteView slot = in.blob(kMaxBlob);
+  file.slot.assign(slot.begin(), slot.end());
+  for (std::uint64_t left = in.u64(); left > 0 && !in.failed(); --left) {
+    const ByteView key = in.blob(kMaxBlob), value = in.blob(kMaxBlob);
+    file.leaves.emplace_back(Bytes(key.begin(), key.end()), Bytes(value.begin(), value.end()));
+  }
+  if (format >= 2) file.reconfigurations = decode_reconfigurations(in, kMaxEnvelopeBytes);
+  if (format >= 3) {
+    file.replica = ReplicaId(in.u32());
+    if (in.u8() != 0) file.vote = in.fixed<Signature>();
+    for (std::vector<Bytes>* records : {&file.decided, &file.undecided}) {
+      for (std::uint64_t left = in.u64(); left > 0 && !in.failed(); --left) {
+        const ByteView record = in.blob(kMaxBlob);
+        records->emplace_back(record.begin(), record.end());
+      }
+    }
+  }
+  in.fixed<Digest>();
+  if (!in.finished() || encode(file) != Bytes(bytes.begin(), bytes.end())) {
+    return std::unexpected("it does not decode");
+  }
+  return file;
+}
+
+std::optional<std::string> refusal_of(const CheckpointFile& file, const Chain& trusted, Uncertified uncertified) {
+  const Digest& cluster = trusted.group();
+  if (file.cluster != cluster) {
+    return fmt::format("it belongs to cluster {}, but this is cluster {}", to_hex(file.cluster.view()).substr(0, 16),
+                       to_hex(cluster.view()).substr(0, 16));
+  }
+  if (file.sequence.value > INT64_MAX / 4) return "no group reaches its slot";
+  const auto carried = carried_chain(file, trusted);
+  if (!carried) return carried.error();
+  const std::string& engine = carried->of_slot(file.sequence).configuration.engine;
+  if (file.engine != engine) return fmt::format("it is for engine {}, this cluster's is {}", file.engine, engine);
+  const Bytes* before = nullptr;
+  for (const auto& [key, value] : file.leaves) {
+    if (key.empty() || (before != nullptr && *before >= key)) return "its leaves are out of order";
+    before = &key;
+  }
+  if (root_of(file.leaves) != file.root) return "its leaves do not hash to its root";
+  const AuditedGroup group(*carried, {});
+  if (const FirstState& first = trusted.first_state(); file.sequence <= first.slot) {
+    const bool is_first = first.slot.value == 0 ? file.leaves.empty() : first == FirstState{file.sequence, file.root};
+    if (!is_first || !file.slot.empty() || file.certificate) return "it is not the state with which this group began";
+  } else if (auto refusal = refusal_of_proof(file, group.of_slot(file.sequence))) {
+    return refusal;
+  }
+  if (uncertified == Uncertified::refuse && lacks_certificate(file, trusted))
+    return "it carries no certificate for its state; only 'group restore' can check it, against other exports";
+  return refusal_of_slots(file, group);
+}
+
+bool lacks_certificate(const CheckpointFile& file, const Chain& chain) {
+  const Chain known = chain_with(file, chain);
+  return known.of_slot(file.sequence).configuration.kind().signs && !file.certificate &&
+         file.sequence > known.first_state().slot && reconfiguration_at(file.sequence, known) == nullptr;
+}
+
+std::expected<CheckpointFile, StoreError> read_checkpoint(Store& store, Chain trusted, Uncertified uncertified) {
+  const auto checkpoint = checkpoint_of(store);
+  if (!checkpoint) return std::unexpected(checkpoint.error());
+  follow_reconfigurations_in(store, trusted);
+  CheckpointFile file{};
+  file.sequence = *checkpoint;
+  if (auto read = read_proof(store, trusted, file); !read) return std::unexpected(read.error());
+  if (lacks_certificate(file, trusted)) {
+    if (uncertified == Uncertified::refuse)
+      return std::unexpected(StoreError{fmt::format("{} has no certificate for {}", store.where(), at(*checkpoint))});
+    if (has_small_whole_archive(store)) file = {};
+  }
+  file.cluster = trusted.group();
+  file.engine = trusted.of_slot(file.sequence).configuration.engine;
+  file.replica = store.identity().replica;
+  if (auto read = read_slots(store, trusted, file); !read) return std::unexpected(read.error());
+  if (auto read = read_leaves(store, *checkpoint, file); !read) return std::unexpected(read.error());
+  file.root = root_of(file.leaves);
+  std::ranges::sort(file.leaves);  // the store has them by bucket
+  return file;
+}
+
+Chain chain_with(const CheckpointFile& file, Chain trusted) {
+  static_cast<void>(trusted.follow(file.reconfigurations));  // where they differ, `trusted` holds
+  return trusted;
+}
+
+std::expected<void, StoreError> fill(Store& empty, const CheckpointFile& file, const Chain& trusted, bool votes) {
+  const Chain chain = chain_with(file, trusted);
+  std::vector<Record> records{checkpoint_record(file.sequence)};
+  records.push_back({Table::roots, sequence_key(file.sequence), Bytes(file.root.bytes.begin(), file.root.bytes.end())});
+  records.push_back(installed_states_record({{file.sequence, file.root}}));
+  if (file.sequence.value == 0) records.clear();  // the empty state is no checkpoint
+  const SequenceNumber next = file.sequence.next();
+  records.push_back(membership_record({chain.of_slot(next).name, votes, votes ? next : SequenceNumber(0)}));
+  for (const Reconfiguration& reconfiguration : chain.reconfigurations())
+    records.push_back(reconfiguration_record(reconfiguration));
+  // The next configuration needs nothing but the state, and nobody vouches for a slot of Raft.
+  const bool is_needed = reconfiguration_at(file.sequence, chain) == nullptr || file.certificate;
+  if (!file.slot.empty() && is_needed) records.push_back({Table::archive, sequence_key(file.sequence), file.slot});
+  for (const auto& [key, value] : file.leaves) records.push_back({Table::leaves, stored_leaf_key(key), value});
+  const std::span<const Record> all(records);
+  for (std::size_t done = 0; done < all.size(); done += kRecordsPerTransaction) {
+    const auto part = all.subspan(done, std::min(kRecordsPerTransaction, all.size() - done));
+    if (auto written = empty.commit(part); !written) return written;
+  }
+  return empty.claim();
+}
+
+}  // namespace breakwater::audit
