@@ -79,13 +79,13 @@ groups:
         annotations:
           summary: "Replica {{ $labels.replica }} is convicted of lying."
           runbook: monitoring.md#breakwaterliar
-      - alert: BreakwaterClockAstray
-        expr: breakwater_clock_astray == 1
+      - alert: BreakwaterClockSkewed
+        expr: breakwater_clock_skewed == 1
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: "The clock of replica {{ $labels.replica }} is wrong."
-          runbook: monitoring.md#breakwaterclockastray
+          runbook: monitoring.md#breakwaterclockskewed
       - alert: BreakwaterVotesLate
         expr: sum by (instance, peer) (rate(breakwater_missed_votes_total[5m])) > 0 and on (instance, peer) label_replace(breakwater_up == 1, "peer", "$1", "replica", "(.*)")
         for: 10m
