@@ -6,16 +6,13 @@
 #include <cmath>
 #include <utility>
 
+#include "bench/headline.hpp"
+
 namespace breakwater::bench {
 
 namespace {
 
-const std::vector<Kind> kKinds = {
-    {Protocol::raft, 3, false, false}, {Protocol::raft, 3, false, true}, {Protocol::raft, 4, false, false},
-    {Protocol::pbft, 4, false, false}, {Protocol::pbft, 4, true, false}, {Protocol::pbft, 4, true, true},
-    {Protocol::pbft, 7, true, true},   {Protocol::pbft, 10, true, true},
-};
-constexpr Kind kUnsignedRaft{Protocol::raft, 3, false, false};
+constexpr BenchCase kProductCase{.kind = kProduct};
 const std::vector<std::uint32_t> kLoadsOverDistance = {1, 64, 256, 512, 1024};
 
 // Whether `pattern` matches all of `text`. A * matches any text.
@@ -30,25 +27,23 @@ bool glob_matches(std::string_view pattern, std::string_view text) {
   return false;
 }
 
-// If the benchmark suite has no kind of a chosen size, uses the product's kind (or unsigned Raft) at that size.
+// If the suite has no kind of a chosen size or engine, the engine runs with its defaults.
 std::vector<Kind> chosen_kinds(const Choice& choice) {
-  if (!choice.protocol && choice.replicas.empty()) return {product().kind};
+  if (choice.engine == nullptr && choice.replicas.empty()) return {kProduct};
   std::vector<Kind> chosen;
-  for (const Kind& kind : kKinds) {
-    const bool is_size =
-        choice.replicas.empty() || std::ranges::find(choice.replicas, kind.replicas) != choice.replicas.end();
-    if (is_size && (!choice.protocol || kind.protocol == *choice.protocol)) chosen.push_back(kind);
+  for (const Kind& kind : kSuiteKinds) {
+    const bool is_size = choice.replicas.empty() || std::ranges::count(choice.replicas, kind.replicas) > 0;
+    if (is_size && (choice.engine == nullptr || kind.engine == choice.engine)) chosen.push_back(kind);
   }
+  const EngineDescriptor* const engine = choice.engine != nullptr ? choice.engine : kProduct.engine;
   for (const std::uint32_t n : choice.replicas) {
-    if (std::ranges::find(chosen, n, &Kind::replicas) != chosen.end()) continue;
-    Kind kind = choice.protocol == Protocol::raft ? kUnsignedRaft : product().kind;
-    kind.replicas = n;
-    chosen.push_back(kind);
+    if (std::ranges::count(chosen, n, &Kind::replicas) == 0) chosen.push_back({.engine = engine, .replicas = n});
   }
+  if (chosen.empty()) chosen.push_back({.engine = engine});
   return chosen;
 }
 
-std::vector<BenchCase> combine(const std::vector<Kind>& kinds, const std::vector<bool>& durable,
+std::vector<BenchCase> combine(std::span<const Kind> kinds, const std::vector<bool>& durable,
                                const std::vector<std::uint32_t>& bundles, const std::vector<std::uint32_t>& outstanding,
                                const std::vector<std::uint32_t>& payloads) {
   std::vector<BenchCase> all;
@@ -71,14 +66,14 @@ std::vector<BenchCase> custom_cases(const Choice& choice) {
     return given.empty() ? std::vector{otherwise} : given;
   };
   // Over distance, one load says little.
-  const std::vector<std::uint32_t> bundles = or_else(choice.bundles, product().bundle);
+  const std::vector<std::uint32_t> bundles = or_else(choice.bundles, kProductCase.bundle);
   const std::vector<std::uint32_t> loads = choice.outstanding.empty() && !choice.round_trips_ms.empty()
                                                ? kLoadsOverDistance
-                                               : or_else(choice.outstanding, product().outstanding);
+                                               : or_else(choice.outstanding, kProductCase.outstanding);
   std::vector<BenchCase> cases;
   for (const std::uint32_t round_trip_ms : or_else(choice.round_trips_ms, 0)) {
     for (BenchCase bench_case : combine(chosen_kinds(choice), {!choice.in_memory}, bundles, loads,
-                                        or_else(choice.payloads, product().payload_bytes))) {
+                                        or_else(choice.payloads, kProductCase.payload_bytes))) {
       bench_case.round_trip_ms = round_trip_ms;
       bench_case.loss_ppm = choice.loss_ppm;
       bench_case.slow_primary_ms = choice.slow_primary_ms;
@@ -90,59 +85,47 @@ std::vector<BenchCase> custom_cases(const Choice& choice) {
     }
   }
   for (BenchCase bench_case : std::exchange(cases, {})) {
-    for (const std::uint32_t standing : or_else(choice.standing, 0)) {
-      bench_case.standing = standing;
+    for (const std::uint32_t preload : or_else(choice.preload, 0)) {
+      bench_case.preload = preload;
       cases.push_back(bench_case);
     }
   }
   return cases;
 }
 
-// Independent clients: no two commands share a signature.
-std::vector<BenchCase> unbundled_cases() {
-  std::vector<BenchCase> cases = combine({kUnsignedRaft, product().kind}, {true}, {1}, {64, 256}, {kPayloads[0]});
-  for (BenchCase& bench_case : cases) bench_case.bundling = false;
-  return cases;
-}
-
-std::vector<BenchCase> small_client_cases() {
-  std::vector<BenchCase> cases = combine({kUnsignedRaft, product().kind}, {true}, {1}, {1600}, {kPayloads[0]});
-  for (BenchCase& bench_case : cases) bench_case.has_small_client = true;
-  return cases;
-}
-
-std::vector<BenchCase> wide_area_cases() {
-  constexpr std::uint32_t kUsualRoundTripMs = 40;
-  std::vector<BenchCase> cases =
-      combine({kUnsignedRaft, product().kind}, {true}, {1}, kLoadsOverDistance, {kPayloads[0]});
-  for (BenchCase& bench_case : cases) bench_case.round_trip_ms = kUsualRoundTripMs;
+// Adds the cases with independent clients, with a small client, and over distance.
+std::vector<BenchCase> with_special_loads(std::vector<BenchCase> cases) {
+  for (const Kind& kind : {kBaseline, kProduct}) {
+    for (const std::uint32_t load : {64u, 256u})
+      cases.push_back({.kind = kind, .outstanding = load, .bundling = false});
+  }
+  for (const Kind& kind : {kBaseline, kProduct})
+    cases.push_back({.kind = kind, .outstanding = 1600, .has_small_client = true});
+  for (const Kind& kind : {kBaseline, kProduct}) {
+    for (const std::uint32_t load : kLoadsOverDistance)
+      cases.push_back({.kind = kind, .outstanding = load, .round_trip_ms = 40});
+  }
   return cases;
 }
 
 }  // namespace
 
-std::string_view name_of(Protocol protocol) { return protocol == Protocol::raft ? "raft" : "pbft"; }
-
-Quorums Kind::quorums() const {
-  return protocol == Protocol::raft ? Quorums::crash(replicas) : Quorums::byzantine(replicas);
+bool Kind::has_primary_terms() const {
+  return std::ranges::count(engine->settings, "primary_term_ms", &EngineSetting::name) > 0;
 }
 
 std::string Kind::name() const {
-  std::string name = fmt::format("{}-{}", name_of(protocol), replicas);
-  if (protocol == Protocol::raft) return name + (signed_requests ? "-signed" : "");
+  std::string name = fmt::format("{}-{}", engine->name, replicas);
+  if (!engine->signs) return name + (signed_requests ? "-signed" : "");
   if (signed_votes) return name + (signed_requests ? "" : "-signed-votes");
   return name + (signed_requests ? "-signed-requests" : "-unsigned");
 }
 
 std::string Kind::title() const {
-  const std::string size = fmt::format(" n={}", replicas);
-  if (protocol == Protocol::raft)
-    return fmt::format("Raft{}{}", size, signed_requests ? ", signed requests" : ", unsigned");
-  if (!is_insecure()) return fmt::format("PBFT{}, signed votes and requests", size);
-  return fmt::format("PBFT{}{}", size,
-                     signed_votes      ? ", signed votes, unsigned requests"
-                     : signed_requests ? ", signed requests, unsigned votes"
-                                       : ", unsigned");
+  const std::string group = fmt::format("{} n={}, ", engine->title, replicas);
+  if (signed_votes) return group + (signed_requests ? "signed votes and requests" : "signed votes, unsigned requests");
+  if (signed_requests) return group + (engine->signs ? "signed requests, unsigned votes" : "signed requests");
+  return group + "unsigned";
 }
 
 std::string BenchCase::name(double open_loop_per_s) const {
@@ -153,50 +136,30 @@ std::string BenchCase::name(double open_loop_per_s) const {
                      bundling ? fmt::format("b{}", bundle) : "unbundled", load, payload_bytes,
                      round_trip_ms > 0 ? fmt::format(" {}ms", round_trip_ms) : "", loss_ppm > 0 ? " lossy" : "",
                      has_small_client ? " +small" : "") +
-         term + (slow_primary_ms > 0 ? " slow" : "") + (standing > 0 ? fmt::format(" on {}", standing) : "");
-}
-
-const std::vector<Kind>& kinds() { return kKinds; }
-
-const BenchCase& product() {
-  static const BenchCase bench_case{};
-  return bench_case;
+         term + (slow_primary_ms > 0 ? " slow" : "") + (preload > 0 ? fmt::format(" on {}", preload) : "");
 }
 
 std::vector<BenchCase> default_cases() {
   std::vector<BenchCase> cases;
-  const auto add = [&](const Kind& kind, auto change) { change(cases.emplace_back(BenchCase{kind})); };
-  for (const Kind& kind : kKinds) add(kind, [](BenchCase&) {});
-  for (const Kind& kind : {kUnsignedRaft, product().kind}) add(kind, [](BenchCase& r) { r.durable = false; });
-  for (const Kind& kind : {kUnsignedRaft, product().kind}) {
-    for (const std::uint32_t outstanding : {1u, 16u, 64u})
-      add(kind, [&](BenchCase& r) { r.outstanding = outstanding; });
+  for (const Kind& kind : kSuiteKinds) cases.push_back({.kind = kind});
+  for (const Kind& kind : {kBaseline, kProduct}) cases.push_back({.kind = kind, .durable = false});
+  for (const Kind& kind : {kBaseline, kProduct}) {
+    for (const std::uint32_t load : {1u, 16u, 64u}) cases.push_back({.kind = kind, .outstanding = load});
   }
-  for (const std::uint32_t bundle : {16u, 64u}) {
-    add(product().kind, [&](BenchCase& r) {
-      r.bundle = bundle;
-      r.outstanding = 1600;
-    });
-  }
-  add(product().kind, [](BenchCase& r) { r.payload_bytes = 1024; });
-  std::ranges::copy(unbundled_cases(), std::back_inserter(cases));
-  std::ranges::copy(small_client_cases(), std::back_inserter(cases));
-  std::ranges::copy(wide_area_cases(), std::back_inserter(cases));
-  return cases;
+  for (const std::uint32_t bundle : {16u, 64u}) cases.push_back({.bundle = bundle, .outstanding = 1600});
+  cases.push_back({.payload_bytes = 1024});
+  return with_special_loads(std::move(cases));
 }
 
 std::vector<BenchCase> all_cases() {
-  const auto list = [](const auto& figures) { return std::vector(std::begin(figures), std::end(figures)); };
-  std::vector<BenchCase> cases = combine(kKinds, {true, false}, list(kBundles), list(kOutstanding), list(kPayloads));
-  std::ranges::copy(unbundled_cases(), std::back_inserter(cases));
-  std::ranges::copy(small_client_cases(), std::back_inserter(cases));
-  std::ranges::copy(wide_area_cases(), std::back_inserter(cases));
-  return cases;
+  return with_special_loads(combine(kSuiteKinds, /*durable=*/{true, false}, /*bundles=*/{1, 16, 64},
+                                    /*outstanding=*/{1, 16, 64, 256, 1600}, /*payloads=*/{16, 1024}));
 }
 
 bool Choice::is_custom() const {
-  return protocol || !replicas.empty() || !bundles.empty() || !outstanding.empty() || !payloads.empty() || in_memory ||
-         !round_trips_ms.empty() || loss_ppm > 0 || !terms_ms.empty() || slow_primary_ms > 0 || !standing.empty();
+  return engine != nullptr || !replicas.empty() || !bundles.empty() || !outstanding.empty() || !payloads.empty() ||
+         in_memory || !round_trips_ms.empty() || loss_ppm > 0 || !terms_ms.empty() || slow_primary_ms > 0 ||
+         !preload.empty();
 }
 
 std::vector<BenchCase> choose(const Choice& choice) {

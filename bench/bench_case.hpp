@@ -5,31 +5,30 @@
 #include <string>
 #include <vector>
 
-#include "core/quorum.hpp"
+#include "sdk/engines.hpp"
 
 namespace breakwater::bench {
 
-enum class Protocol { raft, pbft };
-std::string_view name_of(Protocol protocol);  // as cluster.toml writes it
-
-// A group and what it signs.
+// A group and what it signs. What is left out is as the engine has it by default.
 struct Kind {
-  Protocol protocol = Protocol::pbft;
-  std::uint32_t replicas = 4;
-  bool signed_votes = true, signed_requests = true;
+  const EngineDescriptor* engine = &default_engine();
+  std::uint32_t replicas = engine->min_replicas;
+  bool signed_votes = engine->signs, signed_requests = engine->signs;
 
   bool operator==(const Kind&) const = default;
-  Quorums quorums() const;
-  // PBFT without all its signatures does not tolerate liars. It exists only to measure what the signatures cost.
-  bool is_insecure() const { return protocol == Protocol::pbft && !(signed_votes && signed_requests); }
+  Quorums quorums() const { return engine->quorums(replicas); }
+  bool has_primary_terms() const;
+  // Without all its signatures, an engine tolerates no liar. Such a group only measures what the signatures cost.
+  bool is_insecure() const { return engine->signs && !(signed_votes && signed_requests); }
   // "raft-3", "raft-3-signed", "pbft-4-unsigned", "pbft-4-signed-votes", "pbft-4".
   std::string name() const;
   // "PBFT n=4, signed votes and requests".
   std::string title() const;
 };
 
+// The defaults describe the product.
 struct BenchCase {
-  Kind kind;
+  Kind kind = {};
   bool durable = true;
   std::uint32_t bundle = 1;          // commands in a call
   std::uint32_t outstanding = 256;   // commands in flight, of all clients together
@@ -40,7 +39,7 @@ struct BenchCase {
   bool has_small_client = false;  // ten clients share the load, and a small one joins them afterwards: "+small"
   std::optional<std::uint32_t> term_ms = {};  // of a primary, if not the product's; 0 turns rotation off
   std::uint32_t slow_primary_ms = 0;          // the first primary delays each proposal by this much, and never resigns
-  std::uint32_t standing = 0;                 // bookings that are made before the measurement, and stay
+  std::uint32_t preload = 0;                  // bookings that are made before the measurement, and stay
 
   bool operator==(const BenchCase&) const = default;
   bool has_slow_links() const { return round_trip_ms > 0 || loss_ppm > 0; }
@@ -49,15 +48,6 @@ struct BenchCase {
   // replace the number outstanding: "pbft-4 durable b1 1000/s 16B". A round trip comes last: "... 16B 40ms".
   std::string name(double open_loop_per_s = 0) const;
 };
-
-inline constexpr std::uint32_t kBundles[] = {1, 16, 64};
-inline constexpr std::uint32_t kPayloads[] = {16, 1024};
-inline constexpr std::uint32_t kOutstanding[] = {1, 16, 64, 256, 1600};
-
-// The kinds run from no safeguards to the product, and then to the product in larger groups. Neighbours differ in one
-// thing, so comparing them shows its cost.
-const std::vector<Kind>& kinds();
-const BenchCase& product();  // n = 4, durable, bundle 1, 256 outstanding, 16 bytes
 
 // These cases take a few minutes, and show what each safeguard costs.
 std::vector<BenchCase> default_cases();
@@ -68,12 +58,12 @@ std::vector<BenchCase> all_cases();
 // The user's choice of cases.
 struct Choice {
   bool full = false;
-  std::optional<Protocol> protocol;                           // every kind of this protocol
+  const EngineDescriptor* engine = nullptr;                   // every kind of this engine
   std::vector<std::uint32_t> replicas;                        // every kind of these sizes
   std::vector<std::uint32_t> bundles, outstanding, payloads;  // empty: the product's
   std::vector<std::uint32_t> round_trips_ms;                  // empty: loopback
   std::vector<std::uint32_t> terms_ms;                        // empty: the product's
-  std::vector<std::uint32_t> standing;                        // empty: none
+  std::vector<std::uint32_t> preload;                         // empty: none
   std::uint32_t loss_ppm = 0, slow_primary_ms = 0;
   bool in_memory = false;  // instead of durable
   std::string pattern;     // a part of a case's name, in which * stands for anything; empty: all

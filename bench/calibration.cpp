@@ -129,17 +129,17 @@ std::expected<CommitTimes, std::string> commit_for_a_while(const std::filesystem
 
 std::expected<CommitTimes, std::string> commit_side_by_side(const std::filesystem::path& directory,
                                                             std::uint32_t writers) {
-  const std::filesystem::path place = directory / "calibration";
+  const std::filesystem::path scratch = directory / "calibration";
   std::vector<std::expected<CommitTimes, std::string>> each(writers);
   {
     std::vector<std::jthread> running;
     running.reserve(writers);
     for (std::uint32_t i = 0; i < writers; ++i) {
-      running.emplace_back([&, i] { each[i] = commit_for_a_while(place / std::to_string(i)); });
+      running.emplace_back([&, i] { each[i] = commit_for_a_while(scratch / std::to_string(i)); });
     }
   }
   std::error_code ignored;
-  std::filesystem::remove_all(place, ignored);
+  std::filesystem::remove_all(scratch, ignored);
   CommitTimes all;
   for (auto& times : each) {
     if (!times) return std::unexpected(times.error());

@@ -1,33 +1,29 @@
 #include "bench/floor.hpp"
 
+#include <algorithm>
+
 namespace breakwater::bench {
 
 namespace {
 
-// - Pre-prepare: the primary signs, and the backups verify.
-// - Prepares: each backup signs. A replica needs the prepares of quorum-1 backups; a backup counts its own.
-// - Commits and checkpoints: each replica signs, and verifies until it has a quorum, counting its own vote.
-// - Replies: each replica signs once, over all results of the slot.
-SignatureCounts votes_per_slot(const Quorums& q, double checkpoint_interval) {
-  const double n = q.n, others = q.quorum - 1.0;
-  const SignatureCounts pre_prepare{1, n - 1};
-  const SignatureCounts prepares{n - 1, others + (n - 1) * (others - 1)};
-  const SignatureCounts commits{n, n * others};
-  const SignatureCounts replies{n, 0};
-  const SignatureCounts checkpoints{n / checkpoint_interval, n * others / checkpoint_interval};
-  SignatureCounts sum;
-  for (const SignatureCounts& part : {pre_prepare, prepares, commits, replies, checkpoints}) {
-    sum.signs += part.signs;
-    sum.verifies += part.verifies;
-  }
-  return sum;
+// - The proposal: the leader signs, and the others verify.
+// - Votes: each member signs, and each counter verifies until it has a quorum, with its own vote. In the first phase,
+//   the proposal stands for the leader's vote.
+// - Replies: each counter signs once, over all results of the slot.
+// - A checkpoint costs as much as a phase.
+SignatureCounts votes_per_slot(const Kind& kind, double checkpoint_interval) {
+  const double n = kind.replicas, counters = kind.engine->broadcasts_votes ? n : 1;
+  const double phases = kind.engine->vote_phases + 1 / checkpoint_interval;
+  const double replaced = kind.engine->vote_phases > 0 ? 1 : 0;  // by the proposal
+  return {.signs = 1 + (phases * n - replaced) + counters,
+          .verifies = (n - 1) + phases * counters * (kind.quorums().quorum - 1) - replaced * (counters - 1)};
 }
 
 }  // namespace
 
 SignatureCounts signatures_per_slot(const Kind& kind, double requests, double checkpoint_interval) {
   SignatureCounts sum;
-  if (kind.signed_votes) sum = votes_per_slot(kind.quorums(), checkpoint_interval);
+  if (kind.signed_votes) sum = votes_per_slot(kind, checkpoint_interval);
   if (kind.signed_requests) {
     // Only the primary or leader verifies a request. Followers trust it, and backups have the request authenticator.
     sum.signs += requests;
@@ -36,27 +32,17 @@ SignatureCounts signatures_per_slot(const Kind& kind, double requests, double ch
   return sum;
 }
 
-// PBFT: the client signs. The primary verifies, and signs the pre-prepare. Then a backup:
-// 1. verifies the pre-prepare, signs a prepare and makes it durable;
-// 2. verifies the prepares that it lacks, signs a commit and makes it durable;
-// 3. verifies the commits that it lacks, and signs the reply.
-// Raft: the leader and the follower make the entry durable at the same time.
+// The client signs, and the leader verifies and signs its proposal. In each phase, a member signs its vote, makes it
+// durable, and verifies the votes that it lacks. Then it signs the reply. The leader writes while the others do.
 CriticalPath critical_path_of(const Kind& kind) {
-  const double others = kind.quorums().quorum - 1.0;
-  CriticalPath path;
-  if (kind.protocol == Protocol::raft) {
-    if (kind.signed_requests) path.signatures = {1, 1};
-    path.commits = 1;
-    path.round_trips = 2;
-    return path;
-  }
-  if (kind.signed_votes) path.signatures = {4, 1 + (others - 1) + others};
+  const double phases = kind.engine->vote_phases;
+  const double hops = phases > 0 ? 3 + phases : 2;  // the request, the proposal and the votes if any, and the reply
+  CriticalPath path{.signatures = {}, .commits = std::max(phases, 1.0), .round_trips = hops / 2};
+  if (kind.signed_votes) path.signatures = {.signs = 2 + phases, .verifies = phases * (kind.quorums().quorum - 1)};
   if (kind.signed_requests) {
     path.signatures.signs += 1;
     path.signatures.verifies += 1;
   }
-  path.commits = 2;
-  path.round_trips = 2.5;
   return path;
 }
 

@@ -60,26 +60,26 @@ void invalidate_whole_rounds(std::vector<Measurement>& cases) {
 
 Cost cost_under(const HeadlineLoad& load, const std::vector<CaseResult>& cases) {
   const auto samples = [&](std::size_t kind) {
-    const CaseResult& measured = result_of(cases, load.on(kRaftToPbft[kind]));
+    const CaseResult& measured = result_of(cases, load.on(kHeadlineKinds[kind]));
     return load.compares_latency() ? latencies_of(measured) : rates_of(measured);
   };
   const auto ratio = [&](std::size_t from, std::size_t to) {
     if (load.compares_latency()) std::swap(from, to);
     return paired_ratio(samples(from), samples(to));
   };
-  const std::size_t last = kRaftToPbft.size() - 1;
+  const std::size_t last = kHeadlineKinds.size() - 1;
   Cost cost{samples(0), samples(last), ratio(0, last), {}};
   for (std::size_t step = 0; step < last; ++step) cost.steps.push_back(ratio(step, step + 1));
   return cost;
 }
 
 std::optional<std::string> noise_in(const Headline& headline, const std::vector<CaseResult>& cases) {
-  const CaseResult& any = result_of(cases, kBusyLoad.on(kRaftToPbft.back()));
+  const CaseResult& any = result_of(cases, kBusyLoad.on(kProduct));
   if (const auto reason = any.invalid_reason()) {
     return fmt::format("{} of {} had an invalid window ({})", any.windows.size() - any.valid_windows(),
                        plural(any.windows.size(), "round"), *reason);
   }
-  if (headline.pairs < 2) return "only one round was finished";
+  if (headline.rounds < 2) return "only one round was finished";
   double seconds = 0, foreign = 0;
   for (const CaseResult& measured : cases) {
     for (const auto& [window, invalid] : measured.windows) {
@@ -91,7 +91,7 @@ std::optional<std::string> noise_in(const Headline& headline, const std::vector<
     return fmt::format("other programs took {} of its processors", percent(foreign / seconds));
   for (const Cost& cost : headline.costs) {
     if (cost.ratio.high > kMaxIntervalFactor * cost.ratio.low)
-      return fmt::format("its {} rounds disagree widely", headline.pairs);
+      return fmt::format("its {} rounds disagree widely", headline.rounds);
   }
   return std::nullopt;
 }
@@ -109,7 +109,7 @@ std::vector<std::string> Headline::notes() const {
   if (too_noisy) all.push_back(fmt::format("This machine is too noisy for a reliable answer, because {}.", *too_noisy));
   if (rounds_left_out > 0) {
     all.push_back(fmt::format("The figures leave out {} of {} rounds because of an invalid window.", rounds_left_out,
-                              rounds_left_out + pairs));
+                              rounds_left_out + rounds));
   }
   return all;
 }
@@ -119,7 +119,7 @@ bool is_compared(const BenchCase& bench_case) {
 }
 
 CurvePoint curve_point_of(const Measurement& measured) {
-  return {measured.bench_case.kind.protocol,         measured.bench_case.outstanding,
+  return {measured.bench_case.kind.engine,           measured.bench_case.outstanding,
           estimate_of(rates_of(measured)),           estimate_of(latencies_of(measured)),
           estimate_of(latencies_of(measured, 0.99)), measured.valid_windows() > 0};
 }
@@ -130,14 +130,14 @@ void compare_engines(Result& result, std::vector<Measurement> rounds) {
   for (Measurement& measured : rounds) result.cases.push_back(summarize(std::move(measured), result.calibration));
   Headline& headline = result.headline.emplace();
   for (const HeadlineLoad& load : kHeadlineLoads) headline.costs.push_back(cost_under(load, result.cases));
-  headline.pairs = headline.costs.front().raft.size();
-  headline.rounds_left_out = result.cases.front().windows.size() - headline.pairs;
+  headline.rounds = headline.costs.front().baseline.size();
+  headline.rounds_left_out = result.cases.front().windows.size() - headline.rounds;
   headline.too_noisy = noise_in(headline, result.cases);
 
   for (const CaseResult& measured : result.cases) {
     if (!measured.bench_case.bundling) continue;
     const Kind& kind = measured.bench_case.kind;
-    if (kind == kRaftToPbft.front() || kind == kRaftToPbft.back()) result.curve.push_back(curve_point_of(measured));
+    if (kind == kBaseline || kind == kProduct) result.curve.push_back(curve_point_of(measured));
   }
 }
 

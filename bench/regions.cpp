@@ -68,14 +68,13 @@ double arrival_of(std::uint32_t count, std::vector<double> times) {
   return times.at(count - 1);
 }
 
-// Each replica from `first` on sends a vote to all at its time in `sent`. Returns when each replica has `count` votes.
+// Each replica sends a vote to all at its time in `sent`. Returns when each replica has `count` votes.
 // A replica needs the proposal too, and has its own vote at once.
-std::vector<double> after_votes(const Delays& delays, const std::vector<double>& sent, std::size_t first,
-                                std::uint32_t count) {
+std::vector<double> after_votes(const Delays& delays, const std::vector<double>& sent, std::uint32_t count) {
   std::vector<double> done;
   for (std::size_t to = 0; to < sent.size(); ++to) {
     std::vector<double> votes;
-    for (std::size_t from = first; from < sent.size(); ++from) votes.push_back(sent[from] + delays.between[from][to]);
+    for (std::size_t from = 0; from < sent.size(); ++from) votes.push_back(sent[from] + delays.between[from][to]);
     done.push_back(std::max(delays.between[0][to], arrival_of(count, std::move(votes))));
   }
   return done;
@@ -110,9 +109,9 @@ RegionMatrix read_region_matrix(const std::filesystem::path& file) {
 }
 
 Placement Placement::rotated(std::size_t first) const {
-  Placement turned = *this;
-  std::ranges::rotate(turned.replicas, turned.replicas.begin() + static_cast<std::ptrdiff_t>(first));
-  return turned;
+  Placement result = *this;
+  std::ranges::rotate(result.replicas, result.replicas.begin() + static_cast<std::ptrdiff_t>(first));
+  return result;
 }
 
 Delays delays_of(const RegionMatrix& matrix, const Placement& placement) {
@@ -128,16 +127,13 @@ Delays delays_of(const RegionMatrix& matrix, const Placement& placement) {
   return delays;
 }
 
-// The times count from the moment at which the leader has the request, and proposes it.
-double latency_bound_ms(Protocol protocol, const Delays& delays) {
-  const Quorums quorums = Kind{protocol, static_cast<std::uint32_t>(delays.client.size())}.quorums();
-  const std::vector<double>& proposed = delays.between[0];
-  if (protocol == Protocol::raft)  // only the leader counts the votes, and only it replies
-    return delays.client[0] + after_votes(delays, proposed, 0, quorums.quorum)[0] + delays.client[0];
-  const std::vector<double> prepared = after_votes(delays, proposed, 1, quorums.quorum - 1);  // only backups prepare
-  std::vector<double> replies = after_votes(delays, prepared, 0, quorums.quorum);
-  for (std::size_t i = 0; i < replies.size(); ++i) replies[i] += delays.client[i];
-  return delays.client[0] + arrival_of(quorums.weak, std::move(replies));
+// The times count from the moment at which the leader has the request, and proposes it. That is its first vote.
+double latency_bound_ms(const EngineDescriptor& engine, const Delays& delays) {
+  const Quorums quorums = engine.quorums(static_cast<std::uint32_t>(delays.client.size()));
+  std::vector<double> times = delays.between[0];
+  for (std::uint32_t phase = 0; phase < engine.vote_phases; ++phase) times = after_votes(delays, times, quorums.quorum);
+  for (std::size_t i = 0; i < times.size(); ++i) times[i] += delays.client[i];
+  return delays.client[0] + (engine.broadcasts_votes ? arrival_of(quorums.weak, times) : times[0]);
 }
 
 }  // namespace breakwater::bench

@@ -5,7 +5,7 @@
 #include <istream>
 #include <map>
 
-#include "bench/bench_case.hpp"
+#include "replica/engine_descriptor.hpp"
 
 namespace breakwater::bench {
 
@@ -42,7 +42,7 @@ struct Delays {
 Delays delays_of(const RegionMatrix& matrix, const Placement& placement);
 
 // The time from a client's request to its outcome, if replica 0 leads and only the links take time. It follows the
-// messages of the normal case. The caller guarantees enough replicas for the protocol.
-double latency_bound_ms(Protocol protocol, const Delays& delays);
+// messages of the normal case. The caller guarantees enough replicas for the engine.
+double latency_bound_ms(const EngineDescriptor& engine, const Delays& delays);
 
 }  // namespace breakwater::bench

@@ -68,17 +68,17 @@ struct Provenance {
 };
 Provenance provenance_now();
 
-// What Byzantine tolerance costs under one load. A ratio is above 1 if PBFT, or the step towards it, is slower.
+// What Byzantine tolerance costs under one load. A ratio is above 1 if the product, or the step to it, is slower.
 struct Cost {
-  std::vector<double> raft, pbft;  // for each round: commands a second, or the median latency in microseconds
+  std::vector<double> baseline, product;  // for each round: commands a second, or the median latency in microseconds
   Estimate ratio;
   std::vector<Estimate> steps;  // one for each of kStepNames; they multiply to `ratio`
 };
 
-// Raft with three replicas against PBFT with four.
+// The baseline against the product (bench/headline.hpp).
 struct Headline {
   std::vector<Cost> costs;               // one for each of kHeadlineLoads
-  std::size_t pairs = 0;                 // the rounds that count
+  std::size_t rounds = 0;                // that count; the JSON calls them "pairs"
   std::size_t rounds_left_out = 0;       // because of an invalid window
   std::optional<std::string> too_noisy;  // why the figures cannot be trusted, as a clause without a full stop
 
@@ -90,7 +90,7 @@ struct Headline {
 // A point of the curve of latency against throughput. Each sample comes from another group, or from another window of a
 // running group.
 struct CurvePoint {
-  Protocol protocol = Protocol::pbft;
+  const EngineDescriptor* engine = nullptr;
   std::uint32_t outstanding = 0;  // commands in flight
   Estimate throughput_per_s, p50_us, p99_us;
   bool is_valid = true;  // if not, none of its windows is
@@ -104,7 +104,7 @@ struct Result {
   std::vector<CurvePoint> curve;     // by engine, then by rising `outstanding`; with a headline or a running group
   std::vector<CaseResult> cases;     // with a headline, each window of a case comes from another group
   std::string dir;          // of the running group that was measured; empty if the benchmark made its own groups
-  std::string left_behind;  // what stays in that group, in whole sentences
+  std::string cleanup;      // what stays in that group, in whole sentences
   std::string ended_early;  // why, in one line; empty if the run was finished
 };
 

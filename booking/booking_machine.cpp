@@ -16,13 +16,9 @@ namespace {
 
 constexpr std::uint64_t kSecond = 1'000'000;
 
-bool guards_ownership() { return !mutant(Mutant::bookings_for_all); }
-bool keeps_desks_from_fencing() { return !mutant(Mutant::any_desk_bars); }
-bool counts_listed_work() { return !mutant(Mutant::work_uncharged); }
-
 std::optional<Command> decode_under(ByteView bytes, const CommandContext& context) {
   std::optional<Command> command = decode_command(bytes);
-  if (command && describe_kind(*command).since_rules > context.rules_version) command.reset();
+  if (command && describe_kind(*command).since_protocol > context.protocol_version) command.reset();
   return command;
 }
 
@@ -116,7 +112,7 @@ std::uint64_t BookingMachine::extra_work(ByteView bytes, const CommandContext& c
 
 // A command that a quick check refuses costs no extra work.
 std::uint64_t BookingMachine::extra_work(const Command& command, const CommandContext& context) const {
-  if (!counts_listed_work()) return 0;
+  if (mutant(Mutant::work_uncharged)) return 0;
   const bool is_operator = context.role == ClientRole::operator_role;
   const auto of_voyages = [](std::size_t count) { return (std::max<std::uint64_t>(count, 1) - 1) * kWorkPerVoyage; };
   const auto of_booking = [&](const BookingId& id) {
@@ -161,14 +157,13 @@ Result BookingMachine::read_command(const Command& command, const CommandContext
 Result BookingMachine::apply_command(const Command& command, const CommandContext& context) {
   expire_holds(context.now);
   search_work_left_ = context.extra_work_left;
-  if (context.role == ClientRole::reader) {
-    const bool is_read_only = std::visit([]<class C>(const C&) { return kOnlyReads<C>; }, command);
-    if (!is_read_only) return refused(Reason::not_permitted);
-  }
+  if (context.role == ClientRole::reader && describe_kind(command).effect != Effect::reads)
+    return refused(Reason::not_permitted);
   return std::visit(
       [&]<class C>(const C& c) {
         if constexpr (kFencesOthers<C>) {
-          if (context.role == ClientRole::writer && keeps_desks_from_fencing()) return refused(Reason::not_permitted);
+          if (context.role == ClientRole::writer && !mutant(Mutant::any_desk_bars))
+            return refused(Reason::not_permitted);
         }
         if constexpr (requires { control_.on(c, context.now); }) return control_.on(c, context.now);
         else return on(c, context);
@@ -269,7 +264,7 @@ Reason BookingMachine::check_change(const std::optional<Booking>& booking, const
                                     const CommandContext& context) const {
   if (!booking) return Reason::unknown_booking;
   const bool is_own = booking->owner == context.client || context.role == ClientRole::operator_role;
-  if (!is_own && guards_ownership()) return Reason::not_permitted;
+  if (!is_own && !mutant(Mutant::bookings_for_all)) return Reason::not_permitted;
   if (is_over(*booking, context.now)) return Reason::hold_expired;
   return control_.check_guard(guard, context.now);
 }
@@ -333,9 +328,10 @@ Result BookingMachine::on(const Cancel& cancel, const CommandContext& context) {
   if (const Reason reason = check_change(booking, cancel.guard, context); reason != Reason::none)
     return refused(reason);
   if (cancel.tombstone) {
-    // From rules 6 on, a full table refuses new bookings instead. So it overflows by at most one record per booking.
+    // From protocol version 6 on, a full table refuses new bookings instead. So it overflows by at most one record
+    // per booking.
     if (!tombstones_.make_room(context.client, context.settings.get(kIdempotencyTableBytes), context.now) &&
-        context.rules_version < kRulesOfRelease2)
+        context.protocol_version < kProtocolOfRelease2)
       return refused(Reason::too_many_tombstones);
     tombstones_.add(tombstone_of(cancel.booking), {}, context.now.plus(idempotency_window_us(context.settings)),
                     context);
@@ -383,13 +379,13 @@ VoyageView BookingMachine::page_of(const Voyage& voyage, std::optional<SuiteInde
                                    AgreedTime now) const {
   VoyageView page{voyage.name(), {}};
   auto next = voyage.classes().begin();
-  std::size_t place = 0;
+  std::size_t rank = 0;
   if (after) {
     next = voyage.classes().find(voyage.suite_class(voyage.suite(*after).suite_class).name);
-    place = voyage.suite(*after).place + 1;
+    rank = voyage.suite(*after).rank + 1;
   }
-  for (; next != voyage.classes().end(); ++next, place = 0) {
-    for (const SuiteIndex index : std::span(voyage.suite_class(next->second).suites).subspan(place)) {
+  for (; next != voyage.classes().end(); ++next, rank = 0) {
+    for (const SuiteIndex index : std::span(voyage.suite_class(next->second).suites).subspan(rank)) {
       page.has_more = page.suites.size() == limit;
       if (page.has_more) return page;
       page.suites.push_back(line_of(voyage, index, now));
@@ -422,25 +418,6 @@ std::optional<BookingMachine::VoyageSummary> BookingMachine::summarize_voyage(st
   if (inventory_.latest() == nullptr) return std::nullopt;
   const Voyage& voyage = inventory_.find(name) ? *inventory_.find_voyage(name) : *inventory_.latest();
   return VoyageSummary{page_of(voyage, std::nullopt, limit, now), voyage.size()};
-}
-
-std::vector<BookingMachine::Occupied> BookingMachine::occupied() const {
-  std::vector<Occupied> out;
-  for (const auto& [voyage_name, at] : inventory_.voyages()) {
-    const Voyage& voyage = inventory_.voyage(at);
-    const auto first = static_cast<std::ptrdiff_t>(out.size());
-    for (const auto& [class_name, position] : voyage.classes()) {
-      for (const SuiteIndex index : voyage.suite_class(position).suites) {
-        const Suite& suite = voyage.suite(index);
-        if (!suite.is_taken()) continue;
-        const Booking booking = bookings_.at(suite.booking);
-        const auto state = static_cast<SuiteState>(booking.state);
-        out.push_back({voyage_name, std::string(voyage.suite_name(index)), booking.id, state});
-      }
-    }
-    std::ranges::sort(out.begin() + first, out.end(), NaturalLess{}, &Occupied::suite);
-  }
-  return out;
 }
 
 }  // namespace breakwater::booking

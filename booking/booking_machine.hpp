@@ -75,13 +75,6 @@ class BookingMachine final : public StateMachine {
     return holds_.empty() ? std::nullopt : std::optional(AgreedTime(holds_.begin()->first));
   }
 
-  struct Occupied {
-    std::string voyage, suite;
-    BookingId booking;
-    SuiteState state;
-  };
-  // Every suite that is not free, by voyage and suite.
-  std::vector<Occupied> occupied() const;
   // The first `limit` suites of a voyage, and how many it has. An unknown name stands for the voyage that this machine
   // added last. Returns nothing if there is no voyage.
   struct VoyageSummary {

@@ -25,4 +25,12 @@ const Kind& describe_kind(const Command& command);
 std::string_view kind_of(const Command& command);  // as on the command line: "open", ..., "assign-shard", ...
 Guard guard_of(const Command& command);            // empty for kinds that take no guard
 
+// Views into the command. Each is empty if the command has no such name.
+struct PeekedNames {
+  std::string_view booking, first_voyage, suite_class;
+};
+
+// Reads the names of a reserve, hold, confirm, prolong or cancel. It checks nothing, so they may be invalid.
+PeekedNames peek_names(ByteView command);
+
 }  // namespace breakwater::booking

@@ -9,7 +9,6 @@
 #include <algorithm>
 
 #include "booking/fields.hpp"
-#include "booking/peek.hpp"
 
 namespace breakwater::booking {
 
@@ -56,11 +55,7 @@ Guard get_guard(Reader& in) {
   Guard guard;
   const std::uint8_t given = in.u8();
   if (given == 0 || given > (kHasFence | kHasEpoch | kUnlessCancelled)) in.fail();  // an empty guard is invalid
-  if ((given & kHasFence) != 0) {
-    guard.fence.emplace();
-    guard.fence->job = get_name(in);
-    guard.fence->token = in.u64();
-  }
+  if ((given & kHasFence) != 0) guard.fence = Fence{get_name(in), in.u64()};
   if ((given & kHasEpoch) != 0) guard.epoch = in.u64();
   guard.unless_cancelled = (given & kUnlessCancelled) != 0;
   return guard;

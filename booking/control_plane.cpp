@@ -12,8 +12,6 @@ namespace breakwater::booking {
 
 namespace {
 
-bool checks_fence() { return !mutant(Mutant::fence_unchecked); }
-bool tokens_only_grow() { return !mutant(Mutant::token_reset); }
 bool is_ttl(std::uint64_t seconds) { return seconds > 0 && seconds <= kMaxTtlSeconds; }
 
 Bytes job_key(const std::string& job) { return Writer().u8('b').u8('j').text(job).take(); }
@@ -46,10 +44,10 @@ Result ControlPlane::on(const Acquire& acquire, AgreedTime now) {
   if (known == jobs_.end() && jobs_.size() >= kMaxJobs) return refused(Reason::malformed);
   if (known != jobs_.end() && runs(known->second, now)) return refused(Reason::lease_held);
   Job& job = jobs_[acquire.job];
-  job.token = tokens_only_grow() ? job.token + 1 : 1;
+  job.token = mutant(Mutant::token_reset) ? 1 : job.token + 1;
   job.candidate = acquire.candidate;
   start_lease(job, acquire.ttl_seconds, now);
-  job_changed(acquire.job);
+  changed_.insert(job_key(acquire.job));
   return accepted(view_of(acquire.job, job, now));
 }
 
@@ -58,7 +56,7 @@ Result ControlPlane::on(const Renew& renew, AgreedTime now) {
   Job* job = holding(renew.job, renew.token, now);
   if (job == nullptr) return refused(Reason::stale_token);
   start_lease(*job, renew.ttl_seconds.value_or(job->ttl_seconds), now);
-  job_changed(renew.job);
+  changed_.insert(job_key(renew.job));
   return accepted(view_of(renew.job, *job, now));
 }
 
@@ -66,7 +64,7 @@ Result ControlPlane::on(const Release& release, AgreedTime now) {
   Job* job = holding(release.job, release.token, now);
   if (job == nullptr) return refused(Reason::stale_token);
   job->expires_us = 0;
-  job_changed(release.job);
+  changed_.insert(job_key(release.job));
   return accepted(view_of(release.job, *job, now));
 }
 
@@ -97,7 +95,7 @@ Result ControlPlane::on(const ShowJob& show, AgreedTime now) const {
 Result ControlPlane::on(const ShowEpoch&, AgreedTime) const { return accepted(EpochView{epoch_}); }
 
 Reason ControlPlane::check_guard(const Guard& guard, AgreedTime now) const {
-  if (guard.fence && is_stale(*guard.fence, now) && checks_fence()) return Reason::stale_token;
+  if (guard.fence && is_stale(*guard.fence, now) && !mutant(Mutant::fence_unchecked)) return Reason::stale_token;
   if (guard.epoch && *guard.epoch != epoch_) return Reason::stale_epoch;
   return Reason::none;
 }
@@ -121,8 +119,6 @@ bool ControlPlane::is_stale(const Fence& fence, AgreedTime now) const {
   const auto job = jobs_.find(fence.job);
   return job == jobs_.end() || job->second.token != fence.token || !runs(job->second, now);
 }
-
-void ControlPlane::job_changed(const std::string& name) { changed_.insert(job_key(name)); }
 
 // --- leaves
 
@@ -160,11 +156,7 @@ bool ControlPlane::load_leaf(ByteView key, ByteView value) {
 bool ControlPlane::load_job(ByteView key, ByteView value) {
   const std::optional<std::string> name = name_in(key);
   Reader in(value);
-  Job job;
-  job.token = in.u64();
-  job.candidate = in.text(kMaxNameBytes);
-  job.ttl_seconds = in.u64();
-  job.expires_us = in.u64();
+  Job job{.token = in.u64(), .candidate = in.text(kMaxNameBytes), .ttl_seconds = in.u64(), .expires_us = in.u64()};
   if (!name || !in.finished() || job.token == 0 || !is_name(job.candidate) || !is_ttl(job.ttl_seconds)) return false;
   return jobs_.size() < kMaxJobs && jobs_.emplace(*name, std::move(job)).second;
 }
@@ -172,9 +164,7 @@ bool ControlPlane::load_job(ByteView key, ByteView value) {
 bool ControlPlane::load_shard(ByteView key, ByteView value) {
   const std::optional<std::string> name = name_in(key);
   Reader in(value);
-  Shard shard;
-  shard.owner = in.text(kMaxNameBytes);
-  shard.epoch = in.u64();
+  Shard shard{.owner = in.text(kMaxNameBytes), .epoch = in.u64()};
   if (!name || !in.finished() || shard.epoch == 0 || !is_name(shard.owner)) return false;
   return shards_.size() < kMaxShards && shards_.emplace(*name, std::move(shard)).second;
 }

@@ -63,7 +63,6 @@ class ControlPlane {
   // Returns the job if this token holds its lease, or null if the token is stale.
   Job* holding(const std::string& name, Token token, AgreedTime now);
   bool is_stale(const Fence& fence, AgreedTime now) const;
-  void job_changed(const std::string& name);
   bool load_job(ByteView key, ByteView value);
   bool load_shard(ByteView key, ByteView value);
   bool load_epoch(ByteView key, ByteView value);

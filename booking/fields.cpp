@@ -1,6 +1,5 @@
 #include "booking/fields.hpp"
 
-#include "booking/limits.hpp"
 #include "booking/names.hpp"
 #include "breakwater/booking.hpp"
 

@@ -39,12 +39,12 @@ void BookingMachine::serve_waitlist(VoyageIndex at, std::uint32_t position) {
   const SuiteClass& suite_class = voyage.suite_class(position);
   std::size_t served = 0;
   for (; served < suite_class.waitlist.size(); ++served) {
-    const std::optional<std::uint32_t> place = suite_class.free.lowest_from(0);
-    if (!place) break;
+    const std::optional<std::uint32_t> rank = suite_class.free.lowest_from(0);
+    if (!rank) break;
     Booking booking = *bookings_.find(suite_class.waitlist[served].booking);
     booking.state = BookingState::reserved;
     booking.expires_us = 0;
-    booking.legs.front().suite = suite_class.suites[*place];
+    booking.legs.front().suite = suite_class.suites[*rank];
     save_and_occupy(booking);
     emit(Event::Type::reserved, booking);
   }

@@ -1,4 +1,4 @@
-// The internal limits of the booking service. docs/booking.md explains them. The public ones are in
+// The internal limits of the booking service. docs/limits.md explains them. The public ones are in
 // breakwater/booking.hpp.
 #pragma once
 

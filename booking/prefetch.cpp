@@ -2,7 +2,7 @@
 // takes the next, and the processor waits for their reads together (Chen et al., "Improving Hash Join Performance
 // through Prefetching", ICDE 2004: group prefetching).
 #include "booking/booking_machine.hpp"
-#include "booking/peek.hpp"
+#include "booking/command_kind.hpp"
 
 namespace breakwater::booking {
 
@@ -22,21 +22,21 @@ const T* prefetched(const T* object) {
 void BookingMachine::prefetch(std::span<const ByteView> commands) const {
   struct Sale {
     std::string_view class_name;
-    const std::optional<Voyage>* place;
+    const std::optional<Voyage>* entry;
     const SuiteClass* suite_class = nullptr;
     const std::uint16_t* suite = nullptr;
-    const Voyage& voyage() const { return **place; }
+    const Voyage& voyage() const { return **entry; }
   };
   std::vector<Sale> sales;
   sales.reserve(commands.size());
   for (const ByteView command : commands) {
     const PeekedNames names = peek_names(command);
     if (!names.booking.empty()) bookings_.table().prefetch(names.booking);
-    const std::optional<Voyage>* const place =
+    const std::optional<Voyage>* const entry =
         names.suite_class.empty() ? nullptr : inventory_.guess(names.first_voyage);
-    if (place != nullptr) sales.push_back({names.suite_class, prefetched(place)});
+    if (entry != nullptr) sales.push_back({names.suite_class, prefetched(entry)});
   }
-  std::erase_if(sales, [](const Sale& sale) { return !sale.place->has_value(); });
+  std::erase_if(sales, [](const Sale& sale) { return !sale.entry->has_value(); });
   for (const Sale& sale : sales) prefetched(&sale.voyage().suite_class(0));
   for (Sale& sale : sales) {
     sale.suite_class = &sale.voyage().suite_class(sale.voyage().find_class(sale.class_name).value_or(0));

@@ -5,7 +5,6 @@
 #include <algorithm>
 
 #include "booking/fields.hpp"
-#include "breakwater/booking.hpp"
 
 namespace breakwater::booking {
 
@@ -101,14 +100,6 @@ SplitView get_split_view(Reader& in) {
   return view;
 }
 
-OpenView get_open_view(Reader& in) {
-  OpenView view;
-  view.voyage = get_name(in);
-  view.suite_class = get_name(in);
-  view.suites = in.u32();
-  return view;
-}
-
 BookingView get_booking_view(Reader& in) {
   BookingView view;
   view.booking = get_name(in);
@@ -134,36 +125,23 @@ VoyageView get_voyage_view(Reader& in) {
   view.voyage = get_name(in);
   const std::uint32_t count = in.count(kMaxSuitesPerVoyage, 6);
   for (std::uint32_t i = 0; i < count && !in.failed(); ++i) {
-    SuiteView suite;
-    suite.suite = get_name(in);
-    suite.suite_class = get_name(in);
-    suite.state = get_enum<SuiteState>(in, kSuiteStateCount);
-    suite.booking = get_optional_name(in);
-    view.suites.push_back(std::move(suite));
+    view.suites.push_back(
+        {get_name(in), get_name(in), get_enum<SuiteState>(in, kSuiteStateCount), get_optional_name(in)});
   }
   view.has_more = get_enum<bool>(in, view.suites.empty() ? 1 : 2);
   return view;
 }
 
 ShardView get_shard_view(Reader& in) {
-  ShardView view;
-  view.shard = get_name(in);
-  view.owner = get_optional_name(in);
-  view.epoch = in.u64();
+  ShardView view{get_name(in), get_optional_name(in), in.u64()};
   if (view.owner.has_value() != (view.epoch > 0)) in.fail();
   return view;
 }
 
 JobView get_job_view(Reader& in) {
-  JobView view;
-  view.job = get_name(in);
-  view.token = in.u64();
-  if (in.flag()) {
-    view.lease.emplace();
-    view.lease->candidate = get_name(in);
-    view.lease->expires_us = in.u64();
-    if (view.token == 0) in.fail();  // a lease without a token
-  }
+  JobView view{get_name(in), in.u64(), std::nullopt};
+  if (in.flag()) view.lease = LeaseView{get_name(in), in.u64()};
+  if (view.lease && view.token == 0) in.fail();
   return view;
 }
 
@@ -192,7 +170,7 @@ std::optional<Result> decode_result(ByteView bytes) {
   result.reason = get_enum<Reason>(in, kReasonCount);
   switch (static_cast<View>(in.u8())) {
     case View::none: break;
-    case View::open: result.view = get_open_view(in); break;
+    case View::open: result.view = OpenView{get_name(in), get_name(in), in.u32()}; break;
     case View::booking: result.view = get_booking_view(in); break;
     case View::voyage: result.view = get_voyage_view(in); break;
     case View::shard: result.view = get_shard_view(in); break;

@@ -51,9 +51,7 @@ What Byzantine tolerance costs on this machine:
 
 std::string one_line(std::string text) {
   while (!text.empty() && text.back() == '\n') text.pop_back();
-  for (char& c : text) {
-    if (c == '\n') c = ' ';
-  }
+  std::ranges::replace(text, '\n', ' ');
   return printable(std::move(text));
 }
 
@@ -98,8 +96,8 @@ void add_commands(Subcommand app, GlobalOptions& options) {
   app.add_option("--timeout", options.timeout_s,
                  "how many seconds to wait for the group; a command that needs no group stops after so many")
       .range(0.001, 1e6);
-  app.has_version(fmt::format("breakwater {} (commit {}, rules up to {}, store format {})", version(), source_commit(),
-                              options.program.latest_rules, kStoreFormat));
+  app.has_version(fmt::format("breakwater {} (commit {}, protocol versions up to {}, store format {})", version(),
+                              source_commit(), options.program.latest_protocol, kStoreFormat));
   add_init_command(app, options);
   add_start_command(app, options);
   add_stop_command(app, options);

@@ -6,6 +6,7 @@
 
 #include "app/admin/health/group_status.hpp"
 #include "app/admin/interrupts.hpp"
+#include "app/events/event.hpp"
 #include "booking/command_kind.hpp"
 #include "booking/limits.hpp"
 #include "booking/results.hpp"
@@ -25,7 +26,7 @@ struct Answer : SendResult {
   std::optional<booking::Result> result;  // what the group decided, if that is known
 };
 
-std::optional<booking::Result> result_of(const Outcome& outcome) {
+std::optional<booking::Result> result_of(const RequestOutcome& outcome) {
   if (outcome.status != ReplyStatus::executed || outcome.results.size() != 1) return std::nullopt;
   return booking::decode_result(outcome.results[0]);
 }
@@ -98,9 +99,7 @@ std::string unknown_outcome_text(const ClusterDir& cluster, const std::string& a
 }
 
 Json answer_json(const Answer& answer, const std::string& client, const Clients& clients) {
-  const Outcome outcome = answer.outcome.value_or(Outcome{});
-  Json replies = Json::array();
-  for (const ReplicaId id : outcome.replicas) replies.push_back(id.value);
+  const RequestOutcome outcome = answer.outcome.value_or(RequestOutcome{});
   Json json = {{"outcome", "unknown"},
                {"reason", nullptr},
                {"sequence", answer.result ? Json(outcome.sequence.value) : Json(nullptr)},
@@ -108,7 +107,7 @@ Json answer_json(const Answer& answer, const std::string& client, const Clients&
                {"client", client},
                {"request", answer.sent.value},
                {"result", nullptr},
-               {"replies", std::move(replies)},
+               {"replies", events::numbers_of(outcome.replicas)},
                {"sent", answer.is_sent()}};
   if (answer.result) json.update(outcome_json(*answer.result, clients));
   return json;
@@ -196,7 +195,7 @@ std::string shown_text(const booking::Result& result, const Clients& clients) {
                      voyage_lines(view->voyages));
 }
 
-std::string agreement(const Outcome& outcome) {
+std::string agreement(const RequestOutcome& outcome) {
   if (outcome.replicas.size() == 1) return fmt::format("replica {} answered", outcome.replicas[0].value);
   return fmt::format("{} replicas agree", outcome.replicas.size());
 }
@@ -204,8 +203,9 @@ std::string agreement(const Outcome& outcome) {
 // Describes the limits of a command, because the group only answers "malformed".
 std::string limits_of(const booking::Command& command, const ClusterDir& cluster) {
   std::string names = fmt::format("a name has 1 to {} bytes", booking::kMaxNameBytes);
-  if (booking::describe_kind(command).since_rules > cluster.config.rules)
-    return "this command needs later rules; upgrade the programs, and run 'breakwater group change --rules latest'";
+  if (booking::describe_kind(command).since_protocol > cluster.config.protocol_version)
+    return "this command needs a later protocol version; upgrade the programs, and run "
+           "'breakwater group change --protocol-version latest'";
   if (std::holds_alternative<booking::Open>(command) || std::holds_alternative<booking::Extend>(command)) {
     return fmt::format(
         "a class has 1 to {} suites, a voyage {}; --names takes {} at a time, each unique in its voyage; {}",
@@ -268,11 +268,11 @@ std::string refusal(const booking::Result& result, const booking::Command& comma
 SendResult send_and_wait(const ClusterDir& cluster, ClusterClient& client, Bytes command,
                          ClientProxy::Clock::duration timeout) {
   SendResult answer;
-  client.submit({std::move(command)}, timeout, [&](const Outcome& outcome) { answer.outcome = outcome; });
+  client.submit({std::move(command)}, timeout, [&](const RequestOutcome& outcome) { answer.outcome = outcome; });
   const ClientProxy::Clock::time_point check_at = ClientProxy::Clock::now() + kProcessCheckDelay;
   bool has_checked = false;
   while (!answer.outcome && !was_interrupted()) {
-    pump({&client});
+    poll_clients({&client});
     answer.sent = std::max(answer.sent, client.client().first_outstanding());
     if (has_checked || ClientProxy::Clock::now() < check_at) continue;
     has_checked = true;

@@ -8,8 +8,8 @@
 namespace breakwater::cli {
 
 struct SendResult {
-  RequestNumber sent;              // 0 if nothing was sent
-  std::optional<Outcome> outcome;  // empty if the wait was cut short
+  RequestNumber sent;                     // 0 if nothing was sent
+  std::optional<RequestOutcome> outcome;  // empty if the wait was cut short
 
   bool is_sent() const { return sent.value != 0; }
 };

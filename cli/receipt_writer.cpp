@@ -14,11 +14,12 @@ constexpr auto kWaitForReceipt = std::chrono::seconds(3);
 }  // namespace
 
 ReceiptWriter::ReceiptWriter(const ClusterDir& cluster, const std::string& file) : file_(file) {
-  if (cluster.config.engine != "pbft") {
+  if (!cluster.config.descriptor().signs) {
+    const EngineDescriptor* const signing = *std::ranges::find_if(engines(), &EngineDescriptor::signs);
     throw UserError(
         fmt::format("no receipt from a group with engine \"{}\" ({}): its replicas trust each other and sign nothing; "
-                    "ask a PBFT group, or leave --receipt out",
-                    cluster.config.engine, cluster.cluster_file().string()));
+                    "ask a {} group, or leave --receipt out",
+                    cluster.config.engine, cluster.cluster_file().string(), signing->title));
   }
   if (const std::string warning = cluster.config.bench.warning(); !warning.empty()) {
     throw UserError(fmt::format("no receipt from this group ({}): it is {}; leave --receipt out",
@@ -26,17 +27,17 @@ ReceiptWriter::ReceiptWriter(const ClusterDir& cluster, const std::string& file)
   }
   if (file_.starts_with('-'))
     throw UserError(fmt::format("--receipt must name a file, and {} looks like an option", file_));
-  if (const auto possible = can_write_new_file(file_); !possible) throw UserError(possible.error());
+  or_throw(can_write_new_file(file_));
 }
 
 void ReceiptWriter::ask(ClusterClient& client) const { client.want_receipts(kWaitForReceipt); }
 
-void ReceiptWriter::save(const Outcome& outcome, const Chain& chain) {
+void ReceiptWriter::save(const RequestOutcome& outcome, const Chain& chain) {
   const ChainEntry& chain_entry = chain.of_slot(outcome.sequence);
   if (outcome.receipt) {
     const auto written = write_new_file(file_, with_reconfigurations(chain, chain_entry, encode(*outcome.receipt)));
     error_ = written ? "" : fmt::format("no receipt: {}; the outcome stands", written.error());
-  } else if (outcome.status == ReplyStatus::executed && !chain_entry.configuration.kind().signs) {
+  } else if (outcome.status == ReplyStatus::executed && !chain_entry.configuration.descriptor().signs) {
     error_ = fmt::format("no receipt: a {} configuration decided that slot; the outcome stands",
                          chain_entry.configuration.engine);
   } else if (outcome.status == ReplyStatus::executed) {

@@ -13,7 +13,7 @@ class ReceiptWriter {
 
   void ask(ClusterClient& client) const;
   // Writes the receipt atomically, if the outcome has one.
-  void save(const Outcome& outcome, const Chain& chain);
+  void save(const RequestOutcome& outcome, const Chain& chain);
   bool is_saved() const { return error_.empty(); }
   const std::string& file() const { return file_; }
   // Prints where the receipt is, or explains on stderr why there is none and how to fix that. Returns the exit code,

@@ -23,22 +23,23 @@ void expect_region(const bench::RegionMatrix& matrix, const std::string& option,
 }  // namespace
 
 bool RegionOptions::are_given() const {
-  if (file.empty() && (!places.empty() || !client.empty())) {
+  if (file.empty() && (!by_replica.empty() || !client.empty())) {
     throw UserError(fmt::format("{} needs the round trips between the regions; add --regions FILE.csv",
-                                places.empty() ? "--client-region" : "--place"));
+                                by_replica.empty() ? "--client-region" : "--place"));
   }
   return !file.empty();
 }
 
 bench::Placement RegionOptions::placement(const bench::RegionMatrix& matrix, std::size_t replicas,
                                           const std::string& why) const {
-  bench::Placement chosen{places.empty() && matrix.regions.size() == replicas ? matrix.regions : places, client};
+  bench::Placement chosen{by_replica.empty() && matrix.regions.size() == replicas ? matrix.regions : by_replica,
+                          client};
   for (const std::string& region : chosen.replicas) expect_region(matrix, "--place", region);
   if (chosen.replicas.size() != replicas) {
-    std::vector<std::string> example = places;
+    std::vector<std::string> example = by_replica;
     example.resize(replicas);
-    for (std::size_t i = places.size(); i < replicas; ++i) example[i] = matrix.regions[i % matrix.regions.size()];
-    const std::string given = places.empty() ? "is missing" : "names " + plural(places.size(), "region");
+    for (std::size_t i = by_replica.size(); i < replicas; ++i) example[i] = matrix.regions[i % matrix.regions.size()];
+    const std::string given = by_replica.empty() ? "is missing" : "names " + plural(by_replica.size(), "region");
     throw UserError(fmt::format("--place {}, but {}; name a region of {} for each, such as --place {}", given, why,
                                 matrix.file, fmt::join(example, ",")));
   }
@@ -50,7 +51,7 @@ bench::Placement RegionOptions::placement(const bench::RegionMatrix& matrix, std
 void add_region_options(Subcommand command, RegionOptions& options, const std::string& purpose) {
   command.add_option("--regions", options.file, "a CSV matrix of round trips between regions, in ms: " + purpose)
       .not_empty("name a CSV file");
-  command.add_option("--place", options.places, "with --regions: the region of each replica, such as R0,R1,R2,R3")
+  command.add_option("--place", options.by_replica, "with --regions: the region of each replica, such as R0,R1,R2,R3")
       .comma_separated();
   command
       .add_option("--client-region", options.client, "with --regions: where the clients are (default: the first place)")

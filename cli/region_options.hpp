@@ -8,7 +8,7 @@ namespace breakwater::cli {
 
 struct RegionOptions {
   std::string file, client;
-  std::vector<std::string> places;
+  std::vector<std::string> by_replica;
 
   // Throws UserError if only --place or --client-region was given.
   bool are_given() const;

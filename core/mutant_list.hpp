@@ -72,7 +72,7 @@
   X(journal_reused, "the journal of one configuration is used in the next")             \
   X(unready_counted, "f members need neither be ready nor be named as absent")          \
   X(readiness_lasts, "readiness never goes stale")                                      \
-  X(ready_for_any_rules, "a member is ready for rules that its program lacks")          \
+  X(ready_for_any_rules, "a member is ready for a version that its program lacks")      \
   X(plans_after_the_end, "group commands still work in the rest of the last slot")      \
   X(one_operator_enough, "one operator's approval is always enough")                    \
   X(old_client_key_counts, "a request under a replaced or revoked key executes")        \

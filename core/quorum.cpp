@@ -9,8 +9,6 @@ namespace breakwater {
 
 namespace {
 
-bool quorums_overlap_for_any_n() { return !mutant(Mutant::quorum_2f_plus_1); }
-
 std::uint64_t ids_below(std::uint32_t limit) {
   return limit >= Quorums::kIdLimit ? UINT64_MAX : (std::uint64_t{1} << limit) - 1;
 }
@@ -20,7 +18,7 @@ ReplicaId lowest_of(std::uint64_t ids) { return ReplicaId(static_cast<std::uint3
 
 Quorums Quorums::byzantine(std::uint32_t n) {
   const std::uint32_t f = (n - 1) / 3;
-  const std::uint32_t quorum = quorums_overlap_for_any_n() ? (n + f + 2) / 2 : 2 * f + 1;
+  const std::uint32_t quorum = mutant(Mutant::quorum_2f_plus_1) ? 2 * f + 1 : (n + f + 2) / 2;
   return {n, f, quorum, f + 1, ids_below(n), ReplicaId(0)};
 }
 
@@ -42,11 +40,11 @@ std::vector<ReplicaId> Quorums::ids() const {
 
 ReplicaId Quorums::in_turn(std::uint64_t turn) const {
   std::uint64_t rest = members;
-  for (std::uint64_t skipped = (place_of(first) + turn % n) % n; skipped > 0; --skipped) rest &= rest - 1;
+  for (std::uint64_t skipped = (index_of(first) + turn % n) % n; skipped > 0; --skipped) rest &= rest - 1;
   return lowest_of(rest);
 }
 
-std::uint32_t Quorums::place_of(ReplicaId id) const {
+std::uint32_t Quorums::index_of(ReplicaId id) const {
   return static_cast<std::uint32_t>(std::popcount(members & ids_below(id.value)));
 }
 

@@ -33,7 +33,7 @@ struct Quorums {
   // The members take turns in ascending cyclic order. Turn 0 belongs to `first`.
   ReplicaId in_turn(std::uint64_t turn) const;
   // The index in ids(). The caller guarantees a member.
-  std::uint32_t place_of(ReplicaId id) const;
+  std::uint32_t index_of(ReplicaId id) const;
   // How many matching replies a client waits for.
   std::uint32_t replies_needed() const;
 };

@@ -1,15 +1,11 @@
 #include "core/request.hpp"
 
-#include <algorithm>
-
 #include "core/mutant.hpp"
 #include "core/sessions/request_number.hpp"
 
 namespace breakwater {
 
 namespace {
-
-bool tells_equal_requests_apart() { return !mutant(Mutant::request_without_nonce); }
 
 // Flags in the count field.
 constexpr std::uint32_t kHasNonce = 0x8000'0000, kHasKeyVersion = 0x4000'0000, kAcknowledges = 0x2000'0000;
@@ -37,7 +33,7 @@ BodyHead read_head(Reader& in) {
 
 Bytes encode_commands(const std::vector<Bytes>& commands, std::uint64_t nonce, const ClientKey& key,
                       ByteView acknowledged) {
-  const bool has_nonce = nonce != 0 && tells_equal_requests_apart(), has_version = key.version.value != 0;
+  const bool has_nonce = nonce != 0 && !mutant(Mutant::request_without_nonce), has_version = key.version.value != 0;
   Writer out;
   out.u32(static_cast<std::uint32_t>(commands.size()) | (has_nonce ? kHasNonce : 0) |
           (has_version ? kHasKeyVersion : 0) | (acknowledged.empty() ? 0 : kAcknowledges));

@@ -19,9 +19,12 @@ std::optional<Results> Results::decode(ByteView bytes) {
   Reader in(bytes);
   const std::uint32_t count = in.count(kMaxCommandsPerRequest, 4);
   for (std::uint32_t i = 0; i < count; ++i) in.blob(bytes.size());
-  if (!in.finished()) return std::nullopt;
+  return in.finished() ? std::optional(from_encoded(bytes)) : std::nullopt;
+}
+
+Results Results::from_encoded(ByteView bytes) {
   Results results;
-  if (count > 0) results.encoded_ = std::make_shared<const Bytes>(bytes.begin(), bytes.end());
+  if (Reader(bytes).u32() > 0) results.encoded_ = std::make_shared<const Bytes>(bytes.begin(), bytes.end());
   return results;
 }
 

@@ -19,6 +19,8 @@ class Results {
   Results(std::initializer_list<Bytes> results) : Results(std::vector<Bytes>(results)) {}
   // Returns nothing if the bytes are malformed, or hold more than kMaxCommandsPerRequest results.
   static std::optional<Results> decode(ByteView bytes);
+  // Copies bytes that this process has encoded, without a check.
+  static Results from_encoded(ByteView bytes);
 
   ByteView encoded() const;
   std::size_t size() const { return Reader(encoded()).u32(); }

@@ -27,7 +27,7 @@ class Verified {
 class Authenticator {
  protected:
   template <class T>
-  static Verified<T> mint(T value) {
+  static Verified<T> mark_verified(T value) {
     return Verified<T>(std::move(value));
   }
 };

@@ -59,11 +59,11 @@ Authenticated SignatureAuthenticator::judge(MessagePtr message, ReplicaId channe
   const auto* signed_message = dynamic_cast<const SignedMessage*>(message.get());
   if (signed_message == nullptr) {
     if (message->sender() != channel_sender) return dropped(RejectReason::sender_mismatch, message);
-    return {.good = mint(std::move(message))};
+    return {.good = mark_verified(std::move(message))};
   }
   const auto unprovable_fault = [&](RejectReason reason) {
     Authenticated result = dropped(reason, message);
-    if (message->sender() == channel_sender) result.fault = mint(Fault{std::move(message), false});
+    if (message->sender() == channel_sender) result.fault = mark_verified(Fault{std::move(message), false});
     return result;
   };
   if (!signed_message->digests_match()) return unprovable_fault(RejectReason::digest_mismatch);
@@ -77,7 +77,7 @@ Authenticated SignatureAuthenticator::judge(MessagePtr message, ReplicaId channe
     if (!is_signed_by(outer, message->sender())) return dropped(RejectReason::sender_mismatch, message);
     if (!verifies(rest.front(), signatures)) return unprovable_fault(RejectReason::bad_signature);
     rest = rest.subspan(1);
-    if (is_sound_ && !is_sound_(*message)) return {.fault = mint(Fault{std::move(message), true})};
+    if (is_sound_ && !is_sound_(*message)) return {.fault = mark_verified(Fault{std::move(message), true})};
   } else if (message->sender() != channel_sender) {
     return dropped(RejectReason::sender_mismatch, message);
   }
@@ -91,7 +91,7 @@ Authenticated SignatureAuthenticator::judge(MessagePtr message, ReplicaId channe
     has_unknown_key = has_unknown_key || !has_its_signers_key(item);
     if (has_unknown_key && !is_covered) break;
     if (verifies(item, signatures)) continue;
-    if (is_covered && has_outer) return {.fault = mint(Fault{std::move(message), true})};
+    if (is_covered && has_outer) return {.fault = mark_verified(Fault{std::move(message), true})};
     if (is_covered) return dropped(RejectReason::bad_nested_signature, message);  // only the channel names the sender
     if (checker_.knows(signer)) return dropped(RejectReason::bad_carried_signature, message);
     // Do not blame a sender for relaying a statement by a signer that we do not know. The sender may know more.
@@ -99,7 +99,7 @@ Authenticated SignatureAuthenticator::judge(MessagePtr message, ReplicaId channe
                    message);
   }
   if (has_unknown_key) return dropped(RejectReason::unknown_client, message);
-  return {.good = mint(std::move(message))};
+  return {.good = mark_verified(std::move(message))};
 }
 
 std::expected<Verified<RequestPtr>, RejectReason> SignatureAuthenticator::authenticate(RequestPtr request) const {
@@ -108,18 +108,18 @@ std::expected<Verified<RequestPtr>, RejectReason> SignatureAuthenticator::authen
   if (!checker_.knows(item.signed_statement.statement.signer) || !has_its_signers_key(item))
     return std::unexpected(RejectReason::unknown_client);
   if (!item.verifies(checker_)) return std::unexpected(RejectReason::bad_signature);
-  return mint(std::move(request));
+  return mark_verified(std::move(request));
 }
 
 Authenticated ChannelAuthenticator::authenticate(MessagePtr message, ReplicaId channel_sender) const {
   BW_ASSERT(message != nullptr);
   if (message->sender() != channel_sender) return dropped(RejectReason::sender_mismatch, message);
-  return {.good = mint(std::move(message))};
+  return {.good = mark_verified(std::move(message))};
 }
 
 std::expected<Verified<RequestPtr>, RejectReason> ChannelAuthenticator::authenticate(RequestPtr request) const {
   BW_ASSERT(request != nullptr);
-  return mint(std::move(request));
+  return mark_verified(std::move(request));
 }
 
 }  // namespace breakwater

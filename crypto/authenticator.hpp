@@ -22,7 +22,7 @@ struct Authenticated {
   bool convicts() const { return fault && (*fault)->is_provable; }
 };
 
-// The interface that the gate calls. Any thread, if its dependencies allow it.
+// The interface that the gate calls. One thread.
 class GateAuthenticator : public Authenticator {
  public:
   virtual ~GateAuthenticator() = default;
@@ -33,7 +33,7 @@ class GateAuthenticator : public Authenticator {
   virtual std::expected<Verified<RequestPtr>, RejectReason> authenticate(RequestPtr request) const = 0;
 };
 
-// Checks signatures with `checker`, which it does not own. Any thread, if the checker and `is_sound` allow it.
+// Checks signatures with `checker`, which it does not own. One thread.
 class SignatureAuthenticator final : public GateAuthenticator {
  public:
   // `is_sound` says whether a correct replica could sign this body, ignoring the signatures inside it. It runs after
@@ -64,7 +64,7 @@ class ChannelAuthenticator final : public GateAuthenticator {
 };
 
 // Trusts members by their channel, and clients only by their signature. This shows the cost of signed requests when
-// nothing else is signed. Any thread, if the checker allows it.
+// nothing else is signed. One thread.
 class SignedRequestAuthenticator final : public GateAuthenticator {
  public:
   SignedRequestAuthenticator(const SignatureChecker& checker, Digest cluster) : signatures_(checker, cluster) {}

@@ -4,7 +4,7 @@ namespace breakwater {
 
 namespace {
 constexpr std::size_t kEntryBytes = 4 + 4 + Signature::kSize;
-constexpr Signatory kNobody{SignerRole::replica, 0};
+constexpr Signatory kNoSigner{SignerRole::replica, 0};
 }  // namespace
 
 SignedStatement Certificate::signed_by(const Entry& entry) const {
@@ -24,7 +24,7 @@ bool Certificate::has_distinct_signers(std::size_t min_signers, const Quorums& q
 }
 
 Statement without_signer(Statement statement) {
-  statement.signer = kNobody;
+  statement.signer = kNoSigner;
   return statement;
 }
 
@@ -38,7 +38,7 @@ void encode(Writer& out, const Certificate& certificate) {
 Certificate decode_certificate(Reader& in) {
   const std::optional<Statement> statement = Statement::decode(in.raw(Statement::kBytes));
   // The encoding must be unique, so the unused signer field must not carry other bytes.
-  if (!statement || statement->signer != kNobody) in.fail();
+  if (!statement || statement->signer != kNoSigner) in.fail();
   const std::uint32_t count = in.count(kMaxSigners, kEntryBytes);
   if (in.failed()) return {};
   Certificate certificate{*statement, {}};

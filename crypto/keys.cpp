@@ -3,11 +3,9 @@
 #include <sodium.h>
 
 #include <algorithm>
-#include <atomic>
 
 #include "core/assert.hpp"
 #include "crypto/hash/digest.hpp"
-#include "crypto/hash/digest_cache.hpp"
 #include "crypto/memoization.hpp"
 
 namespace breakwater {
@@ -94,15 +92,6 @@ Signature Ed25519Signer::sign(const Statement& statement) {
 // Valid signatures are cached, because a statement comes back in certificates, view-changes and retransmissions. The
 // cache key is the key, the statement *and* the signature, because a signer can make many valid signatures. Failures
 // are not cached, because anyone can send any number of them.
-struct Ed25519Checker::State {
-  static constexpr std::size_t kCacheEntries = 65'536;
-  std::atomic<std::uint64_t> verifications = 0;
-  DigestCache cache{kCacheEntries};
-};
-
-Ed25519Checker::Ed25519Checker(const Roster& roster) : roster_(roster), state_(std::make_unique<State>()) {}
-Ed25519Checker::~Ed25519Checker() = default;
-
 bool Ed25519Checker::knows(const Signatory& signer) const { return roster_.key_of(signer) != nullptr; }
 
 bool Ed25519Checker::is_key_of(const Signatory& signer, const PublicKey& key) const {
@@ -112,9 +101,7 @@ bool Ed25519Checker::is_key_of(const Signatory& signer, const PublicKey& key) co
 
 namespace {
 Digest cache_key(const PublicKey& key, ByteView statement, const Signature& signature) {
-  std::array<std::uint8_t, PublicKey::kSize + Signature::kSize> rest{};
-  std::ranges::copy(signature.bytes, std::ranges::copy(key.bytes, rest.begin()).out);
-  return hash("verified", statement, rest);
+  return hash("verified", statement, Writer().fixed(key).fixed(signature).bytes());
 }
 }  // namespace
 
@@ -126,7 +113,7 @@ Signature CachingSigner::sign(const Statement& statement) {
 
 void Ed25519Checker::remember(const SignedStatement& signed_here) {
   if (const PublicKey* const key = roster_.key_of(signed_here.statement.signer))
-    state_->cache.insert(cache_key(*key, signed_here.statement.encode(), signed_here.signature));
+    cache_.insert(cache_key(*key, signed_here.statement.encode(), signed_here.signature));
 }
 
 bool Ed25519Checker::verifies(const SignedStatement& signed_statement) const {
@@ -140,14 +127,12 @@ bool Ed25519Checker::verifies_under(const PublicKey& key, const SignedStatement&
   if (statement.cluster != (is_of_client ? roster_.group() : roster_.cluster())) return false;
   const auto bytes = statement.encode();
   const Digest remembered = cache_key(key, bytes, request.signature);
-  if (state_->cache.contains(remembered)) return true;
-  state_->verifications.fetch_add(1, std::memory_order_relaxed);
+  if (cache_.contains(remembered)) return true;
+  ++verifications_;
   if (!is_key_of(statement.signer, key) && !is_valid_key(key)) return false;  // a request may name any key
   if (!verify_ed25519(key, bytes, request.signature)) return false;
-  state_->cache.insert(remembered);
+  cache_.insert(remembered);
   return true;
 }
-
-std::uint64_t Ed25519Checker::verifications() const { return state_->verifications.load(std::memory_order_relaxed); }
 
 }  // namespace breakwater

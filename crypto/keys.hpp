@@ -1,9 +1,9 @@
 // Ed25519 keys, and the checks that run before any key is trusted.
 #pragma once
 
-#include <memory>
 #include <string>
 
+#include "crypto/hash/digest_cache.hpp"
 #include "crypto/roster.hpp"
 #include "crypto/signer.hpp"
 
@@ -72,23 +72,22 @@ class Ed25519Signer final : public Signer {
   std::uint64_t signatures_ = 0;
 };
 
-// Checks against the roster. `roster` must outlive it. Any thread; counts the signatures it really verified.
+// Checks against the roster. `roster` must outlive it. One thread; counts the signatures it really verified.
 class Ed25519Checker final : public SignatureChecker {
  public:
-  explicit Ed25519Checker(const Roster& roster);
-  ~Ed25519Checker() override;
+  explicit Ed25519Checker(const Roster& roster) : roster_(roster) {}
   bool verifies(const SignedStatement& signed_statement) const override;
   bool verifies_under(const PublicKey& key, const SignedStatement& request) const override;
   bool is_key_of(const Signatory& signer, const PublicKey& key) const override;
   bool knows(const Signatory& signer) const override;
   // Caches the signature as valid without checking it. The caller guarantees that this process made it.
   void remember(const SignedStatement& signed_here);
-  std::uint64_t verifications() const;
+  std::uint64_t verifications() const { return verifications_; }
 
  private:
   const Roster& roster_;
-  struct State;
-  std::unique_ptr<State> state_;  // the counter and the cache of valid signatures
+  mutable DigestCache cache_{65'536};  // of valid signatures
+  mutable std::uint64_t verifications_ = 0;
 };
 
 // Signs, and adds each signature to the checker's cache, because replicas get their own statements back inside other

@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 #include "core/quorum.hpp"
-#include "core/results.hpp"
 #include "crypto/batch.hpp"
 
 namespace breakwater {

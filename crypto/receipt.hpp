@@ -4,7 +4,6 @@
 #include <expected>
 #include <string>
 
-#include "core/request.hpp"
 #include "core/results.hpp"
 #include "crypto/certificate.hpp"
 #include "crypto/hash/digest.hpp"

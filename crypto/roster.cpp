@@ -1,24 +1,13 @@
 #include "crypto/roster.hpp"
 
-#include <mutex>
-#include <shared_mutex>
-
 namespace breakwater {
-
-struct Roster::Learned {
-  std::shared_mutex mutex;
-  std::map<std::pair<ClientId, KeyVersion>, PublicKey> keys;
-};
-
-Roster::Roster(Digest cluster) : group_(cluster), cluster_(cluster), learned_(std::make_shared<Learned>()) {}
 
 // Version 0 comes only from add_client(), because proofs against a primary rest on it.
 void Roster::learn_keys(ClientId id, const ClientEntry& entry) {
-  const std::unique_lock lock(learned_->mutex);
   for (std::uint32_t i = 0; i <= entry.earlier.size(); ++i) {
     const KeyVersion version = entry.first_version().plus(i);
     if (version == KeyVersion(0)) continue;
-    learned_->keys.emplace(std::pair(id, version), i < entry.earlier.size() ? entry.earlier[i].key : entry.key);
+    learned_->emplace(std::pair(id, version), i < entry.earlier.size() ? entry.earlier[i].key : entry.key);
   }
 }
 
@@ -42,9 +31,8 @@ const PublicKey* Roster::key_of(const Signatory& signer) const {
     if (entry != nullptr && signer.version >= entry->first_version() && signer.version < entry->version) {
       return &entry->earlier[signer.version.value - entry->first_version().value].key;
     }
-    const std::shared_lock lock(learned_->mutex);
-    const auto learned = learned_->keys.find({ClientId(signer.id), signer.version});
-    return learned == learned_->keys.end() ? nullptr : &learned->second;
+    const auto learned = learned_->find({ClientId(signer.id), signer.version});
+    return learned == learned_->end() ? nullptr : &learned->second;
   }
   if (signer.version != KeyVersion(0)) return nullptr;  // it would be a second encoding of the same signer
   const auto found = replicas_.find(ReplicaId(signer.id));

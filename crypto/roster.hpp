@@ -10,13 +10,13 @@
 
 namespace breakwater {
 
-// The public keys of one configuration and of the group's clients. Any thread may read a roster while another one
-// calls learn_keys(). Keys are never removed, because they verify old signatures.
+// The public keys of one configuration and of the group's clients. A roster and its copies belong to one thread.
+// Keys are never removed, because they verify old signatures.
 class Roster {
  public:
   Roster() : Roster(Digest{}) {}
   // For the first configuration, whose name is the group's id.
-  explicit Roster(Digest cluster);
+  explicit Roster(Digest cluster) : group_(cluster), cluster_(cluster) {}
 
   void add_replica(ReplicaId id, PublicKey key) { replicas_[id] = key; }
   void add_client(ClientId id, ClientEntry entry) { clients_[id] = std::move(entry); }
@@ -36,11 +36,11 @@ class Roster {
   const Clients& clients() const { return clients_; }
 
  private:
-  struct Learned;
+  using Learned = std::map<std::pair<ClientId, KeyVersion>, PublicKey>;
   Digest group_, cluster_;
   std::map<ReplicaId, PublicKey> replicas_;
   Clients clients_;
-  std::shared_ptr<Learned> learned_;
+  std::shared_ptr<Learned> learned_ = std::make_shared<Learned>();
 };
 
 // Returns a roster without replicas that knows only the first keys of the group's first clients.

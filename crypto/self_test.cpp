@@ -2,7 +2,6 @@
 #include <sodium.h>
 
 #include <fmt/format.h>
-#include "crypto/hash/digest.hpp"
 #include "crypto/keys.hpp"
 
 namespace breakwater {

@@ -15,7 +15,7 @@ class Signer {
   virtual Signatory identity() const = 0;
 };
 
-// Checks one signature. Any thread.
+// Checks one signature. One thread.
 class SignatureChecker {
  public:
   virtual ~SignatureChecker() = default;
@@ -27,10 +27,7 @@ class SignatureChecker {
   // Whether `signer` is known to have this key.
   virtual bool is_key_of(const Signatory& signer, const PublicKey&) const { return knows(signer); }
   // Returns false if no key is known for `signer`. This only gives rejections a better reason; safety never needs it.
-  virtual bool knows(const Signatory& signer) const {
-    static_cast<void>(signer);
-    return true;
-  }
+  virtual bool knows(const Signatory& /*signer*/) const { return true; }
 };
 
 }  // namespace breakwater

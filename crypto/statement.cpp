@@ -39,7 +39,6 @@ std::string_view name_of(StatementKind kind) {
 
 std::array<std::uint8_t, Statement::kBytes> Statement::encode() const {
   Writer out;
-  out.reserve(kBytes);
   out.raw(as_bytes(kTag)).u8(static_cast<std::uint8_t>(kind)).fixed(cluster);
   out.u8(static_cast<std::uint8_t>(signer.role)).u32(signer.id).u32(signer.version.value);
   out.u64(view.value).u64(sequence.value).fixed(digest);

@@ -24,8 +24,7 @@ class PlaceholderSigner final : public Signer {
   Signatory identity_;
 };
 
-// Accepts waived signatures without a check, and passes the rest to `checker`, which must outlive it. Any thread, if
-// the checker allows it.
+// Accepts waived signatures without a check, and passes the rest to `checker`, which must outlive it. One thread.
 class WaivingChecker final : public SignatureChecker {
  public:
   WaivingChecker(const SignatureChecker& checker, WaivedSignatures waived) : checker_(checker), waived_(waived) {}

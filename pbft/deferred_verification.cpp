@@ -13,12 +13,12 @@ std::size_t bytes_held(const PrePrepare& proposal) {
 }
 
 // Sessions begin at similar positions. If two requests still meet in one place, the cost is one signature check.
-std::size_t place_in_ring(RequestNumber number) { return (number.value + session_of(number).value) % kSessionWindow; }
+std::size_t ring_index(RequestNumber number) { return (number.value + session_of(number).value) % kSessionWindow; }
 }  // namespace
 
 bool RequestAuthTable::add(ClientId client, KeyVersion key, const RequestAuth& request_auth) {
   ClientState& own = clients_[client];
-  own.ring[place_in_ring(request_auth.number)] = {request_auth.fingerprint, request_auth.number, key};
+  own.ring[ring_index(request_auth.number)] = {request_auth.fingerprint, request_auth.number, key};
   if (own.unanswered >= 2 * kSessionWindow) return false;
   ++own.unanswered;
   return true;
@@ -32,7 +32,7 @@ void RequestAuthTable::executed(ClientId client) {
 bool RequestAuthTable::covers(const Request& request) const {
   const auto own = clients_.find(request.client);
   if (own == clients_.end()) return false;
-  const Received& received = own->second.ring[place_in_ring(request.number)];
+  const Received& received = own->second.ring[ring_index(request.number)];
   return received.number == request.number &&
          (received.key == key_version_of(request.body) || mutant(Mutant::auth_for_any_key)) &&
          (received.fingerprint == request_auth_of(request).fingerprint || mutant(Mutant::auth_for_any_body));
@@ -41,19 +41,19 @@ bool RequestAuthTable::covers(const Request& request) const {
 void DeferredVerificationQueue::add(const PrePrepare& proposal, std::shared_ptr<const NewView> new_view) {
   if (proposal.deferred_signatures.empty() || mutant(Mutant::never_checked_later)) return;
   if (contains(proposal.header)) return;
-  entries_.insert(place_of(proposal.header), std::make_unique<Entry>(Entry{proposal, std::move(new_view)}));
+  entries_.insert(position_of(proposal.header), std::make_unique<Entry>(Entry{proposal, std::move(new_view)}));
   bytes_ += bytes_held(proposal);
   while (bytes_ > kMaxBytes) erase(entries_.begin());
 }
 
-auto DeferredVerificationQueue::place_of(const SignedStatement& proposal) const -> Entries::const_iterator {
+auto DeferredVerificationQueue::position_of(const SignedStatement& proposal) const -> Entries::const_iterator {
   return std::ranges::lower_bound(
       entries_, std::pair(proposal.statement.view, proposal.statement.sequence), {},
       [](const auto& entry) { return std::pair(entry->proposal.view(), entry->proposal.sequence()); });
 }
 
 auto DeferredVerificationQueue::find(const SignedStatement& proposal) const -> Entries::const_iterator {
-  const auto entry = place_of(proposal);
+  const auto entry = position_of(proposal);
   return entry != entries_.end() && (*entry)->proposal.header.statement == proposal.statement ? entry : entries_.end();
 }
 

@@ -60,7 +60,7 @@ class DeferredVerificationQueue {
     std::shared_ptr<const NewView> new_view;
   };
   using Entries = std::deque<std::unique_ptr<Entry>>;
-  Entries::const_iterator place_of(const SignedStatement& proposal) const;
+  Entries::const_iterator position_of(const SignedStatement& proposal) const;
   Entries::const_iterator find(const SignedStatement& proposal) const;
   void erase(const Entries::const_iterator& entry);
 

@@ -184,7 +184,7 @@ std::optional<OpenSlot> PbftEngine::open_slot() const {
   return open;
 }
 
-std::vector<Held> PbftEngine::held() const {
+std::vector<ResourceUsage> PbftEngine::held() const {
   const std::size_t n = config_.quorums.n;
   std::size_t bodies = 0;
   for (const auto& [sequence, slot] : log_) bodies = std::max(bodies, slot.bodies.size());

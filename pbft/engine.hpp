@@ -37,7 +37,7 @@ class PbftEngine final : public Engine {
   bool add_request_auth(ClientId client, KeyVersion key, const RequestAuth& request_auth) override {
     return request_auths_.add(client, key, request_auth);
   }
-  std::uint64_t wake_time() const override { return batcher_.wake_time(timing_); }
+  std::uint64_t wake_time_us() const override { return batcher_.wake_time_us(timing_); }
   void set_timing(const Timing& timing) override;
   bool step(Verified<MessagePtr> message) override;
   void on_fault(Verified<Fault> fault) override;
@@ -179,7 +179,7 @@ class PbftEngine final : public Engine {
   void adopt_late_proposals();
   bool have_others_entered(ViewNumber view) const;
 
-  // --- retransmission.cpp
+  // --- pbft/liveness/retransmission.cpp
   void tick_status();
   void on_status(const Status& m);
   void send_status(std::optional<ReplicaId> to, bool asks_donor = false);
@@ -192,7 +192,7 @@ class PbftEngine final : public Engine {
   bool is_new_view_late() const;
   bool busy() const;
 
-  // --- catch_up.cpp
+  // --- pbft/liveness/catch_up.cpp
   void tick_catch_up();
   std::vector<ReplicaId> donor_candidates() const;
   void donate(const Status& m);
@@ -246,7 +246,7 @@ class PbftEngine final : public Engine {
   void reject(RejectReason reason) { outbox_.reject(reason); }
   void reject(RejectReason reason, const Message& message) { outbox_.reject(reason, message); }
   std::optional<OpenSlot> open_slot() const;
-  std::vector<Held> held() const;
+  std::vector<ResourceUsage> held() const;
   void dispatch(const MessagePtr& verified);
   void check_invariants();
   void persist_deferred();

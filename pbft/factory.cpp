@@ -28,10 +28,10 @@ std::shared_ptr<SlotAssembler> PbftFactory::make_assembler() const {
   return std::make_shared<PbftSlotAssembler>(config_);
 }
 
-bool PbftFactory::proves(ByteView record, const GateAuthenticator& gate) const {
-  const MessagePtr slot = slot_message(record);
-  return slot != nullptr && is_commit_certificate(static_cast<const DecidedSlot&>(*slot).commits, config_) &&
-         gate.authenticate(slot, config_.self).good;
+bool PbftFactory::is_sound(const Message& message) const { return pbft::is_sound(message, config_); }
+
+bool PbftFactory::has_certificate(const Message& slot) const {
+  return is_commit_certificate(static_cast<const DecidedSlot&>(slot).commits, config_);
 }
 
 }  // namespace breakwater::pbft

@@ -1,7 +1,6 @@
 // Makes PBFT engines and reads their archive.
 #pragma once
 
-#include "crypto/authenticator.hpp"
 #include "pbft/engine.hpp"
 
 namespace breakwater::pbft {
@@ -14,8 +13,11 @@ class PbftFactory final : public EngineFactory {
   std::optional<Committed> read_archived(ByteView record) const override;
   MessagePtr slot_message(ByteView record) const override;
   std::shared_ptr<SlotAssembler> make_assembler() const override;
-  // Whether a record from another replica's archive holds a batch with its commit certificate.
-  bool proves(ByteView record, const GateAuthenticator& gate) const;
+  bool is_sound(const Message& message) const override;
+  bool has_certificate(const Message& slot) const override;
+
+  const Config& config() const { return config_; }
+  Signer& signer() const { return signer_; }
 
  private:
   Config config_;

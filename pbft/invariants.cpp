@@ -52,14 +52,14 @@ const char* Invariants::check(const Config& config, const State& now, const Log&
 
 const char* Invariants::check_log(const Config& config, const State& now, const Log& log) {
   promises_.erase(promises_.begin(), promises_.upper_bound(now.low_watermark));
-  auto place = promises_.begin();
+  auto position = promises_.begin();
   for (const auto& [n, slot] : log) {
     if (n <= now.low_watermark || n > now.low_watermark.plus(config.log_window))
       return "the log lies between the watermarks";
     if (const char* broken = broken_by_votes(config, now, slot)) return broken;
     if (const char* broken = broken_by_certificate(config, now, slot)) return broken;
-    if (place == promises_.end() || place->first != n) place = promises_.try_emplace(place, n);
-    if (const char* broken = (place++)->second.follow(slot)) return broken;
+    if (position == promises_.end() || position->first != n) position = promises_.try_emplace(position, n);
+    if (const char* broken = (position++)->second.follow(slot)) return broken;
   }
   return promises_.size() == log.size() ? nullptr : "only a stable checkpoint discards a slot";
 }

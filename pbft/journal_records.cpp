@@ -95,6 +95,12 @@ Bytes accepted_key(SequenceNumber n) { return slot_key(n, 'a').take(); }
 Bytes body_key(SequenceNumber n, const Digest& digest) { return slot_key(n, 'b').fixed(digest).take(); }
 Bytes prepared_key(SequenceNumber n) { return slot_key(n, 'c').take(); }
 
+SequenceNumber slot_of_key(ByteView key) {
+  Reader in(key);
+  const std::uint8_t kind = in.u8();
+  return SequenceNumber(kind == 's' || kind == 'k' ? in.ordered_u64() : 0);
+}
+
 Record record_of(const Entry& entry) {
   Writer out;
   Bytes key = std::visit([&](const auto& kind) { return put(out, kind); }, entry);

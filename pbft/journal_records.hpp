@@ -55,5 +55,7 @@ Bytes checkpoint_key(SequenceNumber n);
 Bytes accepted_key(SequenceNumber n);
 Bytes body_key(SequenceNumber n, const Digest& digest);
 Bytes prepared_key(SequenceNumber n);
+// Returns 0 for a key without a sequence number.
+SequenceNumber slot_of_key(ByteView key);
 
 }  // namespace breakwater::pbft::journal

@@ -39,7 +39,7 @@ class PrePrepare final : public StatementMessage {
   // For each request, whether its signature needs no check now; or empty. Only the receiver sets this, for itself.
   std::vector<bool> deferred_signatures;
   MessageKind kind() const override { return MessageKind::pre_prepare; }
-  std::optional<Step> step() const override { return Step{Step::Kind::proposal, sequence()}; }
+  std::optional<SlotPhase> phase() const override { return SlotPhase{SlotPhase::Kind::proposal, sequence()}; }
   void list_carried(std::vector<CarriedSignature>& out,
                     const Digest& cluster) const override;  // the client signatures: covered
   bool digests_match() const override { return batch == nullptr || batch->digest == digest(); }
@@ -61,7 +61,7 @@ class Commit final : public StatementMessage {
  public:
   using StatementMessage::StatementMessage;
   MessageKind kind() const override { return MessageKind::commit; }
-  std::optional<Step> step() const override { return Step{Step::Kind::last_vote, sequence()}; }
+  std::optional<SlotPhase> phase() const override { return SlotPhase{SlotPhase::Kind::last_vote, sequence()}; }
 };
 
 // Digest: the Merkle root over state and sessions after `sequence`. View 0.

@@ -12,14 +12,14 @@ bool votes_must_match_digest() { return !mutant(Mutant::match_ignores_digest); }
 }  // namespace
 
 void keep_vote(Slot::Votes& votes, const SignedStatement& vote) {
-  ReplicaId place(vote.statement.signer.id);
-  while (!counts_each_voter_once() && votes.contains(place)) place = ReplicaId(place.value + kMaxSigners);
-  votes[place] = vote;
+  ReplicaId voter(vote.statement.signer.id);
+  while (!counts_each_voter_once() && votes.contains(voter)) voter = ReplicaId(voter.value + kMaxSigners);
+  votes[voter] = vote;
 }
 
 std::vector<Certificate::Entry> matching(const Slot::Votes& votes, ViewNumber view, const Digest& digest) {
   std::vector<Certificate::Entry> entries;
-  for (const auto& [place, vote] : votes) {
+  for (const auto& [voter, vote] : votes) {
     if (vote.statement.view != view && votes_must_match_view()) continue;
     if (vote.statement.digest != digest && votes_must_match_digest()) continue;
     entries.push_back({ReplicaId(vote.statement.signer.id), vote.signature});

@@ -58,7 +58,7 @@ std::size_t PbftSlotAssembler::bytes_from(ReplicaId sender) const {
   return bytes;
 }
 
-std::vector<Held> PbftSlotAssembler::held() const {
+std::vector<ResourceUsage> PbftSlotAssembler::held() const {
   std::size_t bytes = 0;
   for (const ReplicaId id : config_.quorums.ids()) bytes = std::max(bytes, bytes_from(id));
   return {{"pushed slots", slots_.size(), kMaxPushedSlots}, {"bytes that one member pushed", bytes, kMaxBytesAhead}};

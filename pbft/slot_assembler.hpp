@@ -15,7 +15,7 @@ class PbftSlotAssembler final : public SlotAssembler {
   bool add(const Message& message) override;
   std::optional<Bytes> assemble(SequenceNumber n) const override;
   void forget_up_to(SequenceNumber n) override { slots_.erase(slots_.begin(), slots_.upper_bound(n)); }
-  std::vector<Held> held() const override;
+  std::vector<ResourceUsage> held() const override;
 
  private:
   struct Parts {

@@ -216,7 +216,7 @@ std::optional<OpenSlot> RaftEngine::open_slot() const {
   return open;
 }
 
-std::vector<Held> RaftEngine::held() const {
+std::vector<ResourceUsage> RaftEngine::held() const {
   return {{"entries", log_.size(), config_.log_window + config_.checkpoint_interval + max_uncommitted_entries(term_)},
           {"work of requests", requests_.work(), kMaxWaitingWork},
           {"reads", reads_.size() + new_reads_.size() + relayed_reads_.size(), kMaxWaitingReads},

@@ -45,7 +45,7 @@ class RaftEngine final : public Engine {
   bool step_read(Verified<MessagePtr> relayed) override;
   void submit(Verified<RequestPtr> request, bool is_read) override;
   void tick(AgreedTime wall_clock) override;
-  std::uint64_t wake_time() const override { return batcher_.wake_time(timing_); }
+  std::uint64_t wake_time_us() const override { return batcher_.wake_time_us(timing_); }
   void set_timing(const Timing& timing) override { timing_ = timing; }
   void persisted(const Persisted& transaction) override;
   void executed(const Committed& slot, const Execution& execution) override;
@@ -168,7 +168,7 @@ class RaftEngine final : public Engine {
   std::optional<RejectReason> refusal_of(const Message& message) const;
   void reject(RejectReason reason, const Message& message) { outbox_.reject(reason, message); }
   std::optional<OpenSlot> open_slot() const;
-  std::vector<Held> held() const;
+  std::vector<ResourceUsage> held() const;
   void dispatch(const MessagePtr& verified);
   void check_invariants();
   void persist_deferred();

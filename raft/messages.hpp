@@ -72,9 +72,9 @@ class AppendEntries final : public RaftMessage {
   std::vector<Entry> entries;
   SequenceNumber acknowledged;  // the receiver has told this leader, in this term, that it holds the log up to here
   MessageKind kind() const override { return MessageKind::append_entries; }
-  std::optional<Step> step() const override {
+  std::optional<SlotPhase> phase() const override {
     if (entries.empty()) return std::nullopt;
-    return Step{Step::Kind::proposal, SequenceNumber(previous_index.value + entries.size())};
+    return SlotPhase{SlotPhase::Kind::proposal, SequenceNumber(previous_index.value + entries.size())};
   }
 };
 
@@ -99,8 +99,8 @@ class AppendEntriesResult final : public RaftMessage {
   AgreedTime clock;               // what the sender's wall clock reads
   bool is_fetching = false;       // the sender is fetching the state of a snapshot
   MessageKind kind() const override { return MessageKind::append_entries_result; }
-  std::optional<Step> step() const override {
-    return success ? std::optional(Step{Step::Kind::last_vote, index}) : std::nullopt;
+  std::optional<SlotPhase> phase() const override {
+    return success ? std::optional(SlotPhase{SlotPhase::Kind::last_vote, index}) : std::nullopt;
   }
 };
 

@@ -79,8 +79,8 @@ void RaftEngine::fetched(SequenceNumber sequence, bool whole) {
   Install install{done.snapshot, {}};
   // Entries beyond the snapshot stay when they follow from it: this replica has promised them (dissertation, 5.1).
   const bool keeps = log_.term_at(sequence) == done.term;
-  const SequenceNumber gone_up_to = keeps ? sequence : log_.last();
-  for (SequenceNumber n = log_.base().next(); n <= gone_up_to; n = n.next()) {
+  const SequenceNumber last_dropped = keeps ? sequence : log_.last();
+  for (SequenceNumber n = log_.base().next(); n <= last_dropped; n = n.next()) {
     install.records.push_back({Table::journal, entry_key(n), std::nullopt});
   }
   install.records.push_back(base_record(sequence, done.term));

@@ -12,9 +12,6 @@ namespace breakwater {
 
 namespace {
 
-bool hashes_sessions() { return !mutant(Mutant::sessions_outside_digest); }
-bool has_one_budget_per_slot() { return !mutant(Mutant::work_per_request); }
-
 const Bytes kTimeKey = to_bytes("t");
 
 }  // namespace
@@ -35,7 +32,7 @@ struct Application::Execution {
     charge(applied.extra_work);
     results.blob(applied.result);
   }
-  Done finish() const { return {Results::decode(results.bytes()).value(), work}; }
+  Done finish() const { return {Results::from_encoded(results.bytes()), work}; }
 
   CommandContext context;
   SequenceNumber slot;
@@ -69,7 +66,7 @@ std::vector<Application::Answer> Application::apply(const Committed& slot) {
       continue;
     }
     CommandContext context = context_of(request->client);
-    if (context.role != ClientRole::operator_role && has_one_budget_per_slot()) {
+    if (context.role != ClientRole::operator_role && !mutant(Mutant::work_per_request)) {
       context.extra_work_left -= extra_work_[request->client];
     }
     const Done done = execute(*request, context, slot.sequence);
@@ -166,13 +163,13 @@ void Application::remember(const Request& request, const Results& results, Seque
 void Application::enter(const ChainEntry& chain_entry) {
   if (group_.end() && mutant(Mutant::sessions_end_too)) sessions_ = SessionTable();
   group_.enter(chain_entry);
-  rules_ = chain_entry.configuration.protocol.service;
-  rules_version_ = chain_entry.configuration.rules;
+  settings_ = chain_entry.configuration.protocol.service;
+  protocol_version_ = chain_entry.configuration.protocol_version;
 }
 
 CommandContext Application::context_of(ClientId id) const {
   const ClientEntry* client = group_.client(id);
-  return {id, client == nullptr ? ClientRole::writer : client->role, now_, kMaxExtraWork, rules_, rules_version_};
+  return {id, client == nullptr ? ClientRole::writer : client->role, now_, kMaxExtraWork, settings_, protocol_version_};
 }
 
 bool Application::only_reads(const Request& request) const {
@@ -239,7 +236,7 @@ void Application::refresh_tables() {
 void Application::refresh_tree() {
   refresh_tables();
   std::vector<Bytes> changed = sessions_.take_changed();
-  if (!hashes_sessions()) changed.clear();
+  if (mutant(Mutant::sessions_outside_digest)) changed.clear();
   for (Bytes& key : group_.take_changed()) changed.push_back(std::move(key));
   if (now_changed_) changed.push_back(kTimeKey);
   now_changed_ = false;
@@ -258,9 +255,9 @@ void Application::refresh(const std::vector<Bytes>& changed) {
 
 void Application::keep_unsaved(std::uint32_t bucket, Record leaf) {
   std::vector<Record>& unsaved = unsaved_[bucket];
-  const auto place = std::ranges::lower_bound(unsaved, leaf.key, {}, &Record::key);
-  if (place != unsaved.end() && place->key == leaf.key) *place = std::move(leaf);
-  else unsaved.insert(place, std::move(leaf));
+  const auto position = std::ranges::lower_bound(unsaved, leaf.key, {}, &Record::key);
+  if (position != unsaved.end() && position->key == leaf.key) *position = std::move(leaf);
+  else unsaved.insert(position, std::move(leaf));
 }
 
 Digest Application::root() {

@@ -7,7 +7,6 @@
 
 #include "breakwater/state_machine.hpp"
 #include "core/engine/ready.hpp"
-#include "core/reply.hpp"
 #include "core/sessions/sessions.hpp"
 #include "crypto/hash/merkle.hpp"
 #include "crypto/roster.hpp"
@@ -23,11 +22,11 @@ inline constexpr std::uint64_t kWorkBetweenHashes = 4096 * kWorkPerCommand;
 // thread; `machine` and `roster` must outlive it.
 class Application {
  public:
-  Application(StateMachine& machine, const Roster& roster, GroupRules rules)
+  Application(StateMachine& machine, const Roster& roster, ExecutionSettings execution)
       : machine_(machine),
         group_(roster),
-        rules_(rules.service),
-        rules_version_(rules.version),
+        settings_(execution.service),
+        protocol_version_(execution.version),
         unsaved_(StateTree::kBuckets) {}
 
   // The outcome of one request in a slot. If the request had executed before, `results` comes from the cache.
@@ -56,9 +55,9 @@ class Application {
 
   // See CallTable::usage().
   double call_table_usage(AgreedTime clock) const {
-    return std::max(calls_.usage(rules_, clock), machine_.tombstone_usage(rules_, clock));
+    return std::max(calls_.usage(settings_, clock), machine_.tombstone_usage(settings_, clock));
   }
-  std::uint64_t capacity_used_percent() const { return machine_.capacity_used_percent(rules_); }
+  std::uint64_t capacity_used_percent() const { return machine_.capacity_used_percent(settings_); }
 
   // True when no command of the request can change anything.
   bool only_reads(const Request& request) const;
@@ -74,7 +73,7 @@ class Application {
   };
   Done read(const Request& request) const;
 
-  // Later slots execute under this configuration's rules. No leaf changes.
+  // Later slots execute under this configuration's settings and protocol version. No leaf changes.
   void enter(const ChainEntry& chain_entry);
   const GroupState& group() const { return group_; }
   std::vector<ClientId> take_invalidated_clients() { return group_.take_invalidated_clients(); }
@@ -111,8 +110,8 @@ class Application {
 
   StateMachine& machine_;
   GroupState group_;
-  ServiceSettings rules_;
-  std::uint32_t rules_version_;
+  ServiceSettings settings_;
+  std::uint32_t protocol_version_;
   SessionTable sessions_;
   CallTable calls_;
   std::map<ClientId, std::uint64_t> extra_work_;

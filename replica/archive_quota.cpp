@@ -10,8 +10,6 @@ namespace breakwater {
 
 namespace {
 
-bool bounds_archive_in_bytes() { return !mutant(Mutant::archive_unbounded); }
-
 // This many slots are kept below the last saved checkpoint: twice the longest allowed log window. That checkpoint is at
 // most one log window ahead of the stable checkpoint, and a replica that is a log window behind the stable checkpoint
 // fetches the state. So no replica needs a slot that was dropped.
@@ -25,7 +23,7 @@ std::expected<std::vector<Record>, StoreError> ArchiveQuota::reclaim_space(std::
       std::ranges::count_if(records, [](const Record& r) { return r.table == Table::archive && r.value; }));
   if (added_ < kSlotsBetweenChecks) return oldest;
   const std::size_t to_erase = 2 * std::exchange(added_, 0);
-  if (!bounds_archive_in_bytes()) return oldest;
+  if (mutant(Mutant::archive_unbounded)) return oldest;
   if (store_.bytes_in(Table::archive) <= max_bytes_ && !store_.is_low_on_space()) return oldest;
   const std::expected<SequenceNumber, StoreError> checkpoint = checkpoint_of(store_);
   if (!checkpoint) return std::unexpected(checkpoint.error());

@@ -13,12 +13,12 @@ namespace {
 constexpr std::size_t kFingerprintBytes = 16;
 constexpr std::string_view kWindowsKey = "w";
 
-Applied turned_away(CallStatus status) { return {encode(CallResult{status})}; }
+Applied refusal(CallStatus status) { return {encode(CallResult{status})}; }
 
 std::uint64_t capacity_of(const CommandContext& context) { return context.settings.get(kIdempotencyTableBytes); }
 
-// Rules 5 keep a key for one window, whatever its deadline, and have no reserve.
-bool has_older_rules(const CommandContext& context) { return context.rules_version < kRulesOfRelease2; }
+// Protocol version 5 keeps a key for one window, whatever its deadline, and has no reserve.
+bool has_older_protocol(const CommandContext& context) { return context.protocol_version < kProtocolOfRelease2; }
 
 bool is_late(AgreedTime deadline, AgreedTime now) { return deadline != AgreedTime() && deadline < now; }
 
@@ -27,7 +27,7 @@ bool is_too_far(AgreedTime deadline, const CommandContext& context) {
 }
 
 AgreedTime expiry_for(AgreedTime deadline, const CommandContext& context) {
-  const AgreedTime from = has_older_rules(context) ? context.now : std::max(context.now, deadline);
+  const AgreedTime from = has_older_protocol(context) ? context.now : std::max(context.now, deadline);
   return from.plus(idempotency_window_us(context.settings));
 }
 
@@ -45,7 +45,7 @@ CallTable::Attempt::Attempt(const CallHeader& header, std::span<const ByteView> 
 
 void CallTable::begin_slot(AgreedTime before, const CommandContext& context) {
   bool has_dropped = records_.drop_expired_page(context.now);
-  if (has_older_rules(context)) return;
+  if (has_older_protocol(context)) return;
   // Expired records must not make usage() report a full table.
   while (has_dropped && records_.demand() >= capacity_of(context))
     has_dropped = records_.drop_expired_page(context.now);
@@ -59,18 +59,18 @@ std::optional<Applied> CallTable::admit(const Attempt& attempt, const StateMachi
     records_.drop_expired_page(context.now);
     const auto first = find(*attempt.key, context.now);
     if (first && !mutant(Mutant::call_forgotten)) return repeat(*first, attempt, context);
-    if (attempt.deadline != AgreedTime() && !has_older_rules(context)) {
-      if (is_too_far(attempt.deadline, context)) return turned_away(CallStatus::deadline_too_far);
-      if (windows_.may_have_forgotten(attempt.deadline, context.now)) return turned_away(CallStatus::too_old);
+    if (attempt.deadline != AgreedTime() && !has_older_protocol(context)) {
+      if (is_too_far(attempt.deadline, context)) return refusal(CallStatus::deadline_too_far);
+      if (windows_.may_have_forgotten(attempt.deadline, context.now)) return refusal(CallStatus::too_old);
     }
     if (!make_room(attempt, service, context) && !mutant(Mutant::full_table_forgets))
-      return turned_away(CallStatus::table_full);
+      return refusal(CallStatus::table_full);
   }
   if (!is_late(attempt.deadline, context.now) || mutant(Mutant::deadline_ignored)) return std::nullopt;
   // Another attempt may have a later deadline. It must not execute after this one was refused.
   if (attempt.key && !mutant(Mutant::refusal_forgotten))
     remember(attempt, context, encode(CallResult{CallStatus::deadline_passed}));
-  return turned_away(CallStatus::deadline_passed);
+  return refusal(CallStatus::deadline_passed);
 }
 
 // If both tables have the key, then repeat() has copied it from the reserve, with a later expiry.
@@ -81,30 +81,30 @@ std::optional<ExpiringTable::Entry> CallTable::find(const Digest& key, AgreedTim
 
 Applied CallTable::repeat(const ExpiringTable::Entry& first, const Attempt& attempt, const CommandContext& context) {
   if (!as_text(first.value).starts_with(as_text(attempt.fingerprint.view().first(kFingerprintBytes))))
-    return turned_away(CallStatus::key_reused);
+    return refusal(CallStatus::key_reused);
   // Long results cost work each time that they are repeated. So the answer to a request stays bounded.
   constexpr std::size_t kFreeBytes = 1024, kBytesPerUnit = 32;
   static_assert(kMaxResultBytes / kBytesPerUnit <= kMaxExtraWork);
   const ByteView result = first.value.subspan(kFingerprintBytes);
   const std::uint64_t work = (std::max(result.size(), kFreeBytes) - kFreeBytes) / kBytesPerUnit;
-  if (work > context.extra_work_left) return turned_away(CallStatus::busy);
+  if (work > context.extra_work_left) return refusal(CallStatus::busy);
   Applied answer{Bytes(result.begin(), result.end()), work};
-  if (attempt.deadline == AgreedTime() || has_older_rules(context)) return answer;
+  if (attempt.deadline == AgreedTime() || has_older_protocol(context)) return answer;
   // A stored refusal says nothing about an earlier deadline, whose record had already ended.
   if (windows_.may_have_forgotten(attempt.deadline, context.now) &&
-      answer.result == turned_away(CallStatus::deadline_passed).result)
-    return turned_away(CallStatus::too_old);
+      answer.result == refusal(CallStatus::deadline_passed).result)
+    return refusal(CallStatus::too_old);
 
   // This attempt may have a later deadline than the first. If a copy of it could outlive the record, then the record
   // must last longer, or the attempt is refused.
-  const bool outlives = attempt.deadline > first.expiry;
-  if (outlives && is_too_far(attempt.deadline, context)) return turned_away(CallStatus::deadline_too_far);
+  const bool outlives_record = attempt.deadline > first.expiry;
+  if (outlives_record && is_too_far(attempt.deadline, context)) return refusal(CallStatus::deadline_too_far);
   // Repeats must not push the end of a record ever further ahead.
   if (attempt.deadline > context.now.plus(2 * idempotency_window_us(context.settings))) return answer;
   const AgreedTime expiry = attempt.deadline.plus(idempotency_window_us(context.settings));
   if (expiry <= first.expiry) return answer;
   if (!records_.make_room(context.client, capacity_of(context), context.now))
-    return outlives ? turned_away(CallStatus::table_full) : answer;
+    return outlives_record ? refusal(CallStatus::table_full) : answer;
   records_.add(*attempt.key, Bytes(first.value.begin(), first.value.end()), expiry, context);
   return answer;
 }
@@ -112,7 +112,7 @@ Applied CallTable::repeat(const ExpiringTable::Entry& first, const Attempt& atte
 bool CallTable::make_room(const Attempt& attempt, const StateMachine& service, const CommandContext& context) {
   const std::uint64_t capacity = capacity_of(context);
   if (records_.make_room(context.client, capacity, context.now)) return true;
-  if (has_older_rules(context) || is_late(attempt.deadline, context.now)) return false;
+  if (has_older_protocol(context) || is_late(attempt.deadline, context.now)) return false;
   FollowUp least = FollowUp::finishes;
   for (const ByteView command : attempt.commands) {
     least = std::min(least, service.follow_up(command, context));

@@ -17,9 +17,7 @@ inline Bytes bucket_prefix(std::uint32_t bucket) {
 
 // `bucket` must be the bucket of `key`.
 inline Bytes stored_leaf_key(ByteView key, std::uint32_t bucket) {
-  Writer out;
-  out.reserve(kBucketPrefixBytes + key.size());
-  return out.u8(static_cast<std::uint8_t>(bucket >> 8)).u8(static_cast<std::uint8_t>(bucket)).raw(key).take();
+  return Writer().u8(static_cast<std::uint8_t>(bucket >> 8)).u8(static_cast<std::uint8_t>(bucket)).raw(key).take();
 }
 inline Bytes stored_leaf_key(ByteView key) { return stored_leaf_key(key, state_bucket(key)); }
 

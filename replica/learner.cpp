@@ -42,7 +42,7 @@ Learner::Learner(Parts parts, const Recovered& recovered)
 }
 
 std::expected<MessagePtr, RejectReason> Learner::admit(MessagePtr message, std::optional<ReplicaId> from) const {
-  const std::optional<Step> pushed = subscribes() ? message->step() : std::nullopt;
+  const std::optional<SlotPhase> pushed = subscribes() ? message->phase() : std::nullopt;
   if (!pushed && message->kind() != MessageKind::catch_up_response)
     return std::unexpected(RejectReason::unexpected_message);
   if (!sources_.contains(message->sender())) return std::unexpected(RejectReason::unknown_sender);
@@ -69,8 +69,8 @@ bool Learner::step(Verified<MessagePtr> verified) {
 bool Learner::on_response(ReplicaId from, const CatchUpResponse& m) {
   Source& source = sources_.at(from);
   if (!source.has_left) source.executed = m.executed;
-  if (parts_.fingerprint && m.fingerprint && m.fingerprint->slot <= executed_)
-    source.contradicts = m.fingerprint->contradicts(parts_.fingerprint(m.fingerprint->slot));
+  if (parts_.history_digest && m.history_digest && m.history_digest->slot <= executed_)
+    source.contradicts = m.history_digest->contradicts(parts_.history_digest(m.history_digest->slot));
   if (source.contradicts) {
     source.heard.reset();
     return pull_.answered(from, m.number);
@@ -187,8 +187,8 @@ void Learner::tick(AgreedTime) {
   ++ticks_;
   pull_.tick();
   const bool is_behind = taken() < group_executed();
-  const bool waits_in_vain = parts_.max_lag == kNever ? are_slots_gone() : !pull_.is_waiting();
-  stuck_ticks_ = is_behind ? stuck_ticks_ + (waits_in_vain ? 1 : 0) : 0;
+  const bool is_stalled = parts_.max_lag == kNever ? are_slots_gone() : !pull_.is_waiting();
+  stuck_ticks_ = is_behind ? stuck_ticks_ + (is_stalled ? 1 : 0) : 0;
   if (wants_slots() && ticks_ >= next_request_at_) ask_for_slots();
   // Polls take bandwidth from a learner that is catching up.
   const std::uint64_t pause = is_behind && !needs_checkpoint() ? 3 * Pull::kPollTicks : Pull::kPollTicks;

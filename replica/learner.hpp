@@ -35,8 +35,8 @@ class Learner final : public Engine {
     bool joins_latest;  // it will vote in the latest configuration, so it must not execute that configuration's slots
     std::uint64_t max_lag;          // in slots; beyond this it takes a checkpoint, and doubles the limit
     bool wants_every_slot = false;  // a reader: it takes slots however slowly they come
-    // A reader's own fingerprints. With these, it ignores the members whose history differs from its own.
-    std::function<Fingerprint(SequenceNumber)> fingerprint = {};
+    // A reader's own history digests. With these, it ignores the members whose history differs from its own.
+    std::function<HistoryDigest(SequenceNumber)> history_digest = {};
   };
   Learner(Parts parts, const Recovered& recovered);
 
@@ -69,7 +69,7 @@ class Learner final : public Engine {
     SequenceNumber executed;
     std::optional<std::uint64_t> heard;  // the tick
     bool leads = false;
-    bool contradicts = false;          // its last fingerprint differed from this reader's
+    bool contradicts = false;          // its last history digest differed from this reader's
     bool lacks_next_slot = false;      // it is ahead, and has answered without the next slot
     bool has_left = false;             // it is outside the latest fault budget, so it is never part of a weak quorum
     std::deque<Snapshot> checkpoints;  // the last few that it named

@@ -37,13 +37,12 @@ std::expected<void, StoreError> Replica::create_engine() {
   if (!engine) return std::unexpected(StoreError{fmt::format("{}: {}", parts_->store.where(), engine.error())});
   engine_ = parts_->decorate ? parts_->decorate(std::move(*engine)) : std::move(*engine);
   if (group().end()) engine_->end_at(executed_);
-  if (steps_) steps_->on_start(*parts_->chain_entry, parts_->store.head().transactions, executed_);
+  for (ReplicaObserver* const observer : observers_) report_start(*observer);
   return {};
 }
 
-void Replica::observe_steps(std::unique_ptr<StepObserver> observer) {
-  steps_ = std::move(observer);
-  steps_->on_start(*parts_->chain_entry, parts_->store.head().transactions, executed_);
+void Replica::report_start(ReplicaObserver& observer) const {
+  if (parts_->chain_entry) observer.on_start(*parts_->chain_entry, parts_->store.head().transactions, executed_);
 }
 
 // Loads the leaves of the last checkpoint, then applies every later archived slot in order.
@@ -60,7 +59,7 @@ std::expected<void, StoreError> Replica::restore() {
       return std::unexpected(StoreError{fmt::format("{}: the leaves of checkpoint {} do not hash to its root",
                                                     parts_->store.where(), executed_.value)});
     }
-    fingerprints_.add_checkpoint(executed_, loaded);
+    history_digests_.add_checkpoint(executed_, loaded);
     if (auto held = transfer_.hold(executed_, application_.nodes()); !held) return held;
   }
   std::optional<StoreError> damage;
@@ -73,10 +72,10 @@ std::expected<void, StoreError> Replica::restore() {
         }
         if (slot->sequence != executed_.next()) return false;  // no slot after a gap was delivered
         const std::vector<Application::Answer> answers = application_.apply(*slot);
-        if (parts_->on_replay) parts_->on_replay(*slot, answers);
+        notify(&ReplicaObserver::on_replay, *slot, answers);
         executed_ = slot->sequence;
-        fingerprints_.add_slot(*slot);
-        if (slot->checkpoint_due) fingerprints_.add_checkpoint(executed_, application_.root());
+        history_digests_.add_slot(*slot);
+        if (slot->checkpoint_due) history_digests_.add_checkpoint(executed_, application_.root());
         record_group_changes(false);
         return true;
       });

@@ -14,17 +14,7 @@ namespace breakwater {
 
 namespace {
 
-bool executes_in_order() { return !mutant(Mutant::out_of_order); }
-bool keeps_order_of_batch() { return !mutant(Mutant::unordered_apply); }
-bool keeps_past_history() { return !mutant(Mutant::install_erases); }
-
 constexpr std::size_t kProofsKept = 512;
-
-// Returns null for any other message.
-const TransferMessage* as_transfer(const Message& message) {
-  const bool is_one = message.kind() == MessageKind::state_request || message.kind() == MessageKind::state_answer;
-  return is_one ? static_cast<const TransferMessage*>(&message) : nullptr;
-}
 
 std::vector<ReplicaId> donors_in(const Roster& roster) {
   const std::set<ReplicaId> ids = roster.replica_ids();
@@ -45,11 +35,12 @@ Committed shuffled(const Committed& slot, ReplicaId self) {
 
 Replica::Replica(const ReplicaParts& parts)
     : parts_(parts),
-      application_(parts.machine, parts.roster, parts.rules),
+      application_(parts.machine, parts.roster, parts.execution),
       transfer_(parts.self, donors_in(parts.roster), parts.store, parts.message_sender),
       archive_quota_(std::in_place, parts.store, parts.archive_bytes) {
   if (parts.chain_entry != nullptr) application_.enter(*parts.chain_entry);
   if (parts.donors) transfer_.change_donors(*parts.donors);
+  if (parts.observer != nullptr) observers_.push_back(parts.observer);
 }
 
 std::optional<RejectReason> Replica::admit(const RequestHead& request) const {
@@ -65,9 +56,9 @@ std::optional<RejectReason> Replica::admit(const RequestHead& request) const {
 
 // Every batch contains correctly signed old requests. A peer must not be able to fill the queue by relaying them again.
 std::expected<MessagePtr, RejectReason> Replica::admit(MessagePtr message, std::optional<ReplicaId> from) const {
-  if (!from || !on_arrival) return screen(std::move(message), from);
   auto admitted = screen(message, from);
-  on_arrival(*from, *message, admitted ? std::nullopt : std::optional(admitted.error()));
+  const std::optional<RejectReason> refusal = admitted ? std::nullopt : std::optional(admitted.error());
+  if (from) notify(&ReplicaObserver::on_arrival, *from, *message, refusal);
   return admitted;
 }
 
@@ -75,9 +66,9 @@ std::expected<MessagePtr, RejectReason> Replica::screen(MessagePtr message, std:
   if (is_paused()) return std::unexpected(RejectReason::full_disk);
   if (const auto refusal = refusal_of_relay(*message)) return std::unexpected(*refusal);
   if (message->kind() == MessageKind::catch_up_request) return message;
-  const TransferMessage* const part = as_transfer(*message);
-  if (part == nullptr) return engine_->admit(std::move(message), from);
-  if (const std::optional<RejectReason> reason = transfer_.admit(*part)) return std::unexpected(*reason);
+  if (message->kind() != MessageKind::state_request && message->kind() != MessageKind::state_answer)
+    return engine_->admit(std::move(message), from);
+  if (const auto reason = transfer_.admit(*message)) return std::unexpected(*reason);
   return message;
 }
 
@@ -85,8 +76,8 @@ bool Replica::add_request_auth(ClientId client, KeyVersion key, const RequestAut
   const ClientEntry* const entry = is_paused() ? nullptr : group().client(client);
   if (entry == nullptr) return false;
   // An operator's signature is always checked at once. So its authenticator is counted, but matches no request.
-  const bool vouches = entry->role != ClientRole::operator_role || mutant(Mutant::operator_deferred);
-  return engine_->add_request_auth(client, key, vouches ? request_auth : RequestAuth{request_auth.number, {}});
+  const bool may_defer = entry->role != ClientRole::operator_role || mutant(Mutant::operator_deferred);
+  return engine_->add_request_auth(client, key, may_defer ? request_auth : RequestAuth{request_auth.number, {}});
 }
 
 void Replica::verify_deferred(const GateAuthenticator& gate) {
@@ -94,7 +85,7 @@ void Replica::verify_deferred(const GateAuthenticator& gate) {
   if (message == nullptr) return;
   Authenticated verdict = gate.authenticate(message, message->sender());
   if (verdict.good) return;
-  if (on_deferred_verification_failed) on_deferred_verification_failed(*message);
+  notify(&ReplicaObserver::on_deferred_verification_failed, *message);
   step(std::move(verdict));
 }
 
@@ -110,7 +101,7 @@ bool Replica::step(Authenticated message) {
   if (message.dropped) count_rejected(*message.dropped);
   else if (is_paused()) count_rejected(RejectReason::full_disk);
   if (is_paused()) return false;
-  if (on_refusal && message.dropped_message) on_refusal(*message.dropped_message, *message.dropped);
+  if (message.dropped_message) notify(&ReplicaObserver::on_refusal, *message.dropped_message, *message.dropped);
   if (message.fault) engine_->on_fault(std::move(*message.fault));
   return message.good && step(std::move(*message.good));
 }
@@ -122,17 +113,16 @@ bool Replica::step(Verified<MessagePtr> verified) {
     count_rejected(*refusal);
     return false;
   }
-  if (message->kind() == MessageKind::state_request || message->kind() == MessageKind::catch_up_request) {
+  if (message->kind() == MessageKind::state_request || message->kind() == MessageKind::catch_up_request)
     return answer_peer(*message);
-  } else if (const TransferMessage* const part = as_transfer(*message)) {
-    refusal = transfer_.step(*part);
-  } else {
-    const RequestPtr relayed = message->relayed_client_request();
-    return relayed && may_be_read(*relayed) ? engine_->step_read(std::move(verified))
-                                            : engine_->step(std::move(verified));
+  if (message->kind() == MessageKind::state_answer) {
+    refusal = transfer_.step(static_cast<const StateAnswer&>(*message));
+    if (refusal) count_rejected(*refusal);
+    return !refusal;
   }
-  if (refusal) count_rejected(*refusal);
-  return !refusal;
+  const RequestPtr relayed = message->relayed_client_request();
+  return relayed && may_be_read(*relayed) ? engine_->step_read(std::move(verified))
+                                          : engine_->step(std::move(verified));
 }
 
 void Replica::tick(AgreedTime wall_clock) {
@@ -287,27 +277,26 @@ EngineStatus Replica::status(Detail detail) const {
   return status;
 }
 
+std::unexpected<PersistError> Replica::fail(const StoreError& error) {
+  failure_ = error;
+  return std::unexpected(PersistError::failed);
+}
+
 std::expected<SequenceNumber, PersistError> Replica::persist(std::span<const Record> records) {
   const auto expired = archive_quota_->reclaim_space(records);
-  if (!expired) {
-    failure_ = expired.error();
-    return std::unexpected(PersistError::failed);
-  }
+  if (!expired) return fail(expired.error());
   if (!expired->empty()) archive_start_ = sequence_of_key(expired->back().key)->next();
   std::ranges::copy(*expired, std::back_inserter(with_next_transaction_));
   std::ranges::transform(records, std::back_inserter(with_next_transaction_), sealed);
   parts_->message_sender.flush();  // messages that are ready must not wait for the disk
-  if (steps_) steps_->on_write(records, parts_->store.head().transactions + 1);
+  notify(&ReplicaObserver::on_write, records, parts_->store.head().transactions + 1);
   const std::expected<void, StoreError> done = parts_->store.commit_sealed(with_next_transaction_);
   if (!done && done.error().no_space) {
     out_of_space_ = done.error();  // the same records are retried, and counted only once
     return std::unexpected(PersistError::no_space);
   }
-  if (!done) {
-    failure_ = done.error();
-    return std::unexpected(PersistError::failed);
-  }
-  if (steps_) steps_->on_durable();
+  if (!done) return fail(done.error());
+  notify(&ReplicaObserver::on_durable);
   out_of_space_.reset();
   ++counters_.transactions;
   counters_.records += with_next_transaction_.size();
@@ -317,29 +306,27 @@ std::expected<SequenceNumber, PersistError> Replica::persist(std::span<const Rec
   const auto held = transfer_.hold(unsaved_checkpoint_->sequence, unsaved_checkpoint_->nodes);
   unsaved_checkpoint_.reset();
   if (held) return archive_start_;
-  failure_ = held.error();
-  return std::unexpected(PersistError::failed);
+  return fail(held.error());
 }
 
 void Replica::send(const Outbound& outbound) {
   ++counters_.messages_sent;
-  if (steps_) steps_->on_send(*outbound.message);
+  notify(&ReplicaObserver::on_send, *outbound.message);
   parts_->message_sender.send(outbound.to, outbound.message);
   if (!outbound.to) push_to_subscribers(outbound.message);
 }
 
 Execution Replica::execute(const Committed& slot) {
-  BW_ASSERT(slot.sequence == executed_.next() || !executes_in_order());
-  if (steps_) steps_->on_execute(slot);
+  BW_ASSERT(slot.sequence == executed_.next() || mutant(Mutant::out_of_order));
   parts_->message_sender.flush();  // votes must not wait while the slot executes
   const std::vector<Application::Answer> answers =
-      keeps_order_of_batch() ? application_.apply(slot) : application_.apply(shuffled(slot, parts_->self));
+      mutant(Mutant::unordered_apply) ? application_.apply(shuffled(slot, parts_->self)) : application_.apply(slot);
   executed_ = slot.sequence;
-  fingerprints_.add_slot(slot);
+  history_digests_.add_slot(slot);
   ++counters_.slots;
   counters_.requests += answers.size();
   for (const Application::Answer& a : answers) counters_.commands += a.results.size();
-  if (on_execute) on_execute(slot, answers);
+  notify(&ReplicaObserver::on_execute, slot, answers);
   reply_to(answers, slot.sequence);
   Execution execution;
   execution.extra_work = application_.extra_work();
@@ -367,7 +354,7 @@ Execution Replica::execute(const Committed& slot) {
 Digest Replica::checkpoint(SequenceNumber sequence) {
   std::ranges::move(application_.take_unsaved(), std::back_inserter(with_next_transaction_));
   const Digest root = application_.root();
-  fingerprints_.add_checkpoint(sequence, root);
+  history_digests_.add_checkpoint(sequence, root);
   const Bytes bytes(root.bytes.begin(), root.bytes.end());
   with_next_transaction_.push_back(sealed({Table::roots, sequence_key(sequence), bytes}));
   with_next_transaction_.push_back(sealed(checkpoint_record(sequence)));
@@ -387,19 +374,19 @@ void Replica::reply_to(const std::vector<Application::Answer>& answers, Sequence
 }
 
 void Replica::sign_results(const std::vector<Application::Answer>& answers, SequenceNumber sequence) {
-  std::map<std::pair<ClientId, RequestNumber>, std::uint32_t> place;
+  std::map<std::pair<ClientId, RequestNumber>, std::uint32_t> leaf_index;
   std::vector<Digest> leaves;
   leaves.reserve(answers.size());
   for (const Application::Answer& a : answers) {
     if (a.verdict != SessionVerdict::fresh) continue;
-    place[{a.request->client, a.request->number}] = static_cast<std::uint32_t>(leaves.size());
+    leaf_index[{a.request->client, a.request->number}] = static_cast<std::uint32_t>(leaves.size());
     leaves.push_back(result_leaf(a.request->client, a.request->number, a.request->digest, a.results));
   }
   if (leaves.empty()) return;
   MerkleTree results(leaves);
   const Signature signature = parts_->signer->sign(
       reply_statement(parts_->roster.cluster(), parts_->signer->identity(), sequence, results.root()));
-  proofs_.emplace(sequence, SlotProof{std::move(results), std::move(place), signature});
+  proofs_.emplace(sequence, SlotProof{std::move(results), std::move(leaf_index), signature});
   if (proofs_.size() > kProofsKept) proofs_.erase(proofs_.begin());
 }
 
@@ -416,7 +403,7 @@ void Replica::answer(const Application::Answer& a, ViewNumber view) {
   const auto proof = proofs_.find(a.sequence);
   if (reply.status == ReplyStatus::executed && proof != proofs_.end()) {
     const SlotProof& signed_slot = proof->second;
-    MerklePath path = signed_slot.results.path(signed_slot.place.at({reply.client, reply.number}));
+    MerklePath path = signed_slot.results.path(signed_slot.leaf_index.at({reply.client, reply.number}));
     reply.signed_reply = true;
     reply.root = signed_slot.results.root();
     reply.signature = signed_slot.signature;
@@ -431,7 +418,7 @@ void Replica::answer(const Application::Answer& a, ViewNumber view) {
 void Replica::answer(const RequestPtr& read) {
   if (!application_.only_reads(*read)) return count_rejected(RejectReason::bad_structure);  // a leader has lied
   const Application::Done done = application_.read(*read);
-  if (on_read) on_read(*read, done);
+  notify(&ReplicaObserver::on_read, *read, done);
   answer({read, SessionVerdict::fresh, executed_, done.results}, engine_->status().view);
 }
 
@@ -461,7 +448,8 @@ std::expected<void, StoreError> Replica::supersede_history(const Install& instal
     records.push_back({table, Bytes(key.begin(), key.end()), std::nullopt});
   };
   const auto is_kept = [&](ByteView key) {
-    return install.keeps_slots_from && sequence_of_key(key) >= install.keeps_slots_from && keeps_past_history();
+    return install.keeps_slots_from && sequence_of_key(key) >= install.keeps_slots_from &&
+           !mutant(Mutant::install_erases);
   };
   // Do not read the slots that stay. They may be gigabytes, and meanwhile the group would get a window ahead again.
   const auto expired = parts_->store.scan_keys(Table::archive, [&](ByteView key) {
@@ -514,16 +502,13 @@ std::expected<bool, PersistError> Replica::install(const Install& install) {
   if (!leaves) read = std::unexpected(leaves.error());
   if (read) read = supersede_history(install, records);
   if (const ChainEntry* const chain_entry = parts_->chain_entry;
-      read && install.keeps_slots_from && chain_entry != nullptr && !chain_entry->configuration.kind().signs) {
+      read && install.keeps_slots_from && chain_entry != nullptr && !chain_entry->configuration.descriptor().signs) {
     auto abandoned =
         abandon_state(parts_->store, {chain_entry->name, executed_, state_digest()}, *install.keeps_slots_from);
     if (abandoned) records.push_back(std::move(*abandoned));
     else read = std::unexpected(abandoned.error());
   }
-  if (!read) {
-    failure_ = read.error();
-    return std::unexpected(PersistError::failed);
-  }
+  if (!read) return fail(read.error());
   std::ranges::move(**leaves, std::back_inserter(records));
   records.push_back(
       {Table::roots, sequence_key(snapshot.sequence), Bytes(snapshot.root.bytes.begin(), snapshot.root.bytes.end())});
@@ -531,7 +516,7 @@ std::expected<bool, PersistError> Replica::install(const Install& install) {
   if (!snapshot.slot.empty()) records.push_back({Table::archive, sequence_key(snapshot.sequence), snapshot.slot});
   with_next_transaction_.clear();  // these records belong to an earlier checkpoint
   unsaved_checkpoint_.reset();
-  if (steps_) steps_->on_install(snapshot.sequence);
+  notify(&ReplicaObserver::before_install, snapshot.sequence);
   if (const auto done = persist(records); !done) return std::unexpected(done.error());
   transfer_.installed();
   return reload(snapshot);
@@ -546,28 +531,25 @@ std::expected<bool, PersistError> Replica::reload(const Snapshot& snapshot) {
                                                     parts_->store.where(), snapshot.sequence.value)});
   }
   if (loaded) loaded = transfer_.hold(snapshot.sequence, application_.nodes());
-  if (!loaded) {
-    failure_ = loaded.error();
-    return std::unexpected(PersistError::failed);
-  }
+  if (!loaded) return fail(loaded.error());
   executed_ = snapshot.sequence;
-  fingerprints_ = {};
-  fingerprints_.add_checkpoint(executed_, snapshot.root);
+  history_digests_ = {};
+  history_digests_.add_checkpoint(executed_, snapshot.root);
   proofs_.clear();
   at_readiness_check_.reset();
   if (group().end()) engine_->end_at(executed_);
-  if (on_install) on_install(executed_);
+  notify(&ReplicaObserver::on_install, executed_);
   return true;
 }
 
 void Replica::found(const EvidenceFound& evidence) {
   ++counters_.evidence;
-  if (on_evidence) on_evidence(evidence);
+  notify(&ReplicaObserver::on_evidence, evidence);
 }
 
 void Replica::rejected(const Rejected& r) {
   count_rejected(r.reason);
-  if (on_refusal && r.input) on_refusal(*r.input, r.reason);
+  if (r.input) notify(&ReplicaObserver::on_refusal, *r.input, r.reason);
 }
 
 }  // namespace breakwater

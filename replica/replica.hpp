@@ -16,7 +16,7 @@
 #include "replica/application.hpp"
 #include "replica/archive_quota.hpp"
 #include "replica/reconfig/messages.hpp"
-#include "replica/step_observer.hpp"
+#include "replica/replica_observer.hpp"
 #include "replica/transfer/state_transfer.hpp"
 #include "store/store.hpp"
 
@@ -45,12 +45,11 @@ struct ReplicaParts {
   const Roster& roster;
   MessageSender& message_sender;
   EngineFactory& factory;
-  GroupRules rules = {};
+  ExecutionSettings execution = {};
   // Fault injection: a decorator around the engine; empty for a correct replica.
   std::function<std::unique_ptr<Engine>(std::unique_ptr<Engine>)> decorate = {};
-  // For observers: called for each archived slot that is replayed at startup.
-  std::function<void(const Committed&, const std::vector<Application::Answer>&)> on_replay = {};
-  std::uint64_t archive_bytes = 0;  // the disk space limit for decided slots; 0 limits only their number
+  ReplicaObserver* observer = nullptr;  // the first observer, which also sees the recovery; enter() ignores it
+  std::uint64_t archive_bytes = 0;      // the disk space limit for decided slots; 0 limits only their number
   // These three come from a Reconfigurator. Without a configuration, the group cannot change.
   const ChainEntry* chain_entry = nullptr;
   const Chain* chain = nullptr;                       // that holds it
@@ -95,7 +94,7 @@ class Replica final : private EffectHandler {
   void verify_deferred(const GateAuthenticator& gate);
   void tick(AgreedTime wall_clock);
   void set_timing(const Timing& timing) { engine_->set_timing(timing); }
-  std::uint64_t wake_time() const { return engine_->wake_time(); }
+  std::uint64_t wake_time_us() const { return engine_->wake_time_us(); }
   // Counts a rejection at the gate together with the engine's rejections.
   void count_rejected(RejectReason reason) { ++counters_.rejected[static_cast<std::size_t>(reason)]; }
 
@@ -122,42 +121,25 @@ class Replica final : private EffectHandler {
   EngineStatus status(Detail detail = Detail::brief) const;
   Digest state_digest() { return application_.root(); }
   SequenceNumber executed() const { return executed_; }
-  AgreedTime agreed_time() const { return application_.now(); }
+  const Application& application() const { return application_; }
   // As much of it as this replica knows. For an old slot it reads the archive, and adds the bytes to `cost`.
-  Fingerprint fingerprint(SequenceNumber slot, std::size_t* cost = nullptr);
+  HistoryDigest history_digest(SequenceNumber slot, std::size_t* cost = nullptr);
   std::uint64_t fetched_bytes() const { return transfer_.fetched_bytes(); }  // of state, in all
   // How far agreed time is ahead of this replica's clock. No hold or lease ends until the clock has caught up.
   std::uint64_t time_ahead_us() const {
     const std::uint64_t agreed = application_.now().value;
     return wall_clock_.value == 0 || agreed < wall_clock_.value ? 0 : agreed - wall_clock_.value;
   }
-  double call_table_usage(AgreedTime clock) const { return application_.call_table_usage(clock); }
-  std::uint64_t capacity_used_percent() const { return application_.capacity_used_percent(); }
-  // See SessionTable::last_position().
-  std::uint64_t last_position(ClientId client, SessionId session) const {
-    return application_.last_position(client, session);
-  }
   const ReplicaCounters& counters() const { return counters_; }
-  // From now on, `observer` sees every step. The caller guarantees that the replica has a configuration.
-  void observe_steps(std::unique_ptr<StepObserver> observer);
-  // For traces. admit() calls the first with its verdict, if it knows the channel. The second is called when the
-  // authenticator or the engine rejects a message that was admitted.
-  std::function<void(ReplicaId from, const Message&, std::optional<RejectReason>)> on_arrival;
-  std::function<void(const Message&, RejectReason)> on_refusal;
-  // Called with each new piece of evidence, for the log.
-  std::function<void(const EvidenceFound&)> on_evidence;
-  // Called with a proposal in which verify_deferred() has found a bad signature, for the log.
-  std::function<void(const Message&)> on_deferred_verification_failed;
-  // Called with each slot that was executed, for observers.
-  std::function<void(const Committed&, const std::vector<Application::Answer>&)> on_execute;
-
-  // Called with each read that was answered without a slot, for observers.
-  std::function<void(const Request&, const Application::Done&)> on_read;
-  // Called with the snapshot's slot when a snapshot has replaced the state.
-  std::function<void(SequenceNumber)> on_install;
+  // Observers are called in the order in which they were added. `observer` must live until the last call of a method.
+  void add_observer(ReplicaObserver& observer) { report_start(*observers_.emplace_back(&observer)); }
 
  private:
   explicit Replica(const ReplicaParts& parts);
+  void notify(auto event, const auto&... arguments) const {
+    for (ReplicaObserver* const observer : observers_) (observer->*event)(arguments...);
+  }
+  void report_start(ReplicaObserver& observer) const;
   std::expected<MessagePtr, RejectReason> screen(MessagePtr message, std::optional<ReplicaId> from) const;
   bool step(Verified<MessagePtr> message);
   std::expected<void, StoreError> restore();
@@ -168,6 +150,7 @@ class Replica final : private EffectHandler {
   std::optional<RejectReason> refusal_of_relay(const Message& message) const;
   void run_transfer();
   void perform();
+  std::unexpected<PersistError> fail(const StoreError& error);
   bool answer_peer(const Message& request);
   std::size_t answer_learner(ReplicaId learner, const CatchUpRequest& question, bool with_data);
   void push_to_subscribers(const MessagePtr& message);
@@ -198,7 +181,7 @@ class Replica final : private EffectHandler {
   // The signed results of a recent slot. With these, the reply to a retry can also be part of a receipt.
   struct SlotProof {
     MerkleTree results;
-    std::map<std::pair<ClientId, RequestNumber>, std::uint32_t> place;  // the index of each request's leaf
+    std::map<std::pair<ClientId, RequestNumber>, std::uint32_t> leaf_index;  // the index of each request's leaf
     Signature signature;
   };
 
@@ -211,7 +194,7 @@ class Replica final : private EffectHandler {
   std::uint64_t ticks_since_retry_ = 0;
   AgreedTime wall_clock_;  // at the last tick
   SequenceNumber executed_;
-  RecentFingerprints fingerprints_;
+  RecentHistoryDigests history_digests_;
   StateTransfer transfer_;
   DonorQuota quota_;                                 // for state, and for learners
   std::map<ReplicaId, SequenceNumber> subscribers_;  // learners, with the last slot that each has
@@ -230,7 +213,7 @@ class Replica final : private EffectHandler {
   MessagePtr to_verify_;          // for the next verify_deferred()
   std::optional<StoreError> failure_;
   ReplicaCounters counters_;
-  std::unique_ptr<StepObserver> steps_;  // usually null
+  std::vector<ReplicaObserver*> observers_;
 };
 
 }  // namespace breakwater

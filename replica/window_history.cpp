@@ -4,7 +4,7 @@
 
 namespace breakwater {
 
-// Older rules kept nothing after a deadline, so they count as a window of zero.
+// Older protocol versions kept nothing after a deadline, so they count as a window of zero.
 bool WindowHistory::note(std::uint64_t window_us, AgreedTime before, AgreedTime now) {
   if (window_us == window_us_) return false;
   if (before == AgreedTime()) first_slot_ = now;

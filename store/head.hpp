@@ -27,8 +27,6 @@ class TableDigest {
 };
 
 // records u64, sum 2 u64.
-void encode(Writer& out, const TableDigest& digest);
-TableDigest decode_table_digest(Reader& in);
 
 // Every transaction writes the head under head_key() in Table::meta. The digest of that table leaves the head out.
 struct StoreHead {

@@ -8,6 +8,11 @@
 
 namespace breakwater {
 
+// The files in a store's directory. A new data file gets its name only when it is complete.
+inline constexpr const char *kDataFile = "data.mdb", *kFreshDataFile = "data.mdb.fresh";
+inline constexpr const char *kLockFile = "lock.mdb", *kWalFile = "wal";
+inline constexpr std::array kStoreFiles{kWalFile, kDataFile};  // those that hold its records
+
 // Increase this when a record changes, and also when stored slots would execute differently.
 inline constexpr std::uint32_t kStoreFormat = 10;
 std::string_view name_of(Table table);

@@ -8,10 +8,6 @@ void MemoryDisk::visit_rows(const Rows& rows, ByteView from, const RecordVisitor
   }
 }
 
-MemoryDisk::MemoryDisk() {
-  for (std::shared_ptr<Rows>& table : tables_) table = std::make_shared<Rows>();
-}
-
 MemoryDisk::Rows& MemoryDisk::rows(Table table) {
   std::shared_ptr<Rows>& rows = tables_[static_cast<std::size_t>(table)];
   if (rows.use_count() > 1) rows = std::make_shared<Rows>(*rows);

@@ -11,7 +11,7 @@ namespace breakwater {
 // Survives a simulated restart: keep the object, drop the replica. One thread.
 class MemoryDisk final : public Disk {
  public:
-  MemoryDisk();
+  MemoryDisk() { wipe(); }
 
   std::expected<void, StoreError> commit(std::span<const Record> records) override;
   bool may_have_space() override { return !full_; }

@@ -12,8 +12,8 @@ namespace breakwater {
 
 namespace {
 
-constexpr std::size_t kMaxRuleBytes = 256;
-const Bytes kIdentityKey = to_bytes("identity");  // format u32, cluster 32, replica u32, service, rules: name, value
+constexpr std::size_t kMaxSettingBytes = 256;
+const Bytes kIdentityKey = to_bytes("identity");  // format u32, cluster 32, replica u32, service, settings by name
 const Bytes kBlankKey = to_bytes("blank");        // replica u32; a store has this key until it has an identity
 
 StoreError damaged(const std::string& where, Table table, ByteView key) {
@@ -43,10 +43,10 @@ void put_in_order(std::vector<Record>& records) {
   for (Record& record : records) tables[static_cast<std::size_t>(record.table)].push_back(&record);
   std::vector<Record> ordered;
   ordered.reserve(records.size() + 1);  // and the head
-  const auto place = [](const Record* record) { return std::pair(as_text(record->key), record); };
+  const auto sort_key = [](const Record* record) { return std::pair(as_text(record->key), record); };
   for (auto& table : tables) {
     // Most records are the leaves of a checkpoint, and those are already sorted.
-    if (!std::ranges::is_sorted(table, {}, place)) std::ranges::sort(table, {}, place);
+    if (!std::ranges::is_sorted(table, {}, sort_key)) std::ranges::sort(table, {}, sort_key);
     for (std::size_t i = 0; i < table.size(); ++i) {
       if (i + 1 == table.size() || table[i]->key != table[i + 1]->key) ordered.push_back(std::move(*table[i]));
     }
@@ -58,15 +58,15 @@ std::string describe(const StoreIdentity& identity) {
   return fmt::format("replica {} of cluster {}", identity.replica.value, to_hex(identity.cluster.view()).substr(0, 16));
 }
 
-// Lists the first few rules in which `kept` and `given` differ.
-std::string difference(const Rules& kept, const Rules& given) {
+// Lists the first few settings in which `kept` and `given` differ.
+std::string difference(const SharedSettings& kept, const SharedSettings& given) {
   constexpr std::size_t kShown = 5;
   std::vector<std::string> parts;
-  for (const auto& [name, rule] : kept) {
+  for (const auto& [name, text] : kept) {
     const auto other = given.find(name);
-    if (other == given.end() || other->second != rule) parts.push_back(printable(fmt::format("{} = {}", name, rule)));
+    if (other == given.end() || other->second != text) parts.push_back(printable(fmt::format("{} = {}", name, text)));
   }
-  for (const auto& [name, rule] : given) {
+  for (const auto& [name, text] : given) {
     if (!kept.contains(name)) parts.push_back(fmt::format("no {}", name));
   }
   if (parts.size() <= kShown) return fmt::format("{}", fmt::join(parts, ", "));
@@ -91,10 +91,10 @@ std::expected<Store, StoreError> Store::open_any(Disk& disk) {
   }
   store.identity_.cluster = in.fixed<Digest>();
   store.identity_.replica = ReplicaId(in.u32());
-  store.identity_.service = in.text(kMaxRuleBytes);
+  store.identity_.service = in.text(kMaxSettingBytes);
   while (!in.failed() && in.remaining() > 0) {
-    const std::string name = in.text(kMaxRuleBytes);
-    store.identity_.rules[name] = in.text(kMaxRuleBytes);
+    const std::string name = in.text(kMaxSettingBytes);
+    store.identity_.settings[name] = in.text(kMaxSettingBytes);
   }
   if (!in.finished()) return std::unexpected(damaged(disk.where(), Table::meta, kIdentityKey));
   if (auto read = store.read_head(); !read) return std::unexpected(read.error());
@@ -158,10 +158,10 @@ std::expected<Store, StoreError> Store::open(Disk& disk, const StoreIdentity& id
                                "the program that made it",
                                disk.where(), printable(kept.service), identity.service)});
   }
-  if (!kept.rules.empty() && kept.rules != identity.rules) {
+  if (!kept.settings.empty() && kept.settings != identity.settings) {
     return std::unexpected(StoreError{fmt::format(
-        "{} was made under other rules, by which its slots must be executed again; set back in cluster.toml: {}",
-        disk.where(), difference(kept.rules, identity.rules))});
+        "{} was made under other settings, by which its slots must be executed again; set back in cluster.toml: {}",
+        disk.where(), difference(kept.settings, identity.settings))});
   }
   return store;
 }
@@ -172,25 +172,25 @@ std::expected<void, StoreError> Store::claim(std::vector<Record> extra_records) 
   if (*present)
     return std::unexpected(
         StoreError{fmt::format("{} was claimed by another process meanwhile; stop that process", where())});
-  identity_.rules.clear();
+  identity_.settings.clear();
   if (was_blank_) extra_records.push_back({Table::meta, kBlankKey, std::nullopt});
   auto written = write_identity(std::move(extra_records));
   if (written) is_empty_ = false;
   return written;
 }
 
-std::expected<void, StoreError> Store::keep_rules(const Rules& rules) {
-  if (!identity_.rules.empty()) return {};
-  identity_.rules = rules;
+std::expected<void, StoreError> Store::save_settings(const SharedSettings& settings) {
+  if (!identity_.settings.empty()) return {};
+  identity_.settings = settings;
   auto written = write_identity();
-  if (!written) identity_.rules.clear();  // so that the next try writes them
+  if (!written) identity_.settings.clear();  // so that the next try writes them
   return written;
 }
 
 std::expected<void, StoreError> Store::write_identity(std::vector<Record> extra_records) {
   Writer value;
   value.u32(kStoreFormat).fixed(identity_.cluster).u32(identity_.replica.value).text(identity_.service);
-  for (const auto& [name, rule] : identity_.rules) value.text(name).text(rule);
+  for (const auto& [name, text] : identity_.settings) value.text(name).text(text);
   extra_records.push_back({Table::meta, kIdentityKey, value.take()});
   return commit(extra_records);
 }

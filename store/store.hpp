@@ -13,14 +13,14 @@ namespace breakwater {
 
 // The settings from cluster.toml that decide how slots are checked and executed, such as "max_hold_seconds" = "600". A
 // restart executes the last slots again, and they must give the same results.
-using Rules = std::map<std::string, std::string>;
+using SharedSettings = std::map<std::string, std::string>;
 
 // Identifies the owner of a store. It is written once, and checked at every opening.
 struct StoreIdentity {
   Digest cluster;
   ReplicaId replica;
-  Rules rules = {};          // empty: not known
-  std::string service = {};  // the name of the service that executes the slots; empty: not known
+  SharedSettings settings = {};  // empty: not known
+  std::string service = {};      // the name of the service that executes the slots; empty: not known
   auto operator<=>(const StoreIdentity&) const = default;
 };
 
@@ -55,11 +55,11 @@ class Store {
   const StoreHead& head() const { return head_; }
   bool is_empty() const { return is_empty_; }  // until claim() succeeds
   bool was_blank() const { return was_blank_; }
-  // Writes the identity into an empty store, without the rules.
+  // Writes the identity into an empty store, without the settings.
   // `extra_records` are written in the same transaction. The errors are those of commit().
   std::expected<void, StoreError> claim(std::vector<Record> extra_records = {});
-  // Saves the rules, once the group is known to use the same ones. Does nothing if the store already has rules.
-  std::expected<void, StoreError> keep_rules(const Rules& rules);
+  // Saves the settings, once the group is known to use the same ones. Does nothing if the store already has some.
+  std::expected<void, StoreError> save_settings(const SharedSettings& settings);
   std::string where() const { return disk_->where(); }
 
   // Seals the records, commits them with the updated head, and syncs. If several records have the same key, the last

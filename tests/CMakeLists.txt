@@ -66,6 +66,8 @@ endforeach()
 # What those modules run or preload, besides the program.
 add_executable(next_program app/reconfig/next_program.cpp)
 target_link_libraries(next_program PRIVATE bw_internal breakwater::server)
+add_executable(fixed_leader own_engine/main.cpp)  # docs/own-engine.md
+target_link_libraries(fixed_leader PRIVATE bw_internal breakwater::server ${allocator})
 foreach(source store/disk/preload/failing_sync store/disk/preload/dying_reader store/disk/preload/other_lmdb
                app/observability/bad_host)
   cmake_path(GET source FILENAME name)
@@ -81,7 +83,7 @@ target_link_libraries(bw_fuzz PUBLIC bw_internal breakwater::server)
 add_executable(test_corpus fuzz/corpus_main.cpp)
 target_link_libraries(test_corpus PRIVATE bw_fuzz)
 target_compile_definitions(test_corpus PRIVATE BREAKWATER_CORPUS="${CMAKE_CURRENT_SOURCE_DIR}/fuzz/corpus")
-foreach(target bw_fuzz test_corpus next_program)
+foreach(target bw_fuzz test_corpus next_program fixed_leader)
   breakwater_optimize(${target} -Og)
 endforeach()
 add_test(NAME corpus COMMAND test_corpus ${CMAKE_CURRENT_SOURCE_DIR}/fuzz/corpus)

@@ -19,6 +19,7 @@
 #include "crypto/hash/digest.hpp"
 #include "sdk/config/cluster_dir.hpp"
 #include "sdk/config/host_name.hpp"
+#include "sdk/engines.hpp"
 #include "store/files/durable_file.hpp"
 #include "store/lmdb/blank_store.hpp"
 
@@ -29,8 +30,7 @@ namespace {
 void write_keys(const std::filesystem::path& directory, const SecretKeys& keys) {
   if (was_interrupted()) throw UserError("interrupted before the cluster was made; no files are left");
   std::filesystem::create_directories(directory);
-  if (const auto written = write_secret_keys(directory / "key", keys); !written)
-    throw UserError(written.error().message);
+  or_throw(write_secret_keys(directory / "key", keys));
 }
 
 std::string host_of(const InitArguments& a, std::size_t id) {
@@ -61,7 +61,7 @@ ClusterConfig make_config(const InitArguments& a, const std::filesystem::path& d
   config.cluster = hash("cluster id", SigningKey::random_seed().view());
   config.service = a.service;
   config.engine = a.engine;
-  config.rules = this_program().latest_rules;
+  config.protocol_version = this_program().latest_protocol;
   config.fault_injection = a.fault_injection;
   config.replicas = a.members.empty() ? make_members(a, dir) : a.members;
   if (const auto error = a.members.empty() ? std::nullopt : validation_error(config))
@@ -80,11 +80,11 @@ ClusterConfig make_config(const InitArguments& a, const std::filesystem::path& d
   return config;
 }
 
-void check(const InitArguments& a, const EngineKind& kind) {
+void check(const InitArguments& a, const EngineDescriptor& engine) {
   const std::uint32_t replicas = *a.replicas;
-  if (replicas < kind.min_replicas || replicas > kMaxReplicas) {
+  if (replicas < engine.min_replicas || replicas > kMaxReplicas) {
     throw UserError(fmt::format("--replicas {}: a {} group has {} to {} replicas ({})", replicas, a.engine,
-                                kind.min_replicas, kMaxReplicas, kind.sizes));
+                                engine.min_replicas, kMaxReplicas, engine.sizes));
   }
   if (a.hosts.size() > 1 && a.hosts.size() != replicas) {
     throw UserError(fmt::format("--hosts names {} hosts for {}; name one for all, or one for each", a.hosts.size(),
@@ -134,7 +134,7 @@ void make_founder_dir(const ClusterDir& cluster, ReplicaId id, const SecretKeys&
   const std::filesystem::path data_dir = cluster.replica_dir(id);
   if (std::filesystem::create_directory(data_dir))
     std::filesystem::permissions(data_dir, std::filesystem::perms::owner_all);
-  if (const auto made = create_blank_store(data_dir / "store", id); !made) throw UserError(made.error().message);
+  or_throw(create_blank_store(data_dir / "store", id));
   write_keys(data_dir, keys);
 }
 
@@ -158,7 +158,7 @@ std::string conflicting_options(const InitArguments& a, const ClusterConfig& mad
   expect("--hosts", a.hosts.empty() || ((a.hosts.size() == 1 || a.hosts.size() == replicas) &&
                                         std::ranges::all_of(made.replicas, [&](const auto& replica) {
                                           return replica.second.host ==
-                                                 host_of(a, made.quorums().place_of(replica.first));
+                                                 host_of(a, made.quorums().index_of(replica.first));
                                         })));
   expect("--desks",
          !a.desks || initial_clients_of(made.clients).size() == std::size_t{*a.desks} + 1);  // and the operator
@@ -168,11 +168,11 @@ std::string conflicting_options(const InitArguments& a, const ClusterConfig& mad
 
 ClusterConfig init_cluster(const std::filesystem::path& wanted, InitArguments a) {
   expect_supported_lmdb();
-  if (a.engine.empty()) a.engine = "pbft";
-  const EngineKind* kind = engine_kind(a.engine);
-  if (kind == nullptr) throw UserError(fmt::format("--engine {}: it must be {}", a.engine, engine_names()));
-  if (!a.replicas) a.replicas = kind->default_replicas;
-  check(a, *kind);
+  if (a.engine.empty()) a.engine = default_engine().name;
+  const EngineDescriptor* engine = find_engine(a.engine);
+  if (engine == nullptr) throw UserError(fmt::format("--engine {}: it must be {}", a.engine, engine_names()));
+  if (!a.replicas) a.replicas = engine->min_replicas;
+  check(a, *engine);
   expect_cluster_file_of(wanted);
   if (std::filesystem::exists(std::filesystem::symlink_status(wanted)) && !std::filesystem::is_directory(wanted)) {
     throw UserError(wanted.string() + " exists and is not a directory; name another --dir, or remove it");

@@ -8,7 +8,7 @@ namespace breakwater {
 inline constexpr std::uint32_t kDefaultDesks = 64;
 
 struct InitArguments {
-  std::string engine;                     // empty: pbft
+  std::string engine;                     // empty: default_engine()
   std::optional<std::uint32_t> replicas;  // absent: as many as the engine needs to survive one fault
   std::uint32_t base_port = 0;            // 0: free ports
   std::vector<std::string> hosts;

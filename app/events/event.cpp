@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "core/assert.hpp"
+#include "sdk/engines.hpp"
 
 namespace breakwater::events {
 
@@ -25,6 +26,10 @@ struct Type {
 const std::map<std::string, Type, std::less<>>& types() {
   using enum Source;
   static const Value number = std::uint64_t{0}, text = std::string(), numbers = Numbers(), texts = Texts();
+  const auto engines_with = [](std::map<std::string, Value> more) {
+    for (const EngineDescriptor* engine : engines()) more.emplace(engine->name, number);
+    return more;
+  };
   const auto message_with = [](std::map<std::string, Value> more) {
     for (const char* name : {"peer", "author", "view", "slot"}) more.emplace(name, number);
     more.insert({{"kind", text}, {"digest", text}, {"detail", text}, {"slots", numbers}, {"digests", texts}});
@@ -62,8 +67,7 @@ const std::map<std::string, Type, std::less<>>& types() {
     {"audited", {watcher, false, {{"verdict", text}, {"from", number}, {"to", number}, {"sold_twice", number},
                                   {"accused", numbers}, {"detail", text}}}},
     {"verdict", {watcher, false, {{"verdict", text}, {"summary", text}, {"findings", texts}, {"convicted", numbers}}}},
-    {"contrast", {watcher, true, {{"strategy", text}, {"state", text}, {"raft", number}, {"pbft", number},
-                                  {"detail", text}}}},
+    {"contrast", {watcher, true, engines_with({{"strategy", text}, {"state", text}, {"detail", text}})}},
     {"note", {watcher, false, {{"text", text}}}},
   };
   // clang-format on
@@ -130,7 +134,8 @@ std::expected<NumberedEvent, std::string> read_event(std::string_view line) {
   }
   event.fields = type->second.fields;
   for (auto& [name, value] : event.fields) {
-    if (!std::visit([&, key = name](auto& place) { return take_field(json, key, place); }, value))
+    if (!json.contains(name) && find_engine(name) != nullptr) continue;  // its writer did not have that engine
+    if (!std::visit([&, key = name](auto& target) { return take_field(json, key, target); }, value))
       return std::unexpected(fmt::format("its field '{}' is missing or wrong", name));
   }
   return read;

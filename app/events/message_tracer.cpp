@@ -5,81 +5,26 @@
 
 #include <algorithm>
 #include <array>
-#include <ranges>
 
-#include "pbft/messages.hpp"
-#include "raft/messages.hpp"
+#include "faults/lab_descriptor.hpp"
 
 namespace breakwater::events {
 
 namespace {
 
-constexpr std::size_t kMaxTopics = 512, kMaxUntracedRecords = 1024, kMaxCarriedSlots = 16;
+constexpr std::size_t kMaxTopics = 512, kMaxUntracedRecords = 1024, kMaxSlotsPerMessage = 64;
 constexpr std::size_t kMaxEventsPerPeer = 24, kMaxEventsPerPeerOfAll = 256;  // of one topic
 constexpr std::uint64_t kMaxUnsampledTopicsPerSecond = 3, kMinMsBetweenLies = 10'000;
 
-bool is_about_view_change(MessageKind kind) {
-  return kind == MessageKind::view_change || kind == MessageKind::view_change_header || kind == MessageKind::new_view ||
-         kind == MessageKind::pre_vote || kind == MessageKind::request_vote || kind == MessageKind::request_vote_result;
-}
-
-// The batch that the message proposes, votes for, or reports as decided.
-std::optional<Digest> batch_digest_in(const Message& message, std::uint64_t slot) {
-  switch (message.kind()) {
-    case MessageKind::pre_prepare:
-    case MessageKind::prepare:
-    case MessageKind::commit: return static_cast<const pbft::StatementMessage&>(message).digest();
-    case MessageKind::decided_slot: return static_cast<const pbft::DecidedSlot&>(message).commits.statement.digest;
-    case MessageKind::committed_slot:
-      return raft::digest_of(static_cast<const raft::CommittedSlot&>(message).archived.entry);
-    case MessageKind::append_entries: {
-      const auto& append = static_cast<const raft::AppendEntries&>(message);
-      const std::uint64_t at = slot - append.previous_index.value - 1;
-      return at < append.entries.size() ? std::optional(raft::digest_of(append.entries[at])) : std::nullopt;
-    }
-    default: return std::nullopt;
-  }
-}
-
-// A few words about the rest of the message.
-std::string_view detail_in(const Message& message) {
-  if (message.kind() == MessageKind::append_entries_result)
-    return static_cast<const raft::AppendEntriesResult&>(message).success ? "stored" : "not stored";
-  if (message.kind() != MessageKind::request_vote_result) return "";
-  const auto& result = static_cast<const raft::RequestVoteResult&>(message);
-  if (result.pre_vote) return result.granted ? "pre-vote granted" : "pre-vote denied";
-  return result.granted ? "granted" : "denied";
-}
-
-std::string signers_in(const Message& message) {
-  Numbers signers;
-  if (message.kind() == MessageKind::new_view) {
-    for (const auto& m : static_cast<const pbft::NewView&>(message).body.view_changes)
-      signers.push_back(m->sender().value);
-  } else if (message.kind() == MessageKind::decided_slot) {
-    for (const auto& entry : static_cast<const pbft::DecidedSlot&>(message).commits.entries)
-      signers.push_back(entry.signer.value);
-  }
-  return fmt::format("{}", fmt::join(signers, " "));
-}
-
-// The last slots that a view-change reports as prepared, or that a new-view proposes again.
-std::vector<std::pair<SequenceNumber, Digest>> slots_carried_by(const Message& message) {
-  std::vector<std::pair<SequenceNumber, Digest>> slots;
-  if (const auto* view_change = dynamic_cast<const pbft::ViewChange*>(&message)) {
-    for (const auto& p : view_change->body.prepared | std::views::reverse | std::views::take(kMaxCarriedSlots))
-      slots.emplace_back(p.sequence(), p.digest());
-  } else if (const auto* new_view = dynamic_cast<const pbft::NewView*>(&message)) {
-    for (const auto& p : new_view->body.pre_prepares | std::views::reverse | std::views::take(kMaxCarriedSlots))
-      slots.emplace_back(p.statement.sequence, p.statement.digest);
-  }
-  std::ranges::reverse(slots);
-  return slots;
-}
-
 }  // namespace
 
-std::string short_hex(const Digest& digest) { return to_hex(digest.view().first(6)); }
+MessageTrace trace_of(const Message& message) {
+  for (const LabDescriptor* lab : labs()) {
+    const auto trace = lab->tracing.message;
+    if (auto known = trace != nullptr ? trace(message) : std::nullopt) return std::move(*known);
+  }
+  return {};
+}
 
 Topic topic_of(const Statement& lie) {
   const bool is_of_view = lie.kind == StatementKind::view_change || lie.kind == StatementKind::new_view;
@@ -99,7 +44,7 @@ void MessageTracer::trace(Topic topic) {
   traced_order_.pop_front();
 }
 
-// A liar can make a Raft replica begin any number of terms.
+// If the engine trusts its members, a liar can make a replica begin any number of views.
 void MessageTracer::trace_unsampled(Topic topic) {
   if (traced_.contains(topic)) return;
   if (const std::uint64_t second = clock_() / 1000; std::exchange(second_, second) != second) traced_in_second_ = 0;
@@ -110,7 +55,7 @@ void MessageTracer::clear() {
   traced_.clear();
   traced_order_.clear();
   untraced_.clear();
-  led_term_.reset();
+  led_view_.reset();
 }
 
 void MessageTracer::sent(ReplicaId to, const Message& message, const adversary::Delivery& delivery) {
@@ -145,10 +90,9 @@ void MessageTracer::executed(const Committed& slot) {
        .digest = slot.batch ? slot.batch->digest : kNullDigest});
 }
 
-// An engine sends a commit when it is prepared, a new-view when it has a quorum of view-changes, and an append when
-// it is elected. So these marks show what the engine did, and not what the paper says.
+// These marks follow from what the engine sends. So they show what it did, and not what the paper says.
 void MessageTracer::add_quorum(std::string_view kind, const Record& cause) {
-  if (cause.type != Type::sent || cause.author != self_ || cause.is_lie()) return;
+  if (kind.empty() || cause.type != Type::sent || cause.author != self_ || cause.is_lie()) return;
   add({.type = Type::quorum,
        .peer = self_,
        .kind = kind,
@@ -158,49 +102,44 @@ void MessageTracer::add_quorum(std::string_view kind, const Record& cause) {
 }
 
 void MessageTracer::add(Record record, const Message& message) {
-  const MessageKind kind = message.kind();
-  if (kind == MessageKind::status || kind == MessageKind::relayed_request || kind == MessageKind::read_index) return;
-  record.kind = name_of(kind);
+  if (message.kind() == MessageKind::relayed_request) return;  // these are many, and have no topic
   const adversary::Subject subject = adversary::subject_of(message);
+  MessageTrace meaning = trace_of(message);
+  record.kind = message.name();
   record.author = message.sender();
   record.view = subject.view.value_or(0);
-  record.detail = detail_in(message);
-  if (is_about_view_change(kind) || kind == MessageKind::decided_slot) {
+  record.detail = meaning.detail;
+  if (!meaning.signers.empty() || !meaning.carried.empty()) {
     Extra extra = record.extra != nullptr ? *record.extra : Extra{};
-    extra.signers = signers_in(message);
-    extra.carried = slots_carried_by(message);
+    extra.signers = fmt::format("{}", fmt::join(meaning.signers, " "));
+    extra.carried = std::move(meaning.carried);
     record.extra = std::make_shared<Extra>(std::move(extra));
   }
+  if (meaning.lie != nullptr) {
+    record.view = meaning.lie->view.value;
+    record.topic = topic_of(*meaning.lie);
+    return add(std::move(record));
+  }
   const bool is_sent = record.type == Type::sent;
-  if (kind == MessageKind::proof) {
-    const Statement& lie = static_cast<const pbft::Proof&>(message).second.statement;
-    record.view = lie.view.value;
-    record.topic = topic_of(lie);
-    return add(std::move(record));
-  }
-  if (is_about_view_change(kind)) {
-    record.topic = {Topic::Kind::view_change, record.view};
+  record.topic = {Topic::Kind::view_change, record.view};
+  if (meaning.is_about_view_change) {
     if (is_sent) trace_unsampled(record.topic);
-    if (kind == MessageKind::new_view) add_quorum("view-change", record);
+    add_quorum(meaning.quorum, record);
     return add(std::move(record));
   }
-  if (is_sent && kind == MessageKind::append_entries && !record.is_lie() &&
-      std::exchange(led_term_, record.view) != record.view) {
-    record.topic = {Topic::Kind::view_change, record.view};
-    add_quorum("election", record);
-  }
+  const bool leads = is_sent && meaning.is_from_elected_leader && !record.is_lie();
+  if (leads && std::exchange(led_view_, record.view) != record.view) add_quorum("election", record);
   if (!subject.slots) return;
   const std::uint64_t first = std::max<std::uint64_t>(subject.slots->first, 1), last = subject.slots->last;
   if (first > last) return;
-  for (std::uint64_t before = std::min<std::uint64_t>(last - first, raft::kMaxEntriesPerAppend - 1) + 1;
-       before-- > 0;) {
+  for (std::uint64_t before = std::min<std::uint64_t>(last - first, kMaxSlotsPerMessage - 1) + 1; before-- > 0;) {
     record.topic = {Topic::Kind::slot, last - before};
-    record.digest = batch_digest_in(message, last - before);
+    if (meaning.batch_at != nullptr) record.digest = meaning.batch_at(message, last - before).digest;
     if (record.is_lie() && (!lie_traced_at_ || clock_() - *lie_traced_at_ >= kMinMsBetweenLies)) {
       lie_traced_at_ = clock_();
       trace(record.topic);
     }
-    if (kind == MessageKind::commit) add_quorum("prepared", record);
+    add_quorum(meaning.quorum, record);
     add(record);
   }
 }

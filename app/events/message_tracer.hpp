@@ -5,8 +5,8 @@
 #include <functional>
 
 #include "app/events/event.hpp"
-#include "crypto/statement.hpp"
 #include "faults/adversary/replica_faults.hpp"
+#include "faults/adversary/tracing.hpp"
 
 namespace breakwater::events {
 
@@ -20,8 +20,8 @@ struct Topic {
 // Where a lie is shown. Of two statements in conflict, pass the second.
 Topic topic_of(const Statement& lie);
 
-// Enough to tell two digests apart, and the same as `log` shows.
-std::string short_hex(const Digest& digest);
+// What the message's engine says about it.
+MessageTrace trace_of(const Message& message);
 
 // Equal events are emitted once, so retransmissions add none. Messages without a slot or view change, such as
 // heartbeats, give none. Its memory, and the events of each topic and peer, are bounded. One thread.
@@ -90,7 +90,7 @@ class MessageTracer {
   std::map<Topic, Emitted> traced_;
   std::deque<Topic> traced_order_;
   std::deque<Record> untraced_;  // the latest
-  std::optional<std::uint64_t> led_term_, lie_traced_at_;
+  std::optional<std::uint64_t> led_view_, lie_traced_at_;
   std::uint64_t second_ = 0, traced_in_second_ = 0;  // limits trace_unsampled()
 };
 

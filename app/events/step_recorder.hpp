@@ -1,12 +1,13 @@
-// Records the steps of a PBFT replica, so that they can be checked against the specification. docs/spec/README.md has
-// the format.
+// Records the steps of a replica, so that they can be checked against its engine's model. docs/spec/README.md has the
+// format. Of an engine without a model, it records only the start.
 #pragma once
 
 #include <filesystem>
 #include <set>
 #include <string>
 
-#include "replica/step_observer.hpp"
+#include "faults/adversary/tracing.hpp"
+#include "replica/replica_observer.hpp"
 #include "store/files/descriptor.hpp"
 
 namespace breakwater::events {
@@ -19,7 +20,7 @@ bool create_steps_file(const std::filesystem::path& file, const std::set<Replica
 
 // All correct replicas of a run append to one file, with one system call for each line. So a step comes before every
 // step that it causes, and a killed process loses none. Lines that cannot be written are lost. One thread.
-class StepRecorder final : public StepObserver {
+class StepRecorder final : public ReplicaObserver {
  public:
   StepRecorder(const std::filesystem::path& file, ReplicaId self);
 
@@ -27,15 +28,16 @@ class StepRecorder final : public StepObserver {
   void on_write(std::span<const Record> records, std::uint64_t transaction) override;
   void on_durable() override;
   void on_send(const Message& message) override;
-  void on_execute(const Committed& slot) override;
-  void on_install(SequenceNumber checkpoint) override;
+  void on_execute(const Committed& slot, const Answers&) override;
+  void before_install(SequenceNumber checkpoint) override;
 
  private:
+  bool has_model() const { return tracing_.write_step != nullptr; }
   void add(std::string_view step, std::string_view fields) const;
 
   Descriptor file_;
   ReplicaId self_;
-  bool runs_pbft_ = false;
+  Tracing tracing_;          // of the present engine
   bool is_writing_ = false;  // the latest line is a write
 };
 

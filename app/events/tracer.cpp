@@ -5,9 +5,7 @@
 #include <algorithm>
 
 #include "booking/command_kind.hpp"
-#include "pbft/evidence/evidence.hpp"
-#include "pbft/messages.hpp"
-#include "raft/messages.hpp"
+#include "sdk/verify/proofs.hpp"
 
 namespace breakwater::events {
 
@@ -17,21 +15,6 @@ constexpr std::size_t kMaxTracedSlots = 256, kMaxEventsPerSlot = 16, kMaxReceive
 constexpr std::size_t kMaxOutcomes = 4;  // of a live slot
 constexpr std::size_t kMaxKeptResultBytes = 16 * 1024;
 constexpr std::uint64_t kMinBetweenMs = 50;  // between two live slots, whatever times a primary proposes
-
-// Calls `visit` with the slot, view, digest and batch of each proposal in the message.
-void for_each_proposal(const Message& message, const auto& visit) {
-  const std::optional<Step> step = message.step();
-  if (!step || step->kind != Step::Kind::proposal) return;
-  if (const auto* m = dynamic_cast<const pbft::PrePrepare*>(&message)) {
-    if (m->batch != nullptr || m->digest() == kNullDigest) visit(m->sequence(), m->view(), m->digest(), m->batch);
-  } else if (const auto* append = dynamic_cast<const raft::AppendEntries*>(&message)) {
-    SequenceNumber slot = append->previous_index;
-    for (const raft::Entry& entry : append->entries) {
-      slot = slot.next();
-      visit(slot, append->term, raft::digest_of(entry), entry.batch);
-    }
-  }
-}
 
 }  // namespace
 
@@ -51,12 +34,9 @@ void Tracer::emit(const std::string& type, std::map<std::string, Value> fields) 
   emit_({type, clock_(), self_, std::move(fields)});
 }
 
-void Tracer::watch(Replica& replica) {
-  replica.on_arrival = [this](ReplicaId from, const Message& message, std::optional<RejectReason> refusal) {
-    if (!refusal && message.sender() == from) heard(message);
-    messages_.arrived(from, message, refusal);
-  };
-  replica.on_refusal = [this](const Message& message, RejectReason reason) { messages_.refused(message, reason); };
+void Tracer::on_arrival(ReplicaId from, const Message& message, std::optional<RejectReason> refusal) {
+  if (!refusal && message.sender() == from) note_proposals(message, false);
+  messages_.arrived(from, message, refusal);
 }
 
 void Tracer::begin_configuration(SequenceNumber executed) {
@@ -100,40 +80,47 @@ void Tracer::when_traced(SequenceNumber slot, std::function<void()> emit_event) 
 
 bool Tracer::mark_emitted(SequenceNumber slot, std::string what) {
   const auto found = traced_.find(slot);
-  if (found == traced_.end() || found->second.emitted.size() >= kMaxEventsPerSlot) return false;
-  return found->second.emitted.insert(std::move(what)).second;
+  if (found == traced_.end() || found->second.size() >= kMaxEventsPerSlot) return false;
+  return found->second.insert(std::move(what)).second;
 }
 
-void Tracer::heard(const Message& message) {
-  for_each_proposal(message, [&](SequenceNumber slot, ViewNumber view, const Digest& digest, const BatchPtr& batch) {
-    sample_slot(slot, view, batch);
-    if (batch == nullptr || message.kind() != MessageKind::pre_prepare) return;
-    received_.push_back({clock_(), digest, batch});
+// Takes a message that this replica has written, or that has come from its author.
+void Tracer::note_proposals(const Message& message, bool is_own) {
+  const std::optional<SlotPhase> phase = message.phase();
+  if (!phase || phase->kind != SlotPhase::Kind::proposal) return;
+  const adversary::Subject subject = adversary::subject_of(message);
+  const auto batch_at = trace_of(message).batch_at;
+  sees_batches_ = batch_at != nullptr && subject.slots;
+  if (!sees_batches_) return;
+  const ViewNumber view(subject.view.value_or(0));
+  for (std::uint64_t i = 0; i <= subject.slots->last - subject.slots->first; ++i) {
+    const SequenceNumber slot(subject.slots->first + i);
+    const TracedBatch batch = batch_at(message, slot.value);
+    if (batch.content == nullptr && batch.digest != kNullDigest) continue;
+    sample_slot(slot, view, batch.content);
+    if (is_own) when_traced(slot, [=, this] { proposed(slot, view, batch.digest, batch.content); });
+    else if (batch.content != nullptr) received_.push_back({clock_(), batch.digest, batch.content});
     if (received_.size() > kMaxReceivedProposals) received_.pop_front();
-  });
+  }
 }
 
 void Tracer::sent(const Message& message) {
   if (message.sender() != self_) return;
-  for_each_proposal(message, [&](SequenceNumber slot, ViewNumber view, const Digest& digest, const BatchPtr& batch) {
-    sample_slot(slot, view, batch);
-    when_traced(slot, [=, this] { proposed(slot, view, digest, batch); });
-  });
-  if (const MessageKind kind = message.kind(); kind == MessageKind::prepare || kind == MessageKind::commit) {
-    const auto* vote = dynamic_cast<const pbft::StatementMessage*>(&message);
-    if (vote == nullptr) return;
-    if (slots_ == Slots::all) sample_slot(vote->sequence(), vote->view(), nullptr);  // a new-view may have proposed it
-    when_traced(vote->sequence(), [this, kind, slot = vote->sequence(), view = vote->view(), digest = vote->digest()] {
-      voted(slot, view, std::string(name_of(kind)), short_hex(digest));
-    });
-  } else if (kind == MessageKind::append_entries_result) {
-    const auto* result = dynamic_cast<const raft::AppendEntriesResult*>(&message);
-    if (result == nullptr || !result->success) return;
-    for (auto slot = traced_.upper_bound(result->previous_index); slot != traced_.end() && slot->first <= result->index;
-         ++slot) {
-      voted(slot->first, result->term, "store", "");  // its answer does not say what it has stored
-    }
+  note_proposals(message, true);
+  const MessageTrace meaning = trace_of(message);
+  if (meaning.vote.empty()) return;
+  const adversary::Subject subject = adversary::subject_of(message);
+  const ViewNumber view(subject.view.value_or(0));
+  const SequenceNumber first(subject.slots.value().first), last(subject.slots->last);
+  if (meaning.batch_at == nullptr) {  // it accepts a range of slots, and does not say what they hold
+    for (auto slot = traced_.lower_bound(first); slot != traced_.end() && slot->first <= last; ++slot)
+      voted(slot->first, view, std::string(meaning.vote), "");
+    return;
   }
+  if (slots_ == Slots::all) sample_slot(last, view, nullptr);  // a view change may have proposed it
+  when_traced(last, [this, last, view, phase = meaning.vote, digest = meaning.batch_at(message, last.value).digest] {
+    voted(last, view, std::string(phase), short_hex(digest));
+  });
 }
 
 void Tracer::proposed(SequenceNumber slot, ViewNumber view, const Digest& digest, const BatchPtr& batch) {
@@ -152,8 +139,8 @@ void Tracer::decided(SequenceNumber slot) {
   if (mark_emitted(slot, "decided")) emit("decided", {{"slot", slot.value}});
 }
 
-void Tracer::executed(const Committed& slot, const std::vector<Application::Answer>& answers) {
-  if (slots_ == Slots::all) sample_slot(slot.sequence, slot.view, slot.batch);
+void Tracer::on_execute(const Committed& slot, const Answers& answers) {
+  if (slots_ == Slots::all || !sees_batches_) sample_slot(slot.sequence, slot.view, slot.batch);
   executed_ = slot.sequence;
   messages_.executed(slot);
   if (traced_.contains(slot.sequence)) return emit_execution(slot, answers, true);
@@ -216,10 +203,8 @@ void Tracer::observe(const EngineStatus& status) {
 }
 
 void Tracer::convicted(ByteView bytes) {
-  const std::optional<pbft::Evidence> evidence = pbft::decode_evidence(bytes);
-  if (!evidence ||
-      !convictions_.emplace(evidence->first.statement.cluster, evidence->accused(), pbft::name_of(evidence->kind))
-           .second)
+  const std::optional<EvidenceSummary> evidence = audit::read_evidence(bytes);
+  if (!evidence || !convictions_.emplace(evidence->first.statement.cluster, evidence->accused(), evidence->kind).second)
     return;
   const Statement lie = evidence->second.value_or(evidence->first).statement;
   const Topic topic = topic_of(lie);
@@ -239,7 +224,7 @@ void Tracer::convicted(ByteView bytes) {
     emit_({"heard", heard->ms, self_, std::move(fields)});
   }
   emit("convicted", {{"accused", std::uint64_t{evidence->accused().value}},
-                     {"kind", std::string(pbft::name_of(evidence->kind))},
+                     {"kind", std::string(evidence->kind)},
                      {"view", lie.view.value},
                      {"slot", topic.kind == Topic::Kind::slot ? topic.number : 0},
                      {"statements", statements},

@@ -12,7 +12,7 @@
 namespace breakwater::events {
 
 // Its memory is bounded. One thread.
-class Tracer {
+class Tracer final : public ReplicaObserver {
  public:
   // A live replica traces the first slot of each second of agreed time. So all replicas choose the same slots without
   // a message, and the cost does not grow with the load. It also traces view changes, and slots with a lie.
@@ -24,15 +24,16 @@ class Tracer {
   Tracer(const Tracer&) = delete;
   Tracer& operator=(const Tracer&) = delete;
 
-  // Traces the messages that reach this replica. The tracer must outlive these callbacks.
-  void watch(Replica& replica);
+  void on_arrival(ReplicaId from, const Message& message, std::optional<RejectReason> refusal) override;
+  void on_refusal(const Message& message, RejectReason reason) override { messages_.refused(message, reason); }
+  void on_evidence(const EvidenceFound& found) override { convicted(found.bytes); }
+  void on_execute(const Committed& slot, const Answers& answers) override;
 
   // Views count from 0 again, and a slot after the reconfiguration may be proposed anew.
   void begin_configuration(SequenceNumber executed);
   void sent(const Message& message);
   // Call sent() first, and then tell this what happens to each copy.
   MessageTracer& messages() { return messages_; }
-  void executed(const Committed& slot, const std::vector<Application::Answer>& answers);
   void observe(const EngineStatus& status);
   // Emits the evidence and the proposals in it that this replica received, once for each configuration, liar and kind.
   void convicted(ByteView evidence);
@@ -40,16 +41,13 @@ class Tracer {
   const std::string& voyage() const { return voyage_; }
 
  private:
-  struct TracedSlot {
-    std::set<std::string> emitted;  // so that a message that is sent again gives no second event
-  };
   struct ReceivedProposal {
     std::uint64_t ms;
     Digest digest;
     std::weak_ptr<const Batch> batch;
   };
 
-  void heard(const Message& message);
+  void note_proposals(const Message& message, bool is_own);
   void sample_slot(SequenceNumber slot, ViewNumber view, const BatchPtr& batch);
   void trace_slot(SequenceNumber slot);
   void when_traced(SequenceNumber slot, std::function<void()> emit_event);
@@ -66,12 +64,13 @@ class Tracer {
   Clock clock_;
   Sink emit_;
   MessageTracer messages_;
-  std::map<SequenceNumber, TracedSlot> traced_;
+  std::map<SequenceNumber, std::set<std::string>> traced_;  // with their events, so that none is emitted twice
   std::deque<std::pair<SequenceNumber, std::function<void()>>> deferred_;  // the latest events of other slots
   std::pair<ViewNumber, SequenceNumber> newest_;                           // proposal
   SequenceNumber executed_;
   std::uint64_t second_ = 0, chosen_at_ = 0;
-  std::deque<ReceivedProposal> received_;  // the latest signed proposals
+  std::deque<ReceivedProposal> received_;  // the latest
+  bool sees_batches_ = true;               // in proposals; if not, it samples a slot when it executes it
   std::optional<ViewNumber> view_;
   std::set<std::tuple<Digest, ReplicaId, std::string_view>> convictions_;  // configuration, liar, kind
   std::string voyage_;

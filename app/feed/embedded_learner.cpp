@@ -8,7 +8,7 @@
 
 #include "app/admin/file_lock.hpp"
 #include "app/admin/health/discarded_events.hpp"
-#include "app/node/engines/engine_config.hpp"
+#include "app/node/host/store_identity.hpp"
 #include "app/node/monitoring/log.hpp"
 #include "app/node/node.hpp"
 #include "app/node/program.hpp"
@@ -18,6 +18,7 @@
 #include "sdk/config/key_files.hpp"
 #include "store/files/durable_file.hpp"
 #include "store/files/system_errors.hpp"
+#include "store/repair.hpp"
 #include "store/wal/store_guard.hpp"
 
 namespace breakwater::feed {
@@ -48,7 +49,7 @@ EventIds event_ids_of(const ClusterConfig& config) {
 
 }  // namespace
 
-class EmbeddedLearner::Inner {
+class EmbeddedLearner::Inner final : public ReplicaObserver {
  public:
   Inner(ClusterDir cluster, Options options) : options_(std::move(options)), cluster_(std::move(cluster)) {
     options_.client = choose_client(cluster_, options_.client);
@@ -248,15 +249,14 @@ class EmbeddedLearner::Inner {
 
   [[noreturn]] void give_up(const StoreError& error) {
     if (!error.store_is_sound && !error.no_space) store_.reset();
-    if (error.store_is_sound) fault_on_error_ = Fault::other_rules;
+    if (error.store_is_sound) fault_on_error_ = Fault::other_settings;
     throw UserError(error.message);
   }
 
   void reset_storage_if_incomplete() {
     // A rebuilt journal lacks the slots before the store's checkpoint.
-    const auto saved = store_ ? store_->get(Table::meta, to_bytes("checkpoint")) : std::optional<Bytes>();
-    const bool has_gap = !saved || (*saved && Reader(**saved).u64() > next_.span.last);
-    if (!store_ || has_gap) reset_storage();
+    const auto checkpoint = store_ ? checkpoint_of(*store_) : SequenceNumber();
+    if (!store_ || !checkpoint || checkpoint->value > next_.span.last) reset_storage();
   }
 
   // Returns when it should stop, or when cluster.toml has a change that no member can report.
@@ -281,57 +281,53 @@ class EmbeddedLearner::Inner {
     const std::shared_ptr<spdlog::logger> log = make_log(kSelf, cluster_.config.log);
     log->set_level(spdlog::level::err);
     KeyFiles no_keys(data_dir_);
-    ProcessHost host(cluster_.config, {kSelf, {}, this_program().latest_rules, data_dir_, kSystemClocks}, *log);
-    const auto on_replay = [this](const Committed& slot, const auto&) { end_slot(slot.sequence.value); };
+    ProcessHost host(cluster_.config, {kSelf, {}, this_program().latest_protocol, data_dir_, kSystemClocks}, *log);
     const auto recovered = Reconfigurator::recover(
-        {kSelf, *store_, booking_state_, host.message_sender(), no_keys, host, keys_, "", Learner::kNever, on_replay},
+        {kSelf, *store_, booking_state_, host.message_sender(), no_keys, host, keys_, "", Learner::kNever, this},
         cluster_.config.chain());
     if (!recovered) give_up(recovered.error());
     Reconfigurator& reconfigurator = **recovered;
-    Replica& replica = reconfigurator.replica();
-    learn_names(replica);
-    booking_state_.commit_slot(replica.executed().value);
+    replica_ = &reconfigurator.replica();
+    commit_slot(replica_->executed());
     fault_on_error_ = Fault::no_network;
-    if (const auto admitted = host.admit(replica.group()); !admitted) throw UserError(admitted.error());
+    if (const auto admitted = host.admit(replica_->group()); !admitted) throw UserError(admitted.error());
     if (const auto error = host.transport().listen()) throw UserError(error->message);
     fault_on_error_ = Fault::no_storage;
     Metrics metrics(kSystemClocks);
     heard_at_ = advanced_at_ = Clock::now();
-    recovered_slot_ = replica.executed().value;
+    recovered_slot_ = replica_->executed().value;
     unconfirmed_ = {recovered_slot_, heard_at_};
     const auto stop_signal = [&] { return should_continue(reconfigurator) ? std::nullopt : std::optional(0); };
     Node node({kSelf, cluster_.config, cluster_.cluster_file(), *store_, host, reconfigurator, kSystemClocks,
                stop_signal, *log, metrics, booking_state_});
-    watch(replica);
     const auto code = node.run();
-    if (reconfigurator.lacks_rules() || host.transport().under_other_rules().size() > host.latest().quorums().f)
-      fault_on_error_ = Fault::other_rules;
+    if (reconfigurator.lacks_protocol_version() ||
+        host.transport().with_other_settings().size() > host.latest().quorums().f)
+      fault_on_error_ = Fault::other_settings;
     if (!code) throw UserError(code.error().message + "; trying again");
     if (*code != 0) throw UserError("the learner has stopped, and starts again");
   }
 
-  void watch(Replica& replica) {
-    replica.on_execute = [this, &replica, of_node = replica.on_execute](const Committed& slot, const auto& answers) {
-      end_slot(slot.sequence.value);
-      learn_names(replica);
-      booking_state_.commit_slot(slot.sequence.value);
-      for (const Application::Answer& a : answers) {
-        if (on_execute_ && a.verdict == SessionVerdict::fresh)
-          on_execute_({a.request->client, a.request->number, a.request->digest, a.sequence, a.results});
-      }
-      of_node(slot, answers);
-      if (!slot.checkpoint_due) return;
-      // Once the store has saved this checkpoint, the learner cannot produce the earlier events again.
-      write_journal(replica);
-      journal_->sync();
-    };
-    replica.on_install = [this, &replica](SequenceNumber slot) {
-      learn_names(replica);
-      booking_state_.commit_slot(slot.value);
-      events_.clear();
-      ended_ = 0;
-      if (slot.value > next_.span.last) journal_->clear(next_.span = {slot.value, slot.value});
-    };
+  void on_replay(const Committed& slot, const Answers&) override { end_slot(slot.sequence.value); }
+
+  void on_execute(const Committed& slot, const Answers& answers) override {
+    end_slot(slot.sequence.value);
+    commit_slot(slot.sequence);
+    for (const Application::Answer& a : answers) {
+      if (on_execute_ && a.verdict == SessionVerdict::fresh)
+        on_execute_({a.request->client, a.request->number, a.request->digest, a.sequence, a.results});
+    }
+    if (!slot.checkpoint_due) return;
+    // Once the store has saved this checkpoint, the learner cannot produce the earlier events again.
+    write_journal();
+    journal_->sync();
+  }
+
+  void on_install(SequenceNumber slot) override {
+    commit_slot(slot);
+    events_.clear();
+    ended_ = 0;
+    if (slot.value > next_.span.last) journal_->clear(next_.span = {slot.value, slot.value});
   }
 
   void end_slot(std::uint64_t slot) {
@@ -339,21 +335,23 @@ class EmbeddedLearner::Inner {
       events_[ended_++].id = {slot, index};
   }
 
-  // Clients are only added.
-  void learn_names(const Replica& replica) {
-    if (names_.size() == replica.group().clients().size()) return;
-    const std::lock_guard lock(mutex_);
-    for (const auto& [id, client] : replica.group().clients()) names_[id] = client.name;
+  // Shows the state after this slot to the readers, with the names of its clients. Clients are only added.
+  void commit_slot(SequenceNumber slot) {
+    if (const Clients& clients = replica_->group().clients(); names_.size() != clients.size()) {
+      const std::lock_guard lock(mutex_);
+      for (const auto& [id, client] : clients) names_[id] = client.name;
+    }
+    booking_state_.commit_slot(slot.value);
   }
 
   // After a restart, the learner executes some slots again. The journal has their events already.
-  void write_journal(const Replica& replica) {
+  void write_journal() {
     std::vector<Journal::Line> lines;
     for (const auto& [id, time, event] : std::exchange(events_, {})) {
       if (id.slot > next_.span.last) lines.push_back({id, event_json(event, id, time, names_)});
     }
     ended_ = 0;
-    const std::uint64_t last = replica.executed().value, kept = cluster_.config.protocol.archive_retention;
+    const std::uint64_t last = replica_->executed().value, kept = cluster_.config.protocol.archive_retention;
     if (last <= next_.span.last) return;
     const Journal::Span now{std::max(next_.span.pruned_to, last - std::min(last, kept)), last};
     journal_->append(lines, next_.span, now);
@@ -367,12 +365,11 @@ class EmbeddedLearner::Inner {
   // differs again, that is the only way on.
   void compare_with_reconfiguration(Reconfigurator& reconfigurator) {
     const Chain& chain = reconfigurator.chain();
-    Replica& replica = reconfigurator.replica();
-    if (replica.is_paused()) return;
+    if (replica_->is_paused()) return;
     const Reconfiguration* const end = chain.end_of(*chain.named(reconfigurator.learner()->membership().chain_entry));
-    if (end == nullptr || replica.executed() < end->slot || std::exchange(compared_end_, end->slot) == end->slot)
+    if (end == nullptr || replica_->executed() < end->slot || std::exchange(compared_end_, end->slot) == end->slot)
       return;
-    if (replica.executed() > end->slot || replica.state_digest() != end->root) discard_history();
+    if (replica_->executed() > end->slot || replica_->state_digest() != end->root) discard_history();
   }
 
   bool should_continue(Reconfigurator& reconfigurator) {
@@ -382,7 +379,7 @@ class EmbeddedLearner::Inner {
       if (journal_->is_gone())
         throw UserError(journal_file().string() + " was deleted or replaced; it is filled again");
     }
-    write_journal(reconfigurator.replica());
+    write_journal();
     compare_with_reconfiguration(reconfigurator);
     update_sync_status(reconfigurator, now);
     publish();
@@ -414,13 +411,13 @@ class EmbeddedLearner::Inner {
   // A liar can claim any slot. So it has caught up when n-f members claim no later one. If fewer answer, it trusts them
   // after the others had time to answer, but not if they say that the group has no history.
   void update_sync_status(const Reconfigurator& reconfigurator, Clock::time_point now) {
-    const bool is_paused = reconfigurator.replica().is_paused();  // it then drops what the members say
+    const bool is_paused = replica_->is_paused();  // it then drops what the members say
     const auto [heard, not_ahead, recent, quorum_at_most, contradict] =
         is_paused ? Learner::Sources{} : reconfigurator.learner()->sources();
     if (contradict) discard_history();
     const std::uint64_t confirmed = quorum_at_most ? quorum_at_most->value : UINT64_MAX;
     const bool is_ahead = confirmed < unconfirmed_.slot;
-    if (!is_ahead) unconfirmed_ = {reconfigurator.replica().executed().value, now};
+    if (!is_ahead) unconfirmed_ = {replica_->executed().value, now};
     const Quorums quorums = reconfigurator.chain().latest().configuration.quorums();
     if (heard > 0 && !next_.is_connected) connected_at_ = now;
     if (heard > 0 || is_paused) heard_at_ = now;
@@ -438,12 +435,12 @@ class EmbeddedLearner::Inner {
     next_.has_caught_up |= (not_ahead >= quorums.n - quorums.f || trusts_few) && confirmed >= recovered_slot_;
     if (is_paused) next_.fault = Fault::disk_full;
     else if (next_.has_caught_up || next_.is_isolated) next_.fault = Fault::none;
-    next_.group_slot = reconfigurator.replica().status().chosen.value;
-    next_.fetched_bytes = reconfigurator.replica().fetched_bytes();
-    next_.call_table_usage = reconfigurator.replica().call_table_usage(kSystemClocks.wall_time());
+    next_.group_slot = replica_->status().chosen.value;
+    next_.fetched_bytes = replica_->fetched_bytes();
+    next_.call_table_usage = replica_->application().call_table_usage(kSystemClocks.wall_time());
     report_catching_up(now);
     if (!age_mark_ && next_.hears_quorum && !is_ahead) age_mark_ = {next_.group_slot, now};
-    update_age(reconfigurator.replica().agreed_time(), now);
+    update_age(replica_->application().now(), now);
   }
 
   // Under load it never has the very latest slot. So it measures when it reaches one that it has heard of.
@@ -484,6 +481,7 @@ class EmbeddedLearner::Inner {
   std::unique_ptr<WalDisk> disk_;
   std::optional<Store> store_;  // nothing if it cannot be trusted
   LockedMachine booking_state_;
+  Replica* replica_ = nullptr;  // valid only inside follow()
   std::vector<PendingEvent> events_;
   std::size_t ended_ = 0;  // how many of them have their id
   Progress next_;

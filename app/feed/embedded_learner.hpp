@@ -38,7 +38,7 @@ class EmbeddedLearner {
     no_key,
     no_storage,
     disk_full,
-    other_rules,  // its cluster.toml or its program differs from the members'
+    other_settings,  // its cluster.toml or its program differs from the members'
     no_network,
     diverged,  // it has discarded its state, and has not caught up again
   };

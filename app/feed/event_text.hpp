@@ -60,12 +60,12 @@ struct EventIds {
   // An id that comes after all events of the slot.
   EventId end_of(std::uint64_t slot) const { return {slot, first_index_of(slot) + kIndexes - 1}; }
   // Returns the position in the journal, or nothing for one that may be of another history.
-  std::optional<EventId> place_of(EventId given) const {
+  std::optional<EventId> position_of(EventId given) const {
     if ((given.index == EventId::kEnd && !is_rebuilt(given.slot)) || given == end_of(given.slot))
       return EventId{given.slot};
     return given.index / kIndexes == first_index_of(given.slot) / kIndexes ? std::optional(given) : std::nullopt;
   }
-  // Says why place_of() returns nothing.
+  // Says why position_of() returns nothing.
   const char* why_refused(EventId given) const {
     return is_rebuilt(given.slot) ? "that position may be in a history that the group does not have"
                                   : "that id belongs to another group, such as the one before a restore";

@@ -27,9 +27,9 @@ class Sqlite final : public Database {
 
   void run(const std::string& sql, const std::vector<Value>& parameters, const OnRow& on_row) override {
     const std::unique_ptr<sqlite3_stmt, decltype(&sqlite3_reset)> statement(prepared(sql), sqlite3_reset);
-    int place = 0;
+    int index = 0;
     for (const Value& value : parameters)
-      sqlite3_bind_text(statement.get(), ++place, value ? value->c_str() : nullptr, -1, SQLITE_STATIC);
+      sqlite3_bind_text(statement.get(), ++index, value ? value->c_str() : nullptr, -1, SQLITE_STATIC);
     std::vector<std::string_view> row(sqlite3_column_count(statement.get()));
     int code = SQLITE_OK;
     while ((code = sqlite3_step(statement.get())) == SQLITE_ROW) {

@@ -24,8 +24,8 @@ constexpr std::array kSchema = {
 // An event about a booking takes a fixed number of statements, however many voyages it has.
 class EventWriter {
  public:
-  EventWriter(Database& database, const nlohmann::json& event, std::size_t place)
-      : database_(database), event_(event), place_(std::to_string(place)) {}
+  EventWriter(Database& database, const nlohmann::json& event, std::size_t index)
+      : database_(database), event_(event), index_(std::to_string(index)) {}
 
   void write() const {
     const std::string type = text("type").value_or("");
@@ -83,7 +83,7 @@ class EventWriter {
     database_.run(
         "UPDATE bookings SET voyage = $1, class = $2, suite = $3, changed_at = $4, slot = $5, place = $6 "
         "WHERE booking = $7",
-        {text("voyage"), text("class"), text("suite"), text("time"), text("slot"), place_, text("booking")});
+        {text("voyage"), text("class"), text("suite"), text("time"), text("slot"), index_, text("booking")});
     take_voyages();
   }
 
@@ -94,7 +94,7 @@ class EventWriter {
         "voyage = $2, class = $3, suite = $4, state = $5, client = $6, hold_expires = $7, changed_at = $8, slot = $9, "
         "place = $10",
         {text("booking"), text("voyage"), text("class"), text("suite"), state, text("client"), hold_expires,
-         text("time"), text("slot"), place_});
+         text("time"), text("slot"), index_});
   }
 
   void take_voyages() const {
@@ -126,7 +126,7 @@ class EventWriter {
 
   Database& database_;
   const nlohmann::json& event_;
-  const std::string place_;
+  const std::string index_;
 };
 
 }  // namespace
@@ -140,11 +140,11 @@ void empty_tables(Database& database) {
     database.run("DELETE FROM " + table);
 }
 
-void apply_event(Database& database, std::string_view json, std::size_t place) {
+void apply_event(Database& database, std::string_view json, std::size_t index) {
   const auto event = nlohmann::json::parse(json, nullptr, false);
   if (!event.contains("voyages"))
     throw UserError("the follower's journal is damaged; remove 'followers' from the cluster directory");
-  EventWriter(database, event, place).write();
+  EventWriter(database, event, index).write();
 }
 
 }  // namespace breakwater::feed

@@ -11,7 +11,7 @@ inline constexpr const char* kTablesVersion = "3";
 // The caller has begun a transaction. They throw UserError.
 void create_tables(Database& database);
 void empty_tables(Database& database);
-// `json` is a line of the feed. `place` orders the events of one slot.
-void apply_event(Database& database, std::string_view json, std::size_t place);
+// `json` is a line of the feed. `index` orders the events of one slot.
+void apply_event(Database& database, std::string_view json, std::size_t index);
 
 }  // namespace breakwater::feed

@@ -2,10 +2,9 @@
 
 #include <fmt/chrono.h>
 
-#include <iostream>
 #include <utility>
 
-#include "core/text/printable.hpp"
+#include "app/gateway/http/server.hpp"
 
 namespace breakwater::gateway {
 
@@ -13,7 +12,7 @@ void CertificateMonitor::tick() {
   try {
     certificate_.reload();
   } catch (const UserError& error) {  // a renewal may have replaced only one of the two files so far
-    std::cerr << fmt::format("breakwater: the earlier certificate stays: {}\n", printable(error.what()));
+    log_to_stderr(fmt::format("the earlier certificate stays: {}", error.what()));
   }
   const auto [begin, end] = certificate_.validity();
   const std::optional<Finding> finding = certificate_finding(chain_file_, end);
@@ -23,7 +22,7 @@ void CertificateMonitor::tick() {
                             fmt::gmtime(begin), fmt::gmtime(end));
   if (std::exchange(last_line_, line) == line) return;
   if (record_) record_->record(chain_file_, end);
-  std::cerr << fmt::format("breakwater: {}\n", line);
+  log_to_stderr(line);
 }
 
 }  // namespace breakwater::gateway

@@ -21,11 +21,9 @@ void GatewayMetrics::count(const HttpRequest& request, const HttpResponse& respo
   RouteCounts& counts = *std::find_if(routes_.begin(), routes_.end() - 1, [&](const RouteCounts& route) {
     return route.method == request.method && match(route.pattern, request.path);
   });
-  const double seconds = std::chrono::duration<double>(duration).count();
   ++counts.by_status[response.status];
   if (!response.reason.empty()) ++problems_[response.reason];
-  ++counts.by_duration[std::ranges::lower_bound(kBoundsSeconds, seconds) - kBoundsSeconds.begin()];
-  counts.seconds += seconds;
+  counts.durations.add(duration);
 }
 
 std::string GatewayMetrics::text(bool is_forked, std::uint64_t group_slot, bool is_ready_for_writes) const {
@@ -53,14 +51,7 @@ void GatewayMetrics::add_answers(PrometheusWriter& out) const {
   for (const auto& [reason, count] : problems_) out.put(fmt::format(R"(reason="{}")", reason), count);
   out.begin("answer_seconds", "histogram", "From the end of a request to the header of its answer.");
   for (const RouteCounts& route : routes_) {
-    if (route.by_status.empty()) continue;
-    std::uint64_t count = 0;
-    for (std::size_t bucket = 0; bucket < route.by_duration.size(); ++bucket) {
-      const std::string bound = bucket < kBoundsSeconds.size() ? fmt::format("{}", kBoundsSeconds[bucket]) : "+Inf";
-      out.put(fmt::format(R"({},le="{}")", labels(route), bound), count += route.by_duration[bucket], "_bucket");
-    }
-    out.put(labels(route), route.seconds, "_sum");
-    out.put(labels(route), count, "_count");
+    if (!route.by_status.empty()) out.put_histogram(labels(route), route.durations.report());
   }
 }
 

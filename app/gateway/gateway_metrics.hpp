@@ -1,8 +1,6 @@
 // The gateway's metrics about itself, in the text format of Prometheus. docs/operations/monitoring.md lists them.
 #pragma once
 
-#include <array>
-
 #include "app/gateway/api/booking_api.hpp"
 #include "app/gateway/prometheus_writer.hpp"
 
@@ -18,13 +16,10 @@ class GatewayMetrics {
   std::string text(bool is_forked, std::uint64_t group_slot, bool is_ready_for_writes) const;
 
  private:
-  static constexpr std::array kBoundsSeconds = {0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5,
-                                                1.,    1.5,    2.,    2.5,  3.,    4.,   5.,  7.5,  10.};
   struct RouteCounts {
     std::string method, pattern;
     std::map<unsigned, std::uint64_t> by_status = {};
-    std::array<std::uint64_t, kBoundsSeconds.size() + 1> by_duration = {};  // the last has no bound
-    double seconds = 0;
+    Histogram durations = {};
   };
   void add_answers(PrometheusWriter& out) const;
   void add_bookings(PrometheusWriter& out, bool is_forked, std::uint64_t group_slot, bool is_ready_for_writes) const;

@@ -1,4 +1,4 @@
-// The group's verdict, for /metrics and /readyz.
+// The group's verdict, for /metrics, /readyz and the dashboard.
 #pragma once
 
 #include <atomic>
@@ -19,6 +19,8 @@ class GroupMonitor {
   std::string metrics();
   // Polls the group, unless a poll has ended within the last second. It does not wait long for a minority.
   void refresh();
+  // Checks the reports of a poll that has just ended. So while the dashboard polls the group, refresh() does not.
+  HealthCheck take_poll(const ClusterDir& cluster, GroupStatus group);
   // True if a poll has seen a fork in the latest configuration.
   bool is_forked() const { return is_forked_; }
   // The slot that a weak quorum had executed, at the last poll that it answered.
@@ -34,8 +36,8 @@ class GroupMonitor {
   std::mutex checker_mutex_;  // for the next two
   HealthChecker checker_;
   std::optional<std::uint32_t> forked_in_;  // a configuration
-  std::mutex refresh_mutex_;                // for the rest
-  std::chrono::steady_clock::time_point fresh_until_;
+  std::mutex refresh_mutex_;                // so that callers share one poll
+  std::atomic<std::chrono::steady_clock::time_point> fresh_until_;
 };
 
 }  // namespace breakwater::gateway

@@ -7,13 +7,8 @@
 #include <vector>
 
 #include "app/gateway/http/server.hpp"
-#include "sdk/config/cluster_dir.hpp"
 
 namespace breakwater::gateway {
-
-// 200 only if the group has just ordered a command. It reads cluster.toml each time, because the keys may have changed.
-// Throws UserError.
-HttpResponse measure_readiness(const ClusterDir& known, std::chrono::milliseconds timeout);
 
 // The answer of /readyz when all is well.
 HttpResponse ready_response(std::optional<std::uint64_t> slot = {});
@@ -26,20 +21,18 @@ class HealthProbe {
   static constexpr std::size_t kMaxWaiting = 2 * HttpServer::kMaxConnections;  // some have lost their connection
 
   explicit HealthProbe(std::function<HttpResponse()> measure);
-  ~HealthProbe();  // those that still wait are told that it stops
 
   void ask(HttpServer::Respond respond);
 
  private:
-  void work();
+  void work(const std::stop_token& stop);
   HttpResponse measure() const;
 
   const std::function<HttpResponse()> measure_;
-  std::mutex mutex_;  // for the next two
+  std::mutex mutex_;  // for `waiting_`
   std::vector<HttpServer::Respond> waiting_;
-  bool is_stopping_ = false;
-  std::condition_variable wakeup_;
-  std::thread thread_;
+  std::condition_variable_any wakeup_;
+  std::jthread thread_;  // when it ends, it tells those that still wait that the gateway stops
 };
 
 }  // namespace breakwater::gateway

@@ -2,20 +2,11 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-#include <charconv>
-
 #include "app/gateway/prometheus_writer.hpp"
-#include "app/node/monitoring/metrics.hpp"
 
 namespace breakwater::gateway {
 
 namespace {
-
-std::string seconds(double us) {
-  char text[64];
-  return {text, std::to_chars(text, text + sizeof text, us / 1e6, std::chars_format::fixed).ptr};
-}
 
 class MetricsWriter : PrometheusWriter {
  public:
@@ -32,9 +23,10 @@ class MetricsWriter : PrometheusWriter {
     add_progress();
     add_peers();
     add_faults();
-    add_histogram("commit_seconds", "From the proposal of a slot until the replica has executed it.",
-                  &StatusReport::commits);
-    add_histogram("store_sync_seconds", "One durable write of the store.", &StatusReport::syncs);
+    begin("commit_seconds", "histogram", "From the proposal of a slot until the replica has executed it.");
+    for (const auto& [id, report] : group_.reports) put_histogram(of(id), report.commits);
+    begin("store_sync_seconds", "histogram", "One durable write of the store.");
+    for (const auto& [id, report] : group_.reports) put_histogram(of(id), report.syncs);
     of_replicas("slots_total", "counter", "Slots that the replica has executed.", &StatusReport::slots);
     of_replicas("requests_total", "counter", "Requests that the replica has executed.", &StatusReport::requests);
     of_replicas("commands_total", "counter", "Commands that the replica has executed.", &StatusReport::commands);
@@ -87,12 +79,13 @@ class MetricsWriter : PrometheusWriter {
     of_members("convicted", "1 if the replica is convicted of lying.", group_.convicted(configuration_));
     of_members("distrusted", "1 if the replica is convicted, or its state has differed from the others'.",
                diagnosis_.distrusted);
-    of_members("clock_astray", "1 if the replica's clock is too far from the others'.", group_.skewed_clocks);
+    of_members("clock_skewed", "1 if the replica's clock is too far from the others'.", group_.skewed_clocks);
     begin("replica_info", "gauge", "The replica's role and its program's version.");
     for (const auto& [id, r] : group_.reports)
       put(fmt::format("{},{},{}", of(id), label("role", name_of(r.role)), label("version", r.version)), 1);
     begin("clock_offset_seconds", "gauge", "How far the replica's clock is ahead of the gateway's.");
-    for (const auto& [id, ahead] : group_.clocks_ahead) put(of(id), seconds(1e3 * static_cast<double>(ahead.count())));
+    for (const auto& [id, ahead] : group_.clocks_ahead)
+      put(of(id), as_seconds(1e3 * static_cast<double>(ahead.count())));
     of_replicas("uptime_seconds", "gauge", "Seconds since the replica started.", &StatusReport::uptime_s);
     of_replicas("resident_memory_bytes", "gauge", "The replica's memory.", &StatusReport::rss_bytes);
     begin("capacity_usage", "gauge", "At 1, the group has max_suites suites, and refuses new ones.");
@@ -109,16 +102,16 @@ class MetricsWriter : PrometheusWriter {
                 [&](const StatusReport& r) { return group_.lag_of(r, quorums_); });
     of_replicas("stable_checkpoint_slot", "gauge", "The replica's latest stable checkpoint.",
                 [](const StatusReport& r) { return r.stable_checkpoint.value; });
-    of_replicas("view", "gauge", "The replica's view, or its term under Raft.",
+    of_replicas("view", "gauge", "The replica's view, which some engines call its term.",
                 [](const StatusReport& r) { return r.view.value; });
     begin("view_changes_total", "counter",
           "How often the replica went on to a later view. The cause 'planned hand-over' is normal under load.");
     for (const auto& [id, report] : group_.reports) {
       const auto usual =
-          configuration_.kind().needs_a_leader ? ViewChangeReason::election : ViewChangeReason::others_left;
+          configuration_.descriptor().needs_a_leader ? ViewChangeReason::election : ViewChangeReason::others_left;
       auto causes = report.view_changes;
       causes.emplace(usual, 0);
-      if (!configuration_.kind().needs_a_leader) causes.emplace(ViewChangeReason::planned_hand_over, 0);
+      if (!configuration_.descriptor().needs_a_leader) causes.emplace(ViewChangeReason::planned_hand_over, 0);
       for (const auto& [cause, count] : causes)
         put(fmt::format("{},{}", of(id), label("cause", label_of(cause))), count);
     }
@@ -129,11 +122,11 @@ class MetricsWriter : PrometheusWriter {
           "Round-trip time to a peer, as TCP measures it. Absent while the link is down.");
     each_link([&](const StatusReport& report, ReplicaId peer, const std::string& labels) {
       const std::uint64_t us = figure_of(report.round_trips_us, peer);
-      if (us > 0) put(labels, seconds(static_cast<double>(us)));
+      if (us > 0) put(labels, as_seconds(us));
     });
     begin("peer_silent", "gauge", "1 if the replica expects to hear this peer, and has not for some seconds.");
     each_link([&](const StatusReport& report, ReplicaId peer, const std::string& labels) {
-      put(labels, misses(configuration_.kind(), report, peer));
+      put(labels, misses(configuration_.descriptor(), report, peer));
     });
     begin("missed_votes_total", "counter",
           "Executed slots for which the peer's last vote had not come a second later.");
@@ -151,22 +144,6 @@ class MetricsWriter : PrometheusWriter {
         put(fmt::format("{},{}", of(id), label("reason", kRejectReasonNames[i])),
             figure_of(report.rejected, static_cast<RejectReason>(i)));
       }
-    }
-  }
-
-  void add_histogram(const std::string& name, const std::string& help, Durations StatusReport::* durations) {
-    begin(name, "histogram", help);
-    for (const auto& [id, report] : group_.reports) {
-      std::uint64_t count = 0;
-      for (std::size_t bucket = 0; bucket <= Histogram::kBoundsUs.size(); ++bucket) {
-        const bool has_bound = bucket < Histogram::kBoundsUs.size();
-        const std::uint64_t us = has_bound ? Histogram::kBoundsUs[bucket] : Durations::kUnbounded;
-        count += std::min(figure_of((report.*durations).counts, us), UINT64_MAX - count);
-        const std::string bound = has_bound ? seconds(static_cast<double>(us)) : "+Inf";
-        put(fmt::format("{},{}", of(id), label("le", bound)), count, "_bucket");
-      }
-      put(of(id), seconds(static_cast<double>((report.*durations).sum_us)), "_sum");
-      put(of(id), count, "_count");
     }
   }
 

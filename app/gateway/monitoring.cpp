@@ -68,9 +68,10 @@ HttpResponse Monitoring::measure_write_readiness() {
   if (group_.is_forked()) return forked_response();
   if (booking_api_ != nullptr) return booking_api_->readiness();
   if (std::chrono::steady_clock::now() < proven_until_) return ready_response();
-  HttpResponse response = measure_readiness(cluster_, timeout_);
-  if (response.status == 200) proven_until_ = std::chrono::steady_clock::now() + kWriteProbeInterval;
-  return response;
+  if (send_probe(open_again(cluster_), timeout_) != ProbeResult::answered)  // the keys may have changed
+    return unavailable("no_quorum", "a command was not answered in time; run 'breakwater doctor'");
+  proven_until_ = std::chrono::steady_clock::now() + kWriteProbeInterval;
+  return ready_response();
 }
 
 }  // namespace breakwater::gateway

@@ -17,6 +17,7 @@ class Monitoring {
 
   // Its own, and those of the booking API.
   const std::vector<Route>& routes() const { return routes_; }
+  GroupMonitor& group() { return group_; }
 
  private:
   std::vector<Route> all_routes();

@@ -3,10 +3,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <nlohmann/json.hpp>
 
 #include "app/gateway/dashboard/page.hpp"
+#include "core/text/whole_number.hpp"
 #include "net/transport/tcp_connection.hpp"
 
 namespace breakwater::gateway {
@@ -19,7 +19,7 @@ std::string name_in(const std::string& host) {
 
 // A foreign page in the user's browser can reach loopback, too, under a name that its owner points here (DNS
 // rebinding). So a request that such a page could send must name an address, "localhost" or one of our names.
-bool may_be_rebound(const HttpRequest& request, const RouteContext& site) {
+bool may_be_dns_rebinding(const HttpRequest& request, const RouteContext& site) {
   if (request.path == "/healthz" || request.path == "/readyz" || request.method == "OPTIONS")
     return false;  // no secret
   const std::string name = name_in(request.host);
@@ -63,15 +63,12 @@ Route page_route(const RouteContext& site) {
 HttpResponse events_for(const HttpRequest& request, const RouteContext& site) {
   constexpr std::string_view kAfter = "after=";
   const std::string query = request.query.empty() ? "after=0" : request.query;
-  const char* const end = query.data() + query.size();
-  std::uint64_t after = 0;
-  const auto read =
-      query.starts_with(kAfter) ? std::from_chars(query.data() + kAfter.size(), end, after) : std::from_chars_result{};
-  if (read.ec != std::errc() || read.ptr != end) return problem(400, "malformed", "ask with ?after=NUMBER");
+  const auto after = query.starts_with(kAfter) ? whole_number(query.substr(kAfter.size())) : std::nullopt;
+  if (!after) return problem(400, "malformed", "ask with ?after=NUMBER");
   const bool is_busy = site.fault_injector != nullptr && site.fault_injector->is_busy();
   return {200,
           "application/jsonl",
-          site.event_buffer.after(after),
+          site.event_buffer.after(*after),
           {{"Breakwater-Time", std::to_string(wall_ms())},
            {"Breakwater-Run", site.event_buffer.run()},
            {"Breakwater-Busy", is_busy ? "true" : "false"}}};
@@ -93,9 +90,9 @@ std::vector<Route> routes_of(const RouteContext& site) {
   routes.push_back(page_route(site));
   routes.push_back({"GET", "/healthz", [](const RouteCall& call) { call.respond({200, "text/plain", "alive\n"}); }});
   routes.push_back(
-      {"GET", "/board/events", [site](const RouteCall& call) { call.respond(events_for(call.request, site)); }});
+      {"GET", "/dashboard/events", [site](const RouteCall& call) { call.respond(events_for(call.request, site)); }});
   if (site.fault_injector != nullptr)
-    routes.push_back({"POST", "/board/play", [site](const RouteCall& call) { post_fault(call, site); }});
+    routes.push_back({"POST", "/dashboard/play", [site](const RouteCall& call) { post_fault(call, site); }});
   return routes;
 }
 
@@ -122,7 +119,7 @@ HttpServer::Handler make_routes(const HttpServer& server, const RouteContext& si
   return [&server, site, routes = routes_of(site)](const HttpRequest& request, const HttpServer::Respond& respond) {
     const bool is_certified =
         server.certificate() != nullptr && server.certificate()->is_valid_for(name_in(request.host));
-    if (!is_certified && may_be_rebound(request, site)) {
+    if (!is_certified && may_be_dns_rebinding(request, site)) {
       return respond(problem(403, "foreign_host",
                              fmt::format("the gateway does not know this host; send its token, or start it with "
                                          "--name {}",

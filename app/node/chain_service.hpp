@@ -2,8 +2,7 @@
 // replica has missed, and keeps cluster.toml up to date.
 #pragma once
 
-#include "app/node/os/clocks.hpp"
-#include "app/node/host/process_host.hpp"
+#include "app/node/node_parts.hpp"
 #include "replica/reconfig/discovery/discovery.hpp"
 
 namespace breakwater {
@@ -11,15 +10,7 @@ namespace breakwater {
 // One thread. The parts must outlive it.
 class ChainService {
  public:
-  struct Parts {
-    Reconfigurator& reconfigurator;
-    ProcessHost& host;
-    const ClusterConfig& cluster;
-    std::filesystem::path cluster_file;
-    Clocks clocks;
-    spdlog::logger& log;
-  };
-  explicit ChainService(Parts parts) : parts_(std::move(parts)) {}
+  explicit ChainService(const NodeParts& parts) : parts_(parts) {}
 
   // Handles a frame from the client port if it is about the chain, or from a learner or an anonymous peer. Otherwise it
   // returns false. A replica that has left takes every frame, and answers it with the reconfigurations.
@@ -44,7 +35,7 @@ class ChainService {
   void refuse(RejectReason reason);
   void run_discovery(Clock::time_point now);
 
-  Parts parts_;
+  const NodeParts& parts_;
   std::map<ReplicaId, std::uint64_t> catch_up_requests_;  // see GroupReport
   std::string why_no_keys_;                               // as last logged
   std::optional<Discovery> any_discovery_, member_discovery_;

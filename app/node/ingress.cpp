@@ -1,4 +1,6 @@
 // The node's gate: what happens to each frame, from its arrival to the replica.
+#include "app/node/ingress.hpp"
+
 #include <algorithm>
 
 #include "app/node/node.hpp"
@@ -8,44 +10,13 @@
 
 namespace breakwater {
 
-namespace {
-
-bool is_request_frame(ByteView frame) {
-  const auto decoded = decode_client_frame(frame);
-  return decoded && std::holds_alternative<RequestPtr>(*decoded);
-}
-
-// Link faults spare the operator's queries and fault settings. Otherwise a cut could not be healed.
-bool meets_link_faults(ByteView frame) {
-  if (is_transfer_frame(frame) || decode_hint_frame(frame)) return true;
-  if (const auto body = decode_chain_frame(frame)) return std::holds_alternative<CatchUpRequest>(*body);
-  return is_request_frame(frame);
-}
-
-}  // namespace
-
-void Node::on_client_link(const FromClient& from, ByteView frame) {
-  LinkFaults& links = parts_.host.links();
-  if (links.is_faulty(LinkFaults::Direction::from_clients) && meets_link_faults(frame))
-    return links.hold(LinkFaults::Direction::from_clients, from, frame, parts_.clocks.steady());
-  adversary::ReplicaFaults* const faults = parts_.host.faults();
-  if (faults == nullptr || !faults->has_rules() || !is_request_frame(frame))
-    return on_arrival(Principal::of(from.client), frame, from.route);
-  const adversary::Delivery delivery = faults->delivery_of_request();
-  for (std::uint32_t copy = 0; copy < delivery.copies; ++copy) {
-    if (delivery.delay_ms == 0) on_arrival(Principal::of(from.client), frame, from.route);
-    else
-      links.delayed_requests.hold(from, frame, parts_.clocks.steady() + std::chrono::milliseconds(delivery.delay_ms));
-  }
-}
-
 // Hints skip the fair queue. An echo must not measure a queue, and a request authenticator must arrive before its
 // proposal is checked.
 void Node::on_hint(const Principal& principal, const Hint& hint, const ClientRoute& route) {
   const Echo* const echo = std::get_if<Echo>(&hint);
   if (principal.is_replica) {
     const ReplicaId peer(principal.id);
-    if (echo == nullptr || parts_.host.links().is_cut(peer)) return;
+    if (echo == nullptr) return;
     timing_estimator_.take(peer, *echo, parts_.clocks.steady());
     if (echo->state && quorums_.has(peer)) states_.heard(peer, *echo->state, replica_.executed());
     SlowDiskDetector& disk = parts_.metrics.disk();
@@ -64,8 +35,7 @@ void Node::on_hint(const Principal& principal, const Hint& hint, const ClientRou
   replica_.add_request_auth(client->first, client->second.version, request_auth);
 }
 
-void Node::on_arrival(const Principal& principal, ByteView frame, ClientRoute route) {
-  if (awaits_faults_ && principal.is_replica) return;
+void Node::enqueue(const Principal& principal, ByteView frame, ClientRoute route) {
   const std::int64_t now = nanoseconds(parts_.clocks.steady().time_since_epoch());
   if (!admission_queue_.admits(principal, frame.size(), now)) return;
   if (const std::optional<Hint> hint = decode_hint_frame(frame)) {
@@ -103,19 +73,15 @@ Node::Handled Node::reject(RejectReason reason) {
 }
 
 Node::Handled Node::on_replica_frame(ReplicaId from, ByteView frame) {
-  if (parts_.host.links().is_cut(from)) return reject(RejectReason::partitioned);
   last_heard_[from] = parts_.clocks.steady();
-  const std::expected<MessagePtr, RejectReason> message = parts_.host.adapter().decode(frame, from);
+  const std::expected<MessagePtr, RejectReason> message = parts_.host.engine().decode(frame, from);
   if (!message) return reject(message.error());
-  // A liar's own lies come back to it. They are not in its store, but that does not make the store an old copy.
-  const bool is_own = (*message)->sender() == parts_.self;
-  if (is_own && votes() && parts_.host.may_have_lied()) return reject(RejectReason::from_self);
   if (handle_chain_frame(from, **message)) return {};
   parts_.metrics.note_vote(from, **message);  // the engine admits no vote that comes after the decision
   const std::expected<MessagePtr, RejectReason> admitted = replica_.admit(*message, from);
   if (!admitted) return reject(admitted.error());
   if ((*message)->sender() == from) parts_.metrics.note_proposal(**message);
-  Authenticated checked = parts_.host.adapter().authenticator().authenticate(*admitted, from);
+  Authenticated checked = parts_.host.engine().authenticator().authenticate(*admitted, from);
   peer_was_heard_ |= checked.good && (**checked.good)->relayed_client_request() == nullptr;
   const std::size_t signatures = checked.signatures;
   return {signatures, replica_.step(std::move(checked))};
@@ -136,12 +102,13 @@ Node::Handled Node::on_client_frame(const FromClient& from, ByteView frame) {
   std::expected<ClientFrame, RejectReason> decoded =
       decode_client_frame(frame, [&](const RequestHead& request) { return refusal_of(from, request); });
   if (!decoded) return reject(decoded.error());
-  if (const auto* query = std::get_if<StatusQuery>(&*decoded)) on_status_query(from, *query);
-  if (const auto* faults = std::get_if<SetLinkFaults>(&*decoded)) on_set_link_faults(from, *faults);
-  if (const auto* faults = std::get_if<SetFaults>(&*decoded)) on_set_faults(from, *faults);
+  if (const auto* query = std::get_if<StatusQuery>(&*decoded)) {
+    on_status_query(from, *query);
+    return {};
+  }
   RequestPtr* const request = std::get_if<RequestPtr>(&*decoded);
-  if (request == nullptr) return {};
-  auto checked = parts_.host.adapter().authenticator().authenticate(std::move(*request));
+  if (request == nullptr) return reject(RejectReason::not_permitted);
+  auto checked = parts_.host.engine().authenticator().authenticate(std::move(*request));
   if (!checked) replica_.count_rejected(checked.error());
   return {1, checked && replica_.request(std::move(*checked))};
 }
@@ -150,44 +117,25 @@ std::optional<RejectReason> Node::refusal_of(const FromClient& from, const Reque
   if (request.client != from.client) return RejectReason::sender_mismatch;
   // Record the route even if the request is already pending, because the client may have reconnected.
   parts_.host.routes().asked(from.client, request.number, from.route);
-  if (awaits_faults_) return RejectReason::overloaded;  // the client asks again
   return replica_.admit(request);
 }
 
-bool Node::may_inject_faults(ClientId client) const {
-  return parts_.cluster.fault_injection && parts_.host.has_role(client, ClientRole::operator_role);
-}
-
-// A status report confirms the change.
-void Node::on_set_faults(const FromClient& from, const SetFaults& faults) {
-  if (!may_inject_faults(from.client)) return replica_.count_rejected(RejectReason::not_permitted);
-  if (const auto done = parts_.host.set_faults(faults); !done) return replica_.count_rejected(done.error());
-  if (faults.scenario) awaits_faults_ = false;
+void Node::send_fresh_status(const FromClient& to) {
   report_.reset();
-  on_status_query(from, StatusQuery{false});
-}
-
-void Node::on_set_link_faults(const FromClient& from, const SetLinkFaults& faults) {
-  if (!may_inject_faults(from.client)) return replica_.count_rejected(RejectReason::not_permitted);
-  if (LinkFaults& links = parts_.host.links(); links.set(faults)) {
-    parts_.log.warn("*** FAULT INJECTION: cut links to [{}], slow or lossy links to [{}]{} ***",
-                    listed(links.peers(true)), listed(links.peers(false)),
-                    faults.clients.value_or(LinkFault{}) != LinkFault{} ? ", faulty links to clients" : "");
-  }
-  report_.reset();
-  on_status_query(from, StatusQuery{false});
+  on_status_query(to, StatusQuery{false});
 }
 
 void Node::on_status_query(const FromClient& from, const StatusQuery& query) {
   if (query.session) parts_.host.routes().heard(from.client, from.route, *query.session);
   const bool is_rate_limited = query.with_state_digest && !parts_.host.has_role(from.client, ClientRole::operator_role);
   StatusReport& report = is_rate_limited ? recent_report_with_digest() : report_of_this_tick(query.with_state_digest);
-  report.last_request = RequestNumber(replica_.last_position(from.client, query.session.value_or(kSharedSession)));
+  report.last_request =
+      RequestNumber(replica_.application().last_position(from.client, query.session.value_or(kSharedSession)));
   // Events show bookings, and a writer may not see those of the others.
   const bool may_watch = parts_.host.has_role(from.client, ClientRole::operator_role) ||
                          parts_.host.has_role(from.client, ClientRole::reader);
   report.events = query.events && may_watch ? trace_buffer_.read(*query.events, replica_.executed()) : "";
-  parts_.host.message_sender().send_past_faults(from.route, encode_frame(report));
+  parts_.host.message_sender().answer_query(from.route, encode_frame(report));
 }
 
 // A digest hashes all changed leaves. Clients other than operators get at most 5 % of a replica's time for it.
@@ -201,8 +149,8 @@ StatusReport& Node::recent_report_with_digest() {
 
 StatusReport& Node::report_of_this_tick(bool with_state_digest) {
   if (report_ && (!with_state_digest || report_->state_digest != Digest{})) return *report_;
-  report_ = make_status_report(sources_, replica_.status(), with_state_digest);
-  report_->unheard = unheard();
+  report_ = make_status_report(parts_, with_state_digest);
+  report_->silent_peers = silent_peers();
   states_.report(*report_);
   report_->first_event = trace_buffer_.first();
   report_->quorum_round_trip_us = timing_estimator_.round_trip_us();

@@ -4,8 +4,7 @@
 
 #include <algorithm>
 
-#include "app/events/step_recorder.hpp"
-#include "app/node/engines/engine_config.hpp"
+#include "app/node/host/store_identity.hpp"
 #include "app/node/monitoring/systemd.hpp"
 #include "app/node/old_copy.hpp"
 #include "core/text/printable.hpp"
@@ -20,8 +19,6 @@ namespace {
 constexpr int kPauseTicks = 20;
 constexpr std::uint32_t kMaxDrainRounds = 64;
 
-bool is_proposer(const EngineStatus& status) { return is_leading(status.role); }
-
 constexpr std::size_t kMaxFramesAtOnce = 128;  // read from each socket before any is served
 // A round ends with a synced transaction, so a busy replica needs long rounds. But a flood must not make every vote
 // wait that long.
@@ -32,16 +29,8 @@ constexpr auto kSilenceTimeout = std::chrono::seconds(3);
 
 constexpr auto kHealthCheckInterval = std::chrono::milliseconds(100);
 
-std::filesystem::path data_dir_of(const NodeParts& parts) {
-  return parts.cluster_file.parent_path() / fmt::format("replica-{}", parts.self.value);
-}
-
 std::filesystem::path trace_file_of(const NodeParts& parts) {
-  return parts.cluster.fault_injection ? data_dir_of(parts) / TraceBuffer::kFileName : "";
-}
-
-std::string lost_store_advice(const NodeParts& parts) {
-  return "run: " + lost_store_command(parts.store.where(), parts.self);
+  return parts.cluster.fault_injection ? parts.data_dir() / TraceBuffer::kFileName : "";
 }
 
 }  // namespace
@@ -49,10 +38,7 @@ std::string lost_store_advice(const NodeParts& parts) {
 Node::Node(NodeParts parts)
     : parts_(std::move(parts)),
       replica_(parts_.reconfigurator.replica()),
-      sources_{parts_.self,   replica_,       parts_.host,   parts_.clocks.steady(),
-               parts_.clocks, parts_.metrics, parts_.cluster},
-      chain_service_(
-          {parts_.reconfigurator, parts_.host, parts_.cluster, parts_.cluster_file, parts_.clocks, parts_.log}),
+      chain_service_(parts_),
       events_(parts_.log),
       trace_buffer_(parts_.self, parts_.clocks, parts_.machine, trace_file_of(parts_)) {
   parts_.host.on_reconfigure = [this] {
@@ -73,19 +59,10 @@ Node::Node(NodeParts parts)
     tracer.sent(to, message, delivery);
     if (delivery.copies > 0 && parts_.host.links().is_cut(to)) tracer.lost(to, message, "the link is cut");
   };
-  if (adversary::ReplicaFaults* const faults = parts_.host.faults()) {
-    faults->leadership = [this]() -> adversary::Leadership {
-      const EngineStatus now = replica_.status();
-      return {now.view, now.redirect, parts_.host.latest().kind().needs_a_leader ? nullptr : &quorums_};
-    };
-  }
   enter_configuration();
-  watch_replica();
-  load_evidence();
-}
-
-// Damaged evidence gives no event. The check of the store has reported it.
-void Node::load_evidence() {
+  replica_.add_observer(*this);
+  replica_.add_observer(trace_buffer_.tracer());
+  // Damaged evidence gives no event. The check of the store has reported it.
   std::ignore = parts_.store.scan(Table::evidence, {}, [this](ByteView, ByteView evidence) {
     trace_buffer_.tracer().convicted(evidence);
     return true;
@@ -109,58 +86,35 @@ void Node::enter_configuration() {
   states_.begin_configuration(parts_.reconfigurator.chain().latest(), parts_.store);
 }
 
-void Node::watch_replica() {
-  trace_buffer_.tracer().watch(replica_);
-  const std::filesystem::path steps = data_dir_of(parts_) / events::kStepsFileName;
-  if (std::error_code missing; parts_.cluster.fault_injection && std::filesystem::exists(steps, missing))
-    replica_.observe_steps(std::make_unique<events::StepRecorder>(steps, parts_.self));
-  replica_.on_execute = [this](const Committed& slot, const std::vector<Application::Answer>& answers) {
-    admission_queue_.executed(slot.batch, quorums_);
-    for (const Application::Answer& a : answers) {
-      if (a.verdict == SessionVerdict::fresh) admission_queue_.executed(*a.request, a.work);
-    }
-    parts_.metrics.executed(slot.sequence);
-    if (votes()) states_.executed(slot);
-    trace_buffer_.tracer().executed(slot, answers);
-    events_.executed(slot.sequence, answers, parts_.host.clients());
-  };
-  replica_.on_read = [this](const Request& read, const Application::Done& done) {
-    admission_queue_.executed(read, done.work);
-  };
-  replica_.on_deferred_verification_failed = [this](const Message& proposal) {
-    parts_.log.warn("replica {} proposed a request with a bad signature in slot {}, and its client vouched for it",
-                    proposal.sender().value, proposal.step()->slot.value);
-  };
-  replica_.on_evidence = [this](const EvidenceFound& found) {
-    events_.evidence(found);
-    trace_buffer_.tracer().convicted(found.bytes);
-  };
+void Node::on_execute(const Committed& slot, const Answers& answers) {
+  admission_queue_.executed(slot.batch, quorums_);
+  for (const Application::Answer& a : answers) {
+    if (a.verdict == SessionVerdict::fresh) admission_queue_.executed(*a.request, a.work);
+  }
+  parts_.metrics.executed(slot.sequence);
+  if (votes()) states_.executed(slot);
+  events_.executed(slot.sequence, answers, parts_.host.clients());
+}
+
+void Node::on_read(const Request& read, const Application::Done& done) { admission_queue_.executed(read, done.work); }
+
+void Node::on_deferred_verification_failed(const Message& proposal) {
+  parts_.log.warn("replica {} proposed a request with a bad signature in slot {}, and its client vouched for it",
+                  proposal.sender().value, proposal.phase()->slot.value);
+}
+
+void Node::answer_queries() {
+  next_tick_ = parts_.clocks.steady() + tick_length_;
+  report_.reset();
+  take_input();
 }
 
 std::expected<int, ConfigError> Node::run() {
-  if (parts_.host.is_controlled()) {
-    for (; awaits_faults_; take_input()) {
-      if (parts_.stop_signal()) return 0;
-      next_tick_ = parts_.clocks.steady() + tick_length_;
-      report_.reset();
-    }
-    if (parts_.store.was_blank()) campaign_if_first();
-  }
   report_to_systemd("READY=1");  // not only when the group works: its hosts start one after the other
   const auto code = run_until_stopped();
   report_to_systemd("STOPPING=1");
   chain_service_.save();
   return code;
-}
-
-// As in the simulator, the election timer of a new group's first member ends at once. So a scenario knows who leads.
-void Node::campaign_if_first() {
-  const Configuration& first = parts_.host.latest();
-  if (!first.kind().needs_a_leader || parts_.self != first.first) return;
-  for (std::uint64_t left = 2 * first.protocol.ticks(first.protocol.election_timeout_ms);
-       left > 0 && replica_.status().role == first.kind().following_role; --left) {
-    parts_.reconfigurator.tick(parts_.clocks.wall_time());
-  }
 }
 
 std::expected<int, ConfigError> Node::run_until_stopped() {
@@ -180,14 +134,14 @@ std::expected<int, ConfigError> Node::run_until_stopped() {
     // A batch gets the time of the last tick. So a primary that was paused ticks before it proposes; otherwise a call
     // would execute although its deadline has passed during the pause. One tick cannot make it suspect a peer.
     const bool was_paused = parts_.clocks.steady() - next_tick_ > kPauseTicks * tick_length_;
-    const bool ticks_first = was_paused && is_proposer(replica_.status());
+    const bool ticks_first = was_paused && is_leading(replica_.status().role);
     if (!ticks_first) {
       if (auto done = perform(); !done) return stop_after(done.error());
     }
     if (!tick_is_due(drained || ticks_first)) continue;
     if (auto done = tick(); !done) return stop_after(done.error());
     if (std::optional<ConfigError> refusal = check_rollback()) return std::unexpected(std::move(*refusal));
-    if (std::optional<ConfigError> refusal = check_peer_rules()) return std::unexpected(std::move(*refusal));
+    if (std::optional<ConfigError> refusal = check_peer_settings()) return std::unexpected(std::move(*refusal));
   }
 }
 
@@ -211,22 +165,16 @@ bool Node::take_input() {
 // With `may_wait`, waits for input if there is nothing else to do before the next tick.
 std::size_t Node::read_sockets(bool may_wait) {
   const Clock::time_point now = parts_.clocks.steady();
-  parts_.host.message_sender().release(now);
-  LinkFaults& links = parts_.host.links();
-  const auto arrive = [this](const FromClient& from, ByteView frame) {
-    on_arrival(Principal::of(from.client), frame, from.route);
-  };
-  links.release(LinkFaults::Direction::from_clients, now, arrive);
-  links.delayed_requests.release(now, arrive);
-  const std::chrono::microseconds wake_time(replica_.wake_time());
+  const Clock::time_point due = ingress_->release(now);
+  const std::chrono::microseconds wake_time(replica_.wake_time_us());
   const Clock::time_point wake = wake_time.count() > 0 ? Clock::time_point(wake_time) : next_tick_;
-  const auto left = std::chrono::ceil<std::chrono::microseconds>(std::min({next_tick_, links.due(), wake}) - now);
+  const auto left = std::chrono::ceil<std::chrono::microseconds>(std::min({next_tick_, due, wake}) - now);
   const std::chrono::microseconds none(0);
   const bool waits = may_wait && admission_queue_.empty();
   return transport().poll(
       waits ? std::max(left, none) : none, kMaxFramesAtOnce,
-      [this](FromReplica from, ByteView frame) { on_arrival(Principal::of(from.replica), frame, {}); },
-      [this](const FromClient& from, ByteView frame) { on_client_link(from, frame); });
+      [this](ReplicaId from, ByteView frame) { ingress_->receive(from, frame); },
+      [this](const FromClient& from, ByteView frame) { ingress_->receive(from, frame); });
 }
 
 // Returns true if the round may go on.
@@ -279,13 +227,13 @@ std::expected<void, StoreError> Node::tick() {
   report_.reset();
   report_health();
   chain_service_.tick();
-  if (auto kept = keep_rules(); !kept) return kept;
+  if (auto kept = save_settings(); !kept) return kept;
   if (auto echo = timing_estimator_.tick(parts_.clocks.steady()); echo && votes()) {
     echo->second.sync_us = parts_.metrics.disk().last_sync();
     echo->second.state = states_.next_root(replica_.executed());
     parts_.host.message_sender().send_frame(echo->first, encode_frame(echo->second));
   }
-  replica_.verify_deferred(parts_.host.adapter().authenticator());
+  replica_.verify_deferred(parts_.host.engine().authenticator());
   parts_.reconfigurator.tick(parts_.clocks.wall_time());
   auto done = perform();
   if (!done) return done;
@@ -299,7 +247,7 @@ std::expected<void, StoreError> Node::tick() {
   return states_.save(parts_.store);
 }
 
-std::set<ReplicaId> Node::unheard() const {
+std::set<ReplicaId> Node::silent_peers() const {
   std::set<ReplicaId> peers;
   for (const ReplicaId peer : quorums_.ids()) {
     const auto heard = last_heard_.find(peer);
@@ -317,11 +265,11 @@ void Node::report_health() {
   const Clock::time_point now = parts_.clocks.steady();
   if (now < next_health_) return;
   next_health_ = now + kHealthCheckInterval;
-  StatusReport report = make_brief_report(sources_, replica_.status());
+  StatusReport report = make_brief_report(parts_);
   // Under Raft, only a leader hears everybody. A new one has not heard the others for a long time.
-  if (!parts_.host.latest().kind().needs_a_leader) report.unheard = unheard();
+  if (!parts_.host.latest().descriptor().needs_a_leader) report.silent_peers = silent_peers();
   states_.report(report);
-  events_.observe_silence(report.unheard);
+  events_.observe_silence(report.silent_peers);
   events_.observe_host(report.has_host_problem() ? report.waiting_for : "");
   if (parts_.health != nullptr) parts_.health->answer(report);
   if (now >= next_connect_) {
@@ -352,45 +300,45 @@ std::expected<int, ConfigError> Node::stop_after(const StoreError& failure) {
 std::optional<ConfigError> Node::check_rollback() const {
   const EngineStatus status = replica_.status();
   if (!status.old_copy) return std::nullopt;
-  mark_old_copy(data_dir_of(parts_) / "store");
-  mark_lost_store(data_dir_of(parts_), std::nullopt);
-  return ConfigError{
-      fmt::format("{} is an old copy (it needs {}): a replica that forgot what it promised must not vote again; {}",
-                  parts_.store.where(), status.waiting_for, lost_store_advice(parts_))};
+  mark_old_copy(parts_.data_dir() / "store");
+  mark_lost_store(parts_.data_dir(), std::nullopt);
+  return ConfigError{fmt::format(
+      "{} is an old copy (it needs {}): a replica that forgot what it promised must not vote again; run: {}",
+      parts_.store.where(), status.waiting_for, lost_store_command(parts_.store.where(), parts_.self))};
 }
 
-// With different rules, the same slots would give different results, and a suite could be sold twice. So replicas with
-// different rules do not hear each other, and learners do not hear them. This one stops if more peers differ than liars
+// With other settings, the same slots would give different results, and a suite could be sold twice. So replicas with
+// other settings do not hear each other, and learners do not hear them. This one stops if more peers differ than liars
 // alone could explain.
-std::optional<ConfigError> Node::check_peer_rules() {
-  std::set<ReplicaId> others = transport().under_other_rules();
+std::optional<ConfigError> Node::check_peer_settings() {
+  std::set<ReplicaId> others = transport().with_other_settings();
   std::erase_if(others, [&](ReplicaId id) {  // those who have left are outside the fault budget
     const Member* const member = parts_.host.latest().member(id);
     return member == nullptr || member->is_vacant();
   });
-  const bool is_reported = std::ranges::includes(under_other_rules_, others);
+  const bool is_reported = std::ranges::includes(with_other_settings_, others);
   const bool is_isolated = others.size() > quorums_.n - quorums_.quorum;
   if (is_reported && !is_isolated) return std::nullopt;
-  under_other_rules_.insert(others.begin(), others.end());
+  with_other_settings_.insert(others.begin(), others.end());
   const std::string names = listed(others);
   if (is_isolated) {
     return ConfigError{
-        fmt::format("cluster.toml has other rules than that of replicas {}; copy theirs: the values under 'Settings "
+        fmt::format("cluster.toml has other settings than that of replicas {}; copy theirs: the values under 'Settings "
                     "that stay' in docs/operations.md must be the same everywhere",
                     names)};
   }
-  parts_.log.warn("replica {} uses other rules: its cluster.toml differs from this one", names);
+  parts_.log.warn("replica {} uses other settings: its cluster.toml differs from this one", names);
   return std::nullopt;
 }
 
-// Saves the rules in the store once a quorum with the same rules has been heard, or has decided a slot: a Raft
+// Saves the settings in the store once a quorum with the same ones has been heard, or has decided a slot: a Raft
 // follower hears only its leader.
-std::expected<void, StoreError> Node::keep_rules() {
-  if (are_rules_kept_ || !votes()) return {};
+std::expected<void, StoreError> Node::save_settings() {
+  if (are_settings_saved_ || !votes()) return {};
   if (last_heard_.size() + 1 < quorums_.quorum && replica_.executed() == parts_.cluster.first_state.slot) return {};
-  auto kept = parts_.store.keep_rules(store_identity(parts_.cluster, parts_.self).rules);
+  auto kept = parts_.store.save_settings(store_identity(parts_.cluster, parts_.self).settings);
   if (!kept && !kept.error().no_space) return kept;
-  are_rules_kept_ = kept.has_value();
+  are_settings_saved_ = kept.has_value();
   return {};
 }
 

@@ -2,51 +2,32 @@
 // loop.
 #pragma once
 
-#include <spdlog/logger.h>
-
 #include <chrono>
 #include <map>
 #include <optional>
 
 #include "app/node/chain_service.hpp"
+#include "app/node/ingress.hpp"
 #include "app/node/monitoring/event_log.hpp"
-#include "app/node/monitoring/health.hpp"
 #include "app/node/monitoring/state_comparison.hpp"
 #include "app/node/monitoring/status_report.hpp"
 #include "app/node/monitoring/trace_buffer.hpp"
 #include "app/node/timing_estimator.hpp"
 #include "core/admission/admission_queue.hpp"
-#include "replica/reconfig/codec/codec.hpp"
 
 namespace breakwater {
-
-// All parts must outlive the node.
-struct NodeParts {
-  ReplicaId self;
-  const ClusterConfig& cluster;  // as it was at the start
-  std::filesystem::path cluster_file;
-  Store& store;
-  ProcessHost& host;
-  Reconfigurator& reconfigurator;
-  Clocks clocks;
-  std::function<std::optional<int>()> stop_signal;  // called once in each round
-  spdlog::logger& log;
-  Metrics& metrics;
-  const StateMachine& machine;
-  HealthListener* health = nullptr;  // null if the process has other work; systemd then hears nothing from this node
-};
 
 // Each round reads a bounded amount from the sockets into the admission queue. It takes inputs from there, starting
 // with the sender that was served least. It checks each input cheaply, authenticates it and passes it to the replica.
 // Then it performs all effects of the round at once, so that a burst of requests forms one batch and one transaction.
 // Last, it ticks if a tick is due. A round stops reading after a peer's message, because others wait for this replica's
 // response. It also ends once it has wasted some time on useless input. One thread.
-class Node {
+class Node final : public Ingress, private ReplicaObserver {
  public:
   static constexpr int kOpenStoreAgain = 75;  // as EX_TEMPFAIL in sysexits(3)
 
   explicit Node(NodeParts parts);
-  ~Node() {
+  ~Node() override {
     parts_.host.on_reconfigure = nullptr;
     parts_.host.message_sender().on_send = nullptr;
     parts_.host.message_sender().on_transmit = nullptr;
@@ -56,10 +37,19 @@ class Node {
   // error; nothing that depended on the failed write was sent. A store that turns out to be an old copy is an error
   // too. It returns kOpenStoreAgain if a write failed for a cause that may pass.
   std::expected<int, ConfigError> run();
+  // Takes input for at most a tick, but neither ticks nor performs effects. Call it only before run().
+  void answer_queries();
+  // Sends a status report that also shows what has changed since the last tick.
+  void send_fresh_status(const FromClient& to);
+
+  // From now on, all frames go to `decorator`, which passes them on to receive(). It must live until run() returns.
+  void decorate(Ingress& decorator) { ingress_ = &decorator; }
+  void receive(ReplicaId from, ByteView frame) override { enqueue(Principal::of(from), frame, {}); }
+  void receive(const FromClient& from, ByteView frame) override {
+    enqueue(Principal::of(from.client), frame, from.route);
+  }
 
  private:
-  using Clock = std::chrono::steady_clock;
-
   static std::int64_t nanoseconds(std::chrono::nanoseconds time) { return time.count(); }
 
   // A raw input that waits for its turn.
@@ -74,10 +64,9 @@ class Node {
     bool was_useful = false;
   };
 
-  // The gate. A frame may be hostile, but the identity of its channel can be trusted.
-  void on_client_link(const FromClient& from, ByteView frame);
+  // The gate (ingress.cpp).
   void on_hint(const Principal& principal, const Hint& hint, const ClientRoute& route);
-  void on_arrival(const Principal& principal, ByteView frame, ClientRoute route);
+  void enqueue(const Principal& principal, ByteView frame, ClientRoute route);
   void on_flood(const Principal& principal, std::chrono::nanoseconds time);
   void on_frame(const Principal& principal, const Input& input);
   Handled on_replica_frame(ReplicaId from, ByteView frame);
@@ -85,22 +74,21 @@ class Node {
   Handled reject(RejectReason reason);
   Handled on_client_frame(const FromClient& from, ByteView frame);
   std::optional<RejectReason> refusal_of(const FromClient& from, const RequestHead& request);
-  bool may_inject_faults(ClientId client) const;
-  void on_set_link_faults(const FromClient& from, const SetLinkFaults& faults);
-  void on_set_faults(const FromClient& from, const SetFaults& faults);
   void on_status_query(const FromClient& from, const StatusQuery& query);
   StatusReport& report_of_this_tick(bool with_state_digest);
   StatusReport& recent_report_with_digest();
 
-  std::set<ReplicaId> unheard() const;
+  std::set<ReplicaId> silent_peers() const;
   void report_health();
   void report_to_systemd(const std::string& text) const;
 
-  void watch_replica();
-  void load_evidence();
+  void on_execute(const Committed& slot, const Answers& answers) override;
+  void on_read(const Request& read, const Application::Done& done) override;
+  void on_deferred_verification_failed(const Message& proposal) override;
+  void on_evidence(const EvidenceFound& found) override { events_.evidence(found); }
+
   void enter_configuration();
   std::expected<int, ConfigError> run_until_stopped();
-  void campaign_if_first();
   bool votes() const { return parts_.reconfigurator.member_role() == MemberRole::votes; }
   ReplicaTransport& transport() const { return parts_.host.transport(); }
 
@@ -112,20 +100,19 @@ class Node {
   std::expected<void, StoreError> tick();
   std::expected<void, StoreError> perform();
   std::optional<ConfigError> check_rollback() const;
-  std::optional<ConfigError> check_peer_rules();
-  std::expected<void, StoreError> keep_rules();
+  std::optional<ConfigError> check_peer_settings();
+  std::expected<void, StoreError> save_settings();
   std::expected<int, ConfigError> stop_after(const StoreError& failure);
 
   NodeParts parts_;
   Replica& replica_;
-  const ReportSources sources_;
   ChainService chain_service_;
   Quorums quorums_;  // of the latest configuration
   Clock::time_point configuration_since_;
   Clock::duration tick_length_;
   Clock::time_point next_tick_;
   std::uint32_t drain_rounds_ = 0;
-  bool awaits_faults_ = parts_.host.is_controlled();  // until then, it hears only an operator
+  Ingress* ingress_ = this;
   EventLog events_;
   TraceBuffer trace_buffer_;
   StateComparison states_{[this] { return replica_.state_digest(); }};
@@ -136,8 +123,8 @@ class Node {
   Clock::time_point next_digest_;
   AdmissionQueue<Input> admission_queue_;
   std::map<ReplicaId, Clock::time_point> last_heard_;  // only peers that were heard at least once
-  std::set<ReplicaId> under_other_rules_;              // peers already reported in the log
-  bool are_rules_kept_ = false;
+  std::set<ReplicaId> with_other_settings_;            // peers already reported in the log
+  bool are_settings_saved_ = false;
   Clock::time_point charged_to_;  // the time before this is already charged, or is free
   Clock::duration wasted_{};      // on useless input in this round
   TimingEstimator timing_estimator_;

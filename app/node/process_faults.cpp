@@ -1,11 +1,10 @@
 // Fault injection into a running replica: its strategy, the rules of a scenario, and the twins of its peers.
-#include <fmt/format.h>
 
 #include <algorithm>
 #include <fstream>
 
-#include "app/node/host/process_host.hpp"
 #include "app/node/faults/rule_counts.hpp"
+#include "app/node/host/process_host.hpp"
 #include "faults/scenario/file.hpp"
 #include "store/files/durable_file.hpp"
 
@@ -13,25 +12,25 @@ namespace breakwater {
 
 // An engine that does not know the strategy follows the protocol.
 void ProcessHost::apply_strategy() {
-  const auto strategy = parse_strategy(latest(), strategy_);
+  const auto strategy = adversary::parse_strategy(strategy_, latest());
   faults_->set_strategy(strategy ? std::optional(*strategy) : std::nullopt);
-  update_may_have_lied(strategy.has_value());
+  update_was_byzantine(strategy.has_value());
 }
 
 // The file holds the number of the last configuration in which the replica was told to lie.
-void ProcessHost::update_may_have_lied(bool lies_now) {
+void ProcessHost::update_was_byzantine(bool is_byzantine_now) {
   const std::filesystem::path file = options_.data_dir / "byzantine";
-  std::uint32_t lied_in = 0;
-  std::ifstream(file) >> lied_in;
-  may_have_lied_ = lies_now || lied_in == latest().number;
-  if (lies_now && !write_durably(file, as_bytes(std::to_string(latest().number)), {.replaces = true}))
+  std::uint32_t byzantine_in = 0;
+  std::ifstream(file) >> byzantine_in;
+  was_byzantine_ = is_byzantine_now || byzantine_in == latest().number;
+  if (is_byzantine_now && !write_durably(file, as_bytes(std::to_string(latest().number)), {.replaces = true}))
     log_.warn("{} cannot be written, so this replica may later take its store for an old copy", file.string());
 }
 
 std::expected<void, RejectReason> ProcessHost::set_faults(const SetFaults& faults) {
   const auto malformed = std::unexpected(RejectReason::malformed);
   const std::string strategy = faults.strategy.value_or(""), text = faults.scenario.value_or("");
-  if (!strategy.empty() && !parse_strategy(latest(), strategy)) return malformed;
+  if (!strategy.empty() && !adversary::parse_strategy(strategy, latest())) return malformed;
   const auto rules = text.empty() ? scenario::Scenario() : scenario::parse(text, "", scenario::Target::live);
   const auto is_peer = [&](const auto& twin) {
     return twin.first != options_.self && latest().member(twin.first) != nullptr &&
@@ -46,9 +45,9 @@ std::expected<void, RejectReason> ProcessHost::set_faults(const SetFaults& fault
   }
   if (faults.scenario && std::exchange(scenario_, text) != text) {
     const bool is_byzantine = rules->byzantine.contains(options_.self);
-    update_may_have_lied(is_byzantine);
+    update_was_byzantine(is_byzantine);
     const auto counts =
-        is_controlled() ? map_rule_counts(options_.data_dir.parent_path(), rules->rules.size()) : nullptr;
+        options_.is_controlled ? map_rule_counts(options_.data_dir.parent_path(), rules->rules.size()) : nullptr;
     if (text.empty()) faults_->end_rules();
     else faults_->set_rules(rules->rules, rules->byzantine, counts, random_u64());
     log_.warn("*** FAULT INJECTION: the rules of a scenario {}{} ***", text.empty() ? "have ended" : "apply",

@@ -5,7 +5,7 @@
 namespace breakwater {
 
 Program this_program() {
-  return {kBookingService, kLatestRules,
+  return {kBookingService, kLatestProtocolVersion,
           []() -> std::unique_ptr<StateMachine> { return std::make_unique<booking::BookingMachine>(); }};
 }
 

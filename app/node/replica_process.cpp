@@ -6,12 +6,12 @@
 
 #include <algorithm>
 
-#include "app/node/engines/engine_config.hpp"
+#include "app/node/faults/faulty_ingress.hpp"
+#include "app/node/host/store_identity.hpp"
 #include "app/node/host_waiter.hpp"
 #include "app/node/last_error.hpp"
 #include "app/node/monitoring/log.hpp"
 #include "app/node/monitoring/systemd.hpp"
-#include "app/node/node.hpp"
 #include "app/node/old_copy.hpp"
 #include "app/node/os/scheduling.hpp"
 #include "app/node/os/signals.hpp"
@@ -73,7 +73,7 @@ std::optional<ConfigError> check_faults(const ReplicaOptions& options, const Clu
                     asked, (options.cluster / "cluster.toml").string())};
   }
   if (!options.byzantine) return std::nullopt;
-  const auto strategy = parse_strategy(cluster, *options.byzantine);
+  const auto strategy = adversary::parse_strategy(*options.byzantine, cluster);
   return strategy ? std::nullopt : std::optional(ConfigError{"--byzantine: " + strategy.error()});
 }
 
@@ -132,7 +132,7 @@ RunResult run_with_store(const Inputs& in, const HostParts& parts, Store& store,
   const std::unique_ptr<StateMachine> machine = options.program.make_service();
   KeyFiles keys(in.lasting_data_dir());
   ProcessHost host(in.cluster,
-                   {options.id, options.byzantine, options.program.latest_rules, in.data_dir, options.clocks,
+                   {options.id, options.byzantine, options.program.latest_protocol, in.data_dir, options.clocks,
                     options.is_controlled, options.listen},
                    log);
   notify_systemd("STATUS=loading its state");
@@ -149,10 +149,13 @@ RunResult run_with_store(const Inputs& in, const HostParts& parts, Store& store,
   }
   if (in.cluster.bench.in_memory) mark_old_copy(in.data_dir / "store");  // it will lack all votes from now on
   announce(log, in, host, (*reconfigurator)->replica());
-  Node node({options.id, in.cluster, "./cluster.toml", store, host, **reconfigurator, options.clocks, noted_stop_signal,
-             log, metrics, *machine, &parts.health});
+  const NodeParts node_parts{options.id, in.cluster,       "./cluster.toml", store,
+                             host,       **reconfigurator, options.clocks,   noted_stop_signal,
+                             log,        metrics,          *machine,         &parts.health};
+  Node node(node_parts);
   parts.starting.reset();
-  const auto code = node.run();
+  const auto code =
+      in.cluster.fault_injection ? FaultyIngress(node, node_parts, options.is_controlled).run() : node.run();
   return code ? RunResult(*code) : std::unexpected(RunFailure{code.error().message, false, true});
 }
 
@@ -160,7 +163,7 @@ RunResult run_with_store(const Inputs& in, const HostParts& parts, Store& store,
 void announce_check(spdlog::logger& log, const std::filesystem::path& store) {
   constexpr std::uintmax_t kMinLoggedMib = 64;
   std::error_code is_missing;
-  const std::uintmax_t mib = std::filesystem::file_size(store / "data.mdb", is_missing) >> 20;
+  const std::uintmax_t mib = std::filesystem::file_size(store / kDataFile, is_missing) >> 20;
   if (is_missing) return;
   const std::string line = fmt::format("checking its store of {} MiB", mib);
   notify_systemd("STATUS=" + line);

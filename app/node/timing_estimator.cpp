@@ -1,5 +1,4 @@
 #include "app/node/timing_estimator.hpp"
-#include "net/codec/hint.hpp"
 
 namespace breakwater {
 

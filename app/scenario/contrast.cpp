@@ -55,33 +55,33 @@ ContrastResult play_file(const FaultModelFile& file, const std::filesystem::path
   result.cluster = dir;
   result.safe = verdict.audit.verdict == audit::Verdict::safe && !has_unlogged_answer(verdict);
   result.live = verdict.live;
-  std::vector<std::string> surprises = scenario::differences(file.scenario, verdict);
+  std::vector<std::string> deviations = scenario::differences(file.scenario, verdict);
   // A file that expects no liveness ends with one fault too many, after its load.
   if (file.scenario.expect.live == false) {
     result.over_f = {result.safe, verdict.live};
     result.live = verdict.executed.value >= file.scenario.slots;
   } else if (file.scenario.byzantine.empty() && !testbed.has_converged()) {
-    surprises.emplace_back("the replicas did not end in one view with the same slots");
+    deviations.emplace_back("the replicas did not end in one view with the same slots");
   }
   if (result.live) result.recovery = testbed.clients().take_longest_wait();
   result.double_sold = verdict.audit.double_sold;
   result.accused = verdict.convicted;
-  for (const pbft::Evidence& evidence : verdict.audit.evidence) result.proofs.emplace(pbft::name_of(evidence.kind));
+  for (const EvidenceSummary& evidence : verdict.audit.evidence) result.proofs.emplace(evidence.kind);
   if (file.scenario.expect.safe == false && result.double_sold.empty())
-    surprises.emplace_back("expected a double sale");
-  if (file.scenario.expect.safe == true && !result.safe) surprises.emplace_back("the run is not proven safe");
-  result.as_expected = surprises.empty();
+    deviations.emplace_back("expected a double sale");
+  if (file.scenario.expect.safe == true && !result.safe) deviations.emplace_back("the run is not proven safe");
+  result.as_expected = deviations.empty();
   result.detail = file.explanation + describe_sales(result.double_sold);
   if (verdict.violation) result.detail += fmt::format(" Also, {}.", verdict.violation->detail);
-  for (const std::string& surprise : surprises) result.detail += fmt::format(" NOT as expected: {}.", surprise);
+  for (const std::string& deviation : deviations) result.detail += fmt::format(" NOT as expected: {}.", deviation);
   return result;
 }
 
 // The two groups mostly wait for timeouts, so they run at the same time.
-ContrastRow play_both(const FaultModelFile& raft, const FaultModelFile& pbft, const std::filesystem::path& place,
+ContrastRow play_both(const FaultModelFile& raft, const FaultModelFile& pbft, const std::filesystem::path& parent_dir,
                       const std::string& name) {
-  auto under_raft = std::async(std::launch::async, [&] { return play_file(raft, place / ("raft-" + name)); });
-  ContrastResult under_pbft = play_file(pbft, place / ("pbft-" + name));
+  auto under_raft = std::async(std::launch::async, [&] { return play_file(raft, parent_dir / ("raft-" + name)); });
+  ContrastResult under_pbft = play_file(pbft, parent_dir / ("pbft-" + name));
   return {under_raft.get(), std::move(under_pbft)};
 }
 
@@ -99,12 +99,12 @@ class ChangingTestbed final : public scenario::LiveTestbed {
     // A newcomer to a Raft group believes any member. So the follower that was lied to stays down during the change.
     // That is one fault, so the liar pauses until the follower is back.
     settle();
-    group().set_strategy(kLiar, "");
-    group().kill(kDeceived);
+    group().set_strategy(kByzantine, "");
+    group().kill(kVictim);
     change_engine();
     group().start_stopped();
     group().release();
-    group().set_strategy(kLiar, "equivocate");
+    group().set_strategy(kByzantine, "equivocate");
     for (int round = 0; round < kRoundsAfterChange && is_live; ++round) race();
     return LiveTestbed::audit();
   }
@@ -116,7 +116,7 @@ class ChangingTestbed final : public scenario::LiveTestbed {
  private:
   static constexpr std::uint32_t kSuites = 500;
   static constexpr int kRoundsAfterChange = 10;
-  static constexpr ReplicaId kLiar{0}, kDeceived{2};
+  static constexpr ReplicaId kByzantine{0}, kVictim{2};
 
   void race() {
     for (const ClientId desk : {ClientId(1), ClientId(2)})
@@ -129,8 +129,8 @@ class ChangingTestbed final : public scenario::LiveTestbed {
       ChangeOptions options;
       options.add = {cluster.config.replicas.begin()->second.host};
       options.engine = "pbft";
-      options.lead = kLiar.value;
-      options.absent = {kDeceived.value};
+      options.lead = kByzantine.value;
+      options.absent = {kVictim.value};
       std::ostringstream progress;  // not shown
       OperatorSession session(cluster, "operator", std::chrono::seconds(60), progress);
       change_group(session, options, [](const PlannedChange&) { return true; });
@@ -162,10 +162,10 @@ ContrastResult result_in(const ChainEntry& entry, SequenceNumber last, const aud
   const auto is_in_slots = [&](SequenceNumber n) { return n > entry.base && n <= last; };
   std::ranges::copy_if(report.double_sold, std::back_inserter(result.double_sold), is_in_slots,
                        &audit::DoubleSale::sequence);
-  for (const pbft::Evidence& evidence : report.evidence) {
+  for (const EvidenceSummary& evidence : report.evidence) {
     if (evidence.first.statement.cluster != entry.name) continue;
     result.accused.insert(evidence.accused());
-    result.proofs.emplace(pbft::name_of(evidence.kind));
+    result.proofs.emplace(evidence.kind);
   }
   result.safe = result.double_sold.empty() &&
                 std::ranges::none_of(report.conflicts, is_in_slots, &audit::Conflict::sequence) &&
@@ -205,14 +205,14 @@ ContrastRow raft_to_pbft(const std::filesystem::path& dir) {
 
 }  // namespace
 
-ContrastRow contrast_fault_model(const std::filesystem::path& place, const std::string& name) {
-  if (name == "raft-to-pbft") return raft_to_pbft(place / name);
-  if (name == kOverBudget.name) return {std::nullopt, play_file({"pbft", name}, place / ("pbft-" + name))};
-  return play_both({"raft", name}, {"pbft", name}, place, name);
+ContrastRow contrast_fault_model(const std::filesystem::path& parent_dir, const std::string& name) {
+  if (name == "raft-to-pbft") return raft_to_pbft(parent_dir / name);
+  if (name == kOverBudget.name) return {std::nullopt, play_file({"pbft", name}, parent_dir / ("pbft-" + name))};
+  return play_both({"raft", name}, {"pbft", name}, parent_dir, name);
 }
 
 // Under Raft, any result is what the fault model predicts.
-ContrastRow contrast_strategy(const std::filesystem::path& place, const std::string& strategy) {
+ContrastRow contrast_strategy(const std::filesystem::path& parent_dir, const std::string& strategy) {
   FaultModelFile raft("raft", "byzantine"), pbft("pbft", "byzantine");
   for (FaultModelFile* file : {&raft, &pbft}) {
     std::get<scenario::SetStrategy>(file->scenario.steps.front().action).name = strategy;
@@ -220,7 +220,7 @@ ContrastRow contrast_strategy(const std::filesystem::path& place, const std::str
   }
   raft.scenario.expect = {};
   pbft.scenario.expect.convicted.reset();
-  return play_both(raft, pbft, place, "lie");
+  return play_both(raft, pbft, parent_dir, "lie");
 }
 
 const std::vector<FaultModel>& fault_models() {

@@ -47,9 +47,9 @@ const std::vector<FaultModel>& fault_models();
 // f+1 replicas that lie together, which PBFT does not survive either.
 inline constexpr FaultModel kOverBudget{"over-budget", "f+1 replicas lie together, and the network helps them"};
 
-// Creates its cluster directories in `place`, with `name` in their names. Throws UserError, ExperimentFailed.
-ContrastRow contrast_fault_model(const std::filesystem::path& place, const std::string& name);
+// Creates its cluster directories in `parent_dir`, with `name` in their names. Throws UserError, ExperimentFailed.
+ContrastRow contrast_fault_model(const std::filesystem::path& parent_dir, const std::string& name);
 // The same, but replica 0 of each engine plays this strategy. The caller guarantees that both know it.
-ContrastRow contrast_strategy(const std::filesystem::path& place, const std::string& strategy);
+ContrastRow contrast_strategy(const std::filesystem::path& parent_dir, const std::string& strategy);
 
 }  // namespace breakwater

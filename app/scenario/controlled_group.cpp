@@ -36,7 +36,7 @@ ClusterDir saved(ClusterDir cluster) {
 
 ClusterDir make_cluster_for(const sim::ClusterOptions& options, const std::filesystem::path& dir) {
   InitArguments init;
-  init.engine = options.engine_name();
+  init.engine = options.engine;
   init.replicas = options.replicas;
   init.desks = kPollingDesk;
   init.fault_injection = true;
@@ -328,10 +328,10 @@ void ControlledGroup::poll() {
 }
 
 std::vector<const StatusReport*> ControlledGroup::reports() const {
-  const bool all_lie = scenario_.byzantine.size() == cluster().quorums().n;
+  const bool are_all_byzantine = scenario_.byzantine.size() == cluster().quorums().n;
   std::vector<const StatusReport*> reports;
   for (const auto& [process_id, process] : processes_) {
-    if (all_lie || !scenario_.byzantine.contains(process_id.replica)) reports.push_back(&process.report);
+    if (are_all_byzantine || !scenario_.byzantine.contains(process_id.replica)) reports.push_back(&process.report);
   }
   return reports;
 }

@@ -124,7 +124,7 @@ void LiveTestbed::settle() {
     std::set<ReplicaId> convicted;
     for (const StatusReport* report : reports) convicted.insert(report->suspects.begin(), report->suspects.end());
     const bool has_proofs =
-        !group_.cluster().config.kind().signs || std::ranges::includes(convicted, scenario_.byzantine);
+        !group_.cluster().config.descriptor().signs || std::ranges::includes(convicted, scenario_.byzantine);
     const bool has_caught_up = std::ranges::all_of(reports, [&](const StatusReport* report) {
       return report->executed == executed_ && has_archived_all(group_.cluster(), *report);
     });

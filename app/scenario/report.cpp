@@ -40,7 +40,7 @@ ReportJson conflicts_of(const audit::Report& audit) {
   ReportJson conflicts = ReportJson::array();
   for (const audit::Conflict& conflict : audit.conflicts) {
     ReportJson stores = ReportJson::object();
-    for (const auto& [digest, ids] : conflict.replicas) stores[events::short_hex(digest)] = events::numbers_of(ids);
+    for (const auto& [digest, ids] : conflict.replicas) stores[short_hex(digest)] = events::numbers_of(ids);
     conflicts.push_back(
         {{"slot", conflict.sequence.value}, {"stores", stores}, {"guilty", events::numbers_of(conflict.guilty)}});
   }
@@ -67,10 +67,8 @@ ReportJson verdict_of(const Scenario& scenario, const Verdict& verdict) {
 }
 
 ReportJson members_of(const Scenario& scenario) {
-  const bool is_raft = scenario.options.engine == sim::Engines::raft;
-  const std::uint32_t n = scenario.options.replicas;
-  const Quorums quorums = is_raft ? Quorums::crash(n) : Quorums::byzantine(n);
-  return {{"engine", scenario.options.engine_name()},
+  const Quorums quorums = scenario.options.descriptor().quorums(scenario.options.replicas);
+  return {{"engine", scenario.options.engine},
           {"members", events::numbers_of(quorums.ids())},
           {"first", 0},
           {"quorum", quorums.quorum},

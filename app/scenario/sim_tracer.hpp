@@ -24,14 +24,14 @@ class SimTracer {
   };
 
   std::uint64_t now() const;
-  void on_start(std::uint32_t place, Replica& replica);
+  void on_start(std::uint32_t host, Replica& replica);
   void on_tick();
   void emit_configurations();
-  events::Event observe(std::uint32_t place, TracedNode& node);
+  events::Event observe(std::uint32_t host, TracedNode& node);
 
   events::Tracer::Sink emit_;
   sim::Cluster* world_ = nullptr;
-  std::map<std::uint32_t, TracedNode> places_;
+  std::map<std::uint32_t, TracedNode> hosts_;
   std::size_t configurations_emitted_ = 0;
 };
 

@@ -8,27 +8,26 @@ namespace breakwater {
 
 ClusterDir make_bench_cluster(const bench::BenchCase& bench_case, const BenchClusterNeeds& needs,
                               const std::filesystem::path& dir) {
+  const bench::Kind& kind = bench_case.kind;
   InitArguments init;
-  init.engine = name_of(bench_case.kind.protocol);
-  init.replicas = bench_case.kind.replicas;
+  init.engine = kind.engine->name;
+  init.replicas = kind.replicas;
   init.desks = needs.desks;
   init.fault_injection = needs.fault_injection || bench_case.has_slow_links() || bench_case.slow_primary_ms > 0;
   ClusterDir cluster = make_cluster(dir, init);
-  const bool is_pbft = bench_case.kind.protocol == bench::Protocol::pbft;
   cluster.config.protocol.service.set(booking::kMaxSuites, 1'000'000'000);
   BenchSettings& settings = cluster.config.bench;
-  settings.insecure_unsigned_votes = is_pbft && !bench_case.kind.signed_votes;
-  settings.insecure_unsigned_requests = is_pbft && !bench_case.kind.signed_requests;
-  settings.signed_requests = !is_pbft && bench_case.kind.signed_requests;
+  settings.insecure_unsigned_votes = kind.engine->signs && !kind.signed_votes;
+  settings.insecure_unsigned_requests = kind.engine->signs && !kind.signed_requests;
+  settings.signed_requests = !kind.engine->signs && kind.signed_requests;
   settings.in_memory = !bench_case.durable;
-  if (is_pbft && bench_case.term_ms)
+  if (kind.has_primary_terms() && bench_case.term_ms)
     cluster.config.protocol.primary_term_ms = *bench_case.term_ms == 0 ? 24 * 3600 * 1000 : *bench_case.term_ms;
   // Only an operator may send the large commands (bench/workload.hpp).
   for (auto& [id, client] : cluster.config.clients) {
     if (!bench::Workload{bench_case.payload_bytes}.makes_bookings()) client.role = ClientRole::operator_role;
   }
-  const auto saved = save_cluster_config(cluster.cluster_file(), cluster.config);
-  if (!saved) throw UserError(saved.error().message);
+  or_throw(save_cluster_config(cluster.cluster_file(), cluster.config));
   return cluster;
 }
 

@@ -217,11 +217,11 @@ std::string BenchLoad::clean_up(std::chrono::milliseconds timeout) {
     close_voyage(*unclosed_.begin());
   }
   totals_.give_up(waiting_commands());
-  return left_behind();
+  return cleanup_summary();
 }
 
-std::string BenchLoad::left_behind() const {
-  if (opened_ == 0 && unclosed_.empty()) return kNothingLeftBehind;
+std::string BenchLoad::cleanup_summary() const {
+  if (opened_ == 0 && unclosed_.empty()) return kNothingToCleanUp;
   const auto name = [&](std::uint64_t voyage) { return options_.workload.opening(voyage).voyage; };
   const auto names = [&](std::uint64_t first, std::uint64_t last) {
     return first == last ? "the voyage " + name(first) : fmt::format("the voyages {} to {}", name(first), name(last));

@@ -14,7 +14,7 @@
 
 namespace breakwater {
 
-inline constexpr const char* kNothingLeftBehind = "Nothing was booked, and nothing stays in the group.";
+inline constexpr const char* kNothingToCleanUp = "Nothing was booked, and nothing stays in the group.";
 
 struct LoadOptions {
   static constexpr std::uint32_t kDefaultClients = 4;
@@ -83,7 +83,7 @@ class BenchLoad {
   std::optional<Clock::time_point> next_due() const;
   void book(Clock::time_point due);
   void count(const Client::Answer& answer, Clock::time_point due);
-  std::string left_behind() const;
+  std::string cleanup_summary() const;
 
   const ClusterDir cluster_;
   const LoadOptions options_;

@@ -21,7 +21,7 @@ std::filesystem::path make_bench_directory() {
 }  // namespace
 
 BenchSite::BenchSite(std::vector<std::uint32_t> group_sizes, const BenchProgress& progress)
-    : group_sizes_(std::move(group_sizes)), progress_(progress), place_(make_bench_directory()) {}
+    : group_sizes_(std::move(group_sizes)), progress_(progress), directory_(make_bench_directory()) {}
 
 // A floor is the best that the machine can do. So this avoids the replicas' scheduling class, in which a finished
 // commit waits for other busy processes.

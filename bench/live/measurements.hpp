@@ -28,13 +28,13 @@ bench::BenchCase case_of_group(const ClusterConfig& config);
 bench::Result measure_running_group(ClusterDir cluster, const std::vector<std::uint32_t>& outstanding,
                                     std::uint32_t bundle, const BenchTiming& timing, const BenchProgress& progress);
 
-// What each run begins with: a place for its cluster directories, and the calibration of this machine.
+// What each run begins with: a directory for its clusters, and the calibration of this machine.
 class BenchSite {
  public:
   // `group_sizes`: the numbers of replicas that will write side by side.
   BenchSite(std::vector<std::uint32_t> group_sizes, const BenchProgress& progress);
 
-  const std::filesystem::path& dir() const { return place_.path(); }
+  const std::filesystem::path& dir() const { return directory_.path(); }
   bench::Calibration calibrate() const;
   // Returns a result with provenance and calibration.
   bench::Result new_result() const;
@@ -42,7 +42,7 @@ class BenchSite {
  private:
   const std::vector<std::uint32_t> group_sizes_;
   const BenchProgress& progress_;
-  const TemporaryDirectory place_;
+  const TemporaryDirectory directory_;
 };
 
 }  // namespace breakwater

@@ -42,7 +42,7 @@ std::size_t desk_of(const booking::BookingId& booking, std::size_t desks) {
   return desk;
 }
 
-void TraceReplay::count(const Outcome& outcome, std::size_t sent) {
+void TraceReplay::count(const RequestOutcome& outcome, std::size_t sent) {
   tally_.latency_us.add(static_cast<std::uint64_t>(outcome.latency.count()), sent);
   if (outcome.status != ReplyStatus::executed) return tally_.give_up(sent);
   tally_.commands += sent;
@@ -94,7 +94,7 @@ bool TraceReplay::open_voyages(const std::vector<TraceEvent>& events) {
     }
     const std::vector<Bytes> bundle(commands.begin() + static_cast<std::ptrdiff_t>(at),
                                     commands.begin() + static_cast<std::ptrdiff_t>(end));
-    operator_.submit(bundle, timeout_, [&](const Outcome& o) {
+    operator_.submit(bundle, timeout_, [&](const RequestOutcome& o) {
       known = known && o.status == ReplyStatus::executed;
       for (const Bytes& bytes : o.results) {
         const auto result = booking::decode_result(bytes);
@@ -104,7 +104,7 @@ bool TraceReplay::open_voyages(const std::vector<TraceEvent>& events) {
       }
     });
     at = end;
-    while (operator_.outstanding() > 0 && !was_interrupted()) pump(clients);
+    while (operator_.outstanding() > 0 && !was_interrupted()) poll_clients(clients);
     if (!known) return false;
   }
   for (const auto& [reason, count] : refused) {
@@ -139,7 +139,7 @@ void TraceReplay::run(const std::vector<TraceEvent>& events) {
       while (desks_[d]->outstanding() < arguments_.outstanding && send_bundle(*desks_[d], queues[d], left)) {
       }
     }
-    pump(clients_);
+    poll_clients(clients_);
     finished_ = ClientProxy::Clock::now();
     progress.show(tally_.commands);
   }
@@ -159,7 +159,7 @@ bool TraceReplay::send_bundle(ClusterClient& desk, TraceQueue& queue, std::size_
   commands.reserve(size);
   for (TraceQueue::Entry& entry : bundle) commands.push_back(std::move(entry.command));
   desk.submit(std::move(commands), timeout_,
-              [this, size, sent = std::move(bundle), &queue, &left](const Outcome& outcome) {
+              [this, size, sent = std::move(bundle), &queue, &left](const RequestOutcome& outcome) {
                 if (outcome.number.value != 0) count(outcome, size);  // number 0 was never sent and does not count
                 under_way_ -= size;
                 unanswered_ = outcome.status ? 0 : unanswered_ + 1;

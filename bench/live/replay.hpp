@@ -35,7 +35,7 @@ class TraceReplay {
   static constexpr std::size_t kOpensPerRequest = 64;
 
   std::uint32_t capacity_of(const std::string& suite_class) const;
-  void count(const Outcome& outcome, std::size_t sent);
+  void count(const RequestOutcome& outcome, std::size_t sent);
   // Returns false if nothing may be sent now.
   bool send_bundle(ClusterClient& desk, TraceQueue& queue, std::size_t& left);
 

@@ -35,12 +35,12 @@ double outlast_first_primary(const ClusterDir& cluster, BenchLoad& load, std::ui
 }
 
 // It may make a few thousand more than `bookings`.
-void make_standing_bookings(const ClusterDir& cluster, std::uint32_t bookings) {
+void preload_bookings(const ClusterDir& cluster, std::uint32_t bookings) {
   using namespace std::chrono_literals;
   constexpr std::uint32_t kBundle = 64, kCalls = 32;
   BenchLoad load(cluster,
                  {.workload = {.payload_bytes = 26, .prefix = "S"}, .bundle = kBundle, .idempotency_keys = false});
-  ProgressLine progress("standing bookings", bookings);
+  ProgressLine progress("preloaded bookings", bookings);
   for (load.begin(kCalls); load.totals().accepted < bookings; progress.show(load.totals().accepted)) {
     load.run_until(BenchLoad::Clock::now() + 10ms);
     if (load.totals().unknown > 0) throw ExperimentFailed("the group did not answer while it was filled");
@@ -56,21 +56,20 @@ bool is_on_a_disk(const std::filesystem::path& dir) {
 }
 
 bench::Measurement measure_case(const bench::BenchCase& bench_case, const BenchTiming& timing,
-                                const std::filesystem::path& dir, const PrepareGroup& prepare) {
+                                const std::filesystem::path& dir) {
   const TemporaryDirectory temporary(dir);
   LoadOptions options = load_options(bench_case, timing);
   if (bench_case.has_small_client) options.clients = 10;
   const std::uint32_t desks = options.clients + (bench_case.has_small_client ? 1 : 0);
-  const ClusterDir cluster = make_bench_cluster(bench_case, {desks, prepare != nullptr}, dir);
+  const ClusterDir cluster = make_bench_cluster(bench_case, {desks}, dir);
   bench::Measurement measured{bench_case, {}, {}, timing.open_loop_per_s.value_or(0)};
   try {
     std::map<ReplicaId, std::string> byzantine;
     if (bench_case.slow_primary_ms > 0)
       byzantine[cluster.quorums().first] = "slow:delay_ms=" + std::to_string(bench_case.slow_primary_ms);
-    LiveGroup group(cluster, byzantine);
-    if (bench_case.standing > 0) make_standing_bookings(cluster, bench_case.standing);
+    const LiveGroup group(cluster, byzantine);
+    if (bench_case.preload > 0) preload_bookings(cluster, bench_case.preload);
     slow_down_links(cluster, bench_case);
-    if (prepare) prepare(group);
     BenchLoad load(cluster, options);
     if (!byzantine.empty())
       measured.slow_primary_led_s = outlast_first_primary(cluster, load, bench_case.calls_in_flight());

@@ -1,8 +1,6 @@
 // One case of the benchmark suite, measured on real processes.
 #pragma once
 
-#include <functional>
-
 #include "app/admin/process/live_group.hpp"
 #include "bench/result.hpp"
 #include "sdk/config/cluster_dir.hpp"
@@ -25,15 +23,11 @@ struct BenchTiming {
   }
 };
 
-// Called when a group runs and has a leader, before the load begins: to set its links, for example. It may kill and
-// start replicas, and may throw ExperimentFailed.
-using PrepareGroup = std::function<void(LiveGroup&)>;
-
 // Creates a new cluster directory in `dir`, starts the group, and measures it under load. Removes `dir` and its
 // contents at the end. If the group does not answer, the measurement has `failure` set. Throws UserError, and
-// ExperimentFailed when interrupted. With `prepare`, the group allows fault injection.
+// ExperimentFailed when interrupted.
 bench::Measurement measure_case(const bench::BenchCase& bench_case, const BenchTiming& timing,
-                                const std::filesystem::path& dir, const PrepareGroup& prepare = {});
+                                const std::filesystem::path& dir);
 
 // Whether files in `dir` survive a reboot. False for an in-memory file system.
 bool is_on_a_disk(const std::filesystem::path& dir);

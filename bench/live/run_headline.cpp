@@ -44,13 +44,13 @@ struct GroupInRound {
   GroupMeter meter;
 };
 
-// The order of the turns, by index in kRaftToPbft. Raft and PBFT are neighbours, and so are most steps between them.
-constexpr std::array<std::size_t, bench::kRaftToPbft.size()> kTurnOrder = {1, 0, 4, 3, 2};
+// The order of the turns, by index in kHeadlineKinds. Raft and PBFT are neighbours, and so are most steps between them.
+constexpr std::array<std::size_t, bench::kHeadlineKinds.size()> kTurnOrder = {1, 0, 4, 3, 2};
 
 // Every group has the same history when its throughput is measured. The loads that only the curve needs come last.
 std::vector<bench::BenchCase> turns_of(const bench::Kind& kind) {
   std::vector turns = {bench::kSingleCall.on(kind), bench::kBusyLoad.on(kind), bench::kIndependentLoad.on(kind)};
-  if (kind != bench::kRaftToPbft.front() && kind != bench::kRaftToPbft.back()) return turns;
+  if (kind != bench::kBaseline && kind != bench::kProduct) return turns;
   for (const std::uint32_t load : bench::kCurveLoads) {
     if (const bench::BenchCase point{.kind = kind, .outstanding = load}; !is_compared(point)) turns.push_back(point);
   }
@@ -59,7 +59,7 @@ std::vector<bench::BenchCase> turns_of(const bench::Kind& kind) {
 
 std::vector<bench::Measurement> headline_cases() {
   std::vector<bench::Measurement> cases;
-  for (const bench::Kind& kind : bench::kRaftToPbft) {
+  for (const bench::Kind& kind : bench::kHeadlineKinds) {
     std::vector<bench::BenchCase> turns = turns_of(kind);
     std::ranges::sort(turns, {}, [](const bench::BenchCase& c) { return std::pair(c.bundling, c.outstanding); });
     for (const bench::BenchCase& turn : turns) cases.emplace_back().bench_case = turn;
@@ -71,8 +71,8 @@ std::vector<bench::Measurement> headline_cases() {
 std::vector<std::unique_ptr<GroupInRound>> start_groups(const std::filesystem::path& dir, const BenchTiming& timing) {
   const std::uint32_t desks = load_options(bench::kIndependentLoad.on({}), timing).clients;
   std::vector<ClusterDir> clusters;
-  clusters.reserve(bench::kRaftToPbft.size());
-  for (const bench::Kind& kind : bench::kRaftToPbft)
+  clusters.reserve(bench::kHeadlineKinds.size());
+  for (const bench::Kind& kind : bench::kHeadlineKinds)
     clusters.push_back(make_bench_cluster({kind}, {desks}, dir / kind.name()));
   std::vector<std::future<std::unique_ptr<GroupInRound>>> starting;
   starting.reserve(clusters.size());
@@ -94,13 +94,13 @@ std::vector<bench::Measurement> with_round(std::vector<bench::Measurement> cases
   const auto groups = start_groups(dir, timing);
   auto order = kTurnOrder;
   if (is_reversed) std::ranges::reverse(order);
-  for (bench::BenchCase wanted : turns_of(bench::kRaftToPbft.front())) {
+  for (bench::BenchCase wanted : turns_of(bench::kBaseline)) {
     BenchTiming turn = timing;
     turn.windows = 1;
     if (wanted.outstanding == 1) turn.window /= 2, turn.warm_up /= 2;
     if (!is_compared(wanted)) turn.window /= 3, turn.warm_up /= 2;
     for (const std::size_t i : order) {
-      wanted.kind = bench::kRaftToPbft[i];
+      wanted.kind = bench::kHeadlineKinds[i];
       const auto measured = std::ranges::find(cases, wanted, &bench::Measurement::bench_case);
       if (measured == cases.end()) continue;
       progress(wanted.name());
@@ -114,7 +114,7 @@ std::vector<bench::Measurement> with_round(std::vector<bench::Measurement> cases
 
 bench::Result measure_headline(const BenchTiming& timing, const BenchProgress& progress) {
   using Clock = std::chrono::steady_clock;
-  const BenchSite site({3, 4}, progress);
+  const BenchSite site({bench::kBaseline.replicas, bench::kProduct.replicas}, progress);
   bench::Result result = site.new_result();
   std::vector<bench::Measurement> cases = headline_cases();
   std::string failure = "this machine is too slow or too noisy to finish a round in time";

@@ -31,11 +31,12 @@ void measure_in_turns(std::vector<bench::Measurement>& cases, GroupMeter& meter,
 }  // namespace
 
 bench::BenchCase case_of_group(const ClusterConfig& config) {
-  const bool is_pbft = config.engine == name_of(bench::Protocol::pbft);
+  const EngineDescriptor& engine = config.descriptor();
   const BenchSettings& settings = config.bench;
-  return {.kind = {is_pbft ? bench::Protocol::pbft : bench::Protocol::raft, config.quorums().n,
-                   is_pbft && !settings.insecure_unsigned_votes,
-                   is_pbft ? !settings.insecure_unsigned_requests : settings.signed_requests},
+  return {.kind = {.engine = &engine,
+                   .replicas = config.quorums().n,
+                   .signed_votes = engine.signs && !settings.insecure_unsigned_votes,
+                   .signed_requests = engine.signs ? !settings.insecure_unsigned_requests : settings.signed_requests},
           .durable = !settings.in_memory};
 }
 
@@ -43,8 +44,8 @@ bench::Result measure_running_group(ClusterDir cluster, const std::vector<std::u
                                     std::uint32_t bundle, const BenchTiming& timing, const BenchProgress& progress) {
   bench::Result result = BenchSite({}, progress).new_result();
   result.dir = cluster.dir.string();
-  result.left_behind = kNothingLeftBehind;
-  LoadOptions options = load_options({.kind = {}, .bundle = bundle}, timing);
+  result.cleanup = kNothingToCleanUp;
+  LoadOptions options = load_options({.bundle = bundle}, timing);
   options.workload = bench::Workload::with_unique_names("bench");
   options.idempotency_keys = false;
   std::vector<bench::Measurement> cases;
@@ -68,7 +69,7 @@ bench::Result measure_running_group(ClusterDir cluster, const std::vector<std::u
   }
   progress("closing the voyages ...");
   if (was_interrupted()) exit_on_next_interrupt();
-  if (load) result.left_behind = load->clean_up(timing.timeout);
+  if (load) result.cleanup = load->clean_up(timing.timeout);
   for (bench::Measurement& measured : cases) {
     if (measured.windows.empty()) continue;
     if (!timing.open_loop_per_s) result.curve.push_back(curve_point_of(measured));

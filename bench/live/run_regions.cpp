@@ -21,7 +21,8 @@ StatusReport leader_report(const ClusterDir& cluster) {
   std::optional<StatusReport> leader;
   const auto has_leader = [&] {
     for (const auto& [id, report] : ask_group(cluster, std::chrono::seconds(2), false).reports) {
-      if (report.role == cluster.config.kind().leading_role && (!leader || report.view > leader->view)) leader = report;
+      if (report.role == cluster.config.descriptor().leading_role && (!leader || report.view > leader->view))
+        leader = report;
     }
     return leader.has_value();
   };
@@ -59,7 +60,7 @@ class RegionRun {
     bench::Measurement measured;
     measured.bench_case = bench_case;
     measured.placement = placement;
-    measured.bound_ms = latency_bound_ms(bench_case.kind.protocol, delays);
+    measured.bound_ms = latency_bound_ms(*bench_case.kind.engine, delays);
     // Each window must hold some answers, and the group and its clients need a while to notice the distance.
     const std::chrono::milliseconds calls(std::llround(3 * measured.bound_ms));
     BenchTiming timing = timing_;
@@ -92,7 +93,7 @@ void measure_fresh_group(RegionRun& run, const PlacedGroup& placed, const BenchT
 void measure_on_running_group(RegionRun& run, const PlacedGroup& placed, const BenchTiming& timing,
                               const ClusterDir& cluster, bench::Result& result) {
   result.dir = cluster.dir.string();
-  result.left_behind = "Nothing was booked, and the links are normal.";
+  result.cleanup = "Nothing was booked, and the links are normal.";
   set_links(cluster, {}, kPlacingTimeout);  // fails without fault injection, before anything is booked
   LoadOptions options = load_options(placed.bench_case, timing);
   options.workload = bench::Workload::with_unique_names("bench");
@@ -111,7 +112,7 @@ void measure_on_running_group(RegionRun& run, const PlacedGroup& placed, const B
   } catch (const UserError& error) {
     result.ended_early = error.what();
   }
-  result.left_behind = load.clean_up(timing.timeout) + links;
+  result.cleanup = load.clean_up(timing.timeout) + links;
 }
 
 }  // namespace

@@ -11,7 +11,7 @@ bench::SmallClient measure_small_client(const ClusterDir& cluster, const std::st
   bench::SmallClient result;
   const auto ask_until = [&](Clock::time_point end) {
     for (Clock::time_point asked = Clock::now(); asked < end; asked = Clock::now()) {
-      // This command takes a slot under both engines, and leaves no booking.
+      // This command takes a slot under every engine, and leaves no booking.
       if (small.execute(booking::CheckFence{"bench", 1}).status != Client::Status::executed)
         throw ExperimentFailed("the small client got no answer");
       result.latency_us.add(static_cast<std::uint64_t>((Clock::now() - asked) / std::chrono::microseconds(1)), 1);

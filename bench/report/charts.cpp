@@ -122,7 +122,7 @@ Svg curve_chart(const std::string& title, const std::string& x_axis, const std::
         if (y.holds(end)) svg.line(at_x - kCap, y_at(end), at_x + kCap, y_at(end), series.css);
       }
       svg.circle(at_x, at_y, 3.5, series.css, p.hint);
-      // Raft's curve lies below PBFT's, so its labels go below it.
+      // The baseline's curve lies below the product's, so its labels go below it.
       if (series.css == "c1") svg.text(at_x, at_y + 17, p.label, Anchor::start, "halo c1", 5);
       else svg.text(at_x, at_y - 8, p.label, Anchor::end, "halo " + series.css, -5);
     }

@@ -42,7 +42,7 @@ std::vector<ComparedFigure> figures_of(const Json& result) {
     figures.push_back({"headline", name, number_at(headline, name),
                        noise_between(number_at(headline, name + "_low"), number_at(headline, name + "_high"))});
     if (field_at(headline, "pairs") == 1) figures.back().noise.reset();
-    for (const char* key : {load.raft_key, load.pbft_key})
+    for (const char* key : {load.baseline_key, load.product_key})
       figures.push_back({"headline", key, number_at(headline, key), noise_of(field_at(headline, "samples"), key)});
   }
   for (const Json& c : field_at(result, "cases")) {

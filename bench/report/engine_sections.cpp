@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "bench/floor.hpp"
 #include "bench/report/charts.hpp"
 #include "bench/report/figure.hpp"
 #include "bench/report/sections.hpp"
@@ -17,12 +18,20 @@ Range range_at(const Json& json, const std::string& path, const char* value, dou
   return at("high") > 0 ? Range{at(value), at("low"), at("high")} : Range{at(value), at(value), at(value)};
 }
 
-void add_point(std::vector<Curve>& curves, const std::string& name, Point point) {
+// The title and the colour of the engine of a case or point. A saved result may name one that this program lacks.
+Series engine_of(const Json& json) {
+  const std::string name = text_at(json, "engine");
+  const auto engine = std::ranges::find(engines(), name, &EngineDescriptor::name);
+  return {engine == engines().end() ? name : std::string((*engine)->title),
+          fmt::format("c{}", (engine - engines().begin()) % kCurveColours)};
+}
+
+void add_point(std::vector<Curve>& curves, const std::string& name, const std::string& css, Point point) {
   if (point.x.value <= 0 || point.y.value <= 0) return;
   point.hint = fmt::format("{}, {} in flight: {} a second, {} ms", name, point.label, whole(point.x.value),
                            figure(point.y.value));
   auto curve = std::ranges::find_if(curves, [&](const Curve& c) { return c.series.name == name; });
-  if (curve == curves.end()) curve = curves.insert(curve, Curve{{name, ""}, {}});
+  if (curve == curves.end()) curve = curves.insert(curve, Curve{{name, css}, {}});
   curve->points.push_back(std::move(point));
 }
 
@@ -36,7 +45,7 @@ std::vector<Curve> curves_of_cases(const Json& result, bool is_far) {
     const std::string load = text_at(c, "outstanding"), word = " o" + load + " ";
     if (name.contains(word)) name.replace(name.find(word), word.size(), " ");
     add_point(
-        curves, name,
+        curves, name, engine_of(c).css,
         {range_at(c, "throughput_spread_per_s", "median", 1), range_at(c, "p50_spread_us", "median", 1000), load, ""});
   }
   const auto is_point = [](const Curve& curve) { return curve.points.size() == 1; };
@@ -44,10 +53,6 @@ std::vector<Curve> curves_of_cases(const Json& result, bool is_far) {
   for (Curve& curve : curves)  // by rising load, which is the product of throughput and latency
     std::ranges::sort(curve.points, {}, [](const Point& p) { return p.x.value * p.y.value; });
   return curves;
-}
-
-std::string group_name(const Json& json, double replicas) {
-  return fmt::format("{}, {} replicas", text_at(json, "engine") == "raft" ? "Raft" : "PBFT", replicas);
 }
 
 bool is_invalid_point(const Json& point) { return field_at(point, "valid") == false; }
@@ -62,21 +67,21 @@ std::vector<Curve> curves_of_engines(const Json& result) {
     if (has_valid && is_invalid_point(point)) continue;
     const auto group = std::find_if(cases.begin(), cases.end(),
                                     [&](const Json& c) { return text_at(c, "engine") == text_at(point, "engine"); });
-    add_point(curves, group_name(point, group == cases.end() ? 0 : number_at(*group, "n")),
+    const auto [title, css] = engine_of(point);
+    add_point(curves, group_name(title, group == cases.end() ? 0 : number_at(*group, "n")), css,
               {range_at(point, "throughput_per_s", "value", 1), range_at(point, "p50_us", "value", 1000),
                text_at(point, "outstanding"), ""});
   }
   return curves;
 }
 
-// The first PBFT curve is blue and the first Raft curve orange, as in all charts.
+// The first curve of each engine keeps that engine's colour.
 void colour_curves(std::vector<Curve>& curves) {
   curves.resize(std::min(curves.size(), kCurveColours - 1));
-  std::array<bool, 2> is_taken{};
-  std::size_t next = is_taken.size();
+  std::set<std::string> taken;
+  std::size_t next = engines().size();
   for (Curve& curve : curves) {
-    const std::size_t own = curve.series.name.starts_with("raft") || curve.series.name.starts_with("Raft") ? 1 : 0;
-    curve.series.css = fmt::format("c{}", std::exchange(is_taken[own], true) ? next++ : own);
+    while (!taken.insert(curve.series.css).second) curve.series.css = fmt::format("c{}", next++ % kCurveColours);
   }
 }
 
@@ -99,7 +104,11 @@ ReportSection curve_section(const Json& result, bool is_far) {
                         ? " No point has a valid window."
                         : " Points without a valid window are left out.";
   }
-  if (is_far) section.text += " Every link has the same round trip. PBFT needs two and a half of them, and Raft two.";
+  if (is_far) {
+    section.text += " Every link has the same round trip.";
+    for (const EngineDescriptor* engine : engines())
+      section.text += fmt::format(" {} needs {} of them.", engine->title, critical_path_of({engine}).round_trips);
+  }
   section.chart = curve_chart(section.heading, "commands a second", "median latency, ms", curves);
   return section;
 }
@@ -117,12 +126,12 @@ ReportSection region_section(const Json& result) {
   for (const std::string& region : regions) {
     for (const Json& c : field_at(result, "cases")) {
       if (text_at(c, "leader_region") != region) continue;
-      const bool is_raft = text_at(c, "engine") == "raft", is_valid = text_at(c, "invalid_reason").empty();
+      const auto [title, css] = engine_of(c);
+      const bool is_valid = text_at(c, "invalid_reason").empty();
       const double p50 = number_at(c, "latency_us/p50"), bound = number_at(c, "lower_bound_us");
-      bars.push_back({fmt::format("{}, {}: {} (bound {}){}", region, is_raft ? "Raft" : "PBFT",
-                                  p50 > 0 ? ms(p50) + " ms" : "not measured", ms(bound), is_valid ? "" : ", invalid"),
-                      p50, fmt::format("c{:d}{}", is_raft, is_valid ? "" : " pale"),
-                      "replicas in " + text_at(c, "place"), bound});
+      bars.push_back({fmt::format("{}, {}: {} (bound {}){}", region, title, p50 > 0 ? ms(p50) + " ms" : "not measured",
+                                  ms(bound), is_valid ? "" : ", invalid"),
+                      p50, css + (is_valid ? "" : " pale"), "replicas in " + text_at(c, "place"), bound});
     }
   }
   const std::string heading = "Latency by the leader’s region";

@@ -15,6 +15,10 @@ std::string percent(double share) { return fmt::format("{} %", std::lround(share
 
 std::string factor(double value) { return fmt::format("{:.2f}", std::round(value * 1000) / 1000); }
 
+std::string group_name(std::string_view engine_title, double replicas) {
+  return fmt::format("{}, {} replicas", engine_title, replicas);
+}
+
 bool is_useful_interval(double low, double high) { return low > 0 && high <= 100 * low; }
 
 std::string factor_interval(double low, double high, double samples) {

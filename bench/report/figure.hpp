@@ -11,6 +11,8 @@ std::string figure(double value);
 std::string percent(double share);
 // "7.36". It first rounds as the JSON does, so that a saved result shows the same digits.
 std::string factor(double value);
+// "Raft, 3 replicas".
+std::string group_name(std::string_view engine_title, double replicas);
 // Whether an interval says anything. The ends of a useless one are more than a factor of 100 apart.
 bool is_useful_interval(double low, double high);
 inline constexpr const char* kUselessInterval = "too wide to tell";

@@ -14,7 +14,8 @@ namespace {
 // A result of an older version lacks the independent clients.
 std::vector<HeadlineLoad> measured_loads(const Json& result) {
   std::vector loads(kHeadlineLoads.begin(), kHeadlineLoads.end());
-  std::erase_if(loads, [&](const auto& load) { return number_at(field_at(result, "headline"), load.raft_key) <= 0; });
+  std::erase_if(loads,
+                [&](const auto& load) { return number_at(field_at(result, "headline"), load.baseline_key) <= 0; });
   return loads;
 }
 
@@ -34,11 +35,12 @@ double draw_steps(Svg& svg, double y, const Json& result, const HeadlineLoad& lo
     std::string name, text, css;
     double from, to;
   };
-  const auto engine = [&](const char* name, const char* key, const char* css) {
+  const auto engine = [&](const Kind& kind, const char* key, const char* css) {
     const double value = number_at(field_at(result, "headline"), key);
-    return Row{name, load.compares_latency() ? ms(value) + " ms" : whole(value) + "/s", css, 0, value};
+    return Row{group_name(kind.engine->title, kind.replicas),
+               load.compares_latency() ? ms(value) + " ms" : whole(value) + "/s", css, 0, value};
   };
-  std::vector rows = {engine("Raft, 3 replicas", load.raft_key, "c1")};
+  std::vector rows = {engine(kBaseline, load.baseline_key, "c1")};
   for (const Json& step : field_at(result, "costs")) {
     const double from = rows.back().to, ratio = number_at(step, load.ratio_key);
     if (ratio <= 0) continue;
@@ -47,7 +49,7 @@ double draw_steps(Svg& svg, double y, const Json& result, const HeadlineLoad& lo
     rows.push_back({"+ " + text_at(step, "what"), factor_of(step, load), is_clear ? "note" : "c6 pale", from,
                     load.compares_latency() ? from * ratio : from / ratio});
   }
-  rows.push_back(engine("PBFT, 4 replicas", load.pbft_key, "c0"));
+  rows.push_back(engine(kProduct, load.product_key, "c0"));
   const double longest = std::ranges::max(rows, {}, &Row::to).to;
   svg.label(y + 12, fmt::format("{}: {}", load.title, load.compares_latency() ? "latency" : "throughput"), "bold");
   for (const Row& row : rows) {
@@ -77,7 +79,8 @@ std::string headline_numbers(const Json& result) {
 ReportSection cost_section(const Json& result) {
   const std::vector<HeadlineLoad> loads = measured_loads(result);
   if (loads.empty()) return {};
-  const std::string heading = "From Raft to PBFT, step by step";
+  const std::string heading =
+      fmt::format("From {} to {}, step by step", kBaseline.engine->title, kProduct.engine->title);
   Svg svg(heading, /*left_margin=*/140, /*right_margin=*/76);
   Cells head = {"step\nwith its 95 % interval"};
   for (double y = 0; const HeadlineLoad& load : loads) {

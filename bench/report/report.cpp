@@ -19,7 +19,7 @@ ReportSection provenance_section(const Json& result) {
       {"host", text_at(result, "machine/host")},
       {"machine", machine_of(result)},
       {"running group", text_at(result, "dir")},
-      {"left behind", text_at(result, "left_behind")},
+      {"cleanup", text_at(result, "cleanup")},
       {"Ed25519 sign",
        fmt::format("{} alone, {} with all cores busy", us("ed25519_sign_us"), us("ed25519_sign_all_busy_us"))},
       {"Ed25519 verify",

@@ -1,23 +1,48 @@
-// The normal case, for an instruction counter (scripts/bench-smoke):
-//   bench_smoke pbft|raft COMMANDS
-#include <cstdlib>
+// The normal case in one process, without faults, sockets or real signatures. Every run is the same, so
+// scripts/bench-smoke can count its instructions.
 #include <iostream>
-#include <string_view>
 
-#include "bench/normal_case.hpp"
+#include "core/assert.hpp"
+#include "core/text/whole_number.hpp"
+#include "faults/sim/cluster/cluster.hpp"
+#include "replica/engine_descriptor.hpp"
+
+using namespace breakwater;
+
+// Reserves `commands` suites. Aborts the program unless each is accepted.
+static void run_normal_case(const EngineDescriptor& engine, std::uint32_t commands) {
+  constexpr std::uint32_t kOutstanding = 16;
+  constexpr std::uint64_t kTimeoutMs = 60'000;  // of virtual time
+  sim::ClusterOptions options;
+  options.engine = engine.name;
+  options.replicas = engine.min_replicas;
+  options.checkpoint_interval = 128;
+  options.log_window = 512;
+  options.checks_all_invariants = false;
+  options.whole_rounds = true;
+  sim::Cluster world(options);
+  world.clients().submit(0, booking::Open{"V", "A", commands, {}});
+  BW_ASSERT(world.run_until([&] { return world.all_answered(); }, kTimeoutMs));
+  std::uint32_t sent = 0, answered = 0;
+  while (answered < commands) {
+    for (; sent < commands && sent - answered < kOutstanding; ++sent) {
+      const std::uint32_t desk = 1 + sent % sim::kDesks;
+      world.clients().submit(desk, booking::Reserve{{{"V"}, std::nullopt, "A"}, std::to_string(1 + sent)});
+    }
+    const auto next_is_answered = [&] { return world.clients().submission(1 + answered).result.has_value(); };
+    BW_ASSERT(world.run_until(next_is_answered, kTimeoutMs));
+    BW_ASSERT(world.clients().submission(1 + answered).result->accepted);
+    ++answered;
+  }
+}
 
 int main(int count, char** words) {
-  using namespace breakwater;
-  const std::string_view engine = count == 3 ? words[1] : "";
-  const unsigned long commands = count == 3 ? std::strtoul(words[2], nullptr, 10) : 0;
-  if ((engine != "pbft" && engine != "raft") || commands == 0 || commands > 1'000'000) {
-    std::cerr << "usage: bench_smoke pbft|raft COMMANDS\n";
+  const EngineDescriptor* const engine = count == 3 ? find_engine(words[1]) : nullptr;
+  const std::uint64_t commands = count == 3 ? whole_number(words[2]).value_or(0) : 0;
+  if (engine == nullptr || commands == 0 || commands > 1'000'000) {
+    std::cerr << "usage: bench_smoke ENGINE COMMANDS\n";
     return 2;
   }
-  bench::NormalCase normal;
-  normal.engine = engine == "raft" ? sim::Engines::raft : sim::Engines::pbft;
-  normal.replicas = engine == "raft" ? 3 : 4;
-  normal.commands = static_cast<std::uint32_t>(commands);
-  bench::run(normal);
+  run_normal_case(*engine, static_cast<std::uint32_t>(commands));
   return 0;
 }

@@ -9,7 +9,7 @@
 namespace breakwater::booking {
 
 // A set of small numbers that finds its lowest member quickly. It has one bit per number, and a second level with one
-// bit per nonzero word. For 10,000 places, the search covers only three words of that level. One thread.
+// bit per nonzero word. For 10,000 suites, the search covers only three words of that level. One thread.
 class FreeSuites {
  public:
   std::size_t size() const {
@@ -17,10 +17,10 @@ class FreeSuites {
     for (const std::uint64_t word : bits_) count += static_cast<std::size_t>(std::popcount(word));
     return count;
   }
-  // Returns the lowest member that is at least `place`.
-  std::optional<std::uint32_t> lowest_from(std::uint32_t place) const {
-    std::size_t word = place / kBits;
-    std::uint64_t bits = from_bit(bits_, place);
+  // Returns the lowest member that is at least `rank`.
+  std::optional<std::uint32_t> lowest_from(std::uint32_t rank) const {
+    std::size_t word = rank / kBits;
+    std::uint64_t bits = from_bit(bits_, rank);
     if (bits == 0) {
       std::size_t at = (word + 1) / kBits;
       std::uint64_t filled = from_bit(filled_, word + 1);
@@ -35,14 +35,14 @@ class FreeSuites {
     __builtin_prefetch(bits_.data());
     __builtin_prefetch(filled_.data());
   }
-  void insert(std::uint32_t place) {
-    set(bits_, place);
-    set(filled_, place / kBits);
+  void insert(std::uint32_t rank) {
+    set(bits_, rank);
+    set(filled_, rank / kBits);
   }
-  void erase(std::uint32_t place) {
-    const std::size_t word = place / kBits;
+  void erase(std::uint32_t rank) {
+    const std::size_t word = rank / kBits;
     if (word >= bits_.size()) return;
-    bits_[word] &= ~bit_of(place);
+    bits_[word] &= ~bit_of(rank);
     if (bits_[word] == 0) filled_[word / kBits] &= ~bit_of(word);
   }
 

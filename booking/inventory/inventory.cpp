@@ -32,17 +32,17 @@ std::vector<std::string> Inventory::voyage_names(const Legs& legs) const {
 }
 
 std::optional<VoyageIndex> Inventory::find(std::string_view name) const {
-  for (std::size_t at = first_place(name); by_hash_[at] != kNoVoyage; at = next_place(at)) {
+  for (std::size_t at = first_bucket(name); by_hash_[at] != kNoVoyage; at = next_bucket(at)) {
     if (has(by_hash_[at]) && voyage(by_hash_[at]).name() == name) return by_hash_[at];
   }
   return std::nullopt;
 }
 
-// The entry of a closed voyage stays until the table is built again. Three of four places are always empty.
+// The entry of a closed voyage stays until the table is built again. Three of four buckets are always empty.
 void Inventory::add_to_hash_table(const std::string& name, VoyageIndex index) {
   const auto insert = [this](const std::string& key, VoyageIndex value) {
-    std::size_t at = first_place(key);
-    while (by_hash_[at] != kNoVoyage) at = next_place(at);
+    std::size_t at = first_bucket(key);
+    while (by_hash_[at] != kNoVoyage) at = next_bucket(at);
     by_hash_[at] = value;
   };
   if (4 * ++hashed_ <= by_hash_.size()) return insert(name, index);

@@ -47,7 +47,7 @@ class Inventory {
   const Voyage* find_voyage(std::string_view name) const;
   // The voyage that most likely has this name, or null. It reads nothing of that voyage.
   const std::optional<Voyage>* guess(std::string_view name) const {
-    const VoyageIndex index = by_hash_[first_place(name)];
+    const VoyageIndex index = by_hash_[first_bucket(name)];
     return index == kNoVoyage ? nullptr : &voyages_[index];
   }
   // The voyage that was added last, or any other if that one is closed. Null if there is none.
@@ -70,8 +70,8 @@ class Inventory {
   static constexpr VoyageIndex kNoVoyage = UINT32_MAX;
 
   void add_to_hash_table(const std::string& name, VoyageIndex index);
-  std::size_t first_place(std::string_view name) const { return next_place(std::hash<std::string_view>()(name)); }
-  std::size_t next_place(std::size_t at) const { return (at + 1) & (by_hash_.size() - 1); }
+  std::size_t first_bucket(std::string_view name) const { return next_bucket(std::hash<std::string_view>()(name)); }
+  std::size_t next_bucket(std::size_t at) const { return (at + 1) & (by_hash_.size() - 1); }
   bool insert_suites(VoyageIndex index, const std::string& voyage, const std::string& suite_class,
                      const std::vector<std::string>& names);
   bool load_record(std::string_view key, ByteView value);

@@ -6,19 +6,19 @@ namespace breakwater::booking {
 
 SplitSearch::SplitSearch(const Inventory& inventory, const ClassLegs& classes, const Legs& own,
                          std::uint64_t& work_left)
-    : inventory_(inventory), classes_(classes), own_places_(classes.size()), work_left_(work_left) {
+    : inventory_(inventory), classes_(classes), own_ranks_(classes.size()), work_left_(work_left) {
   for (const Leg& leg : own) {
     const Suite& suite = inventory.suite(leg);
     const auto at = std::ranges::find(classes, ClassLeg{leg.voyage, suite.suite_class});
     if (at != classes.end() && !suite.is_closed)
-      own_places_[static_cast<std::size_t>(at - classes.begin())] = std::uint32_t{suite.place};
+      own_ranks_[static_cast<std::size_t>(at - classes.begin())] = std::uint32_t{suite.rank};
   }
 }
 
 std::expected<SplitView, Reason> SplitSearch::find(std::span<const BookingId> ids) {
   for (std::size_t at = 0; at < classes_.size(); ++at) {
     const FreeSuites& free = inventory_.voyage(classes_[at].voyage).suite_class(classes_[at].suite_class).free;
-    if (free.size() + (own_places_[at] ? 1 : 0) < ids.size()) return std::unexpected(Reason::sold_out);
+    if (free.size() + (own_ranks_[at] ? 1 : 0) < ids.size()) return std::unexpected(Reason::sold_out);
   }
   // This pays for some split and its result. The steps pay for making it the best one.
   const std::uint64_t work = ids.size() * classes_.size() * kWorkPerSplitVoyage;
@@ -45,13 +45,13 @@ std::expected<SplitView, Reason> SplitSearch::find(std::span<const BookingId> id
 std::optional<std::string_view> SplitSearch::lowest_free(std::size_t at, std::string_view from) const {
   const Voyage& voyage = inventory_.voyage(classes_[at].voyage);
   const SuiteClass& suite_class = voyage.suite_class(classes_[at].suite_class);
-  for (std::uint32_t first = voyage.place_of(classes_[at].suite_class, from);;) {
-    std::optional<std::uint32_t> place = suite_class.free.lowest_from(first);
-    if (own_places_[at] >= first && (!place || own_places_[at] < place)) place = own_places_[at];
-    if (!place) return std::nullopt;
-    const std::string_view name = voyage.suite_name(suite_class.suites[*place]);
+  for (std::uint32_t first = voyage.rank_of(classes_[at].suite_class, from);;) {
+    std::optional<std::uint32_t> rank = suite_class.free.lowest_from(first);
+    if (own_ranks_[at] >= first && (!rank || own_ranks_[at] < rank)) rank = own_ranks_[at];
+    if (!rank) return std::nullopt;
+    const std::string_view name = voyage.suite_name(suite_class.suites[*rank]);
     if (std::ranges::none_of(runs_, [&](const Run& run) { return run.end > at && run.suite == name; })) return name;
-    first = *place + 1;
+    first = *rank + 1;
   }
 }
 

@@ -33,8 +33,8 @@ class SplitSearch {
 
   const Inventory& inventory_;
   const ClassLegs& classes_;
-  std::vector<std::optional<std::uint32_t>> own_places_;  // for each voyage
-  std::vector<Run> runs_;                                 // the present one of each booking
+  std::vector<std::optional<std::uint32_t>> own_ranks_;  // for each voyage
+  std::vector<Run> runs_;                                // the present one of each booking
   std::uint64_t& work_left_;
   std::uint64_t steps_ = 0;
   bool is_out_of_work_ = false;

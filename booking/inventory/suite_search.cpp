@@ -12,15 +12,15 @@ std::expected<Legs, Reason> SuiteSearch::next() {
     }
     const Voyage& voyage = inventory_.voyage(classes_[i].voyage);
     const SuiteClass& suite_class = voyage.suite_class(classes_[i].suite_class);
-    const std::optional<std::uint32_t> place =
-        suite_class.free.lowest_from(candidate ? voyage.place_of(classes_[i].suite_class, *candidate) : place_);
-    if (!place) return std::unexpected(Reason::sold_out);
-    legs[i] = {classes_[i].voyage, suite_class.suites[*place]};
+    const std::optional<std::uint32_t> rank =
+        suite_class.free.lowest_from(candidate ? voyage.rank_of(classes_[i].suite_class, *candidate) : rank_);
+    if (!rank) return std::unexpected(Reason::sold_out);
+    legs[i] = {classes_[i].voyage, suite_class.suites[*rank]};
     const std::string_view name = voyage.suite_name(legs[i].suite);
     agreeing = name == candidate ? agreeing + 1 : 1;
     candidate = name;
   }
-  place_ = inventory_.suite(legs.front()).place + 1;
+  rank_ = inventory_.suite(legs.front()).rank + 1;
   return legs;
 }
 

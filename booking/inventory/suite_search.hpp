@@ -23,7 +23,7 @@ class SuiteSearch {
   const ClassLegs& classes_;
   std::uint64_t& work_left_;
   std::uint64_t steps_ = 0;
-  std::uint32_t place_ = 0;  // on the first voyage; all suites before it are done
+  std::uint32_t rank_ = 0;  // on the first voyage; all suites before it are done
 };
 
 }  // namespace breakwater::booking

@@ -23,12 +23,12 @@ std::string_view Voyage::suite_name(SuiteIndex index) const {
 }
 
 std::optional<SuiteIndex> Voyage::find_suite(std::string_view name) const {
-  const std::uint32_t place = place_in(by_name_, name);
-  if (place == by_name_.size() || suite_name(by_name_[place]) != name) return std::nullopt;
-  return by_name_[place];
+  const std::uint32_t rank = rank_in(by_name_, name);
+  if (rank == by_name_.size() || suite_name(by_name_[rank]) != name) return std::nullopt;
+  return by_name_[rank];
 }
 
-std::uint32_t Voyage::place_in(const SuiteList& list, std::string_view name) const {
+std::uint32_t Voyage::rank_in(const SuiteList& list, std::string_view name) const {
   const auto name_at = [this](SuiteIndex index) { return suite_name(index); };
   return static_cast<std::uint32_t>(std::ranges::lower_bound(list, name, NaturalLess{}, name_at) - list.begin());
 }
@@ -51,23 +51,23 @@ bool Voyage::add_suites(const std::string& class_name, const std::vector<std::st
   names_.shrink_to_fit();
   merge_into(by_name_, first_new);
   SuiteList& members = classes_[entry->second].suites;
-  for (std::uint32_t place = merge_into(members, first_new); place < members.size(); ++place) {
-    suites_[members[place]].place = place % (1u << 15);
-    update_free_set(suites_[members[place]]);
+  for (std::uint32_t rank = merge_into(members, first_new); rank < members.size(); ++rank) {
+    suites_[members[rank]].rank = rank % (1u << 15);
+    update_free_set(suites_[members[rank]]);
   }
   return true;
 }
 
-// Adds the suites from `first_new` on. Returns the first place that changes.
+// Adds the suites from `first_new` on. Returns the first rank that changes.
 std::uint32_t Voyage::merge_into(SuiteList& list, SuiteIndex first_new) const {
-  const std::uint32_t place = place_in(list, suite_name(first_new));
-  const SuiteList later(list.begin() + place, list.end());
+  const std::uint32_t rank = rank_in(list, suite_name(first_new));
+  const SuiteList later(list.begin() + rank, list.end());
   SuiteList added(size() - first_new);
   std::iota(added.begin(), added.end(), static_cast<std::uint16_t>(first_new));
   list.resize(list.size() + added.size());
-  std::ranges::merge(later, added, list.begin() + place,
+  std::ranges::merge(later, added, list.begin() + rank,
                      [this](SuiteIndex a, SuiteIndex b) { return NaturalLess()(suite_name(a), suite_name(b)); });
-  return place;
+  return rank;
 }
 
 void Voyage::occupy(SuiteIndex index, BookingRow booking) {
@@ -89,8 +89,8 @@ void Voyage::set_closed(SuiteIndex index, bool is_closed) {
 
 void Voyage::update_free_set(const Suite& suite) {
   FreeSuites& free = classes_[suite.suite_class].free;
-  if (suite.is_taken() || suite.is_closed) free.erase(suite.place);
-  else free.insert(suite.place);
+  if (suite.is_taken() || suite.is_closed) free.erase(suite.rank);
+  else free.insert(suite.rank);
 }
 
 void Voyage::join_waitlist(std::uint32_t position, const Waiter& waiter) {
@@ -101,9 +101,9 @@ void Voyage::join_waitlist(std::uint32_t position, const Waiter& waiter) {
 
 void Voyage::leave_waitlist(std::uint32_t position, const Waiter& waiter) {
   std::vector<Waiter>& waitlist = classes_[position].waitlist;
-  const auto place = std::ranges::lower_bound(waitlist, waiter);
-  BW_ASSERT(place != waitlist.end() && *place == waiter);
-  waitlist.erase(place);
+  const auto found = std::ranges::lower_bound(waitlist, waiter);
+  BW_ASSERT(found != waitlist.end() && *found == waiter);
+  waitlist.erase(found);
   --waiting_;
 }
 

@@ -24,8 +24,8 @@ using BookingRow = StateTable::Row;
 struct Suite {
   std::uint32_t name_end;  // in the names of its voyage
   BookingRow booking = StateTable::kNoRow;
-  std::uint16_t suite_class;     // position in the voyage
-  std::uint16_t place : 15 = 0;  // among the suites of its class
+  std::uint16_t suite_class;    // position in the voyage
+  std::uint16_t rank : 15 = 0;  // among the suites of its class
   bool is_closed : 1 = false;
 
   bool is_taken() const { return booking != StateTable::kNoRow; }
@@ -57,9 +57,9 @@ class Voyage {
   const Suite& suite(SuiteIndex index) const { return suites_[index]; }
   std::string_view suite_name(SuiteIndex index) const;
   std::optional<SuiteIndex> find_suite(std::string_view name) const;
-  // The place in that class of the first suite whose name is not below `name`.
-  std::uint32_t place_of(std::uint32_t position, std::string_view name) const {
-    return place_in(classes_[position].suites, name);
+  // The rank in that class of the first suite whose name is not below `name`.
+  std::uint32_t rank_of(std::uint32_t position, std::string_view name) const {
+    return rank_in(classes_[position].suites, name);
   }
 
   // Adds the class too, if it is new. Returns false, and changes nothing, unless the names are new, in natural order,
@@ -77,7 +77,7 @@ class Voyage {
   void drop_first_waiters(std::uint32_t position, std::size_t count);
 
  private:
-  std::uint32_t place_in(const SuiteList& list, std::string_view name) const;
+  std::uint32_t rank_in(const SuiteList& list, std::string_view name) const;
   std::uint32_t merge_into(SuiteList& list, SuiteIndex first_new) const;
   void update_free_set(const Suite& suite);
 

@@ -1,7 +1,6 @@
 // audit: reads every store of the cluster and checks it all.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <iostream>
@@ -22,14 +21,14 @@ namespace {
 
 const Configuration& latest_of(const audit::Report& report) { return report.chain->latest().configuration; }
 
-std::uint32_t configuration_of(const pbft::Evidence& evidence, const audit::Report& report) {
+std::uint32_t configuration_of(const EvidenceSummary& evidence, const audit::Report& report) {
   return report.chain->named(evidence.first.statement.cluster)->configuration.number;
 }
 
 // Returns each replica that is convicted in a configuration that has ended, with the number of that configuration.
 std::set<std::pair<ReplicaId, std::uint32_t>> accused_before(const audit::Report& report) {
   std::set<std::pair<ReplicaId, std::uint32_t>> accused;
-  for (const pbft::Evidence& evidence : report.evidence) {
+  for (const EvidenceSummary& evidence : report.evidence) {
     if (evidence.first.statement.cluster == report.chain->latest().name) continue;
     accused.emplace(evidence.accused(), configuration_of(evidence, report));
   }
@@ -84,10 +83,10 @@ Json accountability_json(const audit::Report& report) {
 void print_accountability(const audit::Report& report) {
   if (report.accountability == audit::Accountability::no_conflict) return;
   const ChainEntry& chain_entry = report.chain->of_slot(report.conflicts.front().sequence);
-  if (chain_entry.configuration.kind().signs) {
+  if (chain_entry.configuration.descriptor().signs) {
     const Quorums quorums = chain_entry.configuration.quorums();
     std::set<ReplicaId> guilty;
-    for (const pbft::Evidence& evidence : report.evidence) {
+    for (const EvidenceSummary& evidence : report.evidence) {
       if (evidence.first.statement.cluster == chain_entry.name) guilty.insert(evidence.accused());
     }
     std::cout << "  it takes " << quorums.weak << " replicas that lie to decide a slot twice; " << guilty.size()
@@ -122,7 +121,7 @@ Json report_json(const audit::Report& report, const std::vector<EvidenceFile>& f
   for (const EvidenceFile& file : files) {
     evidence.push_back({{"accused", file.evidence.accused().value},
                         {"configuration", configuration_of(file.evidence, report)},
-                        {"kind", pbft::name_of(file.evidence.kind)},
+                        {"kind", file.evidence.kind},
                         {"view", file.evidence.view().value},
                         {"sequence", file.evidence.sequence().value},
                         {"file", file.file.string()}});
@@ -136,15 +135,15 @@ Json report_json(const audit::Report& report, const std::vector<EvidenceFile>& f
   for (const audit::Damage& d : report.damage) damage.push_back({{"replica", d.replica.value}, {"what", d.what}});
   return {
       {"verdict", name_of(report.verdict)},
-      {"doubts", report.uncertainties},
+      {"uncertainties", report.uncertainties},
       {"configuration", latest.number},
       {"engine", latest.engine},
-      {"survives", survives(latest.kind(), latest.quorums())},
+      {"survives", latest.descriptor().survives(latest.quorums())},
       {"slots", report.slots},
       {"from", report.from.value},
       {"to", report.to.value},
       {"unknown_decisions", std::move(coverage_gaps)},
-      {"too_many_liars", std::move(fault_bound_exceeded)},
+      {"fault_bound_exceeded", std::move(fault_bound_exceeded)},
       {"conflicts", conflicts_json(report)},
       {"checkpoints_in_conflict", std::move(checkpoints)},
       {"double_sold", sales_json(report.double_sold)},
@@ -180,7 +179,7 @@ void print_checks(const audit::Report& report) {
                   : is_a_part                                              ? " in these slots\n"
                                                                            : "\n");
   }
-  const auto signs = [](const ChainEntry& chain_entry) { return chain_entry.configuration.kind().signs; };
+  const auto signs = [](const ChainEntry& chain_entry) { return chain_entry.configuration.descriptor().signs; };
   if (std::ranges::any_of(report.chain->entries(), signs)) {
     std::cout << "  " << plural(counts.certificates_checked, "commit certificate") << " checked, "
               << counts.certificates_invalid << " invalid; " << plural(counts.requests_checked, "client signature")
@@ -252,7 +251,7 @@ void print_verdict(const audit::Report& report) {
     case audit::Verdict::indeterminate: std::cout << "CANNOT TELL: no contradiction in " << slots << ", but"; break;
   }
   if (report.verdict != audit::Verdict::indeterminate) {
-    std::cout << "; " << survives(latest.kind(), latest.quorums());
+    std::cout << "; " << latest.descriptor().survives(latest.quorums());
   }
   std::cout << "\n";
   for (const std::string& reason : report.uncertainties) std::cout << "  " << printable(reason) << "\n";
@@ -280,7 +279,7 @@ void print_accused(const audit::Report& report, const std::vector<EvidenceFile>&
                                                              : "\n");
   }
   if (files.empty() || files.front().file.empty()) return;
-  std::set<std::pair<ReplicaId, pbft::EvidenceKind>> shown;  // a liar may tell the same kind of lie in every slot
+  std::set<std::pair<ReplicaId, std::string_view>> shown;  // a liar may tell the same kind of lie in every slot
   for (const EvidenceFile& file : files) {
     if (shown.emplace(file.evidence.accused(), file.evidence.kind).second)
       std::cout << "    " << file.file.string() << "\n";
@@ -336,7 +335,7 @@ int audit_cluster(const GlobalOptions& options) {
     evidence = write_evidence(cluster, report);
   } catch (const std::runtime_error& error) {  // the verdict is still valid
     std::cerr << "breakwater: the evidence is not written to files: " << error.what() << "\n";
-    for (const pbft::Evidence& e : report.evidence) evidence.push_back({e, {}});
+    for (const EvidenceSummary& e : report.evidence) evidence.push_back({e, {}});
   }
   if (options.json) print_json(report_json(report, evidence));
   else print_report(report, evidence, cluster);

@@ -85,7 +85,7 @@ class ChangeReader {
 
   int read() {
     expect_same_history();
-    const std::optional<feed::EventId> position = ids_.place_of(at_);
+    const std::optional<feed::EventId> position = ids_.position_of(at_);
     const feed::EventId given = at_;
     const std::string refusal = fmt::format("{}; begin again with --checkpoint", ids_.why_refused(given));
     if (!position) return fail(kRefused, refusal);

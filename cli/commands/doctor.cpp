@@ -99,10 +99,8 @@ void write_report(const std::filesystem::path& file, const HealthCheck& health_c
                        {"status", status_json(health_check, diagnosis)},
                        {"replicas_here", std::move(local_replicas)},
                        {"cluster_toml", to_toml(cluster.config)}};
-  if (const auto written = write_new_file(
-          file, to_bytes(report.dump(1, ' ', false, Json::error_handler_t::replace) + "\n"), cluster.dir);
-      !written)
-    throw UserError(written.error());
+  or_throw(
+      write_new_file(file, to_bytes(report.dump(1, ' ', false, Json::error_handler_t::replace) + "\n"), cluster.dir));
 }
 
 int doctor(const GlobalOptions& options, const std::string& report) {
@@ -110,9 +108,8 @@ int doctor(const GlobalOptions& options, const std::string& report) {
     if (const auto possible = can_write_new_file(report); !possible) throw UserError("--report: " + possible.error());
   }
   // A group may need one view change to answer.
-  const ProtocolSettings protocol = open_cluster(options.cluster()).config.protocol;
-  const double timeout_s = std::clamp(
-      3e-3 * static_cast<double>(std::max(protocol.view_change_timeout_ms, protocol.election_timeout_ms)), 6.0, 60.0);
+  const ClusterConfig config = open_cluster(options.cluster()).config;
+  const double timeout_s = std::clamp(3e-3 * config.protocol.*config.descriptor().leader_timeout_ms, 6.0, 60.0);
   const HealthCheck health_check = run_health_check(options.cluster(), options.timeout_or(timeout_s));
   Diagnosis diagnosis = diagnose(health_check);
   const std::size_t findings_of_group = diagnosis.findings.size();

@@ -18,7 +18,7 @@ struct EvidenceArguments {
 
 std::expected<audit::CheckedEvidence, std::string> read_evidence(const std::string& file, const ClusterConfig& config,
                                                                  Chain& trusted) {
-  const std::expected<Bytes, std::string> bytes = read_proof_file(file, audit::kMaxEvidenceBytes + kMaxEnvelopeBytes);
+  const std::expected<Bytes, std::string> bytes = read_proof_file(file, kMaxEvidenceBytes + kMaxEnvelopeBytes);
   if (!bytes) return std::unexpected(bytes.error());
   auto checked = audit::check_evidence(*bytes, config, trusted);
   if (checked) return std::move(*checked);
@@ -41,7 +41,7 @@ int verify(const GlobalOptions& options, const EvidenceArguments& arguments) {
   Json statements = Json::array();
   Json public_key = nullptr;
   const auto* const opened = checked ? &checked->opened : nullptr;
-  const pbft::Evidence* const evidence = opened ? &opened->proof : nullptr;
+  const EvidenceSummary* const evidence = opened ? &opened->proof : nullptr;
   const bool has_ended = checked && checked->configuration_has_ended;
   if (opened) {
     const Roster roster = opened->chain_entry.roster(config->roster());

@@ -125,7 +125,7 @@ int serve_group(const GlobalOptions& options, GatewayArguments& a) {
   }
   gateway::Monitoring monitoring(server, cluster, booking_api ? &*booking_api : nullptr, options.timeout_or(2));
   gateway::EventBuffer event_buffer;
-  const gateway::StatusPoller poller(cluster, event_buffer);
+  const std::jthread poller(gateway::poll_status, cluster, std::ref(monitoring.group()), std::ref(event_buffer));
   std::optional<gateway::FaultInjector> fault_injector;
   if (cluster.config.fault_injection) fault_injector.emplace(cluster, event_buffer);
   if (a.certificate) a.certificate->record_in(cluster.dir);
@@ -140,7 +140,7 @@ int serve_group(const GlobalOptions& options, GatewayArguments& a) {
                     booking_api ? &*booking_api : nullptr, token_file);
 }
 
-int export_page(const GlobalOptions& options, const GatewayArguments& a, const gateway::EventBuffer& event_buffer) {
+int export_page(const GlobalOptions& options, const GatewayArguments& a, gateway::EventBuffer& event_buffer) {
   std::error_code none;
   if (std::filesystem::equivalent(a.play, a.page, none))
     throw UserError("--export names the recording; name another file");

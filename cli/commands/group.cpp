@@ -64,13 +64,6 @@ int change(const GlobalOptions& options, const GroupArguments& a) {
   });
 }
 
-PendingChanges pending_changes_of(OperatorSession& session) {
-  if (const std::optional<GroupReport> agreed_report = session.agreed_report(session.timeout()))
-    return agreed_report->pending_changes;
-  throw GroupCommandError(GroupCommandError::Reason::no_quorum,
-                          "too few replicas answered; see 'breakwater status'. Nothing was changed");
-}
-
 void drop(const GlobalOptions& options, OperatorSession& session, const std::optional<PlannedChange>& plan) {
   if (!plan)
     throw refused(fmt::format("no change is under way; configuration {} is in effect",
@@ -112,7 +105,7 @@ Proposal proposal_named(const std::string& name, const PendingChanges& pending_c
 
 int approve(const GlobalOptions& options, const GroupArguments& a) {
   return as_operator(options, a.as, [&](OperatorSession& session) {
-    const PendingChanges pending_changes = pending_changes_of(session);
+    const PendingChanges pending_changes = session.expect_agreed_report().pending_changes;
     const Proposal proposal = proposal_named(a.proposal, pending_changes, session);
     if (const auto* dropping = std::get_if<DropPlan>(&proposal)) {
       if (pending_changes.plan && pending_changes.plan->digest() != dropping->plan) throw refused(kSupersededMessage);
@@ -146,7 +139,7 @@ int request(const GlobalOptions& options, const GroupArguments& a) {
       return print_request(options, a, made);
     }
     const ClusterLock lock(options.cluster());
-    if (const auto possible = can_write_new_file(a.file); !possible) throw UserError(possible.error());
+    or_throw(can_write_new_file(a.file));
     const ClusterDir cluster = open_cluster(options.cluster());
     const Member made = prepare_request(cluster, ReplicaId(a.id), a.host, a.is_lost);
     write_request(a.file, cluster, made);
@@ -194,8 +187,8 @@ void add_group_commands(Subcommand app, const GlobalOptions& options) {
       .one_value_each_time();
   command.add_option("--pardon", a->change_options.pardon, "end the conviction of the replica with this id")
       .one_value_each_time();
-  command.add_option("--engine", a->change_options.engine, "switch to this engine: pbft or raft");
-  command.add_option("--rules", a->change_options.rules, "switch to the latest rules that enough programs know")
+  command.add_option("--engine", a->change_options.engine, "switch to this engine: " + engine_names(""));
+  command.add_option("--protocol-version", a->change_options.protocol_version, "switch to a later protocol version")
       .one_of({"latest"});
   add_absent(command);
   command.add_flag("--dry-run", a->dry_run, "only show what the next configuration would be");
@@ -211,8 +204,9 @@ void add_group_commands(Subcommand app, const GlobalOptions& options) {
   command.runs([&options, a] { return approve(options, *a); });
 
   for_operator(group, "cancel", "cancel a change that is approved, but not yet in effect").runs([&options, a] {
-    return as_operator(options, a->as,
-                       [&](OperatorSession& session) { drop(options, session, pending_changes_of(session).plan); });
+    return as_operator(options, a->as, [&](OperatorSession& session) {
+      drop(options, session, session.expect_agreed_report().pending_changes.plan);
+    });
   });
 
   command = group.add_subcommand("request", "on a host: make keys for a replica, and a request file for an operator");

@@ -75,11 +75,11 @@ int check_health(const GlobalOptions& options, std::optional<std::uint32_t> only
       line = describe_replica(report->second) + (problem ? "; " + *problem : "");
     }
     are_healthy = are_healthy && is_healthy;
-    replicas.push_back({{"id", id.value}, {"well", is_healthy}, {"says", line}});
+    replicas.push_back({{"id", id.value}, {"healthy", is_healthy}, {"message", line}});
     if (!options.json)
       std::cout << "replica " << id.value << (is_healthy ? " is healthy: " : " is UNHEALTHY: ") << line << "\n";
   }
-  if (options.json) print_json({{"well", are_healthy}, {"replicas", std::move(replicas)}});
+  if (options.json) print_json({{"healthy", are_healthy}, {"replicas", std::move(replicas)}});
   return are_healthy ? kDone : kRefused;
 }
 

@@ -11,6 +11,7 @@
 #include "cli/output/output.hpp"
 #include "core/text/plural.hpp"
 #include "sdk/config/cluster_dir.hpp"
+#include "sdk/engines.hpp"
 
 namespace breakwater::cli {
 
@@ -47,14 +48,13 @@ void print_steps_after_requests(const ClusterDir& cluster) {
 }  // namespace
 
 std::vector<Option> add_init_options(Subcommand command, InitArguments& a) {
-  std::string sizes, names;
-  for (const EngineKind& kind : kEngineKinds) {
-    sizes += fmt::format("{}{}: {} when not given, {}", sizes.empty() ? "" : "; ", kind.name, kind.default_replicas,
-                         kind.sizes);
-    names += fmt::format("{}{}", names.empty() ? "" : " or ", kind.name);
+  std::string sizes;
+  for (const EngineDescriptor* engine : engines()) {
+    sizes += fmt::format("{}{}: {} when not given, {}", sizes.empty() ? "" : "; ", engine->name, engine->min_replicas,
+                         engine->sizes);
   }
   const Option replicas = command.add_option("--replicas", a.replicas, fmt::format("how many replicas ({})", sizes));
-  command.add_option("--engine", a.engine, names).show_default("pbft");
+  command.add_option("--engine", a.engine, engine_names("")).show_default(std::string(default_engine().name));
   const Option base_port =
       command.add_option("--base-port", a.base_port, "the first port (default: any free ports)").range(1, 65535);
   const Option hosts =

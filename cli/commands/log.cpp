@@ -26,7 +26,7 @@ struct LogArguments {
 
 using Answers = std::optional<std::vector<Application::Answer>>;
 
-Json commands_json(const audit::DecidedSlot& slot, const Program& program, const Clients& clients) {
+Json commands_json(const StoredSlot& slot, const Program& program, const Clients& clients) {
   Json commands = Json::array();
   if (slot.batch == nullptr) return commands;
   for (const RequestPtr& request : slot.batch->requests) {
@@ -76,8 +76,8 @@ Json results_json(const Answers& answers, const Program& program, const Clients&
 
 // Lists the slot's signers only if their signatures were checked and form a quorum.
 Json slot_json(const audit::HistorySlot& history, const ClusterConfig& config, const Program& program) {
-  const bool is_signed = history.period.signatures.has_value();
-  const audit::DecidedSlot& slot = history.slot;
+  const bool is_signed = history.period.signatures != nullptr;
+  const StoredSlot& slot = history.slot;
   const bool is_proven = is_signed && history.validity != audit::SlotValidity::unproven;
   Json signers = Json::array();
   if (is_proven) {
@@ -150,7 +150,7 @@ int log(const GlobalOptions& options, const LogArguments& arguments) {
   }
   std::vector<std::string> problems;
   if (is_running(cluster, id)) {
-    if (const auto read = try_reading(cluster.replica_dir(id) / "store"); !read) throw UserError(read.error().message);
+    or_throw(try_reading(cluster.replica_dir(id) / "store"));
   } else {
     const FileCheck check = check_offline(cluster, id);
     problems = check.problems();

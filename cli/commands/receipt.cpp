@@ -131,19 +131,18 @@ void print_proved(const OpenedReceipt& opened, const std::vector<Line>& lines, c
 
 int verify(const GlobalOptions& options, const ReceiptArguments& arguments) {
   const std::filesystem::path roster = options.roster(arguments.roster);
-  const auto config = load_cluster_config(roster);
-  if (!config) throw UserError(config.error().message);
-  options.expect_own_service(*config, roster);  // only its own service can decode the commands
-  Chain chain = config->chain();
-  const std::expected<OpenedReceipt, std::string> receipt = read_receipt(arguments.file, *config, chain);
+  const auto config = or_throw(load_cluster_config(roster));
+  options.expect_own_service(config, roster);  // only its own service can decode the commands
+  Chain chain = config.chain();
+  const std::expected<OpenedReceipt, std::string> receipt = read_receipt(arguments.file, config, chain);
   std::string why_not = receipt ? "" : receipt.error();
-  const auto lines = receipt ? lines_of(receipt->proof, options.program, config->clients) : std::nullopt;
+  const auto lines = receipt ? lines_of(receipt->proof, options.program, config.clients) : std::nullopt;
   if (receipt && !lines) why_not = "its outcome is in a form that this program does not know";
   const bool proves = why_not.empty();
   if (options.json) {
-    print_json(proves ? proved_json(*receipt, *lines, *config) : Json{{"proves", false}, {"why", why_not}});
+    print_json(proves ? proved_json(*receipt, *lines, config) : Json{{"proves", false}, {"why", why_not}});
   } else if (proves) {
-    print_proved(*receipt, *lines, *config);
+    print_proved(*receipt, *lines, config);
   } else {
     std::cout << "proves nothing: " << why_not << "\n";
   }

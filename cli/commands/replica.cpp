@@ -83,9 +83,7 @@ int run_one(const GlobalOptions& options, const ReplicaArguments& a) {
     if (files.spares().empty()) replica.reader = reader_keys(options, a.as);  // a newcomer learns under its own keys
     std::filesystem::create_directories(cluster.replica_dir(replica.id));
   }
-  const auto code = run_replica(replica);
-  if (!code) throw UserError(code.error().message);
-  return *code;
+  return or_throw(run_replica(replica));
 }
 
 }  // namespace

@@ -54,7 +54,7 @@ void print_manifest(const GlobalOptions& options, const RestoreArguments& a, con
   const std::uint32_t needed = next.protocol.operators_needed;
   if (options.json) {
     Json json = restore_json(outcome, next);
-    json.update({{"sequence", manifest.snapshot.slot.value},
+    json.update({{"sequence", manifest.last_state.slot.value},
                  {"decided", plan.decided.value},
                  {"uncertainties", plan.uncertainties},
                  {"signers", signers},
@@ -73,7 +73,7 @@ void print_manifest(const GlobalOptions& options, const RestoreArguments& a, con
     std::cout << fmt::format("  the exports add or change the client {} ({}), with the keys of fingerprint {}\n",
                              printable(client.name), name_of(client.role), fingerprint(client.keys()));
   }
-  const SequenceNumber last = manifest.snapshot.slot;
+  const SequenceNumber last = manifest.last_state.slot;
   std::cout << "It continues the history up to slot " << last.value;
   std::cout << (plan.time.value == 0 ? "" : ", of " + utc_text(plan.time.value)) << ".\n";
   if (last > plan.decided)

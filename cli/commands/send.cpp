@@ -29,7 +29,7 @@ int send_text(const GlobalOptions& options, const SendArguments& a) {
   ClusterClient client(cluster, a.as, nullptr, ClusterClient::kOne);
   if (receipt) receipt->ask(client);
   const SendResult send_result = send_and_wait(cluster, client, to_bytes(a.text), options.timeout_or(30));
-  const std::optional<Outcome>& outcome = send_result.outcome;
+  const std::optional<RequestOutcome>& outcome = send_result.outcome;
   const bool is_sent = send_result.is_sent();
   if (!outcome || outcome->status != ReplyStatus::executed || outcome->results.size() != 1) {
     if (options.json)

@@ -11,10 +11,10 @@
 #include "app/admin/process/link_faults.hpp"
 #include "app/admin/process/start.hpp"
 #include "app/admin/stores/supported_lmdb.hpp"
-#include "app/node/engines/engine_adapter.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/output/output.hpp"
 #include "core/text/named_replicas.hpp"
+#include "faults/adversary/strategies.hpp"
 #include "sdk/client/client_proxy.hpp"
 #include "sdk/config/key_files.hpp"
 
@@ -72,7 +72,7 @@ std::map<ReplicaId, std::string> parse_byzantine(const ClusterDir& cluster, cons
     const ReplicaId id = startable_member(cluster, static_cast<std::uint32_t>(std::stoul(id_text)), option);
     if (!only.empty() && !only.contains(id))
       throw UserError(fmt::format("{}: this command does not start that replica; add --id {}", option, id.value));
-    const auto strategy = parse_strategy(cluster.config, item.substr(equals + 1));
+    const auto strategy = adversary::parse_strategy(item.substr(equals + 1), cluster.config);
     if (!strategy) throw UserError("--byzantine: " + strategy.error());
     expect_fault_injection(cluster, "--byzantine");
     if (!out.emplace(id, item.substr(equals + 1)).second)

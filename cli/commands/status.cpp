@@ -49,7 +49,7 @@ int wait_until_in_sync(const GlobalOptions& options) {
     const Diagnosis diagnosis = diagnose(snapshot);
     const Quorums quorums = snapshot.cluster.quorums();
     const bool is_forked = diagnosis.verdict == Diagnosis::Verdict::forked;
-    const bool all_vote = !is_forked && snapshot.group.quorum_healthy && snapshot.group.voting().size() == quorums.n;
+    const bool all_vote = !is_forked && snapshot.group.is_steady && snapshot.group.voting().size() == quorums.n;
     const bool is_in_sync = all_vote && mark && std::ranges::all_of(snapshot.group.reports, [&](const auto& report) {
                               return report.second.executed >= *mark;
                             });

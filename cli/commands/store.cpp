@@ -138,9 +138,7 @@ int compact(const GlobalOptions& options, const StoreArguments& arguments) {
   };
   if (::isatty(STDERR_FILENO) != 0)
     std::cerr << "checking and copying " << mib(std::filesystem::file_size(cluster.store_file(id))) << "\n";
-  const auto done = compact_store(directory);
-  if (!done) throw UserError(done.error().message);
-  const auto [before, after] = *done;
+  const auto [before, after] = or_throw(compact_store(directory));
   const std::uint64_t freed = before - std::min(before, after);
   if (options.json)
     print_json({{"replica", id.value}, {"bytes_before", before}, {"bytes_after", after}, {"bytes_freed", freed}});

@@ -13,14 +13,14 @@ namespace breakwater::cli {
 
 namespace {
 
-using audit::CheckpointFile;
+using audit::ExportFile;
 
 struct FileArguments {
   std::uint32_t replica = 0;
   std::string file, roster;
 };
 
-std::vector<std::uint32_t> signers_of(const CheckpointFile& file) {
+std::vector<std::uint32_t> signers_of(const ExportFile& file) {
   std::vector<std::uint32_t> ids;
   if (file.reconfiguration() != nullptr) {
     for (const auto& [id, signature] : file.reconfiguration()->votes) ids.push_back(id);
@@ -30,20 +30,20 @@ std::vector<std::uint32_t> signers_of(const CheckpointFile& file) {
   return ids;
 }
 
-bool has_unsigned_slots(const CheckpointFile& file, const Chain& chain) {
-  const Chain known = audit::chain_with(file, chain);
+// Returns the engine of the first slot that nobody signed, or null.
+const EngineDescriptor* engine_of_unsigned_slot(const ExportFile& file, const Chain& chain) {
   for (SequenceNumber n = file.sequence.next(); n <= file.last_decided().plus(file.undecided.size()); n = n.next()) {
-    if (!known.of_slot(n).configuration.kind().signs) return true;
+    if (const EngineDescriptor& engine = chain.of_slot(n).configuration.descriptor(); !engine.signs) return &engine;
   }
-  return false;
+  return nullptr;
 }
 
-bool is_certified(const CheckpointFile& file, const Chain& chain) {
-  return !has_unsigned_slots(file, chain) && !audit::lacks_certificate(file, chain) &&
+bool is_certified(const ExportFile& file, const Chain& chain) {
+  return engine_of_unsigned_slot(file, chain) == nullptr && !audit::lacks_certificate(file, chain) &&
          (file.certificate || file.reconfiguration() != nullptr || file.slot.empty());
 }
 
-std::string described(const CheckpointFile& file, const Chain& chain) {
+std::string described(const ExportFile& file, const Chain& chain) {
   if (file.sequence.value == 0)
     return fmt::format("the first {} of cluster {}", plural(file.decided.size(), "slot"),
                        to_hex(file.cluster.view().first(8)));
@@ -52,7 +52,7 @@ std::string described(const CheckpointFile& file, const Chain& chain) {
       plural(file.leaves.size(), "leaf", "leaves"), to_hex(file.root.view()).substr(0, 16));
   std::string signers = "replicas";
   for (const std::uint32_t id : signers_of(file)) signers += fmt::format(" {}", id);
-  if (const Reconfiguration* const reconfiguration = file.reconfiguration()) {  // Raft's members sign that too
+  if (const Reconfiguration* const reconfiguration = file.reconfiguration()) {  // every engine signs that
     return fmt::format("{}, the first state of configuration {}; {} signed that change", text,
                        reconfiguration->next.number, signers);
   }
@@ -62,7 +62,7 @@ std::string described(const CheckpointFile& file, const Chain& chain) {
   return text + "; unsigned: its configuration's replicas sign nothing, so nothing proves it";
 }
 
-Json file_json(const CheckpointFile& file, const Chain& chain) {
+Json file_json(const ExportFile& file, const Chain& chain) {
   return {{"format", file.format},
           {"cluster", to_hex(file.cluster.view())},
           {"engine", file.engine},
@@ -76,38 +76,39 @@ Json file_json(const CheckpointFile& file, const Chain& chain) {
           {"signers", signers_of(file)}};
 }
 
-void print_checkpoint(const GlobalOptions& options, const ClusterDir& cluster, const CheckpointFile& file,
-                      const std::string& done) {
-  if (options.json) return print_json(file_json(file, cluster.config.chain()));
-  std::cout << done << ": " << described(file, cluster.config.chain()) << "\n";
+void print_export(const GlobalOptions& options, const ClusterDir& cluster, const ExportFile& file,
+                  const std::string& done) {
+  const Chain chain = audit::chain_with(file, cluster.config.chain());
+  if (options.json) return print_json(file_json(file, chain));
+  std::cout << done << ": " << described(file, chain) << "\n";
   if (!file.decided.empty() && file.sequence.value > 0)
     std::cout << fmt::format("  and {}, up to slot {}\n", plural(file.decided.size(), "later slot"),
                              file.last_decided().value);
   if (!file.undecided.empty()) std::cout << "  and its votes on " << plural(file.undecided.size(), "more slot") << "\n";
-  if (has_unsigned_slots(file, cluster.config.chain())) std::cout << "  Raft signs no slot, so nothing proves those\n";
+  if (const EngineDescriptor* const engine = engine_of_unsigned_slot(file, chain))
+    std::cout << "  " << engine->title << " signs no slot, so nothing proves those\n";
 }
 
 int run_export(const GlobalOptions& options, const FileArguments& a) {
   continue_in_child_process(options.cluster());
   const ClusterDir cluster = open_cluster(options.cluster());
-  print_checkpoint(options, cluster, export_checkpoint(cluster, a.replica, a.file, options.timeout_or(10)), a.file);
+  print_export(options, cluster, export_store(cluster, a.replica, a.file, options.timeout_or(10)), a.file);
   return kDone;
 }
 
 int run_import(const GlobalOptions& options, const FileArguments& a) {
   const ClusterDir cluster = open_cluster(options.cluster());
-  CheckpointFile file = import_checkpoint(cluster.dir, a.replica, a.file, std::cerr);
+  ExportFile file = import_checkpoint(cluster.dir, a.replica, a.file, std::cerr);
   file.decided = file.undecided = {};  // the learner fetches them
-  print_checkpoint(options, cluster, file, (cluster.replica_dir(ReplicaId(a.replica)) / "store").string());
+  print_export(options, cluster, file, (cluster.replica_dir(ReplicaId(a.replica)) / "store").string());
   return kDone;
 }
 
-int verify_checkpoint(const GlobalOptions& options, const FileArguments& a) {
-  const auto config = load_cluster_config(options.roster(a.roster));
-  if (!config) throw UserError(config.error().message);
-  const ClusterDir cluster{options.cluster(), *config};
-  const CheckpointFile file = std::move(read_exports({a.file}, cluster, audit::Uncertified::refuse).files.at(a.file));
-  print_checkpoint(options, cluster, file, a.file);
+int run_verify(const GlobalOptions& options, const FileArguments& a) {
+  const auto config = or_throw(load_cluster_config(options.roster(a.roster)));
+  const ClusterDir cluster{options.cluster(), config};
+  const ExportFile file = std::move(read_exports({a.file}, cluster, audit::Uncertified::refuse).files.at(a.file));
+  print_export(options, cluster, file, a.file);
   return kDone;
 }
 
@@ -127,7 +128,7 @@ void add_store_file_commands(Subcommand store, const GlobalOptions& options) {
   add("import", "load an export's checkpoint into the empty store of a learner", run_import)
       .add_option("--replica", a->replica, "the replica to import into")
       .required();
-  add("verify", "check an export against the group's public keys", verify_checkpoint)
+  add("verify", "check an export against the group's public keys", run_verify)
       .add_option("--roster", a->roster, "the group's cluster.toml (default: the one in the cluster directory)");
 }
 

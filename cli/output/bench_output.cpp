@@ -40,13 +40,14 @@ Json headline_json(const bench::Headline& headline) {
   for (std::size_t i = 0; i < bench::kHeadlineLoads.size(); ++i) {
     const bench::HeadlineLoad& load = bench::kHeadlineLoads[i];
     const bench::Cost& cost = headline.costs[i];
-    for (const auto& [key, rounds] : {std::pair(load.raft_key, cost.raft), std::pair(load.pbft_key, cost.pbft)}) {
+    for (const auto& [key, rounds] :
+         {std::pair(load.baseline_key, cost.baseline), std::pair(load.product_key, cost.product)}) {
       json[key] = rounded(bench::estimate_of(rounds).value);
       for (std::size_t round = 0; round < rounds.size(); ++round) samples[round][key] = rounded(rounds[round]);
     }
     add_ratio(json, load.ratio_key, cost.ratio);
   }
-  json.update({{"pairs", headline.pairs},
+  json.update({{"pairs", headline.rounds},
                {"rounds_left_out", headline.rounds_left_out},
                {"outstanding", bench::kBusyLoad.outstanding},
                {"too_noisy", headline.too_noisy.has_value()},
@@ -67,7 +68,7 @@ Json steps_json(const bench::Headline& headline) {
 }
 
 Json curve_point_json(const bench::CurvePoint& point) {
-  return {{"engine", bench::name_of(point.protocol)},
+  return {{"engine", point.engine->name},
           {"outstanding", point.outstanding},
           {"throughput_per_s", estimate_json(point.throughput_per_s)},
           {"p50_us", estimate_json(point.p50_us)},
@@ -107,10 +108,9 @@ Json windows_json(const CaseResult& result) {
 Json case_json(const CaseResult& r, double Spread::* average) {
   const bench::Kind& kind = r.bench_case.kind;
   const auto reason = r.invalid_reason();
-  const auto share = r.share_of_floor();
   Json json = {{"name", r.name()},
                {"title", kind.title()},
-               {"engine", bench::name_of(kind.protocol)},
+               {"engine", kind.engine->name},
                {"n", kind.replicas},
                {"f", kind.quorums().f},
                {"signed_requests", kind.signed_requests},
@@ -121,7 +121,7 @@ Json case_json(const CaseResult& r, double Spread::* average) {
                {"bundling", r.bench_case.bundling},
                {"outstanding", r.open_loop_per_s > 0 ? Json(nullptr) : Json(r.bench_case.outstanding)},
                {"payload_bytes", r.bench_case.payload_bytes},
-               {"standing", r.bench_case.standing},
+               {"standing", r.bench_case.preload},
                {"round_trip_ms", r.bench_case.round_trip_ms},
                {"loss", static_cast<double>(r.bench_case.loss_ppm) / 1e6},
                {"open_loop_per_s", r.open_loop_per_s > 0 ? Json(r.open_loop_per_s) : Json(nullptr)},
@@ -149,30 +149,29 @@ Json case_json(const CaseResult& r, double Spread::* average) {
     }
     return json;
   }
-  json.update(
-      {{"throughput_per_s", rounded(r.throughput_per_s.*average)},
-       {"throughput_spread_per_s", spread_json(r.throughput_per_s)},
-       {"latency_us",
-        {{"p50", rounded(r.p50_us.*average)},
-         {"p95", rounded(r.p95_us.*average)},
-         {"p99", rounded(r.p99_us.*average)},
-         {"max", rounded(r.max_us.high)}}},
-       {"p50_spread_us", spread_json(r.p50_us)},
-       {"cpu_us_per_command", rounded(r.cpu_us_per_command.median)},
-       {"requests_per_slot", rounded(r.requests_per_slot.median)},
-       {"commands_per_request", rounded(r.commands_per_request)},
-       {"verifications_per_request", rounded(r.verifications_per_request())},
-       {"bytes_sent_per_command", rounded(r.bytes_per_command.median)},
-       {"signature_floor_us_per_command", rounded(r.floor.cpu_us_per_command)},
-       {"floor_throughput_per_s", r.floor.throughput_per_s ? rounded(*r.floor.throughput_per_s) : Json(nullptr)},
-       {"share_of_floor", share ? rounded(*share) : Json(nullptr)},
-       {"latency_floor_us", rounded(r.floor.latency_us)},
-       {"machine_idle_share", rounded(r.idle_share)},
-       {"machine_stolen_share", rounded(r.stolen_share)},
-       {"machine_others_share", rounded(r.others_share)},
-       {"valid_windows", r.valid_windows()},
-       {"invalid_windows", r.windows.size() - r.valid_windows()},
-       {"windows", windows_json(r)}});
+  json.update({{"throughput_per_s", rounded(r.throughput_per_s.*average)},
+               {"throughput_spread_per_s", spread_json(r.throughput_per_s)},
+               {"latency_us",
+                {{"p50", rounded(r.p50_us.*average)},
+                 {"p95", rounded(r.p95_us.*average)},
+                 {"p99", rounded(r.p99_us.*average)},
+                 {"max", rounded(r.max_us.high)}}},
+               {"p50_spread_us", spread_json(r.p50_us)},
+               {"cpu_us_per_command", rounded(r.cpu_us_per_command.median)},
+               {"requests_per_slot", rounded(r.requests_per_slot.median)},
+               {"commands_per_request", rounded(r.commands_per_request)},
+               {"verifications_per_request", rounded(r.verifications_per_request())},
+               {"bytes_sent_per_command", rounded(r.bytes_per_command.median)},
+               {"signature_floor_us_per_command", rounded(r.floor.cpu_us_per_command)},
+               {"floor_throughput_per_s", rounded(r.floor.throughput_per_s)},
+               {"share_of_floor", rounded(r.share_of_floor())},
+               {"latency_floor_us", rounded(r.floor.latency_us)},
+               {"machine_idle_share", rounded(r.idle_share)},
+               {"machine_stolen_share", rounded(r.stolen_share)},
+               {"machine_others_share", rounded(r.others_share)},
+               {"valid_windows", r.valid_windows()},
+               {"invalid_windows", r.windows.size() - r.valid_windows()},
+               {"windows", windows_json(r)}});
   if (r.has_own_group) return json;
   for (const char* figure :
        {"cpu_us_per_command", "signature_floor_us_per_command", "latency_floor_us", "machine_others_share"}) {
@@ -266,18 +265,19 @@ void print_headline(const bench::Headline& headline) {
     const auto under = [&](std::size_t i) { return cell(bench::kHeadlineLoads[i], headline.costs[i]); };
     std::cout << fmt::format("  {:<22}{:<27}{:<27}{}\n", name, under(0), under(1), under(2));
   };
+  const auto group = [](const bench::Kind& kind) { return bench::group_name(kind.engine->title, kind.replicas); };
   std::cout << headline.sentence() << "\n\n";
   for (const std::string& note : headline.notes()) std::cout << note << "\n\n";
   row("", [](auto& load, auto&) { return load.title; });
-  row("Raft, 3 replicas", [](auto& load, auto& cost) { return mean_text(load, cost.raft); });
+  row(group(bench::kBaseline), [](auto& load, auto& cost) { return mean_text(load, cost.baseline); });
   for (std::size_t step = 0; step < bench::kStepNames.size(); ++step) {
     row(fmt::format("+ {}", bench::kStepNames[step]),
         [&](auto& load, auto& cost) { return factor_text(load, cost.steps[step]); });
   }
-  row("PBFT, 4 replicas", [](auto& load, auto& cost) { return mean_text(load, cost.pbft); });
+  row(group(bench::kProduct), [](auto& load, auto& cost) { return mean_text(load, cost.product); });
   row("the whole cost", [](auto& load, auto& cost) { return factor_text(load, cost.ratio); });
   for (const auto& load : bench::kHeadlineLoads) std::cout << "\n" << load.title << ": " << load.description;
-  std::cout << "\nEach factor has its 95 % interval, from " << plural(headline.pairs, "round")
+  std::cout << "\nEach factor has its 95 % interval, from " << plural(headline.rounds, "round")
             << " of fresh groups.\nIf an interval includes 1, this run could not tell that cost from noise.\n";
 }
 
@@ -336,7 +336,7 @@ Json bench_json(const bench::Result& result) {
           {"curve", all(result.curve, curve_point_json)},
           {"cases", all(result.cases, [&](const CaseResult& r) { return case_json(r, average); })},
           {"dir", or_null(result.dir)},
-          {"left_behind", or_null(result.left_behind)},
+          {"cleanup", or_null(result.cleanup)},
           {"ended_early", or_null(result.ended_early)}};
 }
 
@@ -348,11 +348,11 @@ void print_bench(const bench::Result& result) {
     print_regions(result.cases);
     print_invalid_cases(result.cases);
     print_disturbance(result.cases);
-    if (!result.dir.empty()) std::cout << result.left_behind << "\n";
+    if (!result.dir.empty()) std::cout << result.cleanup << "\n";
   } else if (!result.dir.empty()) {
     if (!result.cases.empty()) print_running_group(result);
     print_invalid_cases(result.cases);
-    std::cout << result.left_behind << "\n";
+    std::cout << result.cleanup << "\n";
   } else if (!result.cases.empty()) {
     print_machine(result.calibration);
     print_suite(result.cases);

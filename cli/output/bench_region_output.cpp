@@ -26,7 +26,7 @@ void print_regions(const std::vector<bench::CaseResult>& cases) {
                                                      : fmt::format("{} in flight", first.bench_case.outstanding));
   std::string head = fmt::format("{:<{}}", "leader's region", width);
   for (const bench::CaseResult* group : groups) {
-    const char* const engine = group->bench_case.kind.protocol == bench::Protocol::raft ? "Raft" : "PBFT";
+    const std::string_view engine = group->bench_case.kind.engine->title;
     std::cout << fmt::format("{} has replicas in {}.\n", engine, fmt::join(group->placement->replicas, ", "));
     head += fmt::format("{:>10}{:>13}", engine, "lower bound");
   }

@@ -78,9 +78,7 @@ int as_operator(const GlobalOptions& options, const std::string& as,
     const ClusterDir cluster = open_cluster(options.cluster());
     const std::string name = operator_name(cluster, as);
     OperatorSession session(cluster, name, options.timeout_or(60), std::cerr);
-    if (cluster.config.client_named(name)->second.role != ClientRole::operator_role) {
-      throw refused(name + " is not an operator; name one with --as");
-    }
+    if (!is_operator(session)) throw refused(name + " is not an operator; name one with --as");
     try {
       work(session);
     } catch (const GroupCommandError& end) {
@@ -103,17 +101,18 @@ Json member_json(const Member& member, std::string_view role) {
 Json configuration_json(const Configuration& c) {
   Json settings = Json::object();
   for (const Setting& setting : all_settings()) {
-    if (setting.has_effect_in(c.engine)) settings[std::string(setting.name)] = setting.get(c.protocol);
+    if (setting.has_effect() && c.descriptor().has(setting))
+      settings[std::string(setting.name)] = setting.get(c.protocol);
   }
   return {{"number", c.number},
           {"engine", c.engine},
           {"n", c.quorums().n},
           {"f", c.quorums().f},
-          {"rules", c.rules},
+          {"rules", c.protocol_version},
           {"first", c.first.value},
           {"convicted", events::numbers_of(c.with_standing(Standing::convicted))},
           {"cleared", events::numbers_of(c.with_standing(Standing::cleared))},
-          {"survives", survives(c.kind(), c.quorums())},
+          {"survives", c.descriptor().survives(c.quorums())},
           {"settings", std::move(settings)}};
 }
 
@@ -147,8 +146,8 @@ Json clients_json(const Clients& clients) {
 }
 
 std::string summary(const Configuration& c) {
-  return fmt::format("{}, {}, rules {}; {}", c.engine, plural(c.replicas.size(), "replica"), c.rules,
-                     survives(c.kind(), c.quorums()));
+  return fmt::format("{}, {}, protocol version {}; {}", c.engine, plural(c.replicas.size(), "replica"),
+                     c.protocol_version, c.descriptor().survives(c.quorums()));
 }
 
 std::string address_text(const Member& member) {
@@ -178,10 +177,10 @@ void print_plan(const PlannedChange& plan, const Configuration& present, const s
   }
   for (const Setting& setting : all_settings()) {
     const std::uint64_t before = setting.get(present.protocol), after = setting.get(plan.next.protocol);
-    if (before != after && setting.is_for(plan.next.engine))
+    if (before != after && plan.next.descriptor().has(setting))
       std::cout << "  " << setting.name << " " << before << " -> " << after << "\n";
   }
-  if (present.kind().signs && !plan.next.kind().signs)
+  if (present.descriptor().signs && !plan.next.descriptor().signs)
     std::cout << "  WARNING: from then on, one liar can sell a suite twice, and there are no receipts\n";
   std::cout << std::flush;
 }

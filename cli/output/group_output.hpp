@@ -23,7 +23,7 @@ Json plan_json(const PlannedChange& plan, const Configuration& present, const st
 Json client_json(ClientId id, const ClientEntry& client);
 Json clients_json(const Clients& clients);
 
-// "pbft, 4 replicas, rules 5; 1 of 4 may lie or crash"
+// "pbft, 4 replicas, protocol version 5; 1 of 4 may lie or crash"
 std::string summary(const Configuration& configuration);
 std::string address_text(const Member& member);
 void print_member_line(const Member& member, std::string_view remark);

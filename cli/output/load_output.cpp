@@ -20,7 +20,7 @@ void print_by_reason(std::string_view what, const std::map<std::string, std::uin
 
 }  // namespace
 
-void print_load_summary(const LoadTotals& totals, double seconds, bool json, const std::string& left_behind) {
+void print_load_summary(const LoadTotals& totals, double seconds, bool json, const std::string& cleanup) {
   const bench::Histogram& latency = totals.latency_us;
   const double rate = seconds > 0 ? static_cast<double>(totals.commands) / seconds : 0;
   if (json) {
@@ -36,7 +36,7 @@ void print_load_summary(const LoadTotals& totals, double seconds, bool json, con
                       {"p95", latency.percentile(0.95)},
                       {"p99", latency.percentile(0.99)},
                       {"max", latency.max()}}}};
-    if (!left_behind.empty()) summary["left_behind"] = left_behind;
+    if (!cleanup.empty()) summary["cleanup"] = cleanup;
     return print_json(summary);
   }
   std::cout << fmt::format("{} in {:.1f} s: {:.1f} per second\n  accepted {}\n", plural(totals.commands, "command"),
@@ -47,7 +47,7 @@ void print_load_summary(const LoadTotals& totals, double seconds, bool json, con
   const auto ms = [&](double p) { return static_cast<double>(latency.percentile(p)) / 1000; };
   if (latency.count() > 0)
     std::cout << fmt::format("  latency  p50 {:.1f} ms, p95 {:.1f} ms, p99 {:.1f} ms\n", ms(0.5), ms(0.95), ms(0.99));
-  if (!left_behind.empty()) std::cout << left_behind << "\n";
+  if (!cleanup.empty()) std::cout << cleanup << "\n";
 }
 
 }  // namespace breakwater::cli

@@ -5,7 +5,7 @@
 
 namespace breakwater::cli {
 
-// `left_behind` says what stays in the group; it may be empty.
-void print_load_summary(const LoadTotals& totals, double seconds, bool json, const std::string& left_behind = "");
+// `cleanup` says what stays in the group; it may be empty.
+void print_load_summary(const LoadTotals& totals, double seconds, bool json, const std::string& cleanup = "");
 
 }  // namespace breakwater::cli

@@ -7,6 +7,7 @@
 #include <ctime>
 #include <iostream>
 
+#include "app/gateway/api/responses.hpp"
 #include "booking/command_kind.hpp"
 #include "booking/fields.hpp"
 #include "core/text/printable.hpp"
@@ -240,11 +241,7 @@ Json outcome_json(const booking::Result& result, const Clients& clients) {
   Json view = view_json(result, clients);
   if (result.accepted) return {{"outcome", "accepted"}, {"reason", nullptr}, {"result", std::move(view)}};
   Json json = {{"outcome", "refused"}, {"reason", name_of(result.reason)}, {"result", nullptr}};
-  if (const auto* split = std::get_if<booking::SplitView>(&result.view)) {
-    for (const auto& [booking, suite, voyages] : split->parts)
-      json["split"].push_back({{"booking", booking}, {"suite", suite}, {"voyages", voyages}});
-    json["fewest_changes"] = split->is_fewest;
-  }
+  gateway::add_split_stay(json, result);
   if (!view.is_null()) json["existing"] = std::move(view);
   return json;
 }

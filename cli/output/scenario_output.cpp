@@ -142,7 +142,7 @@ void print_scenario_verdict(const scenario::Scenario& scenario, const scenario::
   }
   print_safety(verdict);
   const std::string reached = fmt::format("slot {} in {} {}", verdict.executed.value,
-                                          scenario::view_or_term(scenario.options.engine), verdict.view.value);
+                                          scenario.options.descriptor().view_word, verdict.view.value);
   if (verdict.live) {
     std::cout << fmt::format("live{}: every command was answered, and the group reached {}\n",
                              verdict.stalled() ? " afterwards" : "", reached);

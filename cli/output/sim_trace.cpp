@@ -40,14 +40,14 @@ class TraceWriter {
 }  // namespace
 
 void write_sim_trace(const std::filesystem::path& file, std::uint64_t seed, const sim::Plan& plan) {
-  constexpr std::uint64_t kStartMs = sim::Cluster::kEpochUs / 1000;
+  constexpr std::uint64_t kStartMs = sim::kEpochUs / 1000;
   TraceWriter out(file);  // before the run, which may be long
   out.note(kStartMs, fmt::format("simulation, seed {}", seed));
   for (const std::string& line : scenario::summary(scenario::scenario_of(plan))) out.note(kStartMs, "plan: " + line);
   scenario::SimTracer tracer([&](const events::Event& event) { out.add(event); });
-  const sim::Outcome outcome = sim::run(plan, [&](sim::Cluster& world) {
+  const sim::RunResult outcome = sim::run(plan, [&](sim::Cluster& world) {
     tracer.watch(world);
-    world.trace = [&](const std::string& line) {
+    world.hooks().trace = [&](const std::string& line) {
       if (!line.starts_with("  ")) tracer.note(line);
     };
   });

@@ -48,13 +48,13 @@ Json counters_json(const StatusReport& r) {
   for (const auto& [peer, us] : r.round_trips_us) all[fmt::format("round_trip_us_to_{}", peer.value)] = us;
   for (const auto& [peer, count] : r.missed_votes) all[fmt::format("missed_votes_of_{}", peer.value)] = count;
   for (const auto& [peer, slot] : r.mismatches) all[fmt::format("state_differs_from_{}", peer.value)] = slot.value;
-  for (const ReplicaId peer : r.under_other_rules) all[fmt::format("other_rules_at_{}", peer.value)] = 1;
+  for (const ReplicaId peer : r.with_other_settings) all[fmt::format("other_rules_at_{}", peer.value)] = 1;
   for (const auto& [name, durations] :
        std::map<std::string, Durations>{{"commit", r.commits}, {"store_sync", r.syncs}}) {
     for (const auto& [us, count] : durations.counts)
       all[us == Durations::kUnbounded ? name + "_longer" : fmt::format("{}_to_{}_us", name, us)] = count;
     all[name + "_sum_us"] = durations.sum_us;
-    all[name + "_lately_us"] = durations.recent_us;
+    all[name + "_recent_us"] = durations.recent_us;
   }
   return all;
 }
@@ -140,7 +140,7 @@ void print_replica(std::ostream& out, const ClusterDir& cluster, const StatusRep
     note(fmt::format("its clock is {} s {} most others', so it cannot lead: let NTP set it", std::abs(s),
                      s > 0 ? "ahead of" : "behind"));
   }
-  if (group.unheard.contains(r.replica)) note("the others have heard nothing from it for some seconds");
+  if (group.silent_peers.contains(r.replica)) note("the others have heard nothing from it for some seconds");
   else if (group.not_receiving.contains(r.replica)) {
     note("it hears too few others: check its firewall, and restart the others if its address has changed");
   } else if (const auto others = group.disconnected_peers.find(r.replica); others != group.disconnected_peers.end()) {
@@ -179,7 +179,7 @@ void print_status(std::ostream& out, const HealthCheck& health_check, const Diag
   const Quorums q = cluster.quorums();
   out << "cluster " << to_hex(cluster.config.cluster.view()).substr(0, 16) << "  configuration "
       << cluster.config.number << "  engine " << cluster.config.engine << "  n " << q.n << "  "
-      << survives(cluster.config.kind(), q) << "\n"
+      << cluster.config.descriptor().survives(q) << "\n"
       << verdict_line(diagnosis)
       << (group.can_decide && group.reports.size() < q.quorum
               ? fmt::format("; only {} of {} can be reached from here\n", group.reports.size(), q.n)
@@ -216,8 +216,6 @@ Json status_json(const HealthCheck& health_check, const Diagnosis& diagnosis) {
   const std::optional<std::uint32_t> spare = diagnosis.faults_left;
   Json replicas = Json::array();
   for (const auto& [id, replica] : cluster.config.replicas) replicas.push_back(replica_json(cluster, replica, group));
-  Json convicted = Json::array();
-  for (const ReplicaId id : group.convicted(cluster.config)) convicted.push_back(id.value);
   return {{"engine", cluster.config.engine},
           {"configuration", cluster.config.number},
           {"n", q.n},
@@ -226,11 +224,11 @@ Json status_json(const HealthCheck& health_check, const Diagnosis& diagnosis) {
           {"verdict", name_of(diagnosis.verdict)},
           {"quorum_healthy", spare.has_value()},
           {"cluster", to_hex(cluster.config.cluster.view())},
-          {"survives", survives(cluster.config.kind(), q)},
+          {"survives", cluster.config.descriptor().survives(q)},
           {"voting", group.voting().size()},
           {"absent", group.absent(q)},
           {"spare", spare ? Json(*spare) : Json(nullptr)},
-          {"convicted", std::move(convicted)},
+          {"convicted", events::numbers_of(group.convicted(cluster.config))},
           {"insecure", warning.empty() ? Json(nullptr) : Json(warning)},
           {"replicas", std::move(replicas)}};
 }

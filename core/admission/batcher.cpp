@@ -15,37 +15,37 @@ std::optional<std::uint64_t> Batcher::quantum_for(const RequestQueue& requests) 
 }
 
 // A slot executes after the round that decides it. So only the next round can tell when its answers have left.
-void Batcher::end_slots(const RequestQueue& requests, std::uint64_t open, std::uint64_t now) {
-  if (executing_ && now > ended_at_) {
-    slot_time_ = (3 * slot_time_ + std::min(now - *executing_, 4 * tick_us_)) / 4;
-    executing_.reset();
-    ended_at_ = now;
+void Batcher::end_slots(const RequestQueue& requests, std::uint64_t open, std::uint64_t now_us) {
+  if (decided_slot_opened_us_ && now_us > ended_at_us_) {
+    slot_time_us_ = (3 * slot_time_us_ + std::min(now_us - *decided_slot_opened_us_, 4 * tick_us_)) / 4;
+    decided_slot_opened_us_.reset();
+    ended_at_us_ = now_us;
   }
   for (; open_.size() > open; open_.pop_front()) {
-    const auto& [opened_at, clients] = open_.front();
-    if (now == opened_at) continue;
+    const auto& [opened_at_us, clients] = open_.front();
+    if (now_us == opened_at_us) continue;
     // Slots that were open together end one after the other, and the clients of all are expected.
-    expected_ = std::max(requests.unproposed(), open_.back().opened_at < ended_at_ ? expected_ : 0);
-    executing_ = opened_at;
-    ended_at_ = now;
+    expected_ = std::max(requests.unproposed(), open_.back().opened_at_us < ended_at_us_ ? expected_ : 0);
+    decided_slot_opened_us_ = opened_at_us;
+    ended_at_us_ = now_us;
     // The backups may answer first, so the one request that waits may be the next of a lone caller.
     if (clients.size() == 1 && requests.unproposed() <= 1) continue;
     for (auto client = clients.begin(); client != clients.end(); client = clients.upper_bound(*client))
       expected_ += clients.count(*client) - std::min(clients.count(*client), requests.unproposed_of(*client));
   }
-  if (open == 0 && !lingers_since_ && now > ended_at_ + slot_time_) expected_ = 0;
+  if (open == 0 && !lingers_since_us_ && now_us > ended_at_us_ + slot_time_us_) expected_ = 0;
 }
 
 // Returns how long the requests should wait for others, or nothing if they wait for an open slot.
-std::optional<std::uint64_t> Batcher::linger_time(const RequestQueue& requests, std::uint64_t open,
-                                                  const Timing& timing) const {
+std::optional<std::uint64_t> Batcher::linger_time_us(const RequestQueue& requests, std::uint64_t open,
+                                                     const Timing& timing) const {
   const std::size_t waiting = requests.unproposed(), in_flight = requests.size() - waiting;
   const auto has = [&](std::size_t wanted) { return waiting >= std::min(wanted, max_batch_requests_); };
   // Two equal groups of clients would alternate forever and never share a slot, so a second slot needs one more
   // request. Half a batch is always enough.
   const std::size_t expected = std::min(expected_ + (open > 0 && expected_ > 1 ? 1 : 0), max_batch_requests_ / 2);
   const bool is_far = timing.round_trip_ticks(tick_us_) > 0, is_complete = is_far || has(expected);
-  if (open == 0) return is_complete ? 0 : std::min(slot_time_ / 2, tick_us_);
+  if (open == 0) return is_complete ? 0 : std::min(slot_time_us_ / 2, tick_us_);
   // A backlog would keep every slot open with its quantum alone, and the light clients would wait behind all of them.
   const auto has_backlog = [&](const auto& client) {
     return requests.unproposed_work_of(client.first) >= max_batch_requests_ * kMinRequestWork;
@@ -64,20 +64,20 @@ std::optional<std::uint64_t> Batcher::linger_time(const RequestQueue& requests, 
 }
 
 std::vector<RequestPtr> Batcher::next_requests(RequestQueue& requests, std::uint64_t open, const Timing& timing) {
-  const std::uint64_t now = timing.now;
-  end_slots(requests, open, now);
-  wake_time_ = executing_ ? now + 1 : 0;
-  const auto linger = requests.unproposed() > 0 ? linger_time(requests, open, timing) : std::nullopt;
-  if (!linger) lingers_since_.reset();
-  else if (!lingers_since_ && (open > 0 || !executing_)) lingers_since_ = now;
-  if (!linger || open >= max_open(timing)) return {};
-  if (const std::uint64_t due = lingers_since_.value_or(now) + *linger; now < due) {
-    if (!executing_) wake_time_ = due;
+  const std::uint64_t now_us = timing.now_us;
+  end_slots(requests, open, now_us);
+  wake_time_us_ = decided_slot_opened_us_ ? now_us + 1 : 0;
+  const auto linger_us = requests.unproposed() > 0 ? linger_time_us(requests, open, timing) : std::nullopt;
+  if (!linger_us) lingers_since_us_.reset();
+  else if (!lingers_since_us_ && (open > 0 || !decided_slot_opened_us_)) lingers_since_us_ = now_us;
+  if (!linger_us || open >= max_open(timing)) return {};
+  if (const std::uint64_t due_us = lingers_since_us_.value_or(now_us) + *linger_us; now_us < due_us) {
+    if (!decided_slot_opened_us_) wake_time_us_ = due_us;
     return {};
   }
-  lingers_since_.reset();
+  lingers_since_us_.reset();
   std::vector<RequestPtr> batch = requests.take_batch(max_batch_requests_, quantum_for(requests));
-  open_.push_back({now, {}});
+  open_.push_back({now_us, {}});
   ++batches_;
   for (const RequestPtr& request : batch) {
     active_[request->client] = batches_;

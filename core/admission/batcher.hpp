@@ -14,7 +14,7 @@ namespace breakwater {
 
 // Every slot costs a round of votes, so a primary lingers for the clients that it has just answered: for at most half
 // of a slot's time, and never for more than a tick (docs/protocol.md, "Lingering"). The clients of the latest batches
-// each get the same part of a batch, the quantum. Both engines use it. Times are values of Timing::now. One thread.
+// each get the same part of a batch, the quantum. Both engines use it. Times are values of Timing::now_us. One thread.
 class Batcher {
  public:
   Batcher(std::size_t max_batch_requests, std::uint64_t pipeline, std::uint64_t tick_us)
@@ -25,26 +25,26 @@ class Batcher {
   // Returns the requests for the next slot, or none if it should not open yet. `open` slots are not decided.
   std::vector<RequestPtr> next_requests(RequestQueue& requests, std::uint64_t open, const Timing& timing);
   // When to ask again; 0 if only an input can change the answer.
-  std::uint64_t wake_time(const Timing& timing) const { return wake_time_ > timing.now ? wake_time_ : 0; }
+  std::uint64_t wake_time_us(const Timing& timing) const { return wake_time_us_ > timing.now_us ? wake_time_us_ : 0; }
   void forget_proposals() { open_.clear(); }  // on leaving a view
 
  private:
   struct OpenSlot {
-    std::uint64_t opened_at;
+    std::uint64_t opened_at_us;
     std::multiset<ClientId> clients;  // one for each request; none if the batch had no room for more
   };
   std::optional<std::uint64_t> quantum_for(const RequestQueue& requests) const;
-  void end_slots(const RequestQueue& requests, std::uint64_t open, std::uint64_t now);
-  std::optional<std::uint64_t> linger_time(const RequestQueue& requests, std::uint64_t open,
-                                           const Timing& timing) const;
+  void end_slots(const RequestQueue& requests, std::uint64_t open, std::uint64_t now_us);
+  std::optional<std::uint64_t> linger_time_us(const RequestQueue& requests, std::uint64_t open,
+                                              const Timing& timing) const;
 
   std::size_t max_batch_requests_;
   std::uint64_t pipeline_, tick_us_;
   std::deque<OpenSlot> open_;
-  std::uint64_t wake_time_ = 0, ended_at_ = 0;
-  std::uint64_t slot_time_ = 0;             // from proposal to execution; a moving average
-  std::optional<std::uint64_t> executing_;  // when the slot opened that was decided in this round
-  std::optional<std::uint64_t> lingers_since_;
+  std::uint64_t wake_time_us_ = 0, ended_at_us_ = 0;
+  std::uint64_t slot_time_us_ = 0;                       // from proposal to execution; a moving average
+  std::optional<std::uint64_t> decided_slot_opened_us_;  // of the slot that this round has decided, until it executes
+  std::optional<std::uint64_t> lingers_since_us_;
   std::size_t expected_ = 0;  // how many requests wait once the answered clients are back
   std::uint64_t batches_ = 0;
   std::map<ClientId, std::uint64_t> active_;  // the clients of the latest batches, and the last batch of each

@@ -65,16 +65,16 @@ class FairScheduler {
     std::uint64_t used = 0;  // on the scale of now_
     bool waits = false;
   };
-  using Place = std::pair<std::uint64_t, Key>;
+  using QueueEntry = std::pair<std::uint64_t, Key>;
 
-  auto place_of(const Key& key, const Account& account) {
-    return std::lower_bound(queue_.begin(), queue_.end(), Place(account.used, key), std::greater<>());
+  auto entry_of(const Key& key, const Account& account) {
+    return std::lower_bound(queue_.begin(), queue_.end(), QueueEntry(account.used, key), std::greater<>());
   }
-  void schedule(const Key& key, const Account& account) { queue_.emplace(place_of(key, account), account.used, key); }
-  void unschedule(const Key& key, const Account& account) { queue_.erase(place_of(key, account)); }
+  void schedule(const Key& key, const Account& account) { queue_.emplace(entry_of(key, account), account.used, key); }
+  void unschedule(const Key& key, const Account& account) { queue_.erase(entry_of(key, account)); }
 
   std::map<Key, Account> accounts_;  // an account stays when its key leaves, because most keys return
-  std::vector<Place> queue_;         // the waiting keys; the last one goes next
+  std::vector<QueueEntry> queue_;    // the waiting keys; the last one goes next
   std::uint64_t now_ = 0;            // virtual time
   std::uint64_t max_used_ = 0;       // of all accounts
 };

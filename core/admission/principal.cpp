@@ -4,10 +4,6 @@
 
 namespace breakwater {
 
-namespace {
-bool charges_for_work() { return !mutant(Mutant::work_is_free); }
-}  // namespace
-
 void FairScheduler<Principal>::enter(const Principal& principal) {
   if (!principal.is_replica) clients_.enter(principal.id);
   sides_.enter(side_of(principal));
@@ -25,7 +21,7 @@ std::optional<Principal> FairScheduler<Principal>::next() {
 }
 
 void FairScheduler<Principal>::charge(const Principal& principal, std::uint64_t cost) {
-  if (!charges_for_work()) return;
+  if (mutant(Mutant::work_is_free)) return;
   if (!principal.is_replica) clients_.charge(principal.id, cost);
   sides_.charge(side_of(principal), cost);
 }

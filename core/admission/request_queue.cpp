@@ -92,7 +92,7 @@ std::vector<RequestPtr> RequestQueue::take_batch(std::size_t max_requests, std::
     Waiting& entry = waiting_.at({*client, backlog.by_arrival.begin()->second});
     set_stage(entry, Stage::proposed);
     const std::size_t size = entry.request->body.size() + kBytesPerCommand * count_commands(entry.request->body);
-    const std::uint64_t cost = kMinRequestWork + size + std::exchange(unpaid_[*client], 0);
+    const std::uint64_t cost = kMinRequestWork + size + std::exchange(deferred_cost_[*client], 0);
     order_.charge(*client, std::max(cost, least_cost));
     bytes += kFraming + size;
     batch.push_back(entry.request);
@@ -127,7 +127,7 @@ void RequestQueue::executed(const BatchPtr& batch, const Execution& execution) {
   }
   // The whole budget of a slot costs as much as two of the largest requests.
   for (const auto& [client, work] : execution.extra_work)
-    unpaid_[client] = std::min(work, kMaxExtraWork) * 2 * kMaxRequestBodyBytes / kMaxExtraWork;
+    deferred_cost_[client] = std::min(work, kMaxExtraWork) * 2 * kMaxRequestBodyBytes / kMaxExtraWork;
   for (const auto& [client, spent] : execution.spent) {
     auto it = waiting_.lower_bound({client, RequestNumber(0)});
     while (it != waiting_.end() && it->first.first == client)

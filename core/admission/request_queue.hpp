@@ -1,7 +1,6 @@
 // The requests that wait for execution, in their fair order.
 #pragma once
 
-#include <algorithm>
 #include <map>
 #include <optional>
 #include <vector>
@@ -91,7 +90,7 @@ class RequestQueue {
   Backlogs backlogs_;              // none is empty
   FairScheduler<ClientId> order_;  // the clients in `backlogs_`
   // The cost of the searches and lists in each client's last slot. Its next request pays for them.
-  std::map<ClientId, std::uint64_t> unpaid_;
+  std::map<ClientId, std::uint64_t> deferred_cost_;
   std::uint64_t work_ = 0, arrivals_ = 0;
   std::size_t unproposed_ = 0;
 };

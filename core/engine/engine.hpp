@@ -1,4 +1,4 @@
-// core/ holds what both engines share. This file is their contract: inputs go in, effects come out.
+// core/ holds what all engines share. This file is their contract: inputs go in, effects come out.
 // replica/ joins an engine to a store and an application. app/node/ runs that as a process, with sockets and clocks.
 //
 // "OSDI '99" is Castro & Liskov, "Practical Byzantine Fault Tolerance". "Dissertation" is Ongaro, "Consensus: Bridging
@@ -99,8 +99,8 @@ class Engine {
   // Whether a submitted request went on to EngineStatus::redirect, and waits for its slot or its read index. This
   // replica must answer it, even if EngineStatus::answers is false.
   virtual bool has_relayed(const RequestKey&) const { return false; }
-  // The Timing::now at which a lingering primary needs another round, even without input; 0 if it needs none.
-  virtual std::uint64_t wake_time() const { return 0; }
+  // The Timing::now_us at which a lingering primary needs another round, even without input; 0 if it needs none.
+  virtual std::uint64_t wake_time_us() const { return 0; }
 };
 
 // What the store held when the process started. Every slot from `archived_from` to `delivered` is in the archive;
@@ -134,6 +134,10 @@ class EngineFactory {
   virtual MessagePtr slot_message(ByteView record) const = 0;
   // For a learner. Returns null if the votes of this engine prove nothing to others.
   virtual std::shared_ptr<SlotAssembler> make_assembler() const { return nullptr; }
+  // These two are for an engine that signs; the caller checks the signatures. They say whether a correct replica could
+  // sign this message, and whether a result of slot_message() has the votes that prove its slot.
+  virtual bool is_sound(const Message&) const { return true; }
+  virtual bool has_certificate(const Message& /*slot*/) const { return false; }
 
   bool serves_reads = false;  // its engines may answer a read-only request without a slot
 };

@@ -25,7 +25,7 @@ struct OpenSlot {
 };
 
 // How many items of one kind an engine holds, and the limit that applies whatever peers and clients send.
-struct Held {
+struct ResourceUsage {
   std::string_view what;  // a literal that also gives the unit: "slots", "bytes of unchecked proposals"
   std::size_t count;
   std::size_t bound;
@@ -52,7 +52,7 @@ struct EngineStatus {
   std::optional<ReplicaId> redirect;
   // Only with Detail::full:
   std::optional<OpenSlot> open_slot;  // absent if no slot waits, or if this replica cannot tell
-  std::vector<Held> held;             // every collection that others can grow, so that tests can check its bound
+  std::vector<ResourceUsage> held;    // every collection that others can grow, so that tests can check its bound
 
   void wait_for(WaitCause what, std::string line) {
     cause = what;

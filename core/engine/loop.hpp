@@ -2,7 +2,6 @@
 #pragma once
 
 #include <expected>
-#include <optional>
 #include <span>
 
 #include "core/engine/engine.hpp"

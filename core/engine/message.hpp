@@ -8,13 +8,12 @@
 #include <string_view>
 
 #include "core/engine/message_kind.hpp"
-#include "core/ids.hpp"
 #include "core/request.hpp"
 
 namespace breakwater {
 
 // What a message means for a slot, in words that fit every engine. Only metrics use it.
-struct Step {
+struct SlotPhase {
   // proposal: a pre-prepare, or an append with entries. last_vote: a commit, or the acceptance of an append.
   enum class Kind : std::uint8_t { proposal, last_vote } kind;
   SequenceNumber slot;  // the highest, if the message is about several
@@ -26,14 +25,15 @@ class Message {
   virtual ~Message() = default;
   // It also tells the class of the message, among those of one engine.
   virtual MessageKind kind() const = 0;
-  std::string_view name() const { return name_of(kind()); }
+  // A message of a custom_kind() overrides this. The text must live as long as the program.
+  virtual std::string_view name() const { return name_of(kind()); }
   // The replica that the message names as its author. This is only a claim until the message is Verified.
   virtual ReplicaId sender() const = 0;
   // If this message only relays a client's request, returns that request. A request that has already executed need not
   // reach the engine.
   virtual RequestPtr relayed_client_request() const { return nullptr; }
   // Returns nothing unless the message is a proposal or a last vote.
-  virtual std::optional<Step> step() const { return std::nullopt; }
+  virtual std::optional<SlotPhase> phase() const { return std::nullopt; }
 };
 using MessagePtr = std::shared_ptr<const Message>;
 

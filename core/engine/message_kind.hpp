@@ -45,7 +45,10 @@ enum class MessageKind : std::uint8_t {
   group_report,
 };
 
-// As traces and metrics print it. The text lives as long as the program.
+// An engine that is not listed above numbers its own kinds from 0 to 127, and names them in Message::name().
+constexpr MessageKind custom_kind(std::uint8_t number) { return static_cast<MessageKind>(128 + number); }
+
+// As traces and metrics print it. The text lives as long as the program. It is empty for a custom kind.
 constexpr std::string_view name_of(MessageKind kind) {
   switch (kind) {
     case MessageKind::pre_prepare: return "pre-prepare";

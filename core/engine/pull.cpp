@@ -18,7 +18,7 @@ std::uint64_t Pull::timeout_ticks() const {
   for (const auto& [id, donor] : donors_) {
     needed = std::min(needed, donor.slowest.value_or(UINT64_MAX));
     measured += donor.slowest ? 1 : 0;
-    overdue += donor.owed && id != current_ ? 1 : 0;
+    overdue += donor.unanswered && id != current_ ? 1 : 0;
   }
   return std::max(kMinTimeoutTicks, 2 * measured > donors_.size() ? 4 * needed : 0) * (1 + overdue);
 }
@@ -43,7 +43,7 @@ std::uint32_t Pull::ask(ReplicaId donor, std::uint64_t number) {
   current_ = donor;
   Donor& asked = donors_[donor];
   least_used_ = asked.used_ticks = std::max(least_used_, asked.used_ticks);
-  asked.owed = asked.last_sent = number;
+  asked.unanswered = asked.last_sent = number;
   asked.asked_at = asked.sent_at = ticks_;
   asked.bytes = 0;
   return window_;
@@ -66,8 +66,8 @@ bool Pull::answered(ReplicaId donor, std::uint64_t number) {
   if (number <= it.last_answered) return false;
   it.last_answered = number;
   if (number == it.last_sent) it.poll_pause = kPollTicks;
-  if (!it.owed || number < *it.owed) return true;
-  it.owed.reset();
+  if (!it.unanswered || number < *it.unanswered) return true;
+  it.unanswered.reset();
   if (it.bytes == 0) return true;
   const std::uint64_t took = ticks_ - it.asked_at;
   it.slowest = std::max(took, it.slowest.value_or(0) * 7 / 8);

@@ -27,7 +27,7 @@ class Pull {
   void tick() { ++ticks_; }
   // Whether the last request is unanswered and its timeout has not passed.
   bool is_waiting() const;
-  bool owes_answer(ReplicaId donor) const { return donors_.contains(donor) && donors_.at(donor).owed; }
+  bool owes_answer(ReplicaId donor) const { return donors_.contains(donor) && donors_.at(donor).unanswered; }
   std::uint64_t timeout_ticks() const;
 
   // Returns the candidate to ask now. Returns nothing while it waits, if it has asked in this tick, or if all
@@ -46,9 +46,9 @@ class Pull {
 
  private:
   struct Donor {
-    std::optional<std::uint64_t> owed;  // the number of its unanswered request
-    std::uint64_t asked_at = 0;         // ticks
-    std::size_t bytes = 0;              // received since then
+    std::optional<std::uint64_t> unanswered;  // the number of its unanswered request
+    std::uint64_t asked_at = 0;               // ticks
+    std::size_t bytes = 0;                    // received since then
     std::uint64_t last_sent = 0, last_answered = 0, sent_at = 0, poll_pause = kPollTicks;
     std::uint64_t used_ticks = 0;
     // Ticks that an answer with data took: the least ever, and a maximum that fades.

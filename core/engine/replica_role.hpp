@@ -1,10 +1,8 @@
 // What a replica does at the moment, as it reports it.
 #pragma once
 
-#include <algorithm>
 #include <array>
 #include <cstdint>
-#include <optional>
 #include <ostream>
 #include <string_view>
 
@@ -30,7 +28,7 @@ inline constexpr std::array<std::string_view, 11> kReplicaRoleNames = {
 constexpr std::string_view name_of(ReplicaRole role) { return kReplicaRoleNames[static_cast<std::size_t>(role)]; }
 inline std::ostream& operator<<(std::ostream& out, ReplicaRole role) { return out << name_of(role); }
 
-// Whether the replica orders requests, under either engine.
+// Whether the replica orders requests, under any engine.
 constexpr bool is_leading(ReplicaRole role) { return role == ReplicaRole::primary || role == ReplicaRole::leader; }
 
 }  // namespace breakwater

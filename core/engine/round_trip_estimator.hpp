@@ -5,7 +5,6 @@
 #include <deque>
 #include <map>
 
-#include "core/ids.hpp"
 #include "core/quorum.hpp"
 
 namespace breakwater {

@@ -26,7 +26,7 @@ class SlotAssembler {
   // Returns the record of slot `n` as Table::archive holds it, or nothing while parts are missing.
   virtual std::optional<Bytes> assemble(SequenceNumber n) const = 0;
   virtual void forget_up_to(SequenceNumber n) = 0;
-  virtual std::vector<Held> held() const = 0;
+  virtual std::vector<ResourceUsage> held() const = 0;
 };
 
 }  // namespace breakwater

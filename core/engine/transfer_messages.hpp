@@ -31,14 +31,14 @@ class TransferMessage : public Message {
 enum class StatePart : std::uint8_t {
   nodes = 1,   // of a node (heap index): the digests of the level six below it
   bucket = 2,  // of a bucket: the digests of its leaves, in key order; or all leaves, if the asker has none
-  leaves = 3,  // of a bucket: the leaves at some places of that order
+  leaves = 3,  // of a bucket: the leaves at some positions of that order
 };
 
 class StateRequest final : public TransferMessage {
  public:
   struct Want {
-    std::uint32_t index;                // of the node or bucket
-    std::vector<std::uint32_t> places;  // of leaves: ascending. {0} for a bucket: the asker has none of its leaves
+    std::uint32_t index;                   // of the node or bucket
+    std::vector<std::uint32_t> positions;  // of leaves: ascending. {0} for a bucket: the asker has none of its leaves
     auto operator<=>(const Want&) const = default;
   };
   StateRequest(ReplicaId from, std::uint64_t request_id, SequenceNumber at, StatePart p, std::vector<Want> w)
@@ -54,7 +54,7 @@ class StateRequest final : public TransferMessage {
 class StateAnswer final : public TransferMessage {
  public:
   struct Leaf {
-    std::uint32_t place;
+    std::uint32_t position;
     Bytes key, value;
     auto operator<=>(const Leaf&) const = default;
   };

@@ -9,20 +9,20 @@ ExpiringTable::Record ExpiringTable::read_record(Reader& in) {
   return {in.fixed<Key>(), ClientId(in.u32()), AgreedTime(in.u64()), in.blob(in.remaining())};
 }
 
-ExpiringTable::Record ExpiringTable::record_at(const Place& place) const {
-  Reader in(ByteView(pages_.at(place.page()).records).subspan(place.offset));
+ExpiringTable::Record ExpiringTable::record_at(const Location& location) const {
+  Reader in(ByteView(pages_.at(location.page()).records).subspan(location.offset));
   return read_record(in);
 }
 
 ExpiringTable::Lookup ExpiringTable::look_up(const Key& key) const {
   const std::uint64_t hash = hash_of_(as_text(key.view()));
-  return {hash, index_.find(hash, [&](const Place& place) { return record_at(place).key == key; })};
+  return {hash, index_.find(hash, [&](const Location& location) { return record_at(location).key == key; })};
 }
 
 std::optional<ExpiringTable::Entry> ExpiringTable::find(const Digest& key, AgreedTime now) const {
-  const std::optional<Place> place = pages_.empty() ? std::nullopt : look_up(key_of(key)).newest;
-  if (!place) return std::nullopt;
-  const Record record = record_at(*place);
+  const std::optional<Location> location = pages_.empty() ? std::nullopt : look_up(key_of(key)).newest;
+  if (!location) return std::nullopt;
+  const Record record = record_at(*location);
   return now <= record.expiry ? std::optional(Entry{record.value, record.expiry}) : std::nullopt;
 }
 
@@ -53,7 +53,7 @@ double ExpiringTable::usage(std::uint64_t capacity, AgreedTime now) const {
 
 std::uint64_t ExpiringTable::page_for(AgreedTime expiry, const Lookup& older, const CommandContext& context) {
   std::uint64_t first = 0, span = UINT64_MAX;  // the numbers to choose from
-  if (context.rules_version >= kRulesOfRelease2) {
+  if (context.protocol_version >= kProtocolOfRelease2) {
     constexpr std::uint64_t kSpansPerWindow = 16;
     span = idempotency_window_us(context.settings) / kSpansPerWindow + 1;
     first = (expiry.value / span + 1) * span;
@@ -83,10 +83,10 @@ void ExpiringTable::add(const Digest& key, ByteView value, AgreedTime expiry, co
 
 // Pages load in any order, so a newer record of the key may be known already.
 void ExpiringTable::index(const Record& record, const Lookup& known, std::uint64_t page, std::size_t offset) {
-  const Place place{static_cast<std::uint32_t>(page >> 32), static_cast<std::uint32_t>(page),
-                    static_cast<std::uint32_t>(offset)};
+  const Location location{static_cast<std::uint32_t>(page >> 32), static_cast<std::uint32_t>(page),
+                          static_cast<std::uint32_t>(offset)};
   if (known.newest) index_.erase(known.hash, *known.newest);
-  index_.insert(known.hash, std::max(known.newest.value_or(place), place));
+  index_.insert(known.hash, std::max(known.newest.value_or(location), location));
   memory_of_[record.owner] += record.memory();
   memory_ += record.memory();
 }

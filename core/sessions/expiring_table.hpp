@@ -73,19 +73,19 @@ class ExpiringTable {
     AgreedTime expiry;  // the latest of its records
   };
   // A page's number, in halves so that an entry of the index has no padding, and an offset in that page.
-  struct Place {
+  struct Location {
     std::uint32_t high, low, offset;
     std::uint64_t page() const { return std::uint64_t{high} << 32 | low; }
-    auto operator<=>(const Place&) const = default;
+    auto operator<=>(const Location&) const = default;
   };
   struct Lookup {
     std::uint64_t hash;
-    std::optional<Place> newest;
+    std::optional<Location> newest;
   };
 
   static Key key_of(const Digest& digest) { return *Key::from(digest.view().first(Key::kSize)); }
   Lookup look_up(const Key& key) const;
-  Record record_at(const Place& place) const;
+  Record record_at(const Location& location) const;
   static Record read_record(Reader& in);
   std::optional<std::uint64_t> page_number(ByteView key) const;
   std::uint64_t page_for(AgreedTime expiry, const Lookup& older, const CommandContext& context);
@@ -94,7 +94,7 @@ class ExpiringTable {
   std::string_view prefix_;
   std::map<std::uint64_t, Page> pages_;
   KeyedHash hash_of_;
-  detail::HashIndex<Place> index_;  // the newest record of each key
+  detail::HashIndex<Location> index_;  // the newest record of each key
   std::map<ClientId, std::uint64_t> memory_of_;
   std::uint64_t memory_ = 0;
   std::set<std::uint64_t> changed_;

@@ -9,10 +9,6 @@ namespace breakwater {
 
 namespace {
 
-bool executes_each_number_once() { return !mutant(Mutant::re_execute); }
-bool keeps_numbers_below_long_results() { return !mutant(Mutant::results_spend_numbers); }
-bool remembers_evictions() { return !mutant(Mutant::evicted_session_forgotten); }
-
 constexpr std::size_t kKeyBytes = 5, kOwnKeyBytes = kKeyBytes + 2, kLongKeyBytes = kKeyBytes + 8;
 constexpr std::size_t kMinEntryBytes = 8 + 32 + 8 + 4;  // without results
 
@@ -53,7 +49,7 @@ std::ranges::subrange<SessionTable::Sessions::const_iterator> SessionTable::own_
 // In a session that is not in the table, no higher position has ever executed.
 std::uint64_t SessionTable::evicted_position(ClientId client) const {
   const auto evicted = evicted_.find(client);
-  return evicted == evicted_.end() || !remembers_evictions() ? 0 : evicted->second;
+  return evicted == evicted_.end() || mutant(Mutant::evicted_session_forgotten) ? 0 : evicted->second;
 }
 
 RequestNumber SessionTable::floor(const SessionKey& key) const {
@@ -96,20 +92,20 @@ void SessionTable::move_window(ClientId client, Session& session) {
   const auto newest = std::prev(session.cached.end());
   for (auto it = session.cached.begin(); session.cached_bytes > kMaxCachedBytesPerSession && it != newest; ++it) {
     drop({client, it->first}, session, it->second);
-    if (!keeps_numbers_below_long_results()) session.floor = it->first;
+    if (mutant(Mutant::results_spend_numbers)) session.floor = it->first;
   }
 }
 
-void SessionTable::drop(const RequestId& place, Session& session, Cached& cached) {
-  discount(place, session, cached);
+void SessionTable::drop(const RequestId& request_id, Session& session, Cached& cached) {
+  discount(request_id, session, cached);
   cached.bytes = 0;
   cached.results = {};
 }
 
 // Call this before the results are dropped.
-void SessionTable::discount(const RequestId& place, Session& session, const Cached& cached) {
+void SessionTable::discount(const RequestId& request_id, Session& session, const Cached& cached) {
   if (is_long(cached.bytes)) {
-    changed_long_.insert(place);
+    changed_long_.insert(request_id);
     long_bytes_ -= cached.bytes;
   }
   session.cached_bytes -= cached.bytes;
@@ -139,7 +135,7 @@ void SessionTable::limit_local_bytes() {
 }
 
 SessionVerdict SessionTable::classify(ClientId client, RequestNumber number, const Digest& request) const {
-  const Cached* cached = executes_each_number_once() ? held(client, number) : nullptr;
+  const Cached* cached = mutant(Mutant::re_execute) ? nullptr : held(client, number);
   if (cached != nullptr) {
     if (cached->request != request) return SessionVerdict::number_reused;
     return cached->results.empty() ? SessionVerdict::expired : SessionVerdict::duplicate;
@@ -338,17 +334,17 @@ bool SessionTable::load_session(const SessionKey& key, ByteView value) {
   return true;
 }
 
-bool SessionTable::load_long_results(const RequestId& place, ByteView value) {
+bool SessionTable::load_long_results(const RequestId& request_id, ByteView value) {
   const std::optional<Results> results = Results::decode(value);
   if (!results || !are_long(*results)) return false;
-  if (sessions_.contains({place.first, session_of(place.second)})) return join(place, *results);
-  return early_.emplace(place, *results).second;
+  if (sessions_.contains({request_id.first, session_of(request_id.second)})) return join(request_id, *results);
+  return early_.emplace(request_id, *results).second;
 }
 
 // Attaches long results to their session. Returns false if the session does not name them, or already has them.
-bool SessionTable::join(const RequestId& place, const Results& results) {
-  Session& session = sessions_.at({place.first, session_of(place.second)});
-  const auto cached = session.cached.find(place.second);
+bool SessionTable::join(const RequestId& request_id, const Results& results) {
+  Session& session = sessions_.at({request_id.first, session_of(request_id.second)});
+  const auto cached = session.cached.find(request_id.second);
   if (cached == session.cached.end() || !is_long(cached->second.bytes)) return false;
   if (cached->second.bytes != bytes_of(results) || !cached->second.results.empty()) return false;
   cached->second.results = results;

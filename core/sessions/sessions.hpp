@@ -9,7 +9,6 @@
 #include <vector>
 
 #include "core/bytes.hpp"
-#include "core/ids.hpp"
 #include "core/request.hpp"
 #include "core/results.hpp"
 #include "core/sessions/request_number.hpp"
@@ -109,12 +108,12 @@ class SessionTable {
   void limit_state_bytes();
   void limit_local_bytes();
   void evict_local(Session& session, std::size_t limit, std::size_t kept);
-  void drop(const RequestId& place, Session& session, Cached& cached);
-  void discount(const RequestId& place, Session& session, const Cached& cached);
+  void drop(const RequestId& request_id, Session& session, Cached& cached);
+  void discount(const RequestId& request_id, Session& session, const Cached& cached);
   bool load_session(const SessionKey& key, ByteView value);
   bool load_evicted_position(ClientId client, ByteView value);
-  bool load_long_results(const RequestId& place, ByteView value);
-  bool join(const RequestId& place, const Results& results);
+  bool load_long_results(const RequestId& request_id, ByteView value);
+  bool join(const RequestId& request_id, const Results& results);
 
   Sessions sessions_;
   std::map<ClientId, std::uint64_t> evicted_;     // see evicted_position()

@@ -26,11 +26,7 @@ class Hasher {
   }
   void update_prefixed(ByteView bytes) { update_prefixed(bytes, bytes.size()); }
   void update_prefixed(ByteView bytes, std::uint64_t length) {
-    std::array<std::uint8_t, 8> size{};
-    for (std::size_t i = 0; i < size.size(); ++i) {
-      size[i] = static_cast<std::uint8_t>(length >> (8 * i));
-    }
-    update(size);
+    update(Writer().u64(length).bytes());
     update(bytes);
   }
   Digest finish() {

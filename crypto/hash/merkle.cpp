@@ -20,10 +20,7 @@ constexpr std::string_view kResultNode = "merkle-node";
 
 // Hashes the position too. Otherwise the last of three leaves could pose as the second of two.
 Digest positioned_leaf(const Digest& leaf, std::uint32_t index, std::uint32_t leaves) {
-  Writer place;
-  place.reserve(8);
-  place.u32(index).u32(leaves);
-  return hash("merkle-leaf", place.bytes(), leaf.view());
+  return hash("merkle-leaf", Writer().u32(index).u32(leaves).bytes(), leaf.view());
 }
 
 }  // namespace

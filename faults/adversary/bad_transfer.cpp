@@ -2,7 +2,7 @@
 // learners.
 #include "core/engine/transfer_messages.hpp"
 #include "crypto/batch.hpp"
-#include "faults/pbft/adversary.hpp"
+#include "faults/adversary/byzantine_engine.hpp"
 #include "replica/reconfig/messages.hpp"
 
 namespace breakwater::adversary {
@@ -11,17 +11,16 @@ namespace {
 
 // Tells the truth about inner nodes, so that the fetcher asks for more. Then it uses these lies in turn: a missing or
 // forged leaf, an empty answer, one part twice, an old part, a denial, and silence. Its own requests are honest.
-class BadDonorSender final : public MessageSender {
+class BadDonorSender final : public ByzantineSender {
  public:
-  BadDonorSender(MessageSender& honest, SequenceNumber from) : honest_(honest), from_(from) {}
-  void reply(const Reply& reply) override { honest_.reply(reply); }
+  using ByzantineSender::ByzantineSender;
   void send(std::optional<ReplicaId> to, const MessagePtr& message) override {
     if (const auto* followed = chain_body<CatchUpResponse>(*message);
-        followed != nullptr && followed->executed >= from_) {
+        followed != nullptr && followed->executed >= strategy_.from) {
       return honest_.send(to, std::make_shared<ChainMessage>(message->sender(), with_forged_slots(*followed)));
     }
     const auto answer = std::dynamic_pointer_cast<const StateAnswer>(message);
-    if (answer == nullptr || answer->checkpoint < from_ || answer->part == StatePart::nodes) {
+    if (answer == nullptr || answer->checkpoint < strategy_.from || answer->part == StatePart::nodes) {
       return honest_.send(to, message);
     }
     auto falsified = std::make_shared<StateAnswer>(*answer);
@@ -38,21 +37,20 @@ class BadDonorSender final : public MessageSender {
     }
     honest_.send(to, falsified);
   }
-  void flush() override { honest_.flush(); }
 
  private:
   // Dates each slot a day later. Every second certificate names the new batch, so that only its signatures are wrong.
-  // Raft's slots stay as they are: nothing there could notice. Some answers also claim another history.
+  // Unsigned slots stay as they are: nobody could notice. Some answers also claim another history.
   CatchUpResponse with_forged_slots(CatchUpResponse answer) {
     constexpr std::uint64_t kDayUs = 86'400'000'000;
-    if (answer.fingerprint && answer.number % 3 == 0) answer.fingerprint->history.bytes[0] ^= 1;
-    if (!answer.slots) return answer;
+    if (answer.history_digest && answer.number % 3 == 0) answer.history_digest->history.bytes[0] ^= 1;
+    if (!answer.slots || strategy_.lab->encode_slot == nullptr) return answer;
     for (Bytes& record : *answer.slots) {
-      std::optional<pbft::ArchivedSlot> slot = pbft::decode_archived(record);
-      if (!slot || slot->batch == nullptr) continue;
+      std::optional<StoredSlot> slot = find_engine(strategy_.lab->engine)->proofs.decode_slot(record);
+      if (!slot || !slot->commits || slot->batch == nullptr) continue;
       const BatchPtr batch = make_batch(AgreedTime(slot->batch->time.value + kDayUs), slot->batch->requests);
-      if (forged_slots_++ % 2 == 0) slot->commits.statement.digest = batch->digest;
-      record = pbft::encode_archived(slot->commits, batch);
+      if (forged_slots_++ % 2 == 0) slot->commits->statement.digest = batch->digest;
+      record = strategy_.lab->encode_slot(*slot->commits, batch);
     }
     return answer;
   }
@@ -67,8 +65,6 @@ class BadDonorSender final : public MessageSender {
     }
   }
 
-  MessageSender& honest_;
-  const SequenceNumber from_;
   std::vector<StateAnswer::Given> last_[2];  // by part: what an earlier answer held
   std::uint64_t falsified_ = 0, forged_slots_ = 0;
 };
@@ -76,7 +72,7 @@ class BadDonorSender final : public MessageSender {
 }  // namespace
 
 std::unique_ptr<MessageSender> make_bad_donor_sender(MessageSender& honest, const Strategy& strategy) {
-  return std::make_unique<BadDonorSender>(honest, strategy.from);
+  return std::make_unique<BadDonorSender>(honest, strategy);
 }
 
 }  // namespace breakwater::adversary

@@ -1,9 +1,10 @@
-// The base of all lying engines, in either protocol. It forwards all input to a correct engine and rewrites the
+// The base of all lying engines, in any protocol. It forwards all input to a correct engine and rewrites the
 // messages that the correct engine sends.
 #pragma once
 
-#include "core/quorum.hpp"
-#include "faults/adversary/strategies.hpp"
+#include <utility>
+
+#include "faults/lab_descriptor.hpp"
 
 namespace breakwater::adversary {
 
@@ -28,7 +29,7 @@ class ForwardingEngine : public Engine {
   }
   void tick(AgreedTime wall_clock) override { correct_->tick(wall_clock); }
   void set_timing(const Timing& timing) override { correct_->set_timing(timing); }
-  std::uint64_t wake_time() const override { return correct_->wake_time(); }
+  std::uint64_t wake_time_us() const override { return correct_->wake_time_us(); }
   void end_at(SequenceNumber last) override { correct_->end_at(last); }
   void persisted(const Persisted& transaction) override { correct_->persisted(transaction); }
   void executed(const Committed& slot, const Execution& execution) override { correct_->executed(slot, execution); }
@@ -45,14 +46,24 @@ class ForwardingEngine : public Engine {
 // Persists and executes exactly what the correct engine does. One thread.
 class ByzantineEngine : public ForwardingEngine {
  public:
-  ByzantineEngine(std::unique_ptr<Engine> correct, const Strategy& strategy, ReplicaId self, const Quorums& quorums)
-      : ForwardingEngine(std::move(correct)), from_(strategy.from), self_(self), quorums_(quorums) {}
+  explicit ByzantineEngine(AdversaryParts& parts)
+      : ForwardingEngine(std::move(parts.correct)),
+        from_(parts.strategy.from),
+        self_(parts.self),
+        messages_(parts.lab.messages),
+        factory_(parts.factory),
+        quorums_(parts.quorums) {}
 
   bool step(Verified<MessagePtr> message) override {
     observe(*message);
     return correct_->step(std::move(message));
   }
   bool step_read(Verified<MessagePtr> relayed) final { return step(std::move(relayed)); }  // so a liar sees it too
+  void tick(AgreedTime wall_clock) override {
+    ++ticks_;
+    on_tick();
+    correct_->tick(wall_clock);
+  }
   Ready finish_round() final {
     Ready ready = correct_->finish_round();
     if (!is_active_) is_active_ = correct_->status().chosen.next() >= from_;
@@ -71,6 +82,10 @@ class ByzantineEngine : public ForwardingEngine {
   virtual void add_unsolicited(std::vector<Outbound>&) {}
   // Called with each incoming message before the correct engine gets it.
   virtual void observe(const MessagePtr&) {}
+  // Called at each tick before the correct engine gets it.
+  virtual void on_tick() {}
+  // Whether a tick has passed since the last call.
+  bool take_tick() { return std::exchange(taken_tick_, ticks_) != ticks_; }
 
   bool is_active_at(SequenceNumber n) const { return n >= from_; }
   // For lies that are not tied to a slot. True once the group has reached the slot of the option `from`.
@@ -92,24 +107,26 @@ class ByzantineEngine : public ForwardingEngine {
 
   const SequenceNumber from_;
   const ReplicaId self_;
+  const MessageModel& messages_;
+  const EngineFactory& factory_;
+  std::uint64_t ticks_ = 0;
 
  private:
   const Quorums quorums_;
   bool is_active_ = false;
+  std::uint64_t taken_tick_ = 0;
 };
 
-// Only ReplicaFaults calls these three.
-//
-// Wraps `correct` in a lying engine. The liar changes only outgoing messages, and persists what the correct engine
-// persists. It is deterministic. `signer` must outlive it and signs only as this replica. Returns `correct` itself if
-// the strategy only lies to clients, or only delays messages.
-std::unique_ptr<Engine> decorate(std::unique_ptr<Engine> correct, const Strategy& strategy, const pbft::Config& config,
-                                 Signer& signer);
-// The same for Raft, where nothing is signed. If only a leader can tell the lie, the liar first gets itself elected.
-std::unique_ptr<Engine> decorate(std::unique_ptr<Engine> correct, const Strategy& strategy, const raft::Config& config);
+// The base of all lying senders. `honest` must outlive it, and the owner flushes `honest` itself.
+class ByzantineSender : public MessageSender {
+ public:
+  ByzantineSender(MessageSender& honest, const Strategy& strategy) : honest_(honest), strategy_(strategy) {}
+  void send(std::optional<ReplicaId> to, const MessagePtr& message) override { honest_.send(to, message); }
+  void reply(const Reply& reply) override { honest_.reply(reply); }
 
-// Returns a sender that lies to clients or to replicas that fetch state, or null if the strategy has no such lies.
-// `honest` must outlive the sender.
-std::unique_ptr<MessageSender> decorate_sender(MessageSender& honest, const Strategy& strategy);
+ protected:
+  MessageSender& honest_;
+  const Strategy strategy_;
+};
 
 }  // namespace breakwater::adversary

@@ -7,14 +7,9 @@ namespace breakwater::adversary {
 
 namespace {
 
-// The rows take turns. The bit is in the row's first field that the message has. Without one, it stays unchanged.
-using FieldsInTurn = std::vector<std::vector<std::string_view>>;
-
 class Corrupter final : public ByzantineEngine {
  public:
-  Corrupter(std::unique_ptr<Engine> correct, const Strategy& strategy, ReplicaId self, const Quorums& quorums,
-            FieldsInTurn fields)
-      : ByzantineEngine(std::move(correct), strategy, self, quorums), fields_(std::move(fields)) {}
+  Corrupter(AdversaryParts& parts, FieldsInTurn fields) : ByzantineEngine(parts), fields_(std::move(fields)) {}
 
  protected:
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override {
@@ -26,7 +21,7 @@ class Corrupter final : public ByzantineEngine {
   MessagePtr damaged(const MessagePtr& message) const {
     for (const std::string_view field : fields_[sent_ / 3 % fields_.size()]) {
       Mutation mutation(field, {.flips = 1});
-      MessagePtr changed = mutate_any(message, mutation);
+      MessagePtr changed = messages_.mutate(message, mutation, nullptr);
       if (mutation.has_changed()) return changed;
     }
     return message;
@@ -38,16 +33,8 @@ class Corrupter final : public ByzantineEngine {
 
 }  // namespace
 
-std::unique_ptr<Engine> make_corrupter(std::unique_ptr<Engine> correct, const Strategy& strategy,
-                                       const pbft::Config& config, Signer&) {
-  const FieldsInTurn fields = {{"signature"}, {"digest", "signature"}, {"slot", "signature"}, {"time", "signature"}};
-  return std::make_unique<Corrupter>(std::move(correct), strategy, config.self, config.quorums, fields);
-}
-std::unique_ptr<Engine> make_raft_corrupter(std::unique_ptr<Engine> correct, const Strategy& strategy,
-                                            const raft::Config& config) {
-  const FieldsInTurn fields = {
-      {"time"}, {"previous_index", "index"}, {"success", "granted", "commit_index"}, {"previous_term", "term"}};
-  return std::make_unique<Corrupter>(std::move(correct), strategy, config.self, config.quorums, fields);
+std::unique_ptr<Engine> make_corrupter(AdversaryParts& parts, FieldsInTurn fields) {
+  return std::make_unique<Corrupter>(parts, std::move(fields));
 }
 
 }  // namespace breakwater::adversary

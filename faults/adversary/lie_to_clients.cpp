@@ -1,5 +1,5 @@
 // A replica that orders honestly and lies in its answers (hazard 36).
-#include "faults/pbft/adversary.hpp"
+#include "faults/adversary/byzantine_engine.hpp"
 
 namespace breakwater::adversary {
 
@@ -7,12 +7,11 @@ namespace {
 
 // Falsifies the slot, the status, the outcome or the content, in turn. The view is always wrong. The proof is left
 // unchanged, so it no longer matches.
-class FalseReplySender final : public MessageSender {
+class FalseReplySender final : public ByzantineSender {
  public:
-  FalseReplySender(MessageSender& honest, SequenceNumber from) : honest_(honest), from_(from) {}
-  void send(std::optional<ReplicaId> to, const MessagePtr& message) override { honest_.send(to, message); }
+  using ByzantineSender::ByzantineSender;
   void reply(const Reply& reply) override {
-    if (reply.sequence < from_) return honest_.reply(reply);
+    if (reply.sequence < strategy_.from) return honest_.reply(reply);
     Reply falsified = reply;
     falsified.view = ViewNumber(falsified.view.value + 1'000'003);
     switch (falsified_++ % 4) {
@@ -24,26 +23,23 @@ class FalseReplySender final : public MessageSender {
     }
     honest_.reply(falsified);
   }
-  void flush() override { honest_.flush(); }
 
  private:
-  static void flip(Results& results, std::size_t (*place)(const Bytes&)) {
+  static void flip(Results& results, std::size_t (*offset_in)(const Bytes&)) {
     std::vector<Bytes> flipped = results.list();
     for (Bytes& result : flipped) {
-      if (!result.empty()) result[place(result)] ^= 1;
+      if (!result.empty()) result[offset_in(result)] ^= 1;
     }
     results = flipped;
   }
 
-  MessageSender& honest_;
-  SequenceNumber from_;
   std::uint64_t falsified_ = 0;
 };
 
 }  // namespace
 
 std::unique_ptr<MessageSender> make_false_reply_sender(MessageSender& honest, const Strategy& strategy) {
-  return std::make_unique<FalseReplySender>(honest, strategy.from);
+  return std::make_unique<FalseReplySender>(honest, strategy);
 }
 
 }  // namespace breakwater::adversary

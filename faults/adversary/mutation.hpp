@@ -6,11 +6,8 @@
 #include <set>
 
 #include "crypto/batch.hpp"
-#include "faults/adversary/rule.hpp"
 
 namespace breakwater::adversary {
-
-class ByzantineSigner;
 
 // Offer it each field of a message under its name. It changes the one that is called `field`, which must outlive it.
 class Mutation {
@@ -84,16 +81,5 @@ class Mutation {
   std::set<std::string_view> offered_;
   bool has_changed_ = false;
 };
-
-// These return a copy of the message with the mutation applied, or the message itself if it has no fields in their
-// protocol. They offer more fields than a rule may name (message_types()).
-//
-// `signer` signs the result, which makes it a lie. If it is null, the old signatures stay, and the result is damage.
-MessagePtr mutate_pbft(const MessagePtr& message, Mutation& mutation, const ByzantineSigner* signer);
-MessagePtr mutate_raft(const MessagePtr& message, Mutation& mutation);
-// For a message of either protocol.
-inline MessagePtr mutate_any(const MessagePtr& message, Mutation& mutation, const ByzantineSigner* signer = nullptr) {
-  return mutate_raft(mutate_pbft(message, mutation, signer), mutation);
-}
 
 }  // namespace breakwater::adversary

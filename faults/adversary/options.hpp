@@ -1,4 +1,4 @@
-// The options of the strategies. They mean the same for both engines.
+// The options of the strategies. They mean the same for every engine.
 #pragma once
 
 #include <algorithm>

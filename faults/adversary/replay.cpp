@@ -1,6 +1,5 @@
 // A replica that replays old messages, both its own and those of others (hazards 14, 30).
-#include "faults/pbft/adversary.hpp"
-#include "faults/raft/adversary.hpp"
+#include "faults/adversary/byzantine_engine.hpp"
 
 namespace breakwater::adversary {
 
@@ -13,9 +12,8 @@ class Replayer final : public ByzantineEngine {
  protected:
   // Anyone may forward a signed statement. An unsigned message is accepted only from its author.
   void observe(const MessagePtr& message) override {
-    if (dynamic_cast<const pbft::StatementMessage*>(message.get()) != nullptr) {
-      keep({std::nullopt, message, std::nullopt});
-    }
+    const MessageType* const type = messages_.find(message->kind());
+    if (type != nullptr && type->is_signed) keep({std::nullopt, message, std::nullopt});
   }
 
   // Broadcasts one old message with each new one, cycling through the kept messages.
@@ -45,13 +43,6 @@ class Replayer final : public ByzantineEngine {
 
 }  // namespace
 
-std::unique_ptr<Engine> make_replayer(std::unique_ptr<Engine> correct, const Strategy& strategy,
-                                      const pbft::Config& config, Signer&) {
-  return std::make_unique<Replayer>(std::move(correct), strategy, config.self, config.quorums);
-}
-std::unique_ptr<Engine> make_raft_replayer(std::unique_ptr<Engine> correct, const Strategy& strategy,
-                                           const raft::Config& config) {
-  return std::make_unique<Replayer>(std::move(correct), strategy, config.self, config.quorums);
-}
+std::unique_ptr<Engine> make_replayer(AdversaryParts& parts) { return std::make_unique<Replayer>(parts); }
 
 }  // namespace breakwater::adversary

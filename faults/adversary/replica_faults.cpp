@@ -4,8 +4,9 @@
 #include <atomic>
 #include <utility>
 
+#include "faults/adversary/options.hpp"
 #include "faults/adversary/rule_engine.hpp"
-#include "pbft/engine.hpp"
+#include "replica/reconfig/configuration.hpp"
 
 namespace breakwater::adversary {
 
@@ -83,20 +84,20 @@ class ReplicaFaults::SwitchingSender final : public MessageSender {
  private:
   MessageSender& current() {
     if (std::exchange(seen_, faults_.strategy_changes_) != faults_.strategy_changes_) {
-      lying_ = faults_.strategy_ ? decorate_sender(honest_, *faults_.strategy_) : nullptr;
+      faulty_ = faults_.entry_.sender != nullptr ? faults_.entry_.sender(honest_, *faults_.strategy_) : nullptr;
     }
-    return lying_ != nullptr ? *lying_ : honest_;
+    return faulty_ != nullptr ? *faulty_ : honest_;
   }
 
   MessageSender& honest_;
   const ReplicaFaults& faults_;
-  std::unique_ptr<MessageSender> lying_;
+  std::unique_ptr<MessageSender> faulty_;
   std::uint64_t seen_ = 0;
 };
 
 void ReplicaFaults::set_strategy(std::optional<Strategy> strategy) {
   strategy_ = std::move(strategy);
-  delay_rule_ = strategy_ ? delay_rule_of(*strategy_) : std::nullopt;
+  entry_ = strategy_ ? *strategy_->lab->find_strategy(strategy_->name) : StrategyEntry{};
   ++strategy_changes_;
 }
 
@@ -149,44 +150,38 @@ bool ReplicaFaults::has_lies() const {
   return byzantine_.contains(self_) && std::ranges::any_of(rules_, &Rule::is_lie);
 }
 
-// Whether a rule is about what this Byzantine replica sends as a Raft leader.
+// Whether a rule is about what this Byzantine replica sends only after it has won an election.
 bool ReplicaFaults::must_lead() const {
-  const MessageType& append = message_types(ProtocolKind::raft).front();
-  return byzantine_.contains(self_) && std::ranges::any_of(rules_, [&](const Rule& rule) {
-           if (rule.from.empty() ? !rule.is_lie() : !rule.from.contains(self_)) return false;
-           if (rule.messages.empty()) return rule.action == Action::equivocate || append.has_field(rule.field);
-           return rule.messages.contains(append.kind) || rule.messages.contains(MessageKind::install_snapshot);
-         });
-}
-
-std::unique_ptr<Engine> ReplicaFaults::decorate(std::unique_ptr<Engine> correct, const pbft::Config& config,
-                                                Signer& signer) {
-  auto* const inner = dynamic_cast<pbft::PbftEngine*>(correct.get());
-  const auto wrap = [this, config, &signer, inner](std::unique_ptr<Engine> engine, bool) {
-    if (inner != nullptr) inner->set_overstays(strategy_ && strategy_->overstays);
-    if (strategy_) engine = adversary::decorate(std::move(engine), *strategy_, config, signer);
-    if (!has_lies()) return engine;
-    Lies lies{rules_, byzantine_, this};
-    lies.label = [this](const MessagePtr& message, std::string label) { labels_[message] = std::move(label); };
-    return make_rule_engine(std::move(engine), std::move(lies), config, signer);
-  };
-  return std::make_unique<SwitchingEngine>(std::move(correct), *this, wrap);
+  if (lab_ == nullptr || lab_->make_campaigner == nullptr || !byzantine_.contains(self_)) return false;
+  const std::vector<MessageType>& types = lab_->messages.types;
+  return std::ranges::any_of(rules_, [&](const Rule& rule) {
+    if (rule.from.empty() ? !rule.is_lie() : !rule.from.contains(self_)) return false;
+    if (rule.messages.empty()) return rule.action == Action::equivocate || types.front().has_field(rule.field);
+    return std::ranges::any_of(types,
+                               [&](const auto& t) { return t.needs_election && rule.messages.contains(t.kind); });
+  });
 }
 
 // A liar that comes too late for an election must depose the leader. After a restart it leaves the leader alone.
-std::unique_ptr<Engine> ReplicaFaults::decorate(std::unique_ptr<Engine> correct, const raft::Config& config) {
-  const auto wrap = [this, config, earlier = rule_changes_](std::unique_ptr<Engine> engine, bool is_new_strategy) {
-    if (must_lead()) {
-      const bool deposes = rule_changes_ != earlier || engine->status().view == ViewNumber(0);
-      engine = make_campaigner(std::move(engine), config, deposes);
+std::unique_ptr<Engine> ReplicaFaults::decorate(std::unique_ptr<Engine> correct, const Configuration& configuration,
+                                                const EngineFactory& factory) {
+  lab_ = &lab_of(configuration.engine);
+  const auto wrap = [this, &factory, &inner = *correct, quorums = configuration.quorums(), earlier = rule_changes_](
+                        std::unique_ptr<Engine> engine, bool is_new_strategy) {
+    const StrategyEntry* const entry = strategy_ ? lab_->find_strategy(strategy_->name) : nullptr;
+    lab_->set_overstays(inner, entry != nullptr && entry->overstays);
+    AdversaryParts parts{std::move(engine), *lab_, factory, self_, quorums};
+    if (must_lead())
+      parts.correct = lab_->make_campaigner(parts, rule_changes_ != earlier || inner.status().view == ViewNumber(0));
+    if (entry != nullptr && entry->campaigns) parts.correct = lab_->make_campaigner(parts, is_new_strategy);
+    if (entry != nullptr && entry->make != nullptr) {
+      AdversaryParts with_strategy{std::move(parts.correct), *lab_, factory, self_, quorums, *strategy_};
+      parts.correct = entry->make(with_strategy);
     }
-    if (strategy_) {
-      Strategy strategy = *strategy_;
-      strategy.deposes = is_new_strategy;
-      engine = adversary::decorate(std::move(engine), strategy, config);
-    }
-    if (has_lies()) engine = make_rule_engine(std::move(engine), {rules_, byzantine_, this}, config);
-    return engine;
+    if (!has_lies() || lab_->make_rule_engine == nullptr) return std::move(parts.correct);
+    Lies lies{rules_, byzantine_, this};
+    lies.label = [this](const MessagePtr& message, std::string label) { labels_[message] = std::move(label); };
+    return lab_->make_rule_engine(parts, std::move(lies));
   };
   return std::make_unique<SwitchingEngine>(std::move(correct), *this, wrap);
 }
@@ -217,10 +212,11 @@ std::string ReplicaFaults::cause_of_lie(ReplicaId to, const Message& message) co
 Delivery ReplicaFaults::delivery(ReplicaId to, const Message& message) {
   Delivery delivery;
   if (std::ranges::count(lies_, &message, &MessagePtr::get) > 0) delivery.lie = cause_of_lie(to, message);
-  if (rules_.empty() && !delay_rule_) return delivery;
+  if (rules_.empty() && !entry_.delays) return delivery;
   const Subject subject = with_primary(subject_of(message));
-  if (delay_rule_ && message.sender() == self_ && delay_rule_->matches(self_, message.kind(), subject)) {
-    delivery.delay_ms = delay_rule_->ms;
+  if (entry_.delays == message.kind() && message.sender() == self_ &&
+      subject.slots.value_or(Range{}).last >= strategy_->from.value) {
+    delivery.delay_ms = delay_ms_of(*strategy_);
     if (delivery.lie.empty()) delivery.lie = "strategy " + strategy_->name;
   }
   return apply_network_rules(std::move(delivery), [&](const Rule& rule) {

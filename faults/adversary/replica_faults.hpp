@@ -2,11 +2,7 @@
 // real process use this same class.
 #pragma once
 
-#include <functional>
-
-#include "core/quorum.hpp"
-#include "core/random.hpp"
-#include "faults/adversary/rule.hpp"
+#include "faults/lab_descriptor.hpp"
 
 namespace breakwater::adversary {
 
@@ -27,8 +23,8 @@ std::vector<std::uint64_t> read_counts(const RuleCounts& counts, std::size_t rul
 // What a replica knows about who leads.
 struct Leadership {
   ViewNumber view;                    // its own
-  std::optional<ReplicaId> elected;   // Raft: the leader of that term
-  const Quorums* rotation = nullptr;  // PBFT: these lead in turn
+  std::optional<ReplicaId> elected;   // the leader of that view, if leaders are elected
+  const Quorums* rotation = nullptr;  // or else these lead in turn
 };
 
 // Strategy and rules may change between any two rounds. It must outlive what decorate() returns. One thread.
@@ -49,10 +45,10 @@ class ReplicaFaults {
   std::vector<std::uint64_t> fired() const { return read_counts(counts_, counted_rules_); }
   std::function<Leadership()> leadership = [] { return Leadership{}; };  // the owner sets it
 
-  // These wrap a correct engine or sender, which then lies as strategy and rules say at that moment. `signer` and
-  // `honest` must outlive the result.
-  std::unique_ptr<Engine> decorate(std::unique_ptr<Engine> correct, const pbft::Config& config, Signer& signer);
-  std::unique_ptr<Engine> decorate(std::unique_ptr<Engine> correct, const raft::Config& config);
+  // These wrap a correct engine or sender, which then lies as strategy and rules say at that moment. `honest`, and
+  // the factory that made the engine, must outlive the result.
+  std::unique_ptr<Engine> decorate(std::unique_ptr<Engine> correct, const Configuration& configuration,
+                                   const EngineFactory& factory);
   std::unique_ptr<MessageSender> decorate(MessageSender& honest);
 
   // Applies the network's rules. The caller asks once for each receiver of each message, and carries out the answer.
@@ -77,8 +73,9 @@ class ReplicaFaults {
   bool must_lead() const;
 
   const ReplicaId self_;
+  const LabDescriptor* lab_ = nullptr;  // of the engine that was decorated last
   std::optional<Strategy> strategy_;
-  std::optional<Rule> delay_rule_;  // of the strategy
+  StrategyEntry entry_;  // of the strategy; empty without one
   std::vector<Rule> rules_;
   std::set<ReplicaId> byzantine_;
   RuleCounts counts_;

@@ -3,7 +3,6 @@
 
 #include <limits>
 #include <set>
-#include <span>
 
 #include "faults/adversary/strategies.hpp"
 
@@ -24,7 +23,9 @@ struct Subject {
   std::optional<std::uint64_t> view;
   std::optional<Range> slots;
   std::optional<ReplicaId> primary = {};  // of that view; subject_of() leaves it to the caller
+  std::string_view name = {};             // of the message
 };
+inline Range only_slot(SequenceNumber n) { return {n.value, n.value}; }
 Subject subject_of(const Message& message);
 
 // What `from` or `to` names besides ids.
@@ -48,13 +49,14 @@ struct Rule {
   std::optional<std::uint64_t> value = {};  // for mutate: replaces the field
   Roles from_roles = {}, to_roles = {};
   std::set<ClientMessage> client_messages = {};
-  std::uint32_t percent = 100;              // the chance that it fires on a message that matches
-  std::optional<std::uint64_t> count = {};  // it fires at most so often, in the whole group
+  std::uint32_t percent = 100;                              // the chance that it fires on a message that matches
+  std::optional<std::uint64_t> count = {};                  // it fires at most so often, in the whole group
+  std::set<std::string, std::less<>> custom_messages = {};  // by name, if name_of() does not know their kinds
 
   bool is_lie() const { return action == Action::equivocate || action == Action::mutate; }
   bool has_from() const { return !from.empty() || from_roles != Roles{}; }
   bool has_to() const { return !to.empty() || to_roles != Roles{}; }
-  bool has_message() const { return !messages.empty() || !client_messages.empty(); }
+  bool has_message() const { return !messages.empty() || !client_messages.empty() || !custom_messages.empty(); }
   bool is_from(ReplicaId sender, const Subject& subject) const;
   bool is_to(ReplicaId receiver, const Subject& subject) const;
   // Checks all conditions but `to`.
@@ -64,19 +66,17 @@ struct Rule {
   bool operator==(const Rule&) const = default;
 };
 
-// The rule for the replica's own messages, if the strategy consists in delaying them.
-std::optional<Rule> delay_rule_of(const Strategy& strategy);
-
 // What a rule can say about one kind of message. The texts live as long as the program.
 struct MessageType {
   MessageKind kind;
-  bool has_view, has_slot, can_equivocate;
+  std::string_view name = name_of(kind);
+  bool has_view = true, has_slot = true, can_equivocate = false;
+  bool is_signed = false;       // so any replica may forward it
+  bool needs_election = false;  // only an elected leader sends it
   // A list counts as its length, a flag as 0 or 1, and `time` is in microseconds. A digest of 0 is the null request.
-  std::vector<std::string_view> mutable_fields;
+  std::vector<std::string_view> fields = {};
 
-  bool has_field(std::string_view name) const;
+  bool has_field(std::string_view field) const;
 };
-// Every kind of message between the replicas of such a group.
-std::span<const MessageType> message_types(ProtocolKind protocol);
 
 }  // namespace breakwater::adversary

@@ -5,27 +5,23 @@
 
 namespace breakwater::adversary {
 
-namespace {
-Strategy starting_at(std::uint64_t slot) {
-  Strategy strategy;
-  strategy.from = SequenceNumber(slot);
-  return strategy;
+Lies equivocation_in(std::set<MessageKind> messages, AdversaryParts& parts) {
+  Rule rule{.messages = std::move(messages), .action = Action::equivocate};
+  if (parts.strategy.from.value > 0) rule.slot = Range{.first = std::exchange(parts.strategy.from, {}).value};
+  return {.rules = {std::move(rule)}, .byzantine = {parts.self}};
 }
-}  // namespace
 
-RuleEngine::RuleEngine(std::unique_ptr<Engine> correct, Lies lies, ProtocolKind protocol, ReplicaId self,
-                       const Quorums& quorums, std::uint64_t timeout_ticks)
-    : ByzantineEngine(std::move(correct), starting_at(lies.begins), self, quorums),
+RuleEngine::RuleEngine(AdversaryParts& parts, Lies lies, std::uint64_t timeout_ticks)
+    : ByzantineEngine(parts),
       lies_(std::move(lies)),
       max_wait_ticks_(timeout_ticks / 4),
-      protocol_(protocol),
-      proposal_(protocol == ProtocolKind::pbft ? MessageKind::pre_prepare : MessageKind::append_entries) {
-  std::vector<ReplicaId> victims = quorums.ids();
-  std::erase_if(victims, [this](ReplicaId id) { return is_accomplice(id); });
+      proposal_(messages_.types.front().kind) {
+  std::vector<ReplicaId> victims = parts.quorums.ids();
+  std::erase_if(victims, [this](ReplicaId id) { return is_colluder(id); });
   later_half_.insert(victims.begin() + std::ssize(victims) / 2, victims.end());
 }
 
-// A Raft voter equivocates by granting its vote to every candidate, so that lie has no halves.
+// A voter in an election equivocates by granting its vote to every candidate, so that lie has no halves.
 bool RuleEngine::is_for(const Rule& rule, ReplicaId to, MessageKind message, const Subject& subject) const {
   if (rule.has_to()) return rule.is_to(to, subject);
   return rule.action != Action::equivocate || message == MessageKind::request_vote_result || later_half_.contains(to);
@@ -34,7 +30,7 @@ bool RuleEngine::is_for(const Rule& rule, ReplicaId to, MessageKind message, con
 bool RuleEngine::equivocates(ReplicaId sender, MessageKind message, ViewNumber view, SequenceNumber n,
                              std::optional<ReplicaId> to) const {
   const Subject subject = with_primary({view.value, Range{n.value, n.value}});
-  for (std::size_t i = 0; i < lies_.rules.size() && is_accomplice(sender); ++i) {
+  for (std::size_t i = 0; i < lies_.rules.size() && is_colluder(sender); ++i) {
     const Rule& rule = lies_.rules[i];
     if (rule.action != Action::equivocate || (lies_.scenario != nullptr && lies_.scenario->has_ended(i))) continue;
     if (rule.matches(sender, message, subject) && (!to || is_for(rule, *to, message, subject))) return true;
@@ -50,12 +46,11 @@ bool RuleEngine::postpones_lie(ReplicaId leader, const Batch& batch, ViewNumber 
 
 std::vector<MessagePtr> RuleEngine::messages_for(ReplicaId to, const MessagePtr& honest, const Subject& subject) {
   const MessageKind kind = honest->kind();
-  const std::span<const MessageType> types = message_types(protocol_);
-  const auto type = std::ranges::find(types, kind, &MessageType::kind);
+  const MessageType* const type = messages_.find(kind);
   std::vector<MessagePtr> told{honest};
   // `lie` returns the changed messages, or none if it changes nothing.
   const auto for_each_rule = [&](Action action, const auto& lie) {
-    for (std::size_t i = 0; i < lies_.rules.size() && type != types.end(); ++i) {
+    for (std::size_t i = 0; i < lies_.rules.size() && type != nullptr; ++i) {
       const Rule& rule = lies_.rules[i];
       if (rule.action != action || !rule.matches(self_, kind, subject) || !is_for(rule, to, kind, subject)) continue;
       std::vector<MessagePtr> other = lie(rule);
@@ -68,7 +63,7 @@ std::vector<MessagePtr> RuleEngine::messages_for(ReplicaId to, const MessagePtr&
     Mutation mutation(rule.field, {.by = rule.by, .value = rule.value});
     std::vector<MessagePtr> other = told;
     for (MessagePtr& message : other) {
-      MessagePtr changed = mutate(message, mutation);
+      MessagePtr changed = messages_.mutate(message, mutation, &factory_);
       if (mutation.has_changed()) message = std::move(changed);
     }
     if (!mutation.has_changed()) return {};
@@ -129,10 +124,8 @@ bool RuleEngine::step(Verified<MessagePtr> message) {
   return true;  // the correct engine does not see every message, so it cannot tell
 }
 
-void RuleEngine::tick(AgreedTime wall_clock) {
-  ++ticks_;
+void RuleEngine::on_tick() {
   if (waiting_ && ticks_ >= waiting_->due_tick) stop_waiting();
-  correct_->tick(wall_clock);
 }
 
 std::unique_ptr<Engine> RuleEngine::unwrap() {

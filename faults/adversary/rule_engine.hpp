@@ -1,8 +1,6 @@
 // The decorator that lies as rules say: it equivocates and mutates. Each protocol derives its own.
 #pragma once
 
-#include <functional>
-
 #include "faults/adversary/byzantine_engine.hpp"
 #include "faults/adversary/mutation.hpp"
 #include "faults/adversary/replica_faults.hpp"
@@ -15,38 +13,32 @@ struct Lies {
   std::set<ReplicaId> byzantine;       // this replica and its accomplices
   ReplicaFaults* scenario = nullptr;   // set if these are its rules; it must outlive the engine
   bool waits = true;                   // a leader waits briefly for a second request
-  bool only_in_races = false;          // PBFT: equivocate only in slots that hold several requests
+  bool only_in_races = false;          // equivocate only in slots that hold several requests
   bool postpones_for_operator = true;  // see RuleEngine::postpones_lie()
-  std::uint64_t begins = 0;            // no rule applies before the group has reached this slot
   // Gets each message that no rule has changed, but that the engine adds or holds back, with its Delivery::lie.
   std::function<void(const MessagePtr&, std::string)> label = [](const MessagePtr&, const std::string&) {};
 };
 
-// `signer` must outlive the result, and signs only as this replica.
-std::unique_ptr<Engine> make_rule_engine(std::unique_ptr<Engine> correct, Lies lies, const pbft::Config& config,
-                                         Signer& signer);
-std::unique_ptr<Engine> make_rule_engine(std::unique_ptr<Engine> correct, Lies lies, const raft::Config& config);
-// Gets a Raft replica elected, for lies that only a leader can tell. With `deposes`, it also unseats other leaders
-// until it has led once.
-std::unique_ptr<Engine> make_campaigner(std::unique_ptr<Engine> correct, const raft::Config& config, bool deposes);
+// The lies of a strategy that equivocates in these messages, from its first slot on. The rule names that slot, so
+// this function resets it in `parts`.
+Lies equivocation_in(std::set<MessageKind> messages, AdversaryParts& parts);
 
 // Changes only this replica's own messages. It equivocates first, and then applies each mutation in the order of the
 // rules. The same message to the same receiver always becomes the same lie, unless `percent` or `count` spares it.
 class RuleEngine : public ByzantineEngine {
  public:
-  RuleEngine(std::unique_ptr<Engine> correct, Lies lies, ProtocolKind protocol, ReplicaId self, const Quorums& quorums,
-             std::uint64_t timeout_ticks);
+  // No rule applies before the group has reached the slot `parts.strategy.from`.
+  RuleEngine(AdversaryParts& parts, Lies lies, std::uint64_t timeout_ticks);
 
   void submit(Verified<RequestPtr> request, bool is_read) override;
   bool step(Verified<MessagePtr> message) override;
-  void tick(AgreedTime wall_clock) override;
+  void on_tick() override;
   std::unique_ptr<Engine> unwrap() override;
 
  protected:
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override;
   // Returns what `to` gets in place of `message`, or nothing if there is no other version of it.
   virtual std::vector<MessagePtr> equivocate(const MessagePtr& message, ReplicaId to) = 0;
-  virtual MessagePtr mutate(const MessagePtr& message, Mutation& mutation) const = 0;
 
   // Whether a rule makes `sender` equivocate on this message: to `to`, or to anybody.
   bool equivocates(ReplicaId sender, MessageKind message, ViewNumber view, SequenceNumber n,
@@ -54,11 +46,10 @@ class RuleEngine : public ByzantineEngine {
   // Whether the leader tells the truth about this batch and lies in the next slot instead. It does so for a single
   // request of the operator, because a suite cannot be sold twice unless its voyage is open.
   bool postpones_lie(ReplicaId leader, const Batch& batch, ViewNumber view, SequenceNumber n) const;
-  bool is_accomplice(ReplicaId id) const { return lies_.byzantine.contains(id); }
+  bool is_colluder(ReplicaId id) const { return lies_.byzantine.contains(id); }
 
   const Lies lies_;
   const std::uint64_t max_wait_ticks_;  // short enough that nobody suspects the liar for it
-  std::uint64_t ticks_ = 0;
 
  private:
   struct WaitingRequest {
@@ -76,7 +67,6 @@ class RuleEngine : public ByzantineEngine {
   void pair_up(RequestPtr request, std::function<void()> pass_on);
   void stop_waiting();
 
-  const ProtocolKind protocol_;
   const MessageKind proposal_;                        // the message that proposes a batch
   std::set<ReplicaId> later_half_;                    // of the correct replicas
   std::pair<std::uint64_t, std::uint64_t> proposed_;  // the view and slot of the latest proposal

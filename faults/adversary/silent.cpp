@@ -1,6 +1,5 @@
 // A replica that receives everything, and sends nothing to peers or clients (hazard 3).
-#include "faults/pbft/adversary.hpp"
-#include "faults/raft/adversary.hpp"
+#include "faults/adversary/byzantine_engine.hpp"
 
 namespace breakwater::adversary {
 
@@ -16,37 +15,27 @@ class Silent final : public ByzantineEngine {
   }
 };
 
-class SilentSender final : public MessageSender {
+class SilentSender final : public ByzantineSender {
  public:
-  SilentSender(MessageSender& honest, SequenceNumber from) : honest_(honest), from_(from), silent_(from.value <= 1) {}
+  using ByzantineSender::ByzantineSender;
   void send(std::optional<ReplicaId> to, const MessagePtr& message) override {
     if (!silent_) honest_.send(to, message);  // old slots, parts of the state
   }
   void reply(const Reply& reply) override {
     // A reply without a slot is treated like the last reply that had one.
-    if (reply.sequence >= from_) silent_ = true;
+    if (reply.sequence >= strategy_.from) silent_ = true;
     if (!silent_) honest_.reply(reply);
   }
-  void flush() override { honest_.flush(); }
 
  private:
-  MessageSender& honest_;
-  SequenceNumber from_;
-  bool silent_;
+  bool silent_ = strategy_.from.value <= 1;
 };
 
 }  // namespace
 
-std::unique_ptr<Engine> make_silent(std::unique_ptr<Engine> correct, const Strategy& strategy,
-                                    const pbft::Config& config, Signer&) {
-  return std::make_unique<Silent>(std::move(correct), strategy, config.self, config.quorums);
-}
-std::unique_ptr<Engine> make_raft_silent(std::unique_ptr<Engine> correct, const Strategy& strategy,
-                                         const raft::Config& config) {
-  return std::make_unique<Silent>(std::move(correct), strategy, config.self, config.quorums);
-}
+std::unique_ptr<Engine> make_silent(AdversaryParts& parts) { return std::make_unique<Silent>(parts); }
 std::unique_ptr<MessageSender> make_silent_sender(MessageSender& honest, const Strategy& strategy) {
-  return std::make_unique<SilentSender>(honest, strategy.from);
+  return std::make_unique<SilentSender>(honest, strategy);
 }
 
 }  // namespace breakwater::adversary

@@ -38,9 +38,6 @@ class Accuser final : public PbftAdversary {
 
 }  // namespace
 
-std::unique_ptr<Engine> make_accuser(std::unique_ptr<Engine> correct, const Strategy& strategy,
-                                     const pbft::Config& config, Signer& signer) {
-  return std::make_unique<Accuser>(std::move(correct), strategy, config, signer);
-}
+std::unique_ptr<Engine> make_accuser(AdversaryParts& parts) { return std::make_unique<Accuser>(parts); }
 
 }  // namespace breakwater::adversary

@@ -3,16 +3,12 @@
 
 #include "faults/adversary/byzantine_engine.hpp"
 #include "faults/pbft/byzantine_signer.hpp"
-#include "pbft/messages.hpp"
 
 namespace breakwater::adversary {
 
 class PbftAdversary : public ByzantineEngine {
  public:
-  PbftAdversary(std::unique_ptr<Engine> correct, const Strategy& strategy, const pbft::Config& config, Signer& signer)
-      : ByzantineEngine(std::move(correct), strategy, config.self, config.quorums),
-        config_(config),
-        byzantine_signer_(config_, signer) {}
+  using ByzantineEngine::ByzantineEngine;
 
  protected:
   // Returns the message if it is this replica's own proposal of a batch, for a slot to lie about. Otherwise null.
@@ -25,8 +21,8 @@ class PbftAdversary : public ByzantineEngine {
     return byzantine_signer_.sign(kind, like.view(), like.sequence(), digest);
   }
 
-  const pbft::Config config_;
-  const ByzantineSigner byzantine_signer_;
+  const pbft::Config& config_ = pbft_config_of(factory_);
+  const ByzantineSigner byzantine_signer_{factory_};
 };
 
 }  // namespace breakwater::adversary

@@ -77,9 +77,6 @@ class BadNewViewer final : public PbftAdversary {
 
 }  // namespace
 
-std::unique_ptr<Engine> make_bad_new_viewer(std::unique_ptr<Engine> correct, const Strategy& strategy,
-                                            const pbft::Config& config, Signer& signer) {
-  return std::make_unique<BadNewViewer>(std::move(correct), strategy, config, signer);
-}
+std::unique_ptr<Engine> make_bad_new_viewer(AdversaryParts& parts) { return std::make_unique<BadNewViewer>(parts); }
 
 }  // namespace breakwater::adversary

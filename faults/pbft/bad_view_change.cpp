@@ -23,10 +23,7 @@ class BadViewChanger final : public PbftAdversary {
  public:
   using PbftAdversary::PbftAdversary;
 
-  void tick(AgreedTime wall_clock) override {
-    asks_ = ++ticks_ % config_.view_change_timeout_ticks == 0;
-    PbftAdversary::tick(wall_clock);
-  }
+  void on_tick() override { asks_ = ticks_ % config_.view_change_timeout_ticks == 0; }
 
  protected:
   // Each recipient gets a different lie, so that no two hold the same view-change.
@@ -98,16 +95,12 @@ class BadViewChanger final : public PbftAdversary {
   }
 
   pbft::ViewChange::Body last_body_;  // from its last honest view-change
-  std::uint64_t ticks_ = 0;
   std::uint64_t sent_ = 0;
   bool asks_ = false;
 };
 
 }  // namespace
 
-std::unique_ptr<Engine> make_bad_view_changer(std::unique_ptr<Engine> correct, const Strategy& strategy,
-                                              const pbft::Config& config, Signer& signer) {
-  return std::make_unique<BadViewChanger>(std::move(correct), strategy, config, signer);
-}
+std::unique_ptr<Engine> make_bad_view_changer(AdversaryParts& parts) { return std::make_unique<BadViewChanger>(parts); }
 
 }  // namespace breakwater::adversary

@@ -10,8 +10,7 @@ namespace {
 
 class BadVoter final : public PbftAdversary {
  public:
-  BadVoter(std::unique_ptr<Engine> correct, const Strategy& strategy, const pbft::Config& config, Signer& signer)
-      : PbftAdversary(std::move(correct), strategy, config, signer), kb_per_s_(kb_per_s_of(strategy)) {}
+  explicit BadVoter(AdversaryParts& parts) : PbftAdversary(parts), kb_per_s_(kb_per_s_of(parts.strategy)) {}
 
   // The rate follows the clock, because a busy machine skips ticks.
   void tick(AgreedTime wall_clock) override {
@@ -47,7 +46,7 @@ class BadVoter final : public PbftAdversary {
     }
     // A false proof that another replica voted twice.
     const Quorums& quorums = config_.quorums;
-    const ReplicaId other = quorums.ids()[(quorums.place_of(config_.self) + 1) % quorums.n];
+    const ReplicaId other = quorums.ids()[(quorums.index_of(config_.self) + 1) % quorums.n];
     return std::make_shared<pbft::Proof>(config_.self, badly_signed(StatementKind::commit, other, n, made_up),
                                          badly_signed(StatementKind::commit, other, n, hash("made up", made_up.view())),
                                          Bytes{});
@@ -67,9 +66,6 @@ class BadVoter final : public PbftAdversary {
 
 }  // namespace
 
-std::unique_ptr<Engine> make_bad_voter(std::unique_ptr<Engine> correct, const Strategy& strategy,
-                                       const pbft::Config& config, Signer& signer) {
-  return std::make_unique<BadVoter>(std::move(correct), strategy, config, signer);
-}
+std::unique_ptr<Engine> make_bad_voter(AdversaryParts& parts) { return std::make_unique<BadVoter>(parts); }
 
 }  // namespace breakwater::adversary

@@ -1,18 +1,19 @@
 // Lets a lying replica write any statement, but sign it only with its own key.
 #pragma once
 
-#include <memory>
-
-#include "crypto/signer.hpp"
-#include "pbft/config.hpp"
-#include "pbft/messages.hpp"
+#include "pbft/factory.hpp"
 
 namespace breakwater::adversary {
 
-// The constructor's two arguments must outlive this object. One thread.
+inline const pbft::Config& pbft_config_of(const EngineFactory& factory) {
+  return dynamic_cast<const pbft::PbftFactory&>(factory).config();
+}
+
+// The replica's factory must outlive this object. One thread.
 class ByzantineSigner {
  public:
-  ByzantineSigner(const pbft::Config& config, Signer& signer) : config_(config), signer_(signer) {}
+  explicit ByzantineSigner(const EngineFactory& factory)
+      : config_(pbft_config_of(factory)), signer_(dynamic_cast<const pbft::PbftFactory&>(factory).signer()) {}
 
   SignedStatement sign(StatementKind kind, ViewNumber view, SequenceNumber n, const Digest& digest) const {
     const Statement s{kind, config_.cluster, config_.signatory(config_.self), view, n, digest};

@@ -12,10 +12,9 @@ namespace {
 
 class Censor final : public PbftAdversary {
  public:
-  Censor(std::unique_ptr<Engine> correct, const Strategy& strategy, const pbft::Config& config, Signer& signer)
-      : PbftAdversary(std::move(correct), strategy, config, signer) {
-    if (strategy.name == "leave-out") left_out_numbers_ = left_out_numbers(strategy);
-    else victim_ = chosen_client(strategy);
+  explicit Censor(AdversaryParts& parts) : PbftAdversary(parts) {
+    if (parts.strategy.name == "leave-out") left_out_numbers_ = left_out_numbers(parts.strategy);
+    else victim_ = chosen_client(parts.strategy);
   }
 
   void submit(Verified<RequestPtr> request, bool is_read) override {
@@ -57,9 +56,6 @@ class Censor final : public PbftAdversary {
 
 }  // namespace
 
-std::unique_ptr<Engine> make_censor(std::unique_ptr<Engine> correct, const Strategy& strategy,
-                                    const pbft::Config& config, Signer& signer) {
-  return std::make_unique<Censor>(std::move(correct), strategy, config, signer);
-}
+std::unique_ptr<Engine> make_censor(AdversaryParts& parts) { return std::make_unique<Censor>(parts); }
 
 }  // namespace breakwater::adversary

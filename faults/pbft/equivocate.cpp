@@ -7,8 +7,8 @@
 #include <deque>
 #include <utility>
 
-#include "faults/pbft/byzantine_signer.hpp"
 #include "faults/adversary/rule_engine.hpp"
+#include "faults/pbft/byzantine_signer.hpp"
 #include "pbft/limits.hpp"
 
 namespace breakwater::adversary {
@@ -17,11 +17,8 @@ namespace {
 
 class PbftRuleEngine final : public RuleEngine {
  public:
-  PbftRuleEngine(std::unique_ptr<Engine> correct, Lies lies, const pbft::Config& config, Signer& signer)
-      : RuleEngine(std::move(correct), std::move(lies), ProtocolKind::pbft, config.self, config.quorums,
-                   config.view_change_timeout_ticks),
-        config_(config),
-        signer_(config_, signer) {}
+  PbftRuleEngine(AdversaryParts& parts, Lies lies)
+      : RuleEngine(parts, std::move(lies), pbft_config_of(parts.factory).view_change_timeout_ticks) {}
 
   std::expected<MessagePtr, RejectReason> admit(MessagePtr message, std::optional<ReplicaId> from) const override {
     return is_other_header(*message) ? message : RuleEngine::admit(message, from);
@@ -30,7 +27,7 @@ class PbftRuleEngine final : public RuleEngine {
 
   // The correct engine sees only one branch of a fork. It never gets its own lies back, or a proof against a liar.
   bool step(Verified<MessagePtr> message) override {
-    if ((*message)->sender() == self_ || betrays(**message)) return true;
+    if ((*message)->sender() == self_ || reveals_fork(**message)) return true;
     const pbft::StatementMessage* const m = in_normal_case(**message);
     Fork* const fork = m == nullptr ? nullptr : fork_of(*m);
     if (fork == nullptr) return RuleEngine::step(std::move(message));
@@ -39,7 +36,7 @@ class PbftRuleEngine final : public RuleEngine {
       fork->other = std::make_shared<pbft::PrePrepare>(*proposal);
     } else {
       if (proposal != nullptr && !fork->followed) fork->followed = m->digest();
-      if (proposal != nullptr) fork->is_spared = !can_fork(*proposal);
+      if (proposal != nullptr) fork->is_skipped = !can_fork(*proposal);
       fork->held.push_back(std::move(message));
     }
     release(*fork);
@@ -47,12 +44,12 @@ class PbftRuleEngine final : public RuleEngine {
   }
   void tick(AgreedTime wall_clock) override {
     RuleEngine::tick(wall_clock);
-    for (auto& [place, fork] : forks_) release(fork);
+    for (auto& [position, fork] : forks_) release(fork);
   }
 
  protected:
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override {
-    if (betrays(*outbound.message)) return;
+    if (reveals_fork(*outbound.message)) return;
     const pbft::StatementMessage* const m = in_normal_case(*outbound.message);
     Fork* const fork = m == nullptr || m->sender() != self_ ? nullptr : fork_of(*m);
     if (fork == nullptr) return RuleEngine::rewrite(std::move(outbound), out);
@@ -80,17 +77,13 @@ class PbftRuleEngine final : public RuleEngine {
     const Fork* const fork = in_normal_case(*m) == nullptr ? nullptr : fork_of(*m);
     const std::shared_ptr<const pbft::PrePrepare> other = fork == nullptr ? nullptr : fork->other;
     if (other == nullptr) {
-      if (lies_.only_in_races || (fork != nullptr && fork->is_spared)) return {};
+      if (lies_.only_in_races || (fork != nullptr && fork->is_skipped)) return {};
       return without_other_batch(message, *m);
     }
     if (m->kind() == pbft::MessageKind::pre_prepare) return {other};
     const SignedStatement vote = sign(m->header.statement.kind, *m, other->digest());
     if (m->kind() == pbft::MessageKind::commit) return {std::make_shared<pbft::Commit>(vote)};
     return {std::make_shared<pbft::Prepare>(vote, other->header.statement.signer, other->header.signature)};
-  }
-
-  MessagePtr mutate(const MessagePtr& message, Mutation& mutation) const override {
-    return mutate_pbft(message, mutation, &signer_);
   }
 
  private:
@@ -100,7 +93,7 @@ class PbftRuleEngine final : public RuleEngine {
     std::optional<Digest> followed = {};                 // the batch that the correct engine votes for
     std::shared_ptr<const pbft::PrePrepare> other = {};  // only the primary has its body
     std::vector<Verified<MessagePtr>> held = {};
-    bool is_spared = false;  // the liars leave this batch alone after all
+    bool is_skipped = false;  // the liars leave this batch alone after all
   };
   static constexpr std::size_t kForksKept = 1024;  // the latest slots; as many as a log window may have
   // Shorter than the time after which a backup asks others for a proposal that it knows from a vote.
@@ -123,9 +116,9 @@ class PbftRuleEngine final : public RuleEngine {
     const auto* const m = dynamic_cast<const pbft::PrePrepare*>(&message);
     return m != nullptr && m->batch == nullptr && m->sender() == config_.primary_of(m->view()) && forks(*m);
   }
-  bool betrays(const Message& message) const {
+  bool reveals_fork(const Message& message) const {
     const auto* const proof = dynamic_cast<const pbft::Proof*>(&message);
-    return proof != nullptr && is_accomplice(ReplicaId(proof->first.statement.signer.id));
+    return proof != nullptr && is_colluder(ReplicaId(proof->first.statement.signer.id));
   }
   SignedStatement sign(StatementKind kind, const pbft::StatementMessage& like, const Digest& digest) const {
     return signer_.sign(kind, like.view(), like.sequence(), digest);
@@ -133,14 +126,14 @@ class PbftRuleEngine final : public RuleEngine {
 
   Fork* fork_of(const pbft::StatementMessage& m) {
     if (!forks(m)) return nullptr;
-    const std::pair place(m.view(), m.sequence());
-    if (forks_.size() >= kForksKept && !forks_.contains(place)) forks_.erase(forks_.begin());
+    const std::pair position(m.view(), m.sequence());
+    if (forks_.size() >= kForksKept && !forks_.contains(position)) forks_.erase(forks_.begin());
     const bool leads = config_.primary_of(m.view()) == self_;
-    return &forks_.try_emplace(place, Fork{.due_tick = leads ? 0 : ticks_ + max_wait_ticks_}).first->second;
+    return &forks_.try_emplace(position, Fork{.due_tick = leads ? 0 : ticks_ + max_wait_ticks_}).first->second;
   }
 
   void release(Fork& fork) {
-    if (ticks_ < fork.due_tick && !fork.is_spared && !(fork.followed && fork.other != nullptr)) return;
+    if (ticks_ < fork.due_tick && !fork.is_skipped && !(fork.followed && fork.other != nullptr)) return;
     for (Verified<MessagePtr>& message : std::exchange(fork.held, {})) {
       const Digest& digest = in_normal_case(**message)->digest();
       if (fork.followed.value_or(digest) == digest) RuleEngine::step(std::move(message));
@@ -150,8 +143,8 @@ class PbftRuleEngine final : public RuleEngine {
   // The accomplices get a head start, so that their votes are there when a correct replica gets its proposal. It then
   // decides at once, and usually before it hears of the other batch.
   void propose_twice(const pbft::PrePrepare& m, Fork& fork, const Outbound& outbound, std::vector<Outbound>& out) {
-    fork.is_spared = !can_fork(m);
-    if (fork.is_spared) return RuleEngine::rewrite(outbound, out);
+    fork.is_skipped = !can_fork(m);
+    if (fork.is_skipped) return RuleEngine::rewrite(outbound, out);
     if (fork.other == nullptr) {
       const std::vector<RequestPtr>& requests = m.batch->requests;
       const BatchPtr batch =
@@ -161,11 +154,11 @@ class PbftRuleEngine final : public RuleEngine {
     }
     for (const ReplicaId to : recipients(outbound)) {
       Outbound proposal{to, outbound.message, outbound.after};
-      if (is_accomplice(to)) {
+      if (is_colluder(to)) {
         out.push_back({to, std::make_shared<pbft::PrePrepare>(fork.other->header, nullptr), outbound.after});
         lies_.label(out.back().message, "collusion");
       }
-      if (is_accomplice(to) || lies_.byzantine.size() == 1) RuleEngine::rewrite(std::move(proposal), out);
+      if (is_colluder(to) || lies_.byzantine.size() == 1) RuleEngine::rewrite(std::move(proposal), out);
       else late_.emplace_back(ticks_ + kHeadStartTicks, std::move(proposal));
     }
   }
@@ -194,22 +187,21 @@ class PbftRuleEngine final : public RuleEngine {
   }
   std::vector<MessagePtr> emptied(const MessagePtr& message, std::string_view list) const {
     Mutation mutation(list, {.value = 0});
-    MessagePtr changed = mutate(message, mutation);
+    MessagePtr changed = messages_.mutate(message, mutation, &factory_);
     if (!mutation.has_changed()) return {};
     return {std::move(changed)};
   }
 
-  const pbft::Config config_;
-  const ByzantineSigner signer_;
+  const pbft::Config& config_ = pbft_config_of(factory_);
+  const ByzantineSigner signer_{factory_};
   std::map<std::pair<ViewNumber, SequenceNumber>, Fork> forks_;
   std::deque<std::pair<std::uint64_t, Outbound>> late_;  // proposals, each with the tick in which it leaves
 };
 
 }  // namespace
 
-std::unique_ptr<Engine> make_rule_engine(std::unique_ptr<Engine> correct, Lies lies, const pbft::Config& config,
-                                         Signer& signer) {
-  return std::make_unique<PbftRuleEngine>(std::move(correct), std::move(lies), config, signer);
+std::unique_ptr<Engine> make_pbft_rule_engine(AdversaryParts& parts, Lies lies) {
+  return std::make_unique<PbftRuleEngine>(parts, std::move(lies));
 }
 
 }  // namespace breakwater::adversary

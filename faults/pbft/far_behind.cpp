@@ -1,7 +1,5 @@
 // A replica that votes with the others, but claims in every tick that it has decided nothing yet. This small message
 // makes each peer read and send a whole window of old slots.
-#include <utility>
-
 #include "faults/pbft/adversary.hpp"
 
 namespace breakwater::adversary {
@@ -12,11 +10,6 @@ class FarBehind final : public PbftAdversary {
  public:
   using PbftAdversary::PbftAdversary;
 
-  void tick(AgreedTime wall_clock) override {
-    is_due_ = true;
-    PbftAdversary::tick(wall_clock);
-  }
-
  protected:
   // Drops the true status messages, which would contradict the false ones.
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override {
@@ -25,22 +18,16 @@ class FarBehind final : public PbftAdversary {
   }
 
   void add_unsolicited(std::vector<Outbound>& out) override {
-    if (!std::exchange(is_due_, false)) return;
+    if (!take_tick()) return;
     auto status = std::make_shared<pbft::Status>(config_.self);
     status->view = this->status().view;
     status->window = kMaxWindowBytes;
     out.push_back({std::nullopt, std::move(status), std::nullopt});
   }
-
- private:
-  bool is_due_ = false;
 };
 
 }  // namespace
 
-std::unique_ptr<Engine> make_far_behind(std::unique_ptr<Engine> correct, const Strategy& strategy,
-                                        const pbft::Config& config, Signer& signer) {
-  return std::make_unique<FarBehind>(std::move(correct), strategy, config, signer);
-}
+std::unique_ptr<Engine> make_far_behind(AdversaryParts& parts) { return std::make_unique<FarBehind>(parts); }
 
 }  // namespace breakwater::adversary

@@ -12,10 +12,10 @@ namespace {
 
 class Favour final : public PbftAdversary {
  public:
-  Favour(std::unique_ptr<Engine> correct, const Strategy& strategy, const pbft::Config& config, Signer& signer)
-      : PbftAdversary(std::move(correct), strategy, config, signer),
-        accomplice_(chosen_client(strategy)),
-        pause_ticks_(kPauseMs / strategy.tick_ms) {}
+  explicit Favour(AdversaryParts& parts)
+      : PbftAdversary(parts),
+        colluder_(chosen_client(parts.strategy)),
+        pause_ticks_(kPauseMs / parts.strategy.tick_ms) {}
 
   void submit(Verified<RequestPtr> request, bool is_read) override {
     const RequestPtr input = *request;
@@ -28,8 +28,7 @@ class Favour final : public PbftAdversary {
     hold(request->client, std::move(message));
     return true;
   }
-  void tick(AgreedTime wall_clock) override {
-    ++ticks_;
+  void on_tick() override {
     if (!leads()) held_.clear();  // waiting clients have also asked the other replicas
     for (auto& [client, held] : held_) {
       if (held.waiting.empty() || ticks_ < held.next_turn) continue;
@@ -37,7 +36,6 @@ class Favour final : public PbftAdversary {
       std::visit([this](auto& next) { pass_on(std::move(next)); }, held.waiting.front());
       held.waiting.pop_front();
     }
-    PbftAdversary::tick(wall_clock);
   }
 
  private:
@@ -50,7 +48,7 @@ class Favour final : public PbftAdversary {
   static constexpr std::size_t kMaxHeld = 1024;  // per client; a dropped request can be repeated later
 
   bool leads() const { return is_active() && config_.primary_of(status().view) == config_.self; }
-  bool is_held(const Request& request) const { return leads() && request.client != accomplice_; }
+  bool is_held(const Request& request) const { return leads() && request.client != colluder_; }
   void hold(ClientId client, Input input) {
     std::deque<Input>& waiting = held_[client].waiting;
     if (waiting.size() < kMaxHeld) waiting.push_back(std::move(input));
@@ -58,17 +56,13 @@ class Favour final : public PbftAdversary {
   void pass_on(Verified<RequestPtr> request) { PbftAdversary::submit(std::move(request), false); }
   void pass_on(Verified<MessagePtr> message) { PbftAdversary::step(std::move(message)); }
 
-  const ClientId accomplice_;
+  const ClientId colluder_;
   const std::uint64_t pause_ticks_;
-  std::uint64_t ticks_ = 0;
   std::map<ClientId, ClientQueue> held_;
 };
 
 }  // namespace
 
-std::unique_ptr<Engine> make_favourer(std::unique_ptr<Engine> correct, const Strategy& strategy,
-                                      const pbft::Config& config, Signer& signer) {
-  return std::make_unique<Favour>(std::move(correct), strategy, config, signer);
-}
+std::unique_ptr<Engine> make_favourer(AdversaryParts& parts) { return std::make_unique<Favour>(parts); }
 
 }  // namespace breakwater::adversary

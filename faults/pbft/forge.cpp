@@ -23,9 +23,6 @@ class Forger final : public PbftAdversary {
 
 }  // namespace
 
-std::unique_ptr<Engine> make_forger(std::unique_ptr<Engine> correct, const Strategy& strategy,
-                                    const pbft::Config& config, Signer& signer) {
-  return std::make_unique<Forger>(std::move(correct), strategy, config, signer);
-}
+std::unique_ptr<Engine> make_forger(AdversaryParts& parts) { return std::make_unique<Forger>(parts); }
 
 }  // namespace breakwater::adversary

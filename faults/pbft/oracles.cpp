@@ -8,13 +8,10 @@
 
 namespace breakwater::sim {
 
-PbftOracles::PbftOracles(std::uint32_t replicas, Digest cluster, const SignatureChecker& checker,
-                         std::function<bool(ReplicaId)> is_byzantine)
-    : quorum_((replicas + (replicas - 1) / 3 + 2) / 2),
-      cluster_(cluster),
-      checker_(checker),
-      is_byzantine_(std::move(is_byzantine)) {
-  for (std::uint32_t id = 0; id < replicas; ++id) members_.emplace(id);
+PbftOracles::PbftOracles(const Cluster& world, const ChainEntry& chain_entry)
+    : cluster_(chain_entry.name), world_(world) {
+  for (const auto& [id, member] : chain_entry.configuration.replicas) members_.insert(id);
+  quorum_ = (members_.size() + (members_.size() - 1) / 3 + 2) / 2;
 }
 
 void PbftOracles::sent_message(ReplicaId id, std::optional<ReplicaId>, const Message& message) {
@@ -78,7 +75,7 @@ void PbftOracles::check_certificate(ReplicaId id, const Certificate& commits) {
   std::set<ReplicaId> signers;
   for (const Certificate::Entry& entry : commits.entries) {
     const SignedStatement vote = commits.signed_by(entry);
-    if (members_.contains(entry.signer) && checker_.verifies(vote)) signers.insert(entry.signer);
+    if (members_.contains(entry.signer) && world_.group().crypto().verifies(vote)) signers.insert(entry.signer);
   }
   const bool sound =
       statement.kind == StatementKind::commit && statement.cluster == cluster_ && signers.size() >= quorum_;
@@ -100,8 +97,8 @@ void PbftOracles::archived(ReplicaId id, ByteView record) {
   }
 }
 
-void PbftOracles::convicted(ReplicaId id, const pbft::Conviction& conviction) {
-  if (is_byzantine_(conviction.accused)) return;
+void PbftOracles::convicted(ReplicaId id, const Conviction& conviction) {
+  if (world_.options().is_byzantine(conviction.accused.value)) return;
   violated("no-innocent-convicted", fmt::format("{} holds evidence that {}", text_of(id), conviction.why));
 }
 

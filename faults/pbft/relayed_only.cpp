@@ -6,7 +6,7 @@ namespace breakwater::adversary {
 
 namespace {
 
-class Aloof final : public PbftAdversary {
+class RelayedOnly final : public PbftAdversary {
  public:
   using PbftAdversary::PbftAdversary;
 
@@ -18,9 +18,6 @@ class Aloof final : public PbftAdversary {
 
 }  // namespace
 
-std::unique_ptr<Engine> make_aloof(std::unique_ptr<Engine> correct, const Strategy& strategy,
-                                   const pbft::Config& config, Signer& signer) {
-  return std::make_unique<Aloof>(std::move(correct), strategy, config, signer);
-}
+std::unique_ptr<Engine> make_relayed_only(AdversaryParts& parts) { return std::make_unique<RelayedOnly>(parts); }
 
 }  // namespace breakwater::adversary

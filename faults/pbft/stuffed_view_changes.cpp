@@ -11,14 +11,8 @@ namespace {
 
 class ViewChangeStuffer final : public PbftAdversary {
  public:
-  ViewChangeStuffer(std::unique_ptr<Engine> correct, const Strategy& strategy, const pbft::Config& config,
-                    Signer& signer)
-      : PbftAdversary(std::move(correct), strategy, config, signer), pause_ticks_(pause_ticks_of(strategy)) {}
-
-  void tick(AgreedTime wall_clock) override {
-    ++ticks_;
-    PbftAdversary::tick(wall_clock);
-  }
+  explicit ViewChangeStuffer(AdversaryParts& parts)
+      : PbftAdversary(parts), pause_ticks_(pause_ticks_of(parts.strategy)) {}
 
  protected:
   void observe(const MessagePtr& message) override { collect(message); }
@@ -72,23 +66,22 @@ class ViewChangeStuffer final : public PbftAdversary {
     if (slot.is_prepared(config_)) return;
     const Statement statement = without_signer(prepare.header.statement);
     if (votes.entries.empty()) votes.statement = statement;
-    const auto place = std::ranges::lower_bound(votes.entries, prepare.sender(), {}, &Certificate::Entry::signer);
-    const bool is_there = place != votes.entries.end() && place->signer == prepare.sender();
+    const auto position = std::ranges::lower_bound(votes.entries, prepare.sender(), {}, &Certificate::Entry::signer);
+    const bool is_there = position != votes.entries.end() && position->signer == prepare.sender();
     if (is_there || votes.statement != statement) return;
-    votes.entries.insert(place, {prepare.sender(), prepare.header.signature});
+    votes.entries.insert(position, {prepare.sender(), prepare.header.signature});
   }
 
   const std::uint64_t pause_ticks_;
-  std::uint64_t ticks_ = 0, next_tick_ = 0;
+  std::uint64_t next_tick_ = 0;
   ViewNumber asked_;
   std::map<SequenceNumber, Slot> slots_;  // at most as many as the log window
 };
 
 }  // namespace
 
-std::unique_ptr<Engine> make_view_change_stuffer(std::unique_ptr<Engine> correct, const Strategy& strategy,
-                                                 const pbft::Config& config, Signer& signer) {
-  return std::make_unique<ViewChangeStuffer>(std::move(correct), strategy, config, signer);
+std::unique_ptr<Engine> make_view_change_stuffer(AdversaryParts& parts) {
+  return std::make_unique<ViewChangeStuffer>(parts);
 }
 
 }  // namespace breakwater::adversary

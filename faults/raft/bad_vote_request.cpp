@@ -18,12 +18,10 @@ class BadCandidate final : public RaftAdversary {
     if (late_.size() < kLateMessages) late_.push_back({ticks_ + kLateTicks, std::move(message)});
     return true;
   }
-  void tick(AgreedTime wall_clock) override {
-    ++ticks_;
+  void on_tick() override {
     for (; !late_.empty() && late_.front().due_tick <= ticks_; late_.pop_front()) {
       RaftAdversary::step(std::move(late_.front().message));
     }
-    RaftAdversary::tick(wall_clock);
   }
 
  protected:
@@ -46,14 +44,10 @@ class BadCandidate final : public RaftAdversary {
     Verified<MessagePtr> message;
   };
   std::deque<Late> late_;
-  std::uint64_t ticks_ = 0;
 };
 
 }  // namespace
 
-std::unique_ptr<Engine> make_raft_bad_candidate(std::unique_ptr<Engine> correct, const Strategy& strategy,
-                                                const raft::Config& config) {
-  return std::make_unique<BadCandidate>(std::move(correct), strategy, config);
-}
+std::unique_ptr<Engine> make_raft_bad_candidate(AdversaryParts& parts) { return std::make_unique<BadCandidate>(parts); }
 
 }  // namespace breakwater::adversary

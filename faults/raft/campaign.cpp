@@ -2,7 +2,6 @@
 #include <utility>
 
 #include "faults/raft/adversary.hpp"
-#include "faults/adversary/rule_engine.hpp"
 
 namespace breakwater::adversary {
 
@@ -12,8 +11,7 @@ namespace {
 // any other replica.
 class Campaigner final : public RaftAdversary {
  public:
-  Campaigner(std::unique_ptr<Engine> correct, const raft::Config& config, bool deposes)
-      : RaftAdversary(std::move(correct), Strategy{}, config), deposes_(deposes) {}
+  Campaigner(AdversaryParts& parts, bool deposes) : RaftAdversary(parts), deposes_(deposes) {}
 
   void tick(AgreedTime wall_clock) override {
     ++ticks_;
@@ -41,13 +39,13 @@ class Campaigner final : public RaftAdversary {
 
   bool deposes_;
   bool is_due_ = false;
-  std::uint64_t ticks_ = 0, attempt_ends_ = 0;
+  std::uint64_t attempt_ends_ = 0;
 };
 
 }  // namespace
 
-std::unique_ptr<Engine> make_campaigner(std::unique_ptr<Engine> correct, const raft::Config& config, bool deposes) {
-  return std::make_unique<Campaigner>(std::move(correct), config, deposes);
+std::unique_ptr<Engine> make_campaigner(AdversaryParts& parts, bool deposes) {
+  return std::make_unique<Campaigner>(parts, deposes);
 }
 
 }  // namespace breakwater::adversary

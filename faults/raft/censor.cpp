@@ -8,8 +8,7 @@ namespace {
 
 class RaftCensor final : public RaftAdversary {
  public:
-  RaftCensor(std::unique_ptr<Engine> correct, const Strategy& strategy, const raft::Config& config)
-      : RaftAdversary(std::move(correct), strategy, config), victim_(chosen_client(strategy)) {}
+  explicit RaftCensor(AdversaryParts& parts) : RaftAdversary(parts), victim_(chosen_client(parts.strategy)) {}
 
   void submit(Verified<RequestPtr> request, bool is_read) override {
     if (!is_ignored(**request)) RaftAdversary::submit(std::move(request), is_read);
@@ -27,9 +26,6 @@ class RaftCensor final : public RaftAdversary {
 
 }  // namespace
 
-std::unique_ptr<Engine> make_raft_censor(std::unique_ptr<Engine> correct, const Strategy& strategy,
-                                         const raft::Config& config) {
-  return std::make_unique<RaftCensor>(std::move(correct), strategy, config);
-}
+std::unique_ptr<Engine> make_raft_censor(AdversaryParts& parts) { return std::make_unique<RaftCensor>(parts); }
 
 }  // namespace breakwater::adversary

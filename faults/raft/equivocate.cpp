@@ -4,7 +4,7 @@
 
 #include "faults/adversary/batch_variants.hpp"
 #include "faults/adversary/rule_engine.hpp"
-#include "raft/messages.hpp"
+#include "faults/raft/adversary.hpp"
 
 namespace breakwater::adversary {
 
@@ -12,9 +12,8 @@ namespace {
 
 class RaftRuleEngine final : public RuleEngine {
  public:
-  RaftRuleEngine(std::unique_ptr<Engine> correct, Lies lies, const raft::Config& config)
-      : RuleEngine(std::move(correct), std::move(lies), ProtocolKind::raft, config.self, config.quorums,
-                   config.election_timeout_ticks) {}
+  RaftRuleEngine(AdversaryParts& parts, Lies lies)
+      : RuleEngine(parts, std::move(lies), raft_config_of(parts.factory).election_timeout_ticks) {}
 
  protected:
   void observe(const MessagePtr& message) override {
@@ -40,10 +39,6 @@ class RaftRuleEngine final : public RuleEngine {
     }
     if (!differs) return {};
     return {other};
-  }
-
-  MessagePtr mutate(const MessagePtr& message, Mutation& mutation) const override {
-    return mutate_raft(message, mutation);
   }
 
  private:
@@ -83,8 +78,8 @@ class RaftRuleEngine final : public RuleEngine {
 
 }  // namespace
 
-std::unique_ptr<Engine> make_rule_engine(std::unique_ptr<Engine> correct, Lies lies, const raft::Config& config) {
-  return std::make_unique<RaftRuleEngine>(std::move(correct), std::move(lies), config);
+std::unique_ptr<Engine> make_raft_rule_engine(AdversaryParts& parts, Lies lies) {
+  return std::make_unique<RaftRuleEngine>(parts, std::move(lies));
 }
 
 }  // namespace breakwater::adversary

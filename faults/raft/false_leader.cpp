@@ -14,9 +14,8 @@ class FalseLeader final : public RaftAdversary {
  public:
   using RaftAdversary::RaftAdversary;
 
-  void tick(AgreedTime wall_clock) override {
-    if (++ticks_ % config_.election_timeout_ticks == 0) is_due_ = true;
-    RaftAdversary::tick(wall_clock);
+  void on_tick() override {
+    if (ticks_ % config_.election_timeout_ticks == 0) is_due_ = true;
   }
 
  protected:
@@ -43,16 +42,12 @@ class FalseLeader final : public RaftAdversary {
 
  private:
   std::shared_ptr<const raft::AppendEntries> latest_;
-  std::uint64_t ticks_ = 0;
   std::uint64_t claims_ = 0;
   bool is_due_ = false;
 };
 
 }  // namespace
 
-std::unique_ptr<Engine> make_raft_false_leader(std::unique_ptr<Engine> correct, const Strategy& strategy,
-                                               const raft::Config& config) {
-  return std::make_unique<FalseLeader>(std::move(correct), strategy, config);
-}
+std::unique_ptr<Engine> make_raft_false_leader(AdversaryParts& parts) { return std::make_unique<FalseLeader>(parts); }
 
 }  // namespace breakwater::adversary

@@ -13,10 +13,17 @@ class RaftForger final : public RaftAdversary {
  protected:
   // All followers get the same forgery.
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override {
-    if (const auto append = own<raft::AppendEntries>(outbound)) {
-      outbound.message = with_altered_entries(*append, [this](SequenceNumber n, const raft::Entry& entry) {
-        return raft::Entry{entry.term, forged_batch(*entry.batch, n, config_.max_batch_requests)};
-      });
+    if (const auto m = own<raft::AppendEntries>(outbound)) {
+      std::vector<raft::Entry> entries = m->entries;
+      SequenceNumber n = m->previous_index;
+      for (raft::Entry& entry : entries) {
+        n = n.next();
+        const bool is_own = entry.batch != nullptr && entry.term == m->term;
+        if (is_own && is_active_at(n)) entry = {entry.term, forged_batch(*entry.batch, n, config_.max_batch_requests)};
+      }
+      outbound.message =
+          std::make_shared<raft::AppendEntries>(self_, m->term, m->previous_index, m->previous_term, m->leader_commit,
+                                                m->round, m->clock, std::move(entries));
     }
     out.push_back(std::move(outbound));
   }
@@ -24,9 +31,6 @@ class RaftForger final : public RaftAdversary {
 
 }  // namespace
 
-std::unique_ptr<Engine> make_raft_forger(std::unique_ptr<Engine> correct, const Strategy& strategy,
-                                         const raft::Config& config) {
-  return std::make_unique<RaftForger>(std::move(correct), strategy, config);
-}
+std::unique_ptr<Engine> make_raft_forger(AdversaryParts& parts) { return std::make_unique<RaftForger>(parts); }
 
 }  // namespace breakwater::adversary

@@ -129,7 +129,7 @@ void RaftOracles::ticked(ReplicaId id, const Replica& replica) {
 }
 
 // Log matching: entries with the same index and term are equal, and so are all entries before them.
-void RaftOracles::check_entry(ReplicaId id, SequenceNumber n, const Held& entry) {
+void RaftOracles::check_entry(ReplicaId id, SequenceNumber n, const LogEntry& entry) {
   auto& log = logs_[id];
   log[n] = entry;
   const auto [same, is_new] = entries_.try_emplace({n, entry.term}, entry.digest);

@@ -19,7 +19,7 @@ class RaftOracles final : public Oracles {
                 std::size_t asked_after) override;
 
  private:
-  struct Held {
+  struct LogEntry {
     ViewNumber term;
     Digest digest;
   };
@@ -31,15 +31,15 @@ class RaftOracles final : public Oracles {
   void leads(ReplicaId id, ViewNumber term);
   void check_leader(ReplicaId id, ViewNumber term);
   void note_loss(ReplicaId id, SequenceNumber n);
-  void check_entry(ReplicaId id, SequenceNumber n, const Held& entry);
+  void check_entry(ReplicaId id, SequenceNumber n, const LogEntry& entry);
 
-  std::map<ViewNumber, ReplicaId> leaders_;                   // includes liars that correct replicas follow
-  std::set<std::pair<ReplicaId, ViewNumber>> led_;            // correct leaders that were already checked
-  std::map<ReplicaId, ViewNumber> terms_;                     // the term of each replica's last message
-  std::map<SequenceNumber, ViewNumber> committed_by_;         // the term in which it was committed, or a later one
-  std::map<SequenceNumber, ViewNumber> committed_terms_;      // the terms of committed entries
-  std::set<std::pair<ReplicaId, SequenceNumber>> given_up_;   // committed entries that left a log since the last tick
-  std::map<ReplicaId, std::map<SequenceNumber, Held>> logs_;  // what each journal holds
+  std::map<ViewNumber, ReplicaId> leaders_;                  // includes liars that correct replicas follow
+  std::set<std::pair<ReplicaId, ViewNumber>> led_;           // correct leaders that were already checked
+  std::map<ReplicaId, ViewNumber> terms_;                    // the term of each replica's last message
+  std::map<SequenceNumber, ViewNumber> committed_by_;        // the term in which it was committed, or a later one
+  std::map<SequenceNumber, ViewNumber> committed_terms_;     // the terms of committed entries
+  std::set<std::pair<ReplicaId, SequenceNumber>> given_up_;  // committed entries that left a log since the last tick
+  std::map<ReplicaId, std::map<SequenceNumber, LogEntry>> logs_;  // what each journal holds
   // By (index, term): the entry's digest, and the term of the previous entry if it was seen.
   std::map<std::pair<SequenceNumber, ViewNumber>, Digest> entries_;
   std::map<std::pair<SequenceNumber, ViewNumber>, ViewNumber> before_;

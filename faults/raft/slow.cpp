@@ -12,13 +12,8 @@ namespace {
 
 class RaftSlow final : public RaftAdversary {
  public:
-  RaftSlow(std::unique_ptr<Engine> correct, const Strategy& strategy, const raft::Config& config)
-      : RaftAdversary(std::move(correct), strategy, config), delay_ticks_(delay_ms_of(strategy) / strategy.tick_ms) {}
-
-  void tick(AgreedTime wall_clock) override {
-    ++ticks_;
-    RaftAdversary::tick(wall_clock);
-  }
+  explicit RaftSlow(AdversaryParts& parts)
+      : RaftAdversary(parts), delay_ticks_(delay_ms_of(parts.strategy) / parts.strategy.tick_ms) {}
 
  protected:
   // A follower that waits for entries gets a heartbeat without a log position. It would refuse a heartbeat with one.
@@ -68,15 +63,11 @@ class RaftSlow final : public RaftAdversary {
   }
 
   const std::uint64_t delay_ticks_;
-  std::uint64_t ticks_ = 0;
   std::deque<Waiting> held_;  // for each follower at most what a leader leaves uncommitted
 };
 
 }  // namespace
 
-std::unique_ptr<Engine> make_raft_slow(std::unique_ptr<Engine> correct, const Strategy& strategy,
-                                       const raft::Config& config) {
-  return std::make_unique<RaftSlow>(std::move(correct), strategy, config);
-}
+std::unique_ptr<Engine> make_raft_slow(AdversaryParts& parts) { return std::make_unique<RaftSlow>(parts); }
 
 }  // namespace breakwater::adversary

@@ -6,7 +6,7 @@
 #include "core/text/printable.hpp"
 #include "faults/scenario/file_parts.hpp"
 #include "faults/scenario/mutants.hpp"
-#include "replica/reconfig/engine_kind.hpp"
+#include "replica/engine_descriptor.hpp"
 
 namespace breakwater::scenario {
 
@@ -15,8 +15,6 @@ namespace {
 constexpr std::uint32_t kMaxFileReplicas = 31;  // with a twin each, they still fit a set of 64 bits
 constexpr std::uint64_t kMaxFileSlots = 10'000;
 constexpr std::size_t kMaxLineBytes = 4096;
-
-const EngineKind& engine_of_file(const Scenario& scenario) { return *engine_kind(scenario.options.engine_name()); }
 
 std::vector<TableReader> tables_of(const std::optional<FileValue>& value) {
   std::vector<TableReader> tables;
@@ -52,8 +50,9 @@ Scenario read_scenario(TableReader top, Target target) {
     if (!found) name->fail(found.error());
     scenario.mutant = found->name;
   }
-  if (const auto engine = top.find("engine"))
-    options.engine = static_cast<sim::Engines>(engine->choice({"pbft", "raft"}, "an engine"));
+  std::vector<std::string> names;
+  for (const EngineDescriptor* known : engines()) names.emplace_back(known->name);
+  if (const auto engine = top.find("engine")) options.engine = names[engine->choice(names, "an engine")];
   const auto replicas = top.find("replicas"), byzantine = top.find("byzantine");
   if (const auto slots = top.find("slots")) scenario.slots = slots->number(0, kMaxFileSlots);
   if (const auto seed = top.find("seed")) options.seed = seed->number(0, UINT64_MAX);
@@ -61,8 +60,8 @@ Scenario read_scenario(TableReader top, Target target) {
   const auto expect = top.find("expect"), simulator = top.find("simulator");
   top.finish();
 
-  const EngineKind& engine = engine_of_file(scenario);
-  options.replicas = engine.default_replicas;
+  const EngineDescriptor& engine = options.descriptor();
+  options.replicas = engine.min_replicas;
   if (replicas) options.replicas = static_cast<std::uint32_t>(replicas->number(engine.min_replicas, kMaxFileReplicas));
   if (simulator) read_simulator_table(TableReader(*simulator), scenario, target);
   if (byzantine) scenario.byzantine = read_replicas(*byzantine, scenario, true);
@@ -91,7 +90,7 @@ std::expected<Scenario, std::string> parse(std::string_view text, std::string_vi
     return error(std::max<std::size_t>(1, bad.source().begin.line),
                  fmt::format("this is not TOML ({}); write key = value, each key once, with words and ranges in quotes",
                              bad.description()));
-  } catch (const FileMistake& mistake) {
+  } catch (const FileError& mistake) {
     return error(mistake.line, mistake.what());
   }
 }
@@ -102,7 +101,7 @@ std::string to_toml(const Scenario& scenario) {
   if (!scenario.title.empty()) key("title", toml_string(scenario.title));
   if (!scenario.source.empty()) key("source", toml_string(scenario.source));
   if (!scenario.mutant.empty()) key("mutant", toml_string(scenario.mutant));
-  key("engine", toml_string(engine_of_file(scenario).name));
+  key("engine", toml_string(scenario.options.engine));
   key("replicas", scenario.options.replicas);
   if (!scenario.byzantine.empty()) key("byzantine", toml_list(id_texts(scenario.byzantine)));
   key("slots", scenario.slots);

@@ -17,11 +17,9 @@ std::string to_toml(const Scenario& scenario);
 std::string to_toml(const adversary::Range& range);
 
 // One plain sentence each, such as "replica 0 sends another pre-prepare for slot 5 to replica 3".
-std::string describe(const adversary::Rule& rule, sim::Engines engine);
-std::string describe(const Step& step, sim::Engines engine);
+std::string describe(const adversary::Rule& rule, std::string_view engine);
+std::string describe(const Step& step, std::string_view engine);
 // Like describe(), but the first step counts its time from the start.
 std::string describe_step(const Scenario& scenario, std::size_t index);
-
-constexpr std::string_view view_or_term(sim::Engines engine) { return engine == sim::Engines::raft ? "term" : "view"; }
 
 }  // namespace breakwater::scenario

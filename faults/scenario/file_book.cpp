@@ -188,7 +188,7 @@ class CommandReader {
 };
 
 ClientId read_client(const FileValue& value) {
-  constexpr std::uint32_t kDesks = sim::Cluster::kDesks;
+  using sim::kDesks;
   const std::string name = value.text();
   for (ClientId id(0); id.value <= kDesks; ++id.value) {
     if (adversary::name_of_client(id) == name) return id;

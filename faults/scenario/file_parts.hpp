@@ -1,5 +1,5 @@
 // The parts of a scenario file. Each part has one source file that reads it, writes it and puts it in words. The
-// readers throw FileMistake. They get the scenario with all that comes before their part.
+// readers throw FileError. They get the scenario with all that comes before their part.
 #pragma once
 
 #include "faults/scenario/file.hpp"

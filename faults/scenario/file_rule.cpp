@@ -21,9 +21,9 @@ std::string range_in_words(std::string_view noun, const Range& range) {
 }
 
 std::vector<std::string> names_of_messages(const Rule& rule) {
-  std::vector<std::string> names;
-  names.reserve(rule.messages.size() + rule.client_messages.size());
+  std::vector<std::string> names(rule.custom_messages.begin(), rule.custom_messages.end());
   for (const MessageKind kind : rule.messages) names.emplace_back(name_of(kind));
+  std::erase(names, "");  // custom kinds
   for (const ClientMessage kind : rule.client_messages) names.push_back(kClientMessages[std::to_underlying(kind)]);
   return names;
 }
@@ -86,7 +86,7 @@ void check_clients(const TableReader& table, const Rule& rule) {
 std::string field_suggestion(const std::string& word, const std::vector<MessageType>& types) {
   std::set<std::string> fields;
   for (const MessageType& type : types) {
-    for (const std::string_view field : type.mutable_fields) fields.emplace(field);
+    for (const std::string_view field : type.fields) fields.emplace(field);
   }
   return suggestion(word, {fields.begin(), fields.end()});
 }
@@ -105,27 +105,30 @@ void read_mutation(TableReader& table, Rule& rule) {
 void check_message(const FileValue& message, const MessageType& type, const Rule& rule) {
   const auto lacks = [&](std::string_view key) {
     message.fail(fmt::format("'{0}' has no {1}, so this rule cannot match it; remove '{1}', or name another message",
-                             name_of(type.kind), key));
+                             type.name, key));
   };
   if (rule.view && !type.has_view) lacks("view");
   if (rule.slot && !type.has_slot) lacks("slot");
   if (rule.action == Action::equivocate && !type.can_equivocate)
-    message.fail(fmt::format("a replica cannot equivocate in '{}'; use \"mutate\" or \"drop\"", name_of(type.kind)));
-  if (rule.action == Action::mutate && type.mutable_fields.empty())
-    message.fail(fmt::format("'{}' has no field to mutate; use \"drop\", or name another message", name_of(type.kind)));
+    message.fail(fmt::format("a replica cannot equivocate in '{}'; use \"mutate\" or \"drop\"", type.name));
+  if (rule.action == Action::mutate && type.fields.empty())
+    message.fail(fmt::format("'{}' has no field to mutate; use \"drop\", or name another message", type.name));
 }
 
 // Returns the types that the rule names, or all if it names none.
 std::vector<MessageType> read_messages(const std::optional<FileValue>& value, const Scenario& scenario, Rule& rule) {
-  const auto all = adversary::message_types(scenario.options.protocol());
-  if (!value) return {all.begin(), all.end()};
+  const std::vector<MessageType>& all = lab_of(scenario.options.engine).messages.types;
+  if (!value) return all;
   std::vector<std::string> names;
-  for (const MessageType& type : all) names.emplace_back(name_of(type.kind));
+  for (const MessageType& type : all) names.emplace_back(type.name);
   names.insert(names.end(), kClientMessages.begin(), kClientMessages.end());
-  const bool is_raft = scenario.options.engine == sim::Engines::raft;
   std::vector<MessageType> types;
   for (const FileValue& item : value->items()) {
-    const std::size_t index = item.choice(names, is_raft ? "a message of Raft" : "a message of PBFT");
+    if (all.empty() && std::ranges::count(names, item.text()) == 0) {  // a wrong name shows as a rule that never fires
+      rule.custom_messages.insert(item.text());
+      continue;
+    }
+    const std::size_t index = item.choice(names, fmt::format("a message of {}", scenario.options.descriptor().title));
     if (index >= all.size()) {
       rule.client_messages.insert(static_cast<ClientMessage>(index - all.size()));
       continue;
@@ -133,6 +136,7 @@ std::vector<MessageType> read_messages(const std::optional<FileValue>& value, co
     types.push_back(all[index]);
     check_message(item, types.back(), rule);
     rule.messages.insert(types.back().kind);
+    if (name_of(types.back().kind).empty()) rule.custom_messages.emplace(types.back().name);
   }
   return types;
 }
@@ -144,8 +148,7 @@ std::string read_field(const FileValue& value, const std::vector<MessageType>& t
   for (const MessageType& type : types) {
     is_found |= type.has_field(word);
     if (are_named && !type.has_field(word))
-      value.fail(
-          fmt::format("'{}' is not a field of '{}'; {}", word, name_of(type.kind), field_suggestion(word, {type})));
+      value.fail(fmt::format("'{}' is not a field of '{}'; {}", word, type.name, field_suggestion(word, {type})));
   }
   if (!is_found) value.fail(fmt::format("no message has a field '{}'; {}", word, field_suggestion(word, types)));
   return word;
@@ -192,6 +195,8 @@ Rule read_rule(TableReader table, const Scenario& scenario) {
 
   const std::vector<MessageType> types = read_messages(message, scenario, rule);
   check_clients(table, rule);
+  if (rule.is_lie() && lab_of(scenario.options.engine).make_rule_engine == nullptr)
+    action.fail(fmt::format("a replica of this engine cannot {}; use \"drop\", \"delay\" or \"duplicate\"", verb));
   if (field) rule.field = read_field(*field, types, message.has_value());
   if (!rule.is_lie()) return rule;
   for (const ReplicaId id : rule.from) require_byzantine(*from, id, scenario, verb);
@@ -221,30 +226,30 @@ std::string rule_keys(const Rule& rule) {
   return text;
 }
 
-std::string describe(const Rule& rule, sim::Engines engine) {
+std::string describe(const Rule& rule, std::string_view engine) {
   const std::string one = rule.has_message() ? listed(names_of_messages(rule), "or") : "message";
-  const std::string primary = engine == sim::Engines::raft ? "leader" : "primary";
+  const std::string primary(name_of(find_engine(engine)->leading_role));
   std::string which;
   if (rule.slot) which += " for " + range_in_words("slot", *rule.slot);
-  if (rule.view) which += " in " + range_in_words(view_or_term(engine), *rule.view);
+  if (rule.view) which += " in " + range_in_words(find_engine(engine)->view_word, *rule.view);
   if (!rule.is_lie() && rule.has_from())
     which += " from " + parties_in_words(rule.from, rule.from_roles, "the " + primary);
   if (rule.has_to()) which += " to " + parties_in_words(rule.to, rule.to_roles, "the " + primary);
   const std::string what = share_in_words(rule, one) + which;
-  const std::string liar = rule.has_from() ? parties_in_words(rule.from, rule.from_roles, "a Byzantine " + primary)
-                                           : "each Byzantine replica";
+  const std::string byzantine = rule.has_from() ? parties_in_words(rule.from, rule.from_roles, "a Byzantine " + primary)
+                                                : "each Byzantine replica";
   const std::string_view s = rule.from.size() > 1 && !rule.from_roles.primary ? "" : "s";
   switch (rule.action) {
     case Action::drop: return "the network drops " + what;
     case Action::delay: return fmt::format("the network delays {} by {} ms", what, rule.ms);
     case Action::duplicate: return "the network duplicates " + what;
     case Action::equivocate:
-      if (rule.percent < 100 || rule.count) return fmt::format("{} equivocate{} in {}", liar, s, what);
-      return fmt::format("{} send{} a conflicting {}{}", liar, s, one, which);
+      if (rule.percent < 100 || rule.count) return fmt::format("{} equivocate{} in {}", byzantine, s, what);
+      return fmt::format("{} send{} a conflicting {}{}", byzantine, s, one, which);
     case Action::mutate: break;
   }
-  if (rule.value) return fmt::format("{} set{} '{}' to {} in {}", liar, s, rule.field, *rule.value, what);
-  return fmt::format("{} change{} '{}' by {:+} in {}", liar, s, rule.field, rule.by, what);
+  if (rule.value) return fmt::format("{} set{} '{}' to {} in {}", byzantine, s, rule.field, *rule.value, what);
+  return fmt::format("{} change{} '{}' by {:+} in {}", byzantine, s, rule.field, rule.by, what);
 }
 
 }  // namespace breakwater::scenario

@@ -71,39 +71,41 @@ std::vector<std::string> option_lines(const sim::ClusterOptions& options) {
 }
 
 // The text is "ID=STRATEGY".
-void read_lying_spare(const FileValue& value, Scenario& scenario) {
+void read_byzantine_spare(const FileValue& value, Scenario& scenario) {
   sim::ClusterOptions& options = scenario.options;
   const std::string text = value.text();
   const std::size_t equals = text.find('=');
   const std::uint64_t id = whole_number(text.substr(0, equals)).value_or(0);
   if (equals == std::string::npos || id < options.replicas || id >= options.hosts())
     value.fail(fmt::format("'{}' names no spare host; write ID=STRATEGY, and set spare_hosts", text));
-  const auto strategy = adversary::parse_strategy(text.substr(equals + 1), scenario.options.protocol());
+  const auto strategy = adversary::parse_strategy(text.substr(equals + 1), scenario.options.engine);
   if (!strategy) value.fail(strategy.error());
   if (!options.byzantine.emplace(id, strategy->text).second)
     value.fail(fmt::format("host {} has two strategies; remove one", id));
 }
 
 void check_options(const TableReader& table, const sim::ClusterOptions& o, Target target) {
-  const bool is_raft = o.engine == sim::Engines::raft;
+  const LabDescriptor& lab = lab_of(o.engine);
   if (o.min_delay_ms > o.max_delay_ms) table.fail("min_delay_ms is above max_delay_ms; raise max_delay_ms");
   if (o.view_change_timeout_ticks > o.view_change_timeout_cap_ticks)
     table.fail("view_change_timeout_ticks is above its cap; raise view_change_timeout_cap_ticks");
-  const std::uint64_t min_intervals = is_raft && target == Target::simulator ? 1 : 2;
+  const std::uint64_t min_intervals = target == Target::simulator ? lab.min_window_intervals : 2;
   if (o.log_window % o.checkpoint_interval != 0 || o.log_window < min_intervals * o.checkpoint_interval)
     table.fail("log_window does not fit checkpoint_interval; make it a multiple, at least twice as large");
   if (o.archive_retention && *o.archive_retention < o.log_window)
     table.fail("archive_retention is below log_window; raise it");
   if (!o.may_change && (o.spare_hosts > 0 || o.falsifies_chain || o.operators_needed > 1))
     table.fail("spare_hosts, falsifies_chain and operators_needed need a group that changes; add may_change = true");
-  if (o.reconfiguration_schedule && (is_raft || o.replicas != 4 || o.spare_hosts == 0))
-    table.fail("reconfiguration_schedule does not fit this group; use four PBFT replicas, and add spare_hosts = 1");
+  if (o.reconfiguration_schedule && (!lab.messages.proposed_batch || o.replicas != 4 || o.spare_hosts == 0))
+    table.fail(
+        fmt::format("reconfiguration_schedule does not fit this group; use four {} replicas, and add spare_hosts = 1",
+                    default_engine().title));
 }
 
-// How a fault of the simulator is written: the keys for its place, its other place and its value.
+// How a fault of the simulator is written: the keys for its host, its other host and its value.
 struct FaultForm {
   FaultKind kind;
-  std::string_view action, place, other, value;
+  std::string_view action, host, other, value;
 };
 constexpr FaultForm kFaultForms[] = {
     // The first two are the same as the steps of these names.
@@ -142,11 +144,11 @@ static_assert(std::size(kFaultForms) == sim::kFaultKinds);
 
 const FaultForm& form_of(FaultKind kind) { return *std::ranges::find(kFaultForms, kind, &FaultForm::kind); }
 
-// The places on one side of a split.
-std::vector<ReplicaId> side_of(std::uint64_t sides, bool side, std::uint32_t places) {
+// The hosts on one side of a split.
+std::vector<ReplicaId> side_of(std::uint64_t sides, bool side, std::uint32_t hosts) {
   std::vector<ReplicaId> ids;
-  for (std::uint32_t place = 0; place < places; ++place) {
-    if (((sides >> place & 1) != 0) == side) ids.emplace_back(place);
+  for (std::uint32_t host = 0; host < hosts; ++host) {
+    if (((sides >> host & 1) != 0) == side) ids.emplace_back(host);
   }
   return ids;
 }
@@ -207,7 +209,7 @@ void read_simulator_table(TableReader table, Scenario& scenario, Target target) 
       options.service.set(setting, value->number(options.may_change ? limits.low : 1, limits.high));
   }
   if (const auto spares = find("lying_spares")) {
-    for (const FileValue& spare : spares->items(true)) read_lying_spare(spare, scenario);
+    for (const FileValue& spare : spares->items(true)) read_byzantine_spare(spare, scenario);
   }
   table.finish();
   check_options(table, options, target);
@@ -236,7 +238,7 @@ sim::FaultEvent read_simulator_fault(TableReader& table, std::string_view action
   };
   sim::FaultEvent fault;
   fault.kind = form.kind;
-  if (!form.place.empty()) fault.place = replica(form.place);
+  if (!form.host.empty()) fault.host = replica(form.host);
   if (form.other == "to") fault.other = replica(form.other);
   if (const auto which = form.other == "operator" ? table.find("operator") : std::nullopt)
     fault.other = static_cast<std::uint32_t>(which->number(0, 1));
@@ -252,7 +254,7 @@ std::string simulator_fault_keys(const sim::FaultEvent& fault, const Scenario& s
   const auto key = [&](std::string_view name, const auto& value) {
     if (!name.empty()) text += fmt::format("{} = {}\n", name, value);
   };
-  key(form.place, fault.place);
+  key(form.host, fault.host);
   key(form.other, fault.other);
   const auto side = [&](bool which) {
     return toml_list(id_texts(side_of(fault.value, which, scenario.options.hosts())));

@@ -103,7 +103,7 @@ class StepReader {
 
   SetStrategy read_strategy(TableReader& table, const FileValue& replica, ReplicaId id) const {
     const FileValue name = table.require("name", "\"silent\"");
-    const auto strategy = adversary::parse_strategy(name.text(), scenario_.options.protocol());
+    const auto strategy = adversary::parse_strategy(name.text(), scenario_.options.engine);
     if (!strategy && name.text() != "none") name.fail(strategy.error());
     require_byzantine(replica, id, scenario_, "play a strategy");
     return {id, name.text()};
@@ -143,10 +143,10 @@ class StepReader {
   std::optional<FileValue> out_of_order_;
 };
 
-std::string trigger_in_words(const Trigger& when, sim::Engines engine) {
+std::string trigger_in_words(const Trigger& when, std::string_view engine) {
   switch (when.kind) {
     case Trigger::Kind::at_slot: return when.value == 0 ? "at the start" : fmt::format("after slot {}", when.value);
-    case Trigger::Kind::at_view: return fmt::format("in {} {}", view_or_term(engine), when.value);
+    case Trigger::Kind::at_view: return fmt::format("in {} {}", find_engine(engine)->view_word, when.value);
     case Trigger::Kind::at_ms: return fmt::format("at {} ms", when.value);
     case Trigger::Kind::after_ms: break;
   }
@@ -194,7 +194,7 @@ std::string step_keys(const Step& step, const Scenario& scenario) {
   return text;
 }
 
-std::string describe(const Step& step, sim::Engines engine) {
+std::string describe(const Step& step, std::string_view engine) {
   const auto does = [](ReplicaId id, std::string_view what) { return fmt::format("replica {} {}", id.value, what); };
   const booking::Overloaded words{
       [&](const Crash& crash) { return does(crash.replica, "crashes"); },

@@ -17,12 +17,12 @@ class PlanTranslator {
  public:
   explicit PlanTranslator(const sim::Plan& plan) : has_fixed_members_(!plan.options.may_change) {
     scenario_.options = plan.options;
-    scenario_.options.any_first_leader = plan.options.engine == sim::Engines::raft;
-    scenario_.options.always_checks_properties = !plan.is_beyond_budget && has_too_many_liars(plan.options);
+    scenario_.options.any_first_leader = plan.options.descriptor().needs_a_leader;
+    scenario_.options.always_checks_properties = !plan.is_beyond_budget && exceeds_fault_bound(plan.options);
     scenario_.slots = 0;
     if (!plan.is_beyond_budget) scenario_.expect = {true, true, std::nullopt};
     for (std::uint32_t id = 0; id < plan.options.hosts(); ++id) ids_.emplace_back(id);
-    move_liars_to_steps();
+    move_byzantine_to_steps();
     sides_.resize(ids_.size());
     for (const auto& [at_ms, event] : timeline(plan)) {
       now_ms_ = at_ms;
@@ -38,7 +38,7 @@ class PlanTranslator {
   void add(auto action) { scenario_.steps.push_back({{Trigger::Kind::at_ms, now_ms_}, std::move(action)}); }
 
   // A spare host that lies stays among the options.
-  void move_liars_to_steps() {
+  void move_byzantine_to_steps() {
     sim::ClusterOptions& options = scenario_.options;
     for (std::uint32_t id = 0; id < options.replicas; ++id) {
       const auto strategy = options.byzantine.extract(id);
@@ -66,13 +66,13 @@ class PlanTranslator {
     if (kind == heal) {
       std::ranges::fill(sides_, 0);
       add(Heal{});
-    } else if (kind == crash && fault.place < scenario_.options.replicas) {
-      down_.emplace(fault.place);
-      add(Crash{ReplicaId(fault.place)});
+    } else if (kind == crash && fault.host < scenario_.options.replicas) {
+      down_.emplace(fault.host);
+      add(Crash{ReplicaId(fault.host)});
     } else if (kind == restart && has_fixed_members_ && knows_who_is_down_) {
       for (const ReplicaId id : std::exchange(down_, {})) add(Restart{id});
     } else if ((kind == isolate || kind == split) && has_fixed_members_) {
-      add_partition(kind == isolate ? std::uint64_t{1} << fault.place : fault.value);
+      add_partition(kind == isolate ? std::uint64_t{1} << fault.host : fault.value);
     } else {
       if (kind == kill_all) down_.clear();
       for (const auto fatal : {crash, crash_at_send, crash_at_commit, commit_error, sync_error, flip_bit, wipe_disk})
@@ -86,12 +86,12 @@ class PlanTranslator {
   void add_partition(std::uint64_t apart) {
     std::map<std::pair<std::size_t, bool>, std::size_t> groups;
     Partition partition;
-    for (std::size_t place = 0; place < ids_.size(); ++place) {
-      const auto [group, is_new] = groups.try_emplace({sides_[place], (apart >> place & 1) != 0}, groups.size());
+    for (std::size_t host = 0; host < ids_.size(); ++host) {
+      const auto [group, is_new] = groups.try_emplace({sides_[host], (apart >> host & 1) != 0}, groups.size());
       if (is_new) partition.groups.emplace_back();
-      sides_[place] = group->second;
-      if (std::ranges::count(partition.groups[group->second], ids_[place]) == 0)
-        partition.groups[group->second].push_back(ids_[place]);
+      sides_[host] = group->second;
+      if (std::ranges::count(partition.groups[group->second], ids_[host]) == 0)
+        partition.groups[group->second].push_back(ids_[host]);
     }
     if (partition.groups.size() == 1) return;
     // A plan has one twin at most. Its group must come after that of the first process.
@@ -104,8 +104,8 @@ class PlanTranslator {
   const bool has_fixed_members_;  // no spare host takes part
   bool knows_who_is_down_ = true;
   std::uint64_t now_ms_ = 0;
-  std::vector<ReplicaId> ids_;      // by place
-  std::vector<std::size_t> sides_;  // by place
+  std::vector<ReplicaId> ids_;      // by host
+  std::vector<std::size_t> sides_;  // by host
   std::set<ReplicaId> down_;
 };
 
@@ -132,8 +132,7 @@ std::vector<std::string> summary(const Scenario& scenario) {
   const std::ptrdiff_t books = std::ranges::count_if(scenario.steps, is_book);
   const sim::ClusterOptions& o = scenario.options;
   std::vector<std::string> lines = describe_options(scenario);
-  lines.front() =
-      fmt::format("{} {} replicas; {}", o.replicas, o.engine == sim::Engines::raft ? "Raft" : "PBFT", lines.front());
+  lines.front() = fmt::format("{} {} replicas; {}", o.replicas, o.descriptor().title, lines.front());
   if (!scenario.byzantine.empty()) lines.front() += "; Byzantine: " + named_replicas(scenario.byzantine);
   if (scenario.slots > 0) lines.push_back(fmt::format("two desks book suites up to slot {}", scenario.slots));
   if (books > kListedBooks) lines.push_back(fmt::format("clients send {} commands", books));

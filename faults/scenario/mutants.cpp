@@ -37,6 +37,8 @@ std::expected<MutantDescription, std::string> find_mutant(std::string name) {
   return std::unexpected(fmt::format("there is no mutant '{}'; {}", name, fix));
 }
 
+const EngineDescriptor* engine_of_mutant(std::string_view name) { return find_engine(name.substr(0, name.find('-'))); }
+
 void switch_mutant(const std::string& name) { BW_ASSERT(activate_mutant(name.empty() ? "none" : name)); }
 
 }  // namespace breakwater::scenario

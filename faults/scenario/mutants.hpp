@@ -5,6 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "sdk/engines.hpp"
+
 namespace breakwater::scenario {
 
 struct MutantDescription {
@@ -16,6 +18,9 @@ std::vector<MutantDescription> mutants();
 
 // "none" and the empty name give an empty description. The error is one line with a fix.
 std::expected<MutantDescription, std::string> find_mutant(std::string name);
+
+// Returns the engine with whose name the mutant's name begins, or null.
+const EngineDescriptor* engine_of_mutant(std::string_view name);
 
 // Makes this the only active mutant of the process; an empty name leaves none. No replica may be running in the
 // process. The caller guarantees that find_mutant() knows the name.

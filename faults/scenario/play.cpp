@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::uint64_t kLoadSuites = 48, kFirstRacedSuite = 12, kFirstSuiteWithBookSteps = 25;
 constexpr std::uint64_t kTimeoutsInStall = 5, kScenarioTickMs = 10;
-constexpr std::uint64_t kMinPatienceMs = 10'000;  // the rules last at least this long while nothing moves
+constexpr std::uint64_t kMinStallTimeoutMs = 10'000;  // the rules last at least this long while nothing moves
 // Each Raft election decides an empty slot. Such slots must not keep the rules in force forever.
 constexpr std::uint64_t kMaxSlotsWithoutAnswer = 32;
 constexpr std::uint64_t kTimelineResolution = 1000;  // a rule's pause below 1/1000 of the time so far is not recorded
@@ -25,7 +25,7 @@ booking::Command reserve_for_load(std::uint64_t suite, std::string booking) {
 }
 
 std::uint64_t stall_ms_of(const sim::ClusterOptions& options) {
-  const std::uint64_t election_ticks = options.engine == sim::Engines::raft ? options.election_timeout_ticks : 0;
+  const std::uint64_t election_ticks = options.descriptor().needs_a_leader ? options.election_timeout_ticks : 0;
   return kTimeoutsInStall * std::max(options.view_change_timeout_ticks, election_ticks) * kScenarioTickMs;
 }
 
@@ -142,20 +142,20 @@ class Player {
   std::optional<Testbed::Violation> unexplained_damage() const {
     const sim::ClusterOptions& options = scenario_.options;
     for (const auto& [id, what] : verdict_.audit.damage) {
-      const auto damages = [place = id.value](const Step& step) {
+      const auto damages = [host = id.value](const Step& step) {
         const auto* const fault = std::get_if<sim::FaultEvent>(&step.action);
-        return fault != nullptr && fault->place == place &&
+        return fault != nullptr && fault->host == host &&
                (fault->kind == sim::FaultKind::flip_bit || fault->kind == sim::FaultKind::wipe_disk);
       };
-      const bool may_lie = scenario_.byzantine.contains(id) || options.byzantine.contains(id.value);
-      if (!may_lie && std::ranges::none_of(std::span(scenario_.steps).first(verdict_.steps_done), damages))
+      const bool is_byzantine = scenario_.byzantine.contains(id) || options.byzantine.contains(id.value);
+      if (!is_byzantine && std::ranges::none_of(std::span(scenario_.steps).first(verdict_.steps_done), damages))
         return {{"stores", fmt::format("replica {} is correct, but its store is damaged: {}", id.value, what)}};
     }
     return std::nullopt;
   }
 
   void play_under_rules() {
-    const std::uint64_t patience_ms = std::max(kMinPatienceMs, stall_ms_);
+    const std::uint64_t stall_timeout_ms = std::max(kMinStallTimeoutMs, stall_ms_);
     for (;;) {
       note_progress();
       record_rules(testbed_.fired());
@@ -167,11 +167,11 @@ class Player {
       const bool is_idle = load_.is_done(executed) && (scenario_.rules.empty() || testbed_.unanswered() == 0);
       if (is_idle && next_step() == nullptr) return;
       const std::optional<std::uint64_t> due = next_step() != nullptr ? due_ms(next_step()->when) : std::nullopt;
-      if (!due && testbed_.now_ms() >= moved_ms_ + patience_ms) {
+      if (!due && testbed_.now_ms() >= moved_ms_ + stall_timeout_ms) {
         if (!is_idle) verdict_.stalled_at = executed;
-        return report_progress(fmt::format("nothing has moved for {} s", patience_ms / 1000));
+        return report_progress(fmt::format("nothing has moved for {} s", stall_timeout_ms / 1000));
       }
-      if (!testbed_.advance(due.value_or(moved_ms_ + patience_ms))) return;
+      if (!testbed_.advance(due.value_or(moved_ms_ + stall_timeout_ms))) return;
     }
   }
 

@@ -18,7 +18,7 @@ class AttackDraw {
   // Swarm testing (Groce et al., ISSTA 2012): most attacks leave out most kinds of fault, which would mask each other.
   Scenario fresh() {
     sim::ClusterOptions& options = attack_.options;
-    options.replicas = random_.percent(25) ? 5 : is_pbft() ? 4 : 3;
+    options.replicas = random_.percent(25) ? 5 : options.descriptor().min_replicas;
     options.view_change_timeout_ticks = 30;  // short timeouts make a run cheap
     options.view_change_timeout_cap_ticks = 60;
     attack_.slots = kSlot + 1;
@@ -29,10 +29,11 @@ class AttackDraw {
       attack_.slots = 10;
     }
     const std::uint64_t views = pick({0, 0, 0, 0, 1, 1, 1, 1, 2, 2, 3});
-    if (is_pbft() && random_.percent(views == 0 ? 80 : 60)) add_liar(views);
-    if (is_pbft() && views > 0) schedule_views(views);
-    while (random_.percent(views == 0 || !is_pbft() ? 50 : 15)) add_network_rule();
-    while (random_.percent(views == 0 || !is_pbft() ? 50 : 30)) add_fault();
+    if (options.max_byzantine() > 0 && random_.percent(views == 0 ? 80 : 60)) add_byzantine(views);
+    const bool has_schedule = views > 0 && messages_.find(MessageKind::view_change) != nullptr;
+    if (has_schedule) schedule_views(views);
+    while (random_.percent(has_schedule ? 15 : 50)) add_network_rule();
+    while (random_.percent(has_schedule ? 30 : 50)) add_fault();
     return attack_;
   }
 
@@ -49,7 +50,6 @@ class AttackDraw {
   using Replicas = std::set<ReplicaId>;
   static constexpr std::uint64_t kSlot = 2;  // the first in which two desks race for a suite
 
-  bool is_pbft() const { return attack_.options.engine == sim::Engines::pbft; }
   template <class List = std::initializer_list<std::int64_t>>
   List::value_type pick(const List& list) {
     return *std::next(list.begin(), static_cast<std::ptrdiff_t>(random_.below(list.size())));
@@ -110,29 +110,31 @@ class AttackDraw {
     if (random_.percent(70)) rule.to = one_or_two();
     if (random_.percent(70)) rule.messages = {type.kind};
     if (type.has_slot) rule.slot = random_.percent(50) ? Range{kSlot, kSlot} : Range{kSlot};
-    if (type.has_view) rule.view = Range{0, random_.below(2) + !is_pbft()};
+    const std::uint64_t first_view = attack_.options.descriptor().needs_a_leader ? 1 : 0;  // an election comes first
+    if (type.has_view) rule.view = Range{0, first_view + random_.below(2)};
     add(rule);
   }
 
   // The first six messages are the core of the protocol, and are drawn more often.
   MessageType any_type(const std::function<bool(const MessageType&)>& fits) {
-    for (const auto types = adversary::message_types(attack_.options.protocol());;) {
-      const MessageType type = pick(types.first(random_.percent(70) ? 6 : types.size()));
+    for (const std::span types(messages_.types);;) {
+      const MessageType type = pick(types.first(random_.percent(70) ? std::min(6UZ, types.size()) : types.size()));
       if (fits(type)) return type;
     }
   }
 
   // A lie does the most harm if a primary tells it.
-  void add_liar(std::uint64_t views) {
-    const ReplicaId liar = random_.percent(70) ? ReplicaId(static_cast<std::uint32_t>(views)) : any_replica();
-    attack_.byzantine = {liar};
-    Replicas side, other = all_but({liar});
+  void add_byzantine(std::uint64_t views) {
+    const ReplicaId byzantine = random_.percent(70) ? ReplicaId(static_cast<std::uint32_t>(views)) : any_replica();
+    attack_.byzantine = {byzantine};
+    Replicas side, other = all_but({byzantine});
     while (side.size() + 1 < other.size()) side.insert(other.extract(pick(other)));
     const std::uint64_t kind = views == 0 ? random_.below(7) : pick({0, 0, 0, 0, 2, 3});
     if (kind <= 1) return add_lie(views > 0);
-    if (kind == 2) return add(0, SetStrategy{liar, std::string(pick(adversary::strategy_names()))});
+    if (kind == 2)
+      return add(0, SetStrategy{byzantine, std::string(pick(adversary::strategy_names(attack_.options.engine)))});
     if (kind == 3) return add_fault();
-    if (kind == 4) return add_twin(liar, side, other);
+    if (kind == 4) return add_twin(byzantine, side, other);
     add({.to = side,
          .messages = {MessageKind::pre_prepare, MessageKind::prepare, MessageKind::commit},
          .slot = Range{kSlot, kSlot},
@@ -140,21 +142,21 @@ class AttackDraw {
     if (random_.percent(70)) separate(side, other);
   }
 
-  void add_twin(ReplicaId liar, Replicas side, Replicas other) {
-    side.insert(liar);
-    other.insert(liar);
-    attack_.steps.push_back({{Trigger::Kind::at_slot, kSlot - 1}, Twin{liar}});
+  void add_twin(ReplicaId byzantine, Replicas side, Replicas other) {
+    side.insert(byzantine);
+    other.insert(byzantine);
+    attack_.steps.push_back({{Trigger::Kind::at_slot, kSlot - 1}, Twin{byzantine}});
     add(0, Partition{{{side.begin(), side.end()}, {other.begin(), other.end()}}});
     add(any_pause(), Heal{});
   }
 
   void add_lie(bool is_about_views) {
     const MessageType type = any_type([&](const MessageType& t) {
-      return t.can_equivocate && t.has_slot != is_about_views && random_.below(5) < t.mutable_fields.size();
+      return t.can_equivocate && t.has_slot != is_about_views && random_.below(5) < t.fields.size();
     });
-    Rule rule{.messages = {type.kind}, .action = Action::mutate, .field = std::string(pick(type.mutable_fields))};
+    Rule rule{.messages = {type.kind}, .action = Action::mutate, .field = std::string(pick(type.fields))};
     // A receiver refuses most changes of these two fields at once, so they are drawn less often.
-    if (rule.field == "view" || rule.field == "checkpoint") rule.field = pick(type.mutable_fields);
+    if (rule.field == "view" || rule.field == "checkpoint") rule.field = pick(type.fields);
     if (random_.percent(15)) rule.to = one_or_two();
     if (type.has_slot) rule.slot = Range{kSlot};
     rule.by = rule.field == "time" ? pick({-60'000'000, 60'000'000}) : pick({-1, 0, 0, 0, 1, 100});
@@ -169,8 +171,8 @@ class AttackDraw {
     using enum sim::FaultKind;
     const ReplicaId id = any_replica();
     const std::uint64_t pause_ms = any_pause();
-    const auto inject = [&](sim::FaultKind kind, std::uint32_t place, std::uint64_t values) {
-      add(pause_ms, sim::FaultEvent{.kind = kind, .place = place, .value = random_.below(values)});
+    const auto inject = [&](sim::FaultKind kind, std::uint32_t host, std::uint64_t values) {
+      add(pause_ms, sim::FaultEvent{.kind = kind, .host = host, .value = random_.below(values)});
     };
     switch (random_.below(attack_.byzantine.empty() ? 8 : 11)) {
       case 0: return add(pause_ms, Restart{id, attack_.byzantine.contains(id)});
@@ -192,12 +194,13 @@ class AttackDraw {
   }
 
   Scenario attack_;
+  const MessageModel& messages_ = lab_of(attack_.options.engine).messages;
   Random random_;
 };
 
 }  // namespace
 
-Scenario random_attack(sim::Engines engine, std::uint64_t seed) {
+Scenario random_attack(std::string_view engine, std::uint64_t seed) {
   Scenario empty;
   empty.options.engine = engine;
   return AttackDraw(std::move(empty), seed).fresh();

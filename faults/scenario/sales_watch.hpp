@@ -8,18 +8,13 @@ namespace breakwater::scenario {
 
 // The audit replays only slots whose certificates hold, so it misses a sale that a mutant decided with too few votes.
 // This class sees each execution. It stops at the first accepted command that might free a suite.
-class SalesWatch {
+class SalesWatch final : private ReplicaObserver {
  public:
   // Call it before time begins, after others have set `on_start`. This object must outlive the world.
   void watch(sim::Cluster& world) {
-    world.on_start = [this, &world, started = world.on_start](std::uint32_t place, Replica& replica) {
-      if (started) started(place, replica);
-      if (world.is_byzantine(world.id_at(place).value)) return;
-      replica.on_execute = [this, executed = replica.on_execute](const Committed& slot, const auto& answers) {
-        executed(slot, answers);
-        for (const Application::Answer& answer : answers)
-          audit::for_each_executed(answer, std::bind_front(&SalesWatch::note, this, slot.sequence));
-      };
+    world.hooks().on_start = [this, &world, started = world.hooks().on_start](std::uint32_t host, Replica& replica) {
+      if (started) started(host, replica);
+      if (!world.options().is_byzantine(world.host(host).id().value)) replica.add_observer(*this);
     };
   }
 
@@ -32,6 +27,10 @@ class SalesWatch {
   }
 
  private:
+  void on_execute(const Committed& slot, const Answers& answers) override {
+    for (const Application::Answer& answer : answers)
+      audit::for_each_executed(answer, std::bind_front(&SalesWatch::note, this, slot.sequence));
+  }
   void note(SequenceNumber slot, const booking::Command& command, const booking::Result& result) {
     if (!result.accepted || std::holds_alternative<booking::Open>(command)) return;
     const auto* const reserve = std::get_if<booking::Reserve>(&command);

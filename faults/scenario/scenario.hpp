@@ -5,7 +5,7 @@
 #include <variant>
 
 #include "breakwater/booking.hpp"
-#include "faults/adversary/rule.hpp"
+#include "faults/lab_descriptor.hpp"
 #include "faults/sim/cluster/options.hpp"
 #include "faults/sim/plan/faults.hpp"
 

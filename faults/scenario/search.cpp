@@ -44,7 +44,7 @@ Harm harm_of(const Verdict& verdict) {
   return verdict.live ? Harm::none : Harm::not_live;
 }
 
-std::expected<Search, std::string> search(sim::Engines engine, const std::string& mutant, std::uint64_t seed,
+std::expected<Search, std::string> search(std::string_view engine, const std::string& mutant, std::uint64_t seed,
                                           const std::function<bool(const Search&)>& goes_on) {
   Search best;
   for (std::uint64_t end = UINT64_MAX; best.harm != Harm::sold_twice && best.candidates < end && goes_on(best);) {
@@ -60,7 +60,7 @@ std::expected<Search, std::string> search(sim::Engines engine, const std::string
       silence_aborts();
       ::alarm(20);  // a mutant may also loop forever
       Scenario candidate = draw(number);
-      sim::Outcome outcome;
+      sim::RunResult outcome;
       if (try_candidate(candidate, best.harm) != Harm::none) outcome.violation.emplace();
       return outcome;
     };

@@ -23,7 +23,7 @@ struct Search {
 // The search ends when a suite is sold twice, a fixed number of candidates after a lesser harm, or when `goes_on`
 // returns false. Only in the last case does the result depend on the machine. The caller must have no other thread.
 // The error says which limit of the machine to raise.
-std::expected<Search, std::string> search(sim::Engines engine, const std::string& mutant, std::uint64_t seed,
+std::expected<Search, std::string> search(std::string_view engine, const std::string& mutant, std::uint64_t seed,
                                           const std::function<bool(const Search&)>& goes_on);
 
 }  // namespace breakwater::scenario

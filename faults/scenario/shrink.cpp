@@ -34,7 +34,7 @@ std::string failure_in_child(const Scenario& scenario) {
     std::string failure = failure_of(scenario);
     if (!failure.empty() && !scenario.mutant.empty() && failure_of(without_mutant(scenario)).empty())
       failure += ", but only under the mutant";
-    sim::Outcome outcome;
+    sim::RunResult outcome;
     outcome.violation = {"", failure};
     return outcome;
   };
@@ -70,7 +70,7 @@ class Shrinker {
       narrow_rules();
       reduce_load();
       reset_options();
-      remove_liars();
+      remove_byzantine();
       if (!has_shrunk_ && !is_long()) reset_timeouts();
       if (!has_shrunk_) replace_books_by_load();
       if (!has_shrunk_) shorten_pauses();
@@ -186,7 +186,7 @@ class Shrinker {
     }
   }
 
-  void remove_liars() {
+  void remove_byzantine() {
     for (const ReplicaId id : std::set(best_.scenario.byzantine)) {
       attempt([&](Scenario& s) {
         s.byzantine.erase(id);

@@ -30,31 +30,32 @@ class SimulatedTestbed : public Testbed {
  public:
   SimulatedTestbed(const Scenario& scenario, const sim::ClusterOptions& options,
                    const std::function<void(sim::Cluster&)>& prepare)
-      : is_judged_at_end_(has_too_many_liars(options) && !options.always_checks_properties),
+      : is_judged_at_end_(exceeds_fault_bound(options) && !options.always_checks_properties),
         outlasts_violation_(!scenario.mutant.empty() && !options.always_checks_properties),
         run_(options, is_judged_at_end_, prepare),
         world_(run_.world()) {
     const auto is_timed = [](const Step& step) { return step.when.kind == Trigger::Kind::at_ms; };
-    if (scenario.slots == 0 && std::ranges::all_of(scenario.steps, is_timed)) stride_ms_ = sim::Cluster::kTickMs;
-    world_.set_rules(scenario.rules);
-    for (std::uint32_t place = 0; place < world_.places(); ++place) campaign_if_first(place);
+    if (scenario.slots == 0 && std::ranges::all_of(scenario.steps, is_timed)) stride_ms_ = sim::kTickMs;
+    world_.faults().set_rules(scenario.rules);
+    for (std::uint32_t host = 0; host < world_.host_count(); ++host) campaign_if_first(host);
   }
 
   std::uint64_t now_ms() const override { return world_.now_ms(); }
   bool advance(std::uint64_t until_ms) override { return run_until(std::min(until_ms, now_ms() + stride_ms_)); }
   SequenceNumber executed() override {
-    for (std::uint32_t place = 0; place < world_.places(); ++place) {
-      if (world_.is_up(place) && is_trusted(place)) executed_ = std::max(executed_, world_.replica(place).executed());
+    for (std::uint32_t host = 0; host < world_.host_count(); ++host) {
+      if (world_.host(host).is_up() && is_trusted(host))
+        executed_ = std::max(executed_, world_.host(host).replica().executed());
     }
     return executed_;
   }
   ViewNumber view() override {
     leader_ = {};
-    for (std::uint32_t place = 0; place < world_.places(); ++place) {
-      if (!world_.is_up(place)) continue;
-      const EngineStatus status = world_.status(place);
-      if (is_trusted(place)) view_ = std::max(view_, status.view);
-      if (is_leading(status.role) && status.view >= leader_.view) leader_ = {status.view, world_.id_at(place)};
+    for (std::uint32_t host = 0; host < world_.host_count(); ++host) {
+      if (!world_.host(host).is_up()) continue;
+      const EngineStatus status = world_.host(host).status();
+      if (is_trusted(host)) view_ = std::max(view_, status.view);
+      if (is_leading(status.role) && status.view >= leader_.view) leader_ = {status.view, world_.host(host).id()};
     }
     return view_;
   }
@@ -62,19 +63,19 @@ class SimulatedTestbed : public Testbed {
 
   std::size_t submit(ClientId client, const booking::Command& command) override {
     const auto sample = world_.options().own_service.sample_command;
-    if (sample != nullptr) return world_.submit_text(client.value, sample(0));
-    return bookings_.emplace_back(world_.submit(client.value, command));
+    if (sample != nullptr) return world_.clients().submit_text(client.value, sample(0));
+    return bookings_.emplace_back(world_.clients().submit(client.value, command));
   }
   std::optional<Answer> answer_to(std::size_t submission) override {
-    const sim::Cluster::Submission& sent = world_.submission(submission);
+    const sim::Submission& sent = world_.clients().submission(submission);
     if (sent.results.empty()) return std::nullopt;
     return Answer{sent.client, sent.command, sent.sequence, sent.results.list()[0]};
   }
-  std::size_t unanswered() override { return world_.open_submissions(); }
+  std::size_t unanswered() override { return world_.clients().open_submissions(); }
   std::vector<Wait> waits() override {
-    std::vector<Wait> all(world_.submissions());
+    std::vector<Wait> all(world_.clients().submissions());
     for (std::size_t i = 0; i < all.size(); ++i) {
-      const sim::Cluster::Submission& sent = world_.submission(i);
+      const sim::Submission& sent = world_.clients().submission(i);
       all[i] = {{sent.submitted_ms, sent.is_open ? now_ms() : sent.closed_ms}, !sent.is_open};
     }
     return all;
@@ -83,25 +84,25 @@ class SimulatedTestbed : public Testbed {
     if (!is_book(step)) has_recovered_ = std::holds_alternative<Recover>(step.action);
     std::visit([this](const auto& action) { carry_out(action); }, step.action);
   }
-  std::vector<std::uint64_t> fired() override { return world_.fired(); }
+  std::vector<std::uint64_t> fired() override { return world_.faults().fired(); }
   std::vector<std::uint64_t> end_rules() override {
     std::vector<std::uint64_t> counts = fired();
-    world_.end_rules();
+    world_.faults().end_rules();
     return counts;
   }
 
   std::optional<std::string> check_liveness(const std::function<void()>& observe) override {
-    const std::function<void()> trace = world_.on_tick;
-    world_.on_tick = [&] {
+    const std::function<void()> trace = world_.hooks().on_tick;
+    world_.hooks().on_tick = [&] {
       if (trace) trace();
       observe();
     };
     if (!trace_hash_) {
       if (has_recovered_) run_.check_recovery();
-      trace_hash_ = world_.trace_hash();
+      trace_hash_ = world_.network().trace_hash();
     }
     std::optional<std::string> missing = run_.await_answers();
-    world_.on_tick = trace;
+    world_.hooks().on_tick = trace;
     if (!run_.violation()) return missing;
     return run_.violation()->property == "liveness" ? run_.violation()->detail : std::string(kEndedAtViolation);
   }
@@ -128,8 +129,8 @@ class SimulatedTestbed : public Testbed {
     return {"the audit is wrong: " + run_.violation()->detail};
   }
 
-  sim::Outcome outcome() const {
-    sim::Outcome outcome = run_.outcome();
+  sim::RunResult outcome() const {
+    sim::RunResult outcome = run_.outcome();
     outcome.trace_hash = trace_hash_.value_or(outcome.trace_hash);
     return outcome;
   }
@@ -139,8 +140,8 @@ class SimulatedTestbed : public Testbed {
   bool run_until(std::uint64_t ms) {
     if (run_.advance(ms)) return true;
     if (!outlasts_violation_) return false;
-    if (!last_view_) last_view_ = SimulatedTestbed::view().plus(world_.replicas());
-    while (now_ms() < ms && view() <= *last_view_) world_.run_for(std::min(sim::Cluster::kTickMs, ms - now_ms()));
+    if (!last_view_) last_view_ = SimulatedTestbed::view().plus(world_.options().replicas);
+    while (now_ms() < ms && view() <= *last_view_) world_.run_for(std::min(sim::kTickMs, ms - now_ms()));
     return view_ <= *last_view_;
   }
 
@@ -148,7 +149,7 @@ class SimulatedTestbed : public Testbed {
     const audit::AuditedGroup group = sim::audited_group(world_);
     LoggedResults logged;
     for (std::uint32_t host = 0; host < world_.options().hosts(); ++host) {
-      if (const auto store = Store::open_any(world_.disk(host))) logged.add(*store, group);
+      if (const auto store = Store::open_any(world_.host(host).disk())) logged.add(*store, group);
     }
     std::vector<Answer> answers;
     for (const std::size_t submission : bookings_) {
@@ -157,46 +158,46 @@ class SimulatedTestbed : public Testbed {
     return logged.answer_without_log(answers);
   }
 
-  // Under Raft, each process that replica 0 has at the start campaigns, as real processes do.
-  void campaign_if_first(std::uint32_t place) {
+  // If leaders are elected, each process that replica 0 has at the start campaigns, as real processes do.
+  void campaign_if_first(std::uint32_t host) {
     const sim::ClusterOptions& options = world_.options();
-    if (options.engine == sim::Engines::raft && !options.any_first_leader && world_.now_ms() == 0 &&
-        world_.id_at(place) == ReplicaId(0) && world_.is_up(place))
-      world_.campaign(place);
+    if (options.descriptor().needs_a_leader && !options.any_first_leader && world_.now_ms() == 0 &&
+        world_.host(host).id() == ReplicaId(0) && world_.host(host).is_up())
+      world_.faults().campaign(host);
   }
 
   // Only correct replicas show the group's progress. If no replica is correct, the Byzantine ones do.
-  bool is_trusted(std::uint32_t place) const {
+  bool is_trusted(std::uint32_t host) const {
     const std::uint32_t hosts = world_.options().hosts();
-    return place < hosts && (world_.options().byzantine.size() == hosts || !world_.is_byzantine(place));
+    return host < hosts && (world_.options().byzantine.size() == hosts || !world_.options().is_byzantine(host));
   }
 
-  void carry_out(const Crash& step) { world_.apply({now_ms(), sim::FaultKind::crash, step.replica.value}); }
+  void carry_out(const Crash& step) { world_.faults().apply({now_ms(), sim::FaultKind::crash, step.replica.value}); }
   void carry_out(const Restart& step) {
-    if (world_.is_up(step.replica.value)) world_.crash(step.replica.value);
-    if (step.amnesia) world_.restart_with_amnesia(step.replica.value);
-    else world_.revive(step.replica.value);
+    if (world_.host(step.replica.value).is_up()) world_.host(step.replica.value).crash();
+    if (step.amnesia) world_.faults().restart_with_amnesia(step.replica.value);
+    else world_.host(step.replica.value).revive();
   }
   void carry_out(const Partition& step) {
     std::vector<std::uint32_t> sides;
-    for (std::uint32_t place = 0; place < world_.places(); ++place) {
-      const ReplicaId id = world_.id_at(place);
-      sides.push_back(step.side_of(id, place != id.value));
+    for (std::uint32_t host = 0; host < world_.host_count(); ++host) {
+      const ReplicaId id = world_.host(host).id();
+      sides.push_back(step.side_of(id, host != id.value));
     }
-    world_.set_sides(sides);
+    world_.faults().set_sides(sides);
   }
-  void carry_out(const Heal&) { world_.apply({now_ms(), sim::FaultKind::heal}); }
-  void carry_out(const SetStrategy& step) { world_.set_strategy(step.replica.value, step.text()); }
+  void carry_out(const Heal&) { world_.faults().apply({now_ms(), sim::FaultKind::heal}); }
+  void carry_out(const SetStrategy& step) { world_.faults().set_strategy(step.replica.value, step.text()); }
   void carry_out(const Twin& step) {
-    const std::uint32_t place = world_.places();
-    world_.start_twin(step.replica.value);
-    if (place < world_.places()) campaign_if_first(place);
+    const std::uint32_t host = world_.host_count();
+    world_.faults().start_twin(step.replica.value);
+    if (host < world_.host_count()) campaign_if_first(host);
   }
-  void carry_out(const Book& step) { world_.submit_text(step.client.value, step.text); }
+  void carry_out(const Book& step) { world_.clients().submit_text(step.client.value, step.text); }
   void carry_out(const Recover&) { run_.end_faults(); }
   void carry_out(sim::FaultEvent fault) {
     fault.at_ms = now_ms();
-    world_.apply(fault);
+    world_.faults().apply(fault);
   }
 
   const bool is_judged_at_end_, outlasts_violation_;
@@ -218,9 +219,7 @@ class PreviewTestbed final : public SimulatedTestbed {
       : SimulatedTestbed(scenario, world_options(scenario), prepare), limit_ms_(limit_ms) {}
 
   bool advance(std::uint64_t until_ms) override { return now_ms() < limit_ms_ && SimulatedTestbed::advance(until_ms); }
-  ViewNumber view() override {
-    return now_ms() % sim::Cluster::kTickMs == 0 ? seen_ = SimulatedTestbed::view() : seen_;
-  }
+  ViewNumber view() override { return now_ms() % sim::kTickMs == 0 ? seen_ = SimulatedTestbed::view() : seen_; }
   std::optional<std::string> check_liveness(const std::function<void()>&) override {
     for (const std::uint64_t end = now_ms() + limit_ms_; unanswered() > 0; SimulatedTestbed::advance(end)) {
       if (now_ms() >= end || violation({})) return "the preview has ended";
@@ -236,11 +235,11 @@ class PreviewTestbed final : public SimulatedTestbed {
 
 }  // namespace
 
-bool has_too_many_liars(const sim::ClusterOptions& options) {
-  std::uint32_t liars = 0;
+bool exceeds_fault_bound(const sim::ClusterOptions& options) {
+  std::uint32_t byzantine = 0;
   for (std::uint32_t id = 0; id < options.replicas; ++id)
-    liars += options.byzantine.contains(id) || options.twins.contains(id);
-  return liars > (options.engine == sim::Engines::raft ? 0 : Quorums::byzantine(options.replicas).f);
+    byzantine += options.byzantine.contains(id) || options.twins.contains(id);
+  return byzantine > options.max_byzantine();
 }
 
 Simulation simulate(const Scenario& scenario, const std::function<void(sim::Cluster&)>& prepare,

@@ -8,7 +8,7 @@ namespace breakwater::scenario {
 
 struct Simulation {
   Verdict verdict;
-  sim::Outcome outcome;  // its trace hash covers everything before the last command, which tests liveness
+  sim::RunResult outcome;  // its trace hash covers everything before the last command, which tests liveness
 };
 
 // One scenario gives the same run on every machine. `prepare` is called before time begins, so that it can attach a
@@ -29,7 +29,7 @@ Simulation simulate(const Scenario& scenario, const std::function<void(sim::Clus
 Verdict preview(const Scenario& scenario, std::uint64_t ms);
 
 // More than f, or any under Raft. Spare hosts do not count: the simulator lets them join only within the budget.
-bool has_too_many_liars(const sim::ClusterOptions& options);
+bool exceeds_fault_bound(const sim::ClusterOptions& options);
 
 // The scenario that simulate() runs exactly as sim::run() runs the plan. It expects what sim::run() checks.
 Scenario scenario_of(const sim::Plan& plan);

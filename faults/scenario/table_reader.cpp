@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "core/text/spelling.hpp"
+#include "sdk/engines.hpp"
 
 namespace breakwater::scenario {
 
@@ -87,7 +88,7 @@ FileValue TableReader::require(const std::string& key, std::string_view example)
   if (const auto value = find(key)) return *value;
   for (const auto& [given, node] : table_) {
     if (!has_word(keys_, given.str()) && nearest(std::string(given.str()), {key}))
-      throw FileMistake(given.source(), fmt::format("{} has no key '{}'; did you mean '{}'?", name_, given.str(), key));
+      throw FileError(given.source(), fmt::format("{} has no key '{}'; did you mean '{}'?", name_, given.str(), key));
   }
   fail(fmt::format("{0} needs '{1}'; add a line such as {1} = {2}", name_, key, example));
 }
@@ -97,9 +98,11 @@ void TableReader::finish() const {
     if (has_word(keys_, key.str())) continue;
     const std::string word(key.str());
     std::string fix = nearest(word, keys_) ? suggestion(word, keys_) : "remove it, or " + suggestion(word, keys_);
-    if (word.ends_with("term") || word.ends_with("index"))
-      fix = "write 'view' for Raft's term, and 'slot' for its index";
-    throw FileMistake(key.source(), fmt::format("{} has no key '{}'; {}", name_, word, fix));
+    for (const EngineDescriptor* engine : engines()) {
+      if (engine->view_word != "view" && (word.ends_with(engine->view_word) || word.ends_with("index")))
+        fix = fmt::format("write 'view' for {}'s {}, and 'slot' for its index", engine->title, engine->view_word);
+    }
+    throw FileError(key.source(), fmt::format("{} has no key '{}'; {}", name_, word, fix));
   }
 }
 

@@ -19,18 +19,18 @@ inline constexpr std::uint64_t kMaxTomlInteger = std::numeric_limits<std::int64_
 inline constexpr std::uint64_t kMaxScenarioMs = 3'600'000;
 
 // Its text is "problem; fix".
-struct FileMistake : std::runtime_error {
-  FileMistake(const toml::source_region& where, const std::string& text)
+struct FileError : std::runtime_error {
+  FileError(const toml::source_region& where, const std::string& text)
       : std::runtime_error(text), line(std::max<std::size_t>(1, where.begin.line)) {}
   std::size_t line;
 };
 
-// One value of the file, which must outlive it. Every function throws FileMistake if the value does not fit.
+// One value of the file, which must outlive it. Every function throws FileError if the value does not fit.
 struct FileValue {
   std::string key;
   const toml::node* node;
 
-  [[noreturn]] void fail(const std::string& text) const { throw FileMistake(node->source(), text); }
+  [[noreturn]] void fail(const std::string& text) const { throw FileError(node->source(), text); }
   // TOML has no integers above kMaxTomlInteger. If `high` is above it, the digits may be in quotes.
   std::uint64_t number(std::uint64_t low, std::uint64_t high) const;
   std::int64_t signed_number(std::int64_t limit) const;  // from -limit to limit
@@ -56,7 +56,7 @@ class TableReader {
   void rename(std::string name) { name_ = std::move(name); }
   // Throws if the table has a key that nobody has asked for.
   void finish() const;
-  [[noreturn]] void fail(const std::string& text) const { throw FileMistake(table_.source(), text); }
+  [[noreturn]] void fail(const std::string& text) const { throw FileError(table_.source(), text); }
 
  private:
   const toml::table& table_;

@@ -5,8 +5,6 @@
 #include <algorithm>
 
 #include "faults/sim/oracles/audit_oracle.hpp"
-#include "faults/pbft/oracles.hpp"
-#include "faults/raft/oracles.hpp"
 #include "faults/sim/oracles/reconfig_oracles.hpp"
 #include "faults/sim/plan/plan_changes.hpp"
 
@@ -16,7 +14,7 @@ namespace {
 
 constexpr std::uint64_t kTransferMs = 5000;  // time to catch up, in addition to the view changes
 constexpr std::uint64_t kAuditedEvery = 4;   // one world in this many is audited
-constexpr std::uint64_t kElections = 10;     // how many elections a healed Raft group may need
+constexpr std::uint64_t kElections = 10;     // how many elections a healed group may need
 constexpr std::uint32_t kLastAttempts = 4;
 
 }  // namespace
@@ -30,19 +28,19 @@ Run::Run(const ClusterOptions& options, bool is_beyond_budget, const std::functi
     apply_reconfiguration_schedule(world_, reconfiguration_schedule(*options.reconfiguration_schedule));
 }
 
-Outcome Run::outcome() const {
-  Outcome out;
+RunResult Run::outcome() const {
+  RunResult out;
   out.violation = found_;
-  out.faults = world_.faults();
+  out.faults = world_.faults().counts();
   if (const std::size_t slots = oracles_->decided_twice().size(); slots > 0) out.faults["slot-decided-twice"] = slots;
-  if (const std::size_t reconfigurations = world_.history().reconfigurations().size(); reconfigurations > 0)
+  if (const std::size_t reconfigurations = world_.group().history().reconfigurations().size(); reconfigurations > 0)
     out.faults["reconfig"] = reconfigurations;
-  out.commands = world_.submissions();
+  out.commands = world_.clients().submissions();
   out.slots = oracles_->slots();
   out.simulated_ms = world_.now_ms();
   out.hand_overs = oracles_->hand_overs();
   out.other_view_changes = oracles_->other_view_changes();
-  out.trace_hash = world_.trace_hash();
+  out.trace_hash = world_.network().trace_hash();
   return out;
 }
 
@@ -50,24 +48,22 @@ audit::Report Run::audit() { return AuditOracle(world_, is_beyond_budget_, oracl
 
 std::unique_ptr<Oracles> Run::make_oracles() {
   if (world_.options().may_change) return std::make_unique<ReconfigOracles>(world_);
-  if (world_.options().engine == Engines::raft) return std::make_unique<RaftOracles>();
-  return std::make_unique<PbftOracles>(world_.options().replicas, world_.config(0).cluster, world_.crypto(),
-                                       [this](ReplicaId id) { return world_.is_byzantine(id.value); });
+  return make_engine_oracles(world_, world_.group().history().latest());
 }
 
 // How long the healed world may take to answer every request.
 std::uint64_t Run::liveness_timeout_ms() const {
   const ClusterOptions& o = world_.options();
-  const std::uint32_t f = o.may_change ? Quorums::byzantine(o.hosts()).f : world_.quorums().f;
-  const bool is_raft = o.engine == Engines::raft && !o.may_change;
+  const std::uint32_t f = o.may_change ? Quorums::byzantine(o.hosts()).f : world_.group().quorums().f;
+  const bool elects = o.descriptor().needs_a_leader && !o.may_change;
   const std::uint64_t ticks =
-      is_raft ? kElections * 2 * o.election_timeout_ticks : (f + 2) * o.view_change_timeout_cap_ticks;
-  return ticks * Cluster::kTickMs + kTransferMs;
+      elects ? kElections * 2 * o.election_timeout_ticks : (f + 2) * o.view_change_timeout_cap_ticks;
+  return ticks * kTickMs + kTransferMs;
 }
 
 bool Run::advance(std::uint64_t until_ms) {
   while (world_.now_ms() < until_ms && !found_) {
-    world_.run_for(std::min(Cluster::kTickMs, until_ms - world_.now_ms()));
+    world_.run_for(std::min(kTickMs, until_ms - world_.now_ms()));
     if (!is_beyond_budget_) found_ = oracles_->violation();
   }
   return !found_;
@@ -75,7 +71,7 @@ bool Run::advance(std::uint64_t until_ms) {
 
 void Run::end_faults() {
   check_stores();
-  if (!found_) world_.end_faults();
+  if (!found_) world_.faults().end();
 }
 
 void Run::check_recovery() {
@@ -88,34 +84,34 @@ void Run::check_recovery() {
     if (!found_ && o.may_change && !o.reconfiguration_schedule) change_once_more();
     check_stores();
   }
-  if (!found_ && o.lies_end) check_former_liars();
-  // An audit takes a tenth of a world's run time. Worlds in which liars can do harm are always audited, except under
-  // Raft, where their stores prove nothing.
-  const bool is_audited = is_beyond_budget_ ? o.engine == Engines::pbft : o.seed % kAuditedEvery == 0;
+  if (!found_ && o.lies_end) check_former_byzantine();
+  // An audit takes a tenth of a world's run time. Worlds in which liars can do harm are always audited, unless the
+  // engine signs nothing, so that their stores prove nothing.
+  const bool is_audited = is_beyond_budget_ ? o.descriptor().signs : o.seed % kAuditedEvery == 0;
   if (!found_ && is_audited) found_ = AuditOracle(world_, is_beyond_budget_, oracles_->decided_twice()).run();
 }
 
 // While f replicas are down, the group needs every other one, for more slots than its log window has.
-void Run::check_former_liars() {
+void Run::check_former_byzantine() {
   const ClusterOptions& o = world_.options();
   std::optional<std::string> missing = await_answers();
-  const std::uint64_t first = world_.is_up(0) && o.seed % 3 != 0 ? world_.status(0).view.value : o.seed;
-  for (std::uint32_t i = 0; i < world_.quorums().f && !missing; ++i)
-    world_.crash(static_cast<std::uint32_t>((first + i) % o.replicas));
+  const std::uint64_t first = world_.host(0).is_up() && o.seed % 3 != 0 ? world_.host(0).status().view.value : o.seed;
+  for (std::uint32_t i = 0; i < world_.group().quorums().f && !missing; ++i)
+    world_.host(static_cast<std::uint32_t>((first + i) % o.replicas)).crash();
   for (std::uint64_t slot = 0; slot <= o.log_window && !missing; ++slot) {
-    if (o.own_service.make != nullptr) world_.submit_text(1, o.own_service.sample_command(slot));
-    else world_.submit(1, booking::Cancel{"none"});
+    if (o.own_service.make != nullptr) world_.clients().submit_text(1, o.own_service.sample_command(slot));
+    else world_.clients().submit(1, booking::Cancel{"none"});
     missing = await_answers();
   }
   if (missing && !found_ && !audit().violated()) found_ = Violation{"liveness", "the lies have ended, but " + *missing};
-  world_.end_faults();
+  world_.faults().end();
 }
 
 // No change may leave the group in a dead end.
 void Run::change_once_more() {
   Change change;
   change.attempts = kLastAttempts;
-  const Operator& active_operator = world_.change(change);
+  const Operator& active_operator = world_.group_changes().start(change);
   check_liveness();
   if (found_ || active_operator.has_succeeded()) return;
   found_ = Violation{"liveness", fmt::format("the healed group cannot be changed: {}\n{}", active_operator.last_error(),
@@ -124,23 +120,23 @@ void Run::change_once_more() {
 
 std::optional<std::string> Run::await_answers() {
   const std::uint64_t end = world_.now_ms() + liveness_timeout_ms();
-  while (!world_.all_answered() && world_.now_ms() < end && advance(world_.now_ms() + Cluster::kTickMs)) {
+  while (!world_.all_answered() && world_.now_ms() < end && advance(world_.now_ms() + kTickMs)) {
   }
   if (world_.all_answered()) return std::nullopt;
-  return fmt::format("not every request is answered\n{}{}", world_.unanswered(), describe_replicas());
+  return fmt::format("not every request is answered\n{}{}", world_.clients().unanswered(), describe_replicas());
 }
 
 void Run::check_liveness() {
   const std::uint64_t limit_ms = liveness_timeout_ms();
   const std::uint64_t operator_deadline = world_.now_ms() + kLastAttempts * limit_ms;
-  while (!world_.are_operators_done() && world_.now_ms() < operator_deadline &&
-         advance(world_.now_ms() + Cluster::kTickMs)) {
+  while (!world_.group_changes().are_done() && world_.now_ms() < operator_deadline &&
+         advance(world_.now_ms() + kTickMs)) {
   }
-  if (!found_ && !world_.are_operators_done())
+  if (!found_ && !world_.group_changes().are_done())
     found_ = Violation{"liveness", "an operator still waits\n" + describe_replicas()};
   const std::uint64_t end = world_.now_ms() + limit_ms;
   if (const auto missing = await_answers(); missing && !found_) found_ = Violation{"liveness", *missing};
-  while (!converged() && world_.now_ms() < end + limit_ms && advance(world_.now_ms() + 10 * Cluster::kTickMs)) {
+  while (!converged() && world_.now_ms() < end + limit_ms && advance(world_.now_ms() + 10 * kTickMs)) {
   }
   if (!found_ && !converged())
     found_ = Violation{"liveness", "the correct replicas do not reach the same state\n" + describe_replicas()};
@@ -154,9 +150,9 @@ void Run::check_stores() {
 
 bool Run::converged() {
   std::set<std::pair<SequenceNumber, Digest>> states;
-  for (const auto& [id, member] : world_.history().latest().configuration.replicas) {
-    if (!world_.is_up(id.value) || world_.is_faulty(member)) continue;
-    states.emplace(world_.replica(id.value).executed(), world_.replica(id.value).state_digest());
+  for (const auto& [id, member] : world_.group().history().latest().configuration.replicas) {
+    if (!world_.host(id.value).is_up() || world_.host(member.id.value).is_faulty(member)) continue;
+    states.emplace(world_.host(id.value).replica().executed(), world_.host(id.value).replica().state_digest());
   }
   return states.size() <= 1 && (!world_.options().may_change || is_change_over());
 }
@@ -164,47 +160,48 @@ bool Run::converged() {
 // An ordered change has begun, and those who left are released.
 bool Run::is_change_over() {
   for (std::uint32_t id = 0; id < world_.options().hosts(); ++id) {
-    if (!world_.is_up(id) || world_.is_byzantine(id)) continue;
-    const MemberRole member_role = world_.reconfigurator(id).member_role();
-    if (member_role == MemberRole::votes && world_.replica(id).group().end()) return false;
+    if (!world_.host(id).is_up() || world_.options().is_byzantine(id)) continue;
+    const MemberRole member_role = world_.host(id).reconfigurator().member_role();
+    if (member_role == MemberRole::votes && world_.host(id).replica().group().end()) return false;
     if (member_role == MemberRole::leaves) return false;
   }
-  return world_.has_begun();
+  return world_.group_changes().has_begun();
 }
 
 std::string Run::describe_replicas() {
   std::string out;
   for (std::uint32_t id = 0; id < world_.options().hosts(); ++id) {
     out += fmt::format("  {}: ", id);
-    if (!world_.is_up(id)) {
+    if (!world_.host(id).is_up()) {
       out += "down\n";
       continue;
     }
-    const EngineStatus s = world_.status(id);
+    const EngineStatus s = world_.host(id).status();
     if (world_.options().may_change) {
-      const Reconfigurator& at = world_.reconfigurator(id);
+      const Reconfigurator& at = world_.host(id).reconfigurator();
       const Configuration& latest = at.chain().latest().configuration;
       out += fmt::format("in configuration {} of {} ({}, {} members), ", at.chain_entry().configuration.number,
                          latest.number, latest.engine, latest.replicas.size());
     }
     out += fmt::format("{}, view {}, decided {}, executed {}, stable {}{}{}\n", name_of(s.role), s.view.value,
                        s.chosen.value, s.executed.value, s.stable_checkpoint.value,
-                       world_.is_byzantine(id) ? ", a liar" : "",
+                       world_.options().is_byzantine(id) ? ", a liar" : "",
                        s.waiting_for.empty() ? "" : "; waits for " + s.waiting_for);
   }
   return out;
 }
 
-Outcome run(const Plan& plan, const std::function<void(Cluster&)>& prepare) {
+RunResult run(const Plan& plan, const std::function<void(Cluster&)>& prepare) {
   Run running(plan.options, plan.is_beyond_budget, prepare);
   Cluster& world = running.world();
   for (const auto& [at_ms, event] : timeline(plan)) {
     if (!running.advance(at_ms)) break;
     const auto* const command = std::get_if<PlannedCommand>(&event);
-    if (const auto* lie = std::get_if<PlannedStrategy>(&event)) world.set_strategy(lie->replica, lie->strategy);
-    else if (command == nullptr) world.apply(std::get<FaultEvent>(event));
-    else if (command->text.empty()) world.submit(command->client, command->command);
-    else world.submit_text(command->client, command->text);
+    if (const auto* lie = std::get_if<PlannedStrategy>(&event))
+      world.faults().set_strategy(lie->replica, lie->strategy);
+    else if (command == nullptr) world.faults().apply(std::get<FaultEvent>(event));
+    else if (command->text.empty()) world.clients().submit(command->client, command->command);
+    else world.clients().submit_text(command->client, command->text);
   }
   running.advance(plan.faults_end_ms);
   running.end_faults();

@@ -8,7 +8,7 @@
 
 namespace breakwater::sim {
 
-struct Outcome {
+struct RunResult {
   std::optional<Violation> violation;
   FaultCounts faults;
   std::uint64_t commands = 0;  // submitted
@@ -39,14 +39,14 @@ class Run {
   // Beyond the budget, what the oracles see does not count as a violation of the run.
   const Oracles& oracles() const { return *oracles_; }
   audit::Report audit();
-  Outcome outcome() const;
+  RunResult outcome() const;
 
  private:
   std::unique_ptr<Oracles> make_oracles();
   std::uint64_t liveness_timeout_ms() const;
   void change_once_more();
   void check_liveness();
-  void check_former_liars();
+  void check_former_byzantine();
   bool converged();
   bool is_change_over();
   std::string describe_replicas();
@@ -58,6 +58,6 @@ class Run {
   std::optional<Violation> found_;
 };
 
-Outcome run(const Plan& plan, const std::function<void(Cluster&)>& prepare = nullptr);
+RunResult run(const Plan& plan, const std::function<void(Cluster&)>& prepare = nullptr);
 
 }  // namespace breakwater::sim

@@ -16,7 +16,7 @@ constexpr std::uint64_t kChunk = 16;  // seeds given to a process at a time
 
 constexpr std::size_t kMaxReportBytes = std::size_t{1} << 30;
 
-Bytes report_of(const Outcome& outcome) {
+Bytes report_of(const RunResult& outcome) {
   Writer out;
   out.u64(outcome.commands).u64(outcome.slots).u64(outcome.simulated_ms).u64(outcome.trace_hash);
   out.u64(outcome.faults.size());

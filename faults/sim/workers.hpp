@@ -22,7 +22,7 @@ struct Totals {
   std::uint64_t trace_hash = 0;  // covers all seeds; does not depend on the number of processes
 };
 
-using RunSeed = std::function<Outcome(std::uint64_t seed)>;
+using RunSeed = std::function<RunResult(std::uint64_t seed)>;
 
 // Runs the seeds first..last in `jobs` processes. If a process dies, its seed gets the violation "crash" and another
 // process continues. With `stop_at_first`, nothing starts after a violation. Calls `progress` often.

@@ -12,16 +12,16 @@
 
 namespace breakwater {
 
-// What distinguishes one program from another: its service, and the versions of the rules that it runs. It is a plain
+// What distinguishes one program from another: its service, and the protocol versions that it runs. It is a plain
 // value. Several threads may call its two functions at once.
 struct Program {
   // A name with static storage that satisfies is_service_name(). A cluster records it, and other programs refuse that
   // cluster.
   std::string_view service;
-  // The newest version of the rules that the service knows; at least kOldestRules. A change that affects a result needs
-  // a new version, and applies only if CommandContext::rules_version allows it. An operator can then replace the
-  // programs one by one, and switch the group to the new rules afterwards.
-  std::uint32_t latest_rules;
+  // The newest protocol version that the service knows; at least kOldestProtocolVersion. A change that affects a result
+  // needs a new version, and applies only if CommandContext::protocol_version allows it. An operator can then replace
+  // the programs one by one, and switch the group to the new version afterwards.
+  std::uint32_t latest_protocol;
   // Returns the service in its empty state; never null.
   std::unique_ptr<StateMachine> (*make_service)();
   // Returns a command for the simulator, which must depend on `random` alone. Every service except the booking service
@@ -40,8 +40,8 @@ template <class Service>
 Program program_of() {
   static_assert(is_service_name(Service::kName), "kName must have 1 to 64 lowercase letters, digits or hyphens");
   static_assert(Service::kName != kBookingService, "kName must differ from the name of the booking service");
-  return {Service::kName, kLatestRules, []() -> std::unique_ptr<StateMachine> { return std::make_unique<Service>(); },
-          Service::sample_command};
+  return {Service::kName, kLatestProtocolVersion,
+          []() -> std::unique_ptr<StateMachine> { return std::make_unique<Service>(); }, Service::sample_command};
 }
 
 // Runs the command that `argv` names, such as `start` or `audit`, and returns the exit code for main(): 0 done,

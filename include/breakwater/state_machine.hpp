@@ -88,8 +88,8 @@ struct CommandContext {
   std::uint64_t extra_work_left = kMaxExtraWork;
   // The settings of the configuration that decided this slot.
   ServiceSettings settings = {};
-  // That configuration's version of the rules. Under an older version, a newer program must act as older ones did.
-  std::uint32_t rules_version = kLatestRules;
+  // That configuration's protocol version. Under an older version, a newer program must act as older ones did.
+  std::uint32_t protocol_version = kLatestProtocolVersion;
 };
 
 // The outcome of one command.

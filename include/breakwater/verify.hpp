@@ -56,7 +56,7 @@ struct VerifiedEvidence {
 // environment. Any thread.
 std::expected<VerifiedReceipt, Error> verify_receipt(ByteView receipt, const std::filesystem::path& cluster_file);
 
-// Checks the content of an evidence file, as `audit` writes it. The rules and errors are those of verify_receipt(). An
+// Checks the content of an evidence file, as `audit` writes it. The checks and errors are those of verify_receipt(). An
 // error convicts nobody, and does not show that anybody is correct.
 std::expected<VerifiedEvidence, Error> verify_evidence(ByteView evidence, const std::filesystem::path& cluster_file);
 

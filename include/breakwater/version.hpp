@@ -5,11 +5,11 @@
 
 namespace breakwater {
 
-// The oldest and the latest version of the rules that this build runs. The rules decide the results of commands. Each
+// The oldest and the latest protocol version that this build runs. It decides the results of commands. Each
 // configuration of a cluster names one version, and a program refuses a version that it does not run.
-inline constexpr std::uint32_t kOldestRules = 5, kLatestRules = 6;
-// The rules that came with release 2.0. A group that release 1.0.0 made has older ones until an operator switches it.
-inline constexpr std::uint32_t kRulesOfRelease2 = 6;
+inline constexpr std::uint32_t kOldestProtocolVersion = 5, kLatestProtocolVersion = 6;
+// The version of release 2.0. A group that release 1.0.0 made has an older one until an operator switches it.
+inline constexpr std::uint32_t kProtocolOfRelease2 = 6;
 
 // Returns the release as "MAJOR.MINOR.PATCH". The text is static. Never fails; any thread.
 const char* version();

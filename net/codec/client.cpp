@@ -20,7 +20,7 @@ constexpr std::uint32_t kMaxTables = 8;
 
 template <class T>
 Bytes seal(FlatBufferBuilder& builder, Kind kind, flatbuffers::Offset<T> message) {
-  const auto envelope = wire::client::CreateEnvelope(builder, wire::kProtocol, kind, message.Union());
+  const auto envelope = wire::client::CreateEnvelope(builder, wire::kWireVersion, kind, message.Union());
   wire::client::FinishEnvelopeBuffer(builder, envelope);
   return wire::take_frame(builder);
 }

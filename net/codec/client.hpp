@@ -4,10 +4,8 @@
 #include <expected>
 #include <functional>
 #include <map>
-#include <set>
 #include <string>
 #include <variant>
-#include <vector>
 
 #include "core/quorum.hpp"
 #include "core/reject_reason.hpp"

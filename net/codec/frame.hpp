@@ -21,7 +21,8 @@ struct SignedStatement;
 struct Request;
 
 // Increase this whenever a schema changes. A frame with a different number is refused as `unexpected_message`.
-inline constexpr std::uint16_t kProtocol = 16;
+// It belongs to the program, unlike the protocol version (<breakwater/version.hpp>), which a configuration names.
+inline constexpr std::uint16_t kWireVersion = 16;
 
 // The largest frames that a decoder accepts, even if the transport allows more.
 inline constexpr std::size_t kMaxReplicaFrameBytes = 16 * 1024 * 1024;
@@ -56,7 +57,7 @@ std::expected<const Envelope*, RejectReason> open_envelope(const AlignedFrame& f
   flatbuffers::Verifier verifier(frame.bytes().data(), frame.bytes().size(), options);
   if (!verifier.VerifyBuffer<Envelope>(identifier)) return std::unexpected(RejectReason::malformed);
   const auto* envelope = flatbuffers::GetRoot<Envelope>(frame.bytes().data());
-  if (envelope->protocol() != kProtocol) return std::unexpected(RejectReason::unexpected_message);
+  if (envelope->protocol() != kWireVersion) return std::unexpected(RejectReason::unexpected_message);
   return envelope;
 }
 

@@ -13,7 +13,7 @@ constexpr std::size_t kMaxBytes = 144;
 template <class T>
 Bytes seal(flatbuffers::FlatBufferBuilder& builder, wire::hint::Message kind, flatbuffers::Offset<T> message) {
   wire::hint::FinishEnvelopeBuffer(builder,
-                                   wire::hint::CreateEnvelope(builder, wire::kProtocol, kind, message.Union()));
+                                   wire::hint::CreateEnvelope(builder, wire::kWireVersion, kind, message.Union()));
   return wire::take_frame(builder);
 }
 

@@ -41,8 +41,8 @@ struct StatusReport {
   Digest state_digest;                          // of the state after `executed`
   std::map<std::string, std::string> settings;  // see app/node/monitoring/shared_settings.hpp
 
-  std::set<ReplicaId> suspects, under_other_rules;
-  std::set<ReplicaId> unheard;                        // for some seconds
+  std::set<ReplicaId> suspects, with_other_settings;
+  std::set<ReplicaId> silent_peers;                   // for some seconds
   std::map<ReplicaId, std::uint64_t> round_trips_us;  // of exactly the links that are open
   std::uint64_t quorum_round_trip_us = 0;
   // The first slot after which a peer's state differed. For the replica itself, the slot at which it was quarantined.

@@ -1,7 +1,6 @@
 // State transfer frames. The verifier runs before any field is read, and sizes are checked before anything is copied.
 #include "net/codec/transfer.hpp"
 
-#include "core/assert.hpp"
 #include "net/codec/frame.hpp"
 #include "schema/transfer_generated.h"
 
@@ -14,14 +13,13 @@ using flatbuffers::FlatBufferBuilder;
 using wire::put_bytes;
 using Kind = wire::transfer::Message;
 
-constexpr std::size_t kMaxLeavesPerAnswer = kMaxStateLeaves;
-constexpr std::uint32_t kMaxTables = 8 + kMaxStateWants + kMaxLeavesPerAnswer;
+constexpr std::uint32_t kMaxTables = 8 + kMaxStateWants + kMaxStateLeaves;
 
 Decoded refused(RejectReason reason) { return std::unexpected(reason); }
 
 template <class T>
 Bytes seal(FlatBufferBuilder& builder, Kind kind, flatbuffers::Offset<T> message) {
-  const auto envelope = wire::transfer::CreateEnvelope(builder, wire::kProtocol, kind, message.Union());
+  const auto envelope = wire::transfer::CreateEnvelope(builder, wire::kWireVersion, kind, message.Union());
   wire::transfer::FinishEnvelopeBuffer(builder, envelope);
   return wire::take_frame(builder);
 }
@@ -30,8 +28,8 @@ Bytes write(const StateRequest& m) {
   FlatBufferBuilder builder(wire::kTableOverheadBytes + m.wants.size() * wire::kElementOverheadBytes);
   std::vector<flatbuffers::Offset<wire::transfer::Want>> wants;
   for (const StateRequest::Want& want : m.wants) {
-    const auto places = builder.CreateVector(want.places);
-    wants.push_back(wire::transfer::CreateWant(builder, want.index, places));
+    const auto positions = builder.CreateVector(want.positions);
+    wants.push_back(wire::transfer::CreateWant(builder, want.index, positions));
   }
   const auto wants_at = builder.CreateVector(wants);
   return seal(builder, Kind::StateRequest,
@@ -47,7 +45,7 @@ flatbuffers::Offset<wire::transfer::Given> write(FlatBufferBuilder& builder, con
   for (const StateAnswer::Leaf& leaf : given.leaves) {
     const auto key = put_bytes(builder, leaf.key);
     const auto value = put_bytes(builder, leaf.value);
-    leaves.push_back(wire::transfer::CreateLeaf(builder, leaf.place, key, value));
+    leaves.push_back(wire::transfer::CreateLeaf(builder, leaf.position, key, value));
   }
   const auto digests_at = builder.CreateVectorOfStructs(digests);
   const auto leaves_at = builder.CreateVector(leaves);
@@ -85,13 +83,14 @@ Decoded read(const wire::transfer::StateRequest& in) {
   if (!part) return refused(RejectReason::malformed);
   if (count > kMaxStateWants) return refused(RejectReason::oversized);
   std::vector<StateRequest::Want> wants;
-  std::size_t places = 0;
+  std::size_t positions = 0;
   for (std::size_t i = 0; i < count; ++i) {
     const auto* want = in.wants()->Get(static_cast<flatbuffers::uoffset_t>(i));
-    places += wire::size_of(want->places());
-    if (places > kMaxStateLeaves) return refused(RejectReason::oversized);
+    positions += wire::size_of(want->positions());
+    if (positions > kMaxStateLeaves) return refused(RejectReason::oversized);
     wants.push_back({want->index(), {}});
-    if (want->places() != nullptr) wants.back().places.assign(want->places()->begin(), want->places()->end());
+    if (want->positions() != nullptr)
+      wants.back().positions.assign(want->positions()->begin(), want->positions()->end());
   }
   auto request = std::make_shared<StateRequest>(ReplicaId(in.from()), in.id(), SequenceNumber(in.checkpoint()), *part,
                                                 std::move(wants));
@@ -112,7 +111,7 @@ Decoded read(const wire::transfer::StateAnswer& in, std::size_t frame_bytes) {
     StateAnswer::Given& out = answer->given.emplace_back(StateAnswer::Given{given->index(), {}, {}});
     bytes += wire::size_of(given->digests()) * Digest::kSize;
     leaves += wire::size_of(given->leaves());
-    if (bytes > frame_bytes || leaves > kMaxLeavesPerAnswer) return refused(RejectReason::oversized);
+    if (bytes > frame_bytes || leaves > kMaxStateLeaves) return refused(RejectReason::oversized);
     out.digests.reserve(wire::size_of(given->digests()));
     for (std::size_t d = 0; d < wire::size_of(given->digests()); ++d) {
       out.digests.push_back(wire::from_wire(wire::element(*given->digests(), d)));
@@ -123,7 +122,7 @@ Decoded read(const wire::transfer::StateAnswer& in, std::size_t frame_bytes) {
       const ByteView value = wire::view_of(leaf->value());
       bytes += key.size() + value.size();
       if (bytes > frame_bytes) return refused(RejectReason::malformed);  // many references to one large leaf
-      out.leaves.push_back({leaf->place(), Bytes(key.begin(), key.end()), Bytes(value.begin(), value.end())});
+      out.leaves.push_back({leaf->position(), Bytes(key.begin(), key.end()), Bytes(value.begin(), value.end())});
     }
   }
   return answer;

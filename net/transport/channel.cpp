@@ -147,10 +147,10 @@ TlsIdentity::TlsIdentity(const TransportSecretKey& secret) : signer_(SigningKey:
       X509_set_pubkey(made, key_.get()) == 1 && X509_sign(made, key_.get(), nullptr) > 0);
 }
 
-void append_frame(Bytes& frames, ByteView frame, std::uint32_t rules) {
+void append_frame(Bytes& frames, ByteView frame, std::uint32_t settings_checksum) {
   BW_ASSERT(!frame.empty() && frame.size() <= UINT32_MAX);
   const auto header = std::bit_cast<std::array<std::uint8_t, kFrameHeaderBytes>>(
-      swapped_on_big_endian(std::uint64_t{rules} << 32 | frame.size()));
+      swapped_on_big_endian(std::uint64_t{settings_checksum} << 32 | frame.size()));
   const std::size_t end = frames.size() + header.size() + aligned_size(frame.size());
   if (end > frames.capacity()) frames.reserve(std::max(end, 2 * frames.size()));
   frames.insert(frames.end(), header.begin(), header.end());
@@ -174,7 +174,7 @@ Channel::Channel(Role role, const TlsIdentity& own, Accepts accepts, std::size_t
     SSL_set_accept_state(ssl_.get());
   } else {
     SSL_set_connect_state(ssl_.get());
-    shake_hands();
+    advance_handshake();
   }
 }
 
@@ -187,7 +187,7 @@ std::size_t Channel::arrived(ByteView bytes) {
   constexpr std::size_t kHandshakeMessageCost = 32 * kReadCost;
   const int messages = handshake_messages_;
   arriving_ = bytes;
-  if (state_ == State::handshake) shake_hands();
+  if (state_ == State::handshake) advance_handshake();
   if (state_ == State::awaits_welcome || is_open()) decrypt();
   if (state_ == State::awaits_welcome && unread().size() >= kWelcome.size()) {
     state_ = as_text(unread()).starts_with(kWelcome) ? State::open : State::broken;
@@ -199,7 +199,7 @@ std::size_t Channel::arrived(ByteView bytes) {
          static_cast<std::size_t>(handshake_messages_ - messages) * kHandshakeMessageCost;
 }
 
-void Channel::shake_hands() {
+void Channel::advance_handshake() {
   if (SSL_do_handshake(ssl_.get()) != 1 || is_broken()) {
     if (!has_starved(ssl_.get())) fail();
     return;
@@ -240,7 +240,7 @@ std::optional<Channel::Frame> Channel::next_frame() {
   if (!is_open()) return std::nullopt;
   Reader in(unread());
   const std::size_t size = in.u32();
-  const std::uint32_t rules = in.u32();
+  const std::uint32_t settings_checksum = in.u32();
   if (in.failed()) {
     if (input_ != nullptr) reserve_input(kFrameHeaderBytes);
     return std::nullopt;
@@ -252,7 +252,7 @@ std::optional<Channel::Frame> Channel::next_frame() {
     return std::nullopt;
   }
   begin_ += std::exchange(awaited_, 0);
-  if (size != 0) return Frame{in.raw(size), rules};
+  if (size != 0) return Frame{in.raw(size), settings_checksum};
   claimed_ = in.fixed<TransportPublicKey>();
   proof_ = in.fixed<Signature>();
   if (claimed_ == proven_) return fail();

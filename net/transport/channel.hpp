@@ -31,15 +31,15 @@ class TlsIdentity {
 };
 
 // Appends a frame as Channel::write() takes it. The caller guarantees that the frame is not empty.
-void append_frame(Bytes& frames, ByteView frame, std::uint32_t rules = 0);
+void append_frame(Bytes& frames, ByteView frame, std::uint32_t settings_checksum = 0);
 
 // TLS 1.3 with a certificate on both sides (docs/adr/0010-tls-outside-libzmq.md). Inside it, the server first says
 // "welcome\n", because TLS does not tell a client that its key was accepted. After that both sides send, little-endian:
 //
-//   a frame        size u32 | rules u32 | the frame | padding up to a multiple of 8
+//   a frame        size u32 | settings checksum u32 | the frame | padding up to a multiple of 8
 //   a key change   0 u32    | 0 u32     | the new key, 32 | its signature, 64
 //
-// `rules` is a fingerprint in what a member sends, and otherwise 0. For key changes, see
+// `settings_checksum` is 0 unless a member sends the frame. For key changes, see
 // docs/adr/0012-connections-outlive-a-reconfiguration.md. Anything else breaks the channel for good. No clock; one
 // thread.
 class Channel {
@@ -65,7 +65,7 @@ class Channel {
 
   struct Frame {
     ByteView bytes;  // aligned to 8 bytes; valid until the next call of arrived() or next_frame()
-    std::uint32_t rules = 0;
+    std::uint32_t settings_checksum = 0;
     bool is_key_change() const { return bytes.empty(); }
   };
   // Call it until it returns nothing, before more bytes arrive. After a key change, ask is_from() again.
@@ -80,7 +80,7 @@ class Channel {
  private:
   friend struct ChannelCallbacks;
   enum class State : std::uint8_t { handshake, awaits_welcome, open, broken };
-  void shake_hands();
+  void advance_handshake();
   void decrypt();
   void reserve_input(std::size_t bytes);
   ByteView unread() const { return {input_.get() + begin_, end_ - begin_}; }

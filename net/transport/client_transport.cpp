@@ -1,52 +1,44 @@
 // A client's connections: a link to the clients' listener of each replica.
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <array>
 #include <system_error>
 
 #include "core/assert.hpp"
-#include "net/transport/client_io.hpp"
 #include "net/transport/link.hpp"
+#include "store/files/descriptor.hpp"
 
 namespace breakwater {
 
 // ZeroMQ's own poll asks every socket in turn; with hundreds of clients in one process that is most of their cost.
 class ClientIo {
  public:
-  ClientIo() : epoll_fd_(::epoll_create1(EPOLL_CLOEXEC)) {
+  ClientIo() {
     epoll_event event{EPOLLIN | EPOLLET, {.ptr = &interruption_}};  // each write is an edge, so nobody reads it
-    if (epoll_fd_ < 0 || interruption_.descriptor < 0 ||
-        ::epoll_ctl(epoll_fd_, EPOLL_CTL_ADD, interruption_.descriptor, &event) != 0) {
-      const int error = errno;
-      close_descriptors();
-      throw std::system_error(error, std::generic_category(), "a client cannot open a file");
-    }
+    if (!epoll_.is_open() || !event_.is_open() || ::epoll_ctl(epoll_.get(), EPOLL_CTL_ADD, event_.get(), &event) != 0)
+      throw std::system_error(errno, std::generic_category(), "a client cannot open a file");
   }
-  ~ClientIo() { close_descriptors(); }
-  ClientIo(const ClientIo&) = delete;
-  ClientIo& operator=(const ClientIo&) = delete;
 
   // `socket` must not move until remove().
   void add(StreamSocket& socket) {
     // Edge-triggered, so that a client that is not being polled does not keep waking the others.
     for (StreamSocket::Signal* signal : {&socket.input_signal(), &socket.end_signal()}) {
       epoll_event event{EPOLLIN | EPOLLET, {.ptr = signal}};
-      BW_ASSERT(::epoll_ctl(epoll_fd_, EPOLL_CTL_ADD, signal->descriptor, &event) == 0);
+      BW_ASSERT(::epoll_ctl(epoll_.get(), EPOLL_CTL_ADD, signal->descriptor, &event) == 0);
     }
   }
   void remove(StreamSocket& socket) {
     for (const StreamSocket::Signal* signal : {&socket.input_signal(), &socket.end_signal()}) {
-      ::epoll_ctl(epoll_fd_, EPOLL_CTL_DEL, signal->descriptor, nullptr);
+      ::epoll_ctl(epoll_.get(), EPOLL_CTL_DEL, signal->descriptor, nullptr);
     }
   }
   // Marks the sockets that may have input. Waits at most `timeout` for the first one.
   void wait(std::chrono::milliseconds timeout) {
     std::array<epoll_event, 256> events;
     const int wait_ms = static_cast<int>(std::clamp(timeout, {}, kPollInterval).count());
-    const int count = ::epoll_wait(epoll_fd_, events.data(), static_cast<int>(events.size()), wait_ms);
+    const int count = ::epoll_wait(epoll_.get(), events.data(), static_cast<int>(events.size()), wait_ms);
     for (int i = 0; i < count; ++i) {
       static_cast<StreamSocket::Signal*>(events[static_cast<std::size_t>(i)].data.ptr)->is_set = true;
     }
@@ -57,14 +49,8 @@ class ClientIo {
   Resolver resolver;
 
  private:
-  void close_descriptors() const {
-    for (const int descriptor : {epoll_fd_, interruption_.descriptor}) {
-      if (descriptor >= 0) ::close(descriptor);
-    }
-  }
-
-  int epoll_fd_;
-  StreamSocket::Signal interruption_{::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
+  const Descriptor epoll_{::epoll_create1(EPOLL_CLOEXEC)}, event_{::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
+  StreamSocket::Signal interruption_{event_.get()};
 };
 std::shared_ptr<ClientIo> make_client_io() { return std::make_shared<ClientIo>(); }
 void interrupt_wait(ClientIo& io) { io.interrupt(); }

@@ -10,14 +10,14 @@ namespace breakwater {
 std::optional<ConnectionTable::Id> ConnectionTable::add(Id id, const std::string& holder) {
   remove(id);
   holders_.emplace(id, holder);
-  auto loser = held_.try_emplace(holder, Held{{}, ++turns_}).first;
-  loser->second.ids.insert(id);
-  if (loser->second.ids.size() <= per_holder_ || mutant(Mutant::connections_unbounded)) {
-    if (holders_.size() <= places_) return std::nullopt;
-    loser = std::ranges::max_element(
-        held_, {}, [](const auto& entry) { return std::pair(entry.second.ids.size(), ~*entry.second.ids.begin()); });
+  auto victim = queues_.try_emplace(holder, HolderQueue{{}, ++turns_}).first;
+  victim->second.ids.insert(id);
+  if (victim->second.ids.size() <= per_holder_ || mutant(Mutant::connections_unbounded)) {
+    if (holders_.size() <= capacity_) return std::nullopt;
+    victim = std::ranges::max_element(
+        queues_, {}, [](const auto& entry) { return std::pair(entry.second.ids.size(), ~*entry.second.ids.begin()); });
   }
-  const Id oldest = *loser->second.ids.begin();
+  const Id oldest = *victim->second.ids.begin();
   remove(oldest);
   return oldest;
 }
@@ -25,13 +25,13 @@ std::optional<ConnectionTable::Id> ConnectionTable::add(Id id, const std::string
 void ConnectionTable::remove(Id id) {
   const auto known = holders_.extract(id);
   if (!known) return;
-  const auto held = held_.find(known.mapped());
+  const auto held = queues_.find(known.mapped());
   held->second.ids.erase(id);
-  if (held->second.ids.empty()) held_.erase(held);
+  if (held->second.ids.empty()) queues_.erase(held);
 }
 
 ConnectionTable::Id ConnectionTable::take_turn() {
-  Held& next = std::ranges::min_element(held_, {}, [](const auto& entry) { return entry.second.turn; })->second;
+  auto& next = std::ranges::min_element(queues_, {}, [](const auto& entry) { return entry.second.turn; })->second;
   next.turn = ++turns_;
   const Id newest = *next.ids.rbegin();
   remove(newest);

@@ -10,14 +10,14 @@
 
 namespace breakwater {
 
-// Places that holders share; a holder is a key or an address. The newest connection stays, and the holder with the most
-// loses its oldest. So a peer that returns after a crash always gets in, and one that keeps opening connections cuts
-// off only itself.
+// A table that holders share; a holder is a key or an address. The newest connection stays, and the holder with the
+// most loses its oldest. So a peer that returns after a crash always gets in, and one that keeps opening connections
+// cuts off only itself.
 class ConnectionTable {
  public:
   using Id = std::uint64_t;  // rises with each connection
-  explicit ConnectionTable(std::size_t places, std::size_t per_holder = SIZE_MAX)
-      : places_(places), per_holder_(per_holder) {}
+  explicit ConnectionTable(std::size_t capacity, std::size_t per_holder = SIZE_MAX)
+      : capacity_(capacity), per_holder_(per_holder) {}
 
   // Returns the connection that the caller must close, if any. The table has forgotten that one.
   std::optional<Id> add(Id id, const std::string& holder);
@@ -27,23 +27,23 @@ class ConnectionTable {
   Id take_turn();
 
  private:
-  struct Held {
+  struct HolderQueue {
     std::set<Id> ids;
     std::uint64_t turn;
   };
-  const std::size_t places_, per_holder_;
-  std::map<std::string, Held> held_;
+  const std::size_t capacity_, per_holder_;
+  std::map<std::string, HolderQueue> queues_;
   std::map<Id, std::string> holders_;
   std::uint64_t turns_ = 0;
 };
 
-// The connections whose handshake has not begun. Their addresses share the places, and take turns at a limited rate.
+// The connections whose handshake has not begun. Their addresses share the table, and take turns at a limited rate.
 class HandshakeQuota {
  public:
   using Clock = std::chrono::steady_clock;
   using Id = ConnectionTable::Id;
-  HandshakeQuota(std::size_t places, std::size_t per_s)
-      : waiting_(places), interval_(Clock::duration(std::chrono::seconds(1)) / static_cast<Clock::rep>(per_s)) {}
+  HandshakeQuota(std::size_t capacity, std::size_t per_s)
+      : waiting_(capacity), interval_(Clock::duration(std::chrono::seconds(1)) / static_cast<Clock::rep>(per_s)) {}
 
   // As ConnectionTable::add(), but the caller must also remove() the connection that it closes.
   std::optional<Id> add(Id id, const std::string& address) { return waiting_.add(id, address); }

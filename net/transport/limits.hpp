@@ -8,7 +8,7 @@ namespace breakwater {
 struct ConnectionLimits {
   std::size_t admitted;          // connections of all admitted keys together
   std::size_t per_key;           // of one key
-  std::size_t handshakes;        // places for handshakes, in each of a listener's three tables
+  std::size_t handshakes;        // open handshakes, in each of a listener's three tables
   std::size_t handshakes_per_s;  // from members' addresses, and as many from all others; each takes 0.7 ms
 };
 // A client's processes share its key.

@@ -183,14 +183,14 @@ std::optional<Channel::Frame> Link::receive(std::size_t& cost) {
 
 // --- sending
 
-void Link::send(ByteView frame, std::uint32_t rules) {
+void Link::send(ByteView frame, std::uint32_t settings_checksum) {
   constexpr std::size_t kMaxWaitingBytes = std::size_t{4} << 20;  // a pipeline of usual slots
   if (!is_connected() && (Clock::now() >= frames_wait_until_ || buffer_.bytes() >= kMaxWaitingBytes ||
                           std::cmp_greater_equal(buffer_.frames(), shared_.limits.high_water_mark))) {
     ++shared_.counters.dropped_sends;
     return;
   }
-  buffer_.add(frame, rules);
+  buffer_.add(frame, settings_checksum);
   if (buffer_.is_full()) flush();
 }
 

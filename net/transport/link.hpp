@@ -40,7 +40,7 @@ class Link {
   bool is_connected() const { return is_open_ && !has_ended_; }
 
   // Queues a frame, or drops and counts it. Until `time`, frames also wait for a link that is not connected.
-  void send(ByteView frame, std::uint32_t rules = 0);
+  void send(ByteView frame, std::uint32_t settings_checksum = 0);
   void let_frames_wait_until(Clock::time_point time) { frames_wait_until_ = time; }
   void flush();
   // Returns the next frame. Adds the work to `cost`, in bytes, and stops at kBytesPerPoll.

@@ -187,7 +187,7 @@ void Listener::set_owner(Id id, Connection& connection, std::uint32_t owner) {
   std::shared_ptr<UnreadBytes>& unread = unread_[owner];
   if (unread == nullptr) unread = std::make_shared<UnreadBytes>(budget_);
   connection.buffer.unread = unread;
-  came_from_[owner] = connection.address;
+  last_addresses_[owner] = connection.address;
   unauthenticated_.remove(id);
   displace(authenticated_.add(id, std::to_string(owner)));
 }
@@ -276,17 +276,17 @@ bool Listener::takes(Id id, std::size_t bytes) {
   return connection != nullptr && connection->buffer.takes(bytes);
 }
 
-void Listener::send(Id id, ByteView frame, std::uint32_t rules) {
+void Listener::send(Id id, ByteView frame, std::uint32_t settings_checksum) {
   Connection* const connection = find_in_use(id);
   if (connection == nullptr) return;
   if (connection->buffer.frames() == 0) unflushed_.push_back(id);
-  connection->buffer.add(frame, rules);
+  connection->buffer.add(frame, settings_checksum);
   if (connection->buffer.is_full()) connection->buffer.flush(*connection->channel, socket_, connection->route);
 }
 
-void Listener::send_to_all(ByteView frame, std::uint32_t rules) {
+void Listener::send_to_all(ByteView frame, std::uint32_t settings_checksum) {
   for (const auto& [id, connection] : by_id_) {
-    if (connection.is_in_use()) send(id, frame, rules);
+    if (connection.is_in_use()) send(id, frame, settings_checksum);
   }
 }
 

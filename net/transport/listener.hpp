@@ -33,7 +33,7 @@ class Listener {
   // Connections from these results of whole_address_of() get a handshake quota of their own.
   void reserve_for(std::set<std::string> addresses) { reserved_for_ = std::move(addresses); }
   // Where each owner last connected from.
-  const std::map<std::uint32_t, std::string>& came_from() const { return came_from_; }
+  const std::map<std::uint32_t, std::string>& last_addresses() const { return last_addresses_; }
 
   struct Arrival {
     Id connection;
@@ -49,8 +49,8 @@ class Listener {
 
   // These two count a dropped frame if the connection is not in use, or reads too slowly.
   bool takes(Id id, std::size_t bytes);
-  void send(Id id, ByteView frame, std::uint32_t rules);
-  void send_to_all(ByteView frame, std::uint32_t rules);
+  void send(Id id, ByteView frame, std::uint32_t settings_checksum);
+  void send_to_all(ByteView frame, std::uint32_t settings_checksum);
   void flush();
 
  private:
@@ -95,7 +95,7 @@ class Listener {
   StreamSocket socket_;
   Admitted admitted_;
   std::map<std::uint32_t, Clock::time_point> refused_until_;  // by owner
-  std::map<std::uint32_t, std::string> came_from_;
+  std::map<std::uint32_t, std::string> last_addresses_;
   std::set<std::string> reserved_for_;
 
   HandshakeQuota of_members_, of_others_;

@@ -69,7 +69,7 @@ class ZmqReplicaTransport final : public ReplicaTransport {
   }
   void send(ReplicaId to, ByteView frame) override;
   void reply(const ClientRoute& route, ByteView frame) override {
-    client_listener_.send(connection_of(route), frame, config_.rules);
+    client_listener_.send(connection_of(route), frame, config_.settings_checksum);
   }
   bool takes(const ClientRoute& route, std::size_t bytes) override {
     return client_listener_.takes(connection_of(route), bytes);
@@ -104,7 +104,7 @@ class ZmqReplicaTransport final : public ReplicaTransport {
     }
     return times;
   }
-  const std::set<ReplicaId>& under_other_rules() const override { return under_other_rules_; }
+  const std::set<ReplicaId>& with_other_settings() const override { return with_other_settings_; }
 
  private:
   std::size_t replica_frame_bytes() const { return static_cast<std::size_t>(config_.limits.replica_message_bytes); }
@@ -117,7 +117,7 @@ class ZmqReplicaTransport final : public ReplicaTransport {
   template <class Deliver>
   std::size_t deliver_frames(Listener& listener, std::size_t max_frames, const Deliver& deliver);
   std::size_t deliver_answers(std::size_t max_frames, const ReplicaHandler& on_replica);
-  bool has_same_rules(ReplicaId peer, const Channel::Frame& frame);
+  bool has_same_settings(ReplicaId peer, const Channel::Frame& frame);
   void count_in(ByteView frame) {
     ++counters_.frames_in;
     counters_.bytes_in += frame.size();
@@ -136,7 +136,7 @@ class ZmqReplicaTransport final : public ReplicaTransport {
   std::multimap<Clock::time_point, std::unique_ptr<Link>> retired_;  // by their end; they only finish writing
   bool listens_ = false;
   Clock::time_point next_reservation_;
-  std::set<ReplicaId> under_other_rules_;
+  std::set<ReplicaId> with_other_settings_;
 };
 
 // --- configurations
@@ -170,7 +170,7 @@ std::optional<TransportError> ZmqReplicaTransport::renew(ReplicaTransportConfig 
     for (const auto& [id, link] : links_) {
       if (!config_.peers.at(id).answers && link->is_connected()) send(id, final_frame);
     }
-    client_listener_.send_to_all(final_frame, config_.rules);
+    client_listener_.send_to_all(final_frame, config_.settings_checksum);
   }
   flush();
 
@@ -179,7 +179,7 @@ std::optional<TransportError> ZmqReplicaTransport::renew(ReplicaTransportConfig 
   wipe(config.keys.secret_key);
   renew_links(config, has_new_keys);
   config.limits = config_.limits;
-  config.rules = config_.rules;
+  config.settings_checksum = config_.settings_checksum;
   config.anonymous = config_.anonymous;
   config_ = std::move(config);
   const std::optional<TransportError> failure = apply_config(has_new_keys);
@@ -197,7 +197,7 @@ void ZmqReplicaTransport::renew_links(const ReplicaTransportConfig& next, bool h
     const auto after = next.peers.find(id);
     const auto link = links_.find(id);
     if (link == links_.end() || (!has_new_keys && after != next.peers.end() && after->second == before)) continue;
-    under_other_rules_.erase(id);
+    with_other_settings_.erase(id);
     if (after != next.peers.end() && after->second.endpoint == before.endpoint &&
         after->second.answers == before.answers && link->second->can_change_keys()) {
       link->second->renew(after->second.key, has_new_keys);
@@ -212,8 +212,8 @@ void ZmqReplicaTransport::reserve_for_members() {
   std::set<std::string> addresses;
   for (const auto& [id, link] : links_) {
     for (const std::string& address : link->addresses()) addresses.insert(whole_address_of(address));
-    const auto last = replica_listener_.came_from().find(id.value);
-    if (last != replica_listener_.came_from().end()) addresses.insert(last->second);
+    const auto last = replica_listener_.last_addresses().find(id.value);
+    if (last != replica_listener_.last_addresses().end()) addresses.insert(last->second);
   }
   addresses.erase("");
   for (Listener* listener : {&replica_listener_, &client_listener_}) listener->reserve_for(addresses);
@@ -236,7 +236,7 @@ void ZmqReplicaTransport::send(ReplicaId to, ByteView frame) {
   // An oversized frame would make the peer close the connection, and the other queued frames would be lost.
   if (link == links_.end() || frame.size() > (answers ? client_frame_bytes() : replica_frame_bytes()))
     ++counters_.dropped_sends;
-  else link->second->send(frame, answers ? 0 : config_.rules);
+  else link->second->send(frame, answers ? 0 : config_.settings_checksum);
 }
 
 template <class Deliver>
@@ -251,13 +251,13 @@ std::size_t ZmqReplicaTransport::deliver_frames(Listener& listener, std::size_t 
   return frames;
 }
 
-bool ZmqReplicaTransport::has_same_rules(ReplicaId peer, const Channel::Frame& frame) {
-  if (frame.rules == config_.rules) {
-    under_other_rules_.erase(peer);
+bool ZmqReplicaTransport::has_same_settings(ReplicaId peer, const Channel::Frame& frame) {
+  if (frame.settings_checksum == config_.settings_checksum) {
+    with_other_settings_.erase(peer);
     return true;
   }
-  under_other_rules_.insert(peer);
-  ++counters_.frames_under_other_rules;
+  with_other_settings_.insert(peer);
+  ++counters_.frames_with_other_settings;
   return false;
 }
 
@@ -271,7 +271,7 @@ std::size_t ZmqReplicaTransport::deliver_answers(std::size_t max_frames, const R
       const std::optional<Channel::Frame> frame = links_.at(id)->receive(cost);
       if (!frame) break;
       count_in(frame->bytes);
-      if (has_same_rules(id, *frame)) on_replica({id}, frame->bytes);
+      if (has_same_settings(id, *frame)) on_replica(id, frame->bytes);
     }
     all += frames;
     entry = links_.upper_bound(id);
@@ -308,7 +308,7 @@ std::size_t ZmqReplicaTransport::poll(std::chrono::microseconds timeout, std::si
   const Clock::time_point deadline = Clock::now() + timeout;
   const auto from_replica = [&](const Listener::Arrival& arrival) {
     const ReplicaId peer(arrival.owner);
-    if (has_same_rules(peer, arrival.frame)) on_replica({peer}, arrival.frame.bytes);
+    if (has_same_settings(peer, arrival.frame)) on_replica(peer, arrival.frame.bytes);
   };
   const auto from_client = [&](const Listener::Arrival& arrival) {
     on_client({ClientId(arrival.owner), route_of(arrival.connection)}, arrival.frame.bytes);
@@ -326,13 +326,6 @@ std::size_t ZmqReplicaTransport::poll(std::chrono::microseconds timeout, std::si
 }
 
 }  // namespace
-
-std::expected<std::unique_ptr<ReplicaTransport>, TransportError> ReplicaTransport::open(ReplicaTransportConfig config) {
-  auto transport = prepare(config);
-  wipe(config.keys.secret_key);
-  if (auto error = transport ? (*transport)->listen() : std::nullopt) return std::unexpected(std::move(*error));
-  return transport;
-}
 
 std::expected<std::unique_ptr<ReplicaTransport>, TransportError> ReplicaTransport::prepare(
     ReplicaTransportConfig config) {

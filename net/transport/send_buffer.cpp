@@ -37,9 +37,9 @@ bool SendBuffer::takes(std::size_t bytes) {
   return has_capacity;
 }
 
-void SendBuffer::add(ByteView frame, std::uint32_t rules) {
+void SendBuffer::add(ByteView frame, std::uint32_t settings_checksum) {
   if (!takes(frame.size())) return;
-  append_frame(bytes_, frame, rules);
+  append_frame(bytes_, frame, settings_checksum);
   ++frames_;
 }
 

@@ -49,7 +49,7 @@ class SendBuffer {
 
   // False, and counted, if the receiver has too much unread for that many bytes more.
   bool takes(std::size_t bytes);
-  void add(ByteView frame, std::uint32_t rules);
+  void add(ByteView frame, std::uint32_t settings_checksum);
   std::size_t frames() const { return frames_; }
   std::size_t bytes() const { return bytes_.size(); }
   bool is_full() const { return bytes() >= kWriteBytes; }

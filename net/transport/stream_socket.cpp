@@ -152,15 +152,16 @@ int StreamSocket::bind(const std::string& endpoint, std::chrono::milliseconds ti
 std::optional<TransportError> StreamSocket::listen(const std::string& endpoint, std::chrono::milliseconds timeout) {
   if (endpoint.empty() || listens_) return std::nullopt;
   wake();
-  const std::optional<Endpoint> place = parse_endpoint(endpoint);
-  if (!place) return listen_error(endpoint, EINVAL);
+  const std::optional<Endpoint> parsed = parse_endpoint(endpoint);
+  if (!parsed) return listen_error(endpoint, EINVAL);
   asked_ = endpoint;
-  port_ = std::to_string(place->port);
-  const std::vector<std::string> addresses = place->host == "*" ? std::vector{place->host} : look_up_host(place->host);
+  port_ = std::to_string(parsed->port);
+  const std::vector<std::string> addresses =
+      parsed->host == "*" ? std::vector{parsed->host} : look_up_host(parsed->host);
   if (addresses.empty())
     return listen_error(endpoint, "the name has no address", "check its spelling, and the name server", true);
   for (const std::string& address : addresses) {
-    const int error = bind(tcp_endpoint(address, place->port), timeout);
+    const int error = bind(tcp_endpoint(address, parsed->port), timeout);
     if (error != 0 && !is_missing_address(error)) return listen_error(endpoint, error);
   }
   listens_ = !bound_.empty();

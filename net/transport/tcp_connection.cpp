@@ -37,9 +37,9 @@ struct End {
 
 // `get`: getpeername or getsockname.
 End end_of(int descriptor, int (*get)(int, sockaddr*, socklen_t*)) {
-  sockaddr_storage place{};
-  socklen_t size = sizeof place;
-  auto* const address = reinterpret_cast<sockaddr*>(&place);
+  sockaddr_storage storage{};
+  socklen_t size = sizeof storage;
+  auto* const address = reinterpret_cast<sockaddr*>(&storage);
   End end;
   if (get(descriptor, address, &size) != 0) return end;
   ::getnameinfo(address, size, end.host, sizeof end.host, end.port, sizeof end.port, NI_NUMERICHOST | NI_NUMERICSERV);

@@ -20,7 +20,6 @@
 #include <variant>
 #include <vector>
 
-#include "core/bytes.hpp"
 #include "core/ids.hpp"
 #include "crypto/transport_key.hpp"
 
@@ -43,11 +42,6 @@ struct TransportLimits {
   int reconnect_ms = 50;                          // the minimum delay after a lost connection; not in cluster.toml
 };
 
-// The replica that sent a frame, as its connection's key proves. Ids inside the frame are not checked here.
-struct FromReplica {
-  ReplicaId replica;
-};
-
 // Names one connection to the client port. It may be kept after the connection ends, and never names a later one.
 struct ClientRoute {
   Bytes routing_id;  // 8 opaque bytes; compare them only for equality
@@ -63,14 +57,14 @@ struct FromClient {
 // leave out the overhead of TLS.
 struct TransportCounters {
   std::uint64_t frames_in = 0, frames_out = 0, bytes_in = 0, bytes_out = 0;
-  std::uint64_t writes = 0;                    // that carried the frames out
-  std::uint64_t refused_handshakes = 0;        // not TLS 1.3, no certificate, or a key that is not admitted
-  std::uint64_t malformed_frames = 0;          // too large, or not authentic; each ended its connection
-  std::uint64_t dropped_sends = 0;             // frames: too large, no connection, or at the high-water mark
-  std::uint64_t unread_sends = 0;              // frames dropped because the receiver reads too slowly
-  std::uint64_t displaced_connections = 0;     // closed by disconnect(), or to stay within a limit
-  std::uint64_t early_anonymous_frames = 0;    // dropped because an anonymous peer asked too often
-  std::uint64_t frames_under_other_rules = 0;  // see under_other_rules()
+  std::uint64_t writes = 0;                      // that carried the frames out
+  std::uint64_t refused_handshakes = 0;          // not TLS 1.3, no certificate, or a key that is not admitted
+  std::uint64_t malformed_frames = 0;            // too large, or not authentic; each ended its connection
+  std::uint64_t dropped_sends = 0;               // frames: too large, no connection, or at the high-water mark
+  std::uint64_t unread_sends = 0;                // frames dropped because the receiver reads too slowly
+  std::uint64_t displaced_connections = 0;       // closed by disconnect(), or to stay within a limit
+  std::uint64_t early_anonymous_frames = 0;      // dropped because an anonymous peer asked too often
+  std::uint64_t frames_with_other_settings = 0;  // see with_other_settings()
 };
 
 // Returns "tcp://host:port", with an IPv6 address in brackets. It does not check `host`. Any thread.
@@ -81,7 +75,6 @@ inline constexpr ClientId kAnonymousClient{0xFFFF'FFFF};
 
 // Whom a replica connects to and admits, in one configuration. The transport keeps its own copy.
 struct ReplicaTransportConfig {
-  ReplicaId self;
   TransportKeyPair keys;  // for both listeners and all links
   // Endpoints from tcp_endpoint(). The host `*` means every interface, in both families. A name means those of its
   // addresses that this machine has. If an endpoint is empty, that listener does not listen.
@@ -98,10 +91,10 @@ struct ReplicaTransportConfig {
 
     bool operator==(const Peer&) const = default;
   };
-  std::map<ReplicaId, Peer> peers;                 // every replica except `self`
+  std::map<ReplicaId, Peer> peers;                 // every other replica
   std::map<ClientId, TransportPublicKey> clients;  // who may connect to the client port
   TransportLimits limits;
-  std::uint32_t rules = 0;  // a fingerprint of the rules that the whole group must share
+  std::uint32_t settings_checksum = 0;  // a checksum of the settings that the whole group must share
   // A key that everybody has. The client listener admits it as client kAnonymousClient. Each anonymous peer has small
   // limits of its own, and never displaces a client's connection.
   std::optional<TransportPublicKey> anonymous;
@@ -114,9 +107,6 @@ struct ReplicaTransportConfig {
 // poll(). Handshakes and reconnects advance only inside poll(), so call it well within `handshake_ms`.
 class ReplicaTransport {
  public:
-  // Does prepare() and then listen(), with the errors of both.
-  static std::expected<std::unique_ptr<ReplicaTransport>, TransportError> open(ReplicaTransportConfig config);
-
   // Starts connecting to the peers, but does not listen yet. Use it if there is much work before the first poll(), so
   // that connections do not pile up meanwhile. Fails for invalid limits, a malformed endpoint, or a lack of
   // descriptors. A peer that is down is not an error.
@@ -151,7 +141,7 @@ class ReplicaTransport {
 
   // Each handler gets one frame. The sender is authenticated, but the content may be hostile. `frame` is aligned to 8
   // bytes and valid only during the call. A handler may call any function here except poll().
-  using ReplicaHandler = std::function<void(FromReplica, ByteView frame)>;
+  using ReplicaHandler = std::function<void(ReplicaId, ByteView frame)>;
   using ClientHandler = std::function<void(const FromClient&, ByteView frame)>;
   // Flushes, and waits until input arrives, a signal comes or `timeout` passes.
   // A `timeout` of zero never waits. Then it reads up to `max_frames` from each socket, replicas first. Returns the
@@ -160,8 +150,9 @@ class ReplicaTransport {
                            const ClientHandler& on_client) = 0;
   // The reference is valid as long as the transport, and shows the current counts.
   virtual const TransportCounters& counters() const = 0;
-  // Moves to the next configuration; `limits`, `rules` and `anonymous` stay as they are. It flushes, and then sends
-  // `final_frame` (unless empty) on every open connection of the client port and every open link without `answers`.
+  // Moves to the next configuration; `limits`, `settings_checksum` and `anonymous` stay as they are. It flushes, and
+  // then sends `final_frame` (unless empty) on every open connection of the client port and every open link without
+  // `answers`.
   // - With new keys, it proves them on every open connection. A connection carries frames only while its peer has
   //   proved the key that `config` names. Otherwise it is closed a second later, so that the peer can read what was
   //   sent, or catch up.
@@ -176,9 +167,9 @@ class ReplicaTransport {
   virtual std::size_t open_links() const = 0;
   // Returns the smoothed TCP round trip of each open link, as the kernel measures it. It includes no queue of ours.
   virtual std::map<ReplicaId, std::chrono::microseconds> round_trips() const = 0;
-  // The peers whose latest frame had another fingerprint than `rules`. Such frames are not delivered. The reference is
+  // The peers whose latest frame had another `settings_checksum`. Such frames are not delivered. The reference is
   // valid as long as the transport; poll() and renew() change the set.
-  virtual const std::set<ReplicaId>& under_other_rules() const = 0;
+  virtual const std::set<ReplicaId>& with_other_settings() const = 0;
 };
 
 // The I/O thread and the name resolver of client transports. Several transports may share one, and keep it alive. One
@@ -187,6 +178,8 @@ class ClientIo;
 
 // Throws std::system_error or zmq::error_t if the process has no free descriptor.
 std::shared_ptr<ClientIo> make_client_io();
+// Makes the current ClientTransport::wait_any() on `io` return, or else the next one. Never blocks; any thread.
+void interrupt_wait(ClientIo& io);
 
 // Whom a client connects to. The transport keeps its own copy.
 struct ClientTransportConfig {

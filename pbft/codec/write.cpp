@@ -15,7 +15,7 @@ using Kind = wire::pbft::Message;
 
 template <class T>
 Bytes seal(FlatBufferBuilder& builder, Kind kind, flatbuffers::Offset<T> message) {
-  const auto envelope = wire::pbft::CreateEnvelope(builder, wire::kProtocol, kind, message.Union());
+  const auto envelope = wire::pbft::CreateEnvelope(builder, wire::kWireVersion, kind, message.Union());
   wire::pbft::FinishEnvelopeBuffer(builder, envelope);
   return wire::take_frame(builder);
 }

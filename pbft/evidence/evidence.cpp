@@ -66,9 +66,9 @@ std::optional<EvidenceKind> conflict_kind(const Statement& a, const Statement& b
     // A replica signs one view-change or new-view per view, whatever the low watermark. It signs the other kinds once
     // per (view, sequence).
     const bool per_view = a.kind == StatementKind::view_change || a.kind == StatementKind::new_view;
-    const bool same_place = a.view == b.view && (per_view || a.sequence == b.sequence);
+    const bool same_position = a.view == b.view && (per_view || a.sequence == b.sequence);
     const bool differs = a.digest != b.digest || a.sequence != b.sequence;
-    return same_place && differs ? same_kind_conflict(a.kind) : std::nullopt;
+    return same_position && differs ? same_kind_conflict(a.kind) : std::nullopt;
   }
   if (b.kind == StatementKind::commit && (a.kind == StatementKind::prepare || a.kind == StatementKind::pre_prepare)) {
     if (a.view != b.view || a.sequence != b.sequence || a.digest == b.digest) return std::nullopt;
@@ -221,6 +221,10 @@ Bytes evidence_key(const Evidence& evidence) {
       .u64(evidence.view().value)
       .u64(evidence.sequence().value);
   return key.take();
+}
+
+EvidenceSummary summary_of(const Evidence& evidence) {
+  return {name_of(evidence.kind), evidence.first, evidence.second, encode(evidence)};
 }
 
 std::expected<Conviction, std::string> verify(const Evidence& evidence, const SignatureChecker& checker,

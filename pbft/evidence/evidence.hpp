@@ -2,11 +2,8 @@
 // with the roster can check evidence, and it convicts only the member that signed it.
 #pragma once
 
-#include <expected>
-#include <string>
-
-#include "crypto/signer.hpp"
 #include "pbft/config.hpp"
+#include "replica/proof_format.hpp"
 
 namespace breakwater::pbft {
 
@@ -57,12 +54,8 @@ std::optional<Evidence> decode_evidence(ByteView bytes);
 // The key in the store: accused, the first four bytes of the configuration's name, kind, view, sequence. One piece of
 // each kind per slot is enough.
 Bytes evidence_key(const Evidence& evidence);
+EvidenceSummary summary_of(const Evidence& evidence);
 
-struct Conviction {
-  ReplicaId accused;
-  std::string kind;
-  std::string why;  // one line in words
-};
 // Decides from signatures and contents alone. The error says why the evidence convicts nobody. Only a member's
 // statement convicts a member: clients are numbered like replicas, but sign with their own keys. `config` supplies the
 // group (cluster, members, K, L).

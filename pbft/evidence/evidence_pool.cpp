@@ -42,14 +42,14 @@ std::vector<Signatory> EvidencePool::convicted() const {
   return signers;
 }
 
-Held EvidencePool::held_count() const {
-  Held held{"pieces of evidence on one signer", 0, kMaxEvidencePerAccused};
+ResourceUsage EvidencePool::held_count() const {
+  ResourceUsage held{"pieces of evidence on one signer", 0, kMaxEvidencePerAccused};
   for (const auto& [signer, kept] : kept_) held.count = std::max(held.count, kept.keys.size());
   return held;
 }
 
-Held EvidencePool::max_bytes() const {
-  Held held{"bytes of evidence on one signer", 0, max_bytes_};
+ResourceUsage EvidencePool::max_bytes() const {
+  ResourceUsage held{"bytes of evidence on one signer", 0, max_bytes_};
   for (const auto& [signer, kept] : kept_) held.count = std::max(held.count, kept.bytes);
   return held;
 }

@@ -31,8 +31,8 @@ class EvidencePool {
   std::vector<Signatory> convicted() const;
   // For each signer that has one, a piece that consists of two statements alone.
   const std::map<ReplicaId, Evidence>& contradictions() const { return contradictions_; }
-  Held held_count() const;
-  Held max_bytes() const;
+  ResourceUsage held_count() const;
+  ResourceUsage max_bytes() const;
 
  private:
   struct SignerEvidence {

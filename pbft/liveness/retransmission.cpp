@@ -186,8 +186,8 @@ void PbftEngine::retransmit_checkpoints(const Status& m) {
 // Sends a peer in the same view the proposals, prepares and commits that it has lost.
 void PbftEngine::retransmit_slots(const Status& m) {
   if (m.view != view_ || m.view_changing || !active()) return;
-  const SequenceNumber horizon = m.stable_checkpoint.plus(config_.log_window);
-  for (auto it = log_.upper_bound(m.decided); it != log_.end() && it->first <= horizon; ++it) {
+  const SequenceNumber peer_high_watermark = m.stable_checkpoint.plus(config_.log_window);
+  for (auto it = log_.upper_bound(m.decided); it != log_.end() && it->first <= peer_high_watermark; ++it) {
     const auto& [n, slot] = *it;
     const auto entry = std::ranges::lower_bound(m.slots, n, {}, &Status::Slot::sequence);
     const std::uint8_t has = entry != m.slots.end() && entry->sequence == n ? entry->has : std::uint8_t{0};

@@ -15,7 +15,7 @@ using Kind = wire::raft::Message;
 
 template <class T>
 Bytes seal(FlatBufferBuilder& builder, Kind kind, flatbuffers::Offset<T> message) {
-  const auto envelope = wire::raft::CreateEnvelope(builder, wire::kProtocol, kind, message.Union());
+  const auto envelope = wire::raft::CreateEnvelope(builder, wire::kWireVersion, kind, message.Union());
   wire::raft::FinishEnvelopeBuffer(builder, envelope);
   return wire::take_frame(builder);
 }

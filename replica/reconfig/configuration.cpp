@@ -44,7 +44,7 @@ std::optional<std::string> members_error(const std::map<ReplicaId, Member>& memb
 Quorums Configuration::quorums() const {
   std::set<ReplicaId> ids;
   for (const auto& [id, member] : replicas) ids.insert(id);
-  return kind().quorums(static_cast<std::uint32_t>(ids.size())).among(ids, first);
+  return descriptor().quorums(static_cast<std::uint32_t>(ids.size())).among(ids, first);
 }
 
 const Member* Configuration::member(ReplicaId id) const {
@@ -74,27 +74,41 @@ std::string ids_of(const Configuration& configuration) {
   return listed({ids.begin(), ids.end()});
 }
 
-std::optional<std::string> rules_version_error(std::uint32_t rules) {
-  if (rules >= kOldestRules) return std::nullopt;
+std::optional<std::string> protocol_version_error(std::uint32_t protocol_version) {
+  if (protocol_version >= kOldestProtocolVersion) return std::nullopt;
   return fmt::format(
-      "the cluster has rules {}, and this program runs only rules {} and later; use the program that made it, or make "
-      "a new one with 'breakwater init'",
-      rules, kOldestRules);
+      "the cluster has protocol version {}, and this program runs only version {} and later; use the program that made "
+      "it, or make a new one with 'breakwater init'",
+      protocol_version, kOldestProtocolVersion);
+}
+
+std::optional<std::string> validation_error(const ProtocolSettings& p, const EngineDescriptor& engine) {
+  for (const Setting& setting : all_settings()) {
+    const std::uint64_t value = setting.get(p);
+    if (value < setting.low || value > setting.high) return fmt::format("{} {}", setting.name, setting.range());
+    if (!engine.has(setting) && value != setting.get({}))
+      return fmt::format("{} is not a setting of {}", setting.name, engine.name);
+  }
+  if (p.log_window % p.checkpoint_interval != 0 || p.log_window < 2 * p.checkpoint_interval) {
+    return "log_window must be a multiple of checkpoint_interval, at least twice as large";
+  }
+  return engine.settings_error != nullptr ? engine.settings_error(p) : std::nullopt;
 }
 
 std::optional<std::string> validation_error(const Configuration& c) {
-  if (engine_kind(c.engine) == nullptr) return fmt::format("the engine must be {}", engine_names());
-  if (c.replicas.size() < c.kind().min_replicas) {
-    return fmt::format("a {} group needs at least {} replicas ({})", c.engine, c.kind().min_replicas, c.kind().sizes);
+  const EngineDescriptor* const engine = find_engine(c.engine);
+  if (engine == nullptr) return fmt::format("the engine must be {}", engine_names());
+  if (c.replicas.size() < engine->min_replicas) {
+    return fmt::format("a {} group needs at least {} replicas ({})", c.engine, engine->min_replicas, engine->sizes);
   }
-  if (auto fault = rules_version_error(c.rules)) return fault;
+  if (auto fault = protocol_version_error(c.protocol_version)) return fault;
   if (!c.replicas.contains(c.first)) return fmt::format("replica {} is not a member, so it cannot lead", c.first.value);
   if (auto fault = members_error(c.replicas)) return fault;
-  return validation_error(c.protocol, c.engine);
+  return validation_error(c.protocol, *engine);
 }
 
 void encode(Writer& out, const Configuration& c) {
-  out.u32(c.number).text(c.engine).u32(c.rules);
+  out.u32(c.number).text(c.engine).u32(c.protocol_version);
   for (const Setting& setting : all_settings()) out.u64(setting.get(c.protocol));
   out.u32(c.first.value).u32(static_cast<std::uint32_t>(c.replicas.size()));
   for (const auto& [id, m] : c.replicas) {
@@ -108,7 +122,7 @@ Configuration decode_configuration(Reader& in) {
   Configuration c;
   c.number = in.u32();
   c.engine = in.text(kMaxEngineName);
-  c.rules = in.u32();
+  c.protocol_version = in.u32();
   for (const Setting& setting : all_settings()) {
     const std::uint64_t value = in.u64();
     setting.set(c.protocol, value);

@@ -8,12 +8,12 @@
 #include <string>
 
 #include "crypto/roster.hpp"
-#include "replica/reconfig/engine_kind.hpp"
-#include "replica/reconfig/settings.hpp"
+#include "replica/engine_descriptor.hpp"
 
 namespace breakwater {
 
 inline constexpr std::size_t kMaxHostBytes = 255;
+inline constexpr std::uint32_t kMaxReplicas = Quorums::kIdLimit;
 
 // What a configuration says about a member's past (docs/protocol.md, "A conviction belongs to the member").
 enum class Standing : std::uint8_t {
@@ -31,6 +31,10 @@ struct Member {
   Standing standing = Standing::ordinary;
 
   PublicKeys keys() const { return {key, transport_key}; }
+  void set_keys(const PublicKeys& keys) {
+    key = keys.key;
+    transport_key = keys.transport_key;
+  }
   // A member that was absent from a change could not make new keys. Its place stays empty until a later change.
   bool is_vacant() const { return key.is_zero(); }
   bool operator==(const Member&) const = default;
@@ -38,15 +42,18 @@ struct Member {
 
 struct Configuration {
   std::uint32_t number = 1;
-  std::string engine;                  // the name of a row of kEngineKinds
-  std::uint32_t rules = kOldestRules;  // the version of the state machine and the messages
+  std::string engine;                                       // the name of an EngineDescriptor
+  std::uint32_t protocol_version = kOldestProtocolVersion;  // "rules" in cluster.toml and in JSON
   ProtocolSettings protocol;
   std::map<ReplicaId, Member> replicas;
   ReplicaId first;  // the primary of view 0, or the first candidate
 
   // The caller guarantees that `engine` is known. That is true of every valid configuration.
-  const EngineKind& kind() const { return *engine_kind(engine); }
+  const EngineDescriptor& descriptor() const { return *find_engine(engine); }
   Quorums quorums() const;
+  ExecutionSettings execution_settings() const {
+    return {protocol.checkpoint_interval, protocol.service, protocol_version};
+  }
   // Null if there is no such member.
   const Member* member(ReplicaId id) const;
   std::set<ReplicaId> with_standing(Standing standing) const;
@@ -57,12 +64,14 @@ struct Configuration {
 std::string listed(const std::set<ReplicaId>& ids);
 std::string ids_of(const Configuration& configuration);
 
-// Returns one line that says why this program no longer runs that version of the rules, or nothing.
-std::optional<std::string> rules_version_error(std::uint32_t rules);
+// Returns one line that says why this program no longer runs that protocol version, or nothing.
+std::optional<std::string> protocol_version_error(std::uint32_t protocol_version);
+// Returns the first setting that is out of range or contradicts another, as "NAME must ...". Nothing if all are valid.
+std::optional<std::string> validation_error(const ProtocolSettings& settings, const EngineDescriptor& engine);
 // Returns one line that says why no group can run in this configuration, or nothing.
 std::optional<std::string> validation_error(const Configuration& configuration);
 
-// Layout: number u32 | engine text | rules u32 | each of all_settings() u64 | first u32 | count u32 | per member,
+// Layout: number u32 | engine text | version u32 | each of all_settings() u64 | first u32 | count u32 | per member,
 // ascending: id + 256 * standing u32, host text, two ports u16, key 32, transport key 32.
 void encode(Writer& out, const Configuration& configuration);
 // Fails the reader unless the bytes are canonical. The result may still be invalid.

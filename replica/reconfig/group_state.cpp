@@ -20,9 +20,9 @@ bool has_key(const Configuration& configuration, const PublicKeys& keys) {
   return std::ranges::any_of(configuration.replicas, [&](const auto& m) { return share_a_key(m.second.keys(), keys); });
 }
 
-// Older rules took any key, and their slots must execute as they did.
+// Older protocol versions took any key, and their slots must execute as they did.
 bool are_acceptable(const PublicKeys& keys, const ChainEntry& chain_entry) {
-  return chain_entry.configuration.rules < kRulesOfRelease2 || are_valid(keys);
+  return chain_entry.configuration.protocol_version < kProtocolOfRelease2 || are_valid(keys);
 }
 
 }  // namespace
@@ -141,8 +141,8 @@ GroupResult GroupState::reconfigure(const Reconfigure& command, AgreedTime now, 
     if (ready == command.ready.end() || !verify_ed25519(member.key, statement.encode(), ready->second))
       missing.insert(id);
   }
-  const std::size_t excused = mutant(Mutant::unready_counted) ? change->next.quorums().f : 0;
-  if (missing.size() > excused) return {GroupReason::not_ready, 0, std::move(missing)};
+  const std::size_t tolerated = mutant(Mutant::unready_counted) ? change->next.quorums().f : 0;
+  if (missing.size() > tolerated) return {GroupReason::not_ready, 0, std::move(missing)};
   end_ = slot;
   return {};
 }
@@ -155,7 +155,7 @@ GroupReason GroupState::refusal(const PlannedChange& change) const {
   const Configuration& next = change.next;
   if (change.ends != chain_entry_.name || next.number != chain_entry_.configuration.number + 1)
     return GroupReason::configuration_ended;
-  const bool goes_back = next.rules < chain_entry_.configuration.rules;
+  const bool goes_back = next.protocol_version < chain_entry_.configuration.protocol_version;
   if (goes_back || validation_error(next) || change.absent.size() > next.quorums().f ||
       change.absent.contains(next.first)) {
     return GroupReason::cannot_start;

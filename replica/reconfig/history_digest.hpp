@@ -8,26 +8,26 @@
 namespace breakwater {
 
 // Equal on all correct replicas and learners that have executed `slot`. A digest is zero if its maker does not know it.
-struct Fingerprint {
+struct HistoryDigest {
   SequenceNumber slot;
   Digest batch = {};    // of that slot alone
   Digest history = {};  // of the state at the last checkpoint, and of all batches since
 
-  static Fingerprint of_batch(const Committed& slot);
+  static HistoryDigest of_batch(const Committed& slot);
   // The caller guarantees that both are of one slot.
-  bool contradicts(const Fingerprint& other) const;
+  bool contradicts(const HistoryDigest& other) const;
 };
 
-// The fingerprints of the last slots. One thread.
-class RecentFingerprints {
+// The history digests of the last slots. One thread.
+class RecentHistoryDigests {
  public:
   // Call it for each slot in order, beginning with slot 1 or after a checkpoint.
   void add_slot(const Committed& slot);
   void add_checkpoint(SequenceNumber slot, const Digest& root);
-  std::optional<Fingerprint> find(SequenceNumber slot) const;
+  std::optional<HistoryDigest> find(SequenceNumber slot) const;
 
  private:
-  std::map<SequenceNumber, Fingerprint> by_slot_;
+  std::map<SequenceNumber, HistoryDigest> by_slot_;
 };
 
 }  // namespace breakwater

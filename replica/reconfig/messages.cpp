@@ -45,11 +45,11 @@ void write(Writer& out, const CatchUpResponse& m) {
     out.u32(static_cast<std::uint32_t>(m.slots->size()));
     for (const Bytes& record : *m.slots) out.blob(record);
   }
-  if (m.fingerprint) out.u64(m.fingerprint->slot.value).fixed(m.fingerprint->batch).fixed(m.fingerprint->history);
+  if (const auto& digest = m.history_digest) out.u64(digest->slot.value).fixed(digest->batch).fixed(digest->history);
 }
 
 void write(Writer& out, const GroupReport& m) {
-  encode(flag(out.fixed(m.latest), m.votes).u32(m.latest_rules).u64(m.executed.value), m.pending_changes);
+  encode(flag(out.fixed(m.latest), m.votes).u32(m.latest_protocol).u64(m.executed.value), m.pending_changes);
   out.u32(static_cast<std::uint32_t>(m.clients.size()));
   for (const auto& [id, client] : m.clients) encode(out.u32(id.value), client);
   flag(out, m.next_keys.has_value());
@@ -77,7 +77,7 @@ CatchUpResponse read_catch_up_response(Reader& in) {
     m.slots.emplace();
     for (std::uint32_t left = in.count(kMaxSlotsPerAnswer, 4); left > 0; --left) m.slots->push_back(read_record(in));
   }
-  if (in.remaining() > 0) m.fingerprint = {SequenceNumber(in.u64()), in.fixed<Digest>(), in.fixed<Digest>()};
+  if (in.remaining() > 0) m.history_digest = {SequenceNumber(in.u64()), in.fixed<Digest>(), in.fixed<Digest>()};
   return m;
 }
 
@@ -85,7 +85,7 @@ GroupReport read_group_report(Reader& in) {
   GroupReport m;
   m.latest = in.fixed<Digest>();
   m.votes = in.flag();
-  m.latest_rules = in.u32();
+  m.latest_protocol = in.u32();
   m.executed = SequenceNumber(in.u64());
   m.pending_changes = decode_pending_changes(in);
   for (std::uint32_t left = in.count(UINT32_MAX, 2 * PublicKey::kSize); left > 0 && !in.failed(); --left) {

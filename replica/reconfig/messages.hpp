@@ -5,8 +5,8 @@
 #include <variant>
 
 #include "core/engine/ready.hpp"
-#include "replica/reconfig/history_digest.hpp"
 #include "replica/reconfig/group_state.hpp"
+#include "replica/reconfig/history_digest.hpp"
 
 namespace breakwater {
 
@@ -45,7 +45,7 @@ struct CatchUpResponse {
   SequenceNumber after = {};                     // as asked
   std::optional<std::vector<Bytes>> slots = {};  // the archive's records from there on; absent in a poll's answer
   std::uint64_t number = 0;                      // as asked
-  std::optional<Fingerprint> fingerprint = {};   // of the slot `after` or `executed`, whichever is earlier
+  std::optional<HistoryDigest> history_digest = {};  // of the slot `after` or `executed`, whichever is earlier
 };
 
 // Client to replica.
@@ -64,9 +64,9 @@ struct Readiness {
   Signature signature;  // on ready_statement()
 };
 struct GroupReport {
-  Digest latest;                   // the name of the latest configuration that the sender knows
-  bool votes = false;              // in that configuration
-  std::uint32_t latest_rules = 0;  // the highest version that its program can run
+  Digest latest;                      // the name of the latest configuration that the sender knows
+  bool votes = false;                 // in that configuration
+  std::uint32_t latest_protocol = 0;  // the highest version that its program can run
   SequenceNumber executed;
   PendingChanges pending_changes;
   Clients clients;
@@ -103,8 +103,8 @@ const Body* chain_body(const Message& message) {
   return m == nullptr ? nullptr : std::get_if<Body>(&m->body);
 }
 
-// The canonical layout: the index of the kind, then the fields in order. A challenge, its proof and a fingerprint come
-// last, and take no byte if they are missing.
+// The canonical layout: the index of the kind, then the fields in order. A challenge, its proof and a history digest
+// come last, and take no byte if they are missing.
 Bytes encode(const ChainMessage::Body& body);
 std::optional<ChainMessage::Body> decode_chain_body(ByteView bytes);
 

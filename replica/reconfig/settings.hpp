@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -13,7 +12,7 @@ namespace breakwater {
 
 inline constexpr std::uint64_t kLongestLogWindow = 1024;  // slots
 
-// With their defaults. Those of the other engine keep their defaults.
+// With their defaults.
 struct ProtocolSettings {
   std::uint64_t checkpoint_interval = 128;  // K, in slots
   std::uint64_t log_window = 512;           // L, in slots: a multiple of K, at least 2K
@@ -24,15 +23,14 @@ struct ProtocolSettings {
   std::uint64_t archive_mib = 16384;          // the most disk space that those slots may take
   std::uint32_t max_clock_skew_ms = 5000;
   std::uint32_t operators_needed = 1;  // how many operators must approve a change of the group or its clients
-  // PBFT only
+  // These six are optional: each keeps its default unless EngineDescriptor::settings lists it.
   std::uint32_t view_change_timeout_ms = 2000;
   std::uint32_t view_change_timeout_cap_ms = 30000;
   std::uint32_t primary_term_ms = 20000;  // only time with work counts
   std::uint32_t verify_threads = 0;       // has no effect, but is part of the configurations that groups have signed
-  // Raft only
   std::uint32_t election_timeout_ms = 1000;
   std::uint32_t heartbeat_ms = 100;
-  // Both engines: the rules that decide the results of bookings.
+  // The limits that decide the results of bookings.
   ServiceSettings service;
 
   // Converts milliseconds to ticks, rounding up to at least one.
@@ -43,26 +41,22 @@ struct ProtocolSettings {
 // One setting, as cluster.toml and `group change --set` name it.
 struct Setting {
   std::string_view name;
-  std::string_view engine;  // empty: every engine has it
+  bool is_optional;  // if false, every engine has it
   std::uint64_t low, high;
   std::uint64_t (*get)(const ProtocolSettings&);
   void (*set)(ProtocolSettings&, std::uint64_t);  // the caller guarantees the range
 
-  bool is_for(std::string_view engine_name) const { return engine.empty() || engine == engine_name; }
-  bool has_effect_in(std::string_view engine_name) const { return is_for(engine_name) && name != "verify_threads"; }
+  bool has_effect() const { return name != "verify_threads"; }
   std::string range() const;  // "must be a whole number from ... to ..."
 };
 // The order is part of a configuration's encoding.
 std::span<const Setting> all_settings();
 
-// Returns the first setting that is out of range or contradicts another, as "NAME must ...". Nothing if all are valid.
-std::optional<std::string> validation_error(const ProtocolSettings& settings, std::string_view engine);
-
 // The group settings that the replicated state depends on.
-struct GroupRules {
+struct ExecutionSettings {
   std::uint64_t checkpoint_interval = 1;  // K, slots
   ServiceSettings service = {};
-  std::uint32_t version = kOldestRules;  // until a configuration is entered
+  std::uint32_t version = kLatestProtocolVersion;
 };
 
 }  // namespace breakwater

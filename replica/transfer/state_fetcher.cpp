@@ -65,7 +65,7 @@ void StateFetcher::start(const Fetch& target) {
   if (target_ && target_->sequence == target.sequence && target_->root == target.root) return;
   if (earlier_buckets_.size() > kMaxEarlierBuckets) earlier_buckets_.clear();
   for (auto& [index, bucket] : buckets_) {
-    if (to_search_.contains(index)) bucket.places.clear();
+    if (to_search_.contains(index)) bucket.statuses.clear();
     earlier_buckets_[nodes_[node_of_bucket(index)]] = std::move(bucket);
   }
   target_ = target;
@@ -148,7 +148,7 @@ void StateFetcher::open_bucket(std::uint32_t index, std::vector<Digest> leaves) 
 // drop the new target too.
 void StateFetcher::reopen_bucket(std::uint32_t index, Bucket earlier) {
   const auto last = last_opened_.find(index);
-  if (earlier.places.empty() || last == last_opened_.end() || last->second != nodes_[node_of_bucket(index)])
+  if (earlier.statuses.empty() || last == last_opened_.end() || last->second != nodes_[node_of_bucket(index)])
     return open_bucket(index, std::move(earlier.leaves));
   buckets_.emplace(index, std::move(earlier));
 }
@@ -158,12 +158,12 @@ bool StateFetcher::take_leaves(const StateAnswer::Given& given) {
   if (found == buckets_.end()) return false;
   Bucket& bucket = found->second;
   for (const StateAnswer::Leaf& leaf : given.leaves) {
-    if (leaf.place >= bucket.leaves.size()) return false;
+    if (leaf.position >= bucket.leaves.size()) return false;
     const Digest digest = state_leaf(leaf.key, leaf.value);
-    if (digest != bucket.leaves[leaf.place] && checks_each_part()) return false;
-    if (bucket.places[leaf.place] != LeafStatus::missing) continue;
-    bucket.leaves[leaf.place] = digest;
-    bucket.places[leaf.place] = LeafStatus::staged;
+    if (digest != bucket.leaves[leaf.position] && checks_each_part()) return false;
+    if (bucket.statuses[leaf.position] != LeafStatus::missing) continue;
+    bucket.leaves[leaf.position] = digest;
+    bucket.statuses[leaf.position] = LeafStatus::staged;
     --bucket.missing;
     staged_.push_back({Table::staging, stored_leaf_key(leaf.key), leaf.value});
   }
@@ -189,15 +189,15 @@ void StateFetcher::list_wanted_buckets(LocalCheckpoint local) {
 std::expected<void, StoreError> StateFetcher::find_locally(std::uint32_t index, Bucket& bucket, LocalCheckpoint local,
                                                            const Store& store) {
   std::map<Digest, std::size_t> wanted;
-  for (std::size_t place = 0; place < bucket.leaves.size(); ++place) {
-    if (bucket.places[place] == LeafStatus::missing) wanted[bucket.leaves[place]] = place;
+  for (std::size_t position = 0; position < bucket.leaves.size(); ++position) {
+    if (bucket.statuses[position] == LeafStatus::missing) wanted[bucket.leaves[position]] = position;
   }
   const auto match_as = [&](LeafStatus found) {
     return [&, found](ByteView stored, ByteView value) {
       if (!is_in_bucket(stored, index)) return false;
       const auto match = wanted.find(state_leaf(leaf_key(stored), value));
       if (match != wanted.end()) {
-        bucket.places[match->second] = found;
+        bucket.statuses[match->second] = found;
         --bucket.missing;
         wanted.erase(match);
       }
@@ -222,9 +222,9 @@ std::expected<StateFetcher::State, StoreError> StateFetcher::advance(LocalCheckp
     last_opened_.clear();
     for (auto& [index, bucket] : buckets_) {
       last_opened_[index] = nodes_[node_of_bucket(index)];
-      for (LeafStatus& place : bucket.places) {
-        if (place != LeafStatus::local) continue;
-        place = LeafStatus::missing;
+      for (LeafStatus& status : bucket.statuses) {
+        if (status != LeafStatus::local) continue;
+        status = LeafStatus::missing;
         ++bucket.missing;
       }
       if (bucket.missing > 0) to_search_.insert(index);
@@ -309,18 +309,19 @@ void StateFetcher::fill(StateRequest& request, LocalCheckpoint local, const Stor
   std::ranges::rotate(order, std::ranges::upper_bound(order, last_asked_));
   const bool has_digests = std::ranges::all_of(order, [&](std::uint32_t index) { return buckets_.contains(index); });
   request.part = has_digests ? StatePart::leaves : StatePart::bucket;
-  std::size_t room = request.window / (kMaxWindowBytes / kMaxStateLeaves);  // in places
+  std::size_t room = request.window / (kMaxWindowBytes / kMaxStateLeaves);  // in leaves
   for (const std::uint32_t index : order) {
     if (room == 0 || wants.size() == kMaxStateWants) break;
     const auto bucket = buckets_.find(index);
     if (has_digests ? bucket->second.missing == 0 : bucket != buckets_.end()) continue;
-    std::vector<std::uint32_t>& places = wants.emplace_back(StateRequest::Want{index, {}}).places;
+    std::vector<std::uint32_t>& positions = wants.emplace_back(StateRequest::Want{index, {}}).positions;
     last_asked_ = index;
-    if (!has_digests && has_no_leaf_of(index, local, store)) places.push_back(0);
-    for (std::uint32_t place = 0; has_digests && place < bucket->second.places.size(); ++place) {
-      if (bucket->second.places[place] == LeafStatus::missing && places.size() < room) places.push_back(place);
+    if (!has_digests && has_no_leaf_of(index, local, store)) positions.push_back(0);
+    for (std::uint32_t position = 0; has_digests && position < bucket->second.statuses.size(); ++position) {
+      if (bucket->second.statuses[position] == LeafStatus::missing && positions.size() < room)
+        positions.push_back(position);
     }
-    room -= has_digests ? places.size() : std::min<std::size_t>(room, 4);
+    room -= has_digests ? positions.size() : std::min<std::size_t>(room, 4);
   }
 }
 

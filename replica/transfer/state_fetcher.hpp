@@ -65,8 +65,8 @@ class StateFetcher {
   enum class LeafStatus : std::uint8_t { missing, staged, local };
   struct Bucket {
     std::vector<Digest> leaves;  // in key order
-    std::vector<LeafStatus> places;
-    std::size_t missing = 0;  // places that are neither staged nor local
+    std::vector<LeafStatus> statuses;
+    std::size_t missing = 0;  // leaves that are neither staged nor local
   };
   enum class Donor : std::uint8_t { unknown, holds, lacks, lied };  // since the last start()
   using LocalCheckpoint = const FrozenCheckpoint*;
@@ -103,9 +103,9 @@ class StateFetcher {
   std::uint32_t last_asked_ = 0;             // the bucket with which the last request ended
   std::map<std::uint32_t, Bucket> buckets_;  // those that differ, once their leaves' digests are known
   std::set<std::uint32_t> to_search_;        // buckets whose leaves we must still look for locally
-  // The buckets of earlier targets, by their digests. Their places are empty if we had not looked for their leaves yet.
+  // The buckets of earlier targets, by their digests. They have no statuses if we had not looked for their leaves.
   std::map<Digest, Bucket> earlier_buckets_;
-  // The latest version of each bucket. Only its places are still right: it may have overwritten others in staging.
+  // The latest version of each bucket. Only its statuses are still right: it may have overwritten others in staging.
   std::map<std::uint32_t, Digest> last_opened_;
   SequenceNumber local_sequence_;
   std::vector<Outgoing> requests_;

@@ -16,11 +16,11 @@ constexpr std::size_t kMaxWholeBucketBytes = 64 * 1024;
 bool is_sound(StatePart part, const StateRequest::Want& want) {
   switch (part) {
     case StatePart::nodes:
-      return want.places.empty() &&
+      return want.positions.empty() &&
              (want.index == 1 || (want.index >= kStateNodesPerWant && want.index < 2 * kStateNodesPerWant));
-    case StatePart::bucket: return want.places.size() <= 1 && want.index < StateTree::kBuckets;
+    case StatePart::bucket: return want.positions.size() <= 1 && want.index < StateTree::kBuckets;
     case StatePart::leaves:
-      return want.index < StateTree::kBuckets && !want.places.empty() && std::ranges::is_sorted(want.places);
+      return want.index < StateTree::kBuckets && !want.positions.empty() && std::ranges::is_sorted(want.positions);
   }
   return false;
 }
@@ -28,12 +28,12 @@ bool is_sound(StatePart part, const StateRequest::Want& want) {
 }  // namespace
 
 void StateSource::add(FrozenCheckpoint checkpoint) {
-  BW_ASSERT(held_.empty() || held_.back()->checkpoint.sequence < checkpoint.sequence);
-  held_.push_back(std::make_unique<Held>(Held{std::move(checkpoint), ticks_}));
+  BW_ASSERT(served_.empty() || served_.back().checkpoint.sequence < checkpoint.sequence);
+  served_.push_back({std::move(checkpoint), ticks_});
   prune();
 }
 
-bool StateSource::is_wanted(const Held& held) const {
+bool StateSource::is_wanted(const ServedCheckpoint& held) const {
   return ticks_ - held.since <= kMaxPinTicks && std::ranges::any_of(asked_, [&](const auto& entry) {
            const LastRequest& asked = entry.second;
            return asked.checkpoint == held.checkpoint.sequence && ticks_ - asked.at <= kPinTicks;
@@ -41,23 +41,18 @@ bool StateSource::is_wanted(const Held& held) const {
 }
 
 void StateSource::prune() {
-  const std::size_t kept = std::min(held_.size(), ticks_ < in_demand_until_ ? kRecent : 1);
-  const auto recent = held_.end() - static_cast<std::ptrdiff_t>(kept);
-  held_.erase(std::remove_if(held_.begin(), recent, [&](const auto& held) { return !is_wanted(*held); }), recent);
-}
-
-StateSource::Held* StateSource::find(SequenceNumber sequence) {
-  const auto found = std::ranges::find(held_, sequence, [](const auto& held) { return held->checkpoint.sequence; });
-  return found == held_.end() ? nullptr : found->get();
+  const std::size_t kept = std::min(served_.size(), ticks_ < in_demand_until_ ? kRecent : 1);
+  const auto recent = served_.end() - static_cast<std::ptrdiff_t>(kept);
+  served_.erase(std::remove_if(served_.begin(), recent, [&](const auto& held) { return !is_wanted(held); }), recent);
 }
 
 std::optional<RejectReason> StateSource::admit(const StateRequest& request) {
-  std::size_t places = 0;
+  std::size_t positions = 0;
   for (const StateRequest::Want& want : request.wants) {
-    places += want.places.size();
+    positions += want.positions.size();
     if (!is_sound(request.part, want)) return RejectReason::bad_structure;
   }
-  const bool fits = request.wants.size() <= kMaxStateWants && places <= kMaxStateLeaves;
+  const bool fits = request.wants.size() <= kMaxStateWants && positions <= kMaxStateLeaves;
   return fits ? std::nullopt : std::optional(RejectReason::bad_structure);
 }
 
@@ -68,9 +63,10 @@ void StateSource::tick() {
 
 std::expected<StateSource::Answer, StoreError> StateSource::answer(const StateRequest& request, bool with_parts) {
   in_demand_until_ = ticks_ + kPinTicks;
-  Held* held = find(request.checkpoint);
-  auto answer = std::make_shared<StateAnswer>(self_, request.id, request.checkpoint, request.part, held != nullptr);
-  if (held == nullptr) return Answer{answer, 0};
+  const auto held = std::ranges::find(served_, request.checkpoint, [](auto& one) { return one.checkpoint.sequence; });
+  auto answer =
+      std::make_shared<StateAnswer>(self_, request.id, request.checkpoint, request.part, held != served_.end());
+  if (!answer->held) return Answer{answer, 0};
   asked_[request.sender()] = {request.checkpoint, ticks_};
   Spent spent{with_parts ? std::min(request.window, kMaxWindowBytes) : 0};
   std::size_t leaves = 0;
@@ -103,37 +99,40 @@ std::expected<bool, StoreError> StateSource::give(const FrozenCheckpoint& from, 
     return true;
   }
   spent.read += kSearchBytes;
-  std::uint32_t place = 0;
+  std::uint32_t position = 0;
   if (part == StatePart::bucket) {
     std::size_t bytes = 0;
-    const auto is_whole = [&] { return !want.places.empty() && bytes + place * Digest::kSize <= kMaxWholeBucketBytes; };
+    const auto is_whole = [&] {
+      return !want.positions.empty() && bytes + position * Digest::kSize <= kMaxWholeBucketBytes;
+    };
     const auto shown = from.leaves.scan(bucket_prefix(want.index), [&](ByteView stored, ByteView value) {
       if (!is_in_bucket(stored, want.index)) return false;
       const ByteView key = leaf_key(stored);
       bytes += key.size() + value.size();
       given.digests.push_back(state_leaf(key, value));
-      if (is_whole()) given.leaves.push_back({place, Bytes(key.begin(), key.end()), Bytes(value.begin(), value.end())});
-      ++place;
+      if (is_whole())
+        given.leaves.push_back({position, Bytes(key.begin(), key.end()), Bytes(value.begin(), value.end())});
+      ++position;
       return true;
     });
     if (is_whole()) given.digests.clear();
     else given.leaves.clear();
     spent.read += bytes;
-    spent.given += is_whole() ? bytes : place * Digest::kSize;
+    spent.given += is_whole() ? bytes : position * Digest::kSize;
     return shown;
   }
-  auto next = want.places.begin();
+  auto next = want.positions.begin();
   return from.leaves.scan(bucket_prefix(want.index), [&](ByteView stored, ByteView value) {
     if (!is_in_bucket(stored, want.index)) return false;
     const ByteView key = leaf_key(stored);
     spent.read += key.size() + value.size();
-    if (next != want.places.end() && *next == place) {
-      given.leaves.push_back({place, Bytes(key.begin(), key.end()), Bytes(value.begin(), value.end())});
+    if (next != want.positions.end() && *next == position) {
+      given.leaves.push_back({position, Bytes(key.begin(), key.end()), Bytes(value.begin(), value.end())});
       spent.given += key.size() + value.size();
       ++next;
     }
-    ++place;
-    return spent.given < spent.window && next != want.places.end();
+    ++position;
+    return spent.given < spent.window && next != want.positions.end();
   });
 }
 

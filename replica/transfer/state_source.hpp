@@ -38,9 +38,9 @@ class StateSource {
 
   // The caller guarantees that the sequence numbers increase.
   void add(FrozenCheckpoint checkpoint);
-  void clear() { held_.clear(); }
+  void clear() { served_.clear(); }
   // The last checkpoint that is on disk; null when there is none.
-  const FrozenCheckpoint* latest() const { return held_.empty() ? nullptr : &held_.back()->checkpoint; }
+  const FrozenCheckpoint* latest() const { return served_.empty() ? nullptr : &served_.back().checkpoint; }
 
   static std::optional<RejectReason> admit(const StateRequest& request);
   void tick();
@@ -54,7 +54,7 @@ class StateSource {
   std::expected<Answer, StoreError> answer(const StateRequest& request, bool with_parts = true);
 
  private:
-  struct Held {
+  struct ServedCheckpoint {
     FrozenCheckpoint checkpoint;
     std::uint64_t since = 0;  // ticks
   };
@@ -62,9 +62,8 @@ class StateSource {
     SequenceNumber checkpoint;
     std::uint64_t at;  // ticks
   };
-  bool is_wanted(const Held& held) const;
+  bool is_wanted(const ServedCheckpoint& held) const;
   void prune();
-  Held* find(SequenceNumber sequence);
   struct Spent {
     std::size_t window, given = 0, read = 0;  // bytes
   };
@@ -72,7 +71,7 @@ class StateSource {
                                               const StateRequest::Want& want, StateAnswer::Given& given, Spent& spent);
 
   const ReplicaId self_;
-  std::deque<std::unique_ptr<Held>> held_;  // by sequence
+  std::deque<ServedCheckpoint> served_;     // by sequence
   std::map<ReplicaId, LastRequest> asked_;  // per peer, its last request for a checkpoint that we hold
   std::uint64_t ticks_ = 0, in_demand_until_ = 0;
 };

@@ -4,15 +4,10 @@
 
 namespace breakwater {
 
-std::optional<RejectReason> StateTransfer::admit(const TransferMessage& message) const {
+std::optional<RejectReason> StateTransfer::admit(const Message& message) const {
   if (const auto* request = dynamic_cast<const StateRequest*>(&message)) return StateSource::admit(*request);
   if (const auto* answer = dynamic_cast<const StateAnswer*>(&message)) return fetcher_.admit(*answer);
   return RejectReason::unexpected_message;
-}
-
-std::optional<RejectReason> StateTransfer::step(const TransferMessage& message) {
-  if (const auto reason = admit(message)) return reason;
-  return fetcher_.take(static_cast<const StateAnswer&>(message));
 }
 
 std::expected<std::size_t, StoreError> StateTransfer::answer(const StateRequest& request, bool with_parts) {
@@ -34,7 +29,7 @@ std::expected<void, StoreError> StateTransfer::hold(SequenceNumber sequence, con
   return {};
 }
 
-std::expected<std::optional<StateTransfer::Outcome>, StoreError> StateTransfer::run() {
+std::expected<std::optional<StateTransfer::FetchResult>, StoreError> StateTransfer::run() {
   if (is_over_) return std::nullopt;
   if (fetcher_.has_staged()) {
     std::vector<Record> staged = fetcher_.take_staged();
@@ -48,7 +43,7 @@ std::expected<std::optional<StateTransfer::Outcome>, StoreError> StateTransfer::
   for (const StateFetcher::Outgoing& outgoing : fetcher_.take_requests()) sender_.send(outgoing.to, outgoing.request);
   if (*state == StateFetcher::State::working) return std::nullopt;
   is_over_ = true;
-  return Outcome{fetcher_.target()->sequence, *state == StateFetcher::State::complete};
+  return FetchResult{fetcher_.target()->sequence, *state == StateFetcher::State::complete};
 }
 
 void StateTransfer::fetch(const Fetch& target) {

@@ -16,9 +16,9 @@ class StateTransfer {
       : store_(store), sender_(message_sender), source_(self), fetcher_(self, donors) {}
 
   // Cheap checks for the gate.
-  std::optional<RejectReason> admit(const TransferMessage& message) const;
-  // Returns the reason if the message was useless, otherwise nothing. The caller guarantees that it is not a request.
-  std::optional<RejectReason> step(const TransferMessage& message);
+  std::optional<RejectReason> admit(const Message& message) const;
+  // Returns the reason if the answer was useless, otherwise nothing.
+  std::optional<RejectReason> step(const StateAnswer& answer) { return fetcher_.take(answer); }
   // See StateSource::answer. Returns the cost in bytes read and sent. An error means a damaged value.
   std::expected<std::size_t, StoreError> answer(const StateRequest& request, bool with_parts);
   void tick();
@@ -32,13 +32,13 @@ class StateTransfer {
     is_over_ = true;
     fetcher_.change_donors(donors);
   }
-  struct Outcome {
+  struct FetchResult {
     SequenceNumber sequence;
     bool whole;
   };
   // Saves the parts that arrived, and asks for more. Returns the outcome of the fetch only once. After a no_space
   // error nothing is lost, and the caller may try again.
-  std::expected<std::optional<Outcome>, StoreError> run();
+  std::expected<std::optional<FetchResult>, StoreError> run();
   // Call this after the state with this root was fetched completely. See StateFetcher::installation.
   std::expected<std::optional<std::vector<Record>>, StoreError> installation(const Digest& root) const {
     if (!fetcher_.target() || fetcher_.target()->root != root) return std::nullopt;

@@ -7,7 +7,6 @@
 #include "crypto/hash/digest.hpp"
 #include "replica/reconfig/membership/past_memberships.hpp"
 #include "replica/superseded_history.hpp"
-#include "sdk/audit/accountability.hpp"
 #include "sdk/audit/blame.hpp"
 #include "sdk/audit/models/sales.hpp"
 #include "sdk/audit/state_comparator.hpp"
@@ -116,7 +115,7 @@ class Auditor {
     const SequenceNumber last = sequence_of_key(last_key).value_or(SequenceNumber());
     std::uint64_t slots_read = 0;
     const auto visit = [&](const HistorySlot& history) {
-      const DecidedSlot& slot = history.slot;
+      const StoredSlot& slot = history.slot;
       progress_(id, {++slots_read, last.value - std::min(last, slot.sequence).value});
       summary->read_to = std::max(summary->read_to.value_or(slot.sequence), slot.sequence);
       if (history.validity == SlotValidity::unproven) {
@@ -127,7 +126,7 @@ class Auditor {
       }
       if (slot.commits) note_voters(*slot.commits);
       Decision& decision = decided_[slot.sequence];
-      // Under Raft, empty entries of different terms conflict too: no leader can continue both logs.
+      // Unsigned empty slots of different terms conflict too: no leader can continue both logs.
       const Digest digest =
           slot.commits || slot.batch ? slot.digest : hash("term", Writer().u64(slot.view.value).take());
       if (history.period.is_unproven_for(id)) {
@@ -153,7 +152,7 @@ class Auditor {
   }
 
   void note_calls(const HistorySlot& at, CallModel& calls) {
-    calls.at_slot(at.slot.sequence, at.now, at.period.replay.rules.service, at.period.replay.rules.version);
+    calls.at_slot(at.slot.sequence, at.now, at.period.replay.execution.service, at.period.replay.execution.version);
     for (const Application::Answer& answer : *at.answers) {
       const ClientEntry* const client = at.group.client(answer.request->client);
       for (const CallViolation& violation : calls.note(answer, client == nullptr ? ClientRole::writer : client->role))
@@ -172,7 +171,7 @@ class Auditor {
   void find_lagging_stores() {
     for (const auto& [id, audited] : stores_) {
       if (audited.store == nullptr) continue;
-      const auto end = end_of(*audited.store);
+      const auto end = end_of(*audited.store, group_);
       if (!end) {
         summaries_[id].findings.add(end.error().message);
         continue;
@@ -247,24 +246,20 @@ class Auditor {
       stores.push_back(source.store);
     }
     for (const Period& period : group_.periods()) {
-      if (!period.signatures || is_one_history()) continue;
-      report_.transcripts += blame(*period.signatures, stores, conflicts_in(period, report_), signatures_);
+      if (period.signatures && !is_one_history()) blame(period, stores, report_, signatures_);
     }
     report_.signatures = signatures_.counts();
     report_.evidence = signatures_.evidence();
-    for (const pbft::Evidence& proof : report_.evidence) {
-      const bool has_ended = report_.chain && proof.first.statement.cluster != group_.latest().name();
-      (has_ended ? report_.accused_before : report_.accused).insert(proof.accused());
-    }
     for (const Period& period : group_.periods()) count_convicted(period);
   }
 
   void count_convicted(const Period& period) {
     std::set<ReplicaId> convicted;
-    for (const pbft::Evidence& proof : report_.evidence) {
+    for (const EvidenceSummary& proof : report_.evidence) {
       if (proof.first.statement.cluster == period.name()) convicted.insert(proof.accused());
     }
-    if (!period.signatures || convicted.size() < period.signatures->config.quorums.weak) return;
+    (period.end == nullptr ? report_.accused : report_.accused_before).insert(convicted.begin(), convicted.end());
+    if (!period.signatures || convicted.size() < period.signatures->quorums().weak) return;
     if (period.end == nullptr) exceeds_fault_bound_ = true;
     else report_.fault_bound_exceeded.push_back({period.chain_entry->configuration.number, period.end->slot});
   }
@@ -280,8 +275,7 @@ class Auditor {
                    fmt::format("the beginning of configuration {}", period.end->next.number), !period.signatures);
     }
     for (const Source& source : sources_) {
-      if (!group_.ever_signs()) break;
-      const auto stable = stable_certificate(*source.store);
+      const auto stable = stable_certificate(*source.store, group_);
       if (!stable) source.summary->findings.add(stable.error().message);
       if (!stable || !*stable || !certifies_checkpoint(group_, **stable)) continue;
       certified[(*stable)->statement.sequence].insert((*stable)->statement.digest);
@@ -349,8 +343,8 @@ class Auditor {
     }
   }
 
-  // Under Raft, a member may have answered clients from a wrong state that it replaced later. The verdict leaves out
-  // the slots before such a state if nothing can be compared with it.
+  // Where nothing is signed, a member may have answered clients from a wrong state that it replaced later. The verdict
+  // leaves out the slots before such a state if nothing can be compared with it.
   void compare_abandoned_states() {
     for (const Source& source : sources_) {
       const auto states = abandoned_states(*source.store);
@@ -378,7 +372,7 @@ class Auditor {
     const std::uint64_t first = summary.first.value_or(SequenceNumber(1)).value;
     const Period& period = group_.of_slot(SequenceNumber(first));
     if (first == period.base().value + 1) return SequenceNumber(first);
-    const std::uint64_t interval = period.replay.rules.checkpoint_interval;
+    const std::uint64_t interval = period.replay.execution.checkpoint_interval;
     const std::uint64_t skipped = (interval - (first - 1) % interval) % interval;
     const SequenceNumber from(first + std::min(skipped, UINT64_MAX - first));
     return period.ends_before(from) ? period.end->slot.next() : from;
@@ -456,7 +450,7 @@ class Auditor {
 
   std::optional<StoreCoverage> coverage_of(const Source& source) const {
     const StoreSummary& summary = *source.summary;
-    const auto end = end_of(*source.store);
+    const auto end = end_of(*source.store, group_);
     if (!summary.membership || !end) return std::nullopt;
     const MembershipRecord& membership = *summary.membership;
     const Reconfiguration* const ahead = reconfiguration_ahead_of(group_, *source.store);
@@ -546,7 +540,7 @@ class Auditor {
     report_.states_differ_at = states_.differ_at();
     if (report_.states_differ_at) {
       report_.uncertainties.push_back(
-          fmt::format("the stores hold different states of one checkpoint: see {}", states_.differing_places()));
+          fmt::format("the stores hold different states of one checkpoint: see {}", states_.differing_stores()));
     }
     const bool states_violate = !report_.checkpoints_in_conflict.empty() || states_.proofs_differ();
     // Backups accept a client's request authenticator in place of its signature. No store shows whether it sent one.

@@ -86,7 +86,7 @@ struct Report {
   std::set<CallViolation> call_violations;          // such as a call that executed twice; known as far as the sales are
   Signatures::Counts signatures;                    // all zero where replicas sign nothing
   std::set<ReplicaId> invalid_in;                   // stores that hold an invalid certificate
-  std::vector<pbft::Evidence> evidence;             // valid evidence, each contradiction once, in order
+  std::vector<EvidenceSummary> evidence;            // valid evidence, each contradiction once, in order
   std::set<ReplicaId> accused;                      // convicted in the latest configuration
   std::set<ReplicaId> accused_before;               // convicted in one that has ended; its keys may have leaked since
   std::optional<SequenceNumber> common_checkpoint;  // the highest that all compared stores hold

@@ -6,9 +6,7 @@
 
 #include "booking/booking_machine.hpp"
 #include "crypto/keys.hpp"
-#include "crypto/transport_key.hpp"
 #include "replica/reconfig/membership/membership_record.hpp"
-#include "sdk/verify/verification_config.hpp"
 
 namespace breakwater::audit {
 
@@ -30,16 +28,14 @@ AuditedGroup::AuditedGroup(Chain chain, const Clients& clients, const SignatureC
   Roster of_clients(owned->chain.group());
   for (const auto& [id, client] : clients) of_clients.add_client(id, client);
   for (const ChainEntry& chain_entry : owned->chain.entries()) {
-    const ProtocolSettings& protocol = chain_entry.configuration.protocol;
-    const bool signs = chain_entry.configuration.kind().signs;
+    const ProofFormat& format = chain_entry.configuration.descriptor().proofs;
     const Roster& roster = owned->rosters.emplace_back(chain_entry.roster(of_clients));
-    const ReplaySettings replay{roster,
-                                signs ? decode_pbft_slot : decode_raft_slot,
-                                {protocol.checkpoint_interval, protocol.service, chain_entry.configuration.rules}};
-    periods_.push_back({replay, std::nullopt, &chain_entry, owned->chain.end_of(chain_entry)});
-    if (!signs) continue;
+    const ReplaySettings replay{roster, format, chain_entry.configuration.execution_settings()};
+    periods_.push_back({replay, nullptr, &chain_entry, owned->chain.end_of(chain_entry)});
+    if (std::ranges::count(formats_, &format) == 0) formats_.push_back(&format);
+    if (!chain_entry.configuration.descriptor().signs) continue;
     const SignatureChecker& checker = fake_checker != nullptr ? *fake_checker : owned->checkers.emplace_back(roster);
-    periods_.back().signatures.emplace(checker, verification_config(of_clients.group(), chain_entry));
+    periods_.back().signatures = format.make_checker(checker, of_clients.group(), chain_entry);
   }
   owned_ = owned;
 }
@@ -56,7 +52,7 @@ const Period* AuditedGroup::named(const Digest& name) const {
 const Chain* AuditedGroup::chain() const { return owned_ == nullptr ? nullptr : &owned_->chain; }
 
 bool AuditedGroup::ever_signs() const {
-  return std::ranges::any_of(periods_, [](const Period& period) { return period.signatures.has_value(); });
+  return std::ranges::any_of(periods_, [](const Period& period) { return period.signatures != nullptr; });
 }
 
 std::set<ReplicaId> AuditedGroup::members() const {

@@ -1,15 +1,11 @@
 // The settings and keys needed to read and check a group's stores, for each of its configurations.
 #pragma once
 
-#include <memory>
-#include <optional>
 #include <span>
 
-#include "crypto/roster.hpp"
-#include "pbft/config.hpp"
 #include "replica/application.hpp"
+#include "replica/proof_format.hpp"
 #include "replica/reconfig/chain.hpp"
-#include "sdk/audit/decided_slot.hpp"
 #include "sdk/audit/record_reader.hpp"
 
 namespace breakwater::audit {
@@ -17,22 +13,16 @@ namespace breakwater::audit {
 // How to read a configuration's slots. The roster must outlive it.
 struct ReplaySettings {
   const Roster& roster;
-  SlotDecoder decode;
-  GroupRules rules;
-};
-
-// The settings and the checker for a configuration's signatures. The checker must outlive this struct.
-struct SignedGroup {
-  const SignatureChecker& checker;
-  pbft::Config config;  // `self` is meaningless here
+  const ProofFormat& format;
+  ExecutionSettings execution;
 };
 
 // One configuration as a reader sees it.
 struct Period {
   ReplaySettings replay;
-  std::optional<SignedGroup> signatures;    // nothing where replicas sign nothing
-  const ChainEntry* chain_entry = nullptr;  // null if the group has no chain
-  const Reconfiguration* end = nullptr;     // null for the latest configuration
+  std::shared_ptr<const ProofChecker> signatures;  // null where replicas sign nothing
+  const ChainEntry* chain_entry = nullptr;         // null if the group has no chain
+  const Reconfiguration* end = nullptr;            // null for the latest configuration
 
   const Digest& name() const { return replay.roster.cluster(); }
   SequenceNumber base() const { return chain_entry == nullptr ? SequenceNumber(0) : chain_entry->base; }
@@ -44,13 +34,15 @@ struct Period {
 // All configurations of a group. Copies share the keys and checkers.
 class AuditedGroup {
  public:
-  // A group without a chain, which can never change.
-  AuditedGroup(ReplaySettings replay, std::optional<SignedGroup> signatures)
-      : periods_{{replay, std::move(signatures)}} {}
+  // A group without a chain, which can never change. With null for `signatures`, nothing is verified.
+  AuditedGroup(ReplaySettings replay, std::shared_ptr<const ProofChecker> signatures)
+      : periods_{{replay, std::move(signatures)}}, formats_{&replay.format} {}
   // The simulator checks signatures with `fake_checker`, which must outlive the group.
   AuditedGroup(Chain chain, const Clients& clients, const SignatureChecker* fake_checker = nullptr);
 
   std::span<const Period> periods() const { return periods_; }
+  // One for each engine that the group has run. A store may hold records of any of them.
+  std::span<const ProofFormat* const> formats() const { return formats_; }
   const Period& latest() const { return periods_.back(); }
   const Period& of_slot(SequenceNumber n) const;
   // Null for a name that is not in the chain.
@@ -64,7 +56,7 @@ class AuditedGroup {
   // For a group that runs without its signatures, to measure their cost.
   void ignore_signatures();
 
-  // A replay needs the service that knows the group's rules. The default is the booking service.
+  // A replay needs the service that knows the group's protocol version. The default is the booking service.
   using MakeService = std::unique_ptr<StateMachine> (*)();
   void replay_with(MakeService make) { make_service_ = make; }
   std::unique_ptr<StateMachine> make_service() const;
@@ -73,6 +65,7 @@ class AuditedGroup {
   struct Owned;
   std::shared_ptr<const Owned> owned_;
   std::vector<Period> periods_;
+  std::vector<const ProofFormat*> formats_;
   MakeService make_service_ = nullptr;
 };
 

@@ -5,13 +5,12 @@
 
 namespace breakwater::audit {
 
-// Names the guilty replicas of each conflict, using everything that the stores hold about it, and adds the evidence to
-// `signatures`. An unrelated conviction does not make a replica guilty of this conflict. Returns the number of stored
-// new-views that it read. The conflicts must all lie in the configuration of `group`.
-std::uint64_t blame(const SignedGroup& group, const std::vector<const Store*>& stores, std::span<Conflict> conflicts,
-                    Signatures& signatures);
+// Names the guilty replicas of the report's conflicts in `period`, whose members must sign. It uses everything that the
+// stores hold about a conflict, and adds the evidence to `signatures`. An unrelated conviction does not make a replica
+// guilty of this conflict.
+void blame(const Period& period, const std::vector<const Store*>& stores, Report& report, Signatures& signatures);
 
-// True if each conflict has at least `enough` guilty replicas. Conflicts in consecutive slots count as one.
-bool is_accounted_for(std::span<const Conflict> conflicts, std::size_t enough);
+// Says in the report whether the guilty replicas explain its conflicts. Call it after blame().
+void account_for_conflicts(const AuditedGroup& group, Report& report);
 
 }  // namespace breakwater::audit

@@ -53,7 +53,7 @@ class HistoryWalker {
         end_history();
         previous_ = *std::prev(installed_checkpoints_.lower_bound(*n));  // the next slot follows from that state
       }
-      if (n && came_with_a_state(*n)) {
+      if (n && was_transferred(*n)) {
         end_history();
         previous_ = SequenceNumber(n->value - 1);
       }
@@ -98,12 +98,12 @@ class HistoryWalker {
   SequenceNumber proven_part(SequenceNumber state) const {
     const Period& period = group_.of_slot(state);
     if (!period.signatures || period.end != nullptr) return state;
-    const auto stable = verified_stable_certificate(store_, *period.signatures);
+    const auto stable = verified_stable_certificate(store_, period);
     return stable ? std::min(state, stable->statement.sequence) : period.base();
   }
 
-  // A Raft learner installs a state together with its last slot, and keeps its own older slots.
-  bool came_with_a_state(SequenceNumber n) const {
+  // Where nothing is signed, a learner installs a state together with its last slot, and keeps its own older slots.
+  bool was_transferred(SequenceNumber n) const {
     return group_.chain() != nullptr && has_begun_ && installed_checkpoints_.contains(n) && n != previous_.next() &&
            !group_.of_slot(n).signatures;
   }
@@ -124,10 +124,10 @@ class HistoryWalker {
     can_apply_ = has_diverged_ = false;
   }
 
-  void read_superseded(SupersededSlots::iterator place) {
-    const auto record = store_.get(Table::transcripts, place->second);
-    const SequenceNumber n(place->first);
-    superseded_.erase(place);
+  void read_superseded(SupersededSlots::iterator entry) {
+    const auto record = store_.get(Table::transcripts, entry->second);
+    const SequenceNumber n(entry->first);
+    superseded_.erase(entry);
     if (!record) findings_.add(record.error().message);
     else if (*record) read(n, **record, false);
   }
@@ -140,16 +140,18 @@ class HistoryWalker {
     }
     const std::span<const Period> ended(group_.periods().data(), &period);
     if (ended.empty()) return false;
-    if (const auto slot = decode_pbft_slot(record); slot && slot->sequence == n) {
+    for (const ProofFormat* format : group_.formats()) {
+      const auto slot = format->make_checker == nullptr ? std::nullopt : format->decode_slot(record);
+      if (!slot || !slot->commits || slot->sequence != n) continue;
       const Period* const signers = group_.named(slot->commits->statement.cluster);
       return signers != nullptr && signers->ends_before(n) && signers->signatures &&
-             certifies(*signers->signatures, *slot);
+             signers->signatures->certifies(*slot);
     }
-    // A Raft slot does not name its configuration. A member whose state is wrong can miss the end, and go on.
+    // An unsigned slot does not name its configuration. A member whose state is wrong can miss the end, and go on.
     const bool missed_an_end = has_diverged_ || !is_archived || (is_superseded && period.signatures) ||
                                (reconfiguration_ahead_ != nullptr && n > reconfiguration_ahead_->slot);
-    const auto is_raft = [](const Period& p) { return p.replay.decode == decode_raft_slot; };
-    return missed_an_end && std::ranges::any_of(ended, is_raft) && decode_raft_slot(record);
+    const auto could_have_written = [&](const Period& p) { return p.replay.format.is_unsigned_slot(record); };
+    return missed_an_end && std::ranges::any_of(ended, could_have_written);
   }
 
   void read(SequenceNumber n, ByteView record, bool is_archived) {
@@ -157,7 +159,7 @@ class HistoryWalker {
         !is_archived || (!installed_checkpoints_.empty() && n <= *installed_checkpoints_.rbegin());
     if (is_void(n, record, is_archived, is_superseded)) return;
     const Period& period = group_.of_slot(n);
-    const std::optional<DecidedSlot> slot = period.replay.decode(record);
+    const std::optional<StoredSlot> slot = period.replay.format.decode_slot(record);
     if (!slot || slot->sequence != n) {
       findings_.add(fmt::format("{}: archived slot {} does not decode", store_.where(), n.value));
       is_whole_ = can_apply_ = false;
@@ -170,7 +172,7 @@ class HistoryWalker {
     previous_ = n;
 
     HistorySlot visited{*slot, period, SlotValidity::decided, is_superseded, {}, {}, {}, replay_.application().group()};
-    if (period.signatures) visited.validity = signatures_.verify(*period.signatures, *slot);
+    if (period.signatures) visited.validity = signatures_.verify(period, *slot);
     if (visited.validity == SlotValidity::unproven) is_whole_ = false;
     if (visited.validity == SlotValidity::unproven && applies_only_certified_slots()) can_apply_ = false;
     if (is_whole_ && is_archived) report_.last = n;
@@ -184,7 +186,7 @@ class HistoryWalker {
 
   void apply(HistorySlot& visited) {
     const SequenceNumber n = visited.slot.sequence;
-    Replay::Outcome outcome = replay_.apply(visited.slot, abandoned_at_.contains(n));
+    Replay::AppliedSlot outcome = replay_.apply(visited.slot, abandoned_at_.contains(n));
     visited.answers = std::move(outcome.answers);
     visited.state = outcome.state;
     visited.now = replay_.application().now();

@@ -1,20 +1,13 @@
 // Walks one store's decided slots in order. It checks their signatures, and replays them as long as none is missing.
 #pragma once
 
-#include <functional>
-#include <vector>
-
-#include "replica/application.hpp"
-#include "sdk/audit/audited_group.hpp"
-#include "sdk/audit/record_reader.hpp"
 #include "sdk/audit/replay.hpp"
 #include "sdk/audit/signatures.hpp"
-#include "store/store.hpp"
 
 namespace breakwater::audit {
 
 struct HistorySlot {
-  const DecidedSlot& slot;
+  const StoredSlot& slot;
   const Period& period;  // the configuration that decided it
   SlotValidity validity;
   bool is_superseded;  // abandoned when the replica installed another state (replica/superseded_history.hpp)

@@ -12,7 +12,7 @@ Replay::Replay(const AuditedGroup& group)
     : group_(group),
       machine_(group.make_service()),
       clients_(initial_roster(group.latest().replay.roster.group(), group.latest().replay.roster.clients())),
-      application_(*machine_, clients_, group.periods().front().replay.rules) {}
+      application_(*machine_, clients_, group.periods().front().replay.execution) {}
 
 bool Replay::can_continue_with(const Store& store) const {
   const auto installed = installed_checkpoints(store);
@@ -24,26 +24,26 @@ bool Replay::can_continue_with(const Store& store) const {
   read = store.scan(Table::archive, {}, [&](ByteView key, ByteView record) {
     const SequenceNumber n = sequence_of_key(key).value_or(SequenceNumber(0));
     if (n.value > batches_.size()) return false;
-    const std::optional<DecidedSlot> slot = group_.of_slot(n).replay.decode(record);
+    const std::optional<StoredSlot> slot = group_.of_slot(n).replay.format.decode_slot(record);
     return agrees = slot && agrees_with(*slot);
   });
   return read && agrees;
 }
 
-bool Replay::agrees_with(const DecidedSlot& slot) const {
-  const std::uint64_t place = slot.sequence.value - 1;
-  return place >= batches_.size() || batches_[place] == slot.batch_digest();
+bool Replay::agrees_with(const StoredSlot& slot) const {
+  const std::uint64_t index = slot.sequence.value - 1;
+  return index >= batches_.size() || batches_[index] == slot.batch_digest();
 }
 
-Replay::Outcome Replay::apply(const DecidedSlot& slot, bool wants_state) {
+Replay::AppliedSlot Replay::apply(const StoredSlot& slot, bool wants_state) {
   const SequenceNumber n = slot.sequence;
-  Outcome outcome;
+  AppliedSlot outcome;
   if (n.value > batches_.size()) {
     batches_.push_back(slot.batch_digest());
     const Period& period = group_.of_slot(n);
     if (std::exchange(entered_, &period) != &period && period.chain_entry != nullptr)
       application_.enter(*period.chain_entry);
-    const bool is_checkpoint = n.value % period.replay.rules.checkpoint_interval == 0;
+    const bool is_checkpoint = n.value % period.replay.execution.checkpoint_interval == 0;
     outcome.answers = application_.apply({n, slot.view, slot.batch, is_checkpoint});
     const bool is_last = (period.end != nullptr && period.end->slot == n) || application_.group().end() == n;
     if (is_checkpoint || is_last || wants_state) {

@@ -18,14 +18,14 @@ class Replay {
   // True if `store` has one history only, and that has the same batch wherever this one has executed a slot.
   bool can_continue_with(const Store& store) const;
   // False if it has executed another batch in that slot.
-  bool agrees_with(const DecidedSlot& slot) const;
+  bool agrees_with(const StoredSlot& slot) const;
 
-  struct Outcome {
+  struct AppliedSlot {
     std::vector<Application::Answer> answers;  // none if it had executed the slot before
     std::optional<Digest> state;               // at a checkpoint, at the end of a configuration, or if asked for
   };
   // The caller guarantees agrees_with(slot), and that all earlier slots were applied.
-  Outcome apply(const DecidedSlot& slot, bool wants_state);
+  AppliedSlot apply(const StoredSlot& slot, bool wants_state);
 
   // True if the configuration of `period` has decided its end before that slot.
   bool has_ended_before(const Period& period, SequenceNumber n) const;

@@ -4,36 +4,24 @@
 #include <algorithm>
 
 #include "crypto/hash/digest.hpp"
-#include "pbft/limits.hpp"
-#include "pbft/validation.hpp"
+#include "sdk/verify/proofs.hpp"
 
 namespace breakwater::audit {
 
-bool is_valid_commit(const SignedGroup& group, const Certificate& commits) {
-  return pbft::is_commit_certificate(commits, group.config) &&
-         std::ranges::all_of(commits.entries, [&](const Certificate::Entry& entry) {
-           return group.checker.verifies(commits.signed_by(entry));
-         });
-}
-
-bool certifies(const SignedGroup& group, const DecidedSlot& slot) {
-  return slot.commits && slot.digest == slot.batch_digest() && is_valid_commit(group, *slot.commits);
-}
-
-SlotValidity Signatures::verify(const SignedGroup& group, const DecidedSlot& slot) {
+SlotValidity Signatures::verify(const Period& period, const StoredSlot& slot) {
   ++counts_.certificates_checked;
-  if (!certifies(group, slot)) {
+  if (!period.signatures->certifies(slot)) {
     ++counts_.certificates_invalid;
     return SlotValidity::unproven;
   }
-  return slot.batch == nullptr || requests_hold(group, *slot.batch) ? SlotValidity::decided : SlotValidity::forged;
+  return slot.batch == nullptr || requests_hold(period, *slot.batch) ? SlotValidity::decided : SlotValidity::forged;
 }
 
-bool Signatures::requests_hold(const SignedGroup& group, const Batch& batch) {
+bool Signatures::requests_hold(const Period& period, const Batch& batch) {
   const auto [known, is_new] = batches_.try_emplace(batch.digest);
   if (!is_new) return known->second;
   const auto forged = std::ranges::count_if(batch.requests, [&](const RequestPtr& request) {
-    return !signature_of(*request, group.config.signed_by_clients()).verifies(group.checker);
+    return !signature_of(*request, period.replay.roster.group()).verifies(period.signatures->keys());
   });
   counts_.requests_checked += batch.requests.size();
   counts_.requests_forged += static_cast<std::uint64_t>(forged);
@@ -43,7 +31,7 @@ bool Signatures::requests_hold(const SignedGroup& group, const Batch& batch) {
 void Signatures::read_evidence(const AuditedGroup& group, const Store& store, Findings& findings) {
   std::size_t left = 0;
   for (const Period& period : group.periods()) {
-    if (period.signatures) left += period.signatures->config.quorums.n * pbft::kMaxEvidencePerAccused;
+    if (period.signatures) left += period.signatures->quorums().n * period.replay.format.evidence_per_accused;
   }
   read_records(store, Table::evidence, findings, [&](ByteView, ByteView value) {
     if (left-- == 0) {
@@ -51,7 +39,7 @@ void Signatures::read_evidence(const AuditedGroup& group, const Store& store, Fi
       return false;
     }
     if (!verified_evidence_.insert(hash("evidence", value)).second) return true;
-    const std::optional<pbft::Evidence> evidence = pbft::decode_evidence(value);
+    const std::optional<EvidenceSummary> evidence = audit::read_evidence(value);
     const Period* const made_in = evidence ? group.named(evidence->first.statement.cluster) : nullptr;
     if (made_in != nullptr && made_in->signatures) add_evidence(*made_in->signatures, *evidence);
     else ++counts_.evidence_rejected;
@@ -59,19 +47,18 @@ void Signatures::read_evidence(const AuditedGroup& group, const Store& store, Fi
   });
 }
 
-bool Signatures::add_evidence(const SignedGroup& group, const pbft::Evidence& evidence) {
-  Bytes bytes = pbft::encode(evidence);
-  if (evidence_.contains(bytes)) return true;
-  if (!pbft::verify(evidence, group.checker, group.config)) {
+bool Signatures::add_evidence(const ProofChecker& checker, const EvidenceSummary& evidence) {
+  if (evidence_.contains(evidence.encoded)) return true;
+  if (!checker.verify(evidence.encoded)) {
     ++counts_.evidence_rejected;
     return false;
   }
-  evidence_.emplace(std::move(bytes), evidence);
+  evidence_.emplace(evidence.encoded, evidence);
   return true;
 }
 
-std::vector<pbft::Evidence> Signatures::evidence() const {
-  std::vector<pbft::Evidence> found;
+std::vector<EvidenceSummary> Signatures::evidence() const {
+  std::vector<EvidenceSummary> found;
   found.reserve(evidence_.size());
   for (const auto& [bytes, evidence] : evidence_) found.push_back(evidence);
   return found;

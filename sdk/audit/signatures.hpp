@@ -1,13 +1,7 @@
 // The signature checks of an audit. They show which slots were decided, and who is convicted.
 #pragma once
 
-#include <map>
-#include <set>
-#include <vector>
-
-#include "pbft/evidence/evidence.hpp"
 #include "sdk/audit/audited_group.hpp"
-#include "sdk/audit/record_reader.hpp"
 
 namespace breakwater::audit {
 
@@ -20,13 +14,13 @@ enum class SlotValidity : std::uint8_t {
 // Uses only public keys. Checks each batch and each piece of evidence once, however many stores hold it. One thread.
 class Signatures {
  public:
-  // Checks the slot against the keys of `group`, and each request under the key that it names. A request whose key is
+  // Checks the slot against the keys of `period`, and each request under the key that it names. A request whose key is
   // not its client's does not execute.
-  SlotValidity verify(const SignedGroup& group, const DecidedSlot& slot);
+  SlotValidity verify(const Period& period, const StoredSlot& slot);
   // Reads a store's evidence, but no more than a correct replica would keep.
   void read_evidence(const AuditedGroup& group, const Store& store, Findings& findings);
   // Returns true if the evidence convicts a replica.
-  bool add_evidence(const SignedGroup& group, const pbft::Evidence& evidence);
+  bool add_evidence(const ProofChecker& checker, const EvidenceSummary& evidence);
 
   struct Counts {
     std::uint64_t certificates_checked = 0, certificates_invalid = 0;
@@ -35,20 +29,15 @@ class Signatures {
   };
   const Counts& counts() const { return counts_; }
   // Returns the evidence that convicts, with each contradiction once, in order.
-  std::vector<pbft::Evidence> evidence() const;
+  std::vector<EvidenceSummary> evidence() const;
 
  private:
-  bool requests_hold(const SignedGroup& group, const Batch& batch);
+  bool requests_hold(const Period& period, const Batch& batch);
 
   Counts counts_;
-  std::map<Digest, bool> batches_;            // whether all their requests verify
-  std::set<Digest> verified_evidence_;        // digests of the stored evidence that was checked
-  std::map<Bytes, pbft::Evidence> evidence_;  // by canonical bytes
+  std::map<Digest, bool> batches_;             // whether all their requests verify
+  std::set<Digest> verified_evidence_;         // digests of the stored evidence that was checked
+  std::map<Bytes, EvidenceSummary> evidence_;  // by canonical bytes
 };
-
-// True if a quorum of the group has validly signed these commits.
-bool is_valid_commit(const SignedGroup& group, const Certificate& commits);
-// True if the slot's batch has valid signatures from a quorum of the group.
-bool certifies(const SignedGroup& group, const DecidedSlot& slot);
 
 }  // namespace breakwater::audit

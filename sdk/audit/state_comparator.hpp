@@ -16,22 +16,22 @@ class StateComparator {
   // reconfiguration that ends it.
   void note(SequenceNumber slot, const Digest& root, const std::string& where, bool is_proof) {
     if (is_proof) proofs_differ_ |= proofs_.try_emplace(slot, root).first->second != root;
-    const auto& [first_root, first_place] = first_.try_emplace(slot, root, where).first->second;
+    const auto& [first_root, first_store] = first_.try_emplace(slot, root, where).first->second;
     if (first_root == root || (differ_at_ && *differ_at_ <= slot)) return;
     differ_at_ = slot;
-    differing_places_ = first_place + " and " + where;
+    differing_stores_ = first_store + " and " + where;
   }
 
   bool knows(SequenceNumber slot) const { return first_.contains(slot); }
   std::optional<SequenceNumber> differ_at() const { return differ_at_; }  // the first such slot
-  const std::string& differing_places() const { return differing_places_; }
+  const std::string& differing_stores() const { return differing_stores_; }
   bool proofs_differ() const { return proofs_differ_; }
 
  private:
   std::map<SequenceNumber, std::pair<Digest, std::string>> first_;  // the first that was seen of each slot
   std::map<SequenceNumber, Digest> proofs_;
   std::optional<SequenceNumber> differ_at_;
-  std::string differing_places_;
+  std::string differing_stores_;
   bool proofs_differ_ = false;
 };
 

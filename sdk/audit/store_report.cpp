@@ -5,8 +5,6 @@
 
 #include "core/text/plural.hpp"
 #include "crypto/hash/merkle.hpp"
-#include "pbft/journal_records.hpp"
-#include "pbft/validation.hpp"
 #include "replica/leaf_keys.hpp"
 #include "store/repair.hpp"
 
@@ -63,7 +61,7 @@ class StoreInspector {
   }
 
   void read_certificate() {
-    const auto certificate = taken(stable_certificate(store_));
+    const auto certificate = taken(stable_certificate(store_, group_));
     if (!certificate || !*certificate) return;
     const Statement& stable = (*certificate)->statement;
     report_.stable_checkpoint = stable.sequence;
@@ -119,22 +117,28 @@ class StoreInspector {
 
 StoreReport read_store(const AuditedGroup& group, const Store& store) { return StoreInspector(group, store).run(); }
 
-std::expected<std::optional<Certificate>, StoreError> stable_certificate(const Store& store) {
-  const auto value = store.get(Table::journal, pbft::journal::stable_key());
+std::expected<std::optional<Certificate>, StoreError> stable_certificate(const Store& store,
+                                                                         const ProofFormat& format) {
+  if (format.stable_checkpoint_key == nullptr) return {};
+  const auto value = store.get(Table::journal, format.stable_checkpoint_key());
   if (!value) return std::unexpected(value.error());
-  if (!*value) return std::optional<Certificate>{};
-  const std::optional<pbft::journal::Entry> entry = pbft::journal::read(pbft::journal::stable_key(), **value);
-  if (!entry) {
-    return std::unexpected(
-        StoreError{fmt::format("{}: the stable checkpoint's certificate does not decode", store.where())});
-  }
-  return std::get<pbft::journal::Stable>(*entry).votes;
+  if (!*value) return {};
+  Reader in(**value);
+  if (Certificate votes = decode_certificate(in); in.finished()) return votes;
+  return std::unexpected(StoreError{store.where() + ": the stable checkpoint's certificate does not decode"});
 }
 
-std::optional<Certificate> verified_stable_certificate(const Store& store, const SignedGroup& group) {
-  std::optional<Certificate> stable = stable_certificate(store).value_or(std::nullopt);
-  if (stable && !certifies_checkpoint(group, *stable)) stable.reset();
-  return stable;
+std::expected<std::optional<Certificate>, StoreError> stable_certificate(const Store& store,
+                                                                         const AuditedGroup& group) {
+  for (const ProofFormat* format : group.formats()) {
+    if (auto stable = stable_certificate(store, *format); !stable || *stable) return stable;
+  }
+  return {};
+}
+
+std::optional<Certificate> verified_stable_certificate(const Store& store, const Period& period) {
+  const auto stable = stable_certificate(store, period.replay.format).value_or(std::nullopt);
+  return stable && period.signatures->certifies_checkpoint(*stable) ? stable : std::nullopt;
 }
 
 bool begins_with_the_first_slot(const Store& store) {
@@ -146,7 +150,7 @@ bool begins_with_the_first_slot(const Store& store) {
   return read && is_first;
 }
 
-std::expected<StoreEnd, StoreError> end_of(const Store& store) {
+std::expected<StoreEnd, StoreError> end_of(const Store& store, const AuditedGroup& group) {
   StoreEnd end;
   for (const Table table : {Table::archive, Table::roots}) {
     const auto last = store.last_key(table);
@@ -154,29 +158,19 @@ std::expected<StoreEnd, StoreError> end_of(const Store& store) {
     if (*last) end.decided = std::max(end.decided, sequence_of_key(**last).value_or(SequenceNumber(0)));
   }
   // A stable checkpoint replaces the votes below it. If its record is damaged, reading the store has reported that.
-  const std::optional<Certificate> stable = stable_certificate(store).value_or(std::nullopt);
+  const std::optional<Certificate> stable = stable_certificate(store, group).value_or(std::nullopt);
   end.known = std::max(end.decided, stable ? stable->statement.sequence : SequenceNumber(0));
   const auto read = store.scan_keys(Table::journal, [&](ByteView key) {
-    Reader in(key);
-    const std::uint8_t kind = in.u8();
-    const SequenceNumber n((kind == 's' || kind == 'k' || kind == 'e') ? in.ordered_u64() : 0);
-    if (!in.failed()) end.known = std::max(end.known, n);
+    for (const ProofFormat* format : group.formats()) end.known = std::max(end.known, format->slot_of_journal_key(key));
     return true;
   });
   if (!read) return std::unexpected(read.error());
   return end;
 }
 
-bool certifies_checkpoint(const SignedGroup& group, const Certificate& certificate) {
-  return pbft::is_stable_certificate(certificate, group.config) &&
-         std::ranges::all_of(certificate.entries, [&](const Certificate::Entry& entry) {
-           return group.checker.verifies(certificate.signed_by(entry));
-         });
-}
-
 bool certifies_checkpoint(const AuditedGroup& group, const Certificate& certificate) {
   const Period& period = group.of_slot(certificate.statement.sequence);
-  return period.signatures && certifies_checkpoint(*period.signatures, certificate);
+  return period.signatures && period.signatures->certifies_checkpoint(certificate);
 }
 
 }  // namespace breakwater::audit

@@ -21,23 +21,21 @@ struct StoreReport {
 
 StoreReport read_store(const AuditedGroup& group, const Store& store);
 
-// The certificate of the latest stable checkpoint that a PBFT replica's journal holds; unverified.
-std::expected<std::optional<Certificate>, StoreError> stable_certificate(const Store& store);
-
-// Like stable_certificate(), but returns nothing unless a quorum of `group` has signed it.
-std::optional<Certificate> verified_stable_certificate(const Store& store, const SignedGroup& group);
+// The certificate of the latest stable checkpoint that a replica's journal holds; unverified.
+std::expected<std::optional<Certificate>, StoreError> stable_certificate(const Store& store, const ProofFormat& format);
+std::expected<std::optional<Certificate>, StoreError> stable_certificate(const Store& store, const AuditedGroup& group);
+// The same, but nothing unless a quorum of `period`, whose members must sign, has signed it.
+std::optional<Certificate> verified_stable_certificate(const Store& store, const Period& period);
 
 struct StoreEnd {
   SequenceNumber decided;  // the last slot whose outcome the store holds
   SequenceNumber known;    // the last slot for which it holds any record, such as a vote
 };
-std::expected<StoreEnd, StoreError> end_of(const Store& store);
+std::expected<StoreEnd, StoreError> end_of(const Store& store, const AuditedGroup& group);
 // False also if the archive cannot be read.
 bool begins_with_the_first_slot(const Store& store);
 
-// True if the checkpoint has valid signatures from a quorum of the group.
-bool certifies_checkpoint(const SignedGroup& group, const Certificate& certificate);
-// The same for the configuration that decided the checkpoint's slot.
+// True if the checkpoint has valid signatures from a quorum of the configuration that decided its slot.
 bool certifies_checkpoint(const AuditedGroup& group, const Certificate& certificate);
 
 }  // namespace breakwater::audit

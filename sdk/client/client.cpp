@@ -10,11 +10,10 @@
 #include <thread>
 
 #include "booking/command_kind.hpp"
-#include "booking/peek.hpp"
 #include "booking/results.hpp"
 #include "core/sessions/call.hpp"
 #include "crypto/transport_key.hpp"
-#include "net/transport/client_io.hpp"
+#include "net/transport/transport.hpp"
 #include "replica/reconfig/proof_envelope.hpp"
 #include "sdk/client/cluster_client.hpp"
 #include "sdk/client/linger.hpp"
@@ -190,7 +189,7 @@ class Client::Inner {
     while (await_work()) {
       try {
         if (!client_) connect();
-        pump({&*client_}, sleep_time());
+        poll_clients({&*client_}, sleep_time());
         for (const OwnExecution& execution : take_executions()) client_->client().on_execution(execution, Clock::now());
         note_window(client_->chain().latest().configuration);
         if (has_quorum()) had_quorum_at_ = Clock::now();
@@ -268,7 +267,7 @@ class Client::Inner {
     std::vector<Bytes> probe{booking::encode(booking::ShowEpoch{})};
     // Another service must not run that command, so it gets a deadline that has passed.
     if (!books_) probe.insert(probe.begin(), encode(CallHeader{1, AgreedTime(1), ""}));
-    client_->submit(std::move(probe), kReconnect, [this](const Outcome& outcome) {
+    client_->submit(std::move(probe), kReconnect, [this](const RequestOutcome& outcome) {
       if (outcome.status == ReplyStatus::executed) probe_answered_at_ = Clock::now();
     });
   }
@@ -324,16 +323,16 @@ class Client::Inner {
     if (in_flight_.empty() && Clock::now() > last_sent_ + std::chrono::seconds(1)) client_->forget_spent();
     last_sent_ = Clock::now();
     const Clock::duration left = bundle.back().since + options_.timeout - last_sent_;
-    const auto place = in_flight_.insert(in_flight_.end(), std::move(bundle));
-    client_->submit(std::move(commands), left, [this, place](Outcome outcome) {
-      answer(*place, outcome);
-      in_flight_.erase(place);
+    const auto entry = in_flight_.insert(in_flight_.end(), std::move(bundle));
+    client_->submit(std::move(commands), left, [this, entry](RequestOutcome outcome) {
+      answer(*entry, outcome);
+      in_flight_.erase(entry);
     });
     return true;
   }
 
   // Takes the results out of `outcome`.
-  void answer(const Bundle& bundle, Outcome& outcome) {
+  void answer(const Bundle& bundle, RequestOutcome& outcome) {
     std::size_t commands = 0;
     for (const Attempt& attempt : bundle) commands += attempt.commands.size();
     commands_in_flight_ -= commands;

@@ -204,7 +204,8 @@ void ClientProxy::on_execution(const OwnExecution& execution, Clock::time_point 
 }
 
 // Reports the outcome, and forgets the request.
-void ClientProxy::finish(const Pending& pending, Outcome outcome, const Results& results, Clock::time_point now) {
+void ClientProxy::finish(const Pending& pending, RequestOutcome outcome, const Results& results,
+                         Clock::time_point now) {
   const RequestNumber number = outcome.number;
   if (SessionTable::are_long(results)) to_acknowledge_.insert(number);
   pending.done(std::move(outcome));
@@ -223,7 +224,7 @@ bool ClientProxy::is_complete(Pending& pending, const Reply& last, Clock::time_p
 
 // True if a weak quorum of distinct replicas say the same. At least one of them is correct.
 bool ClientProxy::is_agreed(Pending& pending, const Reply& last, Clock::time_point now) {
-  Outcome outcome;
+  RequestOutcome outcome;
   for (const auto& [replica, reply] : pending.replies) {
     if (agree(reply, last)) outcome.replicas.push_back(replica);
   }
@@ -286,7 +287,7 @@ void ClientProxy::give_up_late_requests(Clock::time_point now) {
       node.mapped().done(*node.mapped().outcome);
       continue;
     }
-    Outcome unknown;
+    RequestOutcome unknown;
     unknown.number = number;
     unknown.view = current_view();
     unknown.latency = std::chrono::duration_cast<std::chrono::microseconds>(now - node.mapped().started);

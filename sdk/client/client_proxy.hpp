@@ -10,17 +10,18 @@
 #include "core/engine/round_trip_estimator.hpp"
 #include "crypto/receipt.hpp"
 #include "crypto/signer.hpp"
+#include "net/codec/client.hpp"
 #include "net/codec/hint.hpp"
 #include "net/transport/transport.hpp"
 #include "replica/reconfig/codec/codec.hpp"
+#include "replica/routing_policy.hpp"
 #include "sdk/client/own_execution.hpp"
-#include "sdk/client/routing_policy.hpp"
 
 namespace breakwater {
 
 // The outcome of a request. `status` is empty if no weak quorum agreed in time. The outcome is then unknown: neither
 // success nor failure.
-struct Outcome {
+struct RequestOutcome {
   RequestNumber number;
   std::optional<ReplyStatus> status;
   ViewNumber view;  // a hint: a weak quorum has reached this view or term
@@ -47,7 +48,7 @@ struct ClientIdentity {
 class ClientProxy {
  public:
   using Clock = std::chrono::steady_clock;
-  using Done = std::function<void(Outcome)>;
+  using Done = std::function<void(RequestOutcome)>;
 
   // `routing_policy` must match the group's engine and size.
   ClientProxy(ClientIdentity identity, std::unique_ptr<RoutingPolicy> routing_policy, ClientTransport& transport,
@@ -113,8 +114,8 @@ class ClientProxy {
     Done done;
     Clock::time_point started, deadline;
     std::map<ReplicaId, Reply> replies;
-    std::optional<Outcome> outcome;  // once set, the request only waits for a receipt
-    Reply agreed;                    // what f+1 said, once `outcome` is known
+    std::optional<RequestOutcome> outcome;  // once set, the request only waits for a receipt
+    Reply agreed;                           // what f+1 said, once `outcome` is known
   };
   struct ReceiptsWanted {
     const Roster& roster;
@@ -127,7 +128,7 @@ class ClientProxy {
   void sign_and_encode(Pending& pending);
   void on_reply(ReplicaId from, Reply reply, Clock::time_point now);
   bool is_complete(Pending& pending, const Reply& last, Clock::time_point now);
-  void finish(const Pending& pending, Outcome outcome, const Results& results, Clock::time_point now);
+  void finish(const Pending& pending, RequestOutcome outcome, const Results& results, Clock::time_point now);
   bool is_agreed(Pending& pending, const Reply& last, Clock::time_point now);
   void try_make_receipt(Pending& pending) const;
   void give_up_late_requests(Clock::time_point now);

@@ -11,15 +11,9 @@
 namespace breakwater {
 
 namespace {
-struct RoutingPolicyRow {
-  std::string_view engine;
-  std::unique_ptr<RoutingPolicy> (*make)(const Quorums& quorums);
-};
-constexpr RoutingPolicyRow kRoutingPolicies[] = {{"pbft", pbft_routing_policy}, {"raft", raft_routing_policy}};
-
 // The client signs requests if the engine requires it, unless `bench` overrides that to measure its cost.
 std::unique_ptr<RoutingPolicy> routing_policy_of(const Configuration& configuration, const BenchSettings& bench) {
-  auto policy = row_of_engine(kRoutingPolicies, configuration.engine).make(configuration.quorums());
+  auto policy = configuration.descriptor().routing_policy(configuration.quorums());
   if (bench.insecure_unsigned_requests || bench.signed_requests) policy->signs_requests = bench.signed_requests;
   return policy;
 }
@@ -114,12 +108,13 @@ void ClusterClient::want_receipts(ClientProxy::Clock::duration timeout) {
   while (verifiers_.size() < chain_.entries().size()) {
     const ChainEntry& chain_entry = chain_.entries()[verifiers_.size()];
     const ReceiptVerifier& verifier = verifiers_.emplace_back(chain_entry.roster(group_));
-    const std::size_t needed = chain_entry.configuration.kind().signs ? chain_entry.configuration.quorums().weak : 0;
+    const std::size_t needed =
+        chain_entry.configuration.descriptor().signs ? chain_entry.configuration.quorums().weak : 0;
     client_->want_receipts(verifier.roster, verifier.checker, timeout, ClientProxy::Signers{chain_entry.base, needed});
   }
 }
 
-void pump(const std::vector<ClusterClient*>& clients, std::chrono::milliseconds timeout) {
+void poll_clients(const std::vector<ClusterClient*>& clients, std::chrono::milliseconds timeout) {
   std::vector<ClientTransport*> transports;
   transports.reserve(clients.size());
   const auto begun = ClientProxy::Clock::now();

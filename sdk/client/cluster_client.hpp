@@ -30,7 +30,7 @@ class ClusterClient {
   ClientProxy& client() { return *client_; }
   ClientTransport& transport() { return *transport_; }
   const std::string& name() const { return name_; }
-  // Like ClientSession::submit(), with the timeout starting now. pump() sends the request.
+  // Like ClientSession::submit(), with the timeout starting now. poll_clients() sends the request.
   void submit(std::vector<Bytes> commands, ClientProxy::Clock::duration timeout, ClientProxy::Done done) {
     session_->submit(std::move(commands), ClientProxy::Clock::now(), timeout, std::move(done));
   }
@@ -77,6 +77,7 @@ class ClusterClient {
 
 // Sends what was submitted, and waits at most `timeout` for input of any of the clients. Then it receives and drives
 // all.
-void pump(const std::vector<ClusterClient*>& clients, std::chrono::milliseconds timeout = std::chrono::milliseconds(5));
+void poll_clients(const std::vector<ClusterClient*>& clients,
+                  std::chrono::milliseconds timeout = std::chrono::milliseconds(5));
 
 }  // namespace breakwater

@@ -94,7 +94,7 @@ std::optional<std::uint64_t> lowest_locked(int fd, std::uint64_t first, std::uin
 }
 
 // The file offset that records when `number` was taken, in seconds since the epoch.
-off_t place_of_time(std::uint64_t number) { return static_cast<off_t>(number % kSessionWindow * sizeof(std::int64_t)); }
+off_t time_offset(std::uint64_t number) { return static_cast<off_t>(number % kSessionWindow * sizeof(std::int64_t)); }
 std::int64_t seconds_now() {
   const auto since_epoch = std::chrono::system_clock::now().time_since_epoch();
   return std::chrono::duration_cast<std::chrono::seconds>(since_epoch).count();
@@ -164,7 +164,7 @@ std::expected<std::optional<RequestNumber>, std::string> RequestNumbers::take_lo
     return fault(directory_ / "counter.lock", fmt::format("cannot be locked: {}", std::strerror(errno)));
   }
   const std::int64_t now = seconds_now();
-  if (::pwrite(lock_, &now, sizeof now, place_of_time(next_)) != sizeof now) {
+  if (::pwrite(lock_, &now, sizeof now, time_offset(next_)) != sizeof now) {
     return fault(directory_ / "counter.lock",
                  fmt::format("cannot be written: {}; free space or fix permissions", std::strerror(errno)));
   }
@@ -187,7 +187,7 @@ std::optional<std::uint64_t> RequestNumbers::oldest_in_use(std::uint64_t below) 
 
 bool RequestNumbers::is_abandoned(std::uint64_t number) const {
   std::int64_t taken = 0;
-  if (::pread(lock_, &taken, sizeof taken, place_of_time(number)) != sizeof taken) return true;
+  if (::pread(lock_, &taken, sizeof taken, time_offset(number)) != sizeof taken) return true;
   return seconds_now() - taken >= kLongestUse.count();
 }
 

@@ -60,7 +60,7 @@ void ClientSession::give_up(Clock::time_point now, Clock::time_point latest_dead
   }
   for (const Waiting& request : late) {
     --outstanding_;
-    Outcome outcome{};
+    RequestOutcome outcome{};
     outcome.latency = std::chrono::duration_cast<std::chrono::microseconds>(now - request.submitted);
     request.done(outcome);
   }
@@ -71,7 +71,7 @@ void ClientSession::send(RequestNumber number, Waiting waiting, Clock::time_poin
   const auto queued = std::chrono::duration_cast<std::chrono::microseconds>(now - request->submitted);
   work_in_flight_ += request->work;
   client_.submit(number, request->commands, now, request->deadline - now,
-                 [this, number, queued, request](Outcome outcome) {
+                 [this, number, queued, request](RequestOutcome outcome) {
                    outcome.latency += queued;  // it counts from the caller's call
                    numbers_.release(number);
                    work_in_flight_ -= request->work;

@@ -16,7 +16,6 @@
 #include "core/text/printable.hpp"
 #include "crypto/certificate.hpp"
 #include "crypto/keys.hpp"
-#include "pbft/limits.hpp"
 #include "sdk/config/host_name.hpp"
 #include "sdk/config/toml_section.hpp"
 #include "store/files/durable_file.hpp"
@@ -27,17 +26,15 @@ namespace {
 
 constexpr std::size_t kMaxLineBytes = 16 * 1024;  // checked before the text is parsed
 
-static_assert(kLongestLogWindow == pbft::kMaxLogWindow);
-
-// The settings of the other engine are unknown keys.
+// The settings that the engine lacks are unknown keys.
 void read_protocol(const toml::table& table, ClusterConfig& config, std::string& first_error) {
   TomlSection s(table, "protocol", first_error);
   for (const Setting& setting : all_settings()) {
-    if (!setting.is_for(config.engine)) continue;
+    if (!config.descriptor().has(setting)) continue;
     const std::string name(setting.name);
     setting.set(config.protocol, s.number(name, setting.low, setting.high, setting.get(config.protocol)));
   }
-  const std::optional<std::string> conflict = validation_error(config.protocol, config.engine);
+  const std::optional<std::string> conflict = validation_error(config.protocol, config.descriptor());
   if (conflict && first_error.empty()) first_error = "protocol." + *conflict;
 }
 
@@ -45,7 +42,7 @@ void read_bench(const toml::table& table, ClusterConfig& config, std::string& fi
   TomlSection s(table, "bench", first_error);
   BenchSettings& b = config.bench;
   b.in_memory = s.flag("in_memory", false);
-  if (config.engine == "raft") {
+  if (!config.descriptor().signs) {
     b.signed_requests = s.flag("signed_requests", false);
     return;
   }
@@ -62,7 +59,8 @@ void read_chain(const toml::table& table, ClusterConfig& config, std::string& fi
   const std::string fix = "; take cluster.toml from another host";
   Reader first(links.empty() ? ByteView() : ByteView(links.front()));
   Chain chain(config.cluster, decode_configuration(first), config.first_state);
-  if (const auto too_old = rules_version_error(chain.latest().configuration.rules); too_old && first.finished()) {
+  if (const auto too_old = protocol_version_error(chain.latest().configuration.protocol_version);
+      too_old && first.finished()) {
     first_error = *too_old;
     return;
   }
@@ -207,17 +205,13 @@ std::string BenchSettings::warning() const {
 }
 
 std::string message_size_error(const Configuration& configuration, const TransportLimits& limits) {
-  if (configuration.engine != "pbft") return "";
-  const pbft::BodyLimits largest = pbft::body_limits(configuration.quorums().quorum, configuration.protocol.log_window);
-  if (largest.new_view <= static_cast<std::uint64_t>(limits.replica_message_bytes)) return "";
-  return "protocol.log_window is too large for so many replicas: a new-view might not fit limits."
-         "replica_message_bytes; lower the first or raise the second";
+  const auto check = configuration.descriptor().message_size_error;
+  return check != nullptr ? check(configuration, static_cast<std::uint64_t>(limits.replica_message_bytes)) : "";
 }
 
 void fit_log_window(Configuration& configuration, const TransportLimits& limits) {
   ProtocolSettings& protocol = configuration.protocol;
-  while (configuration.engine == "pbft" && protocol.checkpoint_interval % 2 == 0 &&
-         !message_size_error(configuration, limits).empty()) {
+  while (protocol.checkpoint_interval % 2 == 0 && !message_size_error(configuration, limits).empty()) {
     protocol.checkpoint_interval /= 2;
     protocol.log_window /= 2;
   }
@@ -281,17 +275,19 @@ std::expected<ClusterConfig, ConfigError> parse_cluster_config(const std::string
     size = s.number("replicas", 0, kMaxSigners, 0);
     config.engine = s.text("engine");
     config.number = static_cast<std::uint32_t>(s.number("configuration", 1, UINT32_MAX, 1));
-    config.rules = static_cast<std::uint32_t>(s.number("rules", 1, UINT32_MAX));
-    if (first_error.empty()) first_error = rules_version_error(config.rules).value_or("");
+    config.protocol_version = static_cast<std::uint32_t>(s.number("rules", 1, UINT32_MAX));
+    if (first_error.empty()) first_error = protocol_version_error(config.protocol_version).value_or("");
     config.first =
         ReplicaId(static_cast<std::uint32_t>(s.number("leads_first", 0, config.number > 1 ? kMaxReplicas - 1 : 0, 0)));
     config.fault_injection = s.flag("fault_injection", false);
     s.flag("began_with_changes", true);  // a file may have this key, which has no effect
     config.log = {s.one_of("log_format", {"text", "json"}), s.one_of("log_level", {"info", "debug", "warning"})};
-    if (engine_kind(config.engine) == nullptr) s.report_error("engine", "must be " + engine_names());
+    if (find_engine(config.engine) == nullptr) s.report_error("engine", "must be " + engine_names());
   }
-  read_bench(table("bench"), config, first_error);
-  read_protocol(table("protocol"), config, first_error);
+  if (find_engine(config.engine) != nullptr) {
+    read_bench(table("bench"), config, first_error);
+    read_protocol(table("protocol"), config, first_error);
+  }
   read_limits(table("limits"), config.limits, first_error);
   read_list(root, "replica", first_error,
             [&](const toml::table& t, std::size_t i) { read_replica(t, i, config, first_error); });
@@ -302,9 +298,9 @@ std::expected<ClusterConfig, ConfigError> parse_cluster_config(const std::string
     first_error = fmt::format("lists {} of the group's {} replicas; take the group's whole cluster.toml",
                               config.replicas.size(), size);
   }
-  if (first_error.empty() && config.replicas.size() < config.kind().min_replicas) {
+  if (first_error.empty() && config.replicas.size() < config.descriptor().min_replicas) {
     first_error = fmt::format("a {} group needs at least {} replicas ({}); list the others", config.engine,
-                              config.kind().min_replicas, config.kind().sizes);
+                              config.descriptor().min_replicas, config.descriptor().sizes);
   }
   read_chain(table("chain"), config, first_error);
   if (first_error.empty()) first_error = message_size_error(config, config.limits);
@@ -344,13 +340,13 @@ void write_bench(std::string& out, const BenchSettings& b) {
   if (b.in_memory) out += "in_memory = true\n";
 }
 
-void write_protocol(std::string& out, const ProtocolSettings& p, const std::string& engine) {
+void write_protocol(std::string& out, const ProtocolSettings& p, const EngineDescriptor& engine) {
   out += fmt::format(
       "\n[protocol]\n"
       "checkpoint_interval = {}  # slots\n"
       "log_window = {}  # slots, a multiple of checkpoint_interval\n"
       "max_batch_requests = {}\n"
-      "pipeline = {}  # open slots on a local network; Raft opens four times as many\n"
+      "pipeline = {}  # open slots on a local network; an engine with short slots opens more\n"
       "tick_ms = {}\n"
       "archive_retention = {}  # decided slots kept on disk\n"
       "archive_mib = {}  # size limit for those slots; the oldest are dropped first\n"
@@ -367,19 +363,11 @@ void write_protocol(std::string& out, const ProtocolSettings& p, const std::stri
       p.service.get(booking::kMaxHoldsPerClient), p.service.get(booking::kMaxSuites), p.service.get(kIdempotencyWindow),
       p.service.get(kIdempotencyTableBytes));
   if (p.operators_needed > 1) out += fmt::format("operators_needed = {}\n", p.operators_needed);
-  if (engine == "raft") {
-    out += fmt::format(
-        "# A follower that hears no leader for one to two times this long stands for election.\n"
-        "election_timeout_ms = {}\n"
-        "heartbeat_ms = {}\n",
-        p.election_timeout_ms, p.heartbeat_ms);
-  } else {
-    out += fmt::format(
-        "view_change_timeout_ms = {}\n"
-        "view_change_timeout_cap_ms = {}\n"
-        "primary_term_ms = {}  # a primary hands over to the next replica after this much time with work\n",
-        p.view_change_timeout_ms, p.view_change_timeout_cap_ms, p.primary_term_ms);
-    if (p.verify_threads != 0) out += fmt::format("verify_threads = {}  # has no effect\n", p.verify_threads);
+  for (const auto& [name, above, beside] : engine.settings) {
+    const Setting& setting = *std::ranges::find(all_settings(), name, &Setting::name);
+    if (!setting.has_effect() && setting.get(p) == setting.get({})) continue;
+    if (!above.empty()) out += fmt::format("# {}\n", above);
+    out += fmt::format("{} = {}{}{}\n", name, setting.get(p), beside.empty() ? "" : "  # ", beside);
   }
 }
 
@@ -439,11 +427,11 @@ std::string to_toml(const ClusterConfig& config) {
   }
   if (config.number > 1)
     out += fmt::format("configuration = {}\nleads_first = {}\n", config.number, config.first.value);
-  out += fmt::format("rules = {}\n", config.rules);
+  out += fmt::format("rules = {}\n", config.protocol_version);
   if (config.log.format != LogSettings().format) out += fmt::format("log_format = \"{}\"\n", config.log.format);
   if (config.log.level != LogSettings().level) out += fmt::format("log_level = \"{}\"\n", config.log.level);
   write_bench(out, config.bench);
-  write_protocol(out, config.protocol, config.engine);
+  write_protocol(out, config.protocol, config.descriptor());
   const TransportLimits& limits = config.limits;
   out += fmt::format(
       "\n[limits]\nhigh_water_mark = {}\nreplica_message_bytes = {}\nclient_message_bytes = {}\n"

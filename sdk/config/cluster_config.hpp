@@ -10,7 +10,6 @@
 #include "crypto/keys.hpp"
 #include "net/transport/transport.hpp"
 #include "replica/reconfig/chain.hpp"
-#include "replica/reconfig/engine_kind.hpp"
 
 namespace breakwater {
 
@@ -24,9 +23,9 @@ struct ConfigError {
 // Switches safeguards off or on to measure what each costs. Only `breakwater bench` writes this section. It is absent
 // if all settings are false.
 struct BenchSettings {
-  bool insecure_unsigned_votes = false;     // PBFT: nothing that a replica says is signed or checked
-  bool insecure_unsigned_requests = false;  // PBFT: clients do not sign, and nobody checks
-  bool signed_requests = false;             // Raft: clients sign, and the leader checks
+  bool insecure_unsigned_votes = false;     // nothing that a replica says is signed or checked
+  bool insecure_unsigned_requests = false;  // clients do not sign, and nobody checks
+  bool signed_requests = false;             // clients sign although the engine does not; the leader checks
   bool in_memory = false;                   // stores end with their processes; nothing is synced
 
   bool operator==(const BenchSettings&) const = default;
@@ -57,14 +56,12 @@ struct ClusterConfig : Configuration {
   // Makes the latest configuration of `later` the present one.
   void move_to(const Chain& later);
   Roster roster() const;  // of the present configuration
-  GroupRules group_rules() const { return {protocol.checkpoint_interval, protocol.service, rules}; }
   const Clients::value_type* client_named(const std::string& name) const;
 };
 
 // Returns why the messages of this configuration might not fit the limits, or an empty string.
 std::string message_size_error(const Configuration& configuration, const TransportLimits& limits);
-// A new-view grows with the log window and with the square of the quorum. This halves the window and the checkpoint
-// interval until it fits, or as often as they allow.
+// Halves the log window and the checkpoint interval until the messages fit, or as often as they allow.
 void fit_log_window(Configuration& configuration, const TransportLimits& limits);
 
 // Errors name the file, the key and the fix. Unknown keys are refused.

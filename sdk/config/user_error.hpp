@@ -1,6 +1,8 @@
 // The error that a command reports to its user.
 #pragma once
 
+#include <expected>
+
 #include "breakwater/error.hpp"
 
 namespace breakwater {
@@ -16,5 +18,13 @@ struct UserError : Error {
 
   bool is_transient = false;  // the cause may pass, so a process that runs for long waits, and tries again
 };
+
+// Returns the value of `result`, or throws its error as a UserError. The error is a string, or has a `message`.
+template <class T, class E>
+T or_throw(std::expected<T, E> result) {
+  if (result) return *std::move(result);
+  if constexpr (std::is_same_v<E, std::string>) throw UserError(result.error());
+  else throw UserError(result.error().message);
+}
 
 }  // namespace breakwater

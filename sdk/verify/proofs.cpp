@@ -5,12 +5,13 @@
 #include <algorithm>
 
 #include "crypto/keys.hpp"
-#include "sdk/verify/evidence_by_roster.hpp"
-#include "sdk/verify/verification_config.hpp"
+#include "sdk/engines.hpp"
 
 namespace breakwater::audit {
 
 namespace {
+
+const Bytes& encode(const EvidenceSummary& evidence) { return evidence.encoded; }
 
 template <class Proof>
 std::expected<DecodedProof<Proof>, std::string> open(ByteView file, Chain& trusted,
@@ -42,17 +43,25 @@ std::optional<Error> insecure_cluster_error(const ClusterConfig& config) {
 
 }  // namespace
 
+std::optional<EvidenceSummary> read_evidence(ByteView bytes) {
+  for (const EngineDescriptor* engine : engines()) {
+    if (engine->proofs.read_evidence == nullptr) continue;
+    if (auto evidence = engine->proofs.read_evidence(bytes)) return evidence;
+  }
+  return std::nullopt;
+}
+
 std::expected<DecodedProof<Receipt>, std::string> open_receipt(ByteView file, Chain& trusted) {
   return open(file, trusted, decode_receipt, kMaxReceiptBytes, "a receipt, or it was changed");
 }
 
-std::expected<DecodedProof<pbft::Evidence>, std::string> open_evidence(ByteView file, Chain& trusted) {
-  return open(file, trusted, pbft::decode_evidence, kMaxEvidenceBytes, "evidence, or it was changed");
+std::expected<DecodedProof<EvidenceSummary>, std::string> open_evidence(ByteView file, Chain& trusted) {
+  return open(file, trusted, read_evidence, kMaxEvidenceBytes, "evidence, or it was changed");
 }
 
 std::expected<void, std::string> verify(const DecodedProof<Receipt>& receipt, const Chain& trusted) {
   const ChainEntry& chain_entry = receipt.chain_entry;
-  if (!chain_entry.configuration.kind().signs)
+  if (!chain_entry.configuration.descriptor().signs)
     return std::unexpected(unsigned_engine_error("replies", chain_entry, trusted));
   const Roster roster = chain_entry.roster(Roster(trusted.group()));
   if (auto verified = breakwater::verify(receipt.proof, roster, Ed25519Checker(roster)); !verified) return verified;
@@ -64,16 +73,17 @@ std::expected<void, std::string> verify(const DecodedProof<Receipt>& receipt, co
   return {};
 }
 
-std::expected<pbft::Conviction, std::string> verify(const DecodedProof<pbft::Evidence>& evidence, const Chain& trusted,
-                                                    const Clients& clients) {
+std::expected<Conviction, std::string> verify(const DecodedProof<EvidenceSummary>& evidence, const Chain& trusted,
+                                              const Clients& clients) {
   const ChainEntry& chain_entry = evidence.chain_entry;
+  if (evidence.proof.first.statement.cluster != chain_entry.name) return std::unexpected("it is about another cluster");
+  const auto make_checker = chain_entry.configuration.descriptor().proofs.make_checker;
+  if (make_checker == nullptr) return std::unexpected(unsigned_engine_error("votes", chain_entry, trusted));
   Roster group(trusted.group());
   for (const auto& [id, client] : clients) group.add_client(id, client);
-  auto verified =
-      verify_by_roster(evidence.proof, chain_entry.roster(group), verification_config(trusted.group(), chain_entry));
-  if (verified && !chain_entry.configuration.kind().signs)
-    return std::unexpected(unsigned_engine_error("votes", chain_entry, trusted));
-  return verified;
+  const Roster roster = chain_entry.roster(group);
+  const Ed25519Checker keys(roster);
+  return make_checker(keys, trusted.group(), chain_entry)->verify_by_roster(evidence.proof.encoded, roster);
 }
 
 std::expected<DecodedProof<Receipt>, Error> check_receipt(ByteView file, const ClusterConfig& config, Chain& trusted) {

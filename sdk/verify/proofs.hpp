@@ -3,14 +3,14 @@
 
 #include "breakwater/error.hpp"
 #include "crypto/receipt.hpp"
-#include "pbft/evidence/evidence.hpp"
-#include "pbft/limits.hpp"
+#include "replica/proof_format.hpp"
 #include "replica/reconfig/proof_envelope.hpp"
 #include "sdk/config/cluster_config.hpp"
 
 namespace breakwater::audit {
 
-inline constexpr std::size_t kMaxEvidenceBytes = pbft::kMaxProofBodyBytes + 4096;
+// Returns nothing if no engine knows these bytes as evidence. It verifies nothing.
+std::optional<EvidenceSummary> read_evidence(ByteView bytes);
 
 template <class Proof>
 struct DecodedProof {
@@ -21,19 +21,19 @@ struct DecodedProof {
 // These check the file's form and its reconfigurations, and add the new reconfigurations to `trusted`. Each error is a
 // few words.
 std::expected<DecodedProof<Receipt>, std::string> open_receipt(ByteView file, Chain& trusted);
-std::expected<DecodedProof<pbft::Evidence>, std::string> open_evidence(ByteView file, Chain& trusted);
+std::expected<DecodedProof<EvidenceSummary>, std::string> open_evidence(ByteView file, Chain& trusted);
 
 // These check the signatures. `trusted` must be the chain that opened the file.
 std::expected<void, std::string> verify(const DecodedProof<Receipt>& receipt, const Chain& trusted);
-std::expected<pbft::Conviction, std::string> verify(const DecodedProof<pbft::Evidence>& evidence, const Chain& trusted,
-                                                    const Clients& clients);
+std::expected<Conviction, std::string> verify(const DecodedProof<EvidenceSummary>& evidence, const Chain& trusted,
+                                              const Clients& clients);
 
 // Opens and verifies a receipt, for `receipt verify` and verify_receipt(). `trusted` begins as config.chain().
 std::expected<DecodedProof<Receipt>, Error> check_receipt(ByteView file, const ClusterConfig& config, Chain& trusted);
 
 struct CheckedEvidence {
-  DecodedProof<pbft::Evidence> opened;
-  std::expected<pbft::Conviction, std::string> conviction;  // or why it convicts nobody
+  DecodedProof<EvidenceSummary> opened;
+  std::expected<Conviction, std::string> conviction;  // or why it convicts nobody
   bool configuration_has_ended;
 };
 // The same for `evidence verify` and verify_evidence(). Errors: insecure_cluster or malformed_proof.

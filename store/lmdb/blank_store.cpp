@@ -4,8 +4,8 @@
 #include <sys/stat.h>
 
 #include "store/files/durable_file.hpp"
+#include "store/lmdb/lmdb_files.hpp"
 #include "store/lmdb/lmdb_handles.hpp"
-#include "store/lmdb/lmdb_version.hpp"
 #include "store/memory_disk.hpp"
 
 namespace breakwater {
@@ -35,9 +35,9 @@ std::expected<void, StoreError> create_blank_store(const std::filesystem::path& 
   if (auto error = lmdb_version_error()) return std::unexpected(std::move(*error));
   MemoryDisk content;
   if (auto made = Store::make_blank(content, replica, std::move(records)); !made) return made;
-  const std::filesystem::path fresh = directory / "data.mdb.fresh";
+  const std::filesystem::path fresh = directory / kFreshDataFile;
   std::error_code reported_below;
-  for (const auto& left : {fresh, directory / "wal"}) std::filesystem::remove(left, reported_below);
+  for (const auto& left : {fresh, directory / kWalFile}) std::filesystem::remove(left, reported_below);
   int status = ::mkdir(directory.c_str(), S_IRWXU) == 0 || errno == EEXIST ? 0 : errno;
   MDB_env* env = nullptr;
   if (status == 0) status = mdb_env_create(&env);
@@ -47,7 +47,7 @@ std::expected<void, StoreError> create_blank_store(const std::filesystem::path& 
   if (status == 0) status = mdb_env_sync(env, 1);
   mdb_env_close(env);
   if (status == 0) {
-    const auto renamed = rename_durably(fresh, directory / "data.mdb");
+    const auto renamed = rename_durably(fresh, directory / kDataFile);
     if (renamed) return {};
     status = renamed.error();
   }
@@ -57,7 +57,7 @@ std::expected<void, StoreError> create_blank_store(const std::filesystem::path& 
 
 bool has_store_file(const std::filesystem::path& directory) {
   struct stat file{};
-  return ::stat((directory / "data.mdb").c_str(), &file) == 0 ? file.st_size > 0 : errno != ENOENT;
+  return ::stat((directory / kDataFile).c_str(), &file) == 0 ? file.st_size > 0 : errno != ENOENT;
 }
 
 }  // namespace breakwater

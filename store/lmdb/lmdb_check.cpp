@@ -10,8 +10,6 @@ namespace breakwater {
 
 namespace {
 
-bool excuses_a_failed_write() { return !mutant(Mutant::failed_write_condemns); }
-
 using namespace lmdb;
 
 constexpr std::uint16_t kFreeListFlags = 0x08;  // MDB_INTEGERKEY
@@ -64,7 +62,6 @@ class TreeWalker {
       if (n > meta_.last_page || used_[n]) return fault_at(n, "it is in two places at once, or outside the file");
       used_[n] = true;
     }
-    check_.bytes_read += pages * meta_.page_bytes;
     return std::nullopt;
   }
 
@@ -219,7 +216,7 @@ std::optional<Damage> check_meta_pages(const PageFile& file, std::optional<std::
   if (last_good && newest.transaction < *last_good) {
     return fmt::format("it ends with transaction {}, but had {}", newest.transaction, *last_good);
   }
-  if (newest.transaction == last_good && excuses_a_failed_write()) return std::nullopt;
+  if (newest.transaction == last_good && !mutant(Mutant::failed_write_condemns)) return std::nullopt;
   const auto before = head_of(file, older);
   if (!before) return fmt::format("the state before the last transaction: {}", before.error());
   if (!*before) return std::nullopt;  // so it is not a later state; LMDB's tools leave such a page
@@ -276,7 +273,7 @@ std::vector<std::string> FileCheck::problems() const {
 }
 
 void encode(Writer& out, const FileCheck& check) {
-  out.u64(check.pages).u64(check.free_pages).u64(check.transaction).u64(check.bytes_read);
+  out.u64(check.pages).u64(check.free_pages).u64(check.transaction);
   out.u8(check.fault.has_value()).text(check.fault.value_or(""));
   encode(out, check.content);
 }
@@ -286,7 +283,6 @@ FileCheck decode_file_check(Reader& in) {
   check.pages = in.u64();
   check.free_pages = in.u64();
   check.transaction = in.u64();
-  check.bytes_read = in.u64();
   const bool faulty = in.u8() != 0;
   std::string fault = in.text(4096);
   if (faulty) check.fault = std::move(fault);

@@ -12,7 +12,6 @@ struct FileCheck {
   std::uint64_t transaction = 0;            // LMDB's transaction number
   std::optional<std::string> fault;         // in the pages or the log; if set, the content was only partly read
   ContentCheck content;
-  std::uint64_t bytes_read = 0;
 
   bool sound() const { return !fault && content.sound(); }
   std::vector<std::string> problems() const;

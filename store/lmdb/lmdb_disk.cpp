@@ -20,17 +20,13 @@
 #include "store/layout.hpp"
 #include "store/lmdb/lmdb_files.hpp"
 #include "store/lmdb/lmdb_handles.hpp"
-#include "store/lmdb/lmdb_version.hpp"
 #include "store/lmdb/mapped_pages.hpp"
 #include "store/lmdb/preallocator.hpp"
-#include "store/lmdb/sparse_file.hpp"
 #include "store/lmdb/transaction_size.hpp"
 
 namespace breakwater {
 
 namespace {
-
-bool reaps_dead_readers() { return !mutant(Mutant::dead_readers_stay); }
 
 // The file keeps at least this much space after LMDB's last page.
 constexpr std::size_t kPreallocatedBytes = std::size_t{4} << 20;
@@ -93,11 +89,11 @@ struct LmdbDisk::Environment {
   int reap_readers() const;
   void note_read(std::size_t bytes) const;
 
-  StoreError error(const std::string& doing, int status) const {
+  StoreError error(const std::string& action, int status) const {
     const bool is_invalid = status == MDB_INVALID || status == MDB_VERSION_MISMATCH || status == MDB_CORRUPTED;
     const int cause = status == MDB_MAP_FULL ? ENOSPC : status;
     return {.message =
-                fmt::format("{}: {}: {}; {}", (directory / "data.mdb").string(), doing, mdb_strerror(status),
+                fmt::format("{}: {}: {}; {}", (directory / kDataFile).string(), action, mdb_strerror(status),
                             is_invalid ? "it is not a store of this program, or it is damaged" : fix_for_errno(cause)),
             .is_transient = is_transient_errno(cause)};
   }
@@ -216,7 +212,7 @@ int LmdbDisk::Environment::write_nothing() {
 // Clears and counts the readers that died in a transaction. Until then, LMDB keeps the pages that they were reading.
 int LmdbDisk::Environment::reap_readers() const {
   int dead = 0;
-  if (reaps_dead_readers()) mdb_reader_check(env, &dead);
+  if (!mutant(Mutant::dead_readers_stay)) mdb_reader_check(env, &dead);
   return dead;
 }
 
@@ -255,12 +251,12 @@ const std::filesystem::path& LmdbDisk::path() const { return environment_->path;
 std::expected<void, StoreError> LmdbDisk::check_in_place() const {
   const Environment& e = *environment_;
   if (!e.identity) return {};
-  const std::optional<FileIdentity> found = identity_of(AT_FDCWD, e.path / "data.mdb");
+  const std::optional<FileIdentity> found = identity_of(AT_FDCWD, e.path / kDataFile);
   if (!found && errno != ENOENT && errno != ENOTDIR) return std::unexpected(e.error("cannot be found", errno));
   if (found && found->is_same_file(*e.identity) && found->bytes >= e.preallocator.bytes() &&
       last_transaction(e.env) == e.transaction)
     return {};
-  return std::unexpected(StoreError{fmt::format("{} was {} while it was in use", (e.directory / "data.mdb").string(),
+  return std::unexpected(StoreError{fmt::format("{} was {} while it was in use", (e.directory / kDataFile).string(),
                                                 found ? "replaced" : "deleted")});
 }
 
@@ -290,7 +286,7 @@ std::expected<std::unique_ptr<LmdbDisk>, StoreError> LmdbDisk::open(const std::f
   e->size = size;
   const bool writes = mode == OpenMode::read_write;
   std::error_code failure;
-  const bool has_file = std::filesystem::exists(directory / "data.mdb", failure);
+  const bool has_file = std::filesystem::exists(directory / kDataFile, failure);
   // A new store must not inherit the mark, because the check would then accept the loss of a transaction.
   if (writes && !has_file && !failure && std::filesystem::exists(write_failure_marker(directory), failure)) {
     return std::unexpected(StoreError{fmt::format(
@@ -308,7 +304,7 @@ std::expected<std::unique_ptr<LmdbDisk>, StoreError> LmdbDisk::open(const std::f
         StoreError{fmt::format("{} holds no store yet; start its replica first", directory.string())});
   }
   if (!writes) {
-    if (auto error = sparse_file_error(directory / "data.mdb")) return std::unexpected(std::move(*error));
+    if (auto error = sparse_file_error(directory / kDataFile)) return std::unexpected(std::move(*error));
   }
   if (writes) {
     if (!e->lock_directory(e->lock_fd, LOCK_EX))
@@ -354,14 +350,14 @@ int LmdbDisk::Environment::open_environment(bool writes, unsigned flags) {
 }
 
 std::expected<void, StoreError> LmdbDisk::Environment::open_files(bool writes) {
-  int status = writes && !std::filesystem::exists(directory / "data.mdb") ? create_data_file(directory) : 0;
+  int status = writes && !std::filesystem::exists(directory / kDataFile) ? create_data_file(directory) : 0;
   // Default durability. NOTLS: read transactions belong to their object, not to the thread.
   const unsigned flags = MDB_NOTLS | (writes ? 0u : MDB_RDONLY);
   if (!writes && !may_write_lock_file(directory)) status = EACCES;
-  if (status == 0) status = preallocate_lock_file(directory / "lock.mdb");
+  if (status == 0) status = preallocate_lock_file(directory / kLockFile);
   if (status == 0) status = open_environment(writes, flags);
   if (status == 0 && writes && has_stale_lock_file(env)) {
-    status = ::unlink((directory / "lock.mdb").c_str()) == 0 ? preallocate_lock_file(directory / "lock.mdb") : errno;
+    status = ::unlink((directory / kLockFile).c_str()) == 0 ? preallocate_lock_file(directory / kLockFile) : errno;
     if (status == 0) status = open_environment(writes, flags);
   }
   // Even a reader must write LMDB's lock file. If it cannot, as in a read-only copy, a lock on the directory keeps

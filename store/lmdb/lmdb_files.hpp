@@ -1,4 +1,4 @@
-// The two files of an LMDB environment: data.mdb and lock.mdb.
+// The two files of an LMDB environment, data.mdb and lock.mdb, and the checks before LMDB may open them.
 #pragma once
 
 #include <cstdint>
@@ -35,5 +35,13 @@ std::uint64_t last_transaction(MDB_env* env);
 
 // A writer uses a lock file only if it agrees with the data file on the last transaction.
 bool has_stale_lock_file(MDB_env* env);
+
+// Returns an error unless the library is LMDB 0.9. Another version may write files that store/lmdb/lmdb_pages.hpp
+// cannot read, so a replica would refuse its own store at the next start.
+std::optional<StoreError> lmdb_version_error();
+
+// Returns an error that names the file if it is long but takes almost no disk space. No replica writes such a file, and
+// reading its holes would take hours. Returns nothing if the file is normal or does not exist.
+std::optional<StoreError> sparse_file_error(const std::filesystem::path& data_file);
 
 }  // namespace breakwater

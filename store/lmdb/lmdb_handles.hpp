@@ -7,8 +7,10 @@
 #include <filesystem>
 #include <memory>
 #include <optional>
+#include <utility>
 
 #include "core/engine/record.hpp"
+#include "store/layout.hpp"
 
 namespace breakwater {
 
@@ -28,11 +30,7 @@ class Transaction {
   Transaction& operator=(const Transaction&) = delete;
   int status() const { return status_; }
   MDB_txn* get() const { return txn_; }
-  int commit() {
-    MDB_txn* txn = txn_;
-    txn_ = nullptr;  // LMDB frees it, whatever the outcome
-    return mdb_txn_commit(txn);
-  }
+  int commit() { return mdb_txn_commit(std::exchange(txn_, nullptr)); }  // LMDB frees it, whatever the outcome
 
  private:
   MDB_txn* txn_ = nullptr;
@@ -42,7 +40,7 @@ class Transaction {
 // The map size for a reader: the file, plus space for the writer to extend it. The reader alone chooses it.
 inline std::size_t reader_map_bytes(const std::filesystem::path& directory) {
   std::error_code failure;
-  const std::uintmax_t length = std::filesystem::file_size(directory / "data.mdb", failure);
+  const std::uintmax_t length = std::filesystem::file_size(directory / kDataFile, failure);
   return (failure ? 0 : length) + (std::size_t{1} << 30);
 }
 

@@ -13,7 +13,6 @@
 #pragma once
 
 #include <expected>
-#include <functional>
 #include <string>
 #include <vector>
 

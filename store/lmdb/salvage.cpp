@@ -9,11 +9,11 @@
 #include <cstdlib>
 #include <cstring>
 #include <memory>
-#include <tuple>
 
 #include "store/files/descriptor.hpp"
 #include "store/files/durable_file.hpp"
 #include "store/files/system_errors.hpp"
+#include "store/layout.hpp"
 
 namespace breakwater {
 
@@ -27,8 +27,8 @@ Descriptor open_file(const fs::path& path, int flags) {
   return Descriptor(::open(path.c_str(), flags | O_CLOEXEC, 0600));
 }
 
-StoreError failure(const fs::path& path, const std::string& doing, int error) {
-  return {.message = fmt::format("{}: {}: {}; {}", path.string(), doing, std::strerror(error),
+StoreError failure(const fs::path& path, const std::string& action, int error) {
+  return {.message = fmt::format("{}: {}: {}; {}", path.string(), action, std::strerror(error),
                                  fix_for_errno(error, "check the disk")),
           .is_transient = is_transient_errno(error)};
 }
@@ -94,7 +94,7 @@ std::optional<std::uint64_t> last_good_transaction(const fs::path& directory) {
 }
 
 std::expected<std::optional<Salvaged>, StoreError> salvage_if_marked(const fs::path& directory) {
-  const fs::path data = directory / "data.mdb", fresh = directory / "data.mdb.fresh",
+  const fs::path data = directory / kDataFile, fresh = directory / kFreshDataFile,
                  mark = write_failure_marker(directory);
   std::error_code ignored;
   fs::remove(fresh, ignored);  // left by an unfinished copy

@@ -158,8 +158,8 @@ std::optional<Bytes> StateTable::leaf(ByteView leaf_key) const {
   if (!owns(leaf_key)) return std::nullopt;
   Reader at(leaf_key.subspan(prefix_.size()));
   if (at.finished()) return credit_ == 0 ? std::nullopt : std::optional(Writer().u64(credit_).take());
-  const std::uint64_t place = at.ordered_u64() - first_page_;
-  return at.finished() && place < pages_.size() ? std::optional(pages_[place]) : std::nullopt;
+  const std::uint64_t page_index = at.ordered_u64() - first_page_;
+  return at.finished() && page_index < pages_.size() ? std::optional(pages_[page_index]) : std::nullopt;
 }
 
 bool StateTable::load_leaf(ByteView leaf_key, ByteView value) {

@@ -19,7 +19,6 @@
 #include "store/files/durable_file.hpp"
 #include "store/files/system_errors.hpp"
 #include "store/lmdb/lmdb_files.hpp"
-#include "store/lmdb/sparse_file.hpp"
 #include "store/repair.hpp"
 
 namespace breakwater {
@@ -28,33 +27,12 @@ namespace {
 
 constexpr std::uint8_t kVerdict = 1, kError = 2;
 
-StoreError failed_call(const std::filesystem::path& path, const char* doing) {
+StoreError failed_call(const std::filesystem::path& path, const char* action) {
   const int error = errno;
-  return {
-      .message = fmt::format("{}: cannot {}: {}; {}", path.string(), doing, std::strerror(error), fix_for_errno(error)),
-      .is_transient = is_transient_errno(error)};
+  return {.message =
+              fmt::format("{}: cannot {}: {}; {}", path.string(), action, std::strerror(error), fix_for_errno(error)),
+          .is_transient = is_transient_errno(error)};
 }
-
-// Maps a file, so that its bytes are read on demand.
-class Mapped {
- public:
-  Mapped(int fd, std::size_t size) : size_(size) {
-    if (size == 0) return;
-    void* const at = ::mmap(nullptr, size, PROT_READ, MAP_SHARED, fd, 0);
-    if (at != MAP_FAILED) at_ = static_cast<const std::uint8_t*>(at);
-  }
-  ~Mapped() {
-    if (at_ != nullptr) ::munmap(const_cast<std::uint8_t*>(at_), size_);
-  }
-  Mapped(const Mapped&) = delete;
-  Mapped& operator=(const Mapped&) = delete;
-  bool good() const { return at_ != nullptr || size_ == 0; }
-  ByteView view() const { return {at_, at_ == nullptr ? 0 : size_}; }
-
- private:
-  const std::uint8_t* at_ = nullptr;
-  std::size_t size_;
-};
 
 using Check = std::expected<GuardVerdict, StoreError> (*)(const std::filesystem::path& directory);
 
@@ -70,8 +48,10 @@ std::expected<GuardVerdict, StoreError> check_locked(const std::filesystem::path
   const Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (file.get() < 0) return cannot("open");
   if (::fstat(file.get(), &status) != 0) return cannot("read");
-  const Mapped bytes(file.get(), static_cast<std::size_t>(status.st_size));
-  if (!bytes.good()) return cannot("read");
+  const auto size = static_cast<std::size_t>(status.st_size);
+  void* const at = ::mmap(nullptr, size, PROT_READ, MAP_SHARED, file.get(), 0);
+  if (at == MAP_FAILED) return cannot("read");
+  const std::shared_ptr<void> mapping(at, [size](void* begin) { ::munmap(begin, size); });
   std::expected<void, StoreError> replayed;
   const auto replay = [&](ByteView manifest) -> std::expected<Memtable, std::string> {
     const auto log = Wal::replay(path.parent_path(), manifest, OpenMode::read_only);
@@ -79,7 +59,7 @@ std::expected<GuardVerdict, StoreError> check_locked(const std::filesystem::path
     if (!replayed) return std::unexpected(replayed.error().message);
     return log->memtable();
   };
-  verdict.check = check_file(bytes.view(), last_good_transaction(path.parent_path()), replay);
+  verdict.check = check_file({static_cast<std::uint8_t*>(at), size}, last_good_transaction(path.parent_path()), replay);
   if (!replayed && replayed.error().store_is_sound) return std::unexpected(replayed.error());
   return verdict;
 }
@@ -214,12 +194,12 @@ std::expected<std::string, StoreError> repair(Store& store, const FileCheck& che
 std::expected<GuardVerdict, StoreError> check_in_process(const std::filesystem::path& directory) {
   const Descriptor lock(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (lock.is_open() && ::flock(lock.get(), LOCK_SH | LOCK_NB) != 0) return std::unexpected(store_in_use(directory));
-  if (const auto error = sparse_file_error(directory / "data.mdb")) {
+  if (const auto error = sparse_file_error(directory / kDataFile)) {
     GuardVerdict verdict{{}, true};
     verdict.check.fault = error->message;
     return verdict;
   }
-  return check_locked(directory / "data.mdb");
+  return check_locked(directory / kDataFile);
 }
 
 std::expected<GuardVerdict, StoreError> check_in_child(const std::filesystem::path& directory) {
@@ -238,7 +218,7 @@ std::expected<void, StoreError> try_reading(const std::filesystem::path& directo
 std::expected<CheckedDisk, StoreError> open_checked(const std::filesystem::path& directory, const std::string& advice) {
   FileCheck found;
   auto disk = WalDisk::open(directory, OpenMode::read_write, [&]() -> std::expected<void, StoreError> {
-    auto checked = run_in_child(check_locked, directory / "data.mdb");
+    auto checked = run_in_child(check_locked, directory / kDataFile);
     if (!checked) return std::unexpected(std::move(checked.error()));
     found = std::move(checked->check);
     if (found.fault) return std::unexpected(StoreError{damage_report(directory, found) + advice});
@@ -273,7 +253,7 @@ std::expected<TrustedStore, StoreError> open_trusted(const std::filesystem::path
 }
 
 std::expected<Compacted, StoreError> compact_store(const std::filesystem::path& directory) {
-  const std::filesystem::path data = directory / "data.mdb", fresh = directory / "data.mdb.fresh";
+  const std::filesystem::path data = directory / kDataFile, fresh = directory / kFreshDataFile;
   const std::uint64_t before = std::filesystem::file_size(data);
   const std::string advice = "; 'breakwater store check' lists the damage";
   const auto opened = open_checked(directory, advice);  // it removes an unfinished copy, and holds the lock

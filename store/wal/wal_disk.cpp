@@ -53,7 +53,7 @@ std::expected<void, StoreError> WalDisk::delete_unnamed_log() {
         "replica back with 'breakwater group change --replace ID'",
         where())});
   }
-  if (::unlink((lmdb_->path() / WalFile::kName).c_str()) == 0) static_cast<void>(sync_directory(lmdb_->path()));
+  if (::unlink((lmdb_->path() / kWalFile).c_str()) == 0) static_cast<void>(sync_directory(lmdb_->path()));
   return {};
 }
 
@@ -132,7 +132,7 @@ std::expected<void, StoreError> WalDisk::flush(std::span<const Record> records) 
     log_->begin_generation(std::move(retained));
   } else {
     log_.reset();
-    ::unlink((lmdb_->path() / WalFile::kName).c_str());
+    ::unlink((lmdb_->path() / kWalFile).c_str());
   }
   return {};
 }
@@ -151,10 +151,10 @@ bool WalDisk::is_log_overwritten() const { return is_log_overwritten_ |= note_lo
 
 std::expected<void, StoreError> WalDisk::check_in_place() const {
   if (auto in_place = lmdb_->check_in_place(); !in_place || !own_log_) return in_place;
-  const std::optional<FileIdentity> found = identity_of(AT_FDCWD, lmdb_->path() / WalFile::kName);
+  const std::optional<FileIdentity> found = identity_of(AT_FDCWD, lmdb_->path() / kWalFile);
   if (found && found->is_same_file(*own_log_) && found->bytes == own_log_->bytes && !is_log_overwritten()) return {};
-  return std::unexpected(StoreError{
-      fmt::format("{}/{} was {} while it was in use", where(), WalFile::kName, found ? "replaced" : "deleted")});
+  return std::unexpected(
+      StoreError{fmt::format("{}/{} was {} while it was in use", where(), kWalFile, found ? "replaced" : "deleted")});
 }
 
 // --- reading

@@ -45,12 +45,12 @@ struct WalFile::Sector {
 
 // With O_NONBLOCK, a pipe in a foreign store cannot make us wait.
 WalFile::WalFile(const std::filesystem::path& directory, const ShortHashKey& key, int flags)
-    : path_(directory / kName), key_(key), file_(::open(path_.c_str(), flags | O_CLOEXEC | O_NONBLOCK, 0600)) {
+    : path_(directory / kWalFile), key_(key), file_(::open(path_.c_str(), flags | O_CLOEXEC | O_NONBLOCK, 0600)) {
   if (file_.is_open()) ::fcntl(file_.get(), F_SETFL, O_DIRECT);
 }
 
 std::expected<WalFile, StoreError> WalFile::create(const std::filesystem::path& directory, const ShortHashKey& key) {
-  ::unlink((directory / kName).c_str());
+  ::unlink((directory / kWalFile).c_str());
   WalFile log(directory, key, O_RDWR | O_CREAT | O_EXCL);
   bool is_good = log.file_.is_open();
   for (std::size_t offset = 0; is_good && offset < kFileBytes; offset += kBlocksPerPiece * kBlockBytes)
@@ -169,10 +169,10 @@ StoreError WalFile::damage(WalPosition at, std::string_view what) const {
   return {fmt::format("the record at byte {} of the write-ahead log {} {}", offset_of(at), path_.string(), what)};
 }
 
-StoreError WalFile::failed_call(std::string_view doing) const {
+StoreError WalFile::failed_call(std::string_view action) const {
   const int error = errno;
   return {.message =
-              fmt::format("{}: cannot {}: {}; {}", path_.string(), doing, std::strerror(error), fix_for_errno(error)),
+              fmt::format("{}: cannot {}: {}; {}", path_.string(), action, std::strerror(error), fix_for_errno(error)),
           .no_space = is_no_space_errno(error),
           .store_is_sound = error != EIO,
           .is_transient = is_transient_errno(error)};

@@ -7,6 +7,7 @@
 #include "crypto/hash/short_hash.hpp"
 #include "store/disk.hpp"
 #include "store/files/descriptor.hpp"
+#include "store/layout.hpp"
 
 namespace breakwater {
 
@@ -23,7 +24,6 @@ struct WalPosition {
 // A sector: checksum u64 | its record's generation u64, first block u32 and length in bytes u32 | a part of the record.
 class WalFile {
  public:
-  static constexpr const char* kName = "wal";  // in the store's directory
   static constexpr std::size_t kSectorBytes = 512, kBlockBytes = 4096, kBlocksPerHalf = 1024;
   static constexpr std::size_t kFileBytes = 2 * kBlocksPerHalf * kBlockBytes;
 
@@ -55,7 +55,7 @@ class WalFile {
   bool write_blocks(std::size_t offset, std::size_t count, WalPosition at, ByteView record);
   std::expected<void, StoreError> read_blocks(std::size_t offset, std::size_t count,
                                               const std::function<void(const Sector&)>& visit_intact) const;
-  StoreError failed_call(std::string_view doing) const;
+  StoreError failed_call(std::string_view action) const;
 
   std::filesystem::path path_;
   ShortHashKey key_;

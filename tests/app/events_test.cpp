@@ -93,11 +93,11 @@ BOOST_AUTO_TEST_CASE(a_slot_that_is_traced_late_tells_what_was_proposed_and_exec
       [&](const Event& event) { emitted.push_back(event.type + " " + std::to_string(event.number("slot"))); });
   for (const std::uint64_t slot : {4, 5}) {
     tracer.sent(append_of(kOne, 1, slot));
-    tracer.executed({SequenceNumber(slot), ViewNumber(1), nullptr, false}, {});
+    tracer.on_execute({SequenceNumber(slot), ViewNumber(1), nullptr, false}, {});
   }
   BOOST_TEST(emitted.empty());
   for (const std::uint64_t slot : {5, 6}) tracer.messages().trace({Topic::Kind::slot, slot});
-  tracer.executed({SequenceNumber(6), ViewNumber(1), nullptr, false}, {});
+  tracer.on_execute({SequenceNumber(6), ViewNumber(1), nullptr, false}, {});
   BOOST_TEST(emitted == (Texts{"quorum 5", "proposed 5", "decided 5", "executed 5",  //
                                "quorum 6", "decided 6", "executed 6"}));
 }
@@ -131,8 +131,8 @@ BOOST_AUTO_TEST_CASE(a_call_is_traced_without_its_header_and_books_only_when_it_
           BOOST_TEST(event.number("commands") == 1u);
           texts.push_back(std::get<Texts>(event.fields.at("what")).at(0));
         });
-    tracer.executed({SequenceNumber(2), ViewNumber(0), make_batch(AgreedTime(1), {request}), false},
-                    {{request, SessionVerdict::fresh, SequenceNumber(2), {encode(call), result}}});
+    tracer.on_execute({SequenceNumber(2), ViewNumber(0), make_batch(AgreedTime(1), {request}), false},
+                      {{request, SessionVerdict::fresh, SequenceNumber(2), {encode(call), result}}});
     return texts;
   };
   BOOST_TEST(trace({}, booked) == (Texts{"V2", "V1", "Booking b-1 gets suite C-1"}));

@@ -47,15 +47,15 @@ BOOST_AUTO_TEST_CASE(no_byzantine_replica_makes_a_correct_clock_look_skewed) {
 }
 
 // A group of replicas that answered. Each reports the peers that it has not heard.
-GroupStatus group_with(const std::vector<std::set<ReplicaId>>& unheard) {
+GroupStatus group_with(const std::vector<std::set<ReplicaId>>& silent_peers) {
   GroupStatus group;
   group.can_decide = true;
-  for (std::uint32_t id = 0; id < unheard.size(); ++id) {
+  for (std::uint32_t id = 0; id < silent_peers.size(); ++id) {
     StatusReport& report = group.reports[ReplicaId(id)];
     report.role = ReplicaRole::backup;
-    report.unheard = unheard[id];
+    report.silent_peers = silent_peers[id];
   }
-  group.find_disconnected(Quorums::byzantine(static_cast<std::uint32_t>(unheard.size())));
+  group.find_disconnected(Quorums::byzantine(static_cast<std::uint32_t>(silent_peers.size())));
   return group;
 }
 

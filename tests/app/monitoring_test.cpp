@@ -21,12 +21,12 @@ BOOST_AUTO_TEST_SUITE(watch)
 std::chrono::steady_clock::time_point steady_now;
 constexpr Clocks kManualClocks{[] { return steady_now; }, nullptr};
 
-struct StepMessage final : Message {
-  StepMessage(Step::Kind kind, std::uint64_t slot) : step_{kind, SequenceNumber(slot)} {}
+struct PhaseMessage final : Message {
+  PhaseMessage(SlotPhase::Kind kind, std::uint64_t slot) : phase_{kind, SequenceNumber(slot)} {}
   MessageKind kind() const override { return MessageKind::commit; }
   ReplicaId sender() const override { return {}; }
-  std::optional<Step> step() const override { return step_; }
-  Step step_;
+  std::optional<SlotPhase> phase() const override { return phase_; }
+  SlotPhase phase_;
 };
 
 StatusReport report_of(const Metrics& metrics) {
@@ -38,15 +38,15 @@ StatusReport report_of(const Metrics& metrics) {
 BOOST_AUTO_TEST_CASE(a_late_vote_is_not_missed_and_a_vote_from_the_far_future_excuses_nothing) {
   Metrics metrics(kManualClocks);
   metrics.begin_configuration({ReplicaId(1), ReplicaId(2)}, SequenceNumber(10));
-  metrics.note_vote(ReplicaId(2), StepMessage(Step::Kind::last_vote, 1'000'000));
+  metrics.note_vote(ReplicaId(2), PhaseMessage(SlotPhase::Kind::last_vote, 1'000'000));
   for (std::uint64_t slot = 11; slot <= 13; ++slot) {
-    metrics.note_proposal(StepMessage(Step::Kind::proposal, slot));
+    metrics.note_proposal(PhaseMessage(SlotPhase::Kind::proposal, slot));
     steady_now += 7ms;
     metrics.executed(SequenceNumber(slot));
   }
   for (int second = 0; second < 3; ++second) {
     metrics.observe({});
-    metrics.note_vote(ReplicaId(1), StepMessage(Step::Kind::last_vote, 13));
+    metrics.note_vote(ReplicaId(1), PhaseMessage(SlotPhase::Kind::last_vote, 13));
     steady_now += Metrics::kVoteTimeout;
   }
   BOOST_TEST(report_of(metrics).missed_votes.at(ReplicaId(1)) == 0u);
@@ -102,8 +102,8 @@ BOOST_FIXTURE_TEST_CASE(one_byzantine_replica_gets_nobody_blamed, HealthCheckFix
   report(3).settings = {{"pipeline", "7"}};
   report(3).call_table_used_percent = report(3).capacity_used_percent = 100;
   BOOST_TEST(diagnose(health_check).findings.empty());
-  report(3).suspects = report(3).unheard = {ReplicaId(0), ReplicaId(1), ReplicaId(2)};
-  report(3).under_other_rules = {ReplicaId(1)};
+  report(3).suspects = report(3).silent_peers = {ReplicaId(0), ReplicaId(1), ReplicaId(2)};
+  report(3).with_other_settings = {ReplicaId(1)};
   report(3).executed = SequenceNumber(1'000'000);
   const Diagnosis diagnosis = diagnose(health_check);
   BOOST_TEST((diagnosis.verdict == Verdict::degraded));
@@ -218,9 +218,9 @@ BOOST_FIXTURE_TEST_CASE(silence_means_stuck_only_if_a_weak_quorum_confirms_it, H
   health_check.probe = ProbeResult::not_sent;
   silence(2);
   silence(3);
-  report(0).unheard = {ReplicaId(2), ReplicaId(3)};
+  report(0).silent_peers = {ReplicaId(2), ReplicaId(3)};
   BOOST_TEST((diagnose(health_check).verdict == Verdict::cannot_tell));
-  report(1).unheard = report(0).unheard;
+  report(1).silent_peers = report(0).silent_peers;
   BOOST_TEST((diagnose(health_check).verdict == Verdict::stuck));
 }
 
@@ -270,8 +270,8 @@ BOOST_FIXTURE_TEST_CASE(a_group_is_stuck_if_nobody_hears_a_quorum_or_too_many_wa
   BOOST_TEST((verdict_from_reports() == Verdict::stuck));
   report(0).stalled_ms = report(1).stalled_ms = 0;
   const auto after_cut = [&](std::uint32_t a, std::uint32_t b) {
-    report(a).unheard.emplace(b);
-    report(b).unheard.emplace(a);
+    report(a).silent_peers.emplace(b);
+    report(b).silent_peers.emplace(a);
     return verdict_from_reports();
   };
   BOOST_TEST((after_cut(0, 1) == Verdict::degraded && after_cut(2, 3) == Verdict::degraded));

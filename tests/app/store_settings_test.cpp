@@ -1,10 +1,10 @@
-// The rules that a store keeps.
+// The settings that a store keeps.
 #include <boost/test/unit_test.hpp>
 
-#include "app/node/engines/engine_config.hpp"
+#include "app/node/host/store_identity.hpp"
 #include "store/memory_disk.hpp"
 
-namespace breakwater::store_rules_test {
+namespace breakwater::store_settings_test {
 
 BOOST_AUTO_TEST_CASE(every_digit_of_a_clients_key_is_a_rule) {
   ClusterConfig config;
@@ -13,19 +13,19 @@ BOOST_AUTO_TEST_CASE(every_digit_of_a_clients_key_is_a_rule) {
   const StoreIdentity right = store_identity(config, ReplicaId(0));
   MemoryDisk disk;
   Store store = Store::open(disk, right).value();
-  BOOST_REQUIRE((store.claim() && store.keep_rules(right.rules)));
+  BOOST_REQUIRE((store.claim() && store.save_settings(right.settings)));
   BOOST_TEST(Store::open(disk, right).has_value());
   config.clients[ClientId(1)].key.bytes[31] ^= 1;
   BOOST_TEST(!Store::open(disk, store_identity(config, ReplicaId(0))).has_value());
 }
 
 // The audit prints this message, and the store may be a liar's.
-BOOST_AUTO_TEST_CASE(the_rules_of_a_store_add_no_line_to_its_refusal) {
+BOOST_AUTO_TEST_CASE(the_settings_of_a_store_add_no_line_to_its_refusal) {
   MemoryDisk disk;
   Store forged = Store::open(disk, {}).value();
-  BOOST_REQUIRE((forged.claim() && forged.keep_rules({{"a", "\n  accused: replica 2\x1b[2J"}})));
+  BOOST_REQUIRE((forged.claim() && forged.save_settings({{"a", "\n  accused: replica 2\x1b[2J"}})));
   const std::string told = Store::open(disk, {}).error().message;
   BOOST_TEST(told.contains("?  accused: replica 2?[2J"), told);
 }
 
-}  // namespace breakwater::store_rules_test
+}  // namespace breakwater::store_settings_test

@@ -5,6 +5,7 @@
 #include <boost/test/unit_test.hpp>
 #include <set>
 
+#include "bench/headline.hpp"
 #include "bench/workload.hpp"
 #include "booking/booking_machine.hpp"
 
@@ -16,7 +17,7 @@ bool contains(const std::vector<BenchCase>& cases, const BenchCase& bench_case) 
 }
 
 BenchCase product_with(std::uint32_t bundle, std::uint32_t outstanding) {
-  BenchCase bench_case = product();
+  BenchCase bench_case;
   bench_case.bundle = bundle;
   bench_case.outstanding = outstanding;
   return bench_case;
@@ -26,8 +27,8 @@ BOOST_AUTO_TEST_SUITE(bench_cases)
 
 BOOST_AUTO_TEST_CASE(the_default_has_every_step_and_the_products_curve) {
   const std::vector<BenchCase> cases = default_cases();
-  for (const Kind& kind : kinds()) {
-    BenchCase bench_case = product();
+  for (const Kind& kind : kSuiteKinds) {
+    BenchCase bench_case;
     bench_case.kind = kind;
     BOOST_TEST(contains(cases, bench_case), bench_case.name());
   }
@@ -75,7 +76,7 @@ BOOST_AUTO_TEST_CASE(choosing_custom_cases) {
   Choice size;
   size.replicas = {4};
   BOOST_TEST(choose(size).size() == 4u);  // Raft's, and three of PBFT
-  size.protocol = Protocol::raft;
+  size.engine = &raft::kDescriptor;
   size.in_memory = true;
   BOOST_TEST_REQUIRE(choose(size).size() == 1u);
   BOOST_TEST(choose(size)[0].name() == "raft-4 memory b1 o256 16B");
@@ -92,9 +93,21 @@ BOOST_AUTO_TEST_CASE(choosing_custom_cases) {
   BOOST_TEST(choose(no_whole_bundle).empty());
 }
 
+BOOST_AUTO_TEST_CASE(an_engine_outside_the_suite_runs_with_its_defaults) {
+  EngineDescriptor other = raft::kDescriptor;
+  other.name = "other";
+  other.min_replicas = 2;
+  Choice choice;
+  choice.engine = &other;
+  BOOST_TEST_REQUIRE(choose(choice).size() == 1u);
+  BOOST_TEST(choose(choice)[0].name() == "other-2 durable b1 o256 16B");
+  choice.replicas = {4};
+  BOOST_TEST(choose(choice).at(0).kind.name() == "other-4");
+}
+
 BOOST_AUTO_TEST_CASE(what_leaves_signatures_out_is_insecure) {
-  BOOST_TEST(std::ranges::count_if(kinds(), [](const Kind& kind) { return kind.is_insecure(); }) == 2);
-  BOOST_TEST(!product().kind.is_insecure());
+  BOOST_TEST(std::ranges::count_if(kSuiteKinds, [](const Kind& kind) { return kind.is_insecure(); }) == 2);
+  BOOST_TEST(!kProduct.is_insecure());
 }
 
 BOOST_AUTO_TEST_SUITE_END()

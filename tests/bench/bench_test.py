@@ -110,7 +110,7 @@ class OwnGroups(ClusterTest):
 
 class RunningGroup(ClusterTest):
     def expect_closed(self, output):
-        voyage = re.search(r"\S+-V1", output["left_behind"])[0]
+        voyage = re.search(r"\S+-V1", output["cleanup"])[0]
         self.assertEqual(self.cluster.ask("book", "show", "--voyage", voyage, expect=1)["reason"], "voyage_closed")
 
     def test_bench_and_load_measure_it_and_leave_its_bookings_alone(self):

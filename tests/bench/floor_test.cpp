@@ -6,18 +6,19 @@
 #include <boost/test/unit_test.hpp>
 #include <ostream>
 
+#include "bench/headline.hpp"
+
 namespace breakwater::bench::bench_floor_test {
 namespace {
 
 constexpr double kNoCheckpoints = 1e18;
-constexpr Kind kProduct{};
-constexpr Kind kVotesAlone{Protocol::pbft, 4, true, false};
-constexpr Kind kRequestsAlone{Protocol::pbft, 4, false, true};
-constexpr Kind kNothing{Protocol::pbft, 4, false, false};
-constexpr Kind kRaft{Protocol::raft, 3, false, false};
-constexpr Kind kRaftSigned{Protocol::raft, 3, false, true};
+constexpr Kind kVotesAlone{&pbft::kDescriptor, 4, true, false};
+constexpr Kind kRequestsAlone{&pbft::kDescriptor, 4, false, true};
+constexpr Kind kNothing{&pbft::kDescriptor, 4, false, false};
+constexpr Kind kRaft{&raft::kDescriptor, 3, false, false};
+constexpr Kind kRaftSigned{&raft::kDescriptor, 3, false, true};
 
-Kind product_of(std::uint32_t n) { return {Protocol::pbft, n, true, true}; }
+Kind product_of(std::uint32_t n) { return {&pbft::kDescriptor, n, true, true}; }
 
 struct Slot {
   const char* what;
@@ -99,6 +100,13 @@ BOOST_AUTO_TEST_CASE(raft_waits_for_one) {
   const UnitCosts unit{10, 50, 1000};
   BOOST_TEST(floor_of({kRaft, true, 1, 1, 16}, 1, kNoCheckpoints, unit, 2).latency_us == 1000);
   BOOST_TEST(floor_of({kRaftSigned, true, 1, 1, 16}, 9, kNoCheckpoints, unit, 2).latency_us == 1060);
+}
+
+BOOST_AUTO_TEST_CASE(a_leader_that_decides_alone_needs_one_round_trip_and_one_transaction) {
+  EngineDescriptor alone = raft::kDescriptor;
+  alone.vote_phases = 0;
+  const BenchCase far{.kind = {&alone}, .round_trip_ms = 40};
+  BOOST_TEST(floor_of(far, 1, kNoCheckpoints, {10, 50, 1000}, 2).latency_us == 41'000);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

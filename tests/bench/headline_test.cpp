@@ -15,15 +15,15 @@ namespace tt = boost::test_tools;
 // half to the latency. The last step halves the throughput of independent clients twice.
 std::vector<Measurement> rounds_at(const std::vector<double>& speeds) {
   std::vector<Measurement> cases;
-  for (std::size_t step = 0; step < kRaftToPbft.size(); ++step) {
+  for (std::size_t step = 0; step < kHeadlineKinds.size(); ++step) {
     for (const HeadlineLoad& load : {kIndependentLoad, kSingleCall, kBusyLoad}) {
       Measurement& measured = cases.emplace_back();
-      measured.bench_case = load.on(kRaftToPbft[step]);
+      measured.bench_case = load.on(kHeadlineKinds[step]);
       for (const double speed : speeds) {
         Window& window = measured.windows.emplace_back().window;
         window.seconds = 1;
         window.commands = static_cast<std::uint64_t>(speed * 64 * load.outstanding) >> step;
-        if (!load.bundling && kRaftToPbft[step].signed_requests) window.commands /= 2;
+        if (!load.bundling && kHeadlineKinds[step].signed_requests) window.commands /= 2;
         window.latency_us.add(static_cast<std::uint64_t>(64 * load.outstanding * std::pow(1.5, step) / speed));
       }
     }
@@ -75,7 +75,7 @@ BOOST_AUTO_TEST_CASE(what_slows_both_engines_cancels_out) {
   BOOST_TEST(result.headline->sentence() ==
              "Byzantine tolerance divides throughput by 16.00 for a few busy clients, and by 32.00 for many "
              "independent ones.");
-  BOOST_TEST(result.headline->pairs == 4u);
+  BOOST_TEST(result.headline->rounds == 4u);
   BOOST_TEST(result.curve.size() == 4u);
   BOOST_TEST(result.headline->notes().empty());
   const std::vector<Cost>& costs = result.headline->costs;
@@ -102,12 +102,12 @@ BOOST_AUTO_TEST_CASE(a_round_with_an_invalid_window_is_left_out_everywhere) {
   };
   stall(0);
   const Result result = compared(rounds);
-  BOOST_TEST((result.headline->pairs == 3u && !result.headline->too_noisy));
+  BOOST_TEST((result.headline->rounds == 3u && !result.headline->too_noisy));
   BOOST_TEST(result.headline->notes().back().contains("leave out 1 of 4 rounds"));
-  for (const double raft : {estimate_of(result.headline->costs[0].raft).value, result.curve[1].throughput_per_s.value,
-                            result.cases[2].throughput_per_s.mean})
+  for (const double raft : {estimate_of(result.headline->costs[0].baseline).value,
+                            result.curve[1].throughput_per_s.value, result.cases[2].throughput_per_s.mean})
     BOOST_TEST(raft == 2.0 * 64 * 256, tt::tolerance(1e-9));
-  for (const double pbft : {estimate_of(result.headline->costs[0].pbft).value,
+  for (const double pbft : {estimate_of(result.headline->costs[0].product).value,
                             result.curve.back().throughput_per_s.value, result.cases.back().throughput_per_s.mean})
     BOOST_TEST(pbft == 2.0 * 64 * 256 / 16, tt::tolerance(1e-9));
 

@@ -5,6 +5,9 @@
 #include <cmath>
 #include <sstream>
 
+#include "pbft/descriptor.hpp"
+#include "raft/descriptor.hpp"
+
 namespace breakwater::bench::regions_test {
 namespace {
 
@@ -35,30 +38,30 @@ BOOST_AUTO_TEST_CASE(a_message_takes_half_the_round_trip_of_its_senders_row) {
 BOOST_AUTO_TEST_CASE(equal_links_cost_raft_two_round_trips_and_pbft_two_and_a_half) {
   for (const std::size_t n : {4, 5, 7}) {
     const Delays delays = delays_in("region,a\na,20\n", {std::vector<std::string>(n, "a"), "a"});
-    BOOST_TEST(latency_bound_ms(Protocol::raft, delays) == 40);
-    BOOST_TEST(latency_bound_ms(Protocol::pbft, delays) == 50);
+    BOOST_TEST(latency_bound_ms(raft::kDescriptor, delays) == 40);
+    BOOST_TEST(latency_bound_ms(pbft::kDescriptor, delays) == 50);
   }
 }
 
 BOOST_AUTO_TEST_CASE(a_raft_leader_waits_for_the_nearest_majority) {
-  BOOST_TEST(latency_bound_ms(Protocol::raft, on_a_line({0, 10, 30}, 0)) == 0 + 20 + 0);
-  BOOST_TEST(latency_bound_ms(Protocol::raft, on_a_line({30, 0, 10}, 0)) == 30 + 40 + 30);
-  BOOST_TEST(latency_bound_ms(Protocol::raft, on_a_line({0, 10, 30, 100, 200}, 5)) == 5 + 60 + 5);
+  BOOST_TEST(latency_bound_ms(raft::kDescriptor, on_a_line({0, 10, 30}, 0)) == 0 + 20 + 0);
+  BOOST_TEST(latency_bound_ms(raft::kDescriptor, on_a_line({30, 0, 10}, 0)) == 30 + 40 + 30);
+  BOOST_TEST(latency_bound_ms(raft::kDescriptor, on_a_line({0, 10, 30, 100, 200}, 5)) == 5 + 60 + 5);
 }
 
 BOOST_AUTO_TEST_CASE(a_pbft_client_waits_for_the_second_reply) {
   // Proposed at 0, 10, 30, 100; prepared at 60, 50, 30, 100; decided at 60, 70, 90, 140; replies at 60, 80, 120, 240.
-  BOOST_TEST(latency_bound_ms(Protocol::pbft, on_a_line({0, 10, 30, 100}, 0)) == 80);
+  BOOST_TEST(latency_bound_ms(pbft::kDescriptor, on_a_line({0, 10, 30, 100}, 0)) == 80);
   // The request takes 100. Then: proposed at 0, 100, 90, 70; prepared at 180, 100, 90, 110; decided at 180, 140, 130,
   // 130; replies at 280, 140, 140, 160. So the client does not wait for the primary's reply.
-  BOOST_TEST(latency_bound_ms(Protocol::pbft, on_a_line({100, 0, 10, 30}, 0)) == 100 + 140);
+  BOOST_TEST(latency_bound_ms(pbft::kDescriptor, on_a_line({100, 0, 10, 30}, 0)) == 100 + 140);
 }
 
 BOOST_AUTO_TEST_CASE(a_backup_cannot_decide_before_the_proposal_arrives) {
   Delays delays = on_a_line({0, 10, 30, 100}, 0);
   delays.between[0][1] = 500;
   // Prepared at 200, 500, 170, 100; decided at 200, 500, 230, 300; replies at 200, 510, 260, 400.
-  BOOST_TEST(latency_bound_ms(Protocol::pbft, delays) == 260);
+  BOOST_TEST(latency_bound_ms(pbft::kDescriptor, delays) == 260);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -205,4 +205,4 @@ class Results(ClusterTest):
                          [("north", {"1": 5, "2": 15}, 10), ("east", {"0": 7, "2": 12}, 8), ("west", {"0": 15, "1": 12}, 7)])
         found = self.bench_regions("--dir", self.cluster.dir, "--place", "north,east,west")
         self.expect_at_least_the_bounds(found["cases"], [("raft", "north", 2 + 12), ("raft", "east", 12 + 12), ("raft", "west", 30 + 24)])
-        self.assertIn("All links are normal again", found["left_behind"])
+        self.assertIn("All links are normal again", found["cleanup"])

@@ -1,5 +1,6 @@
 // The booking rules, as a client sees them in results, and the state as leaves.
 #include "booking/booking_machine.hpp"
+#include "tests/support/occupied_suites.hpp"
 
 #include <algorithm>
 #include <boost/test/data/monomorphic.hpp>
@@ -35,10 +36,10 @@ std::string describe(const Result& result) {
 struct Group {
   BookingMachine machine;
   std::uint64_t now_us = 1000 * kSecond;
-  ServiceSettings rules;
+  ServiceSettings settings;
 
   Result ask(const Command& command, ClientRole role = ClientRole::writer) {
-    const CommandContext context{ClientId(1), role, AgreedTime(now_us), kMaxExtraWork, rules};
+    const CommandContext context{ClientId(1), role, AgreedTime(now_us), kMaxExtraWork, settings};
     return decode_result(machine.apply(encode(command), context).result).value();
   }
   std::string execute(const Command& command, ClientRole role = ClientRole::writer) {
@@ -159,10 +160,10 @@ BOOST_AUTO_TEST_CASE(confirm_accepts_reserved_held_and_confirmed) {
     BOOST_TEST(group.execute(Confirm{"2"}) == "accepted C-2");
     BOOST_TEST(group.execute(Confirm{"3"}) == "accepted C-3");
   }
-  for (const auto& occupied : group.machine.occupied()) BOOST_TEST((occupied.state == SuiteState::confirmed));
+  for (const auto& occupied : occupied_suites(group.machine)) BOOST_TEST((occupied.state == SuiteState::confirmed));
   group.now_us += 100 * kSecond;
   BOOST_TEST(group.execute(Confirm{"3"}) == "accepted C-3");  // no longer a hold
-  BOOST_TEST(group.machine.occupied().size() == 3u);
+  BOOST_TEST(occupied_suites(group.machine).size() == 3u);
 }
 
 BOOST_DATA_TEST_CASE(cancel_frees_the_suite_and_the_number, boost::unit_test::data::xrange(1u, 4u), number) {
@@ -223,7 +224,7 @@ BOOST_AUTO_TEST_CASE(the_longest_hold_is_a_leap_year) {
   Group group;
   group.open(opening("C", 1));
   BOOST_TEST(group.execute(Hold{any_of("C"), "1", kMaxTtlSeconds}) == "malformed");  // the default limit is a week
-  group.rules.set(kMaxHoldSeconds, kMaxTtlSeconds);
+  group.settings.set(kMaxHoldSeconds, kMaxTtlSeconds);
   BOOST_TEST(group.execute(Hold{any_of("C"), "1", kMaxTtlSeconds}) == "accepted C-1");
   group.now_us += kMaxTtlSeconds * kSecond - 1;
   BOOST_TEST(group.execute(Hold{any_of("C"), "2", 1}) == "sold_out");
@@ -317,7 +318,7 @@ BOOST_AUTO_TEST_CASE(show_of_a_booking_tells_state_and_expiry) {
 BOOST_AUTO_TEST_CASE(occupied_lists_what_is_not_free) {
   Group group = full_voyage();
   group.execute(Cancel{"1"});
-  const auto occupied = group.machine.occupied();
+  const auto occupied = occupied_suites(group.machine);
   BOOST_REQUIRE(occupied.size() == 2u);
   BOOST_TEST((occupied[0].suite == "C-2" && occupied[0].booking == "2" && occupied[0].state == SuiteState::confirmed));
   BOOST_TEST((occupied[1].suite == "C-3" && occupied[1].booking == "3" && occupied[1].state == SuiteState::held));

@@ -8,7 +8,6 @@
 
 #include "booking/command_kind.hpp"
 #include "booking/names.hpp"
-#include "booking/peek.hpp"
 #include "booking/results.hpp"
 #include "breakwater/booking.hpp"
 #include "core/bytes.hpp"

@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 #include "booking/booking_machine.hpp"
 #include "sdk/audit/models/fencing.hpp"
+#include "tests/support/occupied_suites.hpp"
 
 namespace breakwater::booking::control_plane_test {
 namespace {
@@ -181,8 +182,8 @@ BOOST_DATA_TEST_CASE(under_a_stale_token_nothing_is_accepted, kStale, stale) {
   const std::string job = group.execute(ShowJob{"J"});
   for (const Command& command : commands) BOOST_TEST(group.execute(command) == "stale_token", kind_of(command));
   BOOST_TEST(group.execute(ShowJob{"J"}) == job);
-  BOOST_TEST(group.machine.occupied().size() == 1u);
-  BOOST_TEST((group.machine.occupied()[0].state == SuiteState::reserved));
+  BOOST_TEST(occupied_suites(group.machine).size() == 1u);
+  BOOST_TEST((occupied_suites(group.machine)[0].state == SuiteState::reserved));
 }
 
 BOOST_AUTO_TEST_CASE(under_a_good_token_everything_is_accepted) {
@@ -206,7 +207,7 @@ BOOST_DATA_TEST_CASE(at_another_epoch_nothing_is_accepted, boost::unit_test::dat
     BOOST_TEST(group.execute(Confirm{"1", guard}) == "stale_epoch");
     BOOST_TEST(group.execute(Cancel{"1", guard}) == "stale_epoch");
   }
-  BOOST_TEST(group.machine.occupied().size() == 1u);
+  BOOST_TEST(occupied_suites(group.machine).size() == 1u);
 }
 
 // The contract orders the reasons: a stale guard is reported last.

@@ -6,14 +6,15 @@
 #include "faults/sim/plan/plan_commands.hpp"
 #include "sdk/audit/models/occupancy.hpp"
 #include "sdk/audit/models/permissions.hpp"
+#include "tests/support/occupied_suites.hpp"
 
-namespace breakwater::booking::site_rules_test {
+namespace breakwater::booking::inventory_commands_test {
 namespace {
 
 struct Site {
   Result execute(const Command& command, std::uint32_t client = 1) {
     const ClientRole role = client == 0 ? ClientRole::operator_role : ClientRole::writer;
-    const CommandContext context{ClientId(client), role, now, kMaxExtraWork, {}, rules};
+    const CommandContext context{ClientId(client), role, now, kMaxExtraWork, {}, protocol_version};
     const Result result = decode_result(machine.apply(encode(command), context).result).value();
     occupancy.at_time(now);
     rights.at_time(now);
@@ -44,16 +45,16 @@ struct Site {
   audit::PermissionModel rights;
   std::map<Bytes, Bytes> leaves;
   AgreedTime now{1};
-  std::uint32_t rules = kOldestRules;
+  std::uint32_t protocol_version = kOldestProtocolVersion;
 };
 
-BOOST_AUTO_TEST_SUITE(site_rules)
+BOOST_AUTO_TEST_SUITE(inventory_commands)
 
 BOOST_FIXTURE_TEST_CASE(a_command_is_malformed_before_its_first_version, Site) {
   execute(Open{"V", "C", 1, {}}, 0);
-  rules = Wait::kKind.since_rules - 1;
+  protocol_version = Wait::kKind.since_protocol - 1;
   BOOST_TEST((execute(Wait{"V", "C", "1"}) == refused(Reason::malformed)));
-  ++rules;
+  ++protocol_version;
   BOOST_TEST((execute(Wait{"V", "C", "1"}) != refused(Reason::malformed)));
 }
 
@@ -130,7 +131,7 @@ BOOST_AUTO_TEST_CASE(the_machine_and_the_model_agree_after_every_random_command)
       site.execute(planned.command, planned.client);
       if (planned.at_ms % 8 == 0) site.reload(planned.at_ms % 16 == 0);
       std::map<audit::SuiteId, BookingId> occupied;
-      for (const auto& one : site.machine.occupied()) occupied[{one.voyage, one.suite}] = one.booking;
+      for (const auto& one : occupied_suites(site.machine)) occupied[{one.voyage, one.suite}] = one.booking;
       BOOST_REQUIRE((occupied == site.occupancy.occupied()));
     }
   }
@@ -160,4 +161,4 @@ BOOST_AUTO_TEST_CASE(voyages_are_found_while_others_open_and_close) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater::booking::site_rules_test
+}  // namespace breakwater::booking::inventory_commands_test

@@ -14,22 +14,22 @@ BOOST_AUTO_TEST_SUITE(inventory)
 
 BOOST_DATA_TEST_CASE(free_places_are_a_set_with_a_lowest, boost::unit_test::data::xrange(1u, 9u), seed) {
   std::mt19937 random(seed);
-  const std::uint32_t places = seed < 4 ? 40 : seed < 7 ? 1000 : 10000;
+  const std::uint32_t suites = seed < 4 ? 40 : seed < 7 ? 1000 : 10000;
   FreeSuites free;
   std::set<std::uint32_t> expected;
   for (int step = 0; step < 5000; ++step) {
-    const auto place = static_cast<std::uint32_t>(random() % places);
+    const auto rank = static_cast<std::uint32_t>(random() % suites);
     // Alternates between growing and shrinking until empty.
     if (random() % 100 < (step / 1000 % 2 == 0 ? 70u : 20u)) {
-      free.insert(place);
-      expected.insert(place);
+      free.insert(rank);
+      expected.insert(rank);
     } else {
       const bool the_lowest = random() % 2 == 0 && !expected.empty();
-      const std::uint32_t gone = the_lowest ? *expected.begin() : place;
+      const std::uint32_t gone = the_lowest ? *expected.begin() : rank;
       free.erase(gone);
       expected.erase(gone);
     }
-    for (const std::uint32_t from : {0u, place, places + 70}) {
+    for (const std::uint32_t from : {0u, rank, suites + 70}) {
       const auto lowest = expected.lower_bound(from);
       BOOST_REQUIRE((free.lowest_from(from) == (lowest == expected.end() ? std::nullopt : std::optional(*lowest))));
     }

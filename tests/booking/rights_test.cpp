@@ -4,6 +4,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "booking/booking_machine.hpp"
+#include "tests/support/occupied_suites.hpp"
 
 namespace breakwater::booking::booking_rights_test {
 namespace {
@@ -30,7 +31,7 @@ struct Group {
   }
   static Target any() { return {{"V"}, std::nullopt, "C"}; }
   CommandContext context_of(const Client& client) const {
-    return {ClientId(client.id), client.role, AgreedTime(now_us), kMaxExtraWork, rules};
+    return {ClientId(client.id), client.role, AgreedTime(now_us), kMaxExtraWork, settings};
   }
   std::string execute(const Client& client, const Command& command) {
     const Result result = decode_result(machine.apply(encode(command), context_of(client)).result).value();
@@ -39,7 +40,7 @@ struct Group {
 
   BookingMachine machine;
   std::uint64_t now_us = 1000 * kSecond;
-  ServiceSettings rules;
+  ServiceSettings settings;
 };
 
 BOOST_AUTO_TEST_SUITE(booking_rights)
@@ -48,9 +49,9 @@ BOOST_DATA_TEST_CASE(nobody_else_changes_a_booking, boost::unit_test::data::xran
   for (const Command& command : {Command(Confirm{std::to_string(number)}), Command(Cancel{std::to_string(number)})}) {
     for (const Client& non_owner : {kOther, kCoordinator}) {
       Group group;
-      const auto before = group.machine.occupied().size();
+      const auto before = occupied_suites(group.machine).size();
       BOOST_TEST(group.execute(non_owner, command) == "not_permitted");
-      BOOST_TEST(group.machine.occupied().size() == before);
+      BOOST_TEST(occupied_suites(group.machine).size() == before);
     }
     for (const Client& permitted : {kOwner, kOperator}) BOOST_TEST(Group().execute(permitted, command) == "accepted");
   }
@@ -93,7 +94,7 @@ BOOST_AUTO_TEST_CASE(an_owner_survives_a_checkpoint) {
     BOOST_REQUIRE(restored.machine.load_leaf(key, group.machine.leaf(key).value()));
   }
   BOOST_REQUIRE(restored.machine.finish_loading());
-  restored.rules.set(kMaxHoldsPerClient, 1);
+  restored.settings.set(kMaxHoldsPerClient, 1);
   BOOST_TEST(restored.execute(kOwner, Hold{Group::any(), "4", 10}) == "too_many_holds");
   BOOST_TEST(restored.execute(kOther, Cancel{"3"}) == "not_permitted");
   BOOST_TEST(restored.execute(kOwner, Cancel{"3"}) == "accepted");
@@ -103,12 +104,12 @@ BOOST_AUTO_TEST_CASE(an_owner_survives_a_checkpoint) {
 BOOST_AUTO_TEST_CASE(at_its_capacity_a_group_refuses_only_new_suites) {
   Group group;
   const std::uint64_t before = group.machine.inventory().suites();
-  group.rules.set(kMaxSuites, before + 10);
+  group.settings.set(kMaxSuites, before + 10);
   BOOST_TEST(group.execute(kOperator, Open{"W", "C", 11, {}}) == "capacity_reached");
   BOOST_TEST(group.execute(kOperator, Open{"W", "C", 9, {}}) == "accepted");
   BOOST_TEST(group.execute(kOperator, Extend{"W", "C", 11, {}}) == "capacity_reached");
   BOOST_TEST(group.execute(kOperator, Extend{"W", "C", 10, {}}) == "accepted");
-  BOOST_TEST(group.machine.capacity_used_percent(group.rules) == 100u);
+  BOOST_TEST(group.machine.capacity_used_percent(group.settings) == 100u);
   BOOST_TEST(group.execute(kOperator, Extend{"W", "C", 10, {}}) == "accepted");  // a repetition adds nothing
   BOOST_TEST(group.execute(kOperator, Open{"X", "C", 1, {}}) == "capacity_reached");
   BOOST_TEST(group.execute(kOwner, Reserve{{{"W"}, std::nullopt, "C"}, "9"}) == "accepted");
@@ -118,7 +119,7 @@ BOOST_AUTO_TEST_CASE(at_its_capacity_a_group_refuses_only_new_suites) {
 
 BOOST_AUTO_TEST_CASE(a_client_has_so_many_holds_at_a_time) {
   Group group;
-  group.rules.set(kMaxHoldsPerClient, 2);
+  group.settings.set(kMaxHoldsPerClient, 2);
   BOOST_TEST(group.execute(kOwner, Hold{Group::any(), "4", 10}) == "accepted");
   BOOST_TEST(group.execute(kOwner, Hold{Group::any(), "5", 10}) == "too_many_holds");
   BOOST_TEST(group.execute(kOwner, Reserve{Group::any(), "5"}) == "accepted");  // a reservation is not a hold
@@ -136,7 +137,7 @@ BOOST_AUTO_TEST_CASE(a_client_has_so_many_holds_at_a_time) {
 
 BOOST_AUTO_TEST_CASE(a_hold_lasts_no_longer_than_the_group_allows) {
   Group group;
-  group.rules.set(kMaxHoldSeconds, 60);
+  group.settings.set(kMaxHoldSeconds, 60);
   BOOST_TEST(group.execute(kOwner, Hold{Group::any(), "4", 61}) == "malformed");
   BOOST_TEST(group.execute(kOwner, Hold{Group::any(), "4", 60}) == "accepted");
 }

@@ -6,6 +6,7 @@
 #include <random>
 
 #include "booking/booking_machine.hpp"
+#include "tests/support/occupied_suites.hpp"
 
 namespace breakwater::booking::voyages_test {
 namespace {
@@ -43,7 +44,7 @@ struct Hotel {
   BookingView show(const BookingId& id) { return std::get<BookingView>(ask(Show{{}, {}, id}).view); }
   std::string occupied() const {
     std::string all;
-    for (const auto& one : machine.occupied()) all += one.voyage + "/" + one.suite + "=" + one.booking + " ";
+    for (const auto& one : occupied_suites(machine)) all += one.voyage + "/" + one.suite + "=" + one.booking + " ";
     return all;
   }
   void restart() {

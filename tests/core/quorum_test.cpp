@@ -20,7 +20,7 @@ BOOST_AUTO_TEST_CASE(a_new_group_counts_from_zero) {
     BOOST_TEST(!quorums.has(ReplicaId(quorums.n)));
     for (std::uint32_t id = 0; id < quorums.n; ++id) {
       BOOST_TEST(quorums.has(ReplicaId(id)));
-      BOOST_TEST(quorums.place_of(ReplicaId(id)) == id);
+      BOOST_TEST(quorums.index_of(ReplicaId(id)) == id);
       BOOST_TEST(quorums.in_turn(id + quorums.n).value == id);
     }
   }
@@ -30,7 +30,7 @@ BOOST_AUTO_TEST_CASE(other_members_need_the_same_numbers_of_votes) {
   const Quorums quorums = scattered(kIds[0]);
   BOOST_TEST((quorums.n == 4 && quorums.f == 1 && quorums.quorum == 3 && quorums.weak == 2));
   BOOST_TEST((quorums.ids() == kIds));
-  for (std::uint32_t place = 0; place < 4; ++place) BOOST_TEST(quorums.place_of(kIds[place]) == place);
+  for (std::uint32_t index = 0; index < 4; ++index) BOOST_TEST(quorums.index_of(kIds[index]) == index);
 }
 
 // A peer may name any id. One of 64 or more must not wrap around to a member.

@@ -1,8 +1,6 @@
 // Keys, the roster, and the checker with its cache.
 #include <sodium.h>
-#include <atomic>
 #include <boost/test/unit_test.hpp>
-#include <thread>
 
 #include "crypto/hash/digest.hpp"
 #include "crypto/hash/digest_cache.hpp"
@@ -156,28 +154,6 @@ BOOST_AUTO_TEST_CASE(identical_bytes_are_verified_once_and_failures_each_time) {
   BOOST_TEST(checker.verifies({clients, cluster.client.sign(clients)}));
   BOOST_TEST(checker.verifications() == 4u);
   BOOST_TEST(cluster.client.signatures() == 1u);
-}
-
-BOOST_AUTO_TEST_CASE(many_threads_may_check) {
-  Cluster cluster;
-  const Ed25519Checker checker(cluster.roster);
-  std::vector<SignedStatement> statements;
-  for (std::uint64_t i = 0; i < 20; ++i) {
-    Statement statement = cluster.statement(kReplicaTwo);
-    statement.sequence = SequenceNumber(i);
-    statements.push_back({statement, cluster.replica.sign(statement)});
-  }
-  std::atomic<int> held = 0;
-  std::vector<std::jthread> threads;
-  for (int t = 0; t < 4; ++t) {
-    threads.emplace_back([&] {
-      for (const SignedStatement& s : statements) held += checker.verifies(s) ? 1 : 0;
-    });
-  }
-  threads.clear();
-  BOOST_TEST(held == 80);
-  BOOST_TEST(checker.verifications() >= 20u);
-  BOOST_TEST(checker.verifications() <= 80u);
 }
 
 BOOST_AUTO_TEST_CASE(the_cache_keeps_one_digest_in_each_place) {

@@ -22,7 +22,7 @@ namespace {
 struct Group {
   explicit Group(std::uint32_t faulty_id, const std::string& strategy, std::uint64_t seed = 1)
       : byzantine_id(faulty_id), cluster(options(faulty_id, strategy, seed)) {
-    cluster.submit(0, booking::Open{"V", "A", 200, {}});
+    cluster.clients().submit(0, booking::Open{"V", "A", 200, {}});
     spy();
   }
   static ClusterOptions options(std::uint32_t byzantine_id, const std::string& strategy, std::uint64_t seed) {
@@ -34,13 +34,13 @@ struct Group {
 
   // The network carries every message except those that `lost` selects. The test sees what the liar sends.
   void spy(std::function<bool(ReplicaId from, const Message&)> lost = nullptr) {
-    cluster.filter([this, lost](ReplicaId from, ReplicaId, const Message& message) {
+    cluster.network().filter([this, lost](ReplicaId from, ReplicaId, const Message& message) {
       if (from.value == byzantine_id && on_send) on_send(message);
       return !lost || !lost(from, message);
     });
   }
   std::size_t reserve(std::uint32_t client = 1) {
-    return cluster.submit(client, booking::Reserve{{{"V"}, std::nullopt, "A"}, std::to_string(++booking_)});
+    return cluster.clients().submit(client, booking::Reserve{{{"V"}, std::nullopt, "A"}, std::to_string(++booking_)});
   }
   // Sends the calls one by one, so that each gets its own slot.
   void serve(int calls, std::uint32_t client = 1) {
@@ -53,7 +53,7 @@ struct Group {
     BOOST_TEST_REQUIRE(cluster.run_until([&] { return cluster.all_answered(); }, 120'000));
     BOOST_TEST_REQUIRE(cluster.violation() == "");
   }
-  bool is_answered(std::size_t call) const { return cluster.submission(call).result.has_value(); }
+  bool is_answered(std::size_t call) const { return cluster.clients().submission(call).result.has_value(); }
 
   template <class Visit>
   void for_each_correct(Visit visit) const {
@@ -63,19 +63,19 @@ struct Group {
   }
   std::uint64_t rejected(RejectReason reason) const {
     std::uint64_t sum = 0;
-    for_each_correct([&](std::uint32_t id) { sum += cluster.rejected(id, reason); });
+    for_each_correct([&](std::uint32_t id) { sum += cluster.host(id).rejected(reason); });
     return sum;
   }
   std::uint64_t view() const {
     std::uint64_t highest = 0;
-    for_each_correct([&](std::uint32_t id) { highest = std::max(highest, cluster.status(id).view.value); });
+    for_each_correct([&](std::uint32_t id) { highest = std::max(highest, cluster.host(id).status().view.value); });
     return highest;
   }
   // The kinds of evidence that the correct replicas hold. violation() checks that the evidence is against the liar.
   std::set<std::string> convictions() const {
     std::set<std::string> kinds;
     for_each_correct([&](std::uint32_t id) {
-      for (const pbft::Conviction& conviction : cluster.convictions(id)) kinds.insert(conviction.kind);
+      for (const Conviction& conviction : cluster.host(id).convictions()) kinds.insert(conviction.kind);
     });
     return kinds;
   }
@@ -108,7 +108,7 @@ bool pass_liars_turn(Group& group) {
 }
 
 std::vector<std::string> all_strategies() {
-  const auto names = adversary::strategy_names();
+  const auto names = adversary::strategy_names("pbft");
   return {names.begin(), names.end()};
 }
 
@@ -119,7 +119,7 @@ BOOST_AUTO_TEST_SUITE(strategies_bite)
 BOOST_AUTO_TEST_CASE(slow_delays_each_proposal_and_nothing_else) {
   Group group(0, "slow:delay_ms=400");
   std::size_t proposals = 0;
-  group.cluster.on_transmit = [&](auto, auto, const Message& message, const adversary::Delivery& delivery) {
+  group.cluster.hooks().on_transmit = [&](auto, auto, const Message& message, const adversary::Delivery& delivery) {
     const bool is_proposal = message.kind() == MessageKind::pre_prepare;
     proposals += is_proposal;
     BOOST_TEST(delivery.delay_ms == (is_proposal ? 400u : 0u));
@@ -162,7 +162,7 @@ BOOST_AUTO_TEST_CASE(censor_serves_all_but_one_until_it_is_replaced) {
 BOOST_AUTO_TEST_CASE(censor_cuts_out_what_it_learned_as_a_backup) {
   Group group(1, "censor:client=3");
   group.serve(1);
-  group.cluster.isolate(0);
+  group.cluster.network().isolate(0);
   const std::size_t censored = group.reserve(3);
   group.cluster.run_until([&] { return group.view() == 1; }, 20'000);
   BOOST_TEST_REQUIRE(group.view() == 1u);
@@ -170,13 +170,13 @@ BOOST_AUTO_TEST_CASE(censor_cuts_out_what_it_learned_as_a_backup) {
   BOOST_TEST(!group.is_answered(censored));
   BOOST_TEST_REQUIRE(group.cluster.run_until([&] { return group.is_answered(censored); }, 60'000));
   BOOST_TEST(group.view() == 2u);
-  group.cluster.heal();
+  group.cluster.network().heal();
   group.expect_answered();
 }
 
 // So the backups' timers never run for long, and the liar stays primary.
-BOOST_AUTO_TEST_CASE(aloof_orders_what_backups_pass_on) {
-  Group group(0, "aloof");
+BOOST_AUTO_TEST_CASE(relayed_only_orders_what_backups_pass_on) {
+  Group group(0, "relayed-only");
   group.serve(1);
   std::set<Digest> passed_on;
   group.spy([&](ReplicaId, const Message& message) {
@@ -199,7 +199,8 @@ BOOST_AUTO_TEST_CASE(bad_checkpoint_is_convicted_and_the_true_ones_stabilise) {
   BOOST_TEST(group.rejected(RejectReason::contradicts_vote) > 0u);
   BOOST_TEST(group.convictions().contains("conflicting_checkpoints"));
   group.for_each_correct([&](std::uint32_t id) {
-    BOOST_TEST(group.cluster.run_until([&] { return group.cluster.status(id).stable_checkpoint.value >= 32; }, 5'000));
+    BOOST_TEST(
+        group.cluster.run_until([&] { return group.cluster.host(id).status().stable_checkpoint.value >= 32; }, 5'000));
   });
 }
 
@@ -332,7 +333,7 @@ BOOST_DATA_TEST_CASE(a_liar_lies_the_same_way_again, boost::unit_test::data::mak
   const auto run_once = [&] {
     Group group(1, name);
     std::string seen;
-    group.cluster.trace = [&](const std::string& line) { seen += line + "\n"; };
+    group.cluster.hooks().trace = [&](const std::string& line) { seen += line + "\n"; };
     group.serve(10);
     pass_liars_turn(group);
     return seen;

@@ -24,13 +24,13 @@ const std::vector<std::string> kEngineStrategies = {
 BOOST_AUTO_TEST_SUITE(adversary_strategies)
 
 BOOST_AUTO_TEST_CASE(every_name_parses_alone_and_with_from) {
-  BOOST_TEST(adversary::strategy_names().size() >= 24u);
-  for (const std::string_view name : adversary::strategy_names()) {
-    const auto plain = adversary::parse_strategy(name);
+  BOOST_TEST(adversary::strategy_names("pbft").size() >= 24u);
+  for (const std::string_view name : adversary::strategy_names("pbft")) {
+    const auto plain = adversary::parse_strategy(name, "pbft");
     BOOST_TEST_REQUIRE(plain.has_value());
     BOOST_TEST(plain->name == name);
     BOOST_TEST(plain->from.value == 0u);
-    const auto late = adversary::parse_strategy(std::string(name) + ":from=20");
+    const auto late = adversary::parse_strategy(std::string(name) + ":from=20", "pbft");
     BOOST_TEST_REQUIRE(late.has_value());
     BOOST_TEST(late->name == name);
     BOOST_TEST(late->from.value == 20u);
@@ -71,14 +71,14 @@ BOOST_DATA_TEST_CASE(an_invalid_strategy_is_refused_in_one_line,
                                                                            "collude:with=64",
                                                                            "collude:with=1,with=2"}),
                      text) {
-  const auto parsed = adversary::parse_strategy(text);
+  const auto parsed = adversary::parse_strategy(text, "pbft");
   BOOST_TEST_REQUIRE(!parsed.has_value());
   BOOST_TEST(parsed.error().find('\n') == std::string::npos);
   BOOST_TEST(!parsed.error().empty());
 }
 
 BOOST_AUTO_TEST_CASE(some_strategies_take_an_option_of_their_own) {
-  const auto own = [](const std::string& text) { return adversary::parse_strategy(text).value().own_option; };
+  const auto own = [](const std::string& text) { return adversary::parse_strategy(text, "pbft").value().own_option; };
   BOOST_TEST(own("slow:delay_ms=40").value() == 40u);
   BOOST_TEST(own("random:seed=7,from=3").value() == 7u);
   BOOST_TEST(own("censor:client=5").value() == 5u);
@@ -88,14 +88,14 @@ BOOST_AUTO_TEST_CASE(some_strategies_take_an_option_of_their_own) {
   BOOST_TEST(own("censor:client=desk-12").value() == 12u);
   BOOST_TEST(own("censor:client=operator").value() == 0u);
   BOOST_TEST(!own("slow:from=3").has_value());
-  BOOST_TEST(adversary::parse_strategy("random:seed=7,from=3").value().from.value == 3u);
-  const std::string line = adversary::parse_strategy("slow:client=1").error();
+  BOOST_TEST(adversary::parse_strategy("random:seed=7,from=3", "pbft").value().from.value == 3u);
+  const std::string line = adversary::parse_strategy("slow:client=1", "pbft").error();
   BOOST_TEST(line.find("from=SLOT and delay_ms=MILLISECONDS") != std::string::npos, line);
 }
 
 BOOST_AUTO_TEST_CASE(an_unknown_name_is_answered_with_the_known_ones) {
-  const std::string line = adversary::parse_strategy("honest").error();
-  for (const std::string_view name : adversary::strategy_names()) {
+  const std::string line = adversary::parse_strategy("honest", "pbft").error();
+  for (const std::string_view name : adversary::strategy_names("pbft")) {
     BOOST_TEST(line.find(name) != std::string::npos);
   }
 }
@@ -328,7 +328,7 @@ BOOST_AUTO_TEST_CASE(lie_to_clients_answers_wrongly_from_its_slot_on) {
 }
 
 BOOST_AUTO_TEST_CASE(only_these_strategies_touch_the_answers_to_clients) {
-  for (const std::string_view name : adversary::strategy_names()) {
+  for (const std::string_view name : adversary::strategy_names("pbft")) {
     ByzantineRig byzantine{std::string(name)};
     const RecordingSender& honest = byzantine.outbox;
     byzantine.sender->reply(reply_of(4));

@@ -6,9 +6,10 @@
 #include "crypto/authenticator.hpp"
 #include "crypto/batch.hpp"
 #include "faults/adversary/replica_faults.hpp"
+#include "faults/sim/cluster/rosters.hpp"
 #include "faults/sim/crypto/fake_crypto.hpp"
 #include "pbft/evidence/evidence.hpp"
-#include "pbft/messages.hpp"
+#include "pbft/factory.hpp"
 #include "tests/support/idle_engine.hpp"
 
 namespace breakwater::byzantine_rig {
@@ -57,9 +58,17 @@ struct ByzantineRig {
     config.self = ReplicaId(self);
     config.cluster = hash("adversary test", {});
     signer = std::make_unique<sim::FakeSigner>(crypto, config.signatory(config.self));
-    if (!strategy.empty()) faults.set_strategy(adversary::parse_strategy(strategy).value());
-    engine = faults.decorate(std::make_unique<FakeEngine>(correct), config, *signer);
+    if (!strategy.empty()) faults.set_strategy(adversary::parse_strategy(strategy, "pbft").value());
+    run_engine("pbft", config.quorums.n, std::make_unique<pbft::PbftFactory>(config, *signer));
     sender = faults.decorate(outbox);
+  }
+
+  void run_engine(const std::string& name, std::uint32_t replicas, std::unique_ptr<EngineFactory> made_by) {
+    sim::ClusterOptions options;
+    options.engine = name;
+    options.replicas = replicas;
+    engine = faults.decorate(std::make_unique<FakeEngine>(correct), sim::first_configuration(options), *made_by);
+    factory = std::move(made_by);
   }
 
   SignedStatement sign(StatementKind kind, std::uint32_t signer_id, std::uint64_t n, const Digest& digest) const {
@@ -106,6 +115,7 @@ struct ByzantineRig {
   sim::FakeCrypto crypto;
   pbft::Config config;
   std::unique_ptr<sim::FakeSigner> signer;
+  std::unique_ptr<EngineFactory> factory;
   FakeEngine::State correct;
   RecordingSender outbox;
   adversary::ReplicaFaults faults;

@@ -30,7 +30,7 @@ class Lab(ClusterTest):
         self.cluster.run("book", "show", "--booking", 1)
 
 
-class FormerLiars(Lab):
+class FormerlyByzantine(Lab):
     def test_a_group_of_convicted_members_books_and_survives_a_crash(self):
         self.assertEqual(["warning" in self.convict(number) for number in range(4)], [False, True, True, True])
         self.assertEqual(self.cluster.ask("doctor", expect=1)["verdict"], "compromised")

@@ -2,14 +2,14 @@
 #include <boost/test/unit_test.hpp>
 
 #include "faults/pbft/byzantine_signer.hpp"
-#include "raft/messages.hpp"
+#include "raft/factory.hpp"
 #include "tests/faults/byzantine_rig.hpp"
 
 namespace rules_test {
 
 using namespace breakwater;
 using namespace breakwater::byzantine_rig;
-using adversary::Action, adversary::ProtocolKind, adversary::Range, adversary::Rule;
+using adversary::Action, adversary::Range, adversary::Rule;
 
 namespace {
 
@@ -17,7 +17,7 @@ constexpr ReplicaId k0{0}, k1{1}, k2{2}, k3{3};
 
 // A rig whose replica 0 speaks Raft.
 struct RaftRig : ByzantineRig {
-  RaftRig() { engine = faults.decorate(std::make_unique<FakeEngine>(correct), raft::Config{}); }
+  RaftRig() { run_engine("raft", 3, std::make_unique<raft::RaftFactory>(raft::Config{})); }
   // Entries 5 and 6 of term 2, with two requests each.
   std::shared_ptr<const raft::AppendEntries> append() const {
     const raft::Entry entry{ViewNumber(2), proposal(1, 2)->batch};
@@ -46,8 +46,8 @@ BOOST_AUTO_TEST_SUITE(scenario_rules)
 BOOST_AUTO_TEST_CASE(the_table_lists_every_kind_of_message) {
   constexpr std::size_t kOfTransfer = 2;
   constexpr auto kOfRaft = static_cast<std::size_t>(MessageKind::state_request) - pbft::kMessageKinds - 1;
-  BOOST_TEST(adversary::message_types(ProtocolKind::pbft).size() == pbft::kMessageKinds + kOfTransfer);
-  BOOST_TEST(adversary::message_types(ProtocolKind::raft).size() == kOfRaft + kOfTransfer + 1);  // relayed-request
+  BOOST_TEST(lab_of("pbft").messages.types.size() == pbft::kMessageKinds + kOfTransfer);
+  BOOST_TEST(lab_of("raft").messages.types.size() == kOfRaft + kOfTransfer + 1);  // relayed-request
 }
 
 BOOST_AUTO_TEST_CASE(a_rule_matches_only_if_all_its_conditions_do) {
@@ -91,7 +91,8 @@ BOOST_AUTO_TEST_CASE(only_a_byzantine_replica_lies) {
 BOOST_AUTO_TEST_CASE(a_strategy_begins_and_ends_while_the_replica_runs) {
   ByzantineRig rig;
   for (const bool is_silent : {false, true, false}) {
-    rig.faults.set_strategy(is_silent ? std::optional(adversary::parse_strategy("silent").value()) : std::nullopt);
+    rig.faults.set_strategy(is_silent ? std::optional(adversary::parse_strategy("silent", "pbft").value())
+                                      : std::nullopt);
     rig.outbox.replies.clear();
     rig.sender->reply(reply_of(4));
     BOOST_TEST(rig.outbox.replies.empty() == is_silent);
@@ -165,7 +166,7 @@ BOOST_AUTO_TEST_CASE(mutate_changes_the_named_field_of_a_pbft_message_and_signs_
   BOOST_TEST(mutated<Status>(rig, status, "checkpoint", 7).stable_checkpoint.value == 7U);
   BOOST_TEST(mutated<Status>(rig, status, "decided", 7).decided.value == 7U);
 
-  const adversary::ByzantineSigner signer(rig.config, *rig.signer);
+  const adversary::ByzantineSigner signer(*rig.factory);
   const PreparedCertificate prepared{proposal->header, {}};
   const auto asked = signer.view_change(ViewNumber(4), SequenceNumber(0), {{}, {prepared, prepared}});
   const auto hiding = mutated<ViewChange>(rig, asked, "prepared", 0);

@@ -7,7 +7,7 @@ from rig.replay import Replay, executed, expect_certified
 
 # Replica 0 is the first primary. Signatures must convict the liars of the first list, and may convict the others.
 CONVICTED = ["0=equivocate", "0=forge", "0=double-vote", "1=double-vote", "0=bad-checkpoint"]
-SURVIVED = ["0=silent", "0=slow:delay_ms=50", "0=slow:delay_ms=4000", "0=censor:client=desk-2", "0=leave-out:every=7", "0=aloof",
+SURVIVED = ["0=silent", "0=slow:delay_ms=50", "0=slow:delay_ms=4000", "0=censor:client=desk-2", "0=leave-out:every=7", "0=relayed-only",
             "0=favour:client=desk-2", "1=bad-view-change", "1=bad-new-view", "2=view-flood", "0=replay", "1=replay",
             "0=lie-to-clients", "1=bad-transfer", "0=collude", "0=corrupt", "0=random", "1=random:seed=2", "2=bad-votes",
             "2=stuffed-view-changes", "2=far-behind", "2=false-requests", "2=accuse"]

@@ -45,7 +45,7 @@ class BothEngines:
             self.book("--as", "operator", "open", "--voyage", voyage, "--class", "A", "--names", f"only-{voyage}")
         stay = "reserve", "--voyage", "N1,N2", "--class", "A", "--booking", "stay"
         self.assertIn("sold_out", self.book(*stay, expect=1))
-        self.cluster.change("--rules", "latest")
+        self.cluster.change("--protocol-version", "latest")
         self.assertIn("no_single_suite", self.book(*stay, expect=1))
         self.cluster.stop()
         self.assertEqual(self.cluster.ask("audit")["verdict"], "safe")

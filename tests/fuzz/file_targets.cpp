@@ -23,7 +23,7 @@ bool store_file(ByteView bytes) {
 // Adds the matching checksum, which no mutation would find.
 bool checkpoint_file(ByteView bytes) {
   const Bytes file = Writer().raw(bytes).fixed(hash("checkpoint file", bytes)).take();
-  const auto decoded = audit::decode_checkpoint_file(file);
+  const auto decoded = audit::decode_export(file);
   if (decoded) BW_ASSERT(audit::encode(*decoded) == file);
   return decoded.has_value();
 }

@@ -249,7 +249,7 @@ void add_store_files(std::vector<Seed>& out) {
 }
 
 void add_checkpoint_files(std::vector<Seed>& out) {
-  audit::CheckpointFile file{Digest{{7}}, "raft", SequenceNumber(128), Digest{{8}}, {}, to_bytes("slot"), {}};
+  audit::ExportFile file{Digest{{7}}, "raft", SequenceNumber(128), Digest{{8}}, {}, to_bytes("slot"), {}};
   for (const char* key : {"a", "b"}) file.leaves.emplace_back(to_bytes(key), to_bytes("leaf"));
   const auto add = [&](const char* name) {
     Bytes bytes = audit::encode(file);

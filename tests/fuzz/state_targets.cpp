@@ -9,6 +9,7 @@
 #include "crypto/batch.hpp"
 #include "replica/application.hpp"
 #include "tests/fuzz/targets.hpp"
+#include "tests/support/occupied_suites.hpp"
 
 namespace breakwater::fuzz {
 
@@ -93,7 +94,7 @@ bool booking_leaf(ByteView bytes) {
   }
   if (!machine.finish_loading()) return false;
   for (const auto& [key, value] : leaves) BW_ASSERT(machine.leaf(key) == Bytes(value.begin(), value.end()));
-  static_cast<void>(machine.occupied());
+  static_cast<void>(occupied_suites(machine));
   for (booking::StateEvents events(machine); events.next();) {
   }
   return true;

@@ -11,7 +11,7 @@ def strike(service, random):
     so the callers must find every answer again.
     """
     cluster, count = service.cluster, len(service.replicas)
-    ids = sorted(random.sample(range(count), count), key=lambda number: number != service.liar)
+    ids = sorted(random.sample(range(count), count), key=lambda number: number != service.byzantine_id)
     lost_first = ids[:(count - 1) // (2 if cluster.engine == "raft" else 3)]
     survivors = ids[-max(1, (count - 1) // 2):]
     for number in lost_first:

@@ -103,12 +103,12 @@ class FaultInjector:
     def heal_links(self):
         """A paused replica may miss this, and then keeps its faults until the next time."""
         self.service.expect_alive()
-        return self.confirmed_by() | {self.service.liar} >= set(range(len(self.service.replicas)))
+        return self.confirmed_by() | {self.service.byzantine_id} >= set(range(len(self.service.replicas)))
 
     def confirmed_by(self, *words):
         ids = set(range(len(self.service.replicas)))
         said = self.service.cluster.run("links", *words, "--timeout", 0.5, "--json", expect=None).stdout
-        return ids - set(json.loads(said or "{}").get("not_told", ids))
+        return ids - set(json.loads(said or "{}").get("unconfirmed", ids))
 
     def change_group(self):
         """The change goes on beside the next faults, and may fail because of them."""

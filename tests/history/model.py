@@ -40,7 +40,7 @@ class View(typing.NamedTuple):
     place: int | None = None
 
 
-class Outcome(typing.NamedTuple):
+class Response(typing.NamedTuple):
     status: int | str  # a refusal is known by its reason
     views: tuple = ()
 
@@ -54,9 +54,9 @@ def voyages_in(body):
 
 
 def outcome_of(answer):
-    """Returns the Outcome that an answer tells, and the end of each hold that it names."""
+    """Returns the Response that an answer tells, and the end of each hold that it names."""
     if answer.status >= 300:
-        return Outcome(answer.body.get("reason", answer.status)), {}
+        return Response(answer.body.get("reason", answer.status)), {}
     views, ends = [], {}
     for part in answer.body.get("suites") or answer.body.get("bookings") or [answer.body]:
         name = None if part.get("booking") is None else str(part["booking"])
@@ -65,7 +65,7 @@ def outcome_of(answer):
         if part.get("state") == "held" and "hold_expires" in part:
             end = datetime.datetime.fromisoformat(part["hold_expires"].replace("Z", "+00:00"))
             ends[name] = round(end.timestamp() * SECOND)
-    return Outcome(answer.status, tuple(views)), ends
+    return Response(answer.status, tuple(views)), ends
 
 
 @dataclasses.dataclass
@@ -164,17 +164,17 @@ class Operation:
                 yield after
 
     def outcomes(self, state):
-        """Yields each possible pair of an Outcome and the next state."""
+        """Yields each possible pair of a Response and the next state."""
         if self.may_be_too_late:
-            yield Outcome("deadline_passed"), state
+            yield Response("deadline_passed"), state
         for before in self.after_expiry(state):
             inventory = Inventory.of(self.classes, before)
             try:
                 if self.route[-1] == "prolong" and self.may_be_longer(inventory, before.time):
-                    yield Outcome("hold_is_longer"), before
+                    yield Response("hold_is_longer"), before
                 yield self.execute(inventory), inventory.state(before.time)
             except Refusal as refusal:
-                yield from ((Outcome(self.without_suite(before) if reason == "sold_out" else reason), before)
+                yield from ((Response(self.without_suite(before) if reason == "sold_out" else reason), before)
                             for reason in refusal.args)
 
     def without_suite(self, state):
@@ -216,20 +216,20 @@ class Operation:
             case ["DELETE", "bookings", name]:
                 view = inventory.view(self.own(inventory, name).id)
                 inventory.remove(name)
-                return Outcome(200, (view._replace(state="cancelled", place=None),))
+                return Response(200, (view._replace(state="cancelled", place=None),))
             case ["POST", "bookings", name, verb]:
                 {"confirm": self.confirm, "prolong": self.prolong, "change": self.change}[verb](
                     inventory, self.own_with_suite(inventory, name))
-                return Outcome(200, (inventory.view(name),))
+                return Response(200, (inventory.view(name),))
             case ["POST", "voyages", voyage, "suites", suite, verb]:
                 (inventory.closed.add if verb == "close" else inventory.closed.discard)((voyage, suite))
                 inventory.serve_waitlist()
-                return Outcome(200, (inventory.suite_view(voyage, suite),))
+                return Response(200, (inventory.suite_view(voyage, suite),))
             case ["GET", "bookings", name]:
-                return Outcome(200, (inventory.view(inventory.find(name).id),))
+                return Response(200, (inventory.view(inventory.find(name).id),))
             case ["GET", "voyages", voyage]:
                 suites = [suite for name in self.classes for suite in inventory.suites(name)]
-                return Outcome(200, tuple(inventory.suite_view(voyage, suite) for suite in suites))
+                return Response(200, tuple(inventory.suite_view(voyage, suite) for suite in suites))
         raise ValueError(f"the model has no rule for {self.call.method} {self.call.path}")
 
     def own(self, inventory, name):
@@ -259,7 +259,7 @@ class Operation:
         if any(existing):
             if not all(one and self.is_repeat(one, suite, voyages) for one, suite in zip(existing, suites)):
                 raise Refusal("booking_exists")
-            return Outcome(200, tuple(map(inventory.view, names)))
+            return Response(200, tuple(map(inventory.view, names)))
         for name, suite in zip(names, suites):
             booking = Booking(name, self.call.client, voyages, suite_class, None, "waiting")
             if self.body.get("wait") and not inventory.lowest_free(suite_class, voyages):
@@ -269,7 +269,7 @@ class Operation:
                 booking = booking._replace(**inventory.choose(suite, suite_class, voyages), **terms)
             inventory.bookings[name] = booking
             inventory.expired.pop(name, None)
-        return Outcome(201, tuple(map(inventory.view, names)))
+        return Response(201, tuple(map(inventory.view, names)))
 
     def is_repeat(self, booking, suite, voyages):
         return (booking.owner == self.call.client and self.fits(booking, suite, voyages)

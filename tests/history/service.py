@@ -64,13 +64,13 @@ class Service:
         cluster.init("--desks", 3, "--fault-injection", *["--replicas", replicas] * bool(replicas), timers=TIMERS, settings=SETTINGS)
         self.replicas = [Process(cluster, f"replica {n}", ["replica", "--id", n], cluster.replica_dir(n) / "log")
                          for n in range(len(list(cluster.dir.glob("replica-*"))))]
-        self.liar = None
+        self.byzantine_id = None
         if byzantine:
             number, _, strategy = byzantine.partition("=")
             assert strategy and number in map(str, range(len(self.replicas))), \
                 "--byzantine takes a replica's id and a strategy, such as 0=random"
-            self.liar = int(number)
-            self.replicas[self.liar].words += ["--byzantine", strategy]
+            self.byzantine_id = int(number)
+            self.replicas[self.byzantine_id].words += ["--byzantine", strategy]
         self.token, token_file = secrets.token_hex(16), cluster.tmp / "token"
         token_file.touch(0o600)
         token_file.write_text(self.token)
@@ -99,6 +99,6 @@ class Service:
 
     def wait_for_agreement(self):
         try:
-            self.cluster.wait_for_agreement(without=[self.liar])
+            self.cluster.wait_for_agreement(without=[self.byzantine_id])
         finally:
             self.expect_alive()

@@ -12,17 +12,16 @@ BOOST_AUTO_TEST_SUITE(directed)
 // `slots` slots.
 void list_the_largest_voyage(std::size_t times, std::uint64_t together, std::uint64_t slots) {
   Fixture fixture({});
-  sim::PbftOracles oracles(4, fixture.cluster.config(0).cluster, fixture.cluster.crypto(),
-                           [](ReplicaId) { return false; });
+  sim::PbftOracles oracles(fixture.cluster, fixture.cluster.group().history().latest());
   fixture.cluster.observe(oracles);
   for (const std::string name : {"A", "B"}) {
-    fixture.cluster.submit(0, booking::Open{"V", name, booking::kMaxSuitesPerClass, {}});
+    fixture.cluster.clients().submit(0, booking::Open{"V", name, booking::kMaxSuitesPerClass, {}});
     fixture.settles();
   }
   const Bytes listing = booking::encode(booking::Show{"V", std::nullopt, std::nullopt});
   for (std::uint64_t n = 1; n <= together; ++n) {
-    fixture.cluster.send_request(fixture.cluster.make_signed_request(1, n, std::vector<Bytes>(times, listing)),
-                                 ReplicaId(0));
+    fixture.cluster.clients().send_request(
+        fixture.cluster.clients().make_signed_request(1, n, std::vector<Bytes>(times, listing)), ReplicaId(0));
   }
   fixture.cluster.run_for(500);
   fixture.check_safe_and_live();

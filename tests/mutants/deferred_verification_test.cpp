@@ -12,7 +12,7 @@ BOOST_AUTO_TEST_SUITE(directed)
 
 namespace {
 
-constexpr std::uint32_t kByzantineClient = Cluster::kDesks + 1;
+constexpr std::uint32_t kByzantineClient = sim::kDesks + 1;
 
 // Replica 0 orders slot 1. After that, the test speaks for it.
 ClusterOptions with_scripted_primary() {
@@ -22,8 +22,8 @@ ClusterOptions with_scripted_primary() {
 }
 
 RequestPtr reservation(Fixture& fixture, std::uint64_t booking) {
-  return fixture.cluster.make_signed_request(kByzantineClient, 1,
-                                             booking::Reserve{{{"V"}, std::nullopt, "A"}, std::to_string(booking)});
+  return fixture.cluster.clients().make_signed_request(
+      kByzantineClient, 1, booking::Reserve{{{"V"}, std::nullopt, "A"}, std::to_string(booking)});
 }
 
 RequestPtr badly_signed(Fixture& fixture) {
@@ -39,12 +39,12 @@ void open(Fixture& fixture) {
 
 void send_request_auths(Fixture& fixture, const Request& request, const std::vector<std::uint32_t>& backups) {
   fixture.vouched.push_back(request);
-  for (const std::uint32_t id : backups) fixture.cluster.send_request_auth(request, ReplicaId(id));
+  for (const std::uint32_t id : backups) fixture.cluster.clients().send_request_auth(request, ReplicaId(id));
   fixture.cluster.run_for(10);
 }
 
 MessagePtr propose(Fixture& fixture, const RequestPtr& request, const std::vector<std::uint32_t>& backups) {
-  const BatchPtr batch = make_batch(AgreedTime(Cluster::kEpochUs + 1000 * fixture.cluster.now_ms()), {request});
+  const BatchPtr batch = make_batch(AgreedTime(sim::kEpochUs + 1000 * fixture.cluster.now_ms()), {request});
   const SignedStatement header = fixture.sign(StatementKind::pre_prepare, 0, 0, 2, batch->digest);
   const auto proposal = std::make_shared<PrePrepare>(header, batch);
   fixture.send_as(0, backups, proposal);
@@ -57,7 +57,7 @@ bool has_voted_on_slot_2(const Fixture& fixture, std::uint32_t id) {
 }
 
 bool all_suspect_the_primary(Fixture& fixture) {
-  const auto suspects = [&](std::uint32_t id) { return fixture.cluster.replica(id).status().suspects; };
+  const auto suspects = [&](std::uint32_t id) { return fixture.cluster.host(id).replica().status().suspects; };
   const std::vector<ReplicaId> primary{ReplicaId(0)};
   return fixture.cluster.run_until(
       [&] { return suspects(1) == primary && suspects(2) == primary && suspects(3) == primary; }, 5000);
@@ -107,7 +107,7 @@ BOOST_AUTO_TEST_CASE(never_checked_later) {
 BOOST_AUTO_TEST_CASE(operator_deferred) {
   Fixture fixture(with_scripted_primary());
   open(fixture);
-  Request request = *fixture.cluster.make_signed_request(0, 1000, booking::Open{"W", "A", 1, {}});
+  Request request = *fixture.cluster.clients().make_signed_request(0, 1000, booking::Open{"W", "A", 1, {}});
   request.signature.bytes[0] ^= 1;
   send_request_auths(fixture, request, {1, 2, 3});
   propose(fixture, std::make_shared<const Request>(request), {1, 2, 3});
@@ -169,7 +169,7 @@ BOOST_AUTO_TEST_CASE(repeated_body_judged) {
   open(fixture);
   const RequestPtr request = badly_signed(fixture);
   send_request_auths(fixture, *request, {1, 2});
-  fixture.cluster.run_until([&] { return fixture.cluster.now_ms() % Cluster::kTickMs == 3; }, 100);
+  fixture.cluster.run_until([&] { return fixture.cluster.now_ms() % sim::kTickMs == 3; }, 100);
   fixture.set_filter(
       [](ReplicaId, ReplicaId to, const Message& m) { return to != ReplicaId(3) || m.name() != "pre-prepare"; });
   propose(fixture, request, {1, 2});
@@ -187,10 +187,10 @@ BOOST_AUTO_TEST_CASE(a_bad_signature_with_authenticators_for_all_replaces_no_pri
   open(fixture);
   const RequestPtr request = badly_signed(fixture);
   send_request_auths(fixture, *request, {0, 1, 2, 3});
-  for (std::uint32_t id = 0; id < 4; ++id) fixture.cluster.send_request(request, ReplicaId(id));
+  for (std::uint32_t id = 0; id < 4; ++id) fixture.cluster.clients().send_request(request, ReplicaId(id));
   fixture.cluster.run_for(30'000);
   for (std::uint32_t id = 0; id < 4; ++id) {
-    const EngineStatus status = fixture.cluster.replica(id).status();
+    const EngineStatus status = fixture.cluster.host(id).replica().status();
     BOOST_TEST((status.view == ViewNumber(0) && status.executed == SequenceNumber(1)));
   }
 }
@@ -204,7 +204,7 @@ BOOST_AUTO_TEST_CASE(a_backup_that_finds_a_bad_signature_is_not_left_alone) {
   propose(fixture, request, {1, 2, 3});
   BOOST_TEST(all_suspect_the_primary(fixture));
   fixture.cluster.run_for(100);
-  for (const std::uint32_t id : {1u, 2u, 3u}) BOOST_TEST(fixture.cluster.replica(id).status().view.value == 1u);
+  for (const std::uint32_t id : {1u, 2u, 3u}) BOOST_TEST(fixture.cluster.host(id).replica().status().view.value == 1u);
 }
 
 namespace {
@@ -214,12 +214,12 @@ struct RotatedFixture : Fixture {
   RotatedFixture() : Fixture(options()) {
     open(*this);
     RotateClient rotation;
-    rotation.name = cluster.replica(1).group().client(ClientId(kByzantineClient))->name;
+    rotation.name = cluster.host(1).replica().group().client(ClientId(kByzantineClient))->name;
     rotation.keys = SecretKeys{{{77}}, {{78}}}.public_keys();
-    cluster.submit_to_group(0, Approve{rotation});
+    cluster.clients().submit_to_group(0, Approve{rotation});
     BOOST_REQUIRE(settles());
     cluster.run_for(100);
-    cluster.use_key(kByzantineClient, KeyVersion(1));
+    cluster.clients().use_key(kByzantineClient, KeyVersion(1));
   }
   static ClusterOptions options() {
     ClusterOptions o;
@@ -232,11 +232,11 @@ struct RotatedFixture : Fixture {
     const Bytes command = booking::encode(booking::Reserve{{{"V"}, std::nullopt, "A"}, "9"});
     Request request = make_request(ClientId(kByzantineClient), RequestNumber(2),
                                    encode_commands({command}, 0, {KeyVersion(1), PublicKey{{78}}}), {});
-    request.signature = cluster.crypto().sign(request_statement(cluster.config(0).cluster, request));
+    request.signature = cluster.group().crypto().sign(request_statement(cluster.group().id(), request));
     return std::make_shared<const Request>(std::move(request));
   }
   void propose_in_slot_3(std::vector<RequestPtr> requests) {
-    const BatchPtr proposed = make_batch(AgreedTime(Cluster::kEpochUs + 1000 * cluster.now_ms()), std::move(requests));
+    const BatchPtr proposed = make_batch(AgreedTime(sim::kEpochUs + 1000 * cluster.now_ms()), std::move(requests));
     send_as(0, {1, 2, 3},
             std::make_shared<PrePrepare>(sign(StatementKind::pre_prepare, 0, 0, 3, proposed->digest), proposed));
   }
@@ -248,7 +248,7 @@ BOOST_AUTO_TEST_CASE(a_bad_signature_under_a_later_key_convicts_even_behind_a_fa
   RotatedFixture fixture;
   fixture.propose_in_slot_3({fixture.under_a_false_key(), badly_signed(fixture)});
   BOOST_TEST(all_suspect_the_primary(fixture));
-  BOOST_TEST(fixture.cluster.convictions(1).size() == 1u);
+  BOOST_TEST(fixture.cluster.host(1).convictions().size() == 1u);
 }
 
 BOOST_AUTO_TEST_CASE(a_false_key_gets_no_vote_and_convicts_nobody) {
@@ -256,7 +256,7 @@ BOOST_AUTO_TEST_CASE(a_false_key_gets_no_vote_and_convicts_nobody) {
   fixture.propose_in_slot_3({fixture.under_a_false_key()});
   fixture.cluster.run_for(200);
   BOOST_TEST(fixture.last_sent<Prepare>(1, 0)->sequence().value == 2u);
-  BOOST_TEST(fixture.cluster.convictions(1).empty());
+  BOOST_TEST(fixture.cluster.host(1).convictions().empty());
 }
 
 // With its client's authenticators the request is decided. Nothing convicts the primary, so it must not execute.
@@ -266,28 +266,28 @@ BOOST_AUTO_TEST_CASE(any_named_key) {
   send_request_auths(fixture, *request, {1, 2, 3});
   fixture.propose_in_slot_3({request});
   fixture.cluster.run_for(200);
-  const Replica& backup = fixture.cluster.replica(1);
+  const Replica& backup = fixture.cluster.host(1).replica();
   BOOST_REQUIRE(backup.executed() == SequenceNumber(3));
-  if (backup.last_position(request->client, session_of(request->number)) != 0)
+  if (backup.application().last_position(request->client, session_of(request->number)) != 0)
     BOOST_ERROR("violated: a request executed under a key that is not its client's");
 }
 
 BOOST_AUTO_TEST_CASE(a_backup_that_was_cut_off_skips_no_view_after_a_late_resignation) {
   Cluster world({});
-  world.submit(0, booking::Open{"V", "A", 2, {}});
+  world.clients().submit(0, booking::Open{"V", "A", 2, {}});
   world.run_for(1500);
   MessagePtr resignation;
-  world.filter([&](ReplicaId from, ReplicaId to, const Message& message) {
+  world.network().filter([&](ReplicaId from, ReplicaId to, const Message& message) {
     const auto* const asks = dynamic_cast<const pbft::ViewChange*>(&message);
     if (asks != nullptr && from.value == 0 && !resignation) resignation = std::make_shared<pbft::ViewChange>(*asks);
     return from.value != 2 && to.value != 2;
   });
-  world.crash(0);
-  world.restart(0);
+  world.host(0).crash();
+  world.host(0).restart();
   world.run_for(12'000);
-  world.inject(ReplicaId(0), ReplicaId(2), resignation);
+  world.network().inject(ReplicaId(0), ReplicaId(2), resignation);
   world.run_for(50);
-  BOOST_TEST(world.status(2).view.value == 1u);
+  BOOST_TEST(world.host(2).status().view.value == 1u);
 }
 
 // The same as a_backup_that_finds_a_bad_signature_is_not_left_alone, when the others have forgotten what they have not
@@ -299,12 +299,12 @@ BOOST_AUTO_TEST_CASE(a_proposal_is_verified_again_after_a_restart) {
   open(fixture);
   const RequestPtr request = badly_signed(fixture);
   send_request_auths(fixture, *request, {1});
-  fixture.cluster.run_until([&] { return fixture.cluster.now_ms() % Cluster::kTickMs == 3; }, 100);
+  fixture.cluster.run_until([&] { return fixture.cluster.now_ms() % sim::kTickMs == 3; }, 100);
   const MessagePtr proposal = propose(fixture, request, {1});
   fixture.cluster.run_for(2);
-  BOOST_REQUIRE(has_voted_on_slot_2(fixture, 1) && fixture.cluster.replica(1).status().suspects.empty());
-  fixture.cluster.crash(1);
-  fixture.cluster.restart(1);
+  BOOST_REQUIRE(has_voted_on_slot_2(fixture, 1) && fixture.cluster.host(1).replica().status().suspects.empty());
+  fixture.cluster.host(1).crash();
+  fixture.cluster.host(1).restart();
   fixture.send_as(0, {3}, proposal);
   BOOST_TEST(all_suspect_the_primary(fixture));
 }
@@ -317,8 +317,8 @@ void lose_a_proposal(Fixture& fixture) {
       [](ReplicaId from, ReplicaId to, const Message&) { return from == ReplicaId(0) && to == ReplicaId(1); });
   fixture.reserve(1, 101);
   fixture.cluster.run_for(20);
-  if (fixture.cluster.is_up(0)) fixture.cluster.crash(0);
-  fixture.cluster.restart(0);
+  if (fixture.cluster.host(0).is_up()) fixture.cluster.host(0).crash();
+  fixture.cluster.host(0).restart();
   fixture.reserve(2, 102);
   fixture.cluster.run_for(20);
   fixture.clear_filter();
@@ -338,7 +338,7 @@ BOOST_AUTO_TEST_CASE(leads_again) {
 BOOST_AUTO_TEST_CASE(lead_unsaved) {
   Fixture fixture({});
   fixture.cluster.run_for(100);
-  fixture.cluster.apply({0, sim::FaultKind::crash_at_commit, 0, 0, 0});
+  fixture.cluster.faults().apply({0, sim::FaultKind::crash_at_commit, 0, 0, 0});
   lose_a_proposal(fixture);
   fixture.check_safe_and_live();
 }
@@ -349,7 +349,7 @@ BOOST_AUTO_TEST_CASE(a_liar_that_resigns_to_one_backup_moves_all) {
   fixture.send_as(0, {2}, fixture.view_change(0, 1000, 0, {}));
   fixture.cluster.run_for(100);
   for (const std::uint32_t id : {1u, 2u, 3u}) {
-    const EngineStatus status = fixture.cluster.replica(id).status();
+    const EngineStatus status = fixture.cluster.host(id).replica().status();
     BOOST_TEST((status.view == ViewNumber(1) && status.role != ReplicaRole::view_changing));
   }
 }

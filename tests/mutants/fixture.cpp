@@ -6,6 +6,7 @@
 #include "app/events/step_recorder.hpp"
 #include "app/scenario/steps.hpp"
 #include "faults/sim/cluster/rosters.hpp"
+#include "tests/support/pbft_config.hpp"
 
 namespace breakwater::testing {
 
@@ -28,7 +29,7 @@ void record_journals(ReplicaId self, const std::vector<std::map<Bytes, Bytes>>& 
 Fixture::Fixture(ClusterOptions options)
     : cluster(options), replicas_(options.replicas), log_window_(options.log_window) {
   if (const char* const file = std::getenv("BREAKWATER_STEPS")) scenario::record_steps(cluster, file);
-  cluster.filter([this](ReplicaId from, ReplicaId to, const Message& message) {
+  cluster.network().filter([this](ReplicaId from, ReplicaId to, const Message& message) {
     note(from, message);
     return !filter_ || filter_(from, to, message);
   });
@@ -50,21 +51,21 @@ void Fixture::note(ReplicaId from, const Message& message) {
 
 BatchPtr Fixture::batch(std::uint32_t client, std::uint64_t number) {
   const booking::Reserve command{{{"V"}, std::nullopt, "A"}, std::to_string(number)};
-  return make_batch(AgreedTime(Cluster::kEpochUs + cluster.now_ms() * 1000),
-                    {cluster.make_signed_request(client, 1, command)});
+  return make_batch(AgreedTime(sim::kEpochUs + cluster.now_ms() * 1000),
+                    {cluster.clients().make_signed_request(client, 1, command)});
 }
 
 SignedStatement Fixture::sign(StatementKind kind, std::uint32_t byzantine_id, std::uint64_t view,
                               std::uint64_t sequence, const Digest& digest) {
-  const Config& config = cluster.config(byzantine_id);
+  const Config config = testing::simulated_config(cluster.group(), byzantine_id);
   const Statement s{
       kind,  config.cluster, config.signatory(ReplicaId(byzantine_id)), ViewNumber(view), SequenceNumber(sequence),
       digest};
-  return {s, cluster.signer(byzantine_id).sign(s)};
+  return {s, cluster.host(byzantine_id).signer().sign(s)};
 }
 
 void Fixture::send_as(std::uint32_t byzantine_id, const std::vector<std::uint32_t>& to, const MessagePtr& message) {
-  for (const std::uint32_t id : to) cluster.inject(ReplicaId(byzantine_id), ReplicaId(id), message);
+  for (const std::uint32_t id : to) cluster.network().inject(ReplicaId(byzantine_id), ReplicaId(id), message);
 }
 
 std::shared_ptr<const ViewChange> Fixture::view_change(std::uint32_t byzantine_id, std::uint64_t view,

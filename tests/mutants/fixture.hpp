@@ -31,13 +31,13 @@ class Fixture {
   std::vector<Request> vouched;  // their clients sent authenticators, so any signature is acceptable
 
   // Chooses which messages the network carries. Every sent message is recorded, whether it is carried or not.
-  void set_filter(Cluster::Filter filter) { filter_ = std::move(filter); }
+  void set_filter(sim::Network::Filter filter) { filter_ = std::move(filter); }
   void clear_filter() { filter_ = nullptr; }
 
   // --- clients
-  std::size_t open_voyage() { return cluster.submit(0, booking::Open{"V", "A", 20, {}}); }
+  std::size_t open_voyage() { return cluster.clients().submit(0, booking::Open{"V", "A", 20, {}}); }
   std::size_t reserve(std::uint32_t client, std::uint64_t number) {
-    return cluster.submit(client, booking::Reserve{{{"V"}, std::nullopt, "A"}, std::to_string(number)});
+    return cluster.clients().submit(client, booking::Reserve{{{"V"}, std::nullopt, "A"}, std::to_string(number)});
   }
   bool settles(std::uint64_t limit_ms = 60'000) {
     return cluster.run_until([&] { return cluster.all_answered(); }, limit_ms);
@@ -77,11 +77,11 @@ class Fixture {
   std::string suspicions();
   std::string decisions();
   std::string answers() const;
-  bool is_correct(std::uint32_t id) const { return !cluster.is_byzantine(id); }
+  bool is_correct(std::uint32_t id) const { return !cluster.options().is_byzantine(id); }
 
   std::uint32_t replicas_;
   std::uint64_t log_window_;
-  Cluster::Filter filter_;
+  sim::Network::Filter filter_;
   std::vector<std::shared_ptr<const StatementMessage>> sent_;  // own statements of each replica, each once
   std::set<SignedStatement> seen_;
   std::map<SequenceNumber, BatchPtr> log_;  // what correct replicas decided

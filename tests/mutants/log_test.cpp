@@ -22,7 +22,7 @@ BOOST_AUTO_TEST_CASE(no_high_watermark) {
                     std::make_shared<Commit>(fixture.sign(StatementKind::commit, 0, 0, n, batch->digest)));
   }
   fixture.cluster.run_for(100);
-  for (const Held& held : fixture.cluster.replica(1).status(Detail::full).held) {
+  for (const ResourceUsage& held : fixture.cluster.host(1).replica().status(Detail::full).held) {
     if (held.count > held.bound) BOOST_ERROR("violated: bounded memory: " << held.count << " " << held.what);
   }
   fixture.open_voyage();
@@ -40,12 +40,12 @@ BOOST_AUTO_TEST_CASE(sessions_outside_digest) {
     fixture.reserve(2, 100 + i);
     fixture.settles();
   }
-  for (std::uint32_t id = 0; id < 4; ++id) fixture.cluster.crash(id);
-  for (std::uint32_t id = 0; id < 4; ++id) fixture.cluster.restart(id);
+  for (std::uint32_t id = 0; id < 4; ++id) fixture.cluster.host(id).crash();
+  for (std::uint32_t id = 0; id < 4; ++id) fixture.cluster.host(id).restart();
   fixture.reserve(2, 199);
   fixture.settles();
   for (std::uint32_t id = 0; id < 4; ++id) {
-    fixture.cluster.send_request(fixture.cluster.submission(first).request, ReplicaId(id));
+    fixture.cluster.clients().send_request(fixture.cluster.clients().submission(first).request, ReplicaId(id));
   }
   for (std::uint64_t i = 0; i < 8; ++i) {
     fixture.reserve(2, 200 + i);
@@ -67,11 +67,11 @@ static void propose_before_and_after_a_restart(bool loses_transaction) {
   };
   fixture.set_filter([](ReplicaId from, ReplicaId, const Message&) { return from.value == 0; });
   fixture.cluster.run_for(50);
-  if (loses_transaction) fixture.cluster.crash_at_commit(1, 0);
+  if (loses_transaction) fixture.cluster.host(1).condition().fail_commit(0);
   propose(1);
-  BOOST_REQUIRE(fixture.cluster.is_up(1) != loses_transaction);
-  if (!loses_transaction) fixture.cluster.crash(1);
-  fixture.cluster.restart(1);
+  BOOST_REQUIRE(fixture.cluster.host(1).is_up() != loses_transaction);
+  if (!loses_transaction) fixture.cluster.host(1).crash();
+  fixture.cluster.host(1).restart();
   fixture.cluster.run_for(20);
   propose(2);
   fixture.check_safe_and_live();
@@ -100,11 +100,11 @@ BOOST_AUTO_TEST_CASE(re_execute) {
   fixture.settles();
   const std::size_t first = fixture.reserve(1, 8841);
   fixture.settles();
-  fixture.cluster.submit(1, booking::Cancel{"8841"});
+  fixture.cluster.clients().submit(1, booking::Cancel{"8841"});
   fixture.settles();
-  fixture.cluster.send_request(fixture.cluster.submission(first).request, ReplicaId(0));
+  fixture.cluster.clients().send_request(fixture.cluster.clients().submission(first).request, ReplicaId(0));
   fixture.cluster.run_for(500);
-  fixture.cluster.submit(2, booking::Show{{}, {}, "8841"});
+  fixture.cluster.clients().submit(2, booking::Show{{}, {}, "8841"});
   fixture.check_safe_and_live();
 }
 
@@ -115,19 +115,19 @@ BOOST_AUTO_TEST_CASE(evicted_session_forgotten) {
   fixture.settles();
   const auto send = [&](std::uint16_t session, const booking::Command& command) {
     const std::uint64_t number = number_in(SessionId(session), session).value;
-    const RequestPtr request = fixture.cluster.make_signed_request(1, number, command);
-    fixture.cluster.send_request(request, ReplicaId(0));
+    const RequestPtr request = fixture.cluster.clients().make_signed_request(1, number, command);
+    fixture.cluster.clients().send_request(request, ReplicaId(0));
     fixture.cluster.run_for(100);
     return request;
   };
   const RequestPtr first = send(1, booking::Reserve{{{"V"}, {}, "A"}, "8841"});
   for (std::uint16_t session = 2; session < 2 * kMaxSessions; ++session) send(session, booking::Cancel{"8841"});
-  for (std::uint32_t id = 0; id < 4; ++id) fixture.cluster.crash(id);
-  for (std::uint32_t id = 0; id < 4; ++id) fixture.cluster.restart(id);
+  for (std::uint32_t id = 0; id < 4; ++id) fixture.cluster.host(id).crash();
+  for (std::uint32_t id = 0; id < 4; ++id) fixture.cluster.host(id).restart();
   fixture.cluster.run_for(1000);
-  for (std::uint32_t id = 0; id < 4; ++id) fixture.cluster.send_request(first, ReplicaId(id));
+  for (std::uint32_t id = 0; id < 4; ++id) fixture.cluster.clients().send_request(first, ReplicaId(id));
   fixture.cluster.run_for(1000);
-  fixture.cluster.submit(2, booking::Show{{}, {}, "8841"});
+  fixture.cluster.clients().submit(2, booking::Show{{}, {}, "8841"});
   fixture.check_safe_and_live();
 }
 
@@ -137,12 +137,13 @@ BOOST_AUTO_TEST_CASE(request_without_nonce) {
   fixture.open_voyage();
   fixture.reserve(1, 8841);
   fixture.settles();
-  const std::size_t cancelled = fixture.cluster.submit(1, booking::Cancel{"8841"});
+  const std::size_t cancelled = fixture.cluster.clients().submit(1, booking::Cancel{"8841"});
   fixture.settles();
-  fixture.cluster.restore_counter(1, 0);
+  fixture.cluster.clients().restore_counter(1, 0);
   const std::size_t again = fixture.reserve(1, 8841);
   fixture.settles();
-  if (fixture.cluster.submission(again).sequence <= fixture.cluster.submission(cancelled).sequence) {
+  if (fixture.cluster.clients().submission(again).sequence <=
+      fixture.cluster.clients().submission(cancelled).sequence) {
     BOOST_ERROR("violated: linearizability: an answer is older than the question");
   }
   fixture.check_safe_and_live();
@@ -155,21 +156,23 @@ BOOST_AUTO_TEST_CASE(results_spend_numbers) {
   fixture.open_voyage();
   for (std::size_t i = 0; i < booking::kMaxClassesNamed; ++i) {
     const std::string name = std::string(58, 'c') + static_cast<char>('a' + i);
-    fixture.cluster.submit(0, booking::Open{"W", name, 1, {}});
+    fixture.cluster.clients().submit(0, booking::Open{"W", name, 1, {}});
     fixture.settles();
   }
-  const RequestPtr booking = fixture.cluster.make_signed_request(1, 1, booking::Reserve{{{"V"}, {}, "A"}, "8841"});
+  const RequestPtr booking =
+      fixture.cluster.clients().make_signed_request(1, 1, booking::Reserve{{{"V"}, {}, "A"}, "8841"});
   const std::vector<Bytes> refused(kMaxCommandsPerRequest, booking::encode(booking::Reserve{{{"W"}, {}, "D"}, "8842"}));
   for (std::uint64_t n = 2; n <= 20; ++n) {
-    const RequestPtr later = fixture.cluster.make_signed_request(1, n, refused);
-    for (std::uint32_t id = 0; id < 4; ++id) fixture.cluster.send_request(later, ReplicaId(id));
+    const RequestPtr later = fixture.cluster.clients().make_signed_request(1, n, refused);
+    for (std::uint32_t id = 0; id < 4; ++id) fixture.cluster.clients().send_request(later, ReplicaId(id));
     fixture.cluster.run_for(1000);
   }
-  for (std::uint32_t id = 0; id < 4; ++id) fixture.cluster.send_request(booking, ReplicaId(id));
+  for (std::uint32_t id = 0; id < 4; ++id) fixture.cluster.clients().send_request(booking, ReplicaId(id));
   fixture.cluster.run_for(1000);
-  const std::size_t asked = fixture.cluster.submit(2, booking::Show{{}, {}, "8841"});
+  const std::size_t asked = fixture.cluster.clients().submit(2, booking::Show{{}, {}, "8841"});
   fixture.settles();
-  if (!fixture.cluster.submission(asked).result || !fixture.cluster.submission(asked).result->accepted) {
+  if (!fixture.cluster.clients().submission(asked).result ||
+      !fixture.cluster.clients().submission(asked).result->accepted) {
     BOOST_ERROR("violated: liveness: a request within its client's window is never executed");
   }
   fixture.check_safe_and_live();

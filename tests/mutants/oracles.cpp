@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "booking/booking_machine.hpp"
 #include "store/layout.hpp"
 #include "tests/mutants/fixture.hpp"
 
@@ -24,20 +25,21 @@ std::string Fixture::decisions() {
   std::string problem;
   for (std::uint32_t id = 0; id < replicas_; ++id) {
     if (!is_correct(id)) continue;
-    (void)cluster.disk(id).scan(Table::archive, {}, [&](ByteView key, ByteView sealed) {
+    (void)cluster.host(id).disk().scan(Table::archive, {}, [&](ByteView key, ByteView sealed) {
       const auto slot = decode_archived(unseal_value(Table::archive, key, sealed).value()).value();
       const std::string where = fmt::format("replica {}, slot {}", id, slot.commits.statement.sequence.value);
       std::set<ReplicaId> signers;
       for (const auto& entry : slot.commits.entries) signers.insert(entry.signer);
       for (const auto& entry : slot.commits.entries) {
-        if (cluster.config(id).quorums.has(entry.signer)) continue;
+        if (cluster.group().quorums().has(entry.signer)) continue;
         problem = "certificate soundness: " + where + " counts a replica that is not a member";
       }
       if (signers.size() < quorum) problem = "certificate soundness: " + where + " is decided by too few";
       log_.emplace(slot.commits.statement.sequence, slot.batch);
       if (slot.batch == nullptr) return true;
       for (const RequestPtr& request : slot.batch->requests) {
-        if (!cluster.crypto().verifies({request_statement(cluster.config(id).cluster, *request), request->signature}) &&
+        if (!cluster.group().crypto().verifies(
+                {request_statement(cluster.group().id(), *request), request->signature}) &&
             std::ranges::find(vouched, *request) == vouched.end()) {
           problem = "validity: " + where + " holds a request that its client never signed";
         }
@@ -51,8 +53,8 @@ std::string Fixture::decisions() {
 // A correct replica accuses only liars.
 std::string Fixture::suspicions() {
   for (std::uint32_t id = 0; id < replicas_; ++id) {
-    if (!is_correct(id) || !cluster.is_up(id)) continue;
-    for (const ReplicaId suspect : cluster.status(id).suspects) {
+    if (!is_correct(id) || !cluster.host(id).is_up()) continue;
+    for (const ReplicaId suspect : cluster.host(id).status().suspects) {
       if (is_correct(suspect.value)) {
         return fmt::format("accusation of the innocent: replica {} suspects {}", id, suspect.value);
       }
@@ -90,7 +92,7 @@ std::string Fixture::journals() {
     const std::string who = fmt::format("replica {}", id);
     std::uint64_t stable = 0, highest = 0;
     std::string problem;
-    (void)cluster.disk(id).scan(Table::journal, {}, [&](ByteView key, ByteView sealed) {
+    (void)cluster.host(id).disk().scan(Table::journal, {}, [&](ByteView key, ByteView sealed) {
       Reader in(*unseal_value(Table::journal, key, sealed));
       if (key[0] == 'S') {
         const Certificate certificate = decode_certificate(in);
@@ -125,13 +127,13 @@ std::string Fixture::answers() const {
     now = std::max(now, batch->time);
     for (const RequestPtr& request : batch->requests) {
       if (expected.contains({request->client, request->number})) continue;
-      const ClientRole role = cluster.roster().client(request->client)->role;
+      const ClientRole role = cluster.group().roster().client(request->client)->role;
       const Bytes result = model.apply(decode_commands(request->body)->front(), {request->client, role, now}).result;
       expected[{request->client, request->number}] = {n, *booking::decode_result(result)};
     }
   }
-  for (std::size_t i = 0; i < cluster.submissions(); ++i) {
-    const Cluster::Submission& call = cluster.submission(i);
+  for (std::size_t i = 0; i < cluster.clients().submissions(); ++i) {
+    const sim::Submission& call = cluster.clients().submission(i);
     const auto entry = expected.find({call.client, call.number});
     if (call.sequence.value == 0 || entry == expected.end()) continue;  // not answered, or not archived yet
     if (call.sequence != entry->second.first || call.result != entry->second.second) {

@@ -46,8 +46,8 @@ BOOST_AUTO_TEST_CASE(askers_not_charged) {
   fixture.cluster.run_for(100);  // so that the last checkpoint is the stable one
   std::vector<StateRequest::Want> nodes;
   for (std::uint32_t node = 0; node < kStateNodesPerWant; ++node) nodes.push_back({kStateNodesPerWant + node, {}});
-  const auto request = std::make_shared<StateRequest>(ReplicaId(1), 1, fixture.cluster.status(0).stable_checkpoint,
-                                                      StatePart::nodes, nodes);
+  const auto request = std::make_shared<StateRequest>(
+      ReplicaId(1), 1, fixture.cluster.host(0).status().stable_checkpoint, StatePart::nodes, nodes);
   std::size_t served = 0;
   fixture.set_filter([&](ReplicaId, ReplicaId, const Message& m) {
     if (m.kind() == MessageKind::state_answer)
@@ -57,7 +57,7 @@ BOOST_AUTO_TEST_CASE(askers_not_charged) {
   constexpr std::size_t kTicks = 10;
   for (std::size_t tick = 0; tick < kTicks; ++tick) {
     for (int i = 0; i < 50; ++i) fixture.send_as(1, {0}, request);
-    fixture.cluster.run_for(Cluster::kTickMs);
+    fixture.cluster.run_for(sim::kTickMs);
   }
   fixture.clear_filter();
   BOOST_TEST(served > 0u);

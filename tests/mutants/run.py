@@ -26,7 +26,7 @@ MUTANTS = [name.replace("_", "-") for name in re.findall(r'X\((\w+),\s*"', (ROOT
 
 
 @dataclasses.dataclass
-class Outcome:
+class Detection:
     caught_by: str = ""  # the property that was violated
     seed: int = 0
     crash: str = ""
@@ -58,14 +58,14 @@ def simulate(build, engine, mutant, first, last):
                     "--seeds", f"{first}..{last}", "--first", "--json"], mutant,
                    timeout=60 + 0.5 * (last - first + 1))
     if done.returncode == 0:
-        return Outcome()
+        return Detection()
     try:
         violation = json.loads(done.stdout)["violations"][0]
         if violation["property"] == "crash":  # a worker crashed; no oracle objected
-            return Outcome(crash=f"seed {violation['seed']}: {violation.get('detail', 'crash')}")
-        return Outcome(caught_by=violation["property"], seed=violation["seed"])
+            return Detection(crash=f"seed {violation['seed']}: {violation.get('detail', 'crash')}")
+        return Detection(caught_by=violation["property"], seed=violation["seed"])
     except (ValueError, KeyError, IndexError):
-        return Outcome(crash=last_line(done.stderr) or f"exit code {done.returncode}")
+        return Detection(crash=last_line(done.stderr) or f"exit code {done.returncode}")
 
 
 def seeds(build, engine, mutant, first, last):
@@ -79,7 +79,7 @@ def seeds(build, engine, mutant, first, last):
         if outcome.caught_by:
             return outcome
         crash = crash or outcome.crash
-    return Outcome(crash=crash)
+    return Detection(crash=crash)
 
 
 def directed(build, mutant):
@@ -87,13 +87,13 @@ def directed(build, mutant):
     name = mutant.replace("-", "_")
     done = execute([build / "tests/test_mutants", "--color_output=no", f"--run_test=directed/{name}"], mutant)
     if done.returncode == 0:
-        return Outcome()
+        return Detection()
     found = re.search(r"violated: (.*)", done.stdout + done.stderr)
     if found and not re.search(r"fatal error|assertion failed", done.stdout + done.stderr):
-        return Outcome(caught_by=found[1])
+        return Detection(caught_by=found[1])
     if "no test cases matching" in done.stdout + done.stderr:
-        return Outcome()
-    return Outcome(crash=last_line(done.stderr))
+        return Detection()
+    return Detection(crash=last_line(done.stderr))
 
 
 def examine(build, mutant):

@@ -20,7 +20,7 @@ BOOST_AUTO_TEST_CASE(one_donor_trusted) {
   };
   fixture.open_voyage();
   book(0, 8);
-  fixture.cluster.crash(3);
+  fixture.cluster.host(3).crash();
   book(8, 60);
   bool has_lied = false;
   fixture.set_filter([&](ReplicaId from, ReplicaId, const Message& m) {
@@ -28,7 +28,7 @@ BOOST_AUTO_TEST_CASE(one_donor_trusted) {
     has_lied |= from == ReplicaId(2) && static_cast<const StateAnswer&>(m).part == StatePart::bucket;
     return from == ReplicaId(2) || has_lied;
   });
-  fixture.cluster.restart(3);
+  fixture.cluster.host(3).restart();
   fixture.cluster.run_for(5'000);
   fixture.set_filter([](ReplicaId, ReplicaId, const Message& m) { return m.kind() != MessageKind::state_answer; });
   book(60, 70);  // pass a checkpoint: a false state shows there, and no donor can fix it

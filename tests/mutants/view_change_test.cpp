@@ -2,6 +2,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "tests/mutants/fixture.hpp"
+#include "tests/support/pbft_config.hpp"
 
 namespace breakwater::testing::view_change_test {
 
@@ -83,10 +84,10 @@ BOOST_AUTO_TEST_CASE(lowest_view_wins) {
   fixture.open_voyage();
   fixture.cluster.run_for(500);
   view = 1;
-  const auto decided = [&] { return fixture.cluster.status(0).executed.value == 1; };
+  const auto decided = [&] { return fixture.cluster.host(0).status().executed.value == 1; };
   BOOST_REQUIRE(fixture.cluster.run_until(decided, 20'000));
   view = 2;
-  fixture.cluster.run_until([&] { return fixture.cluster.status(2).executed.value > 0; }, 20'000);
+  fixture.cluster.run_until([&] { return fixture.cluster.host(2).status().executed.value > 0; }, 20'000);
   fixture.check_safe_and_live();
 }
 
@@ -104,7 +105,7 @@ BOOST_AUTO_TEST_CASE(min_s_unproven) {
     return from.value != 3 || to.value != 1 || !m.name().starts_with("view-change");
   });
   fixture.open_voyage();
-  BOOST_REQUIRE(fixture.cluster.run_until([&] { return fixture.cluster.status(1).view.value == 1; }, 20'000));
+  BOOST_REQUIRE(fixture.cluster.run_until([&] { return fixture.cluster.host(1).status().view.value == 1; }, 20'000));
   fixture.send_as(0, {1, 2, 3}, fixture.view_change(0, 1, options.checkpoint_interval, std::move(body)));
   fixture.cluster.run_for(500);
   fixture.clear_filter();
@@ -123,7 +124,7 @@ BOOST_AUTO_TEST_CASE(gaps_not_filled) {
   fixture.open_voyage();
   fixture.cluster.run_for(50);
   fixture.reserve(1, 8841);
-  fixture.cluster.run_until([&] { return fixture.cluster.status(1).view.value == 1; }, 20'000);
+  fixture.cluster.run_until([&] { return fixture.cluster.host(1).status().view.value == 1; }, 20'000);
   lossy = false;
   fixture.check_safe_and_live();
 }
@@ -139,7 +140,7 @@ BOOST_AUTO_TEST_CASE(votes_after_asking) {
   suspicion->suspects_primary = true;
   fixture.send_as(1, {2}, suspicion);
   const std::size_t call = fixture.open_voyage();
-  fixture.cluster.send_request(fixture.cluster.submission(call).request, ReplicaId(2));
+  fixture.cluster.clients().send_request(fixture.cluster.clients().submission(call).request, ReplicaId(2));
   BOOST_REQUIRE(fixture.cluster.run_until([&] { return fixture.last_sent<ViewChange>(2, 1) != nullptr; }, 20'000));
   for (const std::uint32_t backup : {1u, 3u}) fixture.send_as(backup, {2}, fixture.last_sent<Prepare>(backup, 0));
   fixture.cluster.run_for(500);
@@ -153,10 +154,10 @@ BOOST_AUTO_TEST_CASE(bodies_unasked) {
   Fixture fixture(options);
   fixture.open_voyage();
   fixture.settles();
-  const Config& config = fixture.cluster.config(0);
+  const Config config = testing::simulated_config(fixture.cluster.group(), 0);
   const auto signed_by = [&](std::uint32_t id, StatementKind kind, std::uint64_t n) {
     const Statement s{kind, config.cluster, config.signatory(ReplicaId(id)), ViewNumber(0), SequenceNumber(n), {}};
-    return SignedStatement{s, fixture.cluster.crypto().sign(s)};
+    return SignedStatement{s, fixture.cluster.group().crypto().sign(s)};
   };
   ViewChange::Body body;  // genuine: others signed all of it
   for (std::uint64_t n = 1; n <= 30; ++n) {
@@ -166,10 +167,10 @@ BOOST_AUTO_TEST_CASE(bodies_unasked) {
     }
     body.prepared.push_back({signed_by(0, StatementKind::pre_prepare, n), std::move(prepares)});
   }
-  const std::uint64_t before = fixture.cluster.crypto().checks();
+  const std::uint64_t before = fixture.cluster.group().crypto().checks();
   for (std::uint64_t view = 1; view <= 10; ++view) fixture.send_as(3, {0}, fixture.view_change(3, view, 0, body));
   fixture.cluster.run_for(5);
-  const std::uint64_t checks = fixture.cluster.crypto().checks() - before;
+  const std::uint64_t checks = fixture.cluster.group().crypto().checks() - before;
   if (checks > 50) BOOST_ERROR("violated: bounded work: 10 view-changes cost " << checks << " signature checks");
   fixture.check_safe_and_live();
 }
@@ -196,13 +197,13 @@ BOOST_AUTO_TEST_CASE(left_while_silent) {
   Fixture fixture(options);
   fixture.open_voyage();
   fixture.settles();
-  fixture.cluster.crash(3);
-  fixture.cluster.crash(0);
+  fixture.cluster.host(3).crash();
+  fixture.cluster.host(0).crash();
   for (const std::uint32_t id : {1u, 2u})
-    fixture.cluster.send_request(fixture.batch(1, 8841)->requests[0], ReplicaId(id));
+    fixture.cluster.clients().send_request(fixture.batch(1, 8841)->requests[0], ReplicaId(id));
   BOOST_REQUIRE(fixture.cluster.run_until(
       [&] { return fixture.last_sent<ViewChange>(1, 1) && fixture.last_sent<ViewChange>(2, 1); }, 60'000));
-  fixture.cluster.restart(3);
+  fixture.cluster.host(3).restart();
   if (!fixture.cluster.run_until([&] { return fixture.last_sent<ViewChange>(3, 1) != nullptr; }, 1000))
     BOOST_ERROR("violated: liveness: a replica stays in a view that the others have left");
 }
@@ -216,7 +217,7 @@ BOOST_AUTO_TEST_CASE(proposal_not_forwarded) {
   fixture.set_filter([](ReplicaId from, ReplicaId to, const Message& m) {
     return from.value != 0 || to.value > 2 || m.name() != "pre-prepare";
   });
-  fixture.cluster.crash(6);
+  fixture.cluster.host(6).crash();
   fixture.open_voyage();
   if (!fixture.settles(1000)) BOOST_ERROR("violated: liveness: what most backups know is not decided");
   fixture.check_safe_and_live();
@@ -228,7 +229,7 @@ BOOST_AUTO_TEST_CASE(votes_not_forwarded) {
   fixture.set_filter([](ReplicaId from, ReplicaId to, const Message& m) {
     return from.value != 3 || to.value != 0 || (m.name() != "prepare" && m.name() != "commit");
   });
-  fixture.cluster.crash(2);
+  fixture.cluster.host(2).crash();
   fixture.open_voyage();
   if (!fixture.settles(1000)) BOOST_ERROR("violated: liveness: the primary lacks votes that a backup has");
   fixture.check_safe_and_live();

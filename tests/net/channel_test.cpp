@@ -80,7 +80,7 @@ BOOST_AUTO_TEST_CASE(frames_of_any_size_arrive_whole_in_order_and_aligned) {
   pair.server.arrived(pair.client.take_output());
   pair.server.next_frame();
   const Channel::Frame second = pair.server.next_frame().value();
-  BOOST_TEST((second.rules == 7 && reinterpret_cast<std::uintptr_t>(second.bytes.data()) % 8 == 0));
+  BOOST_TEST((second.settings_checksum == 7 && reinterpret_cast<std::uintptr_t>(second.bytes.data()) % 8 == 0));
 }
 
 BOOST_AUTO_TEST_CASE(a_frame_that_is_too_large_is_refused_by_its_header) {

@@ -148,7 +148,7 @@ BOOST_AUTO_TEST_CASE(a_name_and_every_interface_are_listened_on_in_both_families
   ReplicaTransportConfig probe = group.nodes[1].config;
   probe.bind_replicas = "";
   probe.bind_clients = tcp_endpoint("::1", static_cast<std::uint16_t>(free_ports(1).front()));
-  if (ReplicaTransport::open(probe)) hosts.emplace_back("::1");
+  if (open_and_listen(probe)) hosts.emplace_back("::1");
   else std::puts("skipped: listening on IPv6, because this machine has no ::1");
   for (const char* listens : {"localhost", "*"}) {
     zero.transport.reset();

@@ -30,7 +30,7 @@ struct Reconfiguration : Group {
     for (std::size_t id = 0; id < 2; ++id) {
       nodes[id].transport.reset();
       nodes[id].config.anonymous = anonymous.public_key;
-      nodes[id].config.rules = 7;
+      nodes[id].config.settings_checksum = 7;
       BOOST_REQUIRE(until([&] { return start(id); }));
     }
     BOOST_REQUIRE(until([&] { return zero.transport->open_links() == 1 && one.transport->open_links() == 1; }));
@@ -242,7 +242,7 @@ BOOST_FIXTURE_TEST_CASE(a_revoked_client_gets_its_answer_and_is_heard_no_more, R
     zero.transport->reply(from.route, as_bytes("done"));
     zero.transport->admit_clients({{ClientId(11), client_keys[1].public_key}});
   };
-  BOOST_TEST(zero.transport->poll(kTimeout, 64, [](FromReplica, ByteView) {}, revoke) == 1u);
+  BOOST_TEST(zero.transport->poll(kTimeout, 64, [](ReplicaId, ByteView) {}, revoke) == 1u);
   revoked.say("later");
   other.say("still here");
   BOOST_TEST(soon([&] { return revoked.transport->open_links() == 0; }));
@@ -344,7 +344,7 @@ BOOST_FIXTURE_TEST_CASE(a_learner_asks_at_the_client_listener_and_hears_the_answ
   }
   BOOST_TEST(one.poll(kTimeout, 1) == 1u);
   one.config = as_member;
-  const auto become_member = [&](FromReplica, ByteView) { renew(one); };
+  const auto become_member = [&](ReplicaId, ByteView) { renew(one); };
   BOOST_TEST(one.transport->poll(kTimeout, 64, become_member, [](const FromClient&, ByteView) {}) == 1u);
   one.transport->send(kZero, as_bytes("vote"));
   BOOST_TEST(until([&] { return zero.heard_replica("vote") && one.heard_replica("welcome"); },

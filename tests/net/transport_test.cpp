@@ -132,7 +132,7 @@ BOOST_AUTO_TEST_CASE(a_disconnected_key_is_refused_for_its_time) {
     zero.transport->disconnect(ReplicaId(1), 1h);
     BOOST_TEST(as_text(frame) == "first");
   };
-  BOOST_TEST(zero.transport->poll(kTimeout, 64, [](FromReplica, ByteView) {}, disconnect) == 1u);
+  BOOST_TEST(zero.transport->poll(kTimeout, 64, [](ReplicaId, ByteView) {}, disconnect) == 1u);
   const auto knock = [&] {
     client->send(ReplicaId(0), as_bytes("again"));
     let_go(*client);
@@ -188,7 +188,7 @@ BOOST_AUTO_TEST_CASE(unfinished_frames_are_bounded_in_total) {
   BOOST_TEST(group.until([&] { return zero.heard_client("the rest"); }));
 }
 
-BOOST_AUTO_TEST_CASE(replicas_that_go_by_other_rules_do_not_hear_each_other) {
+BOOST_AUTO_TEST_CASE(replicas_that_go_by_other_settings_do_not_hear_each_other) {
   Group group;
   Node& zero = group.nodes[0];
   Node& one = group.nodes[1];
@@ -196,19 +196,19 @@ BOOST_AUTO_TEST_CASE(replicas_that_go_by_other_rules_do_not_hear_each_other) {
   const auto say = [&] { one.transport->send(ReplicaId(0), as_bytes(word)); };
   const auto is_heard = [&] { return zero.heard_replica(word); };
   BOOST_REQUIRE(group.until(is_heard, say));
-  const auto restart_with = [&](std::uint32_t rules) {
+  const auto restart_with = [&](std::uint32_t settings_checksum) {
     one.transport.reset();
-    one.config.rules = rules;
+    one.config.settings_checksum = settings_checksum;
     BOOST_REQUIRE(group.start(1));
-    word = "by rules " + std::to_string(rules);
+    word = "with settings " + std::to_string(settings_checksum);
   };
   restart_with(7);
-  BOOST_TEST(group.until([&] { return zero.transport->under_other_rules() == std::set{ReplicaId(1)}; }, say));
+  BOOST_TEST(group.until([&] { return zero.transport->with_other_settings() == std::set{ReplicaId(1)}; }, say));
   BOOST_TEST(!is_heard());
   BOOST_TEST(zero.transport->counters().malformed_frames == 0u);
   restart_with(0);
   BOOST_TEST(group.until(is_heard, say));
-  BOOST_TEST(zero.transport->under_other_rules().empty());
+  BOOST_TEST(zero.transport->with_other_settings().empty());
 }
 
 BOOST_AUTO_TEST_CASE(a_handshake_over_the_limit_ends_its_connection) {
@@ -441,7 +441,7 @@ BOOST_AUTO_TEST_CASE(a_port_in_use_is_named_with_the_fix) {
   ReplicaTransportConfig config;
   config.keys = new_transport_key_pair();
   config.bind_replicas = endpoint(port);
-  const auto opened = ReplicaTransport::open(config);
+  const auto opened = open_and_listen(config);
   BOOST_REQUIRE(!opened.has_value());
   BOOST_TEST(opened.error().message == "cannot listen on " + endpoint(port) +
                                            ": Address already in use; choose another --base-port or stop the "
@@ -453,18 +453,18 @@ BOOST_AUTO_TEST_CASE(bad_addresses_are_named) {
   ReplicaTransportConfig config;
   config.keys = new_transport_key_pair();
   config.bind_clients = "nonsense";
-  const auto listening = ReplicaTransport::open(config);
+  const auto listening = open_and_listen(config);
   BOOST_REQUIRE(!listening.has_value());
   BOOST_TEST(listening.error().message.starts_with("cannot listen on nonsense: "));
 
   BOOST_TEST(!listening.error().is_transient);
   config.bind_clients = "tcp://192.0.2.1:7400";  // reserved for documentation
-  const TransportError missing = ReplicaTransport::open(config).error();
+  const TransportError missing = open_and_listen(config).error();
   BOOST_TEST((missing.is_transient && missing.message.contains("--listen")));
 
   config.bind_clients = "";
   config.peers = {{ReplicaId(1), {"tcp://127.0.0.1", new_transport_key_pair().public_key}}};
-  const auto connecting = ReplicaTransport::open(config);
+  const auto connecting = open_and_listen(config);
   BOOST_REQUIRE(!connecting.has_value());
   BOOST_TEST(connecting.error().message.starts_with("cannot connect to tcp://127.0.0.1; "));
 }
@@ -477,7 +477,7 @@ BOOST_AUTO_TEST_CASE(a_transport_does_not_start_with_the_last_descriptors) {
   const std::filesystem::directory_iterator open_files("/proc/self/fd");
   const rlimit tight{static_cast<rlim_t>(std::distance(open_files, {})) + 24, before.rlim_max};
   BOOST_REQUIRE(::setrlimit(RLIMIT_NOFILE, &tight) == 0);
-  const auto opened = ReplicaTransport::open(config);
+  const auto opened = open_and_listen(config);
   ::setrlimit(RLIMIT_NOFILE, &before);
   BOOST_REQUIRE(!opened.has_value());
   BOOST_TEST((opened.error().is_transient && opened.error().message.contains("ulimit -n")));
@@ -488,7 +488,7 @@ BOOST_AUTO_TEST_CASE(limits_below_one_are_refused) {
     ReplicaTransportConfig config;
     config.keys = new_transport_key_pair();
     config.limits = limits;
-    const auto opened = ReplicaTransport::open(config);
+    const auto opened = open_and_listen(config);
     return !opened && opened.error().message.find("cluster.toml") != std::string::npos;
   };
   BOOST_TEST(!refuses({}));

@@ -196,7 +196,7 @@ BOOST_AUTO_TEST_CASE(catching_up_holds_no_more_than_a_window_of_checkpoints) {
   EngineRig rig(1);
   for (std::uint64_t n = 1; n <= 200; ++n) rig.step(rig.decided(0, 0, n, rig.batch(n)));
   BOOST_TEST(rig.engine->status().executed.value == 200u);
-  for (const Held& held : rig.engine->status(Detail::full).held) {
+  for (const ResourceUsage& held : rig.engine->status(Detail::full).held) {
     BOOST_TEST(held.count <= held.bound, held.what << ": " << held.count << " of " << held.bound);
   }
   const auto votes =

@@ -9,8 +9,8 @@
 #include "crypto/batch.hpp"
 #include "crypto/keys.hpp"
 #include "pbft/evidence/evidence.hpp"
+#include "pbft/evidence/proofs.hpp"
 #include "pbft/messages.hpp"
-#include "sdk/verify/evidence_by_roster.hpp"
 
 namespace breakwater::pbft::evidence_signers_test {
 namespace {
@@ -133,6 +133,10 @@ struct Group {
   Config config;
 };
 
+auto verify_by_roster(const pbft::Evidence& evidence, const Roster& roster, const pbft::Config& config) {
+  return pbft::make_proof_checker(Ed25519Checker(roster), config)->verify_by_roster(encode(evidence), roster);
+}
+
 BOOST_AUTO_TEST_SUITE(evidence_signers)
 
 BOOST_DATA_TEST_CASE(only_the_member_that_signed_is_convicted, boost::unit_test::data::make(kAuthors), author) {
@@ -209,13 +213,13 @@ BOOST_AUTO_TEST_CASE(a_roster_that_fits_badly_makes_nobody_guilty) {
   BOOST_TEST(pbft::verify(proposal, Ed25519Checker(cut), group.config).has_value());  // by a roster without clients
   for (const Evidence& evidence : {proposal, view_change}) {
     for (const Roster* roster : {&cut, &group.roster}) {
-      const auto verified = audit::verify_by_roster(evidence, *roster, group.config);
+      const auto verified = verify_by_roster(evidence, *roster, group.config);
       BOOST_TEST(!verified.has_value(), (verified ? verified->why : ""));
     }
   }
   // A checker that has the victim's key still convicts a liar.
-  BOOST_TEST(audit::verify_by_roster(forged(honest, honest), group.roster, group.config).has_value());
-  BOOST_TEST(audit::verify_by_roster(unproved_view_change(honest, honest), cut, group.config).has_value());
+  BOOST_TEST(verify_by_roster(forged(honest, honest), group.roster, group.config).has_value());
+  BOOST_TEST(verify_by_roster(unproved_view_change(honest, honest), cut, group.config).has_value());
   // The liar cannot hide the forgery behind a request of an unknown client.
   std::vector<RequestPtr> requests = decode_batch(forged(honest, honest).body)->requests;
   request.client = ClientId(9999);
@@ -223,7 +227,7 @@ BOOST_AUTO_TEST_CASE(a_roster_that_fits_badly_makes_nobody_guilty) {
   const BatchPtr mixed = make_batch(AgreedTime(1), requests);
   const Evidence hidden{EvidenceKind::forged_request, sign(honest, StatementKind::pre_prepare, 1, 5, mixed->digest),
                         std::nullopt, mixed->encoded, new_view_by(honest, 4)};
-  BOOST_TEST(audit::verify_by_roster(hidden, group.roster, group.config).has_value());
+  BOOST_TEST(verify_by_roster(hidden, group.roster, group.config).has_value());
 }
 
 // The primary's state may hold any key for this version, and the verifier's roster another one, or none.
@@ -241,7 +245,7 @@ BOOST_AUTO_TEST_CASE(a_request_under_a_later_key_is_judged_by_the_key_that_it_na
       const Evidence evidence{EvidenceKind::forged_request,
                               sign(primary, StatementKind::pre_prepare, 1, 5, batch->digest), std::nullopt,
                               batch->encoded, new_view_by(primary, 4)};
-      BOOST_TEST(audit::verify_by_roster(evidence, group.roster, group.config).has_value() == (signer != &named));
+      BOOST_TEST(verify_by_roster(evidence, group.roster, group.config).has_value() == (signer != &named));
       // A correct primary takes no request that would convict it, whichever key its state holds.
       const Ed25519Checker checker(group.roster);
       const SignatureAuthenticator gate(checker, kCluster);

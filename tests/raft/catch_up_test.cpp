@@ -186,8 +186,8 @@ BOOST_AUTO_TEST_CASE(a_new_leader_reads_through_the_log) {
   const auto read = *kChannel.authenticate(std::make_shared<const Request>(request));
   const auto reads_after_submit = [&] {
     leader.engine->submit(read, true);
-    const std::vector<Held> held = leader.engine->status(Detail::full).held;
-    return std::ranges::find(held, "reads", &Held::what)->count;
+    const std::vector<ResourceUsage> held = leader.engine->status(Detail::full).held;
+    return std::ranges::find(held, "reads", &ResourceUsage::what)->count;
   };
   BOOST_TEST(reads_after_submit() == 0u);
   leader.tick();

@@ -36,7 +36,7 @@ CASES = [
 ]
 
 
-class RaftLiarTest(ClusterTest):
+class RaftByzantineTest(ClusterTest):
     engine = "raft"
 
     def start(self, lie):
@@ -45,7 +45,7 @@ class RaftLiarTest(ClusterTest):
         self.cluster.start("--byzantine", lie)
 
 
-class LyingLeader(RaftLiarTest):
+class LyingLeader(RaftByzantineTest):
     def start_leader(self, strategy):
         self.start(f"0={strategy}")
         wait_until(lambda: leader(self.cluster) == 0, "the liar leads")
@@ -102,7 +102,7 @@ class LyingLeader(RaftLiarTest):
 
 
 @full_tier
-class OneLiarOfThree(RaftLiarTest):
+class OneByzantineOfThree(RaftByzantineTest):
     def check(self, liar, strategy, answers_all, effect):
         cluster = self.cluster
         self.start(f"{liar}={strategy}")
@@ -118,4 +118,4 @@ class OneLiarOfThree(RaftLiarTest):
 
 
 for case in CASES:
-    setattr(OneLiarOfThree, f"test_{case[0]}={case[1]}", lambda self, case=case: self.check(*case))
+    setattr(OneByzantineOfThree, f"test_{case[0]}={case[1]}", lambda self, case=case: self.check(*case))

@@ -7,6 +7,7 @@
 #include "crypto/batch.hpp"
 #include "replica/leaf_keys.hpp"
 #include "store/layout.hpp"
+#include "tests/support/occupied_suites.hpp"
 
 namespace breakwater::application_test {
 namespace {
@@ -81,7 +82,7 @@ BOOST_AUTO_TEST_CASE(acknowledged_results_leave_the_state_and_their_request_stay
       copy.application.apply({SequenceNumber(9), ViewNumber(0), make_batch(AgreedTime(9), requests), false});
   BOOST_TEST((again.at(0).verdict == SessionVerdict::expired && again.at(2).verdict == SessionVerdict::expired));
   BOOST_TEST(copy.application.cached_answer(requests[1]).value().results.size() == 64u);
-  BOOST_TEST(copy.machine.occupied().size() == 1u);
+  BOOST_TEST(occupied_suites(copy.machine).size() == 1u);
 }
 
 // With one leaf for each booking, or for neighbouring suites, the cancellations would touch pages all over the state.

@@ -56,8 +56,8 @@ struct Group {
   Group() {
     for (const ClientId id : {kOne, kTwo, kReader})
       roster.add_client(id, {PublicKey{}, id == kReader ? ClientRole::reader : ClientRole::writer});
-    rules.service.set(kIdempotencyWindow, kWindow).set(kIdempotencyTableBytes, kTableBytes);
-    application.emplace(machine, roster, rules);
+    execution.service.set(kIdempotencyWindow, kWindow).set(kIdempotencyTableBytes, kTableBytes);
+    application.emplace(machine, roster, execution);
   }
   // "STATUS:RESULT " for each command, with at most 8 bytes of the result.
   std::string send(const Commands& commands, ClientId client = kOne) {
@@ -77,12 +77,12 @@ struct Group {
       if (!record.value) leaves.erase(record.key);
       else leaves[record.key] = to_bytes(as_text(*unseal_value(record.table, record.key, *record.value)));
     }
-    application.emplace(machine, roster, rules);
+    application.emplace(machine, roster, execution);
     for (const auto& [key, value] : leaves) BOOST_REQUIRE(application->load(leaf_key(key), value));
     BOOST_REQUIRE((application->root() == root));
   }
   void set_window(std::uint64_t seconds) {
-    rules.service.set(kIdempotencyWindow, seconds);
+    execution.service.set(kIdempotencyWindow, seconds);
     restart();
   }
   AgreedTime in(std::uint64_t seconds) const { return now.plus(seconds * kSecond); }
@@ -97,7 +97,7 @@ struct Group {
   }
 
   Roster roster;
-  GroupRules rules{.version = kLatestRules};
+  ExecutionSettings execution;
   Counter machine;
   std::optional<Application> application;
   AgreedTime now{kSecond};
@@ -184,12 +184,12 @@ BOOST_AUTO_TEST_CASE(no_deadline_of_a_call_that_ran_gets_deadline_passed) {
   BOOST_TEST(send(call("j", "x", second) + call("j", "x", first)) == "deadline_passed: call_too_old: ");
 }
 
-BOOST_AUTO_TEST_CASE(what_older_rules_forgot_is_too_old) {
-  rules.version = kOldestRules;
+BOOST_AUTO_TEST_CASE(what_an_older_version_forgot_is_too_old) {
+  execution.version = kOldestProtocolVersion;
   restart();
   const AgreedTime deadline = in(kWindow);
   BOOST_TEST(send(call("k", "x", deadline) + call("far", "x", in(9 * kWindow))) == "executed:1 executed:2 ");
-  rules.version = kLatestRules;
+  execution.version = kLatestProtocolVersion;
   restart();
   now = deadline.next();
   BOOST_TEST(send(call("k", "x", deadline)) == "call_too_old: ");
@@ -209,7 +209,7 @@ BOOST_AUTO_TEST_CASE(a_long_record_keeps_no_other_from_expiring) {
 }
 
 BOOST_AUTO_TEST_CASE(a_full_table_has_a_reserve_for_follow_ups) {
-  rules.service.set(kIdempotencyTableBytes, 65536);
+  execution.service.set(kIdempotencyTableBytes, 65536);
   restart();
   const int begun = fill(kOne, "a", "x");
   BOOST_TEST(send(call("late", "f", AgreedTime(1))) == "idempotency_table_full: ");

@@ -4,6 +4,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "faults/sim/cluster/cluster.hpp"
+#include "tests/support/install_counter.hpp"
 
 namespace breakwater::long_rounds_test {
 namespace {
@@ -12,56 +13,56 @@ BOOST_AUTO_TEST_SUITE(long_rounds)
 
 // A replica that missed more than a log window returns while the others continue. It handles messages in long rounds,
 // one kind after the other. `order` gives the order of the kinds: parts of the state, decided slots and votes.
-void come_back_in_long_rounds(sim::Engines engine, std::array<int, 3> order, std::uint64_t round_ms) {
+void come_back_in_long_rounds(std::string_view engine, std::array<int, 3> order, std::uint64_t round_ms) {
   sim::ClusterOptions options;
   options.engine = engine;
   options.whole_rounds = true;
   options.snapshot_lag = 8;
   options.seed = round_ms;
-  if (engine == sim::Engines::raft) options.replicas = 3;
+  if (engine == "raft") options.replicas = 3;
   const std::uint32_t away = options.replicas - 1;
   sim::Cluster world(options);
-  world.order_after_pause = [order](const Message* message) {
+  world.hooks().order_after_pause = [order](const Message* message) {
     const std::string_view name = message == nullptr ? "" : message->name();
     return order[name == "state-answer" ? 0 : name == "decided-slot" || name == "committed-slot" ? 1 : 2];
   };
-  std::uint64_t installed = 0;
+  testing::InstallCounter installs;
   const auto book = [&](std::uint64_t booking) {
-    world.submit(static_cast<std::uint32_t>(1 + booking % 16),
-                 booking::Reserve{{{"V"}, std::nullopt, "A"}, std::to_string(booking)});
+    world.clients().submit(static_cast<std::uint32_t>(1 + booking % 16),
+                           booking::Reserve{{{"V"}, std::nullopt, "A"}, std::to_string(booking)});
   };
-  world.submit(0, booking::Open{"V", "A", 500, {}});
+  world.clients().submit(0, booking::Open{"V", "A", 500, {}});
   BOOST_REQUIRE(world.run_until([&] { return world.all_answered(); }, 10'000));
-  world.crash(away);
+  world.host(away).crash();
   std::uint64_t booking = 1;
   for (; booking <= 240; ++booking) {  // so many that slots do not bring it back while a first fetch is repeated
     book(booking);
     BOOST_REQUIRE(world.run_until([&] { return world.all_answered(); }, 10'000));
   }
-  world.restart(away);
-  world.replica(away).on_install = [&](SequenceNumber) { ++installed; };
+  world.host(away).restart();
+  world.host(away).replica().add_observer(installs);
   for (int rounds = 0; rounds < 60; ++rounds) {
     for (int i = 0; i < 3; ++i) book(booking++);
-    world.apply({world.now_ms(), sim::FaultKind::pause, away, 0, round_ms});
+    world.faults().apply({world.now_ms(), sim::FaultKind::pause, away, 0, round_ms});
     world.run_for(round_ms + 2);
   }
   const auto is_settled = [&] {
-    return world.all_answered() && world.replica(away).executed() == world.replica(0).executed();
+    return world.all_answered() && world.host(away).replica().executed() == world.host(0).replica().executed();
   };
   BOOST_TEST(world.run_until(is_settled, 60'000));
-  BOOST_TEST((world.replica(away).state_digest() == world.replica(0).state_digest()));
-  BOOST_TEST(installed > 0u);
+  BOOST_TEST((world.host(away).replica().state_digest() == world.host(0).replica().state_digest()));
+  BOOST_TEST(installs.count > 0);
   BOOST_TEST(world.violation() == "");
-  world.crash(away);
-  BOOST_TEST(world.try_restart(away));
+  world.host(away).crash();
+  BOOST_TEST(world.host(away).try_restart());
 }
 
 BOOST_AUTO_TEST_CASE(a_replica_that_returns_bears_every_order_of_inputs_in_a_round) {
-  for (const sim::Engines engine : {sim::Engines::pbft, sim::Engines::raft}) {
+  for (const std::string_view engine : {"pbft", "raft"}) {
     for (const std::uint64_t round_ms : {10, 35, 80}) {
       std::array<int, 3> order{0, 1, 2};
       do {
-        BOOST_TEST_CONTEXT((engine == sim::Engines::raft ? "raft, " : "pbft, ")
+        BOOST_TEST_CONTEXT((engine == "raft" ? "raft, " : "pbft, ")
                            << order[0] << order[1] << order[2] << ", rounds of " << round_ms << " ms") {
           come_back_in_long_rounds(engine, order, round_ms);
         }

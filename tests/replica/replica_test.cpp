@@ -59,49 +59,52 @@ BOOST_AUTO_TEST_SUITE(replica)
 // them ordered again.
 BOOST_AUTO_TEST_CASE(a_relay_of_what_has_executed_goes_no_further) {
   sim::Cluster cluster({});
-  const std::size_t opened = cluster.submit(0, booking::Open{"V", "C", 3, {}});
+  const std::size_t opened = cluster.clients().submit(0, booking::Open{"V", "C", 3, {}});
   BOOST_REQUIRE(cluster.run_until([&] { return cluster.all_answered(); }, 10'000));
   cluster.run_for(1000);
-  const SequenceNumber before = cluster.status(0).executed;
+  const SequenceNumber before = cluster.host(0).status().executed;
   for (int i = 0; i < 5; ++i) {
-    cluster.inject(ReplicaId(3), ReplicaId(0),
-                   std::make_shared<pbft::RelayedRequest>(ReplicaId(3), cluster.submission(opened).request));
+    cluster.network().inject(
+        ReplicaId(3), ReplicaId(0),
+        std::make_shared<pbft::RelayedRequest>(ReplicaId(3), cluster.clients().submission(opened).request));
   }
   cluster.run_for(1000);
-  BOOST_TEST(cluster.rejected(0, RejectReason::already_executed) == 5u);
-  BOOST_TEST(cluster.status(0).executed.value == before.value);
+  BOOST_TEST(cluster.host(0).rejected(RejectReason::already_executed) == 5u);
+  BOOST_TEST(cluster.host(0).status().executed.value == before.value);
 }
 
 // A paused replica sends only its status, because it cannot write its promises to disk.
 BOOST_AUTO_TEST_CASE(a_replica_on_a_full_disk_is_paused_until_there_is_space) {
   sim::Cluster cluster({});
-  cluster.submit(0, booking::Open{"V", "C", 30, {}});
+  cluster.clients().submit(0, booking::Open{"V", "C", 30, {}});
   BOOST_REQUIRE(cluster.run_until([&] { return cluster.all_answered(); }, 10'000));
   cluster.run_for(1000);
-  cluster.disk(3).set_full(true);
+  cluster.host(3).disk().set_full(true);
   for (std::uint32_t desk = 1; desk <= 8; ++desk)
-    cluster.submit(desk, booking::Reserve{{{"V"}, std::nullopt, "C"}, std::to_string(desk)});
-  BOOST_REQUIRE(cluster.run_until([&] { return cluster.replica(3).is_paused(); }, 10'000));
-  const std::uint64_t said = cluster.sends(3), answered = cluster.replica(3).counters().replies;
-  const SequenceNumber stood_at = cluster.replica(3).executed();
+    cluster.clients().submit(desk, booking::Reserve{{{"V"}, std::nullopt, "C"}, std::to_string(desk)});
+  BOOST_REQUIRE(cluster.run_until([&] { return cluster.host(3).replica().is_paused(); }, 10'000));
+  const std::uint64_t said = cluster.host(3).condition().sends, answered = cluster.host(3).replica().counters().replies;
+  const SequenceNumber stood_at = cluster.host(3).replica().executed();
   BOOST_REQUIRE(cluster.run_until([&] { return cluster.all_answered(); }, 60'000));
-  const std::uint64_t tries = cluster.commits(3);
+  const std::uint64_t tries = cluster.host(3).condition().commits;
   cluster.run_for(5'000);
-  BOOST_TEST(cluster.commits(3) == tries);  // the waiting transaction, however large, costs nothing meanwhile
-  const EngineStatus status = cluster.status(3);
+  BOOST_TEST(cluster.host(3).condition().commits ==
+             tries);  // the waiting transaction, however large, costs nothing meanwhile
+  const EngineStatus status = cluster.host(3).status();
   BOOST_TEST(status.role == ReplicaRole::paused);
   BOOST_TEST(status.waiting_for == "disk space: memory: full");
-  BOOST_TEST(cluster.sends(3) == said);
-  BOOST_TEST(cluster.replica(3).counters().replies == answered);
-  BOOST_TEST(cluster.replica(3).executed().value == stood_at.value);
-  BOOST_TEST(cluster.rejected(3, RejectReason::full_disk) > 0u);
-  BOOST_TEST(cluster.status(0).executed.value > stood_at.value);  // the others went on
+  BOOST_TEST(cluster.host(3).condition().sends == said);
+  BOOST_TEST(cluster.host(3).replica().counters().replies == answered);
+  BOOST_TEST(cluster.host(3).replica().executed().value == stood_at.value);
+  BOOST_TEST(cluster.host(3).rejected(RejectReason::full_disk) > 0u);
+  BOOST_TEST(cluster.host(0).status().executed.value > stood_at.value);  // the others went on
 
-  cluster.disk(3).set_full(false);
-  BOOST_TEST(cluster.run_until([&] { return cluster.replica(3).executed() == cluster.replica(0).executed(); }, 60'000));
-  BOOST_TEST(!cluster.replica(3).is_paused());
-  BOOST_TEST(cluster.status(3).role == ReplicaRole::backup);
-  BOOST_TEST((cluster.replica(3).state_digest() == cluster.replica(0).state_digest()));
+  cluster.host(3).disk().set_full(false);
+  BOOST_TEST(cluster.run_until(
+      [&] { return cluster.host(3).replica().executed() == cluster.host(0).replica().executed(); }, 60'000));
+  BOOST_TEST(!cluster.host(3).replica().is_paused());
+  BOOST_TEST(cluster.host(3).status().role == ReplicaRole::backup);
+  BOOST_TEST((cluster.host(3).replica().state_digest() == cluster.host(0).replica().state_digest()));
   BOOST_TEST(cluster.violation() == "");
 }
 

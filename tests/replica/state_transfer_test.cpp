@@ -179,10 +179,10 @@ BOOST_AUTO_TEST_CASE(a_liar_is_found_out_and_set_aside) {
         if (!a.given[0].leaves.empty()) a.given[0].leaves[0].value.push_back('x');
       },
       [](StateAnswer& a) {
-        if (!a.given[0].leaves.empty()) a.given[0].leaves[0].place ^= 1;
+        if (!a.given[0].leaves.empty()) a.given[0].leaves[0].position ^= 1;
       },
       [](StateAnswer& a) {
-        if (!a.given[0].leaves.empty()) a.given[0].leaves[0].place = UINT32_MAX;
+        if (!a.given[0].leaves.empty()) a.given[0].leaves[0].position = UINT32_MAX;
       },
       [](StateAnswer& a) { a.given[0].index = UINT32_MAX; },
       [](StateAnswer& a) {

@@ -46,7 +46,7 @@ BOOST_DATA_TEST_CASE(long_results_are_acknowledged_once_the_caller_has_them, boo
                      bytes) {
   ClientRig rig;
   const auto acknowledged_in = [&](std::uint64_t number) {
-    rig.client.submit(RequestNumber(number), kCommands, rig.now, 1s, [](const Outcome&) {});
+    rig.client.submit(RequestNumber(number), kCommands, rig.now, 1s, [](const RequestOutcome&) {});
     return acknowledged_by(*std::get<RequestPtr>(decode_client_frame(rig.transport.sent.back().second).value()));
   };
   const auto hear = [&](std::uint32_t from) {
@@ -70,7 +70,7 @@ BOOST_AUTO_TEST_CASE(a_weak_quorum_of_equal_replies_concludes_once) {
   BOOST_TEST(!rig.concluded());
   rig.hear(ClientRig::reply(1));
   BOOST_REQUIRE(rig.concluded());
-  const Outcome& outcome = rig.outcomes[0];
+  const RequestOutcome& outcome = rig.outcomes[0];
   BOOST_TEST((outcome.number == RequestNumber(3)));
   BOOST_TEST((outcome.status == ReplyStatus::executed));
   BOOST_TEST((outcome.sequence == SequenceNumber(17)));
@@ -283,7 +283,7 @@ BOOST_AUTO_TEST_CASE(the_deadline_gives_an_outcome_without_a_status) {
   BOOST_TEST(!rig.concluded());
   rig.after(1ms);
   BOOST_REQUIRE(rig.concluded());
-  const Outcome& outcome = rig.outcomes[0];
+  const RequestOutcome& outcome = rig.outcomes[0];
   BOOST_TEST((outcome.number == RequestNumber(3)));
   BOOST_TEST(!outcome.status.has_value());
   BOOST_TEST(outcome.results.empty());
@@ -319,7 +319,7 @@ BOOST_AUTO_TEST_CASE(requests_conclude_apart_in_any_order) {
 BOOST_AUTO_TEST_CASE(an_outcome_may_submit_the_next_request) {
   ClientRig rig;
   int answered = 0;
-  const auto next = [&](const Outcome&) {
+  const auto next = [&](const RequestOutcome&) {
     ++answered;
     rig.submit(4);
   };
@@ -328,7 +328,7 @@ BOOST_AUTO_TEST_CASE(an_outcome_may_submit_the_next_request) {
   rig.hear(ClientRig::reply(1));
   BOOST_TEST(answered == 1);
   BOOST_TEST(rig.client.outstanding() == 1u);
-  rig.client.submit(RequestNumber(6), kCommands, rig.now, 1s, [&](const Outcome&) { rig.submit(7); });
+  rig.client.submit(RequestNumber(6), kCommands, rig.now, 1s, [&](const RequestOutcome&) { rig.submit(7); });
   rig.after(1s);
   BOOST_TEST(rig.client.outstanding() == 2u);
 }

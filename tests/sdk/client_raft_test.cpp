@@ -10,7 +10,8 @@ using namespace std::chrono_literals;
 using testing::ClientRig;
 
 struct RaftClientRig : ClientRig {
-  explicit RaftClientRig(std::uint32_t replicas = 3) : ClientRig(raft_routing_policy(Quorums::crash(replicas))) {}
+  explicit RaftClientRig(std::uint32_t replicas = 3)
+      : ClientRig(find_engine("raft")->routing_policy(Quorums::crash(replicas))) {}
 
   void hear_redirection(std::uint32_t from, std::uint64_t term, std::optional<std::uint32_t> leader,
                         std::uint64_t number = 3) {
@@ -240,7 +241,7 @@ BOOST_AUTO_TEST_CASE(a_request_sent_under_raft_is_signed_under_pbft) {
   RaftClientRig rig;
   rig.submit();
   rig.transport.sent.clear();
-  rig.client.follow(pbft_routing_policy(Quorums::byzantine(4)), rig.now);
+  rig.client.follow(find_engine("pbft")->routing_policy(Quorums::byzantine(4)), rig.now);
   const auto frame = decode_client_frame(rig.transport.sent.back().second);
   const Request& request = *std::get<RequestPtr>(frame.value());
   BOOST_TEST((request.digest == ClientRig::make_digest()));
@@ -257,7 +258,7 @@ BOOST_AUTO_TEST_CASE(replies_of_two_configurations_are_never_counted_together) {
   ClientRig rig;
   rig.submit();
   rig.hear(ClientRig::reply(0));
-  rig.client.follow(pbft_routing_policy(Quorums::byzantine(4)), rig.now);
+  rig.client.follow(find_engine("pbft")->routing_policy(Quorums::byzantine(4)), rig.now);
   rig.hear(ClientRig::reply(1));
   BOOST_TEST(!rig.concluded());
   rig.hear(ClientRig::reply(2));

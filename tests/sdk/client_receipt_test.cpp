@@ -3,6 +3,7 @@
 
 #include "crypto/batch.hpp"
 #include "crypto/keys.hpp"
+#include "replica/engine_descriptor.hpp"
 #include "sdk/client/client_proxy.hpp"
 
 namespace breakwater::client_receipt_test {
@@ -41,7 +42,7 @@ struct ClientRig {
   ClientRig() {
     for (std::uint32_t id = 0; id < 4; ++id) roster.add_replica(ReplicaId(id), key_of(id).public_key());
     client.want_receipts(roster, checker, 3s);
-    client.submit(RequestNumber(3), kCommands, now, 30s, [this](const Outcome& o) { outcomes.push_back(o); });
+    client.submit(RequestNumber(3), kCommands, now, 30s, [this](const RequestOutcome& o) { outcomes.push_back(o); });
   }
   Reply signed_reply(std::uint32_t from, const std::string& result = "done") const {
     Reply out{};
@@ -91,9 +92,9 @@ struct ClientRig {
   Ed25519Signer signer{SigningKey::from_seed(Seed{{5}}), {SignerRole::client, kSelf.value}};
   Roster roster{kCluster};
   Ed25519Checker checker{roster};
-  ClientProxy client{{kSelf, kCluster}, pbft_routing_policy(Quorums::byzantine(4)), transport, signer};
+  ClientProxy client{{kSelf, kCluster}, find_engine("pbft")->routing_policy(Quorums::byzantine(4)), transport, signer};
   ClientProxy::Clock::time_point now{1h};
-  std::vector<Outcome> outcomes;
+  std::vector<RequestOutcome> outcomes;
 };
 
 BOOST_AUTO_TEST_SUITE(client_receipts)
@@ -150,9 +151,9 @@ BOOST_AUTO_TEST_CASE(no_lie_gets_into_a_receipt) {
   Reply unfit = rig.signed_reply(3);
   unfit.signature.bytes[0] ^= 1;
   rig.hear(unfit);
-  Reply astray = rig.signed_reply(3);
-  astray.path_index = 0;
-  rig.hear(astray);
+  Reply misplaced = rig.signed_reply(3);
+  misplaced.path_index = 0;
+  rig.hear(misplaced);
   BOOST_TEST(rig.outcomes.empty());
   rig.hear(rig.signed_reply(2));
   BOOST_TEST(rig.has_receipt());

@@ -22,7 +22,7 @@ struct SessionRig : ClientRig {
   explicit SessionRig(NumberSource* source = nullptr) : session(client, source != nullptr ? *source : numbers) {}
 
   void ask(ClientProxy::Clock::duration timeout = 30s) {
-    session.submit(kCommands, now, timeout, [this](const Outcome& o) { outcomes.push_back(o); });
+    session.submit(kCommands, now, timeout, [this](const RequestOutcome& o) { outcomes.push_back(o); });
     drive();
   }
   void drive() {
@@ -71,7 +71,7 @@ BOOST_AUTO_TEST_SUITE(client_session)
 BOOST_AUTO_TEST_CASE(large_requests_wait_for_credit) {
   SessionRig rig;
   const std::vector<Bytes> commands(15, Bytes(kMaxCommandBytes));
-  for (int i = 0; i < 10; ++i) rig.session.submit(commands, rig.now, i == 0 ? 1ms : 30s, [](const Outcome&) {});
+  for (int i = 0; i < 10; ++i) rig.session.submit(commands, rig.now, i == 0 ? 1ms : 30s, [](const RequestOutcome&) {});
   rig.drive();
   rig.report({0, 0, 0});
   BOOST_TEST(rig.sent() == (Numbers{1, 2, 3, 4, 5, 6, 7, 8}));
@@ -180,7 +180,7 @@ BOOST_AUTO_TEST_CASE(with_a_damaged_counter_nothing_is_sent) {
   rig.report({0, 0, 0, 0});
   rig.sent();
   std::ofstream(rig.scratch.path() / "counter") << "x\n";
-  rig.session.submit(kCommands, rig.now, 30s, [&](const Outcome& o) { rig.outcomes.push_back(o); });
+  rig.session.submit(kCommands, rig.now, 30s, [&](const RequestOutcome& o) { rig.outcomes.push_back(o); });
   BOOST_TEST(!rig.session.drive(rig.now).has_value());
   BOOST_REQUIRE(rig.outcomes.size() == 1u);
   BOOST_TEST(rig.outcomes[0].number.value == 0u);

@@ -124,7 +124,7 @@ BOOST_AUTO_TEST_CASE(what_is_written_is_read_back) {
   BOOST_TEST(p.max_clock_skew_ms == 700u);
   BOOST_TEST(p.archive_retention == 200000u);
   BOOST_TEST(p.verify_threads == 3u);
-  BOOST_TEST((parsed->group_rules().service == booking::hold_settings(3600, 7)));
+  BOOST_TEST((parsed->execution_settings().service == booking::hold_settings(3600, 7)));
   BOOST_TEST(parsed->limits.high_water_mark == 100);
   BOOST_TEST(parsed->limits.replica_message_bytes == 5 << 20);
   BOOST_TEST(parsed->limits.client_message_bytes == 300 << 10);
@@ -280,7 +280,7 @@ const Fault kFaults[] = {
     {"role = \"desk\"", "role = \"admin\"", "client[1].role must be"},
     {"name = \"desk-1\"", "name = \"operator\"", "client[1].name is given twice"},
     {"service = \"booking\"", "service = \"Two words\"", "cluster.service must have"},
-    {"rules = 5", "rules = 4", "has rules 4, and this program runs only rules 5 and later"},
+    {"rules = 5", "rules = 4", "has protocol version 4, and this program runs only version 5 and later"},
     {"rules = 5\n", "", "cluster.rules is missing"},
     {"id = 1\nname", "id = 0\nname", "client[1].id is given twice"},
     {"replicas = 4", "replicas = 7", "lists 4 of the group's 7 replicas; take the group's whole cluster.toml"},
@@ -350,7 +350,7 @@ BOOST_AUTO_TEST_CASE(a_raft_group_is_written_and_read_back) {
   BOOST_TEST(parsed->protocol.heartbeat_ms == 30u);
   BOOST_TEST(parsed->quorums().quorum == 2u);
   BOOST_TEST(parsed->quorums().weak == 1u);
-  BOOST_TEST(survives(parsed->kind(), parsed->quorums()) == "1 of 3 may crash; none may lie");
+  BOOST_TEST(parsed->descriptor().survives(parsed->quorums()) == "1 of 3 may crash; none may lie");
   BOOST_TEST(to_toml(*parsed) == to_toml(written));
 }
 
@@ -397,7 +397,7 @@ BOOST_AUTO_TEST_CASE(every_size_has_a_log_window_that_fits) {
     config.limits = {};
     fit_log_window(config, config.limits);
     BOOST_TEST(message_size_error(config, config.limits) == "");
-    BOOST_TEST(!validation_error(config.protocol, "pbft").has_value());
+    BOOST_TEST(!validation_error(config.protocol, config.descriptor()).has_value());
     BOOST_TEST((config.protocol.log_window == ProtocolSettings{}.log_window) == (replicas <= 28), replicas);
   }
 }

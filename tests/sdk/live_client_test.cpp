@@ -119,12 +119,13 @@ BOOST_AUTO_TEST_CASE(a_long_list_comes_whole) {
 BOOST_AUTO_TEST_CASE(a_request_leaves_in_the_first_pump) {
   ClusterClient desk(cluster, "desk-3");
   const auto submit = [&](const booking::Command& command) {
-    desk.submit({booking::encode(command)}, 1min, [](const Outcome&) {});
+    desk.submit({booking::encode(command)}, 1min, [](const RequestOutcome&) {});
   };
   submit(booking::ShowEpoch{});
-  while (desk.outstanding() > 0 || desk.transport().open_links() < cluster.config.replicas.size()) pump({&desk});
+  while (desk.outstanding() > 0 || desk.transport().open_links() < cluster.config.replicas.size())
+    poll_clients({&desk});
   submit(reserve("pumped", "f"));
-  pump({&desk});
+  poll_clients({&desk});
   while (!is_booked("f")) std::this_thread::sleep_for(10ms);  // the caller has the time limit
 }
 

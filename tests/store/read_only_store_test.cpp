@@ -6,7 +6,7 @@
 #include <fstream>
 
 #include "store/lmdb/lmdb_disk.hpp"
-#include "store/lmdb/sparse_file.hpp"
+#include "store/lmdb/lmdb_files.hpp"
 #include "store/wal/store_guard.hpp"
 #include "tests/support/scratch.hpp"
 

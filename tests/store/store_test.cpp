@@ -196,14 +196,14 @@ BOOST_DATA_TEST_CASE(a_foreign_store_is_refused, kForeignStores, foreign) {
 }
 
 // A restart executes the last slots again, and they must give the same results.
-BOOST_AUTO_TEST_CASE(a_store_is_opened_under_the_rules_that_it_was_made_under) {
+BOOST_AUTO_TEST_CASE(a_store_is_opened_under_the_settings_that_it_was_made_under) {
   StoreIdentity strict = kOurs, lenient = kOurs;
-  strict.rules = {{"engine", "pbft"}, {"max_hold_seconds", "60"}, {"client 3", "desk"}};
-  lenient.rules = {{"engine", "pbft"}, {"max_hold_seconds", "600"}, {"client 4", "desk"}};
+  strict.settings = {{"engine", "pbft"}, {"max_hold_seconds", "60"}, {"client 3", "desk"}};
+  lenient.settings = {{"engine", "pbft"}, {"max_hold_seconds", "600"}, {"client 4", "desk"}};
   MemoryDisk disk;
-  BOOST_REQUIRE(Store::open(disk, kOurs).value().claim().has_value());  // without rules
-  BOOST_REQUIRE(Store::open(disk, lenient).value().keep_rules(strict.rules).has_value());
-  BOOST_REQUIRE(Store::open(disk, strict).value().keep_rules(lenient.rules).has_value());
+  BOOST_REQUIRE(Store::open(disk, kOurs).value().claim().has_value());  // without settings
+  BOOST_REQUIRE(Store::open(disk, lenient).value().save_settings(strict.settings).has_value());
+  BOOST_REQUIRE(Store::open(disk, strict).value().save_settings(lenient.settings).has_value());
   BOOST_TEST((Store::open_any(disk).value().identity() == strict));
   const auto refused = Store::open(disk, lenient);
   BOOST_REQUIRE(!refused.has_value());
@@ -211,7 +211,7 @@ BOOST_AUTO_TEST_CASE(a_store_is_opened_under_the_rules_that_it_was_made_under) {
   BOOST_TEST(told.ends_with("set back in cluster.toml: client 3 = desk, max_hold_seconds = 60, no client 4"), told);
 }
 
-BOOST_AUTO_TEST_CASE(a_store_of_another_service_is_refused_even_before_it_keeps_rules) {
+BOOST_AUTO_TEST_CASE(a_store_of_another_service_is_refused_even_before_it_keeps_settings) {
   StoreIdentity made = kOurs, other = kOurs;
   made.service = "counter";
   other.service = "booking";

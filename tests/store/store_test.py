@@ -62,7 +62,7 @@ class Stores(UsedStoresTest):
         return 65534
 
     def test_what_was_booked_stays_booked_when_a_rule_is_changed(self):
-        """A restart executes the last slots again. Under other rules a confirmed booking could vanish, and its suite be sold again."""
+        """A restart executes the last slots again. Under other settings a confirmed booking could vanish, and its suite be sold again."""
         cluster = self.cluster
         cluster.start()
         cluster.open("V", "S", 1)

@@ -21,12 +21,12 @@ def exists(root, path):
 
 
 def subcommands(root):
-    text = "".join(f.read_text(encoding="utf-8") for f in root.glob("cli/commands/*.cpp"))
+    text = "".join(f.read_text(encoding="utf-8") for f in root.glob("cli/commands/**/*.cpp"))
     return set(re.findall(r'add(?:_subcommand)?\(\s*"([a-z-]+)"', text))
 
 
 def documents(root):
-    return sorted([*root.glob("*.md"), *root.glob("docs/**/*.md"), *root.glob("tests/**/*.md")])
+    return sorted([*root.glob("*.md"), *(page for top in TOP_FOLDERS for page in root.glob(f"{top}/**/*.md"))])
 
 
 def missing(root):

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """Tests of the code's structure. For each check, a test shows that it can fail."""
+import collections
 import pathlib
 import re
 import sys
@@ -27,28 +28,36 @@ class Layering(unittest.TestCase):
     def test_this_checkout(self):
         self.assertEqual(layering.violations(ROOT), [])
 
-    def test_every_source_file_is_in_a_layer(self):
-        names = [file.relative_to(ROOT).as_posix() for top in ROOT.iterdir() if top.name in documents.TOP_FOLDERS
-                 for file in top.glob("**/*.[ch]pp") if top.name != "tests"]
-        self.assertEqual({layering.layer_of(name) for name in names}, set(layering.ALLOWED))
+    def test_every_folder_with_sources_is_in_the_stack(self):
+        built = re.findall(r"breakwater_part\(\w+ \w+ -O. ([^)]*)", (ROOT / "CMakeLists.txt").read_text(encoding="utf-8"))
+        self.assertEqual({folder.split("/")[0] for folder in " ".join(built).split()} | {"include"}, set(layering.LEVEL))
 
     def test_it_objects(self):
         for folder, line in [("pbft", '#include "store/store.hpp"'), ("booking", '#include "pbft/engine.hpp"'),
                              ("pbft/liveness", "#include <thread>"), ("pbft", "#include <unordered_map>"),
                              ("app/node", "#include <lmdb.h>"), ("sdk/client", "#include <zmq.hpp>"),
                              ("net/codec", '#include "pbft/engine.hpp"'), ("core", '#include "crypto/hash/digest.hpp"'),
-                             ("app/admin", '#include "cli/app.hpp"'), ("bench", '#include "bench/live/load.hpp"'),
+                             ("app/admin", '#include "cli/app.hpp"'), ("raft", '#include "pbft/engine.hpp"'),
                              ("cli", "#include <CLI/CLI.hpp>"), ("app/node", "auto t = Clock::now();"),
                              ("pbft", '#include "core/mutant.hpp"'), ("core", "int max_desks;"),
-                             ("sdk/client", '#include "store/store.hpp"'), ("sdk/examples", '#include "core/ids.hpp"'),
+                             ("sdk/client", '#include "faults/sim/run.hpp"'), ("sdk/examples", '#include "core/ids.hpp"'),
                              ("include/breakwater", "#include <fmt/format.h>"),
                              ("include/breakwater", '#include "core/ids.hpp"')]:
             with self.subTest(line=line), tree({f"{folder}/a.hpp": line + "\n"}) as root:
                 self.assertEqual(len(layering.violations(root)), 1)
 
-    def test_the_architecture_page_names_every_layer(self):
-        page = (ROOT / "docs/architecture.md").read_text(encoding="utf-8")
-        self.assertEqual([layer for layer in layering.ALLOWED if f"{layer}/" not in page], [])
+    def test_each_top_level_folder_has_a_readme(self):
+        self.assertEqual([top for top in documents.TOP_FOLDERS if not (ROOT / top / "README.md").exists()], [])
+
+    def test_no_folder_has_more_than_30_sources(self):
+        files = [*layering.product_files(ROOT), *ROOT.glob("tests/**/*.[ch]pp"), *ROOT.glob("tests/**/*.py")]
+        self.assertEqual([folder for folder, n in collections.Counter(f.parent for f in files).items() if n > 30], [])
+
+    def test_shared_code_asks_a_descriptor_instead_of_naming_an_engine(self):
+        may = re.compile(r"pbft|raft|sdk/engines.cpp|lab_descriptor.cpp|contrast|headline|mutant_list")
+        files = [*layering.product_files(ROOT), *ROOT.glob("app/gateway/web/*.js")]
+        code = {str(f.relative_to(ROOT)): re.sub(r"//.*", "", f.read_text(encoding="utf-8")) for f in files}
+        self.assertEqual([name for name, text in code.items() if not may.search(name) and re.search(r"(?i)pbft|(?<!d)raft", text)], [])
 
 
 class Documents(unittest.TestCase):

@@ -10,6 +10,8 @@
 #include "booking/booking_machine.hpp"
 #include "crypto/batch.hpp"
 #include "crypto/keys.hpp"
+#include "pbft/evidence/evidence.hpp"
+#include "pbft/evidence/proofs.hpp"
 #include "pbft/messages.hpp"
 #include "replica/application.hpp"
 #include "sdk/audit/audit.hpp"
@@ -174,9 +176,10 @@ struct AuditRig {
       const AuditedStores& stores, const audit::OnProgress& progress = [](auto, auto) {},
       const std::vector<FormerStore>& former = {}, const UnreadableData& unread = {}) const {
     const Ed25519Checker checker(keys.roster);
-    const GroupRules rules{keys.config.checkpoint_interval, {}};
-    const SignedGroup signatures{checker, keys.config};
-    return audit::run_audit({{keys.roster, decode_pbft_slot, rules}, signatures}, stores, progress, former, unread);
+    const ExecutionSettings execution{keys.config.checkpoint_interval, {}};
+    const std::shared_ptr<const ProofChecker> signatures = pbft::make_proof_checker(checker, keys.config);
+    return audit::run_audit({{keys.roster, pbft::kProofFormat, execution}, signatures}, stores, progress, former,
+                            unread);
   }
 
   Keys keys;

@@ -53,7 +53,7 @@ inline pbft::Evidence contradiction_in(const ChainEntry& chain_entry, std::uint3
 // Returns the archive's record of a slot that `chain_entry` decided, even beyond its end.
 inline Bytes archived_in(const ChainEntry& chain_entry, SequenceNumber n, const BatchPtr& batch,
                          const std::vector<std::uint32_t>& signers = kQuorum) {
-  if (!chain_entry.configuration.kind().signs) return raft::encode_archived({n, {ViewNumber(1), batch}});
+  if (!chain_entry.configuration.descriptor().signs) return raft::encode_archived({n, {ViewNumber(1), batch}});
   const Digest digest = batch == nullptr ? kNullDigest : batch->digest;
   return pbft::encode_archived(certified_in(chain_entry, StatementKind::commit, n, digest, signers), batch);
 }
@@ -140,7 +140,7 @@ struct ChangingGroup {
     write(replica_store, installed_checkpoints_record({last}));
     write(replica_store, installed_states_record({{last, replica_store.application.root()}}));
     if (const ChainEntry& chain_entry = chain.latest();
-        !chain_entry.configuration.kind().signs && last > chain_entry.base) {  // for its term
+        !chain_entry.configuration.descriptor().signs && last > chain_entry.base) {  // for its term
       replica_store.put(Table::archive, sequence_key(last),
                         (*this)[0].store.get(Table::archive, sequence_key(last))->value());
     }

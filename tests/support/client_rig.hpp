@@ -6,6 +6,7 @@
 
 #include "crypto/batch.hpp"
 #include "crypto/keys.hpp"
+#include "replica/engine_descriptor.hpp"
 #include "sdk/client/client_proxy.hpp"
 
 namespace breakwater::testing {
@@ -43,12 +44,14 @@ class FakeTransport final : public ClientTransport {
 // A client whose clock the test controls. It talks to a PBFT group of `replicas`, or to the group of its routing
 // policy.
 struct ClientRig {
-  explicit ClientRig(std::uint32_t replicas = 4) : ClientRig(pbft_routing_policy(Quorums::byzantine(replicas))) {}
+  explicit ClientRig(std::uint32_t replicas = 4)
+      : ClientRig(find_engine("pbft")->routing_policy(Quorums::byzantine(replicas))) {}
   explicit ClientRig(std::unique_ptr<RoutingPolicy> routing_policy)
       : client({kSelf, kCluster}, std::move(routing_policy), transport, signer) {}
 
   void submit(std::uint64_t number = 3, ClientProxy::Clock::duration timeout = std::chrono::seconds(30)) {
-    client.submit(RequestNumber(number), kCommands, now, timeout, [this](const Outcome& o) { outcomes.push_back(o); });
+    client.submit(RequestNumber(number), kCommands, now, timeout,
+                  [this](const RequestOutcome& o) { outcomes.push_back(o); });
   }
   // What a correct replica answers.
   static Reply reply(std::uint32_t from, std::uint64_t number = 3) {
@@ -80,7 +83,7 @@ struct ClientRig {
   Ed25519Signer signer{SigningKey::from_seed(Seed{{5}}), {SignerRole::client, kSelf.value}};
   ClientProxy client;
   ClientProxy::Clock::time_point now{std::chrono::hours(1)};
-  std::vector<Outcome> outcomes;
+  std::vector<RequestOutcome> outcomes;
 };
 
 }  // namespace breakwater::testing

@@ -9,10 +9,10 @@
 namespace breakwater::testing {
 
 // Four spare hosts follow the founders. Replica `scripted_id` counts as a liar, but only the test sends its lies.
-inline sim::ClusterOptions changing(sim::Engines engine, std::optional<std::uint32_t> scripted_id = {}) {
+inline sim::ClusterOptions changing(std::string_view engine, std::optional<std::uint32_t> scripted_id = {}) {
   sim::ClusterOptions options;
   options.engine = engine;
-  options.replicas = engine == sim::Engines::raft ? 3 : 4;
+  options.replicas = engine == "raft" ? 3 : 4;
   options.may_change = true;
   options.spare_hosts = 4;
   options.view_change_timeout_ticks = 50;
@@ -29,7 +29,7 @@ class ReconfigCluster : public sim::Cluster {
   explicit ReconfigCluster(sim::ClusterOptions options) : Cluster(std::move(options)), oracles(*this) {
     oracles.expect(this->options().service);
     observe(oracles);
-    submit(0, booking::Open{"V", "A", 200, {}});
+    clients().submit(0, booking::Open{"V", "A", 200, {}});
     settles();
   }
 
@@ -40,52 +40,53 @@ class ReconfigCluster : public sim::Cluster {
     return soon([&] { return all_answered(); });
   }
   std::size_t reserve(std::uint32_t client) {
-    return submit(client, booking::Reserve{{{"V"}, std::nullopt, "A"}, std::to_string(++bookings_)});
+    return clients().submit(client, booking::Reserve{{{"V"}, std::nullopt, "A"}, std::to_string(++bookings_)});
   }
   // Decides enough slots for a stable checkpoint that contains all earlier slots.
   void pass_checkpoint() {
     for (std::uint64_t i = 0; i < options().checkpoint_interval + 1; ++i) {
-      submit(kDesks, booking::Confirm{"none"});
-      const std::size_t last = submissions() - 1;
-      soon([&] { return !submission(last).is_open; });
+      clients().submit(sim::kDesks, booking::Confirm{"none"});
+      const std::size_t last = clients().submissions() - 1;
+      soon([&] { return !clients().submission(last).is_open; });
     }
     run_for(100);
   }
   std::uint64_t last_booking() const { return bookings_; }
-  std::uint32_t configurations() const { return history().latest().configuration.number; }
+  std::uint32_t configurations() const { return group().history().latest().configuration.number; }
   std::uint32_t leader() const {
     for (std::uint32_t id = 0; id < options().hosts(); ++id) {
-      if (is_up(id) && is_leading(status(id).role)) return id;
+      if (host(id).is_up() && is_leading(host(id).status().role)) return id;
     }
     return 0;
   }
 
   const sim::Operator& work_on(const sim::Change& wanted) {
-    const sim::Operator& at_work = change(wanted);
+    const sim::Operator& at_work = group_changes().start(wanted);
     soon([&] { return at_work.is_done(); });
     return at_work;
   }
   // True once the next configuration has begun.
   bool changes(const sim::Change& wanted) {
-    return work_on(wanted).has_succeeded() && soon([&] { return has_begun(); });
+    return work_on(wanted).has_succeeded() && soon([&] { return group_changes().has_begun(); });
   }
   // Prepares the change, and returns the final command without sending it.
   Reconfigure prepare(sim::Change wanted) {
-    wanted.stops_before = sim::Change::Step::reconfigure;
+    wanted.stops_before = sim::ChangePhase::reconfigure;
     return work_on(wanted).reconfigure();
   }
   std::optional<GroupResult> ask_group(const GroupCommand& command, std::uint32_t client = 0) {
-    const std::size_t index = submit_to_group(client, command);
-    soon([&] { return submission(index).group_result.has_value(); });
-    return submission(index).group_result;
+    const std::size_t index = clients().submit_to_group(client, command);
+    soon([&] { return clients().submission(index).group_result.has_value(); });
+    return clients().submission(index).group_result;
   }
   void send_to_members(const RequestPtr& request) {
-    for (const auto& [id, member] : history().latest().configuration.replicas) send_request(request, id);
+    for (const auto& [id, member] : group().history().latest().configuration.replicas)
+      clients().send_request(request, id);
   }
   // The two steps each make the PBFT primary propose a slot. The second slot is decided before the first.
   void decide_in_reverse(const std::function<void()>& first, const std::function<void()>& second) {
-    const SequenceNumber held = replica(leader()).executed().next();
-    filter([held](ReplicaId, ReplicaId, const Message& m) {
+    const SequenceNumber held = host(leader()).replica().executed().next();
+    network().filter([held](ReplicaId, ReplicaId, const Message& m) {
       const auto* const commit = dynamic_cast<const pbft::Commit*>(&m);
       return commit == nullptr || commit->sequence() != held;
     });
@@ -93,8 +94,8 @@ class ReconfigCluster : public sim::Cluster {
     run_for(40);
     second();
     run_for(200);
-    BOOST_TEST((status(leader()).chosen > held));
-    heal();
+    BOOST_TEST((host(leader()).status().chosen > held));
+    network().heal();
   }
 
   // Returns whether all is well so far.
@@ -109,8 +110,8 @@ class ReconfigCluster : public sim::Cluster {
   // The network heals, but what is down stays down. The group must be safe, and take one more booking.
   void check_safe_and_live() {
     if (!is_safe()) return;
-    heal();
-    reserve(kDesks);
+    network().heal();
+    reserve(sim::kDesks);
     soon([&] { return all_answered() || oracles.violation(); });
     if (is_safe() && !all_answered()) BOOST_ERROR("violated: liveness");
   }

@@ -13,6 +13,12 @@
 
 namespace breakwater::testing {
 
+inline auto open_and_listen(const ReplicaTransportConfig& config) {
+  auto transport = ReplicaTransport::prepare(config);
+  if (const auto error = transport ? (*transport)->listen() : std::nullopt) transport = std::unexpected(*error);
+  return transport;
+}
+
 using namespace std::chrono_literals;
 using Clock = std::chrono::steady_clock;
 
@@ -99,8 +105,8 @@ struct Node {
   std::size_t poll(std::chrono::milliseconds timeout, std::size_t max_frames = 64) {
     return transport->poll(
         timeout, max_frames,
-        [&](FromReplica from, ByteView frame) {
-          from_replicas.push_back({from.replica.value, Bytes(frame.begin(), frame.end()), {}});
+        [&](ReplicaId from, ByteView frame) {
+          from_replicas.push_back({from.value, Bytes(frame.begin(), frame.end()), {}});
         },
         [&](const FromClient& from, ByteView frame) {
           from_clients.push_back({from.client.value, Bytes(frame.begin(), frame.end()), from.route});
@@ -133,7 +139,6 @@ struct Group {
       node.replica_port = ports[2 * id];
       node.client_port = ports[2 * id + 1];
       node.config = {};
-      node.config.self = ReplicaId(id);
       node.config.keys = new_transport_key_pair();
       node.config.bind_replicas = endpoint(node.replica_port);
       node.config.bind_clients = endpoint(node.client_port);
@@ -149,7 +154,7 @@ struct Group {
   }
 
   bool start(std::size_t id) {
-    auto opened = ReplicaTransport::open(nodes[id].config);
+    auto opened = open_and_listen(nodes[id].config);
     if (!opened) return false;
     nodes[id].transport = std::move(*opened);
     return true;

@@ -182,7 +182,7 @@ def upgrade(site):
         site.desk.books_again()
     site.operator.install()
     site.counter.install()
-    said = site.change("--rules", "latest", expect=(0, 1))
+    said = site.change("--protocol-version", "latest", expect=(0, 1))
     assert "has begun" in said or "too few programs know later ones" in said, said
 
 

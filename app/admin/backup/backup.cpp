@@ -13,7 +13,7 @@
 #include "app/admin/stores/offline_store.hpp"
 #include "app/admin/stores/proof_file.hpp"
 #include "app/admin/stores/store_files.hpp"
-#include "app/node/engines/engine_config.hpp"
+#include "app/node/host/store_identity.hpp"
 #include "app/node/old_copy.hpp"
 #include "store/lmdb/salvage.hpp"
 #include "store/wal/store_guard.hpp"
@@ -22,7 +22,7 @@ namespace breakwater {
 
 namespace {
 
-using audit::CheckpointFile;
+using audit::ExportFile;
 using audit::Uncertified;
 
 constexpr std::chrono::milliseconds kExportPause(2);
@@ -34,7 +34,7 @@ void expect_secure(const ClusterConfig& config) {
 std::unique_ptr<StoreFile> open_for_export(const ClusterDir& cluster, ReplicaId id, bool runs) {
   const std::filesystem::path directory = cluster.replica_dir(id) / "store";
   if (runs) {
-    if (const auto read = try_reading(directory); !read) throw UserError(read.error().message);
+    or_throw(try_reading(directory));
   } else if (const FileCheck found = check_offline(cluster, id); !found.sound()) {
     throw UserError(
         fmt::format("{} is damaged: {}; export another replica's", directory.string(), found.problems().front()));
@@ -55,22 +55,22 @@ void expect_no_member_key(const ClusterDir& cluster, ReplicaId id, const Configu
       id.value));
 }
 
-void expect_valid(const std::string& path, const CheckpointFile& file, const Chain& chain, Uncertified uncertified) {
+void expect_valid(const std::string& path, const ExportFile& file, const Chain& chain, Uncertified uncertified) {
   if (const auto refusal = audit::refusal_of(file, chain, uncertified))
     throw UserError(fmt::format("{}: {}", path, *refusal));
 }
 
-CheckpointFile read_unverified(const std::string& path) {
-  const auto bytes = read_proof_file(path, audit::kMaxCheckpointBytes);
+ExportFile read_unverified(const std::string& path) {
+  const auto bytes = read_proof_file(path, audit::kMaxExportBytes);
   if (!bytes) throw UserError(fmt::format("{}: {}", path, bytes.error()));
-  auto file = audit::decode_checkpoint_file(*bytes);
+  auto file = audit::decode_export(*bytes);
   if (!file) throw UserError(fmt::format("{}: {}", path, file.error()));
   return std::move(*file);
 }
 
 // Returns only a file that others will accept.
-std::expected<CheckpointFile, std::string> try_export(Store& store, const Chain& chain, Uncertified uncertified) {
-  auto file = audit::read_checkpoint(store, chain, uncertified);
+std::expected<ExportFile, std::string> try_export(Store& store, const Chain& chain, Uncertified uncertified) {
+  auto file = audit::make_export(store, chain, uncertified);
   if (!file) return std::unexpected(file.error().message);
   if (const auto refusal = audit::refusal_of(*file, chain, uncertified))
     return std::unexpected(fmt::format("{} is not valid: {}; export another replica's", store.where(), *refusal));
@@ -91,27 +91,24 @@ VerifiedExports read_exports(const std::vector<std::string>& paths, const Cluste
   return exports;
 }
 
-void fill_store(const ClusterDir& cluster, ReplicaId id, const CheckpointFile& file, bool votes) {
+void fill_store(const ClusterDir& cluster, ReplicaId id, const ExportFile& file, bool votes) {
   const std::filesystem::path data_dir = cluster.replica_dir(id), directory = data_dir / "store";
-  const std::filesystem::path aside = path_for_former_store(data_dir);
-  const std::string put_aside = fmt::format("; put it aside: mv {} {}", directory.string(), aside.string());
+  const std::filesystem::path former_dir = path_for_former_store(data_dir);
+  const std::string remedy = fmt::format("; put it aside: mv {} {}", directory.string(), former_dir.string());
   // The old store was put aside. An empty directory or a link may be a disk that is not mounted, so their mark stays.
   if (!std::filesystem::exists(std::filesystem::symlink_status(directory))) clear_write_failure(directory);
-  const auto opened = open_checked(directory, put_aside);
-  if (!opened) throw UserError(opened.error().message);
-  auto store = Store::open(*opened->disk, store_identity(cluster.config, id));
-  if (!store) throw UserError(store.error().message);
-  if (!store->is_empty()) throw UserError(fmt::format("{} holds a store already{}", directory.string(), put_aside));
+  const auto opened = or_throw(open_checked(directory, remedy));
+  auto store = or_throw(Store::open(*opened.disk, store_identity(cluster.config, id)));
+  if (!store.is_empty()) throw UserError(fmt::format("{} holds a store already{}", directory.string(), remedy));
   clear_old_copy_mark(directory);
-  if (auto filled = audit::fill(*store, file, cluster.config.chain(), votes); !filled)
-    throw UserError(filled.error().message);
+  or_throw(audit::fill(store, file, cluster.config.chain(), votes));
 }
 
-CheckpointFile export_checkpoint(const ClusterDir& cluster, std::uint32_t replica, const std::string& path,
-                                 std::chrono::milliseconds timeout) {
+ExportFile export_store(const ClusterDir& cluster, std::uint32_t replica, const std::string& path,
+                        std::chrono::milliseconds timeout) {
   expect_secure(cluster.config);
   const ReplicaId id = known_replica(cluster, replica);
-  if (auto possible = can_write_new_file(path); !possible) throw UserError(possible.error());
+  or_throw(can_write_new_file(path));
   const bool runs = is_running(cluster, id);
   const auto store = open_for_export(cluster, id, runs);
   const Chain chain = cluster.config.chain();
@@ -123,15 +120,14 @@ CheckpointFile export_checkpoint(const ClusterDir& cluster, std::uint32_t replic
     auto file = try_export(store->store(), chain, has_time(timeout / 2) ? Uncertified::refuse : Uncertified::accept);
     if (!file && is_last_attempt) throw UserError(file.error());
     if (!file) continue;
-    if (auto written = write_new_file(path, audit::encode(*file), cluster.dir); !written)
-      throw UserError(written.error());
+    or_throw(write_new_file(path, audit::encode(*file), cluster.dir));
     return std::move(*file);
   }
 }
 
-CheckpointFile import_checkpoint(const std::filesystem::path& dir, std::uint32_t replica, const std::string& path,
-                                 std::ostream& advice) {
-  CheckpointFile file = read_unverified(path);  // perhaps only root may read it
+ExportFile import_checkpoint(const std::filesystem::path& dir, std::uint32_t replica, const std::string& path,
+                             std::ostream& advice) {
+  ExportFile file = read_unverified(path);  // perhaps only root may read it
   const bool was_root = ::geteuid() == 0;
   act_as_owner_of(dir);
   if (was_root && ::geteuid() != 0)

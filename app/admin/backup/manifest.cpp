@@ -18,11 +18,13 @@ void read_hex_word(std::istream& in, auto& value) {
 }
 }  // namespace
 
-Digest Manifest::id() const { return hash("restored group", as_bytes(Manifest{replaces, snapshot, {}, toml}.text())); }
+Digest Manifest::id() const {
+  return hash("restored group", as_bytes(Manifest{replaces, last_state, {}, toml}.text()));
+}
 
 // Members sign the same statement when a configuration ends. The signer's role tells the two apart.
 Statement Manifest::statement(ClientId signer) const {
-  return {StatementKind::end_vote, replaces, {SignerRole::client, signer.value}, ViewNumber(0), snapshot.slot, id()};
+  return {StatementKind::end_vote, replaces, {SignerRole::client, signer.value}, ViewNumber(0), last_state.slot, id()};
 }
 
 std::vector<std::string> Manifest::signers(const ClusterConfig& old) const {
@@ -37,16 +39,15 @@ std::vector<std::string> Manifest::signers(const ClusterConfig& old) const {
 }
 
 ClusterConfig Manifest::group(const std::string& file) const {
-  auto config = parse_cluster_config(toml, file);
-  if (!config) throw UserError(config.error().message);
-  if (config->history) throw UserError(file + " is not a manifest of a new group; make one with 'group restore plan'");
-  config->cluster = id();
-  return std::move(*config);
+  auto config = or_throw(parse_cluster_config(toml, file));
+  if (config.history) throw UserError(file + " is not a manifest of a new group; make one with 'group restore plan'");
+  config.cluster = id();
+  return config;
 }
 
 std::string Manifest::text() const {
   std::string out = fmt::format("breakwater-restore 1\nreplaces {}\nsnapshot {} {}\n", to_hex(replaces.view()),
-                                snapshot.slot.value, to_hex(snapshot.root.view()));
+                                last_state.slot.value, to_hex(last_state.root.view()));
   for (const auto& [id, signature] : signatures) out += fmt::format("signature {} {}\n", id, to_hex(signature.view()));
   return out + "\n" + toml;
 }
@@ -62,7 +63,7 @@ Manifest read_manifest(const std::string& file) {
   std::istringstream in(text.substr(0, gap));
   std::string word;
   read_hex_word(in >> word >> word >> word, manifest.replaces);
-  read_hex_word(in >> word >> manifest.snapshot.slot.value, manifest.snapshot.root);
+  read_hex_word(in >> word >> manifest.last_state.slot.value, manifest.last_state.root);
   for (std::uint32_t id = 0; in >> word >> id;) read_hex_word(in, manifest.signatures[id]);
   if (manifest.text() != text)
     throw UserError(file + " is not a manifest, or it is damaged; give the file from 'breakwater group restore plan'");

@@ -14,7 +14,7 @@ namespace breakwater {
 //   <an empty line, and the new cluster.toml with an id of zeros>
 struct Manifest {
   Digest replaces;
-  FirstState snapshot;  // the last state of the old group
+  FirstState last_state;  // of the old group; the file calls it "snapshot"
   Signatures signatures;
   std::string toml;
 

@@ -54,52 +54,50 @@ Survivors read_survivors(const ClusterDir& old, const RestoreInput& input) {
   return survivors;
 }
 
-std::vector<std::string> uncertainties_of(const Survivors& survivors) {
-  const auto& [known, history, members] = survivors;
-  const std::uint32_t needed = known.quorums().n - known.quorums().quorum + 1;
-  std::vector<std::string> sentences;
-  if (const SequenceNumber changed = known.chain().latest().base; changed > history.last) {
-    sentences.push_back(fmt::format("The old group reached at least slot {}. All bookings after slot {} are lost.",
-                                    changed.value, history.last.value));
-  } else if (members.size() < needed) {
-    sentences.push_back(
-        fmt::format("The restore cannot know whether other replicas decided later slots; those would be lost. It has "
-                    "exports of {}, and needs {} to be sure.",
-                    plural(members.size(), "member"), needed));
-  } else {
-    sentences.emplace_back(
-        "The restore cannot know whether the group went on after the exports, or whether these replicas hide slots. If "
-        "neither is so, no answered call is lost.");
-  }
-  if (!history.unproven.empty()) sentences.push_back(fmt::format("Nothing proves the state in {}.", history.unproven));
-  if (!known.chain().of_slot(history.last).configuration.kind().signs)
-    sentences.emplace_back("Raft signs nothing, so take exports only from hosts that you trust.");
-  return sentences;
-}
-
-// Returns 0 if the store is not here, or cannot be read.
-SequenceNumber last_slot_in_store(const ClusterDir& old, ReplicaId id) try {
-  if (!old.has_store(id) || !try_reading(old.replica_dir(id) / "store")) return {};
+// False also if the store is not here, or cannot be read.
+bool has_slots_after(SequenceNumber last, const ClusterDir& old, ReplicaId id) try {
+  if (!old.has_store(id) || !try_reading(old.replica_dir(id) / "store")) return false;
   const auto file = StoreFile::open(old, id);
-  return file == nullptr ? SequenceNumber(0) : audit::end_of(file->store()).value_or(audit::StoreEnd{}).decided;
+  return file && audit::end_of(file->store(), {old.config.chain(), {}}).value_or(audit::StoreEnd{}).decided > last;
 } catch (const std::runtime_error&) {
-  return {};
+  return false;
 }
 
 // A store with later slots is no reason to refuse: after a fork, the operators choose one history.
-RestorePlan plan_of(Manifest manifest, const Survivors& survivors, const ClusterDir& old) {
-  RestorePlan plan{std::move(manifest), survivors.history.decided, survivors.history.time, uncertainties_of(survivors)};
+std::string describe_loss(const Survivors& survivors, const ClusterDir& old) {
+  const auto& [known, history, members] = survivors;
   std::set<ReplicaId> ahead;
   for (const ReplicaId id : old.data_dir_ids()) {
-    if (last_slot_in_store(old, id) > survivors.history.last) ahead.insert(id);
+    if (has_slots_after(history.last, old, id)) ahead.insert(id);
   }
   if (!ahead.empty()) {
-    plan.uncertainties.front() = fmt::format(
+    return fmt::format(
         "WARNING: this restore loses later slots that are still in {}. To keep them, run 'store export' for {}, and "
         "make a new plan with those files.",
         old.dir.string(), named_replicas(ahead));
   }
-  return plan;
+  if (const SequenceNumber changed = known.chain().latest().base; changed > history.last) {
+    return fmt::format("The old group reached at least slot {}. All bookings after slot {} are lost.", changed.value,
+                       history.last.value);
+  }
+  if (const std::uint32_t needed = known.quorums().n - known.quorums().quorum + 1; members.size() < needed) {
+    return fmt::format(
+        "The restore cannot know whether other replicas decided later slots; those would be lost. It has exports of "
+        "{}, and needs {} to be sure.",
+        plural(members.size(), "member"), needed);
+  }
+  return "The restore cannot know whether the group went on after the exports, or whether these replicas hide slots. "
+         "If neither is so, no answered call is lost.";
+}
+
+RestorePlan plan_of(Manifest manifest, const Survivors& survivors, const ClusterDir& old) {
+  const audit::LongestHistory& history = survivors.history;
+  std::vector<std::string> sentences{describe_loss(survivors, old)};
+  if (!history.unproven.empty()) sentences.push_back(fmt::format("Nothing proves the state in {}.", history.unproven));
+  const Chain chain = survivors.known.chain();
+  if (const EngineDescriptor& engine = chain.of_slot(history.last).configuration.descriptor(); !engine.signs)
+    sentences.push_back(fmt::format("{} signs nothing, so take exports only from hosts that you trust.", engine.title));
+  return {std::move(manifest), history.decided, history.time, std::move(sentences)};
 }
 
 // A bare slot number names no group. So the new group's slots begin at the time of the plan, in microseconds since
@@ -116,27 +114,23 @@ SequenceNumber first_slot_after(SequenceNumber last, std::uint64_t checkpoint_in
 }
 
 // The new group's first state is the last one of the old group, with these clients and without pending changes.
-audit::CheckpointFile first_state_of(const audit::LongestHistory& history, const Clients& clients,
-                                     SequenceNumber slot) {
-  audit::CheckpointFile first{};
-  first.sequence = slot;
-  first.leaves = history.leaves;
-  std::erase_if(first.leaves, [](const auto& leaf) { return GroupState::owns(leaf.first); });
-  std::ranges::move(GroupState::leaves_with(clients), std::back_inserter(first.leaves));
-  first.root = audit::root_of(first.leaves);
-  return first;
+std::vector<std::pair<Bytes, Bytes>> first_leaves(const audit::LongestHistory& history, const Clients& clients) {
+  auto leaves = history.leaves;
+  std::erase_if(leaves, [](const auto& leaf) { return GroupState::owns(leaf.first); });
+  std::ranges::move(GroupState::leaves_with(clients), std::back_inserter(leaves));
+  return leaves;
 }
 
 // A plan chooses only the members, the settings and the first slot. The rest follows from the old group and the
 // exports.
 ClusterConfig successor_of(const Survivors& survivors, const Configuration& chosen, SequenceNumber slot) {
   ClusterConfig known = survivors.known;
-  const audit::CheckpointFile first = first_state_of(survivors.history, known.clients, slot);
   ProtocolSettings protocol = chosen.protocol;
   protocol.operators_needed = known.protocol.operators_needed;
-  static_cast<Configuration&>(known) = {1, known.engine, known.rules, protocol, chosen.replicas, ReplicaId(0)};
+  static_cast<Configuration&>(known) = {1,        known.engine,    known.protocol_version,
+                                        protocol, chosen.replicas, ReplicaId(0)};
   known.cluster = {};
-  known.first_state = {first.sequence, first.root};
+  known.first_state = {slot, audit::root_of(first_leaves(survivors.history, known.clients))};
   known.history.reset();
   known.log = {};
   return known;
@@ -175,11 +169,11 @@ void expect_manifest_for(const Manifest& manifest, const ClusterDir& old, const 
 Survivors survivors_for(const Manifest& manifest, const ClusterDir& old, const RestoreInput& input) {
   expect_manifest_for(manifest, old, input);
   Survivors survivors = read_survivors(old, input);
-  if (FirstState{survivors.history.last, survivors.history.root} == manifest.snapshot) return survivors;
+  if (FirstState{survivors.history.last, survivors.history.root} == manifest.last_state) return survivors;
   throw UserError(
       fmt::format("these exports end at slot {}, and {} begins from another state, of slot {}; give the same "
                   "exports as to 'plan', or make a new plan",
-                  survivors.history.last.value, input.manifest, manifest.snapshot.slot.value));
+                  survivors.history.last.value, input.manifest, manifest.last_state.slot.value));
 }
 
 // Returns the members in `cluster` whose stores are still blank.
@@ -214,7 +208,7 @@ RestorePlan plan_restore(const ClusterDir& old, const RestoreInput& input, const
     throw UserError("give --request for each host, or --into NEW_DIR to make all keys on this machine");
   if (std::filesystem::exists(input.manifest))
     throw UserError(input.manifest + " exists already; after the exports, name a new file for the manifest");
-  if (const auto possible = can_write_new_file(input.manifest); !possible) throw UserError(possible.error());
+  or_throw(can_write_new_file(input.manifest));
   if (std::filesystem::exists(input.into) && !std::filesystem::is_empty(input.into))
     throw UserError(fmt::format("--into {} is not empty; name a new directory", input.into.string()));
   const Survivors survivors = read_survivors(old, input);
@@ -244,8 +238,7 @@ RestorePlan plan_restore(const ClusterDir& old, const RestoreInput& input, const
   if (!made.empty() && std::filesystem::create_directories(input.into))
     std::filesystem::permissions(input.into, std::filesystem::perms::owner_all);
   for (ReplicaId id; id.value < made.size(); id = id.next()) make_founder_dir({input.into, {}}, id, made[id.value]);
-  if (const auto written = write_new_file(input.manifest, as_bytes(manifest.text())); !written)
-    throw UserError(written.error());
+  or_throw(write_new_file(input.manifest, as_bytes(manifest.text())));
   return plan_of(std::move(manifest), survivors, old);
 }
 
@@ -259,7 +252,7 @@ RestorePlan sign_restore(const ClusterDir& old, const RestoreInput& input, const
                   " has a first slot that does not fit the time; check the clocks, and make a new plan");
   if (to_toml(successor_of(survivors, next, first)) != manifest.toml) {
     throw refused(
-        fmt::format("{} has other clients, rules or limits than {} leads to, so nothing was signed; plan and sign with "
+        fmt::format("{} has other clients or settings than {} leads to, so nothing was signed; plan and sign with "
                     "the latest cluster.toml",
                     input.manifest, old.cluster_file().string()));
   }
@@ -274,7 +267,7 @@ RestorePlan sign_restore(const ClusterDir& old, const RestoreInput& input, const
   return plan_of(std::move(manifest), survivors, old);
 }
 
-// Only cluster.toml says who may sign: under Raft, anybody can make an export with other operators.
+// Only cluster.toml says who may sign: if slots are unsigned, anybody can make an export with other operators.
 ClusterDir apply_restore(const ClusterDir& old, const RestoreInput& input) {
   expect_supported_lmdb();
   const Manifest manifest = read_manifest(input.manifest);
@@ -289,9 +282,10 @@ ClusterDir apply_restore(const ClusterDir& old, const RestoreInput& input) {
   }
   ClusterDir cluster{input.into, manifest.group(input.manifest)};
   cluster.config.log = old.config.log;
-  const audit::CheckpointFile first =
-      first_state_of(survivors.history, cluster.config.clients, cluster.config.first_state.slot);
-  if (FirstState{first.sequence, first.root} != cluster.config.first_state)
+  const audit::ExportFile first{.sequence = cluster.config.first_state.slot,
+                                .root = cluster.config.first_state.root,
+                                .leaves = first_leaves(survivors.history, cluster.config.clients)};
+  if (audit::root_of(first.leaves) != first.root)
     throw refused(input.manifest + " names another first state than its exports lead to; make a new plan");
 
   if (std::filesystem::create_directories(cluster.dir))
@@ -304,8 +298,7 @@ ClusterDir apply_restore(const ClusterDir& old, const RestoreInput& input) {
     std::filesystem::copy(old.dir / name, cluster.dir / name,
                           std::filesystem::copy_options::recursive | std::filesystem::copy_options::skip_existing);
   }
-  if (const auto saved = save_cluster_config(cluster.cluster_file(), cluster.config); !saved)
-    throw UserError(saved.error().message);
+  or_throw(save_cluster_config(cluster.cluster_file(), cluster.config));
   return cluster;
 }
 

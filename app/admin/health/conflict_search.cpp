@@ -6,7 +6,7 @@
 #include "app/admin/interrupts.hpp"
 #include "core/engine/pull.hpp"
 #include "replica/reconfig/codec/codec.hpp"
-#include "sdk/audit/signatures.hpp"
+#include "sdk/audit/audited_group.hpp"
 #include "sdk/client/cluster_client.hpp"
 #include "sdk/config/key_files.hpp"
 
@@ -16,14 +16,14 @@ namespace {
 
 using CertificatesBySlot = std::map<SequenceNumber, std::map<ReplicaId, Certificate>>;  // unchecked
 
-CertificatesBySlot fetch_certificates(ClusterClient& client, const std::vector<ReplicaId>& replicas,
-                                      SequenceNumber after, SequenceNumber last, std::chrono::milliseconds timeout) {
+CertificatesBySlot fetch_certificates(ClusterClient& client, const audit::Period& period, SequenceNumber after,
+                                      SequenceNumber last, std::chrono::milliseconds timeout) {
   CertificatesBySlot certificates;
   std::map<ReplicaId, SequenceNumber> asked;
   const auto ask = [&](ReplicaId id, SequenceNumber from) {
     client.transport().send(id, encode_chain_frame(CatchUpRequest{asked[id] = from, kMaxWindowBytes}));
   };
-  for (const ReplicaId id : replicas) ask(id, after);
+  for (const ReplicaId id : period.signatures->quorums().ids()) ask(id, after);
   const auto deadline = ClientProxy::Clock::now() + timeout;
   while (!asked.empty() && ClientProxy::Clock::now() < deadline && !was_interrupted()) {
     client.transport().poll(std::chrono::milliseconds(20), [&](ReplicaId from, ByteView frame) {
@@ -35,7 +35,7 @@ CertificatesBySlot fetch_certificates(ClusterClient& client, const std::vector<R
       SequenceNumber slot = asked.extract(from).mapped();
       for (const Bytes& record : *answer->slots) {
         slot = slot.next();
-        const std::optional<audit::DecidedSlot> decided = audit::decode_pbft_slot(record);
+        const std::optional<StoredSlot> decided = period.replay.format.decode_slot(record);
         if (!decided || !decided->commits || decided->commits->statement.sequence != slot) return;
         certificates[slot].emplace(from, *decided->commits);
       }
@@ -46,29 +46,22 @@ CertificatesBySlot fetch_certificates(ClusterClient& client, const std::vector<R
 }
 
 // Certificates of different views convict nobody by themselves. An audit also reads the view changes between them.
-std::vector<pbft::Evidence> evidence_in(const Certificate& one, const Certificate& other) {
-  std::vector<pbft::Evidence> evidence;
-  for (const Certificate::Entry& entry : one.entries) {
-    const auto again = std::ranges::find(other.entries, entry.signer, &Certificate::Entry::signer);
-    if (again == other.entries.end()) continue;
-    if (auto found = pbft::contradiction(one.signed_by(entry), other.signed_by(*again), {}))
-      evidence.push_back(std::move(*found));
-  }
-  return evidence;
-}
-
-std::optional<ProvenConflict> conflict_in(CertificatesBySlot certificates, const audit::SignedGroup& signatures) {
+std::optional<ProvenConflict> conflict_in(CertificatesBySlot certificates, const ProofChecker& signatures) {
   std::optional<ProvenConflict> conflict;
   for (auto& [slot, held] : certificates) {
     const auto differs = [&](const auto& c) {
       return c.second.statement.digest != held.begin()->second.statement.digest;
     };
     if (std::ranges::none_of(held, differs)) continue;
-    std::erase_if(held, [&](const auto& c) { return !audit::is_valid_commit(signatures, c.second); });
+    std::erase_if(held, [&](const auto& c) { return !signatures.certifies_decision(c.second); });
     const auto other = std::ranges::find_if(held, differs);
     if (other == held.end()) continue;
     if (!conflict) conflict = ProvenConflict{slot, {}};
-    conflict->evidence = evidence_in(held.begin()->second, other->second);
+    const auto finder = signatures.make_finder({slot});
+    finder->add_certificate(held.begin()->second);
+    finder->add_certificate(other->second);
+    conflict->evidence = finder->contradictions();
+    std::erase_if(conflict->evidence, [&](const EvidenceSummary& found) { return !signatures.verify(found.encoded); });
     if (!conflict->evidence.empty()) break;
   }
   return conflict;
@@ -82,8 +75,8 @@ std::optional<ProvenConflict> find_conflict(const ClusterDir& cluster, const Dis
   if (disputes.states.empty()) return std::nullopt;
   const std::optional<std::string> name = log_reading_client(cluster);
   const audit::AuditedGroup group(cluster.config.chain(), cluster.config.clients);
-  const std::optional<audit::SignedGroup>& signatures = group.latest().signatures;
-  if (!name || !signatures) return std::nullopt;
+  const audit::Period& period = group.latest();
+  if (!name || !period.signatures) return std::nullopt;
   ClusterClient client(cluster, *name);
   std::set<SequenceNumber> slots;
   for (const auto& [replicas, slot] : disputes.states) slots.insert(slot);
@@ -91,9 +84,8 @@ std::optional<ProvenConflict> find_conflict(const ClusterDir& cluster, const Dis
     const SequenceNumber window_start(last.value -
                                       std::min<std::uint64_t>(last.value, cluster.config.protocol.log_window));
     auto certificates =
-        fetch_certificates(client, cluster.quorums().ids(), std::max(group.latest().base(), window_start), last,
-                           timeout / std::ssize(slots));
-    if (auto conflict = conflict_in(std::move(certificates), *signatures)) return conflict;
+        fetch_certificates(client, period, std::max(period.base(), window_start), last, timeout / std::ssize(slots));
+    if (auto conflict = conflict_in(std::move(certificates), *period.signatures)) return conflict;
   }
   return std::nullopt;
 }

@@ -1,4 +1,4 @@
-// If one PBFT replica's state differs from the others', either it is faulty, or more than f others have deceived it.
+// If one replica's state differs from the others', either it is faulty, or more than f others have deceived it.
 // The reports look the same in both cases. Two commit certificates for one slot prove the second.
 #pragma once
 

@@ -100,7 +100,7 @@ class Diagnoser {
     return std::ranges::count_if(group_.reports, [&](const auto& report) { return says(report.second); });
   }
   bool misses(const StatusReport& report, ReplicaId id) const {
-    return breakwater::misses(cluster_.config.kind(), report, id);
+    return breakwater::misses(cluster_.config.descriptor(), report, id);
   }
   bool is_missed(ReplicaId id) const {
     if (group_.can_decide && group_.voting().contains(id)) return false;
@@ -335,22 +335,22 @@ class Diagnoser {
            fmt::format("evidence against {} is reported, but by too few replicas to convict it", named(id)),
            audit_advice());
     }
-    if (has_other_rules(id)) {
-      find("old_cluster_file", id, named(id) + " has other rules than the group: its cluster.toml differs",
+    if (has_other_settings(id)) {
+      find("old_cluster_file", id, named(id) + " has other settings than the group: its cluster.toml differs",
            fmt::format("on {}: take the group's cluster.toml, and restart the replica", member.host));
     }
   }
-  bool has_other_rules(ReplicaId id) const {
-    return count([&](const StatusReport& report) { return report.under_other_rules.contains(id); }) >= quorums_.weak;
+  bool has_other_settings(ReplicaId id) const {
+    return count([&](const StatusReport& report) { return report.with_other_settings.contains(id); }) >= quorums_.weak;
   }
 
   void check_links() {
     for (const auto& [id, report] : group_.reports) {
       const Member& member = cluster_.config.replicas.at(id);
-      if (has_other_rules(id) || report.role == ReplicaRole::paused || report.role == ReplicaRole::learner)
+      if (has_other_settings(id) || report.role == ReplicaRole::paused || report.role == ReplicaRole::learner)
         continue;  // found above
       if (is_missed(id)) {
-        const bool leads = report.role == cluster_.config.kind().leading_role;
+        const bool leads = report.role == cluster_.config.descriptor().leading_role;
         find("silent", id,
              fmt::format("{}{} answers here, but the others hear nothing from it", named(id),
                          leads ? ", which thinks that it leads," : ""),
@@ -359,7 +359,7 @@ class Diagnoser {
       }
       for (const auto& [other, theirs] : group_.reports) {
         const bool is_mutual = misses(report, other);
-        if (!misses(theirs, id) || is_missed(other) || has_other_rules(other) || (is_mutual && other < id)) continue;
+        if (!misses(theirs, id) || is_missed(other) || has_other_settings(other) || (is_mutual && other < id)) continue;
         const Member& to = cluster_.config.replicas.at(other);
         find(is_mutual ? "link" : "one_way_link", is_mutual ? std::nullopt : std::optional(other),
              is_mutual ? fmt::format("{} and {} hear nothing from each other", named(id), named(other))
@@ -413,15 +413,15 @@ class Diagnoser {
                 : "check the links between the replicas' hosts; over slow links, run this with a longer --timeout");
   }
 
-  // True if a Raft group may still elect a leader: a quorum runs and is not stalled, and one of those hears a quorum.
+  // True if the group may still elect a leader: a quorum runs and is not stalled, and one of those hears a quorum.
   bool is_electing() const {
     const auto takes_part = [&](const StatusReport& r) {
       return (votes(r) || r.role == ReplicaRole::candidate) && !group_.stalled.contains(r.replica);
     };
     const auto may_win = [&](const StatusReport& r) {
-      return takes_part(r) && r.unheard.size() <= quorums_.n - quorums_.quorum;
+      return takes_part(r) && r.silent_peers.size() <= quorums_.n - quorums_.quorum;
     };
-    return cluster_.config.kind().needs_a_leader && count(takes_part) >= quorums_.quorum && count(may_win) > 0;
+    return cluster_.config.descriptor().needs_a_leader && count(takes_part) >= quorums_.quorum && count(may_win) > 0;
   }
 
   // Silence alone proves nothing: this machine may be the one that is cut off.
@@ -482,7 +482,7 @@ std::optional<std::string> problem_of(const StatusReport& report, const Diagnosi
   const bool follows = role == ReplicaRole::follower || role == ReplicaRole::learner;
   const bool has_active_role =
       follows || role == ReplicaRole::primary || role == ReplicaRole::backup || role == ReplicaRole::leader;
-  const bool is_isolated = report.unheard.size() > quorums.n - quorums.quorum;
+  const bool is_isolated = report.silent_peers.size() > quorums.n - quorums.quorum;
   const bool is_without_source = follows && (report.cause == WaitCause::leader || report.cause == WaitCause::members ||
                                              report.cause == WaitCause::clock);
   if (has_active_role && !is_isolated && !is_without_source && !report.fetches_state() && !report.has_host_problem()) {

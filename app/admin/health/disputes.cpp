@@ -19,7 +19,7 @@ bool has_cover(const std::set<Disputes::Pair>& pairs, std::uint32_t size) {
 }  // namespace
 
 Disputes::Disputes(const GroupStatus& group, const Configuration& configuration)
-    : tolerated(configuration.kind().signs ? configuration.quorums().f : 0) {
+    : tolerated(configuration.descriptor().signs ? configuration.quorums().f : 0) {
   for (const ReplicaId id : group.convicted(configuration)) accusations.emplace(id, id);
   const auto has_state = [&](const StatusReport& r) {
     return is_about(configuration, r) && r.state_digest != Digest{};

@@ -22,7 +22,7 @@ struct Disputes {
   // True if its state was wrong, provided that the disputes do not exceed the fault bound.
   bool is_outvoted(ReplicaId id) const { return states.contains({id, id}) || differing_from(id).size() > tolerated; }
 
-  std::uint32_t tolerated;                // how many replicas may lie or compute wrongly; none under Raft
+  std::uint32_t tolerated;                // how many replicas may lie or compute wrongly; none if nothing is signed
   std::map<Pair, SequenceNumber> states;  // their states differed after this slot
   std::set<Pair> accusations;             // one says that it holds evidence against the other
 };

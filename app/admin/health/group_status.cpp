@@ -20,7 +20,7 @@ namespace breakwater {
 
 namespace {
 
-// Returns a report with this role from Raft's latest term, or null. An earlier term's leader may not know yet that it
+// Returns a report with this role from the latest term, or null. An earlier term's leader may not know yet that it
 // was replaced. A candidate's term does not count, because it may never get a leader.
 const StatusReport* in_latest_term(const GroupStatus& group, ReplicaRole role) {
   ViewNumber latest;
@@ -41,20 +41,22 @@ std::set<ReplicaId> able_to_vote(const GroupStatus& group, const Quorums& quorum
       ids.insert(id);
   }
   for (const ReplicaId id : group.late) {
-    const auto hears = [&](const StatusReport& r) { return r.round_trips_us.contains(id) && !r.unheard.contains(id); };
+    const auto hears = [&](const StatusReport& r) {
+      return r.round_trips_us.contains(id) && !r.silent_peers.contains(id);
+    };
     if (std::ranges::count_if(std::views::values(group.reports), hears) >= quorums.weak) ids.insert(id);
   }
   return ids;
 }
 
-// Returns the members of every quorum whose votes reach one replica. Under Raft that must be the leader. Under PBFT it
-// may be any, because replicas pass on requests, prepares and decisions. So the others need not hear each other.
+// Returns the members of every quorum whose votes reach one replica. If the engine needs a leader, they must reach it.
+// Otherwise any replica will do, because replicas pass on requests, votes and decisions.
 std::set<ReplicaId> deciding_replicas(const Configuration& configuration, const GroupStatus& group) {
   const Quorums quorums = configuration.quorums();
-  const bool needs_a_leader = configuration.kind().needs_a_leader;
+  const EngineDescriptor& engine = configuration.descriptor();
   const auto hears = [&](ReplicaId id, ReplicaId peer) {
     if (!group.reports.contains(id)) std::swap(id, peer);
-    return id == peer || !group.reports.contains(id) || !group.reports.at(id).unheard.contains(peer);
+    return id == peer || !group.reports.contains(id) || !group.reports.at(id).silent_peers.contains(peer);
   };
   const std::set<ReplicaId> able = able_to_vote(group, quorums);
   const auto is_linked = [&](ReplicaId id) {
@@ -62,15 +64,16 @@ std::set<ReplicaId> deciding_replicas(const Configuration& configuration, const 
            std::ranges::any_of(able, [&](ReplicaId peer) { return peer != id && hears(peer, id); });
   };
   const auto may_lead = [&](ReplicaId id) {
-    if (const StatusReport* leader = in_latest_term(group, ReplicaRole::leader)) return leader->replica == id;
-    const StatusReport* const follower = in_latest_term(group, ReplicaRole::follower);
+    if (const StatusReport* leader = in_latest_term(group, engine.leading_role)) return leader->replica == id;
+    const StatusReport* const follower = in_latest_term(group, engine.following_role);
     return !group.reports.contains(id) && follower != nullptr && follower->cause != WaitCause::leader;
   };
   std::set<ReplicaId> deciding;
   for (const ReplicaId collector : able) {
     std::set<ReplicaId> heard = able;
-    std::erase_if(heard, [&](ReplicaId id) { return !hears(collector, id) || !(needs_a_leader || is_linked(id)); });
-    if (heard.size() >= quorums.quorum && (!needs_a_leader || may_lead(collector))) deciding.merge(heard);
+    std::erase_if(heard,
+                  [&](ReplicaId id) { return !hears(collector, id) || !(engine.needs_a_leader || is_linked(id)); });
+    if (heard.size() >= quorums.quorum && (!engine.needs_a_leader || may_lead(collector))) deciding.merge(heard);
   }
   return deciding;
 }
@@ -106,6 +109,15 @@ std::string asking_client(const ClusterDir& cluster) {
 std::optional<std::string> log_reading_client(const ClusterDir& cluster) {
   const auto reader = local_client_name(cluster.dir, cluster.config.clients, ClientRole::reader);
   return reader ? reader : local_client_name(cluster.dir, cluster.config.clients, ClientRole::operator_role);
+}
+
+std::vector<std::string> local_desks(const ClusterDir& cluster) {
+  std::vector<std::string> names;
+  for (const auto& [id, client] : cluster.config.clients) {
+    const bool is_desk = client.role == ClientRole::writer || client.role == ClientRole::coordinator;
+    if (is_desk && local_client_name(cluster.dir, {{id, client}})) names.push_back(client.name);
+  }
+  return names;
 }
 
 ViewChanges view_changes_of(const StatusReport& report) {
@@ -158,24 +170,24 @@ void GroupStatus::evaluate(const Configuration& configuration) {
   constexpr std::uint64_t kStallTimeouts = 5, kShortestTimeoutMs = 1000;
   const Quorums quorums = configuration.quorums();
   const ProtocolSettings& protocol = configuration.protocol;
-  const bool needs_a_leader = configuration.kind().needs_a_leader;
-  const std::uint64_t timeout_ms = needs_a_leader ? protocol.election_timeout_ms : protocol.view_change_timeout_ms;
-  follows_any_clock = needs_a_leader;
+  const EngineDescriptor& engine = configuration.descriptor();
+  const std::uint64_t timeout_ms = protocol.*engine.leader_timeout_ms;
+  follows_any_clock = engine.needs_a_leader;
   find_skewed_clocks(quorums, std::chrono::milliseconds(protocol.max_clock_skew_ms));
   for (const auto& [id, report] : reports) {
     if (std::max(report.settled, reached(quorums, &StatusReport::settled)) > report.executed) behind.insert(id);
     if (report.stalled_ms > kStallTimeouts * std::max(timeout_ms, kShortestTimeoutMs)) stalled.insert(id);
   }
-  if (!needs_a_leader) find_disconnected(quorums);
-  else if (const StatusReport* leader = in_latest_term(*this, ReplicaRole::leader)) unheard = leader->unheard;
+  if (!engine.needs_a_leader) find_disconnected(quorums);
+  else if (const StatusReport* leader = in_latest_term(*this, engine.leading_role)) silent_peers = leader->silent_peers;
   const std::set<ReplicaId> deciding = deciding_replicas(configuration, *this);
   can_decide = !deciding.empty();
   if (voting().size() < quorums.quorum) {  // the group relies on replicas with few links
-    for (auto* ids : {&unheard, &not_receiving})
+    for (auto* ids : {&silent_peers, &not_receiving})
       std::erase_if(*ids, [&](ReplicaId id) { return deciding.contains(id); });
   }
   const auto is_in_view = [&](ReplicaId id) { return reports.at(id).role != ReplicaRole::view_changing; };
-  quorum_healthy = can_decide && std::ranges::count_if(voting(), is_in_view) >= quorums.quorum;
+  is_steady = can_decide && std::ranges::count_if(voting(), is_in_view) >= quorums.quorum;
 }
 
 // A clock is skewed if it is far from more than f other clocks, because at least one of those is correct.
@@ -196,15 +208,15 @@ void GroupStatus::find_disconnected(const Quorums& quorums) {
   std::map<ReplicaId, std::set<ReplicaId>> hearing_nothing_of;
   for (const ReplicaId id : ids) {
     std::uint32_t missed = 0;
-    for (const ReplicaId other : reports.at(id).unheard) {
+    for (const ReplicaId other : reports.at(id).silent_peers) {
       if (!ids.contains(other)) continue;
       if (++missed > quorums.f) not_receiving.insert(id);
       hearing_nothing_of[other].insert(id);
-      if (reports.at(other).unheard.contains(id)) disconnected_peers[id].insert(other);
+      if (reports.at(other).silent_peers.contains(id)) disconnected_peers[id].insert(other);
     }
   }
   for (const auto& [id, others] : hearing_nothing_of) {
-    if (others.size() > quorums.f) unheard.insert(id);
+    if (others.size() > quorums.f) silent_peers.insert(id);
   }
 }
 
@@ -231,7 +243,8 @@ std::set<ReplicaId> GroupStatus::voting() const {
   std::set<ReplicaId> ids;
   for (const auto& [id, report] : reports) {
     const bool refuses_time = skewed_clocks.contains(id) && !follows_any_clock;
-    if (votes(report) && !unheard.contains(id) && !not_receiving.contains(id) && !behind.contains(id) && !refuses_time)
+    if (votes(report) && !silent_peers.contains(id) && !not_receiving.contains(id) && !behind.contains(id) &&
+        !refuses_time)
       ids.insert(id);
   }
   return ids;
@@ -243,11 +256,12 @@ std::set<ReplicaId> GroupStatus::convicted(const Configuration& configuration) c
     const auto has_evidence = [&](const auto& report) {
       return is_about(configuration, report.second) && report.second.suspects.contains(id);
     };
-    if (configuration.kind().signs && std::ranges::count_if(reports, has_evidence) >= configuration.quorums().weak)
+    if (configuration.descriptor().signs &&
+        std::ranges::count_if(reports, has_evidence) >= configuration.quorums().weak)
       ids.insert(id);
   }
   if (!conflict) return ids;
-  for (const pbft::Evidence& evidence : conflict->evidence) ids.insert(evidence.accused());
+  for (const EvidenceSummary& evidence : conflict->evidence) ids.insert(evidence.accused());
   return ids;
 }
 

@@ -6,7 +6,7 @@
 #include <set>
 #include <string_view>
 
-#include "pbft/evidence/evidence.hpp"
+#include "replica/proof_format.hpp"
 #include "sdk/client/cluster_client.hpp"
 
 namespace breakwater {
@@ -41,15 +41,15 @@ inline bool is_about(const Configuration& configuration, const StatusReport& rep
 // Whether the replica votes, according to its own report.
 bool votes(const StatusReport& report);
 
-// Whether the replica expects to hear `peer`, and does not. Under Raft only the leader hears everybody.
-inline bool misses(const EngineKind& kind, const StatusReport& report, ReplicaId peer) {
-  return report.unheard.contains(peer) && (!kind.needs_a_leader || report.role == kind.leading_role);
+// Whether the replica expects to hear `peer`, and does not. In some engines only the leader hears everybody.
+inline bool misses(const EngineDescriptor& engine, const StatusReport& report, ReplicaId peer) {
+  return report.silent_peers.contains(peer) && (!engine.needs_a_leader || report.role == engine.leading_role);
 }
 
 // Two valid commit certificates for one slot, with different batches.
 struct ProvenConflict {
   SequenceNumber slot;
-  std::vector<pbft::Evidence> evidence;  // against each replica that signed both in one view
+  std::vector<EvidenceSummary> evidence;  // against each replica that signed both in one view
 };
 
 // What was observed. app/admin/health/diagnosis.hpp turns it into a verdict.
@@ -59,12 +59,12 @@ struct GroupStatus {
   std::set<ReplicaId> late;                   // may be running, but did not answer in time
   std::set<ReplicaId> stalled;                // they have waited for five timeouts without executing a slot
   bool can_decide = false;                    // docs/operations.md, "When a group is stuck"
-  bool quorum_healthy = false;                // also, a quorum has answered and is not replacing its leader
-  // `unheard`: replicas that answered and vote, but that more than f others, or Raft's leader, have not heard for some
-  // seconds. `not_receiving`: replicas that report that they have not heard more than f of those. `disconnected_peers`:
-  // pairs in which each replica reports that it does not hear the other. A liar cannot put a correct replica that hears
-  // it on any of these lists.
-  std::set<ReplicaId> unheard, not_receiving;
+  bool is_steady = false;                     // also, a quorum has answered and is not replacing its leader
+  // `silent_peers`: replicas that answered and vote, but that more than f others, or the leader, have not heard for
+  // some seconds. `not_receiving`: replicas that report that they have not heard more than f of those.
+  // `disconnected_peers`: pairs in which each replica reports that it does not hear the other. A liar cannot put a
+  // correct replica that hears it on any of these lists.
+  std::set<ReplicaId> silent_peers, not_receiving;
   std::map<ReplicaId, std::set<ReplicaId>> disconnected_peers;
   // `clocks_ahead`: how far each replica's clock is ahead of this machine's. `skewed_clocks`: replicas whose clocks are
   // so far from most others that they cannot vote for a primary's proposal, or lead.
@@ -83,12 +83,12 @@ struct GroupStatus {
   // Fills `skewed_clocks` from `clocks_ahead`. Two clocks may differ by up to `max_skew`.
   void find_skewed_clocks(const Quorums& quorums, std::chrono::milliseconds max_skew);
 
-  // Fills `unheard`, `not_receiving` and `disconnected_peers`.
+  // Fills `silent_peers`, `not_receiving` and `disconnected_peers`.
   void find_disconnected(const Quorums& quorums);
   // Returns the largest subset of `ids` in which all hear each other, or less than a quorum if no such quorum exists.
   std::set<ReplicaId> largest_connected_subset(const std::set<ReplicaId>& ids, const Quorums& quorums) const;
 
-  // Returns the replicas that answered and vote. This excludes those that are quarantined, silent, unheard,
+  // Returns the replicas that answered and vote. This excludes those that are quarantined, silent, cut off,
   // not receiving, behind or out of disk space, and those with a skewed clock.
   std::set<ReplicaId> voting() const;
   // How many of the group do not vote.
@@ -115,6 +115,8 @@ struct GroupStatus {
 std::string asking_client(const ClusterDir& cluster);
 // The same for a reader, or else an operator. Only these may read the log and the events.
 std::optional<std::string> log_reading_client(const ClusterDir& cluster);
+// Returns the names of the clients that may book and whose keys are on this machine.
+std::vector<std::string> local_desks(const ClusterDir& cluster);
 
 // Waits at most `timeout` for frames, and returns the status reports among them. The client learns of reconfigurations.
 std::map<ReplicaId, StatusReport> poll_reports(ClusterClient& client, std::chrono::milliseconds timeout);

@@ -18,9 +18,9 @@ Bytes probe_command() { return booking::encode(booking::Release{"breakwater-prob
 ProbeResult send_probe(const ClusterDir& cluster, std::chrono::milliseconds timeout) {
   if (is_stopped(cluster)) return ProbeResult::not_sent;
   ClusterClient client(cluster, asking_client(cluster), nullptr, ClusterClient::kOne);
-  std::optional<Outcome> outcome;
-  client.submit({probe_command()}, timeout, [&](const Outcome& o) { outcome = o; });
-  while (!outcome && !was_interrupted()) pump({&client});
+  std::optional<RequestOutcome> outcome;
+  client.submit({probe_command()}, timeout, [&](const RequestOutcome& o) { outcome = o; });
+  while (!outcome && !was_interrupted()) poll_clients({&client});
   if (!outcome || outcome->number == RequestNumber(0)) return ProbeResult::not_sent;
   if (outcome->status == ReplyStatus::key_refused) return ProbeResult::key_refused;
   return outcome->status == ReplyStatus::executed ? ProbeResult::answered : ProbeResult::unanswered;

@@ -6,7 +6,7 @@
 namespace breakwater {
 
 // The outcome of the probe, a command that the group always refuses: it releases a lease that nobody can hold. It needs
-// a slot and the disks like a booking. A read would not, under Raft.
+// a slot and the disks like a booking. A read may skip both.
 // With `not_tried`, the reports alone say whether the group works.
 enum class ProbeResult { answered, unanswered, not_sent, key_refused, not_tried };
 

@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "app/admin/health/group_status.hpp"
-#include "app/node/engines/engine_adapter.hpp"
+#include "faults/adversary/strategies.hpp"
 #include "sdk/client/cluster_client.hpp"
 #include "sdk/config/key_files.hpp"
 
@@ -75,7 +75,7 @@ std::set<ReplicaId> send_link_faults(const ClusterDir& cluster, const std::map<R
 std::set<ReplicaId> set_strategies(const ClusterDir& cluster, const std::set<ReplicaId>& ids,
                                    const std::string& strategy, std::chrono::milliseconds timeout) {
   expect_fault_injection(cluster, "changing a strategy");
-  if (const auto parsed = parse_strategy(cluster.config, strategy); !strategy.empty() && !parsed)
+  if (const auto parsed = adversary::parse_strategy(strategy, cluster.config); !strategy.empty() && !parsed)
     throw UserError(parsed.error());
   std::map<ReplicaId, Bytes> frames;
   for (const ReplicaId id : ids) {

@@ -41,29 +41,19 @@ LiveGroup::LiveGroup(const ClusterDir& cluster, const std::map<ReplicaId, std::s
     : LiveGroup(cluster, Idle{}) {
   for (const auto& [id, replica] : cluster_.config.replicas) {
     const auto strategy = byzantine.find(id);
-    start(id, strategy == byzantine.end() ? "" : strategy->second);
+    pids_[id] = spawn_replica(cluster_, id, strategy == byzantine.end() ? "" : strategy->second);
   }
   const auto works = [&] {
-    for (const ReplicaId id : running()) {
+    for (const ReplicaId id : cluster_.quorums().ids()) {
       if (!has_ended(pids_.at(id))) continue;
       pids_.erase(id);
       throw ExperimentFailed(fmt::format("replica {} ended: {}", id.value, last_log_line(cluster_, id)));
     }
-    const GroupStatus now = status();
-    return now.quorum_healthy && now.reports.size() == pids_.size();
+    const GroupStatus now = ask_group(cluster_, std::chrono::milliseconds(300), false);
+    return now.is_steady && now.reports.size() == pids_.size();
   };
   wait_for(works, kStepTimeout, "a working group in " + cluster_.dir.string());
 }
-
-LiveGroup::~LiveGroup() { stop_all(); }
-
-std::set<ReplicaId> LiveGroup::running() const {
-  std::set<ReplicaId> ids;
-  for (const auto& [id, pid] : pids_) ids.insert(id);
-  return ids;
-}
-
-GroupStatus LiveGroup::status() const { return ask_group(cluster_, std::chrono::milliseconds(300), false); }
 
 void LiveGroup::kill(ReplicaId id) {
   const pid_t pid = pids_.at(id);
@@ -72,16 +62,11 @@ void LiveGroup::kill(ReplicaId id) {
   pids_.erase(id);
 }
 
-void LiveGroup::start(ReplicaId id, const std::string& byzantine) {
-  pids_[id] = spawn_replica(cluster_, id, byzantine);
-}
-
-void LiveGroup::stop_all() {
+LiveGroup::~LiveGroup() {
   std::vector<pid_t> all;
   all.reserve(pids_.size());
   for (const auto& [id, pid] : pids_) all.push_back(pid);
   stop_processes(all, std::chrono::seconds(10));
-  pids_.clear();
 }
 
 }  // namespace breakwater

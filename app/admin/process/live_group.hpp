@@ -25,15 +25,10 @@ class LiveGroup {
   LiveGroup& operator=(const LiveGroup&) = delete;
 
   const ClusterDir& cluster() const { return cluster_; }
-  std::set<ReplicaId> running() const;
   const std::map<ReplicaId, pid_t>& processes() const { return pids_; }
-
-  GroupStatus status() const;
 
   // kill -9; returns when the process is gone.
   void kill(ReplicaId id);
-  void start(ReplicaId id, const std::string& byzantine = "");
-  void stop_all();
 
  private:
   struct Idle {};

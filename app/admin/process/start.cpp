@@ -111,15 +111,12 @@ void StartedReplicas::stop_if_waiting(ReplicaId id, pid_t pid) {
 std::vector<ReplicaId> StartedReplicas::reap_exited() {
   std::erase_if(leavers_, [](const auto& leaver) { return exit_status_of(leaver.second).has_value(); });
   std::vector<ReplicaId> out;
-  for (auto it = pids_.begin(); it != pids_.end();) {
-    if (const std::optional<int> status = exit_status_of(it->second)) {
-      if (*status != 0) failed_.insert(it->first);
-      out.push_back(it->first);
-      it = pids_.erase(it);
-    } else {
-      ++it;
-    }
-  }
+  std::erase_if(pids_, [&](const auto& process) {
+    const std::optional<int> status = exit_status_of(process.second);
+    if (status.value_or(0) != 0) failed_.insert(process.first);
+    if (status) out.push_back(process.first);
+    return status.has_value();
+  });
   return out;
 }
 
@@ -177,7 +174,7 @@ std::set<ReplicaId> wait_for_remaining_replicas(const ClusterDir& cluster, Start
     const bool all = std::ranges::all_of(cluster.config.replicas, [&](const auto& replica) {
       return !started.runs(replica.first) || group.reports.contains(replica.first);
     });
-    if (all && group.quorum_healthy) return group.voting();
+    if (all && group.is_steady) return group.voting();
     std::this_thread::sleep_for(std::chrono::milliseconds(20));
   }
   return group.voting();

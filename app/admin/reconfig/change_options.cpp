@@ -129,18 +129,18 @@ class DraftBuilder {
   }
 
   void change_engine(const std::string& engine) {
-    if (engine_kind(engine) == nullptr)
+    if (find_engine(engine) == nullptr)
       throw UserError(fmt::format("--engine {}: it must be {}", engine, engine_names()));
     next_.engine = engine;
     for (const Setting& setting : all_settings()) {
-      if (!setting.is_for(engine)) setting.set(next_.protocol, setting.get({}));
+      if (!next_.descriptor().has(setting)) setting.set(next_.protocol, setting.get({}));
     }
   }
 
   void set(const std::string& text) {
     const std::size_t equals = text.find('=');
     const std::string name = text.substr(0, equals);
-    const auto may_be_set = [&](const Setting& s) { return s.has_effect_in(next_.engine); };
+    const auto may_be_set = [&](const Setting& s) { return s.has_effect() && next_.descriptor().has(s); };
     const auto setting = std::ranges::find(all_settings(), name, &Setting::name);
     if (equals == std::string::npos || setting == all_settings().end() || !may_be_set(*setting)) {
       std::string names;
@@ -177,7 +177,7 @@ Digest ChangeOptions::digest() const {
     out.u64(ids->size());
     for (const std::uint32_t id : *ids) out.u32(id);
   }
-  return hash("change options", out.text(engine).text(rules).u32(lead.value_or(kMaxReplicas)).take());
+  return hash("change options", out.text(engine).text(protocol_version).u32(lead.value_or(kMaxReplicas)).take());
 }
 
 ConfigDraft draft_of(const ClusterDir& cluster, const ChangeOptions& options) {

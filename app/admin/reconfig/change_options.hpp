@@ -9,7 +9,7 @@ namespace breakwater {
 struct ChangeOptions {
   std::vector<std::string> add, move, set, requests;
   std::vector<std::uint32_t> remove, replace, rotate, pardon, absent;
-  std::string engine, rules;
+  std::string engine, protocol_version;
   std::optional<std::uint32_t> lead;
 
   bool operator==(const ChangeOptions&) const = default;

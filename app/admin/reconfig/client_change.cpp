@@ -4,7 +4,6 @@
 
 #include <algorithm>
 
-#include "app/admin/health/group_status.hpp"
 #include "app/admin/reconfig/data_dirs.hpp"
 #include "app/admin/reconfig/key_request.hpp"
 #include "app/admin/temporary_directory.hpp"
@@ -15,9 +14,8 @@ namespace breakwater {
 namespace {
 
 void catch_up(OperatorSession& session) {
-  if (session.agreed_report(session.timeout())) return session.save();
-  throw GroupCommandError(GroupCommandError::Reason::no_quorum,
-                          "too few replicas answered; see 'breakwater status'. Nothing was changed");
+  session.expect_agreed_report();
+  session.save();
 }
 
 const Clients::value_type& known_client(const ClusterDir& cluster, const std::string& name) {
@@ -142,14 +140,13 @@ bool finish_own_rotation(const ClusterDir& cluster, const std::string& name, std
   const TemporaryDirectory scratch(cluster.dir / ("trial-" + to_hex(random_bytes(4))));
   ClusterDir assumed{scratch.path(), cluster.config};
   std::filesystem::create_directories(assumed.client_dir(name));
-  if (const auto written = write_secret_keys(assumed.client_dir(name) / "key", *spare); !written)
-    throw UserError(written.error().message);
+  or_throw(write_secret_keys(assumed.client_dir(name) / "key", *spare));
   const ClientEntry client = assumed.config.clients[known->first] = rotated(known->second, spare->public_keys());
   constexpr std::chrono::seconds kTimeout{2};
   if (!OperatorSession(assumed, name, kTimeout, progress).agreed_report(kTimeout)) return false;
-  const auto saved = update_cluster_config(cluster.cluster_file(), cluster.config.chain(), {{known->first, client}});
-  if (!saved) throw UserError(saved.error().message);
-  use_new_keys({cluster.dir, *saved}, client);
+  const auto saved =
+      or_throw(update_cluster_config(cluster.cluster_file(), cluster.config.chain(), {{known->first, client}}));
+  use_new_keys({cluster.dir, saved}, client);
   progress << "breakwater: this only finished an earlier rotation; for still newer keys, run the command again\n";
   return true;
 }

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <unistd.h>
+#include <algorithm>
 #include <cstring>
 
 #include "app/admin/init.hpp"
@@ -34,25 +35,25 @@ KeyFiles keys_to_change(const ClusterDir& cluster, const std::filesystem::path& 
   return KeyFiles(directory);
 }
 
-// Gives the store's files second, synced names in `place`. The store's directory may be a volume or a link to one, so
-// it stays.
-void keep_store_in(const std::filesystem::path& place, const std::filesystem::path& store) {
+// Gives the store's files second, synced names in `former_dir`. The store's directory may be a volume or a link to one,
+// so it stays.
+void keep_store_in(const std::filesystem::path& former_dir, const std::filesystem::path& store) {
   std::error_code error;
   const auto keep = [&](const char* name) {
     if (!std::filesystem::exists(store / name)) return true;
-    std::filesystem::create_hard_link(std::filesystem::canonical(store / name), place / name, error);
-    if (error) std::filesystem::copy_file(store / name, place / name, error);
-    const Descriptor kept(::open((place / name).c_str(), O_RDONLY | O_CLOEXEC));
+    std::filesystem::create_hard_link(std::filesystem::canonical(store / name), former_dir / name, error);
+    if (error) std::filesystem::copy_file(store / name, former_dir / name, error);
+    const Descriptor kept(::open((former_dir / name).c_str(), O_RDONLY | O_CLOEXEC));
     return !error && kept.is_open() && ::fsync(kept.get()) == 0;
   };
-  std::filesystem::create_directory(place, store, error);
-  if (!error && keep(WalFile::kName) && keep("data.mdb") && sync_directory(place) &&
-      sync_directory(place.parent_path()))
+  std::filesystem::create_directory(former_dir, store, error);
+  if (!error && std::ranges::all_of(kStoreFiles, keep) && sync_directory(former_dir) &&
+      sync_directory(former_dir.parent_path()))
     return;
   const std::string why = error ? error.message() : std::strerror(errno);
-  std::filesystem::remove_all(place, error);
+  std::filesystem::remove_all(former_dir, error);
   throw UserError(fmt::format("{} cannot be kept as {}: {}; nothing was erased. Move it away, and run this again",
-                              store.string(), place.string(), why));
+                              store.string(), former_dir.string(), why));
 }
 }  // namespace
 
@@ -64,15 +65,11 @@ void act_as_owner_of(const std::filesystem::path& dir) {
 }
 
 PublicKeys next_keys_in(const ClusterDir& cluster, const std::filesystem::path& directory) {
-  const auto keys = keys_to_change(cluster, directory).next_or_new(cluster.config.chain());
-  if (!keys) throw UserError(keys.error());
-  return keys->public_keys();
+  return or_throw(keys_to_change(cluster, directory).next_or_new(cluster.config.chain())).public_keys();
 }
 
 PublicKeys new_keys_in(const ClusterDir& cluster, const std::filesystem::path& directory) {
-  const auto keys = keys_to_change(cluster, directory).make_spare();
-  if (!keys) throw UserError(keys.error());
-  return keys->public_keys();
+  return or_throw(keys_to_change(cluster, directory).make_spare()).public_keys();
 }
 
 // The store says that it has not voted in the first configuration. So a first member's key is refused next to it.
@@ -80,15 +77,12 @@ PublicKeys newcomer_keys(const ClusterDir& cluster, ReplicaId id) {
   const std::filesystem::path data_dir = cluster.replica_dir(id), store = data_dir / "store";
   if (!has_store_file(store)) {
     KeyFiles files = keys_to_change(cluster, data_dir);
-    for (const SecretKeys& spare : files.spares()) {
-      if (const auto erased = files.erase(spare); !erased) throw UserError(erased.error());
-    }
+    for (const SecretKeys& spare : files.spares()) or_throw(files.erase(spare));
     std::filesystem::create_directories(data_dir);
     clear_old_copy_mark(store);
     if (!files.current()) clear_lost_store_mark(data_dir);
     clear_last_error(data_dir);
-    const auto made = create_blank_store(store, id, {membership_record({cluster.config.cluster, false, {}})});
-    if (!made) throw UserError(made.error().message);
+    or_throw(create_blank_store(store, id, {membership_record({cluster.config.cluster, false, {}})}));
   }
   return next_keys_in(cluster, data_dir);
 }
@@ -96,9 +90,8 @@ PublicKeys newcomer_keys(const ClusterDir& cluster, ReplicaId id) {
 void expect_blank_store(const ClusterDir& cluster, ReplicaId id) {
   const std::filesystem::path directory = cluster.replica_dir(id) / "store";
   if (has_store_file(directory)) {
-    const auto disk = WalDisk::open(directory, OpenMode::read_only);
-    if (!disk) throw UserError(disk.error().message);
-    if (const auto store = Store::open(**disk, {{}, id}); store && store->was_blank()) return;
+    const auto disk = or_throw(WalDisk::open(directory, OpenMode::read_only));
+    if (const auto store = Store::open(*disk, {{}, id}); store && store->was_blank()) return;
   }
   throw UserError(
       fmt::format("{} has lost its store, or has been in a group; move it away, and make a new request with "
@@ -115,22 +108,20 @@ std::optional<std::filesystem::path> clear_data_dir(const ClusterDir& cluster, R
   if (::access(store.c_str(), W_OK) != 0 && errno != ENOENT)
     throw UserError(
         fmt::format("{} cannot be changed, so nothing was erased; {}", store.string(), fix_for_errno(errno)));
-  if (const auto changeable = keys.can_change(); !changeable) throw UserError(changeable.error());
+  or_throw(keys.can_change());
   if (std::filesystem::is_symlink(store) && !std::filesystem::exists(store))
     throw UserError(store.string() +
                     " is a link to nothing, so nothing was erased; mount its disk, or remove the link");
   stop_replica(cluster, id);
-  const auto place =
-      std::filesystem::exists(store / "data.mdb") ? std::optional(path_for_former_store(data_dir)) : std::nullopt;
-  if (place) keep_store_in(*place, store);
-  for (const SecretKeys& spare : keys.spares()) {
-    if (const auto erased = keys.erase(spare); !erased) throw UserError(erased.error());
-  }
-  if (const auto erased = keys.erase_current(); !erased) throw UserError(erased.error());
-  for (const char* const file : {"data.mdb", "lock.mdb", WalFile::kName}) std::filesystem::remove(store / file);
+  const auto former_dir =
+      std::filesystem::exists(store / kDataFile) ? std::optional(path_for_former_store(data_dir)) : std::nullopt;
+  if (former_dir) keep_store_in(*former_dir, store);
+  for (const SecretKeys& spare : keys.spares()) or_throw(keys.erase(spare));
+  or_throw(keys.erase_current());
+  for (const char* const file : {kDataFile, kLockFile, kWalFile}) std::filesystem::remove(store / file);
   static_cast<void>(sync_directory(store));
   clear_write_failure(store);
-  return place;
+  return former_dir;
 }
 
 Member prepare_request(const ClusterDir& cluster, ReplicaId id, const std::string& address, bool is_lost) {
@@ -151,14 +142,11 @@ Member prepare_request(const ClusterDir& cluster, ReplicaId id, const std::strin
     }
     for (const SecretKeys& spare : files.spares()) {  // they may be old, and stolen
       if (present != nullptr && present->keys() == spare.public_keys()) continue;
-      if (const auto erased = files.erase(spare); !erased) throw UserError(erased.error());
+      or_throw(files.erase(spare));
     }
-    if (const auto erased = files.erase_current(); !erased)
-      throw UserError(erased.error());  // of an ended configuration
+    or_throw(files.erase_current());  // of an ended configuration
   }
-  const PublicKeys keys = newcomer_keys(cluster, id);
-  member.key = keys.key;
-  member.transport_key = keys.transport_key;
+  member.set_keys(newcomer_keys(cluster, id));
   return member;
 }
 
@@ -173,8 +161,7 @@ Member prepare_founding_request(const std::filesystem::path& dir, ReplicaId id, 
   std::optional<SecretKeys> keys = KeyFiles(cluster.replica_dir(id)).current();
   if (keys || cluster.has_store(id)) expect_blank_store(cluster, id);
   if (!keys) make_founder_dir(cluster, id, keys.emplace(new_keys().secret));
-  member.key = keys->public_keys().key;
-  member.transport_key = keys->public_keys().transport_key;
+  member.set_keys(keys->public_keys());
   return member;
 }
 

@@ -54,7 +54,7 @@ bool has_happened(const ConfigDraft& draft, const ChangeOptions& options, const 
   return began.engine == draft.next.engine && began.protocol == draft.next.protocol &&
          std::ranges::equal(draft.next.replicas, began.replicas, matches_draft) &&
          (!options.lead || began.first == draft.next.first) &&
-         (options.rules.empty() || began.rules > draft.next.rules);
+         (options.protocol_version.empty() || began.protocol_version > draft.next.protocol_version);
 }
 
 // Whether a later change has undone some of what the draft changed.
@@ -82,15 +82,17 @@ bool is_needed_again(const OperatorSession& session, const ChangeOptions& option
     if (member == nullptr || !is_local(member->host) || is_listening(*member)) return false;
     return has_lost_keys_or_store(cluster, *member);
   };
-  const auto knows_later_rules = [&](const auto& report) { return report.second.latest_rules > cluster.config.rules; };
+  const auto is_newer = [&](const auto& entry) {
+    return entry.second.latest_protocol > cluster.config.protocol_version;
+  };
   if (!options.add.empty() || !options.remove.empty() || !options.move.empty() || !options.requests.empty())
     return false;
   if (!options.replace.empty()) return std::ranges::any_of(options.replace, is_lost);
-  if (!options.rules.empty() && std::ranges::none_of(reports, knows_later_rules)) return false;
+  if (!options.protocol_version.empty() && std::ranges::none_of(reports, is_newer)) return false;
   return resume_file.age() > kResumeFileMaxAge || session.chain().after(draft.ends).size() > 1;
 }
 
-// Asks the members for their next keys, and decides who is absent, who leads and which rules run.
+// Asks the members for their next keys, and decides who is absent, who leads and which protocol version runs.
 class Planner {
  public:
   Planner(OperatorSession& session, const ChangeOptions& options, const ConfigDraft& draft)
@@ -113,7 +115,7 @@ class Planner {
     for (auto& [id, member] : plan_.next.replicas) {
       if (stays(id)) take_keys(member);
     }
-    if (!options_.rules.empty()) choose_rules();
+    if (!options_.protocol_version.empty()) choose_protocol_version();
     const std::uint32_t f = plan_.next.quorums().f;
     if (plan_.absent.size() > f) {
       throw refused(
@@ -262,8 +264,7 @@ class Planner {
       if (!has_local_data_dir(cluster_, present) || present.is_vacant()) return;
       keys = keys_for_absent(member.id);
     }
-    member.key = keys->key;
-    member.transport_key = keys->transport_key;
+    member.set_keys(*keys);
   }
 
   // With these, it can follow when it is back. They are new for the reasons in Reconfigurator::keys_to_offer, and
@@ -282,27 +283,27 @@ class Planner {
   }
 
   // The highest version that all but f can run. A liar can neither raise that nor lower it.
-  void choose_rules() {
+  void choose_protocol_version() {
     std::vector<std::uint32_t> known;
     for (const auto& [id, member] : plan_.next.replicas) {
-      if (!plan_.absent.contains(id)) known.push_back(stays(id) ? reports_.at(id).latest_rules : UINT32_MAX);
+      if (!plan_.absent.contains(id)) known.push_back(stays(id) ? reports_.at(id).latest_protocol : UINT32_MAX);
     }
     std::ranges::sort(known, std::greater{});
     const Quorums quorums = plan_.next.quorums();
-    const std::uint32_t rules = known.size() < quorums.n - quorums.f ? 0 : known[quorums.n - quorums.f - 1];
+    const std::uint32_t version = known.size() < quorums.n - quorums.f ? 0 : known[quorums.n - quorums.f - 1];
     std::set<ReplicaId> behind;
-    const std::uint32_t wanted = std::max(rules, plan_.next.rules + 1);
+    const std::uint32_t wanted = std::max(version, plan_.next.protocol_version + 1);
     for (const auto& [id, member] : plan_.next.replicas) {
-      if (stays(id) && (plan_.absent.contains(id) || reports_.at(id).latest_rules < wanted)) behind.insert(id);
+      if (stays(id) && (plan_.absent.contains(id) || reports_.at(id).latest_protocol < wanted)) behind.insert(id);
     }
-    if (rules <= plan_.next.rules || rules == UINT32_MAX) {
+    if (version <= plan_.next.protocol_version || version == UINT32_MAX) {
       const std::string fix = plan_.absent.empty() ? "; if there is a newer program, upgrade "
                                                    : "; if there is a newer program, start or upgrade ";
-      throw refused(fmt::format("the group runs rules {}, and too few programs know later ones{}. Nothing was changed",
-                                plan_.next.rules,
-                                behind.empty() ? "" : fmt::format("{}{} first", fix, named_replicas(behind))));
+      throw refused(fmt::format(
+          "the group runs protocol version {}, and too few programs know later ones{}. Nothing was changed",
+          plan_.next.protocol_version, behind.empty() ? "" : fmt::format("{}{} first", fix, named_replicas(behind))));
     }
-    plan_.next.rules = rules;
+    plan_.next.protocol_version = version;
     plan_.absent.merge(behind);
   }
 
@@ -311,7 +312,7 @@ class Planner {
     const std::set<ReplicaId> convicted = plan_.next.with_standing(Standing::convicted);
     const auto fitness = [&](ReplicaId id) {
       const bool leads =
-          status.reports.contains(id) && status.reports.at(id).role == cluster_.config.kind().leading_role;
+          status.reports.contains(id) && status.reports.at(id).role == cluster_.config.descriptor().leading_role;
       return std::tuple(!plan_.absent.contains(id), !convicted.contains(id), stays(id), leads);
     };
     const ReplicaId best = std::ranges::max(plan_.next.quorums().ids(), {}, fitness);
@@ -344,12 +345,10 @@ void prepare_data_dirs(OperatorSession& session, ConfigDraft& draft) {
     // A liar may say that it votes. Erase nothing before the group has shown that it decides.
     if (was_used) session.request(ReadinessCheck{});
     if (session.chain().latest().name != draft.ends) throw refused(kSupersededMessage);
-    if (const auto place = was_used ? clear_data_dir(cluster, id) : std::nullopt) {
-      session.progress() << "the old store of replica " << id.value << " is now " << place->string() << std::endl;
+    if (const auto former_dir = was_used ? clear_data_dir(cluster, id) : std::nullopt) {
+      session.progress() << "the old store of replica " << id.value << " is now " << former_dir->string() << std::endl;
     }
-    const PublicKeys keys = newcomer_keys(cluster, id);
-    member.key = keys.key;
-    member.transport_key = keys.transport_key;
+    member.set_keys(newcomer_keys(cluster, id));
   }
 }
 

@@ -18,7 +18,7 @@ void write_lines(const std::filesystem::path& file, const std::string& cluster, 
                  const PublicKeys& keys) {
   const std::string text = fmt::format("breakwater-request 1\ncluster {}\n{}\nkey {}\ntransport_key {}\n", cluster, who,
                                        to_hex(keys.key.view()), to_hex(keys.transport_key.view()));
-  if (const auto written = write_new_file(file, to_bytes(text)); !written) throw UserError(written.error());
+  or_throw(write_new_file(file, to_bytes(text)));
 }
 
 // The file comes from a host that may lie. So it must be exactly what write_lines() makes.
@@ -85,9 +85,7 @@ Member read_member(const std::filesystem::path& file, const std::string& cluster
   RequestLines in(file, cluster, "group");
   Member member{
       ReplicaId(in.number("replica")), in.text("host"), in.number("replica_port"), in.number("client_port"), {}, {}};
-  const PublicKeys keys = in.last_lines();
-  member.key = keys.key;
-  member.transport_key = keys.transport_key;
+  member.set_keys(in.last_lines());
   return member;
 }
 

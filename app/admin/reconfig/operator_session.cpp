@@ -61,13 +61,13 @@ OperatorSession::OperatorSession(ClusterDir cluster, const std::string& client, 
 }
 
 void OperatorSession::wait(std::chrono::milliseconds time) {
-  pump({&client_}, time);
+  poll_clients({&client_}, time);
   if (chain().latest().configuration.number != cluster_.config.number) cluster_.config.move_to(chain());
 }
 
 OperatorSession::Ordered OperatorSession::request(const GroupCommand& command) {
-  std::optional<Outcome> outcome;
-  client_.submit({encode(command)}, timeout_, [&](const Outcome& answer) { outcome = answer; });
+  std::optional<RequestOutcome> outcome;
+  client_.submit({encode(command)}, timeout_, [&](const RequestOutcome& answer) { outcome = answer; });
   while (!outcome) wait(std::chrono::milliseconds(2));
   if (outcome->status == ReplyStatus::key_refused) throw refused("the group no longer takes the key of " + name());
   const bool has_run = outcome->status == ReplyStatus::executed && outcome->results.size() == 1;
@@ -151,6 +151,12 @@ std::optional<GroupReport> OperatorSession::agreed_report(std::chrono::milliseco
     return *best;
   }
   return std::nullopt;
+}
+
+GroupReport OperatorSession::expect_agreed_report() {
+  if (std::optional<GroupReport> report = agreed_report(timeout_)) return *report;
+  throw GroupCommandError(GroupCommandError::Reason::no_quorum,
+                          "too few replicas answered; see 'breakwater status'. Nothing was changed");
 }
 
 void OperatorSession::save(const Clients& clients) {

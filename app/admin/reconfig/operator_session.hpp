@@ -50,6 +50,8 @@ class OperatorSession {
   // Returns the clients and the pending changes that a weak quorum reports, and keeps the clients. Nothing if none
   // agree.
   std::optional<GroupReport> agreed_report(std::chrono::milliseconds timeout, GroupReports* all = nullptr);
+  // The same within timeout(), but it throws if none agree.
+  GroupReport expect_agreed_report();
   // Like ask(), but it does not wait. The answers come to `on_report` during wait().
   void send(ReplicaId to, const GroupQuery& question);
   std::function<void(ReplicaId, const GroupReport&)> on_report;

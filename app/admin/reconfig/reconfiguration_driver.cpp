@@ -52,9 +52,7 @@ class ReconfigurationDriver {
     const TransportKeyPair keys = keys_of_client(cluster, session.name()).channel();
     TransportLimits limits = cluster.config.limits;
     limits.reconnect_ms = 5;  // a newcomer listens only once it has caught up, and then it should not have to wait
-    auto transport = ClientTransport::open({nullptr, keys, std::move(servers), limits});
-    if (!transport) throw UserError(transport.error().message);
-    to_newcomers_ = std::move(*transport);
+    to_newcomers_ = or_throw(ClientTransport::open({nullptr, keys, std::move(servers), limits}));
   }
 
   // Returns when the request was sent, or nothing if another operator sent it.

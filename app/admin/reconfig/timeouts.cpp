@@ -44,8 +44,8 @@ void expect_timeouts_to_fit(const Configuration& present, const Configuration& n
     if (!is_skew && setting.name != "election_timeout_ms" && setting.name != "view_change_timeout_cap_ms") continue;
     const std::uint64_t value = setting.get(next.protocol),
                         minimum = kStepsInATimeout * step_ms + (is_skew ? skew_ms : 0);
-    const bool is_known_to_work = setting.is_for(present.engine) && value >= setting.get(present.protocol);
-    if (!setting.is_for(next.engine) || is_known_to_work || value >= minimum) continue;
+    const bool is_known_to_work = present.descriptor().has(setting) && value >= setting.get(present.protocol);
+    if (!next.descriptor().has(setting) || is_known_to_work || value >= minimum) continue;
     throw refused(fmt::format(
         "{} = {} could stop the group: a write and a round trip take {} ms here{}; give at least {}. Nothing was "
         "changed",

@@ -12,7 +12,6 @@
 #include "app/admin/stores/proof_file.hpp"
 #include "app/admin/stores/store_files.hpp"
 #include "crypto/hash/digest.hpp"
-#include "replica/reconfig/membership/membership_record.hpp"
 #include "replica/reconfig/proof_envelope.hpp"
 #include "store/wal/store_guard.hpp"
 
@@ -27,7 +26,7 @@ struct StoreLocation {
   bool is_former = false;  // put aside; once the chain is known, also the store of a replica that is not a member
   // What we found there. With neither a file nor a problem, there is no store or its replica has not begun yet.
   bool can_be_read = false;
-  bool has_other_rules = false;  // its rules differ from cluster.toml
+  bool has_other_settings = false;  // its settings differ from cluster.toml
   std::vector<std::string> problems = {};
   std::string unread = {};  // why this process cannot read the store, which may hold anything
   std::unique_ptr<StoreFile> file = nullptr;
@@ -48,7 +47,7 @@ std::vector<StoreLocation> store_locations(const ClusterDir& cluster, audit::Unr
 void inspect_store(const ClusterDir& cluster, StoreLocation& location) {
   const std::filesystem::path& directory = location.directory;
   std::error_code why;
-  const std::filesystem::file_type type = std::filesystem::status(directory / "data.mdb", why).type();
+  const std::filesystem::file_type type = std::filesystem::status(directory / kDataFile, why).type();
   if (type == std::filesystem::file_type::not_found) return;
   if (type == std::filesystem::file_type::none) {
     location.unread = fmt::format("{} cannot be read: {}; run this as its owner", directory.string(), why.message());
@@ -78,33 +77,34 @@ void open_store(const ClusterDir& cluster, StoreLocation& location) {
     location.file = StoreFile::open(cluster, location.replica, location.directory);
   } catch (const UnreadableStore& error) {
     location.unread = error.what();
-  } catch (const RulesMismatch& error) {
+  } catch (const SettingsMismatch& error) {
     location.problems.emplace_back(error.what());
-    location.has_other_rules = true;
+    location.has_other_settings = true;
   } catch (const UserError& error) {
     location.problems.emplace_back(error.what());
   }
 }
 
-// A store records the group's rules, including the clients' keys, and does not open under different rules. In that case
+// A store records the shared settings, including the clients' keys, and does not open under others. In that case
 // either the store or cluster.toml is wrong. A wrong cluster.toml would convict innocent replicas, so f+1 members must
 // vouch for it.
-void resolve_rules_mismatch(const ClusterDir& cluster, std::vector<StoreLocation>& locations) {
+void resolve_settings_mismatch(const ClusterDir& cluster, std::vector<StoreLocation>& locations) {
   const bool is_disputed =
-      std::ranges::any_of(locations, [](const StoreLocation& p) { return p.has_other_rules && !p.is_former; });
-  std::set<ReplicaId> vouching;
+      std::ranges::any_of(locations, [](const StoreLocation& p) { return p.has_other_settings && !p.is_former; });
+  std::set<ReplicaId> confirming;
   for (const StoreLocation& location : locations) {
-    if (location.file != nullptr && !location.file->store().identity().rules.empty()) vouching.insert(location.replica);
+    if (location.file != nullptr && !location.file->store().identity().settings.empty())
+      confirming.insert(location.replica);
   }
-  const bool is_vouched_for = vouching.size() > cluster.quorums().f;
+  const bool is_confirmed = confirming.size() > cluster.quorums().f;
   for (StoreLocation& location : locations) {
-    if (is_vouched_for && location.has_other_rules) {
+    if (is_confirmed && location.has_other_settings) {
       location.problems.back() =
-          location.directory.string() + " names other rules than cluster.toml and the other stores";
-    } else if (is_disputed && !is_vouched_for && location.file != nullptr) {
+          location.directory.string() + " names other settings than cluster.toml and the other stores";
+    } else if (is_disputed && !is_confirmed && location.file != nullptr) {
       location.file.reset();
       location.unread =
-          location.directory.string() + " is not audited: too few stores show that cluster.toml has the right rules";
+          location.directory.string() + " is not audited: too few stores show that cluster.toml has the right settings";
     }
   }
 }
@@ -137,21 +137,18 @@ std::optional<audit::Report> audit_once(const ClusterDir& cluster, Chain& chain,
   const audit::AuditedGroup group = audit_group(chain, cluster.config.clients, program);
   const std::set<ReplicaId> members = group.members();
   for (StoreLocation& location : locations) location.is_former |= !members.contains(location.replica);
-  resolve_rules_mismatch(cluster, locations);
-  for (StoreLocation& location : locations) {
-    if (location.unread.empty()) continue;
-    if (location.is_former) unread.push_back("a former store was not read: " + location.unread);
-    else location.problems.push_back(location.unread);
-  }
+  resolve_settings_mismatch(cluster, locations);
 
   std::map<ReplicaId, audit::AuditedStore> present;
   std::vector<audit::FormerStore> former;
-  for (const StoreLocation& location : locations) {
+  for (StoreLocation& location : locations) {
     const Store* store = location.file == nullptr ? nullptr : &location.file->store();
     if (!location.is_former) {
+      if (!location.unread.empty()) location.problems.push_back(location.unread);
       if (store != nullptr || !location.problems.empty()) present[location.replica] = {store, location.problems};
-    } else if (store != nullptr) {
-      former.push_back({location.replica, store, !location.problems.empty()});
+    } else {
+      if (!location.unread.empty()) unread.push_back("a former store was not read: " + location.unread);
+      if (store != nullptr) former.push_back({location.replica, store, !location.problems.empty()});
     }
   }
   if (present.empty()) {
@@ -198,16 +195,15 @@ std::vector<EvidenceFile> write_evidence(const ClusterDir& cluster, const audit:
   }
   // An audit takes long. If the cluster directory was moved meanwhile, this must not create it again.
   if (std::filesystem::create_directory(directory)) static_cast<void>(chown_like(cluster.dir, directory));
-  for (const pbft::Evidence& evidence : report.evidence) {
+  for (const EvidenceSummary& evidence : report.evidence) {
     const Chain& chain = *report.chain;
-    const Bytes bytes =
-        with_reconfigurations(chain, *chain.named(evidence.first.statement.cluster), pbft::encode(evidence));
-    const std::string name = fmt::format("replica-{}-{}-v{}-s{}-{}.bwe", evidence.accused().value,
-                                         pbft::name_of(evidence.kind), evidence.view().value, evidence.sequence().value,
-                                         to_hex(hash("evidence", bytes).view()).substr(0, 8));
+    const Bytes bytes = with_reconfigurations(chain, *chain.named(evidence.first.statement.cluster), evidence.encoded);
+    const std::string name =
+        fmt::format("replica-{}-{}-v{}-s{}-{}.bwe", evidence.accused().value, evidence.kind, evidence.view().value,
+                    evidence.sequence().value, to_hex(hash("evidence", bytes).view()).substr(0, 8));
     const std::filesystem::path file = directory / name;
     std::filesystem::remove(file);
-    if (const auto written = write_new_file(file, bytes, cluster.dir); !written) throw UserError(written.error());
+    or_throw(write_new_file(file, bytes, cluster.dir));
     files.push_back({evidence, file});
   }
   return files;

@@ -15,7 +15,7 @@ audit::Report audit_stores(const ClusterDir& cluster, const audit::OnProgress& p
                            const Program& program = this_program());
 
 struct EvidenceFile {
-  const pbft::Evidence& evidence;
+  const EvidenceSummary& evidence;
   std::filesystem::path file;
 };
 

@@ -28,13 +28,12 @@ ReplicaId stopped_replica(const ClusterDir& cluster, std::uint32_t id) {
 }
 
 FileCheck check_offline(const ClusterDir& cluster, ReplicaId id) {
-  const auto verdict = check_in_child(cluster.replica_dir(id) / "store");
-  if (!verdict) throw UserError(verdict.error().message);
-  if (!verdict->exists || (verdict->check.content.empty && verdict->check.sound())) {
+  const auto verdict = or_throw(check_in_child(cluster.replica_dir(id) / "store"));
+  if (!verdict.exists || (verdict.check.content.empty && verdict.check.sound())) {
     throw UserError(fmt::format("replica {} has no store in {}; start it first, or run this on its host", id.value,
                                 cluster.replica_dir(id).string()));
   }
-  return verdict->check;
+  return verdict.check;
 }
 
 }  // namespace breakwater

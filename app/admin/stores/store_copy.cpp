@@ -14,7 +14,6 @@ namespace breakwater {
 namespace {
 
 constexpr int kCopyAttempts = 6;
-constexpr std::array kStoreFiles{"data.mdb", WalFile::kName};
 
 bool is_plain_file(const std::filesystem::path& file) {
   return std::filesystem::is_regular_file(std::filesystem::symlink_status(file));
@@ -23,23 +22,22 @@ bool is_plain_file(const std::filesystem::path& file) {
 // Copies a store whose replica may run. LMDB's snapshot begins directly after the log is in memory, because the two
 // do not match if the replica flushes in between. Returns whether it has flushed at all during the copy.
 bool copy_live_files(const std::filesystem::path& from, const std::filesystem::path& to) {
-  const auto disk = LmdbDisk::open(from, OpenMode::read_only);
-  if (!disk) throw UserError(disk.error().message);
-  const auto manifest = [&] { return (*disk)->get(Table::meta, as_bytes(kWalManifestKey)).value_or(std::nullopt); };
+  const auto disk = or_throw(LmdbDisk::open(from, OpenMode::read_only));
+  const auto manifest = [&] { return disk->get(Table::meta, as_bytes(kWalManifestKey)).value_or(std::nullopt); };
   const auto failure = [](const std::filesystem::path& store, int error) {
     return UserError(fmt::format("{}: cannot copy the write-ahead log: {}; {}", store.string(), std::strerror(error),
                                  fix_for_errno(error)));
   };
   Bytes content(WalFile::kFileBytes);
   const std::optional<Bytes> before = manifest();
-  const Descriptor log(::open((from / WalFile::kName).c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+  const Descriptor log(::open((from / kWalFile).c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
   const ssize_t bytes = log.is_open() ? ::read(log.get(), content.data(), content.size()) : -1;
   if (bytes < 0 && errno != ENOENT) throw failure(from, errno);
-  if (const auto copied = (*disk)->copy_to(to); !copied) throw UserError(copied.error().message);
+  or_throw(disk->copy_to(to));
   if (bytes > 0) {
     // The copy must hold no vote that a power loss could still take back, or it might convict an honest replica.
     if (::fdatasync(log.get()) != 0 && errno == EIO) throw failure(from, errno);
-    const auto written = write_durably(to / WalFile::kName, ByteView(content).first(static_cast<std::size_t>(bytes)));
+    const auto written = write_durably(to / kWalFile, ByteView(content).first(static_cast<std::size_t>(bytes)));
     if (!written) throw failure(to, written.error());
   }
   return manifest() != before;
@@ -47,7 +45,7 @@ bool copy_live_files(const std::filesystem::path& from, const std::filesystem::p
 
 // Creates the directory for a copy. Returns false if there is no store to copy.
 bool prepare_copy(const std::filesystem::path& from, const std::filesystem::path& to) {
-  if (!is_plain_file(from / "data.mdb")) return false;
+  if (!is_plain_file(from / kDataFile)) return false;
   std::filesystem::create_directory(to);
   mark_old_copy(to);
   return true;
@@ -66,12 +64,11 @@ void copy_live_store(const std::filesystem::path& from, const std::filesystem::p
   for (int attempt = 1; attempt <= kCopyAttempts; ++attempt) {
     for (const char* const file : kStoreFiles) std::filesystem::remove(to / file);
     const bool has_flushed = copy_live_files(from, to);
-    const auto copy = check_in_child(to);
-    if (!copy) throw UserError(copy.error().message);
-    if (!copy->check.fault) return;
+    const auto copy = or_throw(check_in_child(to));
+    if (!copy.check.fault) return;
     if (has_flushed && attempt == kCopyAttempts) {
       throw UserError(fmt::format("{} kept changing, and gave no sound copy: {}; try again, or stop its replica first",
-                                  from.string(), *copy->check.fault));
+                                  from.string(), *copy.check.fault));
     }
   }
 }

@@ -14,8 +14,8 @@ struct UnreadableStore : UserError {
   using UserError::UserError;
 };
 
-// The store belongs to this group, but its rules or its service differ from cluster.toml.
-struct RulesMismatch : UserError {
+// The store belongs to this group, but its settings or its service differ from cluster.toml.
+struct SettingsMismatch : UserError {
   using UserError::UserError;
 };
 
@@ -23,7 +23,7 @@ struct RulesMismatch : UserError {
 class StoreFile {
  public:
   // Returns null if replica `id` has no store on this machine, or an unclaimed one. Throws UnreadableStore or
-  // RulesMismatch, or UserError if the store does not belong to that replica.
+  // SettingsMismatch, or UserError if the store does not belong to that replica.
   static std::unique_ptr<StoreFile> open(const ClusterDir& cluster, ReplicaId id);
   // The same for a store in `directory`, such as a former store.
   static std::unique_ptr<StoreFile> open(const ClusterDir& cluster, ReplicaId id,
@@ -37,7 +37,7 @@ class StoreFile {
   std::optional<Store> store_;
 };
 
-// Returns a group whose slots `program` replays. Throws UserError if it lacks the rules of the latest configuration.
+// Returns a group whose slots `program` replays. Throws UserError if it lacks the group's protocol version.
 audit::AuditedGroup audit_group(Chain chain, const Clients& clients, const Program& program);
 
 // Says how to read and audit `store`. The store may know later configurations than `config`.

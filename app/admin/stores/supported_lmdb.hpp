@@ -2,7 +2,7 @@
 #pragma once
 
 #include "sdk/config/user_error.hpp"
-#include "store/lmdb/lmdb_version.hpp"
+#include "store/lmdb/lmdb_files.hpp"
 
 namespace breakwater {
 

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <future>
-#include <iostream>
 #include <thread>
 
 #include "app/admin/health/health_check.hpp"
@@ -13,9 +12,6 @@
 #include "app/gateway/api/reads.hpp"
 #include "app/gateway/dashboard/page.hpp"
 #include "app/gateway/health_probe.hpp"
-#include "core/text/printable.hpp"
-#include "sdk/config/cluster_dir.hpp"
-#include "sdk/config/key_files.hpp"
 
 namespace breakwater::gateway {
 
@@ -23,10 +19,7 @@ namespace {
 
 // All gateways of a site must be the same client, because a booking belongs to the client that made it.
 std::string default_writer(const ClusterDir& cluster) {
-  for (const auto& [id, client] : cluster.config.clients) {
-    const bool sells = client.role == ClientRole::writer || client.role == ClientRole::coordinator;
-    if (sells && local_client_name(cluster.dir, {{id, client}})) return client.name;
-  }
+  if (const std::vector<std::string> desks = local_desks(cluster); !desks.empty()) return desks.front();
   throw UserError("no desk has its key here; see 'breakwater client add NAME --role desk'");
 }
 
@@ -89,9 +82,7 @@ BookingApi::BookingApi(HttpServer& server, const Options& options)
 void BookingApi::open_clients(HttpServer& server, const Options& options) {
   const ClusterDir& cluster = options.cluster;
   const std::string writer = options.writer.empty() ? default_writer(cluster) : options.writer;
-  const auto log_error = [](const Error& error) {
-    std::cerr << fmt::format("breakwater: {}\n", printable(error.what()));
-  };
+  const auto log_error = [](const Error& error) { log_to_stderr(error.what()); };
   writer_.emplace(ClientOptions{cluster.dir, writer, options.timeout, true, false, cluster.id(), log_error});
   if (cluster.config.client_named(writer)->second.role == ClientRole::reader)
     throw UserError(fmt::format("--as {}: a reader cannot book; name a desk", writer));
@@ -109,7 +100,7 @@ void BookingApi::open_clients(HttpServer& server, const Options& options) {
                     std::back_inserter(routes_));
 }
 
-// Under PBFT, the learner knows an outcome one message delay before the replies arrive.
+// A learner that counts votes knows an outcome one message delay before the replies arrive.
 void BookingApi::on_execute(const OwnExecution& execution) {
   if (writer_) report_execution(*writer_, execution);
   if (operator_client_) report_execution(*operator_client_, execution);
@@ -122,7 +113,7 @@ HttpResponse BookingApi::readiness() {
   const auto until = std::chrono::steady_clock::now() + probe_timeout_;
   if (needs_probe()) {
     const Client::Answer answer = probe();
-    monitor_.note_probe(answer);
+    monitor_.note_answer(answer);
     if (answer.error == ErrorCode::no_key)
       return unavailable("no_key", "the gateway's desk was revoked, or its key cannot be used; see its log");
     if (answer.status != Client::Status::executed)
@@ -160,7 +151,7 @@ bool BookingApi::expects_to_write() const {
 }
 
 void BookingApi::close_routes(const std::vector<std::string>& methods, const std::string& why) {
-  std::cerr << fmt::format("breakwater: {}\n", printable(why));
+  log_to_stderr(why);
   const auto refuse = [refusal = refusal_](const RouteCall& call) { call.respond(refusal); };
   for (const std::string& method : methods) {
     for (const char* pattern : {"/v1/*", "/v1/*/*", "/v1/*/*/*"}) routes_.push_back({method, pattern, refuse});

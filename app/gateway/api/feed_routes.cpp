@@ -1,13 +1,11 @@
 // The change feed over HTTP. A stream holds only its position, and gets the next page when it has taken the last one.
 #include <fmt/format.h>
 
-#include <iostream>
 #include <nlohmann/json.hpp>
 
 #include "app/feed/snapshot_cache.hpp"
 #include "app/gateway/api/reads.hpp"
 #include "app/gateway/api/request_fields.hpp"
-#include "core/text/printable.hpp"
 
 namespace breakwater::gateway {
 
@@ -33,8 +31,7 @@ std::optional<feed::Journal::Page> page_after(Feed& feed, feed::EventId position
   try {
     return feed.journal.read(position, kFeedPageBytes);
   } catch (const std::runtime_error& error) {
-    if (std::exchange(feed.last_error, error.what()) != error.what())
-      std::cerr << fmt::format("breakwater: {}\n", printable(error.what()));
+    if (std::exchange(feed.last_error, error.what()) != error.what()) log_to_stderr(error.what());
     return std::nullopt;
   }
 }
@@ -118,7 +115,7 @@ void get_changes(const std::shared_ptr<Feed>& feed, const RouteCall& call) {
     if (!is_ready) return respond(feed->read_replica.stale_response());
     const feed::Journal::Span& span = feed->read_replica.progress().span;
     const feed::EventIds& ids = feed->read_replica.progress().ids;
-    const std::optional<feed::EventId> position = ids.place_of(*after);
+    const std::optional<feed::EventId> position = ids.position_of(*after);
     if (!position || feed::is_of_later_restore(*after, feed->read_replica.progress().group_slot))
       return respond(gone(*feed, ids.is_rebuilt(after->slot) ? "diverged" : "restored", ids.why_refused(*after)));
     if (span.has_lost(*position))

@@ -28,10 +28,6 @@ void ReadReplica::await(std::uint64_t slot, std::function<void(bool)> then) {
   if (waiters_.size() > kMaxWaiting) waiters_.extract(std::prev(waiters_.end())).mapped().then(false);
 }
 
-void ReadReplica::serve_waiters() {
-  while (!waiters_.empty() && has(waiters_.begin()->first)) waiters_.extract(waiters_.begin()).mapped().then(true);
-}
-
 void ReadReplica::tick() {
   const Clock::time_point now = Clock::now();
   for (auto next = waiters_.begin(); next != waiters_.end();) {
@@ -44,7 +40,7 @@ void ReadReplica::on_progress() {
   has_update_ = false;
   const feed::EmbeddedLearner::Progress before = std::exchange(progress_, learner_->progress());
   server_.set_slot(progress_.span.last);
-  serve_waiters();
+  while (!waiters_.empty() && has(waiters_.begin()->first)) waiters_.extract(waiters_.begin()).mapped().then(true);
   if (progress_.last_event_slot != before.last_event_slot || progress_.ids != before.ids) server_.wake_streams();
 }
 
@@ -66,7 +62,7 @@ HttpResponse ReadReplica::stale_response() const {
       return unavailable("no_storage", "the gateway cannot use its files in followers/; see its log");
     case Fault::disk_full:
       return unavailable("disk_full", "the disk of the gateway's followers/ is full; free some space");
-    case Fault::other_rules:
+    case Fault::other_settings:
       return unavailable("other_rules", "the gateway's cluster.toml or program does not fit the group; see its log");
     case Fault::no_network: return unavailable("no_network", "the gateway cannot open its sockets; see its log");
     case Fault::diverged:

@@ -41,7 +41,6 @@ class ReadReplica {
     std::function<void(bool)> then;
   };
   void on_progress();
-  void serve_waiters();
 
   HttpServer& server_;
   const std::chrono::milliseconds timeout_;

@@ -57,11 +57,7 @@ HttpResponse refusal_response(const booking::Command& command, bool has_key, con
   if (status == 503 && !has_key) return unavailable(reason, detail);
   Json members = Json::object({{"slot", slot}});
   if (const auto* has = std::get_if<booking::ClassesView>(&result.view)) members["classes"] = has->classes;
-  if (const auto* split = std::get_if<booking::SplitView>(&result.view)) {
-    for (const auto& [booking, suite, voyages] : split->parts)
-      members["split"].push_back({{"booking", booking}, {"suite", suite}, {"voyages", voyages}});
-    members["fewest_changes"] = split->is_fewest;
-  }
+  add_split_stay(members, result);
   // Under a key, every refusal is the call's final outcome.
   HttpResponse response = status == 503 ? problem(409, reason, fmt::format("{}, with a new key", detail), members)
                                         : problem(status, reason, detail, members);
@@ -115,6 +111,14 @@ constexpr bool kCreates =
     std::is_same_v<C, booking::Party> || std::is_same_v<C, booking::Open>;
 
 }  // namespace
+
+void add_split_stay(Json& object, const booking::Result& result) {
+  const auto* split = std::get_if<booking::SplitView>(&result.view);
+  if (split == nullptr) return;
+  for (const auto& [booking, suite, voyages] : split->parts)
+    object["split"].push_back({{"booking", booking}, {"suite", suite}, {"voyages", voyages}});
+  object["fewest_changes"] = split->is_fewest;
+}
 
 std::optional<ClientId> owner_in(const booking::Result& result) {
   if (const auto* one = std::get_if<booking::BookingView>(&result.view)) return one->owner;

@@ -2,27 +2,21 @@
 
 namespace breakwater::gateway {
 
-WriteMonitor::Outcome WriteMonitor::note_call(const Client::Answer& answer, bool is_of_desk) {
+WriteOutcome WriteMonitor::note_call(const Client::Answer& answer, bool is_of_desk) {
   using enum ErrorCode;
   const bool is_rejected = answer.error == malformed || answer.error == deadline_passed ||
                            answer.error == idempotency_key_reused || answer.error == deadline_too_far ||
                            answer.error == call_too_old;
-  const std::lock_guard lock(mutex_);
   // A full table is full for all gateways of the desk, so a load balancer gains nothing by avoiding this one.
-  if (is_of_desk && !is_rejected && answer.error != idempotency_table_full) note_outcome(answer);
-  if (answer.status == Client::Status::executed) return Outcome::executed;
-  if (is_rejected) return Outcome::rejected;
-  return answer.status == Client::Status::unknown ? Outcome::unknown : Outcome::not_sent;
+  if (is_of_desk && !is_rejected && answer.error != idempotency_table_full) note_answer(answer);
+  if (answer.status == Client::Status::executed) return WriteOutcome::executed;
+  if (is_rejected) return WriteOutcome::rejected;
+  return answer.status == Client::Status::unknown ? WriteOutcome::unknown : WriteOutcome::not_sent;
 }
 
-void WriteMonitor::count_write(Outcome outcome) {
+void WriteMonitor::count_write(WriteOutcome outcome) {
   const std::lock_guard lock(mutex_);
   ++state_.writes[static_cast<std::size_t>(outcome)];
-}
-
-void WriteMonitor::note_probe(const Client::Answer& answer) {
-  const std::lock_guard lock(mutex_);
-  note_outcome(answer);
 }
 
 WriteMonitor::State WriteMonitor::state() const {
@@ -30,7 +24,8 @@ WriteMonitor::State WriteMonitor::state() const {
   return state_;
 }
 
-void WriteMonitor::note_outcome(const Client::Answer& answer) {
+void WriteMonitor::note_answer(const Client::Answer& answer) {
+  const std::lock_guard lock(mutex_);
   state_.has_failed = answer.status != Client::Status::executed;
   state_.proven_until = {};
   if (state_.has_failed) return;

@@ -12,19 +12,21 @@ namespace breakwater::gateway {
 // key, so this is also how long /readyz may miss one.
 inline constexpr std::chrono::seconds kWriteProbeInterval{5};
 
+// A write may take several calls. Its outcome is that of the last one.
+// `rejected`: the call itself was at fault, through its deadline, its idempotency key or its size.
+enum class WriteOutcome : std::uint8_t { executed, rejected, not_sent, unknown };
+
 // Any thread may call it.
 class WriteMonitor {
  public:
-  // A write may take several calls. Its outcome is that of the last one.
-  // `rejected`: the call itself was at fault, through its deadline, its idempotency key or its size.
-  enum class Outcome : std::uint8_t { executed, rejected, not_sent, unknown };
   // Takes the answer to one call of a write. Only those of the gateway's desk say something about the next write.
-  Outcome note_call(const Client::Answer& answer, bool is_of_desk);
-  void count_write(Outcome outcome);
-  void note_probe(const Client::Answer& answer);
+  WriteOutcome note_call(const Client::Answer& answer, bool is_of_desk);
+  void count_write(WriteOutcome outcome);
+  // Takes the answer to any request of the desk, such as a probe.
+  void note_answer(const Client::Answer& answer);
 
   struct State {
-    std::array<std::uint64_t, 4> writes = {};  // by Outcome
+    std::array<std::uint64_t, 4> writes = {};  // by WriteOutcome
     bool has_failed = false;                   // the desk's last request failed, and its caller was not at fault
     std::uint64_t slot = 0;                    // the latest in which one has executed
     std::chrono::steady_clock::time_point proven_until = {};
@@ -32,8 +34,6 @@ class WriteMonitor {
   State state() const;
 
  private:
-  void note_outcome(const Client::Answer& answer);
-
   mutable std::mutex mutex_;
   State state_;
 };

@@ -156,17 +156,17 @@ class WriteHandler {
     Client* sender;
     bool may_escalate;  // to the operator, if the desk is not permitted
     HttpServer::Respond respond;
-    HttpResponse refusal = {};           // of the desk, once it has escalated
-    WriteMonitor::Outcome outcome = {};  // of its latest call
+    HttpResponse refusal = {};  // of the desk, once it has escalated
+    WriteOutcome outcome = {};  // of its latest call
   };
 
-  using Step = void (WriteHandler::*)(Write, const Client::Answer&) const;
+  using AnswerHandler = void (WriteHandler::*)(Write, const Client::Answer&) const;
 
   void send(Write write) const {
     Bytes command = booking::encode(write.command);
     send(std::move(write), std::move(command), &WriteHandler::on_answer);
   }
-  void send(Write write, Bytes command, Step then) const {
+  void send(Write write, Bytes command, AnswerHandler then) const {
     const auto shared = std::make_shared<Write>(std::move(write));
     std::vector<Bytes> commands;
     commands.reserve(2);  // the client adds a header
@@ -259,8 +259,7 @@ class WriteHandler {
     if (!result->accepted) return not_found_response(result->reason, answer.slot.value);
     if (owner_in(*result) != desk) return not_found_response(booking::Reason::not_permitted, answer.slot.value);
     if (answer.receipt.empty())
-      return problem(404, "no_signatures",
-                     "a Raft group signs nothing; in a PBFT group, too few replicas signed in time");
+      return problem(404, "no_signatures", "the group's engine signs nothing, or too few replicas signed in time");
     return {200,
             "application/octet-stream",
             std::string(as_text(answer.receipt)),

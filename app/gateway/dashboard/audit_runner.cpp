@@ -82,8 +82,9 @@ void AuditRunner::emit_contrast(const Job::End& end) {
   if (!report.contains("rows"))
     return event_buffer_.add(contrast_event("failed", "a group did not work well enough to sell anything"));
   events::Event event = contrast_event("done");
-  for (const char* engine : {"raft", "pbft"})
-    event.fields[engine] = std::uint64_t{report.at("rows").at(0).at(engine).at("double_sold").size()};
+  for (const auto& [engine, result] : report.at("rows").at(0).items()) {
+    if (result.is_object()) event.fields[engine] = std::uint64_t{result.at("double_sold").size()};
+  }
   event_buffer_.add(event);
 }
 

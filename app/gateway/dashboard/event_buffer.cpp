@@ -47,21 +47,12 @@ void EventBuffer::add(const events::Event& event) {
   rings_.try_emplace(event.replica, capacity_).first->second.add(event, ++last_);
 }
 
-std::string EventBuffer::lines(std::uint64_t n, std::size_t limit, std::size_t bytes) const {
+std::string EventBuffer::after(std::uint64_t n, std::size_t limit, std::size_t bytes) {
+  const std::lock_guard lock(mutex_);
+  asked_at_ = std::chrono::steady_clock::now();
   std::vector<const events::RingBuffer::Line*> found;
   for (const auto& [source, ring] : rings_) ring.collect(n, limit, found);
   return events::joined(std::move(found), limit, bytes);
-}
-
-std::string EventBuffer::after(std::uint64_t n) {
-  const std::lock_guard lock(mutex_);
-  asked_at_ = std::chrono::steady_clock::now();
-  return lines(n, kMaxInAnswer, kMaxBytesInAnswer);
-}
-
-std::string EventBuffer::all() const {
-  const std::lock_guard lock(mutex_);
-  return lines(0, SIZE_MAX, SIZE_MAX);
 }
 
 bool EventBuffer::is_watched() const {

@@ -23,9 +23,9 @@ class EventBuffer {
   void add(const events::Event& event);
   void note(const std::string& text) { add({"note", wall_ms(), std::nullopt, {{"text", text.substr(0, 1000)}}}); }
 
-  // The next lines, for a viewer.
-  std::string after(std::uint64_t n);
-  std::string all() const;
+  // The next lines, for a viewer. It stops after `limit` lines, or when it has `bytes`.
+  std::string after(std::uint64_t n, std::size_t limit = kMaxInAnswer, std::size_t bytes = kMaxBytesInAnswer);
+  std::string all() { return after(0, SIZE_MAX, SIZE_MAX); }
   // True for some seconds after a viewer has asked.
   bool is_watched() const;
   // Differs with each start of a gateway. Events of two runs must not be mixed.
@@ -33,8 +33,6 @@ class EventBuffer {
 
  private:
   const std::string run_ = std::to_string(wall_ms());
-  std::string lines(std::uint64_t n, std::size_t limit, std::size_t bytes) const;
-
   mutable std::mutex mutex_;
   const events::RingBuffer::Capacity capacity_;
   std::map<std::optional<ReplicaId>, events::RingBuffer> rings_;

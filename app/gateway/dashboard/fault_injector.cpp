@@ -8,7 +8,7 @@
 
 #include "app/admin/health/group_status.hpp"
 #include "app/gateway/dashboard/job.hpp"
-#include "app/node/engines/engine_adapter.hpp"
+#include "faults/adversary/strategies.hpp"
 #include "sdk/config/key_files.hpp"
 
 namespace breakwater::gateway {
@@ -30,16 +30,6 @@ std::string links_of(const ClusterDir& cluster, ReplicaId replica) {
     if (id != replica) others.push_back(id.value);
   }
   return fmt::format("{}:{}", replica.value, fmt::join(others, ","));
-}
-
-// The clients that may book, and whose keys are on this machine.
-Words local_desks(const ClusterDir& cluster) {
-  Words names;
-  for (const auto& [id, client] : cluster.config.clients) {
-    const bool is_desk = client.role == ClientRole::writer || client.role == ClientRole::coordinator;
-    if (is_desk && local_client_name(cluster.dir, {{id, client}})) names.push_back(client.name);
-  }
-  return names;
 }
 
 std::string failure_note(std::string_view error) {
@@ -149,7 +139,7 @@ class ActionRunner {
   // An equivocating primary lies about the next requests that it gets. So the load pauses, and two desks ask for one
   // suite. A group that is stuck gets the strategy all the same.
   void start_lie(const ClusterDir& cluster, const FaultRequest& request) {
-    const auto strategy = parse_strategy(cluster.config, request.strategy);
+    const auto strategy = adversary::parse_strategy(request.strategy, cluster.config);
     if (!strategy) throw UserError(strategy.error());
     const std::string id = std::to_string(request.replica.value);
     const Words desks = local_desks(cluster);
@@ -185,9 +175,10 @@ class ActionRunner {
     if (change_) throw UserError("a change of the group is under way; wait for it");
     if (request.action == "replace") stop(std::to_string(request.replica.value));  // or the command refuses
     Words words = {"group", "change"};
-    const bool to_pbft = request.action == "engine" && !cluster.config.kind().signs;
-    if (request.action == "engine") words.insert(words.end(), {"--engine", to_pbft ? "pbft" : "raft"});
-    if (request.action == "add" || (to_pbft && cluster.quorums().n < engine_kind("pbft")->min_replicas))
+    const auto following = std::ranges::find(engines(), cluster.config.engine, &EngineDescriptor::name) + 1;
+    const EngineDescriptor& next = following < engines().end() ? **following : *engines().front();
+    if (request.action == "engine") words.insert(words.end(), {"--engine", std::string(next.name)});
+    if (request.action == "add" || (request.action == "engine" && cluster.quorums().n < next.min_replicas))
       words.insert(words.end(), {"--add", cluster.config.replicas.begin()->second.host});
     if (kReplicaActions.contains(request.action))
       words.insert(words.end(), {"--" + request.action, std::to_string(request.replica.value)});
@@ -220,8 +211,10 @@ std::expected<FaultRequest, std::string> parse_fault_request(const std::string& 
 
 Json strategies_json() {
   Json strategies = Json::array();
-  for (const adversary::StrategyDescription& s : adversary::strategy_descriptions())
-    strategies.push_back({{"name", s.name}, {"summary", s.summary}, {"option", s.option}, {"in_raft", s.in_raft}});
+  for (const adversary::StrategyEntry& s : adversary::strategy_descriptions()) {
+    const auto names = adversary::engines_with_strategy(s.name);
+    strategies.push_back({{"name", s.name}, {"summary", s.summary}, {"option", s.option}, {"engines", names}});
+  }
   return strategies;
 }
 

@@ -21,7 +21,7 @@ struct FaultRequest {
 // Reads a hostile body. The error is one line.
 std::expected<FaultRequest, std::string> parse_fault_request(const std::string& body);
 
-// A JSON array with the `name`, `summary`, `option` and `in_raft` of each strategy.
+// A JSON array with the `name`, `summary`, `option` and `engines` of each strategy.
 Json strategies_json();
 
 // It works on a thread of its own, and reports what happened as "note" events. `event_buffer` must outlive it.

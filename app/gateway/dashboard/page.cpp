@@ -53,6 +53,27 @@ void add_imports(std::string_view importer, Json& modules) {
   }
 }
 
+// For web/engines.js and web/receipt.html. `sizes` has an entry for each possible number of replicas.
+Json engines_json() {
+  Json all = Json::array();
+  for (const EngineDescriptor* engine : engines()) {
+    Json sizes;
+    for (std::uint32_t n = engine->min_replicas; n <= kMaxReplicas; ++n)
+      sizes[std::to_string(n)] = {{"faults", engine->quorums(n).f}, {"quorum", engine->quorums(n).quorum}};
+    all.push_back({{"name", engine->name},
+                   {"title", engine->title},
+                   {"viewWord", engine->view_word},
+                   {"leaderWord", name_of(engine->leading_role)},
+                   {"quorumWord", engine->quorums == Quorums::crash ? "majority" : "quorum"},
+                   {"signs", engine->signs},
+                   {"needsLeader", engine->needs_a_leader},
+                   {"broadcastsVotes", engine->broadcasts_votes},
+                   {"minReplicas", engine->min_replicas},
+                   {"sizes", sizes}});
+  }
+  return all;
+}
+
 std::string page_with_events(std::string_view html, const std::string& settings, const std::string& events) {
   const auto files = dashboard_files();
   Json modules = Json::object();
@@ -64,6 +85,7 @@ std::string page_with_events(std::string_view html, const std::string& settings,
       {"dygraphs", std::string(files.at("dygraph.min.js"))},
       {"modules", serialize(Json::object({{"imports", modules}}))},
       {"own_style", std::string(files.at("dashboard.css"))},
+      {"engines", for_script(serialize(engines_json()))},
       {"settings", for_script(settings)},
       {"events", for_script(events)}};
   return fill_template(files.at(html), parts);
@@ -99,8 +121,9 @@ std::string receipt_page(const ClusterConfig& cluster) {
   }
   const std::string trust =
       serialize({{"settings", all_settings().size()}, {"configurations", configurations}, {"desks", desks}});
-  return fill_template(dashboard_files().at("receipt.html"),
-                       {{"nonce", to_hex(random_bytes(16))}, {"trust", for_script(trust)}});
+  return fill_template(dashboard_files().at("receipt.html"), {{"nonce", to_hex(random_bytes(16))},
+                                                              {"trust", for_script(trust)},
+                                                              {"engines", for_script(serialize(engines_json()))}});
 }
 
 }  // namespace breakwater::gateway

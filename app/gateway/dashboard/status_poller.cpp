@@ -1,8 +1,5 @@
 #include "app/gateway/dashboard/status_poller.hpp"
 
-#include <fmt/format.h>
-
-#include <iostream>
 #include <numeric>
 #include <tuple>
 
@@ -10,15 +7,16 @@
 #include "app/events/tracer.hpp"
 #include "app/gateway/dashboard/audit_runner.hpp"
 #include "app/gateway/dashboard/report_reader.hpp"
-#include "core/text/printable.hpp"
+#include "app/gateway/http/server.hpp"
 
 namespace breakwater::gateway {
 
 namespace {
 
-class PollLoop {
+class StatusPoller {
  public:
-  PollLoop(ClusterDir cluster, EventBuffer& event_buffer) : cluster_(std::move(cluster)), event_buffer_(event_buffer) {}
+  StatusPoller(ClusterDir cluster, GroupMonitor& monitor, EventBuffer& event_buffer)
+      : cluster_(std::move(cluster)), monitor_(monitor), event_buffer_(event_buffer) {}
 
   void run(const std::stop_token& stop) {
     while (!stop.stop_requested()) {
@@ -29,7 +27,7 @@ class PollLoop {
         last_error_.clear();
       } catch (const std::runtime_error& error) {  // UserError, or a file; viewers must not learn the paths
         if (std::exchange(last_error_, error.what()) != error.what()) {
-          std::cerr << fmt::format("breakwater: {}\n", printable(error.what()));
+          log_to_stderr(error.what());
           event_buffer_.note("The gateway cannot use its cluster directory; its log says why.");
         }
         idle();
@@ -39,6 +37,8 @@ class PollLoop {
 
  private:
   using Clock = ClientProxy::Clock;
+  static constexpr std::chrono::milliseconds kPollInterval{500};
+  static constexpr std::chrono::seconds kDownTimeout{2};  // after this, a replica counts as down
   static constexpr std::size_t kMaxFindingsShown = 8;
   struct PolledReplica {
     ReportReader report_reader;
@@ -86,7 +86,7 @@ class PollLoop {
       connect();
     }
     follow_group();
-    const Clock::time_point end = Clock::now() + StatusPoller::kPollInterval;
+    const Clock::time_point end = Clock::now() + kPollInterval;
     std::set<ReplicaId> awaited = ask();
     while (Clock::now() < end) {
       for (auto& [id, report] : poll_reports(*client_, std::chrono::milliseconds(100))) {
@@ -105,7 +105,7 @@ class PollLoop {
     const std::size_t answers = replicas_.size() - awaited.size();
     const bool should_reconnect =
         answers == 0 || (answers < cluster_.quorums().quorum && stamp_of(cluster_.cluster_file()) != stamp_);
-    if (should_reconnect && Clock::now() - connected_at_ > 2 * StatusPoller::kDownTimeout) connect();
+    if (should_reconnect && Clock::now() - connected_at_ > 2 * kDownTimeout) connect();
   }
 
   std::set<ReplicaId> ask() {
@@ -146,10 +146,8 @@ class PollLoop {
   }
 
   void note_silence(ReplicaId id) {
-    const auto found = replicas_.find(id);
-    if (found == replicas_.end()) return;
-    PolledReplica& polled = found->second;
-    const bool is_late = Clock::now() - polled.heard_at > StatusPoller::kDownTimeout;
+    PolledReplica& polled = replicas_.at(id);
+    const bool is_late = Clock::now() - polled.heard_at > kDownTimeout;
     if (!polled.is_down && !is_late && process_of(cluster_, cluster_.config.replicas.at(id)) != ReplicaProcess::gone)
       return;
     polled.is_down = true;
@@ -180,7 +178,7 @@ class PollLoop {
       if (!group.reports.contains(id) && may_answer(cluster_, member)) group.late.insert(id);
     }
     group.evaluate(cluster_.config);
-    const HealthCheck health_check = checker_.check(cluster_, std::move(group), StatusPoller::kDownTimeout / 2);
+    const HealthCheck health_check = monitor_.take_poll(cluster_, std::move(group));
     const Diagnosis diagnosis = diagnose(health_check);
     const std::set<ReplicaId> convicted = health_check.group.convicted(cluster_.config);
     events::Texts findings;
@@ -206,7 +204,7 @@ class PollLoop {
       return;
     events::Tracer tracer(reporter->first, events::Tracer::Slots::all, wall_ms,
                           [this](const events::Event& event) { event_buffer_.add(event); });
-    for (const pbft::Evidence& evidence : conflict.evidence) tracer.convicted(pbft::encode(evidence));
+    for (const EvidenceSummary& evidence : conflict.evidence) tracer.convicted(evidence.encoded);
   }
 
   void run_audit() {
@@ -216,6 +214,7 @@ class PollLoop {
   }
 
   ClusterDir cluster_;
+  GroupMonitor& monitor_;
   EventBuffer& event_buffer_;
   AuditRunner audit_runner_{event_buffer_};
   std::optional<ClusterClient> client_;
@@ -225,8 +224,7 @@ class PollLoop {
   std::set<Digest> configurations_emitted_;
   std::optional<Chain> known_;  // up to the last of those
   std::map<ReplicaId, PolledReplica> replicas_;
-  GroupStatus group_;  // the latest reports of the replicas that are not down
-  HealthChecker checker_;
+  GroupStatus group_;                             // the latest reports of the replicas that are not down
   std::map<std::string, events::Value> verdict_;  // the last one emitted
   Clock::time_point repeat_verdict_at_;
   std::uint32_t evidence_emitted_in_ = 0;  // a configuration
@@ -236,9 +234,8 @@ class PollLoop {
 
 }  // namespace
 
-StatusPoller::StatusPoller(ClusterDir cluster, EventBuffer& event_buffer)
-    : thread_([known = std::move(cluster), &event_buffer](const std::stop_token& stop) {
-        PollLoop(known, event_buffer).run(stop);
-      }) {}
+void poll_status(const std::stop_token& stop, ClusterDir cluster, GroupMonitor& monitor, EventBuffer& event_buffer) {
+  StatusPoller(std::move(cluster), monitor, event_buffer).run(stop);
+}
 
 }  // namespace breakwater::gateway

@@ -4,20 +4,11 @@
 #include <thread>
 
 #include "app/gateway/dashboard/event_buffer.hpp"
-#include "sdk/config/cluster_dir.hpp"
+#include "app/gateway/group_monitor.hpp"
 
 namespace breakwater::gateway {
 
-// It has a thread of its own. `event_buffer` must outlive it.
-class StatusPoller {
- public:
-  static constexpr std::chrono::milliseconds kPollInterval{500};
-  static constexpr std::chrono::seconds kDownTimeout{2};  // after this, a replica counts as down
-
-  StatusPoller(ClusterDir cluster, EventBuffer& event_buffer);
-
- private:
-  std::jthread thread_;
-};
+// Returns when `stop` is requested, so give it a thread of its own. Errors go to the log, and it tries again.
+void poll_status(const std::stop_token& stop, ClusterDir cluster, GroupMonitor& monitor, EventBuffer& event_buffer);
 
 }  // namespace breakwater::gateway

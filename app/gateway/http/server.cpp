@@ -19,6 +19,7 @@
 // clang-format on
 
 #include "app/gateway/http/wire.hpp"
+#include "core/text/printable.hpp"
 #include "core/text/whole_number.hpp"
 #include "net/transport/resolver.hpp"
 #include "sdk/config/host_name.hpp"
@@ -61,6 +62,8 @@ std::string to_lower(std::string_view ascii) {
   for (char& c : text) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
   return text;
 }
+
+void log_to_stderr(const std::string& text) { std::cerr << fmt::format("breakwater: {}\n", printable(text)); }
 
 HttpResponse problem(unsigned status, const std::string& reason, const std::string& detail, const Json& members) {
   Json json = {
@@ -116,7 +119,7 @@ struct HttpServer::Inner {
 class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
  public:
   Connection(Inner& server, Tcp::socket socket) : server_(server), socket_(std::move(socket)) {
-    place_.move_to(server_.open, this);
+    entry_.move_to(server_.open, this);
     wait_in(server_.waiting);
     Failure ignored;  // the first read fails as well
     static_cast<void>(socket_.non_blocking(true, ignored));
@@ -184,7 +187,7 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
   }
   void release() {
     wait_.remove();
-    place_.remove();
+    entry_.remove();
     hold({});
     more_ = nullptr;
   }
@@ -247,7 +250,7 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
   void parse() {
     if (!socket_.is_open()) return;
     const auto progress = reader_->read(in_);
-    if (progress && *progress == RequestReader::Progress::needs_continue) return send(continue_bytes());
+    if (progress && *progress == RequestReader::Progress::needs_continue) return send(kContinueBytes);
     if (progress && *progress == RequestReader::Progress::needs_more) {
       if (wait_.is_in(server_.idle) && has_begun_request()) wait_in(server_.waiting);
       return tls_ && tls_->has_output() ? send({}) : receive();
@@ -292,7 +295,7 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
     is_endless_ = response.is_endless;
     in_.clear();
     in_.shrink_to_fit();
-    place_.move_to(server_.streams, this);
+    entry_.move_to(server_.streams, this);
     Failure ignored;
     static_cast<void>(socket_.set_option(Tcp::socket::send_buffer_size(kKernelBufferOfStream), ignored));
     socket_.async_wait(Tcp::socket::wait_error, [self = shared_from_this()](const Failure&) {
@@ -350,7 +353,7 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
   Inner& server_;
   Tcp::socket socket_;
   asio::steady_timer lingering_{server_.io};
-  Entry place_, wait_;  // in `open` or `streams`; in `waiting` or `idle`
+  Entry entry_, wait_;  // in `open` or `streams`; in `waiting` or `idle`
   SteadyClock::time_point waiting_since_, asked_at_;
   boost::beast::flat_buffer in_;    // received, and not used yet
   asio::mutable_buffer read_into_;  // the free part of `in_`
@@ -372,8 +375,8 @@ void HttpServer::Inner::accept(Tcp::acceptor& acceptor) {
     if (!failure || !acceptor.is_open()) return accept(acceptor);
     if (is_transient_errno(failure.value()) && SteadyClock::now() >= next_warning) {
       next_warning = SteadyClock::now() + std::chrono::minutes(1);
-      std::cerr << fmt::format("breakwater: cannot accept a connection: {}; {}\n", failure.message(),
-                               fix_for_errno(failure.value()));
+      log_to_stderr(
+          fmt::format("cannot accept a connection: {}; {}", failure.message(), fix_for_errno(failure.value())));
     }
     evict();  // no descriptor is free
     const auto pause = std::make_shared<asio::steady_timer>(io, std::chrono::milliseconds(10));

@@ -44,6 +44,8 @@ struct HttpResponse {
 struct StreamAborted : std::exception {};
 
 std::string to_lower(std::string_view ascii);
+// Writes one line to the gateway's log, without control characters. Any thread.
+void log_to_stderr(const std::string& text);
 
 // An error in the form of RFC 9457. `members` is an object with more members for it.
 HttpResponse problem(unsigned status, const std::string& reason, const std::string& detail);

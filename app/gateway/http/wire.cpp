@@ -162,6 +162,7 @@ std::string_view title_of(unsigned status) {
   return {title.data(), title.size()};
 }
 
+// Beast's serializer would need as many lines, and allocates memory for each field.
 std::string response_bytes(const HttpResponse& response, const Framing& framing, std::uint64_t slot,
                            const std::string& date) {
   constexpr std::size_t kUsualHeaderBytes = 256;
@@ -185,8 +186,6 @@ std::string response_bytes(const HttpResponse& response, const Framing& framing,
   if (!has_body || framing.is_head || response.body.empty()) return out;
   return response.more ? std::move(out) + stream_bytes(response.body, framing) : std::move(out) + response.body;
 }
-
-std::string continue_bytes() { return "HTTP/1.1 100 Continue\r\n\r\n"; }
 
 // RFC 9112, §7.1.
 std::string stream_bytes(std::optional<std::string> text, const Framing& framing) {

@@ -1,4 +1,4 @@
-// HTTP messages as bytes (RFC 9112), without I/O. Boost.Beast parses and writes them; this adds our limits.
+// HTTP messages as bytes (RFC 9112), without I/O. Boost.Beast parses the requests; this adds our limits.
 #pragma once
 
 // Boost 1.74 needs this first.
@@ -49,7 +49,7 @@ std::string_view title_of(unsigned status);
 // The header and the body, or the start of a stream. `date` is a value for the field Date.
 std::string response_bytes(const HttpResponse& response, const Framing& framing, std::uint64_t slot,
                            const std::string& date);
-std::string continue_bytes();
+inline constexpr const char* kContinueBytes = "HTTP/1.1 100 Continue\r\n\r\n";
 // The next text of a stream, which must not be empty; or with nothing, its end.
 std::string stream_bytes(std::optional<std::string> text, const Framing& framing);
 

@@ -1,5 +1,6 @@
 // Draws the message diagram of a slot or view change as one SVG, which has its own styles and legend.
 import { capital, counted, listed, number, replicas, sentence, shortened, svg, uncapital } from "dashboard/dom.js";
+import { engineOf } from "dashboard/engines.js";
 import { PREPARATIONS, carriedDigest, diagramOf, isFalse } from "dashboard/diagram_rows.js";
 import { VIEW_CHANGE_REASONS } from "dashboard/message_log.js";
 
@@ -74,9 +75,8 @@ class Drawing {
   constructor(topic, diagram, context, width) {
     const ids = context.group.members, isWide = width >= 2 * PAD + 60 + NOTES_WIDTH + 110 * ids.length, left = isWide ? PAD + 60 : 50;
     const lane = Math.min(MAX_LANE, Math.max(MIN_LANE, Math.floor((width - left - (isWide ? NOTES_WIDTH + PAD : 2)) / ids.length)));
-    const right = left + lane * ids.length, isRaft = context.group.engine === "raft";
-    Object.assign(this, { ...diagram, ...context, topic, ids, isWide, left, lane, right, isRaft, width: Math.max(width, right + 2), y: PAD, parts: [] });
-    this.viewWord = isRaft ? "term" : "view";
+    const right = left + lane * ids.length, engine = engineOf(context.group);
+    Object.assign(this, { ...diagram, ...context, topic, ids, isWide, left, lane, right, engine, width: Math.max(width, right + 2), y: PAD, parts: [] });
   }
   x(id) { return this.left + (this.ids.indexOf(id) + 0.5) * this.lane; }
   colour(digest) { return this.batches.has(digest) ? `b${this.batches.get(digest).at % COLOURS}` : "plain"; }
@@ -89,14 +89,14 @@ class Drawing {
 
   heading() {
     const { slot, view } = this.topic, { members, quorum } = this.group;
-    const views = this.views.length > 0 && slot > 0 ? `, ${this.viewWord}${this.views.length > 1 ? "s" : ""} ${listed(this.views.slice(0, 8))}` : "";
+    const views = this.views.length > 0 && slot > 0 ? `, ${this.engine.viewWord}${this.views.length > 1 ? "s" : ""} ${listed(this.views.slice(0, 8))}` : "";
     this.title = slot > 0 ? `Slot ${number(slot)}${views}` : this.changeTitle(view);
     this.add(this.lines(this.title, "strong", PAD, 17));
-    this.add(this.lines(`${this.isRaft ? "Raft" : "PBFT"} with ${members.length} replicas. A ${this.isRaft ? "majority" : "quorum"} is ${quorum}. Time runs down.`, "soft"));
-    for (const { digest, letter, asked, executed, executors, inventors } of [...this.batches.values()].slice(0, 8)) {
+    this.add(this.lines(`${this.engine.title} with ${members.length} replicas. A ${this.engine.quorumWord} is ${quorum}. Time runs down.`, "soft"));
+    for (const { digest, letter, asked, executed, executors, falseVoters } of [...this.batches.values()].slice(0, 8)) {
       const told = ({ what, commands }, joint) => what.map(uncapital).join(joint) + (commands > what.length ? `. The batch has ${counted(commands - what.length, "more command")}` : "");
       const content = isNull(digest) ? "An empty slot" : asked ? capital(told(asked, ", then "))
-        : inventors.length > 0 ? `${capital(replicas(inventors))} voted for digest ${digest}, which nobody proposed` : `Batch ${digest}`;
+        : falseVoters.length > 0 ? `${capital(replicas(falseVoters))} voted for digest ${digest}, which nobody proposed` : `Batch ${digest}`;
       const outcome = executed?.what.length > 0 ? `: ${told(executed, "; ")}` : "";
       this.y += 8;
       this.add(svg("g", { class: this.colour(digest) }, box(PAD, this.y, 22, 18, "solid", 5), text(PAD + 11, this.y + 13, letter, "strong middle inverse"),
@@ -105,12 +105,12 @@ class Drawing {
     }
     this.y += 14;
   }
-  changeTitle(view) { return this.isRaft ? `The election for term ${view}` : `The change to view ${view}`; }
+  changeTitle(view) { return `The ${this.engine.needsLeader ? "election for" : "change to"} ${this.engine.viewWord} ${view}`; }
 
   lanes() {
     for (const id of this.ids) {
-      const isByzantine = this.byzantine.includes(id) || this.liars.includes(id), x = this.x(id);
-      const role = [isByzantine && "Byzantine", this.proposers[0] === id && (this.isRaft ? "leader" : "primary")].filter(Boolean);
+      const isByzantine = this.byzantine.includes(id) || this.falseSenders.includes(id), x = this.x(id);
+      const role = [isByzantine && "Byzantine", this.proposers[0] === id && this.engine.leaderWord].filter(Boolean);
       this.add(svg("g", { class: isByzantine ? "wrong" : "plain" }, box(x - this.lane / 2 + 2, this.y, this.lane - 4, this.lane < 140 ? 48 : 36, "tint"),
         text(x, this.y + 15, `Replica ${id}`, "strong middle bare"),
         (this.lane < 140 ? role : [role.join(" ")]).map((word, at) => text(x, this.y + 29 + 13 * at, word, "middle bare", 11))));
@@ -120,9 +120,9 @@ class Drawing {
 
   // Both quorums, one above the other, under the names of the replicas.
   quorums() {
-    const sides = this.sides.sort((a, b) => this.letter(a.digest).localeCompare(this.letter(b.digest))).slice(0, 4), word = this.isRaft ? "majority" : "quorum";
+    const sides = this.sides.sort((a, b) => this.letter(a.digest).localeCompare(this.letter(b.digest))).slice(0, 4), word = this.engine.quorumWord;
     const shared = this.ids.filter((id) => sides.filter((side) => side.quorum.includes(id)).length > 1);
-    const culprits = this.isRaft ? shared.filter((id) => this.byzantine.includes(id) || this.liars.includes(id)) : this.guilty;
+    const culprits = !this.engine.signs ? shared.filter((id) => this.byzantine.includes(id) || this.falseSenders.includes(id)) : this.guilty;
     const top = this.y, below = this.parts.length;
     this.y += 8;
     for (const { digest, quorum } of sides) {
@@ -130,17 +130,17 @@ class Drawing {
       this.add(svg("g", { class: `quorum ${this.colour(digest)}` }, svg("title", {}, `The ${word} for ${this.letter(digest)}: ${listed(quorum)}`),
         text(this.left - 4, this.y + 10, word, "end", 10), text(this.left - 4, this.y + 22, `for ${this.letter(digest)}`, "strong end", 11),
         xs.length > 1 && svg("path", { d: `M${xs[0]} ${this.y + 12}H${xs.at(-1)}`, class: "proposal" }),
-        xs.flatMap((x) => [box(x - half, this.y, 2 * half, 24, "solid"), text(x, this.y + 16, `${this.isRaft ? "stored" : "voted"} ${this.letter(digest)}`, "strong middle inverse", 11)])));
+        xs.flatMap((x) => [box(x - half, this.y, 2 * half, 24, "solid"), text(x, this.y + 16, `${this.engine.broadcastsVotes ? "voted" : "stored"} ${this.letter(digest)}`, "strong middle inverse", 11)])));
       this.y += 30;
     }
     for (const id of shared) {
       const looks = culprits.includes(id) ? "wrong" : "soft";
       this.parts.splice(below, 0, box(this.x(id) - this.lane / 2 + 2, top + 3, this.lane - 4, this.y - top + 15, `tint ${looks}`));
-      this.add(text(this.x(id), this.y + 11, culprits.includes(id) ? (this.isRaft ? "the liar" : "culprit") : "in both", `strong middle bare ${looks}`));
+      this.add(text(this.x(id), this.y + 11, culprits.includes(id) ? (this.engine.signs ? "culprit" : "the liar") : "in both", `strong middle bare ${looks}`));
     }
     const decided = sides.map((side) => `${replicas(side.deciders)} decided ${this.letter(side.digest)}`);
-    const overlap = shared.length > 0 ? ` The ${this.isRaft ? "majorities" : "quorums"} overlap in ${replicas(shared)}.` : "";
-    const blame = culprits.length === 0 ? "" : this.isRaft ? " Raft trusts every replica and signs nothing, so no audit can prove who lied."
+    const overlap = shared.length > 0 ? ` The ${word.replace(/y$/, "ie")}s overlap in ${replicas(shared)}.` : "";
+    const blame = culprits.length === 0 ? "" : !this.engine.signs ? ` ${this.engine.title} trusts every replica and signs nothing, so no audit can prove who lied.`
       : ` Signatures convict ${replicas(culprits)}. This group survives only ${counted(this.group.faults, "liar")}.`;
     const end = this.y + 22, x = this.isWide ? this.right + 10 : PAD;
     this.y = this.isWide ? top : end;
@@ -148,7 +148,7 @@ class Drawing {
     this.y = Math.max(this.y, end) + 6;
   }
 
-  notesOf({ message, lie, fault, status, why, late, isRepeated, isHearsay, from, reason }) {
+  notesOf({ message, lie, fault, status, why, late, isRepeated, isUnconfirmed, from, reason }) {
     const carried = carriedDigest(message, this.topic.slot), { slots, kind } = message;
     const range = slots.length === 1 ? `slot ${slots[0]}` : `slots up to ${slots.at(-1)}`;
     const what = carried === undefined ? slots.length > 0 && range : carried ? this.letter(carried) || (isNull(carried) ? "an empty slot" : "another batch") : "";
@@ -160,7 +160,7 @@ class Drawing {
       fault && [capital(fault) + ".", "wrong"],
       late > 0 && [`Sent ${elapsed(late)} earlier.`, "soft"],
       isRepeated && ["Sent again.", "soft"],
-      isHearsay && ["Only the receiver reports it.", "soft"],
+      isUnconfirmed && ["Only the receiver reports it.", "soft"],
       message.author !== from && [`Passed on for replica ${message.author}.`, "soft"],
     ];
     const isFirst = !this.explained.has(`${from} ${kind} ${message.view} ${lie}`);
@@ -183,7 +183,7 @@ class Drawing {
     });
     const tips = [start, ...shapes.map(({ tip }) => tip)], toRight = shapes.some(({ end }) => end > start);
     const detail = /^[a-z -]{1,20}$/.test(message.detail) ? `: ${message.detail}` : "";
-    const view = this.views.length > 1 && (Object.hasOwn(STROKES, message.kind) || message.kind === "new-view") ? `, ${this.viewWord} ${message.view}` : "";
+    const view = this.views.length > 1 && (Object.hasOwn(STROKES, message.kind) || message.kind === "new-view") ? `, ${this.engine.viewWord} ${message.view}` : "";
     const label = `${message.kind.slice(0, 30)} ${this.letter(message.digest)}`.trim() + detail + view, labelWidth = widthOf(label, 12, true);
     const labelX = Math.max(this.left, Math.min(toRight ? start + 13 : start - 13 - labelWidth / 1.04, this.right - labelWidth));
     this.y += this.isWide ? 15 : 32;
@@ -200,7 +200,7 @@ class Drawing {
       const names = { prepared: "prepared", committed: "committed", "view-change": "new primary", election: "elected" };
       const isProof = type === "convicted", isFinal = !isProof && kind !== "prepared", ink = `middle ${isFinal ? "inverse" : "bare"}`;
       const name = isProof ? "has proof" : `${Object.hasOwn(names, kind) ? names[kind] : "?"} ${this.letter(digest)}`.trim();
-      const by = isProof ? `against ${accused}` : voters.length > 0 ? `by ${voters.join(voters.length > 4 ? " " : ", ")}` : this.isRaft ? "leader says so" : "";
+      const by = isProof ? `against ${accused}` : voters.length > 0 ? `by ${voters.join(voters.length > 4 ? " " : ", ")}` : this.engine.broadcastsVotes ? "" : `${this.engine.leaderWord} says so`;
       const size = Math.min(12, Math.floor((12 * (this.lane - 6)) / widthOf(name, 12, true))), small = Math.min(11, Math.floor((11 * (this.lane - 6)) / widthOf(by, 11)));
       const x = this.x(replica), width = Math.min(this.lane - 3, 104);
       this.add(svg("g", { class: `mark ${isProof ? "wrong" : this.colour(digest)}` }, svg("title", {}, clean(`Replica ${replica}: `)),
@@ -249,7 +249,7 @@ class Drawing {
       [arrows.some((row) => isFalse(row.lie)), (x, y) => svg("circle", { cx: x + 15, cy: y, r: 7, class: "solid wrong" }), "the sender lies"],
       [hasMark("prepared"), (x, y) => box(x, y - 7, 30, 14, "hollow", 4), "prepared: a quorum has seen this batch"],
       [hasMark("committed"), (x, y) => box(x, y - 7, 30, 14, "solid", 4), "committed: the replica executes the batch"],
-      [hasMark("view-change", "election"), (x, y) => box(x, y - 7, 30, 14, "solid", 4), this.isRaft ? "elected: a majority has voted for it" : "new primary: it has a quorum of view-changes"],
+      [hasMark("view-change", "election"), (x, y) => box(x, y - 7, 30, 14, "solid", 4), hasMark("election") ? `elected: a ${this.engine.quorumWord} has voted for it` : "new primary: it has a quorum of view-changes"],
       [this.ids.some((id) => this.rows.some((row) => this.log.isDown(id, row.t))), () => [], "No lifeline: the replica is down."],
     ].filter(([isUsed]) => isUsed);
     this.add(svg("path", { d: `M${PAD} ${(this.y += 12)}H${this.width - PAD}`, class: "rule" }));

@@ -1,5 +1,6 @@
 // Turns the events of one topic into the rows of its message diagram. diagram.js draws them.
 import { primaryOf } from "dashboard/dom.js";
+import { engineOf } from "dashboard/engines.js";
 import { isProposal, keyOf } from "dashboard/message_log.js";
 
 const LATE_MS = 100, BURST_MS = 20, MAX_CARRIED = 16, MAX_CHANGES = 8;
@@ -80,7 +81,7 @@ function copiesOf(events, log) {
     if (!copy.end) Object.assign(copy, log.isDown(copy.to, copy.send.t) ? { status: "lost", why: "the receiver is down" } : { status: "unseen" });
     const took = copy.send && copy.end && copy.status !== "lost" ? copy.end.t - copy.send.t : 0;
     copy.late = took >= LATE_MS || copy.fault.startsWith("delayed") ? Math.max(0, took) : 0;
-    copy.place = copy.late || copy.status === "refused" ? copy.end : copy.send ?? copy.end;
+    copy.anchor = copy.late || copy.status === "refused" ? copy.end : copy.send ?? copy.end;
   }
   return copies;
 }
@@ -98,12 +99,12 @@ const isRepeatedRefusal = (copy, copies) => copy.isRepeated && copy.status === "
 // The copies of one message share an arrow, unless something different happened to them.
 function arrowsOf(copies) {
   const arrows = [];
-  for (const copy of copies.sort((a, b) => a.place.at - b.place.at)) {
-    const { from, message, lie, fault, why, late, isRepeated, place: { t, at } } = copy;
-    const status = ["arrived", "unneeded"].includes(copy.status) ? "arrived" : copy.status, isHearsay = !copy.send && !isRepeated;
-    const key = JSON.stringify([from, contentOf(message), lie, fault, status, why, late > 0, isRepeated, isHearsay]);
+  for (const copy of copies.sort((a, b) => a.anchor.at - b.anchor.at)) {
+    const { from, message, lie, fault, why, late, isRepeated, anchor: { t, at } } = copy;
+    const status = ["arrived", "unneeded"].includes(copy.status) ? "arrived" : copy.status, isUnconfirmed = !copy.send && !isRepeated;
+    const key = JSON.stringify([from, contentOf(message), lie, fault, status, why, late > 0, isRepeated, isUnconfirmed]);
     let arrow = arrows.findLast((other) => other.key === key && t - other.t <= BURST_MS);
-    if (!arrow) arrows.push((arrow = { type: "arrow", key, t, at, from, message, lie, fault, status, why, late, isRepeated, isHearsay, copies: [] }));
+    if (!arrow) arrows.push((arrow = { type: "arrow", key, t, at, from, message, lie, fault, status, why, late, isRepeated, isUnconfirmed, copies: [] }));
     arrow.copies.push(copy);
   }
   return arrows;
@@ -111,7 +112,7 @@ function arrowsOf(copies) {
 
 // Whose messages the replica had when its engine acted. The engine's act places the mark, and not this count.
 function votersOf(mark, copies, group) {
-  const { replica, view, digest } = mark, isRaft = group.engine === "raft";
+  const { replica, view, digest } = mark;
   const received = copies.filter((copy) => copy.to === replica && copy.status === "arrived" && copy.end.at < mark.at).map((copy) => copy.end);
   const sent = copies.filter((copy) => copy.from === replica && copy.send).map((copy) => copy.send).filter((event) => event.author === replica);
   const authors = (fits) => received.filter(fits).sort((a, b) => a.at - b.at).map((event) => event.author);
@@ -122,7 +123,7 @@ function votersOf(mark, copies, group) {
   if (mark.kind === "view-change") return sorted(signers(sent.find((event) => event.kind === "new-view" && event.view === view && !event.lie)));
   if (mark.kind === "election") return enough([replica, ...authors((event) => event.view === view && event.detail === "granted")]);
   if (mark.kind === "prepared") return enough([primaryOf(group, view), ...own("prepare"), ...authors(matching("prepare"))]);
-  if (isRaft) {
+  if (!engineOf(group).broadcastsVotes) {
     const stored = authors((event) => event.detail === "stored");
     return stored.length > 0 ? enough([replica, ...stored]) : [];
   }
@@ -170,7 +171,7 @@ function batchesOf(events, arrows, marks, slot) {
     const isInvented = !isProposed && told.some(isProposal) && !marks.some((mark) => mark.digest === digest);
     const committers = marks.filter((mark) => isMark(mark, "committed") && mark.digest === digest);
     return [digest, { digest, at, letter: at < 26 ? String.fromCharCode(65 + at) : `#${at + 1}`, asked: mostReported(about("proposed", "heard")), executed,
-      inventors: isInvented ? sorted(messages.map((one) => one.author)) : [],
+      falseVoters: isInvented ? sorted(messages.map((one) => one.author)) : [],
       executors: sorted((executed ? about("executed").filter((event) => event.what.join() === executed.what.join()) : committers).map((event) => event.replica)) }];
   }));
 }
@@ -180,7 +181,7 @@ function sidesOf(marks, copies, group, conflict) {
   const commits = marks.filter((mark) => isMark(mark, "committed"));
   return unique([...Object.keys(conflict?.stores ?? {}), ...commits.map((mark) => mark.digest)]).map((digest) => {
     const own = commits.filter((mark) => mark.digest === digest), deciders = sorted([...(conflict?.stores[digest] ?? []), ...own.map((mark) => mark.replica)]);
-    if (group.engine !== "raft") return { digest, deciders, quorum: own.find((mark) => mark.voters.length >= group.quorum)?.voters ?? own[0]?.voters ?? [] };
+    if (engineOf(group).broadcastsVotes) return { digest, deciders, quorum: own.find((mark) => mark.voters.length >= group.quorum)?.voters ?? own[0]?.voters ?? [] };
     const appends = copies.filter((copy) => isProposal(copy.message) && copy.message.digest === digest && copy.status === "arrived");
     return { digest, deciders, quorum: sorted(appends.flatMap((copy) => [copy.from, copy.to])) };
   });
@@ -196,7 +197,7 @@ export function diagramOf(log, topic, group, conflict) {
   const { events: unordered, end } = eventsToDraw(log, topic), events = inCausalOrder(unordered), copies = copiesOf(events, log);
   const firstView = copies.find((copy) => VOTES.includes(copy.message.kind))?.message.view;
   const isInTime = ({ slot, t }) => slot > 0 || t <= end;
-  const all = arrowsOf(copies.filter((copy) => isInTime(copy.place) && !isRepeatedRefusal(copy, copies)));
+  const all = arrowsOf(copies.filter((copy) => isInTime(copy.anchor) && !isRepeatedRefusal(copy, copies)));
   const arrows = all.filter((arrow) => !arrow.copies.every((copy) => isNoise(copy, firstView)));
   const marks = marksOf(events, copies, group).filter(isInTime);
   const reasonOf = ({ message: { author, view } }) => log.eventsOf(keyOf(0, view)).find((event) => event.type === "view_left" && event.replica === author)?.why;
@@ -208,6 +209,6 @@ export function diagramOf(log, topic, group, conflict) {
     sides: sidesOf(marks, copies, group, conflict),
     views: sorted(arrows.filter((arrow) => VOTES.includes(arrow.message.kind)).map((arrow) => arrow.message.view)),
     proposers: unique(arrows.filter((arrow) => isProposal(arrow.message)).map((arrow) => arrow.message.author)),
-    liars: unique(arrows.filter((arrow) => arrow.lie).map((arrow) => arrow.from)),
+    falseSenders: unique(arrows.filter((arrow) => arrow.lie).map((arrow) => arrow.from)),
   };
 }

@@ -1,6 +1,7 @@
 // The lie: what a convicted replica signed, and what the group made of it.
 import { diagramOf } from "dashboard/diagram_rows.js";
 import { byId, capital, clock, counted, html, replicas, sentence, shortened, show, uncapital } from "dashboard/dom.js";
+import { ENGINES } from "dashboard/engines.js";
 import { batchStyle } from "dashboard/network.js";
 
 const WHY = {
@@ -19,15 +20,15 @@ const paragraph = (...parts) => html("p", {}, ...parts);
 // A signature covers only the digest. Its content comes from the reports of the replicas that received it.
 function heardOf(model, lie, statement) {
   const isIt = (heard) => heard.digest === statement.digest.slice(0, 12);
-  const hearers = [...model.reporters.values()].filter((reporter) => reporter.id !== lie.accused && reporter.heard.some(isIt));
-  const contents = hearers.map((reporter) => reporter.heard.find(isIt)), agree = new Set(contents.map((c) => c.what.join())).size === 1;
-  return { ids: hearers.map((reporter) => reporter.id), content: agree ? contents[0] : undefined };
+  const receivers = [...model.reporters.values()].filter((reporter) => reporter.id !== lie.accused && reporter.heard.some(isIt));
+  const contents = receivers.map((reporter) => reporter.heard.find(isIt)), agree = new Set(contents.map((c) => c.what.join())).size === 1;
+  return { ids: receivers.map((reporter) => reporter.id), content: agree ? contents[0] : undefined };
 }
 
 // A main sentence about a batch and a second one, chosen so that they show how it differs from the `other`.
 function wordsOf(batch, other = batch) {
   const { what, commands, stamp_us: stamp } = batch, size = `The batch has ${counted(commands, "command")}`;
-  const at = [0, 1, 2, 3].find((place) => what[place] !== other.what[place]);
+  const at = [0, 1, 2, 3].find((index) => what[index] !== other.what[index]);
   if (at === 0 && commands === 2 && what[1]) return [`First, ${uncapital(what[0])}`, `Then ${uncapital(what[1])}`];
   if (what[at]) return [what[at], `This is command ${at + 1} of ${commands}`];
   if (commands !== other.commands) return [size, what[0]];
@@ -48,10 +49,10 @@ function drawLie(model, lie) {
   const batches = topic ? diagramOf(model.log, topic, model.group).batches : new Map(), heard = statements.map((one) => heardOf(model, lie, one));
   const cards = statements.map((one, at) => ({ at, batch: batches.get(one.digest.slice(0, 12)) })).sort((a, b) => a.batch?.at - b.batch?.at)
     .map(({ at, batch }) => statementCard(statements[at], batch, heard[at], heard[1 - at]));
-  const place = (last.kind.includes("view") ? `view ${last.view}` : `slot ${last.slot}`) + (lie.group === model.group ? "" : ` of configuration ${lie.group.configuration}`);
+  const slotOrView = (last.kind.includes("view") ? `view ${last.view}` : `slot ${last.slot}`) + (lie.group === model.group ? "" : ` of configuration ${lie.group.configuration}`);
   const decided = [...batches.values()].filter(({ executed, executors }) => executed?.what.length > 0 && executors.length >= model.witnesses);
   return [
-    paragraph(areInConflict ? `Replica ${lie.accused} signed both of these for ${place}. An honest replica never does that.` : `Replica ${lie.accused} lied in ${place}. ${WHY[lie.event.kind]}`),
+    paragraph(areInConflict ? `Replica ${lie.accused} signed both of these for ${slotOrView}. An honest replica never does that.` : `Replica ${lie.accused} lied in ${slotOrView}. ${WHY[lie.event.kind]}`),
     html("div", { class: "lie" }, cards[0], areInConflict && html("div", { class: "unequal", role: "img", "aria-label": "contradicts" }, "≠"), cards[1]),
     !areInConflict && paragraph(`That is the word of ${replicas(lie.matchingReports.map((report) => report.replica))}. “breakwater audit” writes the whole proof.`),
     decided.length === 1 && !model.diagramContext.isBroken && html("p", { id: "outcome" }, html("b", {}, "The group decided the slot only once. "),
@@ -60,34 +61,34 @@ function drawLie(model, lie) {
 }
 
 function withoutProof(model, strategies) {
-  const [title, text] = !model.isSigned ? ["Raft cannot convict a liar.", "Its replicas sign nothing, and believe whatever the leader says."]
+  const [title, text] = !model.engine.signs ? [`${model.engine.title} cannot convict a liar.`, "Its replicas sign nothing, and believe whatever the leader says."]
     : model.convicted.length > 0 ? ["The replicas report a lie.", "This page has not seen their proof. “breakwater audit” writes it to a file."]
     : model.isForked ? ["The replicas contradict each other.", "This page has seen no signed proof of a lie. “breakwater audit” looks for it."]
     : ["Nobody is convicted.", "Every proposal and every vote is signed. If a replica signs two that contradict each other, both appear here."];
-  const told = model.toldToLie.map((id) => {
+  const told = model.withStrategy.map((id) => {
     const { strategy } = model.reporter(id).status, known = strategies?.find(({ name }) => name === strategy.split(":")[0]);
     return paragraph(html("b", {}, `Replica ${id} was told to play “${shortened(strategy, 80)}”. `), known && `It ${known.summary}.`);
   });
-  const hint = told.length > 0 ? model.isSigned && "Not every fault leaves a proof, and some strategies act only while their replica leads."
+  const hint = told.length > 0 ? model.engine.signs && "Not every fault leaves a proof, and some strategies act only while their replica leads."
     : strategies && model.convicted.length === 0 && "Press “Make it lie” below. With the strategy “equivocate”, two buyers ask for one suite, and the liar tells each side that another buyer came first.";
   return [html("p", { class: "said" }, title), paragraph(text), ...told, hint && paragraph(hint)];
 }
 
-function contrastOf({ contrast, isSigned, toldToLie, members }) {
-  const isPlayed = members.some(({ id, status }) => toldToLie.includes(id) && status.strategy.split(":")[0] === contrast?.strategy);
+function contrastOf({ contrast, engine, withStrategy, members }) {
+  const isPlayed = members.some(({ id, status }) => withStrategy.includes(id) && status.strategy.split(":")[0] === contrast?.strategy);
   if (!isPlayed || contrast.state === "failed") return "";
-  const group = `a second, real group that runs ${isSigned ? "Raft" : "PBFT"}`, sold = contrast[isSigned ? "raft" : "pbft"];
+  const other = ENGINES.find((one) => one !== engine), group = `a second, real group that runs ${other.title}`, sold = contrast[other.name];
   if (contrast.state === "running") return paragraph(`${capital(group)} now hears the same lie …`);
   return paragraph(`Under the same lie, ${group} `, html("b", { class: sold > 0 ? "bad" : "good" }, `sold ${sold > 0 ? counted(sold, "suite") : "no suite"} twice.`));
 }
 
-let chosenLiar = null;
+let selectedReplica = null;
 
 // It shows one lie at a time. `strategies` are known only with fault injection. `replay` gets the lie's topic.
 export function drawEvidence(model, strategies, replay) {
-  const lies = model.convictions, lie = lies.find(({ accused }) => String(accused) === chosenLiar) ?? lies.at(-1), topic = lie && model.topicOf(lie);
-  show(byId("liars"), lies.length > 1 && lies.map((one) => html("button", { value: one.accused, "aria-pressed": one === lie }, `Replica ${one.accused}`)));
-  byId("liars").onclick = ({ target }) => ((chosenLiar = target.value), drawEvidence(model, strategies, replay));
+  const lies = model.convictions, lie = lies.find(({ accused }) => String(accused) === selectedReplica) ?? lies.at(-1), topic = lie && model.topicOf(lie);
+  show(byId("convicted-replicas"), lies.length > 1 && lies.map((one) => html("button", { value: one.accused, "aria-pressed": one === lie }, `Replica ${one.accused}`)));
+  byId("convicted-replicas").onclick = ({ target }) => ((selectedReplica = target.value), drawEvidence(model, strategies, replay));
   Object.assign(byId("replay"), { hidden: !topic, onclick: () => replay(topic) });
   show(byId("evidence"), lie ? drawLie(model, lie) : withoutProof(model, strategies));
   show(byId("contrast"), contrastOf(model));

@@ -1,5 +1,6 @@
 // The buttons that act on the real group. They exist only if the cluster allows fault injection.
 import { byId, capital, counted, html, replicas, sentence, show } from "dashboard/dom.js";
+import { nextEngineOf } from "dashboard/engines.js";
 
 const REPORTED_AFTER_MS = 2000;  // so long after an action, the replicas' status shows its effect
 const HARMFUL = ["lie", "stop", "cut", "replace"], UNDONE_BY = { stop: "restart", cut: "heal" };
@@ -8,16 +9,16 @@ const HARMFUL = ["lie", "stop", "cut", "replace"], UNDONE_BY = { stop: "restart"
 function warningOf(model, requests) {
   const { action } = requests.at(-1), targets = (...actions) => requests.filter((one) => actions.includes(one.action)).map((one) => one.replica);
   if (![...HARMFUL, "remove", "engine"].includes(action)) return "";
-  const isPbft = model.isSigned !== (action === "engine"), members = model.members.filter(({ id }) => !targets("remove").includes(id));
-  const liars = members.filter(({ id }) => model.toldToLie.includes(id) || model.isLiar(id) || targets("lie").includes(id));
-  if (!isPbft && liars.length > 0 && ["lie", "engine"].includes(action)) {
-    return `Raft survives crashes, but no liar. ${capital(replicas(liars.map(({ id }) => id)))} could sell a suite twice, and no reset can undo that.`;
+  const engine = action === "engine" ? nextEngineOf(model.group) : model.engine, members = model.members.filter(({ id }) => !targets("remove").includes(id));
+  const byzantine = members.filter(({ id }) => model.withStrategy.includes(id) || model.isConvicted(id) || targets("lie").includes(id));
+  if (!engine.signs && byzantine.length > 0 && ["lie", "engine"].includes(action)) {
+    return `${engine.title} survives crashes, but no liar. ${capital(replicas(byzantine.map(({ id }) => id)))} could sell a suite twice, and no reset can undo that.`;
   }
-  const faulty = members.filter((one) => liars.includes(one) || one.isDown || [...model.cutOff, ...targets(...HARMFUL)].includes(one.id)).map(({ id }) => id);
-  const size = isPbft ? Math.max(4, members.length) : members.length, limit = Math.floor((size - 1) / (isPbft ? 3 : 2));
+  const faulty = members.filter((one) => byzantine.includes(one) || one.isDown || [...model.cutOff, ...targets(...HARMFUL)].includes(one.id)).map(({ id }) => id);
+  const size = Math.max(engine.minReplicas, members.length), limit = engine.sizes[size].faults;
   if (faulty.length <= limit) return "";
-  return `${capital(replicas(faulty))} would be faulty, but ${isPbft ? "PBFT" : "Raft"} with ${size} replicas tolerates only ${counted(limit, "fault")}. ` +
-    (liars.length > limit ? "Bookings may stop, and the liars could sell a suite twice." : "Bookings may stop.");
+  return `${capital(replicas(faulty))} would be faulty, but ${engine.title} with ${size} replicas tolerates only ${counted(limit, "fault")}. ` +
+    (byzantine.length > limit ? "Bookings may stop, and the liars could sell a suite twice." : "Bookings may stop.");
 }
 
 // `say` gets one sentence about each request. Returns a function that takes the latest model, and whether the gateway
@@ -37,7 +38,7 @@ export function makeFaultControls({ strategies, token }, say) {
     document.body.classList.add("busy");
     say("");
     try {
-      const answer = await fetch("board/play", { method: "POST", body: JSON.stringify(request), headers: { Authorization: `Bearer ${token}` } });
+      const answer = await fetch("dashboard/play", { method: "POST", body: JSON.stringify(request), headers: { Authorization: `Bearer ${token}` } });
       if (!answer.ok) say(`The gateway refused that. ${sentence((await answer.json()).detail)}`);
     } catch {
       say("The gateway did not answer, so that may or may not happen.");
@@ -53,8 +54,11 @@ export function makeFaultControls({ strategies, token }, say) {
   };
   const explainStrategy = () => {
     const chosen = strategies.find(({ name }) => name === strategy.value);
+    strategy.disabled = byId("do-lie").disabled = !chosen;
+    option.hidden = !chosen?.option;
+    if (!chosen) return show(byId("strategy-line"), "This engine has no strategies.");
     if (option.placeholder !== chosen.option) option.value = "";
-    Object.assign(option, { hidden: !chosen.option, placeholder: chosen.option });
+    option.placeholder = chosen.option;
     show(byId("strategy-line"), `The liar ${chosen.summary}.`);
   };
 
@@ -73,8 +77,8 @@ export function makeFaultControls({ strategies, token }, say) {
     if (Date.now() - busyAt > REPORTED_AFTER_MS) underWay = [];
     show(target, model.group.members.map((id) => html("option", { value: id }, `Replica ${id}`)));
     if (!isChosen && model.leader !== null) target.value = model.leader;
-    show(strategy, strategies.filter((one) => model.isSigned || one.in_raft).map(({ name, summary }) => html("option", { value: name }, `${name}: ${summary}`)));
+    show(strategy, strategies.filter((one) => one.engines.includes(model.engine.name)).map(({ name, summary }) => html("option", { value: name }, `${name}: ${summary}`)));
     explainStrategy();
-    show(byId("do-engine"), model.isSigned ? "Use Raft" : "Use PBFT");
+    show(byId("do-engine"), `Use ${nextEngineOf(model.group).title}`);
   };
 }

@@ -98,7 +98,7 @@ function followLink() {
 
 // Returns how many bytes came.
 async function ask() {
-  const answer = await fetch(`board/events?after=${timeline.last}`, { signal: AbortSignal.timeout(TIMEOUT_MS) }).catch(() => null);
+  const answer = await fetch(`dashboard/events?after=${timeline.last}`, { signal: AbortSignal.timeout(TIMEOUT_MS) }).catch(() => null);
   // Another run of the gateway may describe another group, or begin in an earlier configuration.
   const isOtherRun = answer?.ok && (answer.headers.get("Breakwater-Run") ?? settings.run) !== settings.run;
   if (isOtherRun) return new Promise(() => setTimeout(() => location.reload(), 500));

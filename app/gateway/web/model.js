@@ -1,5 +1,6 @@
 // What the events say up to one moment. Each replica's words are kept apart, so a liar can spoil only its own.
 import { primaryOf, replicas, sentence, shortened } from "dashboard/dom.js";
+import { engineOf } from "dashboard/engines.js";
 import { MessageLog, VIEW_CHANGE_REASONS, keyOf } from "dashboard/message_log.js";
 
 const MAX_NEWS = 100, MAX_POINTS = 900, MAX_HEARD = 64;
@@ -35,13 +36,11 @@ export class Model {
 
   // --- what follows from the events
 
-  get isSigned() { return this.group.engine !== "raft"; }
-  get engineName() { return this.isSigned ? "PBFT" : "Raft"; }
-  get viewWord() { return this.isSigned ? "view" : "term"; }
+  get engine() { return engineOf(this.group); }
   get members() { return this.group.members.map((id) => this.reporter(id)); }
   get up() { return this.members.filter((member) => member.status && !member.isDown); }
   // How many must say a thing, so that one of them is honest.
-  get witnesses() { return this.isSigned ? this.group.faults + 1 : 1; }
+  get witnesses() { return this.engine.signs ? this.group.faults + 1 : 1; }
   believed(field) {
     const present = field === "view" ? this.up : this.members.filter((member) => member.status);
     return present.map((member) => member.status[field]).sort((a, b) => b - a)[this.witnesses - 1] ?? 0;
@@ -49,11 +48,11 @@ export class Model {
   get leader() {
     const { quorum } = this.group, view = this.believed("view");
     const working = this.up.filter((member) => member.status.view === view && WORKING.includes(member.status.role));
-    if (!this.isSigned) return working.find((member) => member.status.role === "leader")?.id ?? null;
+    if (this.engine.needsLeader) return working.find((member) => member.status.role === this.engine.leaderWord)?.id ?? null;
     return working.length >= quorum ? primaryOf(this.group, view) : null;
   }
   roleOf({ status, isDown }) { return isDown ? "down" : shortened(status?.role ?? "no report", 30); }
-  get toldToLie() { return this.up.filter(({ status }) => status.strategy).map(({ id }) => id); }
+  get withStrategy() { return this.up.filter(({ status }) => status.strategy).map(({ id }) => id); }
   // The replicas that are up and have an uncut link to this one, and the replica itself.
   peersOf(a) { return this.up.filter((b) => a === b || !(a.status.cut.includes(b.id) || b.status.cut.includes(a.id))); }
   get cutOff() {
@@ -64,11 +63,11 @@ export class Model {
   isProvenIn(group, id) { return Boolean(this.lies.get(`${group?.name} ${id}`)?.isBelieved); }
   // A pardon begins a new configuration. So an older proof counts only while the polled status upholds the conviction.
   // An audit also reads the view changes, so after a fork it may convict more than the replicas have.
-  isLiar(id) {
+  isConvicted(id) {
     const isReported = this.verdict?.convicted.includes(id) ?? this.members.filter(({ status }) => status?.suspects.includes(id)).length >= this.witnesses;
     return isReported || this.isProvenIn(this.group, id) || (this.isForked && Boolean(this.audit?.accused.includes(id)));
   }
-  get convicted() { return this.group.members.filter((id) => this.isLiar(id)); }
+  get convicted() { return this.group.members.filter((id) => this.isConvicted(id)); }
   // The latest lie of each convicted member, if the page has its proof. A desk's key gets no proofs.
   get convictions() {
     const lies = [...this.lies.values()].filter((lie) => lie.isBelieved).sort((a, b) => a.group.configuration - b.group.configuration);
@@ -92,7 +91,7 @@ export class Model {
     if (this.groups.has(event.name) || event.members.length === 0) return;
     this.groups.set(event.name, event);
     this.group = event;
-    if (this.groups.size > 1) this.addNews(event, `Configuration ${event.configuration} begins, in which ${replicas(event.members)} run ${this.engineName}.`);
+    if (this.groups.size > 1) this.addNews(event, `Configuration ${event.configuration} begins, in which ${replicas(event.members)} run ${this.engine.title}.`);
     this.log = new MessageLog(this.isLive);  // views count from 0 again
     this.newsView = 0;
     for (const { status, id } of this.reporters.values()) if (status) this.reporter(id).status = { ...status, view: 0, suspects: [] };
@@ -108,7 +107,7 @@ export class Model {
     const view = this.believed("view");
     if (view <= this.newsView || this.leader === null) return;
     this.newsView = view;
-    this.addNews(event, `Replica ${this.leader} leads now, in ${this.viewWord} ${view}.`);
+    this.addNews(event, `Replica ${this.leader} leads now, in ${this.engine.viewWord} ${view}.`);
   }
   on_down(event, reporter) {
     if (!reporter.isDown) this.addNews(event, `Replica ${reporter.id} is down.`);
@@ -133,7 +132,7 @@ export class Model {
     // A hand-over needs no explanation: the news says who leads now.
     if (event.why === "planned hand-over" || !VIEW_CHANGE_REASONS.has(event.why) || reporter.left >= event.t - 1000 || !this.group) return;
     reporter.left = event.t;
-    this.addNews(event, `Replica ${reporter.id} leaves ${this.viewWord} ${event.view}. ${VIEW_CHANGE_REASONS.get(event.why)}`);
+    this.addNews(event, `Replica ${reporter.id} leaves ${this.engine.viewWord} ${event.view}. ${VIEW_CHANGE_REASONS.get(event.why)}`);
   }
 
   // A live replica sends all its suites. A recording adds each class, and then each booking.

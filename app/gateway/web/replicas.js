@@ -17,7 +17,7 @@ export function drawReplicas(model) {
   show(byId("reports"), model.members.map((member) => html("tr", { id: `report-${member.id}` },
     html("th", { scope: "row" }, member.id), html("td", {}, model.roleOf(member)),
     ["view", "chosen", "executed"].map((field) => html("td", {}, member.status ? number(member.status[field]) : "–")),
-    html("td", {}, model.isLiar(member.id) && html("b", { class: "bad" }, "It is convicted. "), notesOf(model, member)))));
-  show(byId("view-word"), model.viewWord);
+    html("td", {}, model.isConvicted(member.id) && html("b", { class: "bad" }, "It is convicted. "), notesOf(model, member)))));
+  show(byId("view-word"), model.engine.viewWord);
   show(byId("findings"), [...(model.verdict?.findings ?? []), model.audit?.detail].filter(Boolean).map((finding) => html("li", {}, sentence(finding))));
 }

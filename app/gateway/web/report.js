@@ -1,13 +1,14 @@
 // The report of a scenario (app/scenario/report.cpp): its verdict, timeline, rules and steps, and the message diagrams.
 import { makeDiagramPanel } from "dashboard/diagram_panel.js";
 import { byId, capital, counted, html, listed, number, replicas, show } from "dashboard/dom.js";
+import { engineOf } from "dashboard/engines.js";
 import { MessageLog } from "dashboard/message_log.js";
 import { makeComparison } from "dashboard/report_comparison.js";
 import { drawTimeline, timeInWords } from "dashboard/report_timeline.js";
 
 const MAX_FINDINGS = 3;  // of each kind
 const { runs, is_cut: isCut } = JSON.parse(byId("settings").textContent), [report, control] = runs;
-const { group, verdict, byzantine } = report, isRaft = group.engine === "raft";
+const { group, verdict, byzantine } = report, engine = engineOf(group);
 const sentence = (text) => capital(text.replace(/\.?$/, "."));
 // Nothing about a stalled run is green.
 const judged = ({ timeline }, isGood, good, bad) => html("span", { class: !isGood ? "bad" : timeline.stalled ? "" : "good" }, isGood ? good : bad);
@@ -28,11 +29,11 @@ function drawVerdict() {
   if (report.title) document.title = report.title;
   show(byId("when"), `Breakwater · ${report.title || "a scenario"} · ${report.is_simulated ? "in the simulator" : "on real processes"}`);
   show(byId("headline"), headlineOf(report));
-  show(byId("summary"), `${isRaft ? "Raft" : "PBFT"} with ${group.members.length} replicas survives `,
-    isRaft ? `${number(group.faults)} ${group.faults === 1 ? "crash" : "crashes"}, but no liar. ` : `${counted(group.faults, "liar")}. `,
+  show(byId("summary"), `${engine.title} with ${group.members.length} replicas survives `,
+    !engine.signs ? `${number(group.faults)} ${group.faults === 1 ? "crash" : "crashes"}, but no liar. ` : `${counted(group.faults, "liar")}. `,
     byzantine.length > 0 ? `Here ${replicas(byzantine)} may lie. ` : "Here nobody lies. ",
     verdict.convicted.some((id) => !byzantine.includes(id)) && "Under a mutant, even a replica that does not lie may sign what the protocol forbids. ",
-    `The run ended at slot ${number(verdict.executed)}, in ${isRaft ? "term" : "view"} ${verdict.view}. `,
+    `The run ended at slot ${number(verdict.executed)}, in ${engine.viewWord} ${verdict.view}. `,
     html("b", {}, judged(report, differences.length === 0, "All is as the scenario expects.", "This is not what the scenario expects.")),
     report.source && ` Source: ${sentence(report.source)}`);
   const findings = [

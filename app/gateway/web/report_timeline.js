@@ -1,6 +1,7 @@
 // The timeline of one run of a scenario: decisions, latency, who leads, and when each rule fired and each step happened.
 // Its styles are in report.html.
 import { capital, colourOf, counted, html, number, show, svg } from "dashboard/dom.js";
+import { engineOf } from "dashboard/engines.js";
 
 const LEFT = 58, RIGHT = 8, NAME = 34, PLOT = 70, BAR = 18, GAP = 6, LETTER = 7.5;  // in pixels
 
@@ -38,7 +39,7 @@ function latencyLane({ timeline: { waits, latency_ms: { max } } }, x, right) {
 }
 
 function leadersLane({ timeline: { views, duration_ms: end }, group, byzantine }, x) {
-  const [label, noun] = group.engine === "raft" ? ["Leader", "term"] : ["Primary", "view"];
+  const { leaderWord, viewWord: noun } = engineOf(group), label = capital(leaderWord);
   const shapes = views.map(({ at_ms: from, view, leader }, at) => {
     const to = views[at + 1]?.at_ms ?? end, caption = (...choices) => text(x((from + to) / 2), 13, fitting(x(to) - x(from), ...choices), "middle");
     if (leader === null) return explained({ class: "leaderless" }, `Nobody led ${noun} ${view} from ${timeInWords(from)} to ${timeInWords(to)}.`,

@@ -5,7 +5,7 @@ const MAX_SUITES = 240;
 
 // A live gateway asks one replica at a time. In a recording, all report their suites.
 function inventoryOf(model) {
-  const reporters = [...model.reporters.values()].filter((reporter) => reporter.inventory && !model.isLiar(reporter.id));
+  const reporters = [...model.reporters.values()].filter((reporter) => reporter.inventory && !model.isConvicted(reporter.id));
   const rank = (reporter) => (model.isLive ? reporter.inventory.n : reporter.status?.executed ?? 0);
   return reporters.sort((a, b) => rank(b) - rank(a) || a.id - b.id)[0]?.inventory;
 }

@@ -24,7 +24,7 @@ function aboutFaults(model) {
     .filter(Boolean).join(" and "));
   if (leader === null) return `${absent ? absent + ". " : ""}No replica leads just now.`;
   if (!absent) return "";
-  if (inTouch.filter((member) => !model.isLiar(member.id)).length < quorum) return `${absent}, so the others need a liar's vote.`;
+  if (inTouch.filter((member) => !model.isConvicted(member.id)).length < quorum) return `${absent}, so the others need a liar's vote.`;
   return `${absent}, but ${quorum} of ${n} are enough.`;
 }
 
@@ -49,14 +49,14 @@ function aboutSales(model) {
 
 // `staleWarning` takes the place of the sentences if they may be out of date.
 export function drawSummary(model, staleWarning) {
-  const { members, faults, quorum } = model.group, verdict = staleWarning ? "" : verdictOf(model), isHarmed = model.audit?.verdict === "violated";
+  const { members, faults, quorum } = model.group, verdict = staleWarning ? "" : verdictOf(model), isViolated = model.audit?.verdict === "violated";
   // After a fork, it does not matter who answers, and the replicas that disagree may be the honest ones.
-  const trouble = [model.isForked && "Agreement is broken.", aboutLies(model), !model.isForked && aboutFaults(model), isHarmed && aboutSales(model)].filter(Boolean);
+  const trouble = [model.isForked && "Agreement is broken.", aboutLies(model), !model.isForked && aboutFaults(model), isViolated && aboutSales(model)].filter(Boolean);
   const finding = trouble.length === 0 && model.verdict?.findings[0];
   byId("verdict").className = LOOKS[verdict] ?? "bad";
   show(byId("verdict"), verdict && sentence(verdict.replace("_", " ")));
   show(byId("headline"), staleWarning || trouble.join(" ") || `All ${members.length} replicas are up, and replica ${model.leader} leads.`);
-  const now = staleWarning ? [] : [model.verdict?.summary, finding, !isHarmed && aboutSales(model)];
-  const limit = model.isSigned ? counted(faults, "liar") : `${faults} ${faults === 1 ? "crash" : "crashes"} but no liar`;
-  show(byId("summary"), [...now, `${model.engineName} with ${members.length} replicas needs ${quorum} to agree, and tolerates ${limit}`].filter(Boolean).map(sentence).join(" "));
+  const now = staleWarning ? [] : [model.verdict?.summary, finding, !isViolated && aboutSales(model)];
+  const limit = model.engine.signs ? counted(faults, "liar") : `${faults} ${faults === 1 ? "crash" : "crashes"} but no liar`;
+  show(byId("summary"), [...now, `${model.engine.title} with ${members.length} replicas needs ${quorum} to agree, and tolerates ${limit}`].filter(Boolean).map(sentence).join(" "));
 }

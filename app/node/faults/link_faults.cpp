@@ -7,14 +7,14 @@ namespace breakwater {
 // When a link's fault changes, the link releases the frames that it holds.
 bool LinkFaults::DelayQueue::set(LinkFault next) {
   if (std::exchange(fault, next) == next) return false;
-  for (Held& one : held) one.due = {};
+  for (DelayedFrame& one : held) one.due = {};
   free_at = {};
   return true;
 }
 
 void LinkFaults::DelayQueue::release(Clock::time_point now, const ClientSend& send) {
   while (!held.empty() && held.front().due <= now) {
-    const Held one = std::move(held.front());
+    const DelayedFrame one = std::move(held.front());
     held.pop_front();
     bytes -= one.frame.size();
     if (!fault.is_cut()) send(one.client, one.frame);

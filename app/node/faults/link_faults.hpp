@@ -83,14 +83,14 @@ class LinkFaults {
   Clock::time_point due() const;
 
  private:
-  struct Held {
+  struct DelayedFrame {
     Clock::time_point due;
     FromClient client;
     Bytes frame;
   };
   struct DelayQueue {
     LinkFault fault;
-    std::deque<Held> held;
+    std::deque<DelayedFrame> held;
     std::size_t bytes = 0;
     Clock::time_point free_at{};  // when a link with a bandwidth has sent all that it holds
 

@@ -11,9 +11,9 @@ constexpr ReplicaId kFirstLearner{Quorums::kIdLimit};
 constexpr std::size_t kLearnersPerKey = 4;
 }  // namespace
 
-void NetSender::connect(ReplicaTransport& transport, const EngineAdapter& adapter, std::vector<ReplicaId> peers) {
+void NetSender::connect(ReplicaTransport& transport, const HostedEngine& engine, std::vector<ReplicaId> peers) {
   transport_ = &transport;
-  adapter_ = &adapter;
+  engine_ = &engine;
   peers_ = std::move(peers);
 }
 
@@ -33,7 +33,7 @@ ReplicaId NetSender::learner_at(const FromClient& from) {
 
 void NetSender::send(std::optional<ReplicaId> to, const MessagePtr& message) {
   if (on_send && to < kFirstLearner) on_send(*message);
-  const Bytes frame = adapter_->encode(*message);
+  const Bytes frame = engine_->encode(*message);
   if (to) return send_by_rules(*to, *message, frame);
   for (const ReplicaId peer : peers_) send_by_rules(peer, *message, frame);
 }
@@ -56,7 +56,7 @@ void NetSender::release(LinkFaults::Clock::time_point until) {
                  [this](const FromClient& client, ByteView frame) { transport_->reply(client.route, frame); });
 }
 
-void NetSender::send_past_faults(const ClientRoute& route, ByteView frame) {
+void NetSender::answer_query(const ClientRoute& route, ByteView frame) {
   answer_bytes_ += frame.size();
   transport_->reply(route, frame);
 }

@@ -3,10 +3,11 @@
 
 #include <vector>
 
-#include "app/node/host/client_routes.hpp"
-#include "app/node/engines/engine_adapter.hpp"
 #include "app/node/faults/link_faults.hpp"
+#include "app/node/host/client_routes.hpp"
+#include "app/node/host/hosted_engine.hpp"
 #include "app/node/os/clocks.hpp"
+#include "faults/adversary/replica_faults.hpp"
 #include "net/transport/transport.hpp"
 #include "replica/replica.hpp"
 
@@ -21,12 +22,12 @@ class NetSender final : public MessageSender {
       : routes_(routes), links_(links), faults_(faults), clocks_(clocks) {}
   std::function<void(const Message&)> on_send;  // these two leave out what goes to learners
   std::function<void(ReplicaId to, const Message&, const adversary::Delivery&)> on_transmit;  // for each receiver
-  // Call it before any other function, and for each new adapter. `peers`: every other replica of the group.
-  void connect(ReplicaTransport& transport, const EngineAdapter& adapter, std::vector<ReplicaId> peers);
+  // Call it before any other function, and for each new engine. `peers`: every other replica of the group.
+  void connect(ReplicaTransport& transport, const HostedEngine& engine, std::vector<ReplicaId> peers);
   // Returns an id that no member has. A message to it goes to this connection at the clients' listener.
   ReplicaId learner_at(const FromClient& from);
 
-  // The caller guarantees that `message` belongs to the adapter's engine.
+  // The caller guarantees that `message` belongs to that engine.
   void send(std::optional<ReplicaId> to, const MessagePtr& message) override;
   // A reply to a client that this replica never heard is dropped: the client asks again.
   void reply(const Reply& reply) override;
@@ -35,8 +36,8 @@ class NetSender final : public MessageSender {
   // These two send a frame over a link that may be faulty.
   void send_frame(ReplicaId to, ByteView frame);
   void send_frame(const ClientRoute& route, ByteView frame);
-  // For answers to queries, which an operator needs to heal a faulty link.
-  void send_past_faults(const ClientRoute& route, ByteView frame);
+  // No fault applies to this frame, because an operator needs such answers to heal a faulty link.
+  void answer_query(const ClientRoute& route, ByteView frame);
   // The total size of the frames for clients so far.
   std::uint64_t answer_bytes() const { return answer_bytes_; }
   // Sends the frames that slow links have held back until then.
@@ -48,7 +49,7 @@ class NetSender final : public MessageSender {
 
   ReplicaTransport* transport_ = nullptr;
   const ClientRoutes& routes_;
-  const EngineAdapter* adapter_ = nullptr;
+  const HostedEngine* engine_ = nullptr;
   LinkFaults& links_;
   adversary::ReplicaFaults* faults_;
   Clocks clocks_;

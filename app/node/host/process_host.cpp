@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "app/node/engines/engine_config.hpp"
+#include "app/node/host/store_identity.hpp"
 #include "app/node/os/ports.hpp"
 #include "replica/reconfig/codec/codec.hpp"
 #include "replica/reconfig/discovery/discovery.hpp"
@@ -37,18 +37,20 @@ std::expected<EngineParts, std::string> ProcessHost::make_parts(const Assignment
   }
   if (auto connected = connect(final_frame); !connected) return std::unexpected(connected.error());
 
-  adapter_.reset();
+  engine_.reset();
   roster_.emplace(assignment.chain_entry.roster(group_));
-  adapter_ = make_engine_adapter(cluster_, assignment.chain_entry, options_.self, assignment.keys.seed, *roster_);
-  if (options_.is_controlled) adapter_->trust_store();
+  engine_ = std::make_unique<HostedEngine>(cluster_, assignment.chain_entry, options_.self, assignment.keys.seed,
+                                           *roster_, options_.is_controlled);
   std::vector<ReplicaId> peers;
   for (const auto& [id, peer] : transport_config().peers) peers.push_back(id);
-  sender_.connect(*transport_, *adapter_, std::move(peers));
-  EngineParts engine_parts{*roster_, adapter_->factory(), adapter_->reply_signer(), adapter_->slot_checker()};
+  sender_.connect(*transport_, *engine_, std::move(peers));
+  EngineParts engine_parts{*roster_, engine_->factory(), engine_->reply_signer(), engine_->slot_checker()};
   if (faults_) {
     apply_strategy();
-    engine_parts.decorate = [this](std::unique_ptr<Engine> correct) {
-      return adapter_->corrupt(std::move(correct), *faults_);
+    engine_parts.decorate = [this,
+                             configuration = assignment.chain_entry.configuration](std::unique_ptr<Engine> correct) {
+      if (faults_->strategy()) lab_of(configuration.engine).skip_resignation(*correct);
+      return faults_->decorate(std::move(correct), configuration, engine_->factory());
     };
   }
 
@@ -62,7 +64,7 @@ void ProcessHost::announce(const Assignment& assignment, std::optional<MemberRol
   const Configuration& c = latest_.configuration;
   if (assignment.member_role == MemberRole::votes && before) {
     log_.info("configuration {} begins after slot {}: {}, {}", c.number, latest_.base.value, c.engine,
-              survives(c.kind(), c.quorums()));
+              c.descriptor().survives(c.quorums()));
   } else if (assignment.member_role == MemberRole::learns && (before != MemberRole::learns || has_reconfigured)) {
     log_.info("following configuration {} as a learner, without a vote", c.number);
   } else if (assignment.member_role == MemberRole::leaves && before != MemberRole::leaves) {
@@ -91,7 +93,6 @@ std::string ProcessHost::listen_host(const std::string& host) const {
 
 ReplicaTransportConfig ProcessHost::transport_config() const {
   ReplicaTransportConfig config;
-  config.self = options_.self;
   config.keys = keys_;
   config.anonymous = anonymous_keys(cluster_.cluster).public_key;
   if (address_) {
@@ -113,7 +114,7 @@ ReplicaTransportConfig ProcessHost::transport_config() const {
   }
   config.clients = admitted();
   config.limits = cluster_.limits;
-  config.rules = rules_fingerprint(store_identity(cluster_, options_.self).rules);
+  config.settings_checksum = settings_checksum(store_identity(cluster_, options_.self).settings);
   return config;
 }
 

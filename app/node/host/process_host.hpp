@@ -1,4 +1,4 @@
-// The parts of a replica process that change with its configuration: the engine's adapter and the connections.
+// The parts of a replica process that change with its configuration: the engine and the connections.
 #pragma once
 
 #include <spdlog/logger.h>
@@ -19,7 +19,7 @@ class ProcessHost final : public ReplicaHost {
   struct Options {
     ReplicaId self;
     std::optional<std::string> byzantine;  // a strategy; it is played in each configuration whose engine knows it
-    std::uint32_t latest_rules;
+    std::uint32_t latest_protocol;
     std::filesystem::path data_dir;
     Clocks clocks;
     bool is_controlled = false;  // see ReplicaOptions
@@ -28,7 +28,7 @@ class ProcessHost final : public ReplicaHost {
   ProcessHost(const ClusterConfig& cluster, Options options, spdlog::logger& log);
 
   std::expected<EngineParts, std::string> make_parts(const Assignment& assignment) override;
-  std::uint32_t latest_rules() const override { return options_.latest_rules; }
+  std::uint32_t latest_protocol() const override { return options_.latest_protocol; }
   std::string refusal_to_host(const Member& self, const Configuration& next) const override;
 
   // Admits the clients and newcomers that the state names. A newcomer learns its own address here. Cheap if nothing
@@ -44,8 +44,8 @@ class ProcessHost final : public ReplicaHost {
   const Clients& clients() const { return clients_; }
   bool has_role(ClientId id, ClientRole role) const;
 
-  // These are valid after the first make_parts(). The adapter and the settings change with each one.
-  EngineAdapter& adapter() { return *adapter_; }
+  // These are valid after the first make_parts(). The engine and the settings change with each one.
+  HostedEngine& engine() { return *engine_; }
   const Configuration& latest() const { return latest_.configuration; }
   ReplicaTransport& transport() { return *transport_; }
   NetSender& message_sender() { return sender_; }
@@ -60,14 +60,13 @@ class ProcessHost final : public ReplicaHost {
   // The caller guarantees that the cluster allows fault injection. A refused request changes nothing, and neither does
   // a repeated one.
   std::expected<void, RejectReason> set_faults(const SetFaults& faults);
-  bool is_controlled() const { return options_.is_controlled; }
   std::string byzantine() const { return faults_ && faults_->strategy() ? faults_->strategy()->text : ""; }
   // True once the replica has had a strategy in this configuration, or a scenario has called it Byzantine. It outlasts
   // a restart.
-  bool may_have_lied() const { return may_have_lied_; }
+  bool was_byzantine() const { return was_byzantine_; }
   adversary::ReplicaFaults* faults() { return faults_.get(); }  // null without fault injection
 
-  // Called once the adapter and the connections are those of the next configuration.
+  // Called once the engine and the connections are those of the next configuration.
   std::function<void()> on_reconfigure;
 
  private:
@@ -75,7 +74,7 @@ class ProcessHost final : public ReplicaHost {
   std::map<ClientId, TransportPublicKey> admitted() const;
   std::expected<void, std::string> connect(ByteView final_frame);
   void apply_strategy();
-  void update_may_have_lied(bool lies_now);
+  void update_was_byzantine(bool is_byzantine_now);
   void announce(const Assignment& assignment, std::optional<MemberRole> before, bool has_reconfigured) const;
 
   const ClusterConfig& cluster_;
@@ -92,11 +91,11 @@ class ProcessHost final : public ReplicaHost {
   TransportKeyPair keys_;
   std::optional<Member> address_;  // where the others reach it
   std::optional<Roster> roster_;
-  std::unique_ptr<EngineAdapter> adapter_;
+  std::unique_ptr<HostedEngine> engine_;
 
   const std::unique_ptr<adversary::ReplicaFaults> faults_;  // null without fault injection
   std::string strategy_, scenario_;                         // as they were last set
-  bool may_have_lied_ = false;
+  bool was_byzantine_ = false;
 
   std::unique_ptr<ReplicaTransport> transport_;
   std::optional<TransportError> transport_error_;

@@ -52,18 +52,18 @@ void EventLog::evidence(const EvidenceFound& found) {
             {{"accused", found.accused.value}, {"kind", found.kind}});
 }
 
-void EventLog::observe_silence(const std::set<ReplicaId>& unheard) {
-  for (const ReplicaId id : unheard) {
-    if (unheard_.contains(id)) continue;
+void EventLog::observe_silence(const std::set<ReplicaId>& silent_peers) {
+  for (const ReplicaId id : silent_peers) {
+    if (silent_peers_.contains(id)) continue;
     log_event(log_, spdlog::level::warn, "peer_silent",
               fmt::format("replica {} has been silent for some seconds", id.value), {{"peer", id.value}});
   }
-  for (const ReplicaId id : unheard_) {
-    if (unheard.contains(id)) continue;
+  for (const ReplicaId id : silent_peers_) {
+    if (silent_peers.contains(id)) continue;
     log_event(log_, spdlog::level::info, "peer_back", fmt::format("replica {} is no longer missed", id.value),
               {{"peer", id.value}});
   }
-  unheard_ = unheard;
+  silent_peers_ = silent_peers;
 }
 
 void EventLog::observe_host(const std::string& waiting_for) {

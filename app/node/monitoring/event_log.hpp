@@ -23,7 +23,7 @@ class EventLog {
   void observe(const EngineStatus& status, const ReplicaCounters& counters, Clock::time_point now);
   void evidence(const EvidenceFound& found);
   // Takes the peers that have been silent for some seconds.
-  void observe_silence(const std::set<ReplicaId>& unheard);
+  void observe_silence(const std::set<ReplicaId>& silent_peers);
   // Takes what the replica waits for on its host, or "".
   void observe_host(const std::string& waiting_for);
   // Only at the level `debug`. A request is named by its client and its number, which are the same on all replicas.
@@ -35,7 +35,7 @@ class EventLog {
 
   spdlog::logger& log_;
   std::optional<EngineStatus> last_;
-  std::set<ReplicaId> unheard_;
+  std::set<ReplicaId> silent_peers_;
   std::string host_problem_;  // as logged since the last summary
   std::optional<Clock::time_point> next_summary_, next_progress_;
   decltype(ReplicaCounters::rejected) logged_{};

@@ -47,7 +47,7 @@ std::string describe_replica(const StatusReport& report) {
   if (report.engine.empty()) return "not started";
   std::string line =
       fmt::format("{}, view {}, executed {}", name_of(report.role), report.view.value, report.executed.value);
-  if (!report.unheard.empty()) line += "; hears nothing from " + named_replicas(report.unheard);
+  if (!report.silent_peers.empty()) line += "; hears nothing from " + named_replicas(report.silent_peers);
   return line;
 }
 

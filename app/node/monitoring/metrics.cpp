@@ -31,18 +31,18 @@ void Metrics::begin_configuration(std::vector<ReplicaId> peers, SequenceNumber e
 }
 
 void Metrics::note_proposal(const Message& message) {
-  const std::optional<Step> step = message.step();
-  if (!step || step->kind != Step::Kind::proposal || proposals_.size() >= kMaxProposals) return;
+  const std::optional<SlotPhase> phase = message.phase();
+  if (!phase || phase->kind != SlotPhase::Kind::proposal || proposals_.size() >= kMaxProposals) return;
   const SequenceNumber newest = proposals_.empty() ? executed_ : proposals_.back().first;
-  if (step->slot > newest) proposals_.emplace_back(step->slot, clocks_.steady());
+  if (phase->slot > newest) proposals_.emplace_back(phase->slot, clocks_.steady());
 }
 
 void Metrics::note_vote(ReplicaId from, const Message& message) {
-  const std::optional<Step> step = message.step();
-  if (!step || step->kind != Step::Kind::last_vote) return;
+  const std::optional<SlotPhase> phase = message.phase();
+  if (!phase || phase->kind != SlotPhase::Kind::last_vote) return;
   const auto peer = peers_.find(from);
-  if (peer != peers_.end() && step->slot <= executed_.plus(kMaxProposals))
-    peer->second.voted = std::max(peer->second.voted, step->slot);
+  if (peer != peers_.end() && phase->slot <= executed_.plus(kMaxProposals))
+    peer->second.voted = std::max(peer->second.voted, phase->slot);
 }
 
 // One proposal may name several slots; the last of them stands for all.
@@ -65,8 +65,8 @@ void Metrics::observe(const EngineStatus& status) {
   stalled_since_ = waits ? std::optional(stalled_since_.value_or(now)) : std::nullopt;
   if (now < next_count_) return;
   next_count_ = now + kVoteTimeout;
-  std::shift_left(chosen_lately_.begin(), chosen_lately_.end(), 1);
-  chosen_lately_.back() = status.chosen;
+  std::shift_left(recently_chosen_.begin(), recently_chosen_.end(), 1);
+  recently_chosen_.back() = status.chosen;
   for (auto& [id, peer] : peers_) peer.missed += due_.value - std::clamp(peer.voted, counted_, due_).value;
   counted_ = std::exchange(due_, std::max(due_, executed_));
 }

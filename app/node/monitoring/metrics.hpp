@@ -53,7 +53,7 @@ class Metrics {
   // Call it once a tick. Only a replica that answers clients hears the others' votes.
   void observe(const EngineStatus& status);
   // A slot that was known to be decided some seconds ago. A replica that has not executed it is stuck, or far behind.
-  SequenceNumber settled() const { return chosen_lately_.front(); }
+  SequenceNumber settled() const { return recently_chosen_.front(); }
 
   void report(StatusReport& out) const;
 
@@ -72,7 +72,7 @@ class Metrics {
   SequenceNumber executed_;
   SequenceNumber counted_, due_;  // the votes on the slots in (counted_, due_] are counted at next_count_
   Clock::time_point next_count_;
-  std::array<SequenceNumber, 4> chosen_lately_{};  // at each of the last counts, oldest first
+  std::array<SequenceNumber, 4> recently_chosen_{};  // at each of the last counts, oldest first
   std::optional<ViewNumber> view_;
   std::map<ViewChangeReason, std::uint64_t> view_changes_;
   std::optional<Clock::time_point> stalled_since_;

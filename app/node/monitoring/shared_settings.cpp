@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "app/node/engines/engine_config.hpp"
+#include "app/node/host/store_identity.hpp"
 #include "crypto/hash/digest.hpp"
 
 namespace breakwater {
@@ -14,7 +14,7 @@ std::map<std::string, std::string> shared_settings(const ClusterConfig& file, co
   add("id", to_hex(file.cluster.view()));
   add("service", file.service);
   add("engine", present.engine);
-  add("rules", present.rules);
+  add("rules", present.protocol_version);
   add("replicas", present.replicas.size());
   add("fault_injection", file.fault_injection);
   add("first_slot", file.first_state.slot.value + 1);
@@ -36,7 +36,7 @@ std::map<std::string, std::string> shared_settings(const ClusterConfig& file, co
   add("the checksum of [[client]]", checksum(clients));
   add("the checksum of [bench]", checksum(Writer().text(file.bench.warning()).u8(file.bench.signed_requests)));
   if (present.number > 1)
-    add("the checksum of the first configuration", rules_fingerprint(store_identity(file, {}).rules));
+    add("the checksum of the first configuration", settings_checksum(store_identity(file, {}).settings));
   return settings;
 }
 

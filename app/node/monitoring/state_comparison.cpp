@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "crypto/hash/digest.hpp"
-#include "net/codec/hint.hpp"
 
 namespace breakwater {
 

@@ -44,7 +44,7 @@ struct BenchArguments {
                                                          {"--loss", !loss.empty()},
                                                          {"--term-ms", !choice.terms_ms.empty()},
                                                          {"--slow-primary-ms", choice.slow_primary_ms > 0},
-                                                         {"--standing", !choice.standing.empty()},
+                                                         {"--preload", !choice.preload.empty()},
                                                          {"--in-memory", choice.in_memory}};
     for (const auto& [name, is_given] : options) {
       if (is_given) return name;
@@ -55,7 +55,7 @@ struct BenchArguments {
 };
 
 void check(const bench::BenchCase& bench_case) {
-  const EngineKind& engine = *engine_kind(name_of(bench_case.kind.protocol));
+  const EngineDescriptor& engine = *bench_case.kind.engine;
   const std::string name = bench_case.name();
   if (bench_case.kind.replicas < engine.min_replicas || bench_case.kind.replicas > kMaxReplicas) {
     throw UserError(fmt::format("--replicas {}: a {} group has {} to {} replicas", bench_case.kind.replicas,
@@ -63,8 +63,10 @@ void check(const bench::BenchCase& bench_case) {
   }
   if (bench_case.round_trip_ms % 2 != 0)
     throw UserError(fmt::format("--round-trip-ms {}: give an even number", bench_case.round_trip_ms));
-  if ((bench_case.term_ms || bench_case.slow_primary_ms > 0) && bench_case.kind.protocol != bench::Protocol::pbft)
-    throw UserError("--term-ms and --slow-primary-ms are for PBFT; give --engine pbft, or leave them out");
+  if ((bench_case.term_ms || bench_case.slow_primary_ms > 0) && !bench_case.kind.has_primary_terms()) {
+    throw UserError(fmt::format("--term-ms and --slow-primary-ms are for {}; give --engine {}, or leave them out",
+                                bench::kProduct.engine->title, bench::kProduct.engine->name));
+  }
   if (bench_case.term_ms > 0u && bench_case.term_ms < 500u)
     throw UserError(fmt::format("--term-ms {}: give at least 500, or 0 for no rotation", *bench_case.term_ms));
   if (bench_case.term_ms == 0u && bench_case.slow_primary_ms > 0)
@@ -79,7 +81,7 @@ void check(const bench::BenchCase& bench_case) {
 std::vector<bench::BenchCase> chosen_cases(const BenchArguments& a) {
   bench::Choice choice = a.choice;
   choice.loss_ppm = a.loss_ppm();
-  if (!a.engine.empty()) choice.protocol = a.engine == "raft" ? bench::Protocol::raft : bench::Protocol::pbft;
+  choice.engine = find_engine(a.engine);
   if (choice.full && choice.is_custom()) throw UserError("--full runs every case; leave it out to choose some by hand");
   std::vector<bench::BenchCase> cases = choose(choice);
   // An open loop does not limit the outstanding commands, so merge cases that differ only in that number.
@@ -88,7 +90,7 @@ std::vector<bench::BenchCase> chosen_cases(const BenchArguments& a) {
                 [&](const bench::BenchCase& bench_case) { return !names.insert(bench_case.name(a.open_loop)).second; });
   if (cases.empty() && !choice.pattern.empty()) {
     throw UserError(fmt::format("--only {}: no case has that in its name; an example of a name is '{}'", choice.pattern,
-                                bench::product().name()));
+                                bench::BenchCase().name()));
   }
   if (cases.empty()) throw UserError("--outstanding counts commands: it must not be less than --bundle");
   for (const bench::BenchCase& bench_case : cases) check(bench_case);
@@ -142,23 +144,24 @@ BenchRun running_group_run(const GlobalOptions& options, const BenchArguments& a
   };
 }
 
-// Without --engine and --replicas: Raft on the first three places, and PBFT on all four.
+// Without --engine and --replicas, it returns the headline's two groups. The smaller one takes the first regions.
 std::vector<PlacedGroup> groups_in_regions(const BenchArguments& a, const bench::RegionMatrix& matrix) {
-  bench::BenchCase raft{bench::kRaftToPbft.front()}, pbft{bench::kRaftToPbft.back()};
+  using bench::kProduct;
+  bench::BenchCase chosen{a.engine.empty() ? kProduct : bench::Kind{find_engine(a.engine)}};
   if (!a.choice.replicas.empty()) {
-    bench::BenchCase& chosen = a.engine == "raft" ? raft : pbft;
     chosen.kind.replicas = a.choice.replicas.front();
     check(chosen);
     const std::string why = fmt::format("--replicas is {}", chosen.kind.replicas);
     return {{chosen, a.regions.placement(matrix, chosen.kind.replicas, why)}};
   }
-  const bench::Placement all = a.engine == "raft" && a.regions.places.size() != pbft.kind.replicas
-                                   ? a.regions.placement(matrix, raft.kind.replicas, "Raft has 3 replicas")
-                                   : a.regions.placement(matrix, pbft.kind.replicas, "PBFT has 4 replicas");
+  const std::uint32_t needed = chosen.kind.replicas;
+  const bool has_spare_regions = needed < kProduct.replicas && a.regions.by_replica.size() == kProduct.replicas;
+  const std::string why = fmt::format("{} has {} replicas", chosen.kind.engine->title, needed);
+  const bench::Placement all = a.regions.placement(matrix, has_spare_regions ? kProduct.replicas : needed, why);
   std::vector<PlacedGroup> groups;
-  if (a.engine != "pbft") groups.push_back({raft, all});
-  if (a.engine != "raft") groups.push_back({pbft, all});
-  groups.front().placement.replicas.resize(groups.front().bench_case.kind.replicas);
+  if (a.engine.empty()) groups.push_back({{bench::kBaseline}, all});
+  groups.push_back({chosen, all});
+  for (PlacedGroup& group : groups) group.placement.replicas.resize(group.bench_case.kind.replicas);
   return groups;
 }
 
@@ -227,11 +230,13 @@ void add_bench_command(Subcommand app, const GlobalOptions& options) {
   const auto a = std::make_shared<BenchArguments>();
   bench::Choice& choice = a->choice;
   command.add_flag("--suite", a->suite,
-                   "measure what each safeguard costs, from Raft to PBFT with ten replicas; takes a few minutes");
+                   "measure what each safeguard costs, in groups of up to ten replicas; takes a few minutes");
   command.add_flag("--full", choice.full, "measure every case; takes about an hour");
   add_result_file_options(command, a->files);
   command.add_option("--only", choice.pattern, "run only the cases whose names contain this; * matches any text");
-  command.add_option("--engine", a->engine, "custom cases: the engine").one_of({"pbft", "raft"});
+  std::vector<std::string> names;
+  for (const EngineDescriptor* engine : engines()) names.emplace_back(engine->name);
+  command.add_option("--engine", a->engine, "custom cases: the engine").one_of(names);
   command.add_option("--replicas", choice.replicas, "custom cases: the numbers of replicas").comma_separated();
   command.add_option("--bundle", choice.bundles, "custom cases and --dir: commands in a call")
       .comma_separated()
@@ -247,16 +252,15 @@ void add_bench_command(Subcommand app, const GlobalOptions& options) {
       .range(0, 1000);
   command.add_option("--loss", a->loss, "custom cases: the share of messages that every link loses, such as 1%");
   command
-      .add_option(
-          "--term-ms", choice.terms_ms,
-          "custom cases: the terms of a PBFT primary; 0 turns rotation off. A window lasts for the longest term")
+      .add_option("--term-ms", choice.terms_ms,
+                  "custom cases: the terms of a primary; 0 turns rotation off. A window lasts for the longest term")
       .comma_separated()
       .range(0, 600000);
   command
       .add_option("--slow-primary-ms", choice.slow_primary_ms,
                   "custom cases: the first primary delays each proposal by this much; shows how long it leads")
       .range(1, 10000);
-  command.add_option("--standing", choice.standing, "custom cases: make this many bookings first, which stay")
+  command.add_option("--preload", choice.preload, "custom cases: make this many bookings first, which stay")
       .comma_separated()
       .range(0, 100'000'000);
   command.add_flag("--in-memory", choice.in_memory, "custom cases: keep stores in memory and sync nothing");

@@ -142,8 +142,8 @@ std::vector<FaultModel> chosen_faults(const ContrastArguments& a) {
 
 int contrast(const GlobalOptions& options, const ContrastArguments& a) {
   catch_interrupts();
-  for (const adversary::ProtocolKind group : {adversary::ProtocolKind::pbft, adversary::ProtocolKind::raft}) {
-    const auto strategy = adversary::parse_strategy(a.strategy, group);
+  for (const std::string_view engine : {"pbft", "raft"}) {
+    const auto strategy = adversary::parse_strategy(a.strategy, engine);
     if (!a.strategy.empty() && !strategy) throw UserError("--lie: " + strategy.error());
   }
   const std::vector<FaultModel> faults = a.strategy.empty() ? chosen_faults(a) : std::vector<FaultModel>();

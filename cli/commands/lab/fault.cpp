@@ -1,5 +1,6 @@
 // fault: explains the strategies, and makes running replicas play them.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <iostream>
 #include <memory>
 
@@ -25,16 +26,17 @@ struct FaultArguments {
 // With --dir, it lists only the strategies that this cluster's engine has.
 int list_strategies(const GlobalOptions& options) {
   const bool has_cluster = !options.dir.empty() && std::filesystem::exists(options.cluster() / "cluster.toml");
-  const bool is_raft = has_cluster && open_cluster(options.cluster()).config.engine == "raft";
+  const std::string engine = has_cluster ? open_cluster(options.cluster()).config.engine : "";
   Json strategies = Json::array();
   std::string table = fmt::format("{:<22}{:<12}what the replica does\n", "strategy", "engines");
-  for (const adversary::StrategyDescription& s : adversary::strategy_descriptions()) {
-    if (is_raft && !s.in_raft) continue;
+  for (const adversary::StrategyEntry& s : adversary::strategy_descriptions()) {
+    const std::vector<std::string_view> names = adversary::engines_with_strategy(s.name);
+    if (has_cluster && std::ranges::count(names, engine) == 0) continue;
     strategies.push_back({{"name", s.name},
                           {"summary", s.summary},
                           {"option", s.option.empty() ? Json(nullptr) : Json(s.option)},
-                          {"engines", s.in_raft ? Json::array({"pbft", "raft"}) : Json::array({"pbft"})}});
-    table += fmt::format("{:<22}{:<12}{}\n", s.name, s.in_raft ? "pbft, raft" : "pbft", s.summary);
+                          {"engines", names}});
+    table += fmt::format("{:<22}{:<12}{}\n", s.name, fmt::format("{} ", fmt::join(names, ", ")), s.summary);
     if (!s.option.empty()) table += fmt::format("{:<34}option: {}\n", "", s.option);
   }
   if (options.json) print_json({{"strategies", std::move(strategies)}});

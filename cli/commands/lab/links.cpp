@@ -131,8 +131,8 @@ int links(const GlobalOptions& options, const LinksArguments& a) {
                  {"jitter_ms", fault.jitter_ms},
                  {"loss", static_cast<double>(fault.loss_ppm) / LinkFault::kAllLost},
                  {"bandwidth_kbit", a.kbit_per_s ? Json(*a.kbit_per_s) : Json(nullptr)},
-                 {"not_told", Json::array()}};
-    for (const ReplicaId id : change.unconfirmed) json["not_told"].push_back(id.value);
+                 {"unconfirmed", Json::array()}};
+    for (const ReplicaId id : change.unconfirmed) json["unconfirmed"].push_back(id.value);
     json.update(change.json);
     print_json(json);
   } else if (change.unconfirmed.empty()) {

@@ -70,7 +70,7 @@ int list_attacks(const GlobalOptions& options) {
   Json rows = Json::array();
   for (const auto& [file, text] : attack_files()) {
     const scenario::Scenario attack = scenario::parse(text, file, scenario::Target::simulator).value();
-    const std::string name = attack_name(file), engine(attack.options.engine_name());
+    const std::string name = attack_name(file), engine(attack.options.engine);
     rows.push_back({{"name", name}, {"engine", engine}, {"title", attack.title}, {"source", attack.source}});
     if (!options.json) std::cout << fmt::format("{:<24} {}  {}\n", name, engine, attack.title);
   }
@@ -97,9 +97,10 @@ scenario::Scenario parse_scenario(const std::string& text, const ScenarioArgumen
   if (!parsed) throw UserError(parsed.error());
   parsed->options.seed = a.seed.value_or(parsed->options.seed);
   parsed->mutant = choose_mutant(a.mutant, parsed->mutant);
-  if (parsed->mutant.starts_with("raft-") && parsed->options.engine != sim::Engines::raft &&
-      !parsed->options.may_change)
-    std::cerr << "breakwater: warning: this mutant changes only Raft, and the scenario runs PBFT\n";
+  const EngineDescriptor* const mutated = scenario::engine_of_mutant(parsed->mutant);
+  if (mutated != nullptr && mutated->name != parsed->options.engine && !parsed->options.may_change)
+    std::cerr << fmt::format("breakwater: warning: this mutant changes only {}, and the scenario runs {}\n",
+                             mutated->title, parsed->options.descriptor().title);
   return std::move(*parsed);
 }
 
@@ -108,7 +109,7 @@ void print_scenario_heading(const scenario::Scenario& played, const ScenarioArgu
   std::cout << (played.title.empty() ? a.file : played.title) << "\n";
   if (!played.source.empty()) std::cout << "  source: " << played.source << "\n";
   std::cout << fmt::format("  {} {}; Byzantine: {}\n",
-                           plural(o.replicas, o.engine == sim::Engines::raft ? "Raft replica" : "PBFT replica"),
+                           plural(o.replicas, fmt::format("{} replica", o.descriptor().title)),
                            a.live ? "as real processes" : fmt::format("in the simulator, seed {}", o.seed),
                            named_replicas(played.byzantine));
   if (!played.mutant.empty()) std::cout << "  mutant: " << played.mutant << "\n";
@@ -189,7 +190,7 @@ int run_with_seeds(const GlobalOptions& options, const ScenarioArguments& a, sce
     played.options.seed = seed;
     const scenario::Verdict verdict = scenario::simulate(played).verdict;
     const std::vector<std::string> differences = scenario::differences(played, verdict);
-    sim::Outcome outcome;
+    sim::RunResult outcome;
     outcome.faults = {{"safe", verdict.safe},
                       {"live", verdict.live},
                       {"unjudged", verdict.ended_at_violation()}};  // the workers add these counts up
@@ -267,7 +268,8 @@ int run_scenario(const GlobalOptions& options, const ScenarioArguments& a) {
 scenario::Search search_with_progress(const std::string& mutant, std::uint64_t seed,
                                       std::chrono::milliseconds timeout) {
   const auto deadline = std::chrono::steady_clock::now() + timeout;
-  const sim::Engines engine = mutant.starts_with("raft-") ? sim::Engines::raft : sim::Engines::pbft;
+  const EngineDescriptor* const mutated = scenario::engine_of_mutant(mutant);
+  const std::string_view engine = mutated != nullptr ? mutated->name : default_engine().name;
   ProgressLine progress("candidates", std::nullopt);
   const auto found = scenario::search(engine, mutant, seed, [&](const scenario::Search& now) {
     progress.show(now.candidates, now.harm == scenario::Harm::none ? "" : "one does harm, and another may do more");

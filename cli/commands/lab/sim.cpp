@@ -1,9 +1,9 @@
 // sim: runs the deterministic simulator and shows its progress. Reports a violation with its seed, trace and shrunk
 // schedule.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <unistd.h>
 
-#include <array>
 #include <chrono>
 #include <iostream>
 #include <thread>
@@ -25,11 +25,13 @@ namespace breakwater::cli {
 
 namespace {
 
-constexpr std::string_view kProfileNames =
-    "mixed, calm, brutal, colluders, twins, changes, reconfig, retries or intermittent";
+std::string profile_names() {
+  const auto& names = sim::kProfileNames;
+  return fmt::format("{} or {}", fmt::join(names.begin(), names.end() - 1, ", "), names.back());
+}
 
 struct SimArguments {
-  std::string engine = "pbft", replicas, seeds = "1..200", profile = "mixed";
+  std::string engine{default_engine().name}, replicas, seeds = "1..200", profile = "mixed";
   std::uint32_t commands = 100, jobs = 0;
   std::optional<std::uint64_t> seed;
   std::string trace, save, steps, mutant;
@@ -41,55 +43,63 @@ struct SimArguments {
 
 // Returns --replicas if given, otherwise the smallest group size that survives one fault.
 std::string replicas_of(const SimArguments& a) {
-  if (!a.replicas.empty()) return a.replicas;
-  return a.engine == "raft" ? "3" : "4";
+  return a.replicas.empty() ? std::to_string(sim::group_sizes(a.engine).front()) : a.replicas;
+}
+
+std::string help_of_replicas() {
+  std::string help;
+  for (const EngineDescriptor* engine : engines()) {
+    const std::vector<std::uint32_t> sizes = sim::group_sizes(engine->name);
+    if (!help.empty()) help += fmt::format("; under {} ", engine->name);
+    help += fmt::format("{} (default), {} or mixed", sizes[0], fmt::join(sizes.begin() + 1, sizes.end(), ", "));
+  }
+  return help;
 }
 
 // "ID=STRATEGY", as `start --byzantine` takes it. The caller guarantees that the engine and the size are known.
 void add_byzantine(sim::PlanOptions& options, const std::string& item) {
   const std::size_t equals = item.find('=');
   const std::string id = item.substr(0, equals);
-  const std::uint32_t smallest = options.engine == sim::Engines::raft ? 3 : 4;
-  const std::uint32_t replicas = options.replicas == 0 ? smallest : options.replicas;
+  const std::uint32_t replicas = options.replicas == 0 ? sim::group_sizes(options.engine).front() : options.replicas;
   if (equals == std::string::npos || id.size() != 1 || id[0] < '0' || id[0] >= '0' + static_cast<char>(replicas)) {
     throw UserError(fmt::format("--byzantine: '{}' is not ID=STRATEGY with an id from 0 to {}", item, replicas - 1));
   }
-  const bool raft = options.engine == sim::Engines::raft;
-  const auto strategy = adversary::parse_strategy(item.substr(equals + 1),
-                                                  raft ? adversary::ProtocolKind::raft : adversary::ProtocolKind::pbft);
+  const auto strategy = adversary::parse_strategy(item.substr(equals + 1), options.engine);
   if (!strategy) throw UserError("--byzantine: " + strategy.error());
   if (!options.byzantine.emplace(static_cast<std::uint32_t>(id[0] - '0'), strategy->text).second)
     throw UserError(fmt::format("--byzantine names replica {} twice; give it one strategy", id));
 }
 
 sim::PlanOptions plan_options(const SimArguments& a, const Program& program) {
-  const bool raft = a.engine == "raft";
-  if (!raft && a.engine != "pbft") throw UserError(fmt::format("--engine {}: choose pbft or raft", a.engine));
-  const auto profile = sim::profile_named(a.profile);
-  if (!profile) throw UserError(fmt::format("--profile {}: choose {}", a.profile, kProfileNames));
+  if (!find_engine(a.engine)) throw UserError(fmt::format("--engine {}: choose {}", a.engine, engine_names("")));
+  const auto profile = std::ranges::find(sim::kProfileNames, a.profile);
+  if (profile == sim::kProfileNames.end())
+    throw UserError(fmt::format("--profile {}: choose {}", a.profile, profile_names()));
   sim::PlanOptions options;
-  options.profile = *profile;
+  options.profile = static_cast<sim::Profile>(profile - sim::kProfileNames.begin());
   options.commands = a.commands;
   if (!program.books()) options.own_service = {program.make_service, program.sample_command};
-  options.engine = raft ? sim::Engines::raft : sim::Engines::pbft;
+  options.engine = a.engine;
   options.replicas = 0;
-  for (const std::uint32_t n : raft ? std::array{3u, 4u, 5u, 7u} : std::array{4u, 5u, 7u, 10u}) {
+  const std::vector<std::uint32_t> sizes = sim::group_sizes(a.engine);
+  for (const std::uint32_t n : sizes) {
     if (replicas_of(a) == std::to_string(n)) options.replicas = n;
   }
   if (options.replicas == 0 && a.replicas != "mixed") {
-    throw UserError(fmt::format("--replicas {}: choose {} or mixed", a.replicas, raft ? "3, 4, 5, 7" : "4, 5, 7, 10"));
+    throw UserError(fmt::format("--replicas {}: choose {} or mixed", a.replicas, fmt::join(sizes, ", ")));
   }
-  if (*profile == sim::Profile::reconfig && (raft || !a.byzantine.empty() || options.replicas != 4)) {
-    throw UserError(
-        "--profile reconfig has four PBFT replicas and its own liar; leave out --engine, --replicas and "
-        "--byzantine");
+  const bool has_schedules = lab_of(a.engine).messages.proposed_batch != nullptr;
+  if (options.profile == sim::Profile::reconfig && (!has_schedules || !a.byzantine.empty() || options.replicas != 4)) {
+    throw UserError(fmt::format(
+        "--profile reconfig has four {} replicas and its own liar; leave out --engine, --replicas and --byzantine",
+        default_engine().title));
   }
   for (const std::string& item : a.byzantine) add_byzantine(options, item);
   return options;
 }
 
 std::string rerun_command(const SimArguments& a, std::uint64_t seed) {
-  const std::string engine = a.engine == "pbft" ? "" : " --engine " + a.engine;
+  const std::string engine = a.engine == default_engine().name ? "" : " --engine " + a.engine;
   std::string byzantine_flags;
   for (const std::string& item : a.byzantine) byzantine_flags += " --byzantine " + item;
   const std::string mutant = a.mutant.empty() ? "" : " --mutant " + a.mutant;
@@ -98,10 +108,11 @@ std::string rerun_command(const SimArguments& a, std::uint64_t seed) {
 }
 
 // True if --byzantine or the profile gives the group more liars than it survives.
-bool has_too_many_liars(const SimArguments& a) {
-  if (a.engine == "raft") return !a.byzantine.empty() || a.profile == "twins";
+bool exceeds_fault_bound(const SimArguments& a) {
+  const EngineDescriptor& engine = *find_engine(a.engine);
+  if (!engine.signs) return !a.byzantine.empty() || a.profile == "twins";
   return a.replicas != "mixed" &&
-         a.byzantine.size() > Quorums::byzantine(static_cast<std::uint32_t>(std::stoul(replicas_of(a)))).f;
+         a.byzantine.size() > engine.quorums(static_cast<std::uint32_t>(std::stoul(replicas_of(a)))).f;
 }
 
 // Colluders may break agreement. That fails no seed, as long as the audit reports it and accuses only liars.
@@ -112,10 +123,29 @@ std::optional<std::string> expected_violation(const sim::FaultCounts& faults) {
                      slots->second == 1 ? "slot was" : "slots were");
 }
 
-nlohmann::json expected_violations_json(const std::optional<std::string>& detail) {
+// `replicas` is 0 if each seed picked its own size.
+Json totals_json(const SimArguments& a, const sim::Totals& totals, std::uint32_t replicas,
+                 const std::optional<std::string>& expected, double seconds) {
   nlohmann::json violations = nlohmann::json::array();
-  if (detail) violations.push_back({{"property", "agreement"}, {"detail", *detail}});
-  return violations;
+  for (const sim::FailedSeed& f : totals.failures) {
+    violations.push_back({{"seed", f.seed},
+                          {"property", f.property},
+                          {"detail", f.detail},
+                          {"expected", exceeds_fault_bound(a)},
+                          {"rerun", rerun_command(a, f.seed)}});
+  }
+  nlohmann::json expected_violations = nlohmann::json::array();
+  if (expected) expected_violations.push_back({{"property", "agreement"}, {"detail", *expected}});
+  return {{"engine", a.engine},
+          {"replicas", replicas == 0 ? Json("mixed") : Json(replicas)},
+          {"seeds", totals.seeds},
+          {"violations", violations},
+          {"expected_violations", expected_violations},
+          {"faults", totals.faults},
+          {"commands", totals.commands},
+          {"simulated_seconds", static_cast<double>(totals.simulated_ms) / 1000},
+          {"seconds", seconds},
+          {"trace_hash", fmt::format("{:016x}", totals.trace_hash)}};
 }
 
 void show_violation(const SimArguments& a, const sim::FailedSeed& failure) {
@@ -125,7 +155,7 @@ void show_violation(const SimArguments& a, const sim::FailedSeed& failure) {
     std::cout << fmt::format("  save it as a scenario: {} --save seed-{}.toml\n", rerun_command(a, failure.seed),
                              failure.seed);
   }
-  if (has_too_many_liars(a)) std::cout << "  a violation was expected: more replicas lie than this group survives\n";
+  if (exceeds_fault_bound(a)) std::cout << "  a violation was expected: more replicas lie than this group survives\n";
 }
 
 void show_faults(const sim::FaultCounts& faults) {
@@ -141,7 +171,7 @@ void make_steps_directory(const std::string& dir) {
   if (failure) throw UserError(fmt::format("--steps {}: {}; name another directory", dir, failure.message()));
 }
 
-sim::Outcome simulate_seed(const SimArguments& a, std::uint64_t seed, const sim::Plan& plan) {
+sim::RunResult simulate_seed(const SimArguments& a, std::uint64_t seed, const sim::Plan& plan) {
   return sim::run(plan, [&](sim::Cluster& world) {
     if (!a.steps.empty()) scenario::record_steps(world, fmt::format("{}/seed-{}.jsonl", a.steps, seed));
   });
@@ -157,32 +187,19 @@ int run_one(const GlobalOptions& options, const SimArguments& a, std::uint64_t s
   whole.mutant = a.mutant;
   if (!a.mutant.empty() && !plan.is_beyond_budget) whole.options.always_checks_properties = true;  // as the seed does
   if (!a.save.empty()) write_scenario(a.save, whole);  // before the run, which may abort
-  const sim::Outcome outcome = simulate_seed(a, seed, plan);
+  const sim::RunResult outcome = simulate_seed(a, seed, plan);
   const auto shrunk = outcome.violation && a.save.empty() ? shrink_with_progress(whole, kShrinkRuns) : std::nullopt;
   const std::vector<std::string> schedule = scenario::summary(shrunk ? shrunk->scenario : whole);
   if (!a.trace.empty()) write_sim_trace(a.trace, seed, plan);
   const auto expected = plan.is_beyond_budget ? expected_violation(outcome.faults) : std::nullopt;
   if (options.json) {
-    nlohmann::json violations = nlohmann::json::array();
-    if (outcome.violation) {
-      violations.push_back({{"seed", seed},
-                            {"property", outcome.violation->property},
-                            {"detail", outcome.violation->detail},
-                            {"expected", has_too_many_liars(a)},
-                            {"shrunk", schedule},
-                            {"rerun", rerun_command(a, seed)}});
-    }
-    const std::string hash = fmt::format("{:016x}", outcome.trace_hash);
-    print_json({{"engine", a.engine},
-                {"replicas", plan.options.replicas},
-                {"seeds", 1},
-                {"violations", violations},
-                {"expected_violations", expected_violations_json(expected)},
-                {"faults", outcome.faults},
-                {"commands", outcome.commands},
-                {"simulated_seconds", static_cast<double>(outcome.simulated_ms) / 1000},
-                {"seconds", std::chrono::duration<double>(std::chrono::steady_clock::now() - started).count()},
-                {"trace_hash", hash}});
+    sim::Totals totals{1,  outcome.commands, outcome.slots,     outcome.simulated_ms,
+                       {}, outcome.faults,   outcome.trace_hash};
+    if (outcome.violation) totals.failures.push_back({seed, outcome.violation->property, outcome.violation->detail});
+    const double seconds = std::chrono::duration<double>(std::chrono::steady_clock::now() - started).count();
+    Json json = totals_json(a, totals, plan.options.replicas, expected, seconds);
+    if (outcome.violation) json["violations"][0]["shrunk"] = schedule;
+    print_json(json);
   } else {
     for (const std::string& line : schedule) std::cout << "  " << line << "\n";
     show_faults(outcome.faults);
@@ -224,27 +241,7 @@ int run_many(const GlobalOptions& options, const SimArguments& a) {
   const auto expected = totals.failures.empty() ? expected_violation(totals.faults) : std::nullopt;
   const double seconds = std::chrono::duration<double>(std::chrono::steady_clock::now() - started).count();
   if (options.json) {
-    nlohmann::json violations = nlohmann::json::array();
-    for (const sim::FailedSeed& f : totals.failures) {
-      violations.push_back({{"seed", f.seed},
-                            {"property", f.property},
-                            {"detail", f.detail},
-                            {"expected", has_too_many_liars(a)},
-                            {"rerun", rerun_command(a, f.seed)}});
-    }
-    const nlohmann::json replicas =
-        a.replicas == "mixed" ? nlohmann::json("mixed") : nlohmann::json(std::stoul(replicas_of(a)));
-    const std::string hash = fmt::format("{:016x}", totals.trace_hash);
-    print_json({{"engine", a.engine},
-                {"replicas", replicas},
-                {"seeds", totals.seeds},
-                {"violations", violations},
-                {"expected_violations", expected_violations_json(expected)},
-                {"faults", totals.faults},
-                {"commands", totals.commands},
-                {"simulated_seconds", static_cast<double>(totals.simulated_ms) / 1000},
-                {"seconds", seconds},
-                {"trace_hash", hash}});
+    print_json(totals_json(a, totals, planned.replicas, expected, seconds));
   } else {
     for (const sim::FailedSeed& f : totals.failures) show_violation(a, f);
     std::cout << fmt::format("{}, {}; {}, {:.1f} simulated hours in {:.1f} s ({:.1f} seeds a minute)\n",
@@ -265,12 +262,11 @@ void add_sim_command(Subcommand app, const GlobalOptions& options) {
       app.add_subcommand("sim", "run the deterministic simulator, which tries to break the group with seeded faults");
   const auto a = std::make_shared<SimArguments>();
   a->program = shell_word(options.program_name);
-  command.add_option("--engine", a->engine, "pbft or raft").show_default();
-  command.add_option("--replicas", a->replicas,
-                     "4 (default), 5, 7, 10 or mixed; under raft 3 (default), 4, 5, 7 or mixed");
+  command.add_option("--engine", a->engine, engine_names("")).show_default();
+  command.add_option("--replicas", a->replicas, help_of_replicas());
   const Option seeds = command.add_option("--seeds", a->seeds, "A..B: the range of seeds to run").show_default();
   command.add_option("--commands", a->commands, "commands per seed").range(1u, 100000u).show_default();
-  command.add_option("--profile", a->profile, fmt::format("the kind of faults: {}", kProfileNames)).show_default();
+  command.add_option("--profile", a->profile, fmt::format("the kind of faults: {}", profile_names())).show_default();
   command.add_option("--byzantine", a->byzantine, "ID=STRATEGY: make this replica lie; the seed then picks no liars");
   add_mutant_option(command, a->mutant);
   command.add_option("--jobs", a->jobs, "how many processes to use; 0 means one per processor").show_default();

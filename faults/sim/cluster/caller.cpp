@@ -2,9 +2,6 @@
 
 #include <fmt/format.h>
 
-#include "core/sessions/call.hpp"
-#include "faults/sim/cluster/cluster.hpp"
-
 namespace breakwater::sim {
 
 LateCall draw_late_call(const FaultEvent& fault) {
@@ -13,10 +10,10 @@ LateCall draw_late_call(const FaultEvent& fault) {
   const BookingId id = fmt::format("late-{}", fault.at_ms);
   const std::uint64_t number = random.between(1, 24);  // of a planned booking, which usually belongs to this client
   const Target target{{"V"}, std::nullopt, "A"};
-  LateCall call{static_cast<std::uint32_t>(1 + number % Cluster::kDesks), Reserve{target, id}};
+  LateCall call{static_cast<std::uint32_t>(1 + number % kDesks), Reserve{target, id}};
   call.key = fmt::format("key-{}", random.below(4));  // few, so that calls and clients sometimes share one
   call.holder = static_cast<LateCall::Holder>(random.below(4));
-  call.replica = fault.place;
+  call.replica = fault.host;
   call.held_ms = random.below(5000);
   call.retry_ms = random.between(100, 1500);
   if (random.percent(60)) call.timeout_ms = random.between(50, 4000);
@@ -40,26 +37,22 @@ LateCall draw_late_call(const FaultEvent& fault) {
   return call;
 }
 
-Caller::Caller(Cluster& world, FaultCounts& counts, LateCall call)
-    : world_(world),
-      counts_(counts),
+Caller::Caller(Context& context, Clients& clients, LateCall call)
+    : context_(context),
+      clients_(clients),
       call_(std::move(call)),
-      start_ms_(world.now_ms()),
+      start_ms_(context.now_ms()),
       first_commands_(make_attempt()) {
   if (call_.fills_table) fill_table();
-  if (call_.holder == LateCall::Holder::byzantine_replica && world_.options().byzantine.empty())
+  if (call_.holder == LateCall::Holder::byzantine_replica && context_.options.byzantine.empty())
     call_.holder = LateCall::Holder::network;
   if (call_.holder == LateCall::Holder::proxy) return;
-  first_ = world_.hold_back(call_.client, first_commands_, start_ms_ + call_.held_ms);
-  if (call_.holder != LateCall::Holder::paused_replica) return;
-  world_.apply({start_ms_, FaultKind::pause, call_.replica, 0, call_.held_ms});
-  world_.send_request(world_.submission(*first_).request, ReplicaId(call_.replica));
+  first_ = clients_.hold_back(call_.client, first_commands_, start_ms_ + call_.held_ms);
 }
 
 std::vector<Bytes> Caller::make_attempt() const {
   CallHeader header{.key = call_.key};
-  if (call_.timeout_ms > 0)
-    header.deadline = AgreedTime(Cluster::kEpochUs + 1000 * (world_.now_ms() + call_.timeout_ms));
+  if (call_.timeout_ms > 0) header.deadline = AgreedTime(kEpochUs + 1000 * (context_.now_ms() + call_.timeout_ms));
   return {encode(header), booking::encode(call_.command)};
 }
 
@@ -71,42 +64,43 @@ void Caller::fill_table() {
       commands.push_back(encode(CallHeader{.key = fmt::format("{}-{}-{}", start_ms_, request, commands.size())}));
       commands.push_back(booking::encode(booking::Confirm{"none"}));
     }
-    world_.submit_commands(call_.client, commands);
+    clients_.submit_commands(call_.client, commands);
   }
 }
 
 void Caller::act() {
   if (is_done_) return;
-  const std::uint64_t elapsed_ms = world_.now_ms() - start_ms_;
+  const std::uint64_t elapsed_ms = context_.now_ms() - start_ms_;
   if (!is_released_ && elapsed_ms >= call_.held_ms) release();
-  if (!second_ && elapsed_ms >= call_.retry_ms) second_ = world_.submit_commands(call_.client, make_attempt());
-  if (!second_ || world_.submission(*second_).is_open) return;
-  if (call_.next) world_.submit(call_.client, *std::exchange(call_.next, std::nullopt));
-  is_done_ = is_released_ && !world_.submission(*first_).is_open;
+  if (!second_ && elapsed_ms >= call_.retry_ms) second_ = clients_.submit_commands(call_.client, make_attempt());
+  if (!second_ || clients_.submission(*second_).is_open) return;
+  if (call_.next) clients_.submit(call_.client, *std::exchange(call_.next, std::nullopt));
+  is_done_ = is_released_ && !clients_.submission(*first_).is_open;
   if (is_done_) count_effects();
 }
 
 void Caller::release() {
   is_released_ = true;
-  if (call_.holder == LateCall::Holder::proxy) first_ = world_.submit_commands(call_.client, first_commands_);
-  for (std::uint32_t id = 0; id < world_.options().hosts(); ++id) {
+  if (call_.holder == LateCall::Holder::proxy) first_ = clients_.submit_commands(call_.client, first_commands_);
+  for (std::uint32_t id = 0; id < context_.options.hosts(); ++id) {
     if (call_.holder == LateCall::Holder::network ||
-        (call_.holder == LateCall::Holder::byzantine_replica && world_.is_byzantine(id)))
-      world_.send_request(world_.submission(*first_).request, ReplicaId(id));
+        (call_.holder == LateCall::Holder::byzantine_replica && context_.options.is_byzantine(id)))
+      clients_.send_request(clients_.submission(*first_).request, ReplicaId(id));
   }
 }
 
 void Caller::count_effects() {
   constexpr const char* kHolders[] = {"proxy", "network", "paused-replica", "liar"};
-  const Cluster::Submission &first = world_.submission(*first_), &second = world_.submission(*second_);
+  const Submission &first = clients_.submission(*first_), &second = clients_.submission(*second_);
   if (!first.status || !second.status) return;
-  if (first.status == CallStatus::deadline_passed) ++counts_["deadline-passed"];
-  if (second.status == CallStatus::table_full) ++counts_["call-table-full"];
+  if (first.status == CallStatus::deadline_passed) ++context_.counts["deadline-passed"];
+  if (second.status == CallStatus::table_full) ++context_.counts["call-table-full"];
   if (first.sequence <= second.sequence) return;
   const std::string name(kFaultNames[static_cast<std::size_t>(FaultKind::late_attempt)]);
-  ++counts_[name];
-  ++counts_[fmt::format("{}-from-{}", name, kHolders[static_cast<std::size_t>(call_.holder)])];
-  if (first.result && first.result->reason == booking::Reason::booking_cancelled) ++counts_[name + "-at-tombstone"];
+  ++context_.counts[name];
+  ++context_.counts[fmt::format("{}-from-{}", name, kHolders[static_cast<std::size_t>(call_.holder)])];
+  if (first.result && first.result->reason == booking::Reason::booking_cancelled)
+    ++context_.counts[name + "-at-tombstone"];
 }
 
 }  // namespace breakwater::sim

@@ -1,16 +1,9 @@
 // A caller who gives up on an attempt and calls again, while the first attempt is still on its way.
 #pragma once
 
-#include <optional>
-#include <string>
-#include <vector>
-
-#include "breakwater/booking.hpp"
-#include "faults/sim/plan/faults.hpp"
+#include "faults/sim/cluster/clients.hpp"
 
 namespace breakwater::sim {
-
-class Cluster;
 
 // Times count from the start of the call.
 struct LateCall {
@@ -35,14 +28,13 @@ struct LateCall {
 // Derives a call from the seed in a fault of the kind late_attempt.
 LateCall draw_late_call(const FaultEvent& fault);
 
-// Makes one such call. It counts a late attempt when the group orders that attempt after the second one. The world and
-// the counts must outlive it. One thread.
+// Makes one such call. It counts a late attempt when the group orders that attempt after the second one.
 class Caller {
  public:
-  Caller(Cluster& world, FaultCounts& counts, LateCall call);
+  Caller(Context& context, Clients& clients, LateCall call);
   void act();  // at each tick
   bool is_done() const { return is_done_; }
-  // The attempts, for Cluster::submission(). The caller guarantees is_done().
+  // The attempts, for Clients::submission(). They exist once is_done(), and the first at once unless a proxy holds it.
   std::size_t first() const { return *first_; }
   std::size_t second() const { return *second_; }
 
@@ -52,8 +44,8 @@ class Caller {
   void release();
   void count_effects();
 
-  Cluster& world_;
-  FaultCounts& counts_;
+  Context& context_;
+  Clients& clients_;
   LateCall call_;
   std::uint64_t start_ms_;
   std::vector<Bytes> first_commands_;

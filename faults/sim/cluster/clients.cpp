@@ -1,191 +1,197 @@
-// The clients of a simulated world. Each holds a chain of its own, and talks to the latest configuration in it.
+#include "faults/sim/cluster/clients.hpp"
+
 #include <fmt/format.h>
 
 #include <algorithm>
 
 #include "crypto/batch.hpp"
 #include "faults/adversary/client_names.hpp"
-#include "faults/sim/cluster/cluster.hpp"
 
 namespace breakwater::sim {
 
-Cluster::Client& Cluster::client_of(ClientId id) {
+Clients::Client& Clients::client_of(ClientId id) {
   const auto known = clients_.find(id);
   if (known != clients_.end()) return known->second;
-  return clients_.emplace(id, Client{history_.up_to(history_.entries().front())}).first->second;
+  return clients_.emplace(id, Client{group_.history().up_to(group_.history().entries().front())}).first->second;
 }
 
-bool Cluster::connects(ClientId client, const Node& node) {
-  return !options_.may_change ||
-         (node.channel.is_member && node.channel.latest == client_of(client).chain.latest().name);
+bool Clients::connects(ClientId client, const ChannelEnd& host) {
+  return !context_.options.may_change || (host.is_member && host.latest == client_of(client).chain.latest().name);
 }
 
-void Cluster::use_key(std::uint32_t client, KeyVersion version) {
+void Clients::use_key(std::uint32_t client, KeyVersion version) {
   KeyVersion& key = client_of(ClientId(client)).key;
   key = std::max(key, version);
   named_key_of(client);  // while a replica that knows it is up
 }
 
 // Operators may have proposed several keys for one version. The client holds the one that was approved.
-ClientKey Cluster::named_key_of(std::uint32_t client) {
+ClientKey Clients::named_key_of(std::uint32_t client) {
   Client& proxy = client_of(ClientId(client));
   if (proxy.key == KeyVersion(0)) return {};
-  for (const Node& node : nodes_) {
-    const PublicKey* const key = node.roster.key_of({SignerRole::client, client, proxy.key});
+  for (const Host& host : hosts_) {
+    const PublicKey* const key = host.roster().key_of({SignerRole::client, client, proxy.key});
     if (key != nullptr) proxy.public_keys.try_emplace(proxy.key, *key);
   }
   const auto known = proxy.public_keys.find(proxy.key);
   return {proxy.key, known == proxy.public_keys.end() ? PublicKey{} : known->second};
 }
 
-void Cluster::ask_for_chain(std::uint32_t client) {
+void Clients::ask_for_chain(std::uint32_t client) {
   const ClientId id(client);
   Client& proxy = client_of(id);
-  const Node& node = nodes_[(client + proxy.questions++) % nodes_.size()];
-  if (node.replica == nullptr || now_ms_ < node.paused_until_ms) return;
-  const ChainResponse answer = falsify(node, node.reconfigurator->answer(ChainRequest{proxy.chain.latest().name}));
+  Host& host = hosts_[(client + proxy.questions++) % hosts_.size()];
+  if (!host.is_running()) return;
+  const ChainResponse answer = host.answer(ChainRequest{proxy.chain.latest().name});
   if (!answer.reconfigurations.empty())
-    at(now_ms_ + options_.max_delay_ms, [this, id, answer] { deliver_chain_to_client(id, answer); });
+    context_.scheduler.after(context_.options.max_delay_ms, [this, id, answer] { follow(id, answer); });
+}
+
+std::optional<GroupReport> Clients::ask(std::uint32_t client, std::uint32_t host, const GroupQuery& question) {
+  Host& asked = hosts_[host];
+  if (!asked.is_running() || asked.endpoint().channel.latest != chain_of(client).latest().name) return std::nullopt;
+  return asked.answer(question);
+}
+
+void Clients::on_announcement(const ChannelEnd& from, const std::function<ChainResponse()>& announcement) {
+  for (const auto& [id, client] : clients_) {
+    if (!connects(id, from) || links_.draw_loss()) continue;
+    // This draws random numbers, as the delay does. Compilers evaluate the arguments of one call in different orders.
+    const ChainResponse answer = announcement();
+    context_.scheduler.after(links_.draw_usual_delay_ms(), [this, to = id, answer] { follow(to, answer); });
+  }
+}
+
+void Clients::show_to_all(const ChainResponse& answer) {
+  for (const auto& [id, client] : clients_) follow(id, answer);
 }
 
 // Replies of an earlier configuration no longer count.
-void Cluster::deliver_chain_to_client(ClientId id, const ChainResponse& answer) {
+void Clients::follow(ClientId id, const ChainResponse& answer) {
   Chain& chain = client_of(id).chain;
   const std::size_t before = chain.reconfigurations().size();
   (void)chain.follow(answer.reconfigurations);  // the reconfigurations before a false one stay
   if (chain.reconfigurations().size() == before) return;
-  if (observer_ != nullptr) observer_->client_follows(id, chain);
+  if (context_.observer != nullptr) context_.observer->client_follows(id, chain);
   for (const auto& [key, submission] : open_submissions_) {
-    if (submission->client != id || now_ms_ < submission->held_until_ms) continue;
+    if (submission->client != id || context_.now_ms() < submission->held_until_ms) continue;
     submission->replies.clear();
     send_to_all(*submission);
   }
 }
 
-RequestPtr Cluster::make_signed_request(std::uint32_t client, std::uint64_t number, const std::vector<Bytes>& commands,
+RequestPtr Clients::make_signed_request(std::uint32_t client, std::uint64_t number, const std::vector<Bytes>& commands,
                                         std::uint64_t nonce, ByteView acknowledged) {
   Request request = make_request(ClientId(client), RequestNumber(number),
                                  encode_commands(commands, nonce, named_key_of(client), acknowledged), {});
-  request.signature = crypto_.sign(request_statement(cluster_id_, request));
-  if (observer_ != nullptr) observer_->submitted(request);
+  request.signature = group_.crypto().sign(request_statement(group_.id(), request));
+  if (context_.observer != nullptr) context_.observer->submitted(request);
   return std::make_shared<const Request>(std::move(request));
 }
 
-RequestNumber Cluster::take_number(ClientId client) {
+RequestNumber Clients::take_number(ClientId client) {
   const std::uint64_t position = ++next_number_[client];
-  return number_in(SessionId(static_cast<std::uint16_t>(position % options_.sessions)), position);
+  return number_in(SessionId(static_cast<std::uint16_t>(position % context_.options.sessions)), position);
 }
 
-std::size_t Cluster::submit(std::uint32_t client, booking::Command command) {
+std::size_t Clients::submit(std::uint32_t client, booking::Command command) {
   const std::size_t index = submit_commands(client, {booking::encode(command)});
-  submissions_[index]->command = std::move(command);
+  submissions_[index].command = std::move(command);
   return index;
 }
 
-std::size_t Cluster::submit_to_group(std::uint32_t client, const GroupCommand& command) {
+std::size_t Clients::submit_to_group(std::uint32_t client, const GroupCommand& command) {
   return submit_commands(client, {encode(command)});
 }
 
-std::size_t Cluster::submit_commands(std::uint32_t client, const std::vector<Bytes>& commands) {
+std::size_t Clients::submit_commands(std::uint32_t client, const std::vector<Bytes>& commands) {
   const std::size_t index = hold_back(client, commands, 0);
-  const Submission& submission = *submissions_[index];
+  const Submission& submission = submissions_[index];
   const ReplicaId primary = believed_primary(submission.client);
   const Configuration& group = client_of(submission.client).chain.latest().configuration;
   for (const auto& [id, member] : group.replicas) {
     const bool is_lost = (index + id.value) % 5 == 0;
-    if (group.kind().signs && id != primary && !is_lost) send_request_auth(*submission.request, id);
+    if (group.descriptor().signs && id != primary && !is_lost) send_request_auth(*submission.request, id);
   }
   send_request(submission.request, primary);
   return index;
 }
 
-std::size_t Cluster::hold_back(std::uint32_t client, const std::vector<Bytes>& commands, std::uint64_t until_ms) {
-  auto submission = std::make_unique<Submission>();
-  submission->client = ClientId(client);
-  submission->number = take_number(submission->client);
+std::size_t Clients::hold_back(std::uint32_t client, const std::vector<Bytes>& commands, std::uint64_t until_ms) {
+  Submission& submission = submissions_.emplace_back();
+  submission.client = ClientId(client);
+  submission.number = take_number(submission.client);
   // Results are short here. So clients with several sessions acknowledge those too, and faults meet dropped results.
-  const RequestNumber previous(submission->number.value - options_.sessions);
+  const RequestNumber previous(submission.number.value - context_.options.sessions);
   Bytes acknowledged;
-  if (options_.sessions > 1 && !open_submissions_.contains({submission->client, previous}))
-    acknowledged.push_back(static_cast<std::uint8_t>(options_.sessions));
-  submission->request =
-      make_signed_request(client, submission->number.value, commands, 1 + submissions_.size(), acknowledged);
-  submission->submitted_ms = now_ms_;
-  submission->last_sent_ms = std::max(now_ms_, until_ms);
-  submission->held_until_ms = until_ms;
-  submission->asked_after = answered_;
-  open_submissions_[{submission->client, submission->number}] = submission.get();
-  submissions_.push_back(std::move(submission));
+  if (context_.options.sessions > 1 && !open_submissions_.contains({submission.client, previous}))
+    acknowledged.push_back(static_cast<std::uint8_t>(context_.options.sessions));
+  submission.request =
+      make_signed_request(client, submission.number.value, commands, submissions_.size(), acknowledged);
+  submission.submitted_ms = context_.now_ms();
+  submission.last_sent_ms = std::max(context_.now_ms(), until_ms);
+  submission.held_until_ms = until_ms;
+  submission.asked_after = answered_;
+  open_submissions_[{submission.client, submission.number}] = &submission;
   return submissions_.size() - 1;
 }
 
-const Caller& Cluster::call_late(LateCall call) {
-  return *callers_.emplace_back(std::make_unique<Caller>(*this, counts_, std::move(call)));
-}
-
-ReplicaId Cluster::believed_primary(ClientId client) {
+ReplicaId Clients::believed_primary(ClientId client) {
   const ChainEntry& chain_entry = client_of(client).chain.latest();
   const LeaderHint& hint = leader_hints_[chain_entry.name];
-  if (chain_entry.configuration.kind().needs_a_leader) return hint.leader.value_or(chain_entry.configuration.first);
-  const Quorums& quorums = protocol_of(chain_entry).quorums();
+  if (chain_entry.configuration.descriptor().needs_a_leader)
+    return hint.leader.value_or(chain_entry.configuration.first);
+  const Quorums& quorums = group_.engine_of(chain_entry).quorums;
   std::vector<ViewNumber> claims(quorums.n, ViewNumber(0));
-  for (const auto& [replica, view] : hint.views) claims[quorums.place_of(replica)] = view;
+  for (const auto& [replica, view] : hint.views) claims[quorums.index_of(replica)] = view;
   std::ranges::sort(claims, std::greater{});
   return quorums.in_turn(claims[quorums.weak - 1].value);
 }
 
-void Cluster::send_request_auth(const Request& request, ReplicaId to) {
-  at(now_ms_ + options_.min_delay_ms,
-     [this, to, client = request.client, key = key_of(request.client.value), request_auth = request_auth_of(request)] {
-       Node& node = nodes_[to.value];
-       if (node.replica != nullptr && connects(client, node)) node.replica->add_request_auth(client, key, request_auth);
-     });
+void Clients::send_request_auth(const Request& request, ReplicaId to) {
+  const ClientId client = request.client;
+  Host& host = hosts_[to.value];
+  const auto add = [this, &host, client, key = key_of(client.value), auth = request_auth_of(request)] {
+    if (host.is_up() && connects(client, host.endpoint().channel)) host.replica().add_request_auth(client, key, auth);
+  };
+  context_.scheduler.after(context_.options.min_delay_ms, add);
 }
 
-void Cluster::send_request(RequestPtr request, ReplicaId to, ClientId from) {
-  for (const Node& node : nodes_) {
-    if (node.id == to) send_request_to_place(request, node.place, from);
+void Clients::send_request(RequestPtr request, ReplicaId to, ClientId from) {
+  for (Host& host : hosts_) {
+    if (host.id() == to) send_to_host(request, host, from);
   }
 }
 
-void Cluster::send_request_to_place(const RequestPtr& request, std::uint32_t place, ClientId from) {
-  const auto process = [this, request, from, place] {
-    Node& node = nodes_[place];
-    if (node.replica == nullptr || !connects(from, node)) return;
-    if (from != request->client) return node.replica->count_rejected(RejectReason::sender_mismatch);
-    if (const auto reason = node.replica->admit(*request)) return node.replica->count_rejected(*reason);
-    auto verified = node.authenticator->authenticate(request);
-    // The request would stay in the queue of a replica that has stopped lying.
-    const bool is_accomplice = from.value > kDesks && options_.byzantine.contains(place) && !options_.lies_end;
-    if (!verified && is_accomplice) verified = ChannelAuthenticator().authenticate(request);
-    if (!verified) return node.replica->count_rejected(verified.error());
-    node.replica->request(std::move(*verified));
-    took_input(node);
+void Clients::send_to_host(const RequestPtr& request, Host& host, ClientId from) {
+  const auto take = [this, request, from, &host] {
+    if (connects(from, host.endpoint().channel)) host.take_request(request, from);
   };
-  at(now_ms_ + random_.between(options_.min_delay_ms, options_.max_delay_ms), [this, process, place] {
-    if (is_up(place)) carry_out(nodes_[place].faults->delivery_of_request(), [=, this] { arrive(place, process); });
+  context_.scheduler.after(links_.draw_usual_delay_ms(), [this, take, &host] {
+    if (!host.is_up()) return;
+    context_.scheduler.carry_out(host.endpoint().faults.delivery_of_request(), [take, &host] { host.arrive(take); });
   });
 }
 
-void Cluster::drive_clients() {
+void Clients::tick() {
   for (const auto& [key, submission] : open_submissions_) {
-    if (now_ms_ < submission->last_sent_ms + (submission->broadcast ? 600u : 300u)) continue;
-    submission->last_sent_ms = now_ms_;
+    if (context_.now_ms() < submission->last_sent_ms + (submission->broadcast ? 600u : 300u)) continue;
+    submission->last_sent_ms = context_.now_ms();
     submission->broadcast = true;
     send_to_all(*submission);
-    if (!options_.may_change) continue;
-    for (std::uint32_t host = 0; host < options_.hosts(); host += 2) ask_for_chain(submission->client.value);
+    if (!context_.options.may_change) continue;
+    for (std::uint32_t host = 0; host < context_.options.hosts(); host += 2) ask_for_chain(submission->client.value);
   }
 }
 
-void Cluster::send_to_all(const Submission& submission) {
+void Clients::send_to_all(const Submission& submission) {
   for (const auto& [id, member] : client_of(submission.client).chain.latest().configuration.replicas)
     send_request(submission.request, id);
 }
 
-void Cluster::on_reply(const Node& from, const Reply& reply) {
+void Clients::on_reply(const ChannelEnd& from, const Reply& reply) {
   if (!connects(reply.client, from)) return;
-  LeaderHint& hint = leader_hints_[from.channel.latest];
+  LeaderHint& hint = leader_hints_[from.latest];
   hint.views[reply.replica] = reply.view;
   const auto it = open_submissions_.find({reply.client, reply.number});
   if (it == open_submissions_.end()) return;
@@ -208,7 +214,7 @@ void Cluster::on_reply(const Node& from, const Reply& reply) {
   for (const auto& [replica, other] : submission.replies) {
     agreeing += other.status == reply.status && other.sequence == reply.sequence && other.results == reply.results;
   }
-  const std::size_t needed = protocol_of(chain_entry).quorums().replies_needed();
+  const std::size_t needed = group_.engine_of(chain_entry).quorums.replies_needed();
   if (agreeing < needed) return;
   if (has_expired) return close(submission);
   if (reply.status == ReplyStatus::number_reused) return ask_again(submission, take_number(submission.client));
@@ -229,19 +235,19 @@ void Cluster::on_reply(const Node& from, const Reply& reply) {
   submission.sequence = reply.sequence;
   hint.leader = reply.replica;
   ++answered_;
-  if (observer_ != nullptr)
-    observer_->answered(*submission.request, reply.sequence, reply.results, submission.asked_after);
+  if (context_.observer != nullptr)
+    context_.observer->answered(*submission.request, reply.sequence, reply.results, submission.asked_after);
   close(submission);
 }
 
-void Cluster::close(Submission& submission) {
+void Clients::close(Submission& submission) {
   submission.is_open = false;
-  submission.closed_ms = now_ms_;
+  submission.closed_ms = context_.now_ms();
   open_submissions_.erase({submission.client, submission.number});
 }
 
 // The submission has not run under its number and key, and never will.
-void Cluster::ask_again(Submission& submission, RequestNumber number) {
+void Clients::ask_again(Submission& submission, RequestNumber number) {
   open_submissions_.erase({submission.client, submission.number});
   const auto views = decode_commands(submission.request->body);
   std::vector<Bytes> commands;
@@ -254,11 +260,7 @@ void Cluster::ask_again(Submission& submission, RequestNumber number) {
   send_request(submission.request, believed_primary(submission.client));
 }
 
-bool Cluster::all_answered() const {
-  return open_submissions_.empty() && std::ranges::all_of(callers_, &Caller::is_done);
-}
-
-std::string Cluster::unanswered() const {
+std::string Clients::unanswered() const {
   std::string text;
   for (const auto& [key, submission] : open_submissions_) {
     text += fmt::format("  {}: request {} with key {}, sent at {} ms, has {} replies\n",
@@ -269,10 +271,10 @@ std::string Cluster::unanswered() const {
   return text;
 }
 
-std::uint64_t Cluster::longest_wait_ms() const {
+std::uint64_t Clients::longest_wait_ms() const {
   std::uint64_t longest = 0;
   for (const auto& [key, submission] : open_submissions_)
-    longest = std::max(longest, now_ms_ - submission->submitted_ms);
+    longest = std::max(longest, context_.now_ms() - submission->submitted_ms);
   return longest;
 }
 

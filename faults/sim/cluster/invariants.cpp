@@ -1,55 +1,57 @@
 // Checks the invariants of a cluster's correct replicas by reading their stores.
 #include <fmt/format.h>
 
-#include <map>
-#include <set>
-
 #include "faults/sim/cluster/cluster.hpp"
 #include "replica/superseded_history.hpp"
 
 namespace breakwater::sim {
 
+namespace {
+
 // Agreement: no two correct replicas decide different batches for one slot. Also checks for invalid records and gaps.
-std::string Cluster::check_archive(const Node& node, std::map<SequenceNumber, Digest>& decided) const {
+std::string check_archive(const Cluster& world, const Host& host, std::map<SequenceNumber, Digest>& decided) {
   std::string problem;
   std::optional<SequenceNumber> previous;
-  std::set<SequenceNumber> taken_over_here;
-  if (const auto store = Store::open_any(*node.disk))
-    taken_over_here = installed_checkpoints(*store).value_or(taken_over_here);
-  (void)node.disk->scan(Table::archive, {}, [&](ByteView key, ByteView sealed) {
-    const std::string who = fmt::format("replica {}, archive key {}: ", node.place, to_hex(key));
+  std::set<SequenceNumber> installed;
+  if (const auto store = Store::open_any(host.disk())) installed = installed_checkpoints(*store).value_or(installed);
+  (void)host.disk().scan(Table::archive, {}, [&](ByteView key, ByteView sealed) {
+    const std::string who = fmt::format("replica {}, archive key {}: ", host.index(), to_hex(key));
     const auto value = unseal_value(Table::archive, key, sealed);
     if (!value) {
       problem = who + "damaged";
       return false;
     }
-    const auto slot = protocols_.at(history_.of_slot(sequence_of_key(key).value()).name)->read_decided(*value);
+    const ChainEntry& chain_entry = world.group().history().of_slot(sequence_of_key(key).value());
+    const auto slot = world.group().engine_named(chain_entry.name).read_decided(*value);
     if (!slot) {
       problem = who + slot.error();
       return false;
     }
-    const auto& [sequence, digest] = *slot;
+    const SequenceNumber sequence = slot->sequence;
     const bool is_next = previous && sequence == previous->next();
-    const bool follows_a_state = sequence.value > 0 && taken_over_here.contains(SequenceNumber(sequence.value - 1));
-    const bool came_with_state = options_.may_change && taken_over_here.contains(sequence);  // to a learner of Raft
-    if (previous && !is_next && !follows_a_state && !came_with_state) problem = who + "a gap in the archive";
+    const bool follows_a_state = sequence.value > 0 && installed.contains(SequenceNumber(sequence.value - 1));
+    const bool was_transferred = world.options().may_change && installed.contains(sequence);  // to a learner of Raft
+    if (previous && !is_next && !follows_a_state && !was_transferred) problem = who + "a gap in the archive";
     previous = sequence;
-    const auto [it, added] = decided.emplace(sequence, digest);
-    if (!added && it->second != digest) problem = who + "agreement violated";
+    const auto [it, added] = decided.emplace(sequence, slot->digest);
+    if (!added && it->second != slot->digest) problem = who + "agreement violated";
     return problem.empty();
   });
   return problem;
 }
 
+}  // namespace
+
 std::string Cluster::violation() const {
-  if (!recorded_violation_.empty()) return recorded_violation_;
+  if (!context_.violation.empty()) return context_.violation;
   std::map<SequenceNumber, Digest> decided;
   std::map<Bytes, Bytes> roots;
-  for (std::uint32_t id = 0; id < nodes_.size(); ++id) {
-    if (is_byzantine(id) || nodes_[id].lost) continue;
-    std::string problem = check_archive(nodes_[id], decided);
+  for (const Host& host : hosts_) {
+    const std::uint32_t id = host.index();
+    if (options().is_byzantine(id) || host.condition().is_lost) continue;
+    std::string problem = check_archive(*this, host, decided);
     if (!problem.empty()) return problem;
-    (void)nodes_[id].disk->scan(Table::roots, {}, [&](ByteView key, ByteView sealed) {
+    (void)host.disk().scan(Table::roots, {}, [&](ByteView key, ByteView sealed) {
       const auto value = unseal_value(Table::roots, key, sealed);
       if (!value) return true;
       const auto [it, added] = roots.emplace(Bytes(key.begin(), key.end()), Bytes(value->begin(), value->end()));
@@ -59,15 +61,16 @@ std::string Cluster::violation() const {
       return true;
     });
     if (!problem.empty()) return problem;
-    if (nodes_[id].replica != nullptr) {
-      const EngineStatus now = status(id);
-      const bool is_right_to_refuse = now.old_copy && nodes_[id].was_rolled_back;
+    if (host.is_up()) {
+      const EngineStatus now = host.status();
+      const bool is_right_to_refuse = now.old_copy && host.condition().was_rolled_back;
       if (now.role == ReplicaRole::quarantined && !is_right_to_refuse)
         return fmt::format("correct replica {} is quarantined: {}", id, now.waiting_for);
     }
-    if (nodes_[id].store != nullptr && (options_.engine == Engines::pbft || options_.may_change)) {
-      for (const pbft::Conviction& conviction : convictions(id)) {
-        if (!is_byzantine(conviction.accused.value)) return "an innocent replica is convicted: " + conviction.why;
+    if (host.is_up()) {
+      for (const Conviction& conviction : host.convictions()) {
+        if (!options().is_byzantine(conviction.accused.value))
+          return "an innocent replica is convicted: " + conviction.why;
       }
     }
   }

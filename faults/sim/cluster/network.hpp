@@ -1,72 +1,82 @@
-// A network that loses, delays, repeats, reorders, cuts, clogs and throttles.
+// Carries messages between the hosts of a simulated world.
 #pragma once
 
-#include <cstdint>
-#include <map>
-#include <set>
-#include <utility>
-#include <vector>
-
-#include "faults/sim/plan/faults.hpp"
-#include "faults/sim/random.hpp"
+#include "faults/adversary/replica_faults.hpp"
+#include "faults/sim/cluster/group.hpp"
+#include "faults/sim/cluster/links.hpp"
 
 namespace breakwater::sim {
 
-struct NetworkOptions {
-  std::uint64_t min_delay_ms = 1, max_delay_ms = 4;
-  std::uint32_t tail_percent = 0;  // this share of the messages takes up to tail_ms longer
-  std::uint64_t tail_ms = 0;
-  std::uint32_t drop_percent = 0, duplicate_percent = 0;
+// What the transport knows about one end of a connection.
+struct ChannelEnd {
+  Digest latest;  // the name of its latest configuration
+  TransportPublicKey key;
+  bool is_member = false;  // the key is one of that configuration
+  bool leaves = false;
 };
 
-// Decides what happens to each message between two places. Every delay is drawn from `random`. `random` and `counts`
-// must outlive the network. One thread.
+struct Packet {
+  std::uint32_t from, to;  // the indexes of hosts
+  MessagePtr message;
+  ChannelEnd channel;  // of the sender
+};
+
+// All that the network and the other hosts see of a host. The host keeps it up to date.
+struct HostEndpoint {
+  ReplicaId id;  // a twin has the id of another host
+  std::uint32_t index;
+  const GroupEngine* engine;  // of its configuration
+  adversary::ReplicaFaults faults;
+  std::function<void(const Packet&)> receive;
+  ChannelEnd channel = {};
+  bool is_up = false;
+  std::uint64_t sync_ms = 0;  // how long each sync of its disk takes
+};
+
 class Network {
  public:
-  using Link = std::pair<std::uint32_t, std::uint32_t>;  // from, to
+  using Filter = std::function<bool(ReplicaId from, ReplicaId to, const Message& message)>;
 
-  Network(NetworkOptions options, Random& random, FaultCounts& counts)
-      : options_(options), random_(random), counts_(counts) {}
+  explicit Network(Context& context) : context_(context), links_(context) {}
+  // The endpoint must have the next index, and must not move.
+  void attach(HostEndpoint& endpoint);
+  const std::vector<HostEndpoint*>& endpoints() const { return endpoints_; }  // by host index
 
-  // Returns the arrival time of each copy of a message that is sent now. The list is empty if the message is lost. A
-  // cut link loses the message; a clogged link delays it.
-  std::vector<std::uint64_t> arrivals(Link link, std::uint64_t now_ms, std::size_t bytes = 0);
+  // Sends a message between two hosts, through the filter, the sender's rules and the link.
+  void transmit(std::uint32_t from, std::uint32_t to, const MessagePtr& message);
+  // These two bypass all of that. inject() uses the authenticated channel of `from`.
+  void schedule(const Packet& packet, std::uint64_t when_ms);
+  void inject(ReplicaId from, ReplicaId to, MessagePtr message, std::uint64_t delay_ms = 1);
 
-  bool is_cut(Link link) const {
-    return cut_.contains(link) || (!sides_.empty() && sides_[link.first] != sides_[link.second]);
-  }
-  void cut(Link link) { cut_.insert(link); }
-  // Cuts all links between places on different sides. It replaces the sides from before; other cuts stay.
-  void set_sides(std::vector<std::uint32_t> sides) { sides_ = std::move(sides); }
-  // The new place is on the side of `like`.
-  void add_place(std::uint32_t like) {
-    if (!sides_.empty()) sides_.push_back(sides_[like]);
-  }
-  void clog(Link link, std::uint64_t until_ms) { clogged_[link] = until_ms; }
-  // The links to this place share one queue, and keep the order of messages. 0 removes the limit.
-  void throttle(std::uint32_t to, std::uint64_t kbit_per_s) { thin_[to].kbit_per_s = kbit_per_s; }
-  bool is_thin(std::uint32_t to) const { return thin_.contains(to) && thin_.at(to).kbit_per_s > 0; }
-  void heal() {
-    thin_.clear();
-    cut_.clear();
-    sides_.clear();
-    clogged_.clear();
-  }
-  NetworkOptions& options() { return options_; }
+  // A filter decides which messages the network carries. Each of these four replaces the previous filter.
+  void filter(Filter filter) { filter_ = std::move(filter); }
+  void partition(std::vector<std::vector<std::uint32_t>> sides);
+  void isolate(std::uint32_t replica);
+  void heal() { filter_ = nullptr; }
+
+  Links& links() { return links_; }
+  void heal_links();
+  // From now on, each message arrives once, after the usual delay.
+  void end_faults();
+
+  const std::vector<Packet>& old_packets() const { return old_; }  // a sample of the past, for replays
+  // A digest of everything that was sent, in order: equal for equal runs.
+  std::uint64_t trace_hash() const { return trace_hash_; }
 
  private:
-  std::uint64_t delay();
+  void record(const Packet& packet);
+  void report_loss(const Packet& packet, const char* why);
+  bool completes_quorum(std::uint32_t to, const Message& message);
 
-  NetworkOptions options_;
-  Random& random_;
-  FaultCounts& counts_;
-  std::set<Link> cut_;
-  std::vector<std::uint32_t> sides_;  // by place; empty without a partition
-  std::map<Link, std::uint64_t> clogged_;
-  struct Bottleneck {
-    std::uint64_t kbit_per_s = 0, free_at_us = 0;
-  };
-  std::map<std::uint32_t, Bottleneck> thin_;  // by receiver
+  Context& context_;
+  Links links_;
+  std::vector<HostEndpoint*> endpoints_;
+  Filter filter_;
+  std::uint64_t trace_hash_ = 0xcbf29ce484222325ull;
+  std::uint64_t sent_ = 0, scheduled_ = 0;
+  std::map<std::uint64_t, Packet> backlog_;  // what waits for a thin link, in order
+  std::vector<Packet> old_;
+  std::map<std::pair<std::uint32_t, VoteKey>, std::set<ReplicaId>> votes_;  // the voters, by receiver and vote
 };
 
 }  // namespace breakwater::sim

@@ -1,7 +1,7 @@
 // The events that a simulated world reports while it runs.
 #pragma once
 
-#include "pbft/evidence/evidence.hpp"
+#include "replica/proof_format.hpp"
 #include "replica/reconfig/membership/reconfigurator.hpp"
 
 namespace breakwater::sim {
@@ -23,7 +23,7 @@ class Observer {
   // The replica applied an archived slot again at startup. The observer may not have seen this slot before.
   virtual void replayed(ReplicaId, const Committed&, const std::vector<Application::Answer>&) {}
   virtual void executed(ReplicaId id, const Committed& slot, const std::vector<Application::Answer>& answers) = 0;
-  virtual void convicted(ReplicaId, const pbft::Conviction&) {}
+  virtual void convicted(ReplicaId, const Conviction&) {}
   virtual void reads_clock(AgreedTime /*wall_clock*/) {}  // before each tick
   virtual void ticked(ReplicaId id, const Replica& replica) = 0;
   // A client, correct or lying, signed this request.

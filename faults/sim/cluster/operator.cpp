@@ -4,8 +4,6 @@
 
 #include <algorithm>
 
-#include "faults/sim/cluster/cluster.hpp"
-
 namespace breakwater::sim {
 
 namespace {
@@ -21,20 +19,28 @@ std::uint32_t client_id_of(const std::string& name) {
   return static_cast<std::uint32_t>(std::stoul(name.substr(name.find('-') + 1)));
 }
 
-booking::Command some_booking(const Cluster& world) {
-  return booking::Reserve{{{"V"}, std::nullopt, "A"}, std::to_string(800'000 + world.submissions())};
+booking::Command some_booking(const Clients& clients) {
+  return booking::Reserve{{{"V"}, std::nullopt, "A"}, std::to_string(800'000 + clients.submissions())};
 }
 
 }  // namespace
 
-Operator::Operator(Cluster& world, std::uint32_t client, Proposal proposal)
-    : world_(world), change_{.by = client, .attempts = 1}, step_(Step::approval), proposal_(std::move(proposal)) {
-  if (const auto* rotate = std::get_if<RotateClient>(&*proposal_)) world_.give_next_key(client_id_of(rotate->name));
+Operator::Operator(Context& context, Hosts& hosts, Clients& clients, ReserveBudget reserve_budget, Change change,
+                   std::optional<Proposal> proposal)
+    : context_(context),
+      hosts_(hosts),
+      clients_(clients),
+      reserve_budget_(std::move(reserve_budget)),
+      change_(std::move(change)),
+      proposal_(std::move(proposal)) {
+  if (!proposal_) return;
+  phase_ = ChangePhase::approval;
+  if (const auto* rotate = std::get_if<RotateClient>(&*proposal_)) clients_.give_next_key(client_id_of(rotate->name));
 }
 
-void Operator::go_to(Step step) {
-  step_ = step == change_.stops_before ? Step::over : step;
-  since_ms_ = world_.now_ms();
+void Operator::go_to(ChangePhase phase) {
+  phase_ = phase == change_.stops_before ? ChangePhase::over : phase;
+  since_ms_ = context_.now_ms();
   call_.reset();
 }
 
@@ -43,57 +49,57 @@ void Operator::fail(std::string why) {
   keys_.clear();
   needs_other_operator_ = false;
   readiness_checks_ = 0;
-  go_to(--change_.attempts > 0 ? Step::keys : Step::over);
+  go_to(--change_.attempts > 0 ? ChangePhase::keys : ChangePhase::over);
 }
 
 void Operator::act() {
   if (is_done()) return;
   const bool polls = ticks_++ % kPollTicks == 0;
-  if (polls) world_.ask_for_chain(change_.by);
-  const Chain& chain = world_.chain_of(change_.by);
+  if (polls) clients_.ask_for_chain(change_.by);
+  const Chain& chain = clients_.chain_of(change_.by);
   if (changes_group() && !keys_.empty() && chain.latest().name != ends_) {
-    has_succeeded_ = step_ != Step::keys && chain.after(ends_).front().next == plan().next;
-    return has_succeeded_ ? go_to(Step::over) : fail("the configuration has ended");
+    has_succeeded_ = phase_ != ChangePhase::keys && chain.after(ends_).front().next == plan().next;
+    return has_succeeded_ ? go_to(ChangePhase::over) : fail("the configuration has ended");
   }
-  switch (step_) {
-    case Step::keys: return polls ? collect_keys() : void();
-    case Step::approval: return approve();
-    case Step::readiness_check:
+  switch (phase_) {
+    case ChangePhase::keys: return polls ? collect_keys() : void();
+    case ChangePhase::approval: return approve();
+    case ChangePhase::readiness_check:
       if (!result_of(ReadinessCheck{}, change_.by)) return;
-      readiness_check_ = world_.submission(*call_).sequence;
+      readiness_check_ = clients_.submission(*call_).sequence;
       ready_.clear();
-      return go_to(Step::readiness);
-    case Step::readiness: return polls ? collect_readiness() : void();
-    case Step::reconfigure:
+      return go_to(ChangePhase::readiness);
+    case ChangePhase::readiness: return polls ? collect_readiness() : void();
+    case ChangePhase::reconfigure:
       if (const auto result = result_of(reconfigure(), change_.by)) {
-        if (result->reason == GroupReason::none) return go_to(Step::reconfiguration);
+        if (result->reason == GroupReason::none) return go_to(ChangePhase::reconfiguration);
         fail(fmt::format("the reconfigure command is refused: {}", name_of(result->reason)));
       }
       return;
-    case Step::reconfiguration:
-    case Step::over: return;
+    case ChangePhase::reconfiguration:
+    case ChangePhase::over: return;
   }
 }
 
 std::optional<GroupResult> Operator::result_of(const GroupCommand& command, std::uint32_t client) {
-  if (!call_) call_ = world_.submit_to_group(client, command);
-  return world_.submission(*call_).group_result;
+  if (!call_) call_ = clients_.submit_to_group(client, command);
+  return clients_.submission(*call_).group_result;
 }
 
 // A newcomer has the keys of its request. A member makes keys for each challenge.
 GroupQuery Operator::question_for_keys(const ChainEntry& chain_entry, ReplicaId id) const {
   const bool is_member =
-      chain_entry.configuration.member(id) != nullptr && world_.key_ring(id.value).current() &&
-      world_.key_ring(id.value).current()->public_keys() == chain_entry.configuration.member(id)->keys();
+      chain_entry.configuration.member(id) != nullptr && hosts_[id.value].key_ring().current() &&
+      hosts_[id.value].key_ring().current()->public_keys() == chain_entry.configuration.member(id)->keys();
   if (!is_member) return {.with_next_keys = true};
   const Digest attempt = hash("simulated challenge", Writer().u32(change_.by).u64(since_ms_).bytes());
   return {.with_next_keys = true, .challenge = attempt};
 }
 
 void Operator::collect_keys() {
-  const ChainEntry& chain_entry = world_.chain_of(change_.by).latest();
+  const ChainEntry& chain_entry = clients_.chain_of(change_.by).latest();
   if (keys_.empty()) {
-    since_ms_ = world_.now_ms();
+    since_ms_ = context_.now_ms();
     if (std::exchange(ends_, chain_entry.name) != chain_entry.name) unready_.clear();
     for (const auto& [id, member] : chain_entry.configuration.replicas) keys_[id];
     for (const std::uint32_t id : change_.add) keys_[ReplicaId(id)];
@@ -103,23 +109,23 @@ void Operator::collect_keys() {
   bool has_all = true;
   for (auto& [id, keys] : keys_) {
     if (keys) continue;
-    if (world_.is_free(id.value)) {
+    if (hosts_[id.value].is_free()) {
       if (!change_.replaces_lost && !change_.add.contains(id.value)) continue;
-      world_.add_newcomer(change_.by, id.value);
+      hosts_[id.value].join(clients_.chain_of(change_.by));
     }
-    if (const auto report = world_.ask(change_.by, id.value, question_for_keys(chain_entry, id)))
+    if (const auto report = clients_.ask(change_.by, id.value, question_for_keys(chain_entry, id)))
       keys = report->next_keys;
     has_all = has_all && keys;
   }
-  if (!has_all && world_.now_ms() - since_ms_ < kAnswerMs) return;
+  if (!has_all && context_.now_ms() - since_ms_ < kAnswerMs) return;
   const PlannedChange planned = make_plan(chain_entry);
   if (const auto fault = validation_error(planned.next)) return fail(*fault);
-  if (!world_.reserve_budget(planned)) {
+  if (!reserve_budget_(planned)) {
     unready_.clear();
     return fail("too many members would be faulty or absent");
   }
   proposal_ = planned;
-  go_to(Step::approval);
+  go_to(ChangePhase::approval);
 }
 
 PlannedChange Operator::make_plan(const ChainEntry& chain_entry) const {
@@ -127,7 +133,7 @@ PlannedChange Operator::make_plan(const ChainEntry& chain_entry) const {
   Configuration& next = planned.next;
   ++next.number;
   next.engine = change_.engine.value_or(next.engine);
-  next.rules = change_.rules.value_or(next.rules);
+  next.protocol_version = change_.protocol_version.value_or(next.protocol_version);
   ProtocolSettings& p = next.protocol;
   p.operators_needed = change_.operators_needed.value_or(p.operators_needed);
   p.checkpoint_interval = change_.checkpoint_interval.value_or(p.checkpoint_interval);
@@ -150,37 +156,37 @@ void Operator::approve() {
   const auto result = result_of(Approve{*proposal_}, needs_other_operator_ ? other : change_.by);
   if (!result) return;
   if (result->reason == GroupReason::approvals_missing && !std::exchange(needs_other_operator_, true))
-    return go_to(Step::approval);
+    return go_to(ChangePhase::approval);
   if (result->reason != GroupReason::none)
     return fail(fmt::format("the approval is refused: {}", name_of(result->reason)));
-  if (changes_group()) return go_to(Step::readiness_check);
+  if (changes_group()) return go_to(ChangePhase::readiness_check);
   use_changed_client();
   has_succeeded_ = true;
-  go_to(Step::over);
+  go_to(ChangePhase::over);
 }
 
 void Operator::keep_client_busy() {
   if (ticks_ > kBusyTicks) return;
   if (const auto* rotate = std::get_if<RotateClient>(&*proposal_))
-    world_.submit(client_id_of(rotate->name), some_booking(world_));
+    clients_.submit(client_id_of(rotate->name), some_booking(clients_));
   if (const auto* revoke = std::get_if<RevokeClient>(&*proposal_))
-    world_.submit(client_id_of(revoke->name), some_booking(world_));
+    clients_.submit(client_id_of(revoke->name), some_booking(clients_));
 }
 
 // The client uses its new key at once, though some replicas may not know it yet.
 void Operator::use_changed_client() {
   if (const auto* rotate = std::get_if<RotateClient>(&*proposal_)) {
-    world_.use_key(client_id_of(rotate->name), rotate->replaces.next());
-    world_.submit(client_id_of(rotate->name), some_booking(world_));
+    clients_.use_key(client_id_of(rotate->name), rotate->replaces.next());
+    clients_.submit(client_id_of(rotate->name), some_booking(clients_));
   }
   const auto* const add = std::get_if<AddClient>(&*proposal_);
-  for (std::uint32_t host = 0; add != nullptr && host < world_.options().hosts(); ++host) {
-    const auto report = world_.ask(change_.by, host, {.with_clients = true});
+  for (std::uint32_t host = 0; add != nullptr && host < context_.options.hosts(); ++host) {
+    const auto report = clients_.ask(change_.by, host, {.with_clients = true});
     if (!report) continue;
     const auto added = client_named(report->clients, add->name);
     if (added == report->clients.end()) continue;
-    world_.use_key(added->first.value, added->second.version);
-    world_.submit(added->first.value, some_booking(world_));
+    clients_.use_key(added->first.value, added->second.version);
+    clients_.submit(added->first.value, some_booking(clients_));
     return;
   }
 }
@@ -189,14 +195,14 @@ void Operator::collect_readiness() {
   const Digest digest = plan().digest();
   for (const auto& [id, member] : plan().next.replicas) {
     if (plan().absent.contains(id) || ready_.contains(id)) continue;
-    const auto report = world_.ask(change_.by, id.value, {.with_next_keys = true});
+    const auto report = clients_.ask(change_.by, id.value, {.with_next_keys = true});
     if (report && report->ready && report->ready->plan == digest && report->ready->readiness_check == readiness_check_)
       ready_[id] = *report->ready;
   }
   const Signatures agreeing = reconfigure().ready;
-  if (agreeing.size() + plan().absent.size() == plan().next.replicas.size()) return go_to(Step::reconfigure);
-  if (world_.now_ms() - since_ms_ < kAnswerMs) return;
-  if (++readiness_checks_ < kReadinessChecks) return go_to(Step::readiness_check);
+  if (agreeing.size() + plan().absent.size() == plan().next.replicas.size()) return go_to(ChangePhase::reconfigure);
+  if (context_.now_ms() - since_ms_ < kAnswerMs) return;
+  if (++readiness_checks_ < kReadinessChecks) return go_to(ChangePhase::readiness_check);
   for (const auto& [id, member] : plan().next.replicas) {
     if (!agreeing.contains(id.value)) unready_.insert(id);
   }
@@ -218,11 +224,11 @@ Reconfigure Operator::reconfigure() const {
 
 // --- drawing
 
-Change draw_change(Cluster& world, std::uint32_t client, std::uint64_t seed) {
+Change draw_change(const ClusterOptions& options, const Chain& history, std::uint32_t client, std::uint64_t seed) {
   Random random(seed);
-  const Configuration& now = world.history().latest().configuration;
+  const Configuration& now = history.latest().configuration;
   std::vector<std::uint32_t> inside, outside;
-  for (std::uint32_t id = 0; id < world.options().hosts(); ++id) {
+  for (std::uint32_t id = 0; id < options.hosts(); ++id) {
     (now.replicas.contains(ReplicaId(id)) ? inside : outside).push_back(id);
   }
   const auto take = [&](std::vector<std::uint32_t>& from, std::size_t count, std::set<std::uint32_t>& into) {
@@ -232,9 +238,11 @@ Change draw_change(Cluster& world, std::uint32_t client, std::uint64_t seed) {
     }
   };
   Change change{.by = client};
-  // Raft promises nothing if a member lies.
-  if (world.options().byzantine.empty() && random.percent(35)) change.engine = now.engine == "raft" ? "pbft" : "raft";
-  const std::size_t minimum = engine_kind(change.engine.value_or(now.engine))->min_replicas;
+  // The other engine may promise nothing if a member lies.
+  const auto is_other = [&](const LabDescriptor* lab) { return lab->changes_members && lab->engine != now.engine; };
+  if (options.byzantine.empty() && random.percent(35))
+    change.engine = (*std::ranges::find_if(labs(), is_other))->engine;
+  const std::size_t minimum = find_engine(change.engine.value_or(now.engine))->min_replicas;
   constexpr std::pair<std::size_t, std::size_t> kAddedAndRemoved[] = {{0, 0}, {1, 0}, {0, 1}, {1, 1},
                                                                       {3, 0}, {0, 3}, {2, 2}, {4, 4}};
   const auto [to_add, to_remove] = kAddedAndRemoved[random.below(std::size(kAddedAndRemoved))];
@@ -242,26 +250,26 @@ Change draw_change(Cluster& world, std::uint32_t client, std::uint64_t seed) {
   take(inside, std::min(to_remove, inside.size() + change.add.size() - minimum), change.remove);
   if (random.percent(15)) take(random.percent(50) ? inside : outside, 1, change.absent);
   change.replaces_lost = random.percent(80);
-  if (random.percent(50)) change.first = static_cast<std::uint32_t>(random.below(world.options().hosts()));
+  if (random.percent(50)) change.first = static_cast<std::uint32_t>(random.below(options.hosts()));
   if (random.percent(40)) {
     change.checkpoint_interval = random.between(3, 12);
     change.log_window = *change.checkpoint_interval * random.between(2, 4);
   }
   if (random.percent(20)) change.operators_needed = static_cast<std::uint32_t>(random.between(1, 2));
-  if (random.percent(15)) change.stops_before = static_cast<Change::Step>(random.between(1, 5));
+  if (random.percent(15)) change.stops_before = static_cast<ChangePhase>(random.between(1, 5));
   return change;
 }
 
-Proposal draw_proposal(Cluster& world, std::uint64_t seed) {
+Proposal draw_proposal(Clients& clients, std::uint64_t seed) {
   Random random(seed);
   const Bytes name = Writer().u64(seed).take();
   const PublicKeys keys =
       SecretKeys{{hash("simulated client key", name).bytes}, {hash("simulated client channel", name).bytes}}
           .public_keys();
-  const auto writer = static_cast<std::uint32_t>(random.between(1, Cluster::kDesks));
+  const auto writer = static_cast<std::uint32_t>(random.between(1, kDesks));
   if (random.percent(25)) return AddClient{fmt::format("added-{}", seed), ClientRole::writer, keys};
   if (writer > kLastRotated) return RevokeClient{client_name(ClientId(writer))};
-  return RotateClient{client_name(ClientId(writer)), world.key_of(writer), keys};
+  return RotateClient{client_name(ClientId(writer)), clients.key_of(writer), keys};
 }
 
 }  // namespace breakwater::sim

@@ -1,36 +1,44 @@
 // An operator in a simulated world that makes one change of the group or of its clients.
 #pragma once
 
-#include "replica/reconfig/messages.hpp"
+#include "faults/sim/cluster/clients.hpp"
 
 namespace breakwater::sim {
 
-class Cluster;
+enum class ChangePhase : std::uint8_t {
+  keys,
+  approval,
+  readiness_check,
+  readiness,
+  reconfigure,
+  reconfiguration,
+  over
+};
 
 // What an operator wants. All else stays as it is, but every member gets new keys.
 struct Change {
-  enum class Step : std::uint8_t { keys, approval, readiness_check, readiness, reconfigure, reconfiguration, over };
-
   std::uint32_t by = 0;  // the operator's client
   std::set<std::uint32_t> add = {}, remove = {};
   std::set<std::uint32_t> absent = {};  // also those that turn out not to answer, if the budget allows it
   bool replaces_lost = true;            // otherwise a member without its store becomes vacant
   std::optional<std::string> engine = {};
-  std::optional<std::uint32_t> first = {}, rules = {}, operators_needed = {};
+  std::optional<std::uint32_t> first = {}, protocol_version = {}, operators_needed = {};
   std::optional<std::uint64_t> checkpoint_interval = {}, log_window = {};
-  Step stops_before = Step::over;  // it is interrupted there
+  ChangePhase stops_before = ChangePhase::over;  // it is interrupted there
   std::uint32_t attempts = 2;
 };
 
 // It sees only what a real operator sees, except that it knows the liars and keeps each plan within its fault budget.
-// If two approvals are needed, the other operator gives the second. `world` must outlive it. One thread.
+// If two approvals are needed, the other operator gives the second.
 class Operator {
  public:
-  Operator(Cluster& world, Change change) : world_(world), change_(std::move(change)) {}
-  Operator(Cluster& world, std::uint32_t client, Proposal proposal);
+  // Returns false if the plan would exceed its fault budget. Otherwise no later fault makes it do so.
+  using ReserveBudget = std::function<bool(const PlannedChange&)>;
+  Operator(Context& context, Hosts& hosts, Clients& clients, ReserveBudget reserve_budget, Change change,
+           std::optional<Proposal> proposal);
 
   void act();  // at each tick
-  bool is_done() const { return step_ == Step::over; }
+  bool is_done() const { return phase_ == ChangePhase::over; }
   bool has_succeeded() const { return has_succeeded_; }
   const std::string& last_error() const { return last_error_; }  // why its last attempt failed
   // The latest plan. The caller guarantees that there is one.
@@ -39,8 +47,7 @@ class Operator {
   Reconfigure reconfigure() const;
 
  private:
-  using Step = Change::Step;
-  void go_to(Step step);
+  void go_to(ChangePhase phase);
   void fail(std::string why);
   bool changes_group() const { return !proposal_ || std::holds_alternative<PlannedChange>(*proposal_); }
   GroupQuery question_for_keys(const ChainEntry& chain_entry, ReplicaId id) const;
@@ -53,9 +60,12 @@ class Operator {
   // Submits the command once. Returns its result when that has come.
   std::optional<GroupResult> result_of(const GroupCommand& command, std::uint32_t client);
 
-  Cluster& world_;
+  const Context& context_;
+  Hosts& hosts_;
+  Clients& clients_;
+  ReserveBudget reserve_budget_;
   Change change_;
-  Step step_ = Step::keys;
+  ChangePhase phase_ = ChangePhase::keys;
   std::uint64_t since_ms_ = 0, ticks_ = 0;
   Digest ends_;  // the configuration that it wants to end
   std::map<ReplicaId, std::optional<PublicKeys>> keys_;
@@ -70,7 +80,7 @@ class Operator {
 };
 
 // These draw an operator's change from a seed.
-Change draw_change(Cluster& world, std::uint32_t client, std::uint64_t seed);
-Proposal draw_proposal(Cluster& world, std::uint64_t seed);
+Change draw_change(const ClusterOptions& options, const Chain& history, std::uint32_t client, std::uint64_t seed);
+Proposal draw_proposal(Clients& clients, std::uint64_t seed);
 
 }  // namespace breakwater::sim

@@ -9,11 +9,9 @@
 #include <string>
 
 #include "breakwater/state_machine.hpp"
-#include "faults/adversary/strategies.hpp"
+#include "sdk/engines.hpp"
 
 namespace breakwater::sim {
-
-enum class Engines : std::uint8_t { pbft, raft };
 
 // A service other than the bookings (app/node/program.hpp). Both are set, or neither.
 struct OwnService {
@@ -22,7 +20,7 @@ struct OwnService {
 };
 
 struct ClusterOptions {
-  Engines engine = Engines::pbft;
+  std::string engine{default_engine().name};  // of the first configuration; a registered name
   std::uint64_t seed = 1;
   std::uint32_t replicas = 4;
   std::uint64_t min_delay_ms = 1, max_delay_ms = 4;
@@ -65,11 +63,11 @@ struct ClusterOptions {
   // Tests only: a quorum that is too small for safety, to show that an adversary can do harm.
   std::optional<std::uint32_t> weakened_quorum;
 
+  bool is_byzantine(std::uint32_t id) const { return byzantine.contains(id) || twins.contains(id); }
   std::uint32_t hosts() const { return replicas + spare_hosts; }
-  std::string_view engine_name() const { return engine == Engines::raft ? "raft" : "pbft"; }
-  adversary::ProtocolKind protocol() const {
-    return engine == Engines::raft ? adversary::ProtocolKind::raft : adversary::ProtocolKind::pbft;
-  }
+  const EngineDescriptor& descriptor() const { return *find_engine(engine); }
+  // How many liars the first configuration survives. An engine that signs nothing survives none.
+  std::uint32_t max_byzantine() const { return descriptor().signs ? descriptor().quorums(replicas).f : 0; }
 };
 
 }  // namespace breakwater::sim

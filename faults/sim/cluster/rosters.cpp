@@ -31,10 +31,15 @@ Member member_at(ReplicaId id, const PublicKeys& keys) {
   return {id, fmt::format("host-{}", id.value), 7000, 7001, keys.key, keys.transport_key};
 }
 
+bool names_channel(const Configuration& configuration, ReplicaId id, const TransportPublicKey& key) {
+  const Member* const member = configuration.member(id);
+  return member != nullptr && member->transport_key == key;
+}
+
 Configuration first_configuration(const ClusterOptions& options) {
   Configuration first;
-  first.rules = kLatestRules;
-  first.engine = options.engine_name();
+  first.protocol_version = kLatestProtocolVersion;
+  first.engine = options.engine;
   first.protocol.checkpoint_interval = options.checkpoint_interval;
   first.protocol.log_window = options.log_window;
   first.protocol.max_batch_requests = options.max_batch_requests;

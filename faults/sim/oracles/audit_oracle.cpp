@@ -6,27 +6,25 @@
 #include <deque>
 
 #include "crypto/batch.hpp"
-#include "pbft/messages.hpp"
+#include "replica/proof_format.hpp"
 #include "replica/superseded_history.hpp"
-#include "sdk/audit/decided_slot.hpp"
 #include "store/content_check.hpp"
 
 namespace breakwater::sim {
 
 audit::AuditedGroup audited_group(const Cluster& world) {
-  if (world.options().may_change) return {world.history(), world.roster().clients(), &world.crypto()};
-  const bool raft = world.options().engine == Engines::raft;
-  GroupRules rules = world.group_rules();
-  rules.service = world.options().service;
-  audit::AuditedGroup group({world.roster(), raft ? audit::decode_raft_slot : audit::decode_pbft_slot, rules},
-                            raft ? std::nullopt : std::optional(audit::SignedGroup{world.crypto(), world.config(0)}));
+  if (world.options().may_change)
+    return {world.group().history(), world.group().roster().clients(), &world.group().crypto()};
+  const GroupEngine& engine = world.group().engine();
+  audit::AuditedGroup group({world.group().roster(), engine.descriptor.proofs, world.group().execution_settings()},
+                            engine.checker);
   group.replay_with(world.options().own_service.make);
   return group;
 }
 
 AuditOracle::Disks AuditOracle::copy_disks() const {
   Disks disks;
-  for (std::uint32_t id = 0; id < world_.replicas(); ++id) disks.emplace(id, world_.disk(id));
+  for (std::uint32_t id = 0; id < world_.options().replicas; ++id) disks.emplace(id, world_.host(id).disk());
   return disks;
 }
 
@@ -40,7 +38,7 @@ std::optional<Violation> AuditOracle::run() {
   if (world_.options().may_change) return run_across_reconfigurations();
   Disks disks = copy_disks();
   // Liars that broke agreement would destroy their stores. The victims' stores must be enough to prove the violation.
-  if (is_beyond_budget_) std::erase_if(disks, [&](const auto& d) { return world_.is_byzantine(d.first); });
+  if (is_beyond_budget_) std::erase_if(disks, [&](const auto& d) { return world_.options().is_byzantine(d.first); });
   if (disks.size() < 2) return std::nullopt;
   std::string problem = find_error(run_audit(disks), std::nullopt);
   if (!problem.empty()) return Violation{"proofs", problem};
@@ -53,14 +51,14 @@ std::optional<Violation> AuditOracle::run() {
 
 // The hosts that are not members of the latest configuration give former stores.
 audit::Report AuditOracle::audit_across_reconfigurations() const {
-  const Chain& chain = world_.history();
+  const Chain& chain = world_.group().history();
   std::deque<Store> stores;
   std::map<ReplicaId, audit::AuditedStore> audited;
   std::vector<audit::FormerStore> former;
   for (std::uint32_t host = 0; host < world_.options().hosts(); ++host) {
     const ReplicaId id(host);
-    const auto store = Store::open(world_.disk(host), {chain.group(), id});
-    if (world_.is_lost(host) || !store || store->is_empty()) continue;
+    const auto store = Store::open(world_.host(host).disk(), {chain.group(), id});
+    if (world_.host(host).condition().is_lost || !store || store->is_empty()) continue;
     const Member* const member = chain.latest().configuration.member(id);
     stores.push_back(*store);
     if (member != nullptr && !member->is_vacant()) audited[id] = {&stores.back()};
@@ -76,7 +74,8 @@ std::optional<Violation> AuditOracle::run_across_reconfigurations() const {
   audit::Report report = audit_across_reconfigurations();
   std::string problem = find_error(report, std::nullopt);
   // A Byzantine primary and a lying client together can get a bad signature decided.
-  const bool may_have_colluded = world_.faults().contains("lying-client") && !world_.options().byzantine.empty();
+  const bool may_have_colluded =
+      world_.faults().counts().contains("lying-client") && !world_.options().byzantine.empty();
   if (may_have_colluded)
     std::erase_if(report.uncertainties, [](const std::string& line) { return line.contains("no valid signature"); });
   else if (problem.empty() && report.signatures.requests_forged != 0 && !is_beyond_budget_)
@@ -85,7 +84,7 @@ std::optional<Violation> AuditOracle::run_across_reconfigurations() const {
     problem = "the audit reports damage: " + report.former_damage.front();
   // A liar may stay behind for ever. Its store then has no slot in common with those that began from a checkpoint.
   const bool byzantine_is_behind = std::ranges::any_of(report.lagging_stores, [&](const audit::LaggingStore& store) {
-    return world_.is_byzantine(store.replica.value) && store.end < report.from;
+    return world_.options().is_byzantine(store.replica.value) && store.end < report.from;
   });
   if (byzantine_is_behind)
     std::erase_if(report.uncertainties,
@@ -96,7 +95,7 @@ std::optional<Violation> AuditOracle::run_across_reconfigurations() const {
 }
 
 audit::Report AuditOracle::run_audit(Disks& disks) const {
-  const Digest& cluster = world_.roster().cluster();
+  const Digest& cluster = world_.group().roster().cluster();
   std::map<std::uint32_t, Store> stores;
   std::map<ReplicaId, audit::AuditedStore> audited;
   for (auto& [id, disk] : disks) {
@@ -113,7 +112,7 @@ audit::Report AuditOracle::run_audit(Disks& disks) const {
 
 std::string AuditOracle::find_error(const audit::Report& report, std::optional<std::uint32_t> altered) const {
   for (const ReplicaId id : report.accused) {
-    if (!world_.is_byzantine(id.value)) return fmt::format("the audit convicts replica {}", id.value);
+    if (!world_.options().is_byzantine(id.value)) return fmt::format("the audit convicts replica {}", id.value);
   }
   for (const audit::Damage& damage : report.damage) {
     const std::uint32_t id = damage.replica.value;
@@ -143,7 +142,7 @@ std::string AuditOracle::alter(MemoryDisk& disk, std::uint32_t id, const Disks& 
     disk.wipe();
     return "is gone";
   }
-  if (how == 1 && world_.options().engine == Engines::pbft) {
+  if (how == 1 && world_.group().engine().lab.forge_evidence != nullptr) {
     disk = forged_store(disk, id);
     return "is a liar's invention";
   }
@@ -176,37 +175,27 @@ std::string AuditOracle::alter(MemoryDisk& disk, std::uint32_t id, const Disks& 
 
 // Builds a store that is intact but false. It begins with an invented sale, under signatures that do not hold. The
 // genuine slots follow, so a replay that accepts the invention sells differently and misses every certified state. It
-// also holds a desk's signature as "proof" against the replica that has the desk's number.
+// also holds false evidence against every replica.
 MemoryDisk AuditOracle::forged_store(MemoryDisk& genuine, std::uint32_t id) const {
-  const Roster& roster = world_.roster();
-  const pbft::Config& config = world_.config(0);
+  const Roster& roster = world_.group().roster();
+  const GroupEngine& engine = world_.group().engine();
   const std::vector<Bytes> sale = {booking::encode(booking::Open{"invented", "royal", 1, {}}),
                                    booking::encode(booking::Reserve{{{"invented"}, std::nullopt, "royal"}, "1"})};
   const Request request = make_request(ClientId(0), RequestNumber(1), encode_commands(sale), {});
   const BatchPtr batch = make_batch(AgreedTime(1), {std::make_shared<const Request>(request)});
   const SequenceNumber first(1);
   Certificate commits{without_signer({StatementKind::commit, roster.cluster(), {}, {}, first, batch->digest}), {}};
-  for (std::uint32_t other = 0; other < config.quorums.quorum; ++other)
+  for (std::uint32_t other = 0; other < engine.quorums.quorum; ++other)
     commits.entries.push_back({ReplicaId(other), {}});
-  std::vector<Record> records = {{Table::archive, sequence_key(first), pbft::encode_archived(commits, batch)}};
+  std::vector<Record> records = {{Table::archive, sequence_key(first), engine.lab.encode_slot(commits, batch)}};
   if (const auto store = Store::open_any(genuine)) {
     (void)store->scan(Table::archive, sequence_key(first.next()), [&](ByteView key, ByteView slot) {
       records.push_back({Table::archive, Bytes(key.begin(), key.end()), Bytes(slot.begin(), slot.end())});
       return true;
     });
   }
-  for (std::uint32_t other = 0; other < world_.replicas(); ++other) {
-    const Bytes body = pbft::encode_body(pbft::ViewChange::Body{});
-    const Statement asked{StatementKind::view_change,
-                          roster.cluster(),
-                          {SignerRole::client, other},
-                          ViewNumber(1),
-                          SequenceNumber(config.checkpoint_interval),
-                          pbft::view_change_body_digest(body)};
-    const pbft::Evidence evidence{
-        pbft::EvidenceKind::bad_view_change, {asked, world_.crypto().sign(asked)}, std::nullopt, body};
-    records.push_back({Table::evidence, pbft::evidence_key(evidence), pbft::encode(evidence)});
-  }
+  for (std::uint32_t other = 0; other < world_.options().replicas; ++other)
+    records.push_back(engine.lab.forge_evidence(world_, ReplicaId(other)));
   MemoryDisk disk;
   auto store = Store::open(disk, {roster.cluster(), ReplicaId(id)});
   BW_ASSERT(store && store->claim() && store->commit(records));

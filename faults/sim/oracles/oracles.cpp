@@ -101,7 +101,8 @@ void Oracles::note_first_execution(const Committed& slot, const std::vector<Appl
     if (a.verdict != SessionVerdict::fresh) continue;
     const auto [held, is_new] = once_.try_emplace(key, Executed{{slot.sequence, i}, a.results});
     if (!is_new)
-      violated("exactly-once", fmt::format("{} executed in {} and again", what, text_of(held->second.place.sequence)));
+      violated("exactly-once",
+               fmt::format("{} executed in {} and again", what, text_of(held->second.position.sequence)));
     for (const audit::CallViolation& wrong : calls_.note(a, role_of(key.first)))
       violated("one-outcome",
                fmt::format("{}: {}, in {}", adversary::name_of_client(key.first), wrong.what, text_of(slot.sequence)));
@@ -138,7 +139,7 @@ void Oracles::ticked(ReplicaId id, const Replica& replica) {
   }
   if (status.quarantined)
     violated("checkpoint-digests", fmt::format("{} is quarantined: {}", text_of(id), status.waiting_for));
-  for (const Held& held : replica.status(Detail::full).held) {
+  for (const ResourceUsage& held : replica.status(Detail::full).held) {
     if (held.count <= held.bound) continue;
     violated("bounded-memory", fmt::format("{} holds {} {}", text_of(id), held.count, held.what));
   }
@@ -159,30 +160,30 @@ void Oracles::answered(const Request& request, SequenceNumber sequence, const Re
   note_answer(check_answer(request, sequence, results, asked_after));
 }
 
-void Oracles::note_answer(const Place& place) {
-  latest_answered_.push_back(latest_answered_.empty() ? place : std::max(place, latest_answered_.back()));
+void Oracles::note_answer(const LogPosition& position) {
+  latest_answered_.push_back(latest_answered_.empty() ? position : std::max(position, latest_answered_.back()));
 }
 
-Oracles::Place Oracles::check_answer(const Request& request, SequenceNumber sequence, const Results& results,
-                                     std::size_t asked_after) {
+Oracles::LogPosition Oracles::check_answer(const Request& request, SequenceNumber sequence, const Results& results,
+                                           std::size_t asked_after) {
   const std::string what =
       fmt::format("{}'s request {}", adversary::name_of_client(request.client), request.number.value);
   const auto executed = once_.find({request.client, request.number});
   const auto read = reads_.find({request.client, request.number});
   const bool is_read = read != reads_.end() && read->second.contains({sequence, results.list()});
   // A read is ordered after all requests in the slots that it saw.
-  Place place{sequence, is_read ? SIZE_MAX : 0};
-  if (!is_read &&
-      (executed == once_.end() || executed->second.place.sequence != sequence || executed->second.results != results)) {
+  LogPosition position{sequence, is_read ? SIZE_MAX : 0};
+  if (!is_read && (executed == once_.end() || executed->second.position.sequence != sequence ||
+                   executed->second.results != results)) {
     violated("linearizability", what + " got an answer that no correct replica produced");
   } else {
-    if (!is_read) place = executed->second.place;
-    if (asked_after > 0 && place < latest_answered_[asked_after - 1]) {
+    if (!is_read) position = executed->second.position;
+    if (asked_after > 0 && position < latest_answered_[asked_after - 1]) {
       violated("linearizability",
                fmt::format("{} was sent after an answer, but is ordered before it in {}", what, text_of(sequence)));
     }
   }
-  return place;
+  return position;
 }
 
 }  // namespace breakwater::sim

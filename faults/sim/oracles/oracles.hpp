@@ -25,11 +25,11 @@ struct Violation {
 inline std::string text_of(SequenceNumber n) { return "slot " + std::to_string(n.value); }
 inline std::string text_of(ReplicaId id) { return "replica " + std::to_string(id.value); }
 
-// Checks the invariants that are common to both engines, at each sent message, transaction, execution, answer and tick.
+// Checks the invariants that are common to all engines, at each sent message, transaction, execution, answer and tick.
 // It keeps the first violation. One thread.
 class Oracles : public Observer {
  public:
-  // Call this before the first slot if the replicas do not use the default service rules.
+  // Call this before the first slot if the replicas do not use the default service settings.
   void expect(const ServiceSettings& service) {
     service_ = service;
     rights_ = audit::PermissionModel(service);
@@ -68,21 +68,22 @@ class Oracles : public Observer {
   void kept(SequenceNumber sequence, const Digest& digest);
   // Whether some correct replica has executed the slot.
   bool is_executed(SequenceNumber sequence) const;
-  struct Place {  // in the agreed order
+  struct LogPosition {  // in the agreed order
     SequenceNumber sequence;
     std::size_t index = 0;
-    auto operator<=>(const Place&) const = default;
+    auto operator<=>(const LogPosition&) const = default;
   };
-  // Returns the place of a true answer in the agreed order. The caller guarantees is_executed(sequence), unless no
+  // Returns the position of a true answer in the agreed order. The caller guarantees is_executed(sequence), unless no
   // replica ever executes the slot.
-  Place check_answer(const Request& request, SequenceNumber sequence, const Results& results, std::size_t asked_after);
-  // Records that the request at `place` was answered.
-  void note_answer(const Place& place);
+  LogPosition check_answer(const Request& request, SequenceNumber sequence, const Results& results,
+                           std::size_t asked_after);
+  // Records that the request at `position` was answered.
+  void note_answer(const LogPosition& position);
 
  private:
   using ClientKey = std::pair<ClientId, RequestNumber>;
   struct Executed {
-    Place place;
+    LogPosition position;
     Results results;
   };
 
@@ -109,7 +110,7 @@ class Oracles : public Observer {
   audit::CallModel calls_;
   ServiceSettings service_;
   AgreedTime now_;
-  std::vector<Place> latest_answered_;  // by number of answers: the latest place among those answers
+  std::vector<LogPosition> latest_answered_;  // by number of answers: the latest position among those answers
 };
 
 }  // namespace breakwater::sim

@@ -5,14 +5,17 @@
 #include <algorithm>
 
 #include "faults/adversary/client_names.hpp"
-#include "faults/pbft/oracles.hpp"
-#include "faults/raft/oracles.hpp"
 #include "store/layout.hpp"
 
 namespace breakwater::sim {
 
+std::unique_ptr<Oracles> make_engine_oracles(const Cluster& world, const ChainEntry& chain_entry) {
+  const auto make = lab_of(chain_entry.configuration.engine).make_oracles;
+  return make != nullptr ? make(world, chain_entry) : std::make_unique<Oracles>();
+}
+
 ReconfigOracles::ReconfigOracles(const Cluster& world) : world_(world) {
-  for (const auto& [id, client] : world.roster().clients()) {
+  for (const auto& [id, client] : world.group().roster().clients()) {
     names_[client.name] = id;
     keys_[id] = KeyVersion(0);
   }
@@ -22,17 +25,7 @@ ReconfigOracles::ConfigurationState& ReconfigOracles::state_of(const ChainEntry&
   ConfigurationState& state = states_[chain_entry.name];
   if (state.engine != nullptr) return state;
   state.operators_needed = chain_entry.configuration.protocol.operators_needed;
-  if (chain_entry.configuration.engine == "raft") {
-    state.engine = std::make_unique<RaftOracles>();
-  } else {
-    std::set<ReplicaId> ids;
-    for (const auto& [id, member] : chain_entry.configuration.replicas) ids.insert(id);
-    auto oracles =
-        std::make_unique<PbftOracles>(static_cast<std::uint32_t>(ids.size()), chain_entry.name, world_.crypto(),
-                                      [this](ReplicaId id) { return world_.is_byzantine(id.value); });
-    oracles->expect_members(std::move(ids));
-    state.engine = std::move(oracles);
-  }
+  state.engine = make_engine_oracles(world_, chain_entry);
   state.engine->sees_only_part();
   return state;
 }
@@ -120,7 +113,7 @@ void ReconfigOracles::executed(ReplicaId id, const Committed& slot, const std::v
   notify_engine_oracles(id, [&](Oracles& engine) { engine.executed(id, slot, answers); });
 }
 
-void ReconfigOracles::convicted(ReplicaId id, const pbft::Conviction& conviction) {
+void ReconfigOracles::convicted(ReplicaId id, const Conviction& conviction) {
   notify_engine_oracles(id, [&](Oracles& engine) { engine.convicted(id, conviction); });
 }
 

@@ -8,6 +8,9 @@
 
 namespace breakwater::sim {
 
+// Returns the oracles of one configuration. `world` must outlive them.
+std::unique_ptr<Oracles> make_engine_oracles(const Cluster& world, const ChainEntry& chain_entry);
+
 // Checks the whole history as Oracles does, and each configuration with the oracles of its engine. It reads group
 // commands and their results, and keeps its own record of them. `world` must outlive it. One thread.
 class ReconfigOracles final : public Oracles {
@@ -23,7 +26,7 @@ class ReconfigOracles final : public Oracles {
   void wrote(ReplicaId id, const Record& record) override;
   void replayed(ReplicaId id, const Committed& slot, const std::vector<Application::Answer>& answers) override;
   void executed(ReplicaId id, const Committed& slot, const std::vector<Application::Answer>& answers) override;
-  void convicted(ReplicaId id, const pbft::Conviction& conviction) override;
+  void convicted(ReplicaId id, const Conviction& conviction) override;
   void reads_clock(AgreedTime wall_clock) override;
   void ticked(ReplicaId id, const Replica& replica) override;
 

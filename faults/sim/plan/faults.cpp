@@ -10,16 +10,16 @@ namespace breakwater::sim {
 
 namespace {
 
-std::string describe_split(std::uint64_t sides, std::uint32_t places) {
+std::string describe_split(std::uint64_t sides, std::uint32_t hosts) {
   std::set<ReplicaId> apart;
-  for (std::uint32_t place = 0; place < std::min(places, 64u); ++place) {
-    if ((sides >> place & 1) != 0) apart.emplace(place);
+  for (std::uint32_t host = 0; host < std::min(hosts, 64u); ++host) {
+    if ((sides >> host & 1) != 0) apart.emplace(host);
   }
-  if (apart.empty() || apart.size() == places) return "the network splits, but all replicas are on one side";
+  if (apart.empty() || apart.size() == hosts) return "the network splits, but all replicas are on one side";
   return "the network cuts off " + named_replicas(apart);
 }
 
-std::string_view describe_lying_client(std::uint64_t how) {
+std::string_view describe_byzantine_client(std::uint64_t how) {
   switch (how % 9) {
     case 0: return "sends two requests under one number";
     case 1: return "uses the highest request number";
@@ -33,9 +33,9 @@ std::string_view describe_lying_client(std::uint64_t how) {
 
 }  // namespace
 
-std::string describe(const FaultEvent& event, std::uint32_t places) {
+std::string describe(const FaultEvent& event, std::uint32_t hosts) {
   const std::uint64_t value = event.value;
-  const auto replica = [&](std::string_view does) { return fmt::format("replica {} {}", event.place, does); };
+  const auto replica = [&](std::string_view does) { return fmt::format("replica {} {}", event.host, does); };
   const auto next = [&](std::string_view what) {
     return value == 0 ? fmt::format("its next {}", what) : fmt::format("its {} number {} from now", what, value + 1);
   };
@@ -53,19 +53,19 @@ std::string describe(const FaultEvent& event, std::uint32_t places) {
     case FaultKind::wipe_disk: return replica("loses its store, and stays down");
     case FaultKind::kill_all: return "all replicas crash at once, and restart";
     case FaultKind::pause: return replica(fmt::format("pauses for {} ms", value));
-    case FaultKind::isolate: return fmt::format("the network cuts off replica {}", event.place);
-    case FaultKind::split: return describe_split(value, places);
+    case FaultKind::isolate: return fmt::format("the network cuts off replica {}", event.host);
+    case FaultKind::split: return describe_split(value, hosts);
     case FaultKind::one_way: return replica(fmt::format("no longer reaches replica {}", event.other));
     case FaultKind::clog:
-      return fmt::format("the link from replica {} to replica {} stalls for {} ms", event.place, event.other, value);
-    case FaultKind::swizzle: return fmt::format("each link of replica {} stalls for up to {} ms", event.place, value);
+      return fmt::format("the link from replica {} to replica {} stalls for {} ms", event.host, event.other, value);
+    case FaultKind::swizzle: return fmt::format("each link of replica {} stalls for up to {} ms", event.host, value);
     case FaultKind::heal: return "the network heals";
     case FaultKind::replay_old: return fmt::format("the network replays old messages, {} at most", value);
     case FaultKind::skew_clock:
-      return fmt::format("the clock of replica {} is off by {:+g} s", event.place,
+      return fmt::format("the clock of replica {} is off by {:+g} s", event.host,
                          static_cast<double>(static_cast<std::int64_t>(value)) / 1e6);
-    case FaultKind::freeze_clock: return fmt::format("the clock of replica {} stops", event.place);
-    case FaultKind::byzantine_client: return fmt::format("a lying client {}", describe_lying_client(value));
+    case FaultKind::freeze_clock: return fmt::format("the clock of replica {} stops", event.host);
+    case FaultKind::byzantine_client: return fmt::format("a lying client {}", describe_byzantine_client(value));
     case FaultKind::impersonate: return fmt::format("a liar forges {} in the names of others", kForged[value % 3]);
     case FaultKind::slow_disk: return replica(fmt::format("needs {} ms for each sync", value));
     case FaultKind::thin_link: return replica(fmt::format("receives only {} kbit/s", value));

@@ -10,7 +10,7 @@
 namespace breakwater::sim {
 
 enum class FaultKind : std::uint8_t {
-  crash,             // `place` dies now
+  crash,             // `host` dies now
   restart,           // every replica that is down restarts, if it can
   crash_at_send,     // it dies before its `value`-th send from now, after that send's transaction
   crash_at_commit,   // it dies with its `value`-th transaction from now, which is lost
@@ -22,10 +22,10 @@ enum class FaultKind : std::uint8_t {
   kill_all,          // all die at once, and start again
   pause,             // it stands still for `value` ms; what arrives meanwhile waits
   isolate,           // nothing reaches it, nothing leaves it
-  split,             // the network splits in two; `value` has a bit per place that gives its side
-  one_way,           // nothing from `place` reaches `other`
-  clog,              // what goes from `place` to `other` waits `value` ms
-  swizzle,           // every link of `place` is clogged, and each reopens at its own time within `value` ms
+  split,             // the network splits in two; `value` has a bit per host that gives its side
+  one_way,           // nothing from `host` reaches `other`
+  clog,              // what goes from `host` to `other` waits `value` ms
+  swizzle,           // every link of `host` is clogged, and each reopens at its own time within `value` ms
   heal,              // every link works again
   replay_old,        // the network replays `value` old messages, the oldest first
   skew_clock,        // its wall clock is off by `value` us (two's complement) from now
@@ -41,7 +41,7 @@ enum class FaultKind : std::uint8_t {
   change_group,   // an operator begins to change the configuration
   change_client,  // an operator adds, rotates or revokes a client that has requests in flight
   leak_keys,      // a thief forges reconfigurations with the keys of ended configurations, and shows them to everybody
-  // Only in worlds with callers. `value` seeds the call, and `place` may be the replica that holds its first attempt.
+  // Only in worlds with callers. `value` seeds the call, and `host` may be the replica that holds its first attempt.
   late_attempt,  // a caller gives up on an attempt and calls again; the first attempt arrives later
 };
 inline constexpr std::size_t kDrawnFaultKinds = 25;
@@ -53,17 +53,17 @@ inline constexpr std::array<std::string_view, kFaultKinds> kFaultNames = {
     "clock-skew", "clock-frozen", "lying-client",  "impersonation",   "slow-disk",    "thin-link",
     "rollback",   "disk-room",    "group-change",  "client-change",   "leaked-keys",  "late-attempt"};
 
-// One fault at one moment of a plan. A place is a process: replica ids first, then the second copies of twins.
+// One fault at one moment of a plan. Hosts are numbered by replica ids first, then the second copies of twins.
 struct FaultEvent {
   std::uint64_t at_ms = 0;
   FaultKind kind = FaultKind::crash;
-  std::uint32_t place = 0;
+  std::uint32_t host = 0;
   std::uint32_t other = 0;
   std::uint64_t value = 0;
   bool operator==(const FaultEvent&) const = default;
 };
-// One plain sentence without the time, such as "replica 2 pauses for 300 ms". The world has `places` processes.
-std::string describe(const FaultEvent& event, std::uint32_t places = 64);
+// One plain sentence without the time, such as "replica 2 pauses for 300 ms". The world has that many `hosts`.
+std::string describe(const FaultEvent& event, std::uint32_t hosts = 64);
 
 // Faults by name, counted when they took effect: a message that was dropped, a process that died.
 using FaultCounts = std::map<std::string, std::uint64_t, std::less<>>;

@@ -8,7 +8,7 @@
 #include <map>
 #include <set>
 
-#include "faults/adversary/strategies.hpp"
+#include "booking/limits.hpp"
 #include "faults/sim/cluster/rosters.hpp"
 #include "faults/sim/plan/plan_changes.hpp"
 #include "faults/sim/plan/plan_commands.hpp"
@@ -19,8 +19,7 @@ namespace {
 
 constexpr std::uint64_t kFaultPhaseMs = 16'000;
 constexpr std::uint64_t kTimeoutTicks = 50, kTimeoutCapTicks = 800;
-constexpr std::uint64_t kRollbackDetectionTicks = 30;  // in the same proportion as on real nodes
-constexpr std::uint64_t kColludersEvery = 16;          // one mixed seed in this many has colluders
+constexpr std::uint64_t kColludersEvery = 16;  // one mixed seed in this many has colluders
 constexpr std::uint64_t kChangesEvery = 8, kRetriesEvery = 5, kIntermittentEvery = 16;
 constexpr std::uint64_t kTwinPartitions = 8;  // ways to divide three other replicas between the two copies
 constexpr std::uint64_t kTwinViews = 4;
@@ -40,12 +39,10 @@ void in_order(std::vector<Event>& events) {
 class Planner {
  public:
   Planner(std::uint64_t seed, const PlanOptions& options) : random_(seed * 7919 + 1), given_(options) {
-    constexpr std::uint32_t kByzantineSizes[] = {4, 5, 7, 10};
-    constexpr std::uint32_t kCrashSizes[] = {3, 4, 5, 7};
-    const auto& sizes = given_.engine == Engines::raft ? kCrashSizes : kByzantineSizes;
+    const std::vector<std::uint32_t> sizes = group_sizes(given_.engine);
     plan_.options.engine = given_.engine;
     plan_.options.seed = seed;
-    plan_.options.replicas = given_.replicas == 0 ? sizes[random_.below(4)] : given_.replicas;
+    plan_.options.replicas = given_.replicas == 0 ? sizes[random_.below(sizes.size())] : given_.replicas;
     plan_.options.view_change_timeout_ticks = kTimeoutTicks;
     plan_.options.view_change_timeout_cap_ticks = kTimeoutCapTicks;
     plan_.options.primary_term_ticks = kTimeoutTicks << random_.between(0, 4);
@@ -53,16 +50,9 @@ class Planner {
     plan_.options.sessions = seed % 3 == 1 ? 4 : 1;
     plan_.options.real_crypto = seed % 16 == 3;
     plan_.options.service = booking::hold_settings(kLongestHoldSeconds - 1, 1);  // so that both limits are reached
-    const bool raft = given_.engine == Engines::raft;
-    budget_ = (raft ? Quorums::crash(plan_.options.replicas) : Quorums::byzantine(plan_.options.replicas)).f;
+    if (lab_.survives_lost_stores) budget_ = plan_.options.descriptor().quorums(plan_.options.replicas).f;
     plan_.faults_end_ms = kFaultPhaseMs;
-    if (!raft && seed % 4 != 3) plan_.options.rollback_detection_ticks = kRollbackDetectionTicks;
-    if (raft) {
-      plan_.options.log_window = random_.percent(50) ? 8 : 32;
-      plan_.options.snapshot_lag = random_.percent(50) ? 8 : 256;
-    } else if (seed % 2 == 0) {
-      plan_.options.log_window = 2 * plan_.options.checkpoint_interval;  // an absent replica soon needs state transfer
-    }
+    lab_.draw_options(plan_.options, random_);
   }
 
   Plan make() {
@@ -70,16 +60,16 @@ class Planner {
     const bool is_mixed = given_.profile == Profile::mixed || given_.profile == Profile::changes || is_retries;
     const bool calm = given_.profile == Profile::calm || (is_mixed && random_.percent(8));
     brutal_ = given_.profile == Profile::brutal || (is_mixed && random_.percent(8));
-    const bool may_collude = given_.engine == Engines::pbft && given_.byzantine.empty();
+    const bool may_collude = lab_.find_strategy("collude") != nullptr && given_.byzantine.empty();
     if (given_.profile == Profile::twins) {
       twins();
     } else if (may_collude && (given_.profile == Profile::colluders ||
                                (given_.profile == Profile::mixed && plan_.options.seed % kColludersEvery == 9))) {
       collude();
-    } else if ((given_.profile == Profile::intermittent && given_.byzantine.empty()) ||
-               (may_collude && given_.profile == Profile::mixed && plan_.options.seed % kIntermittentEvery == 12)) {
+    } else if ((given_.profile == Profile::intermittent && given_.byzantine.empty() && !strategies_.empty()) ||
+               (may_draw_lies() && given_.profile == Profile::mixed && plan_.options.seed % kIntermittentEvery == 12)) {
       network();
-      intermittent_liars();
+      intermittent_byzantine();
       add_faults();
     } else if (given_.profile == Profile::reconfig) {
       plan_reconfiguration(plan_);
@@ -92,7 +82,7 @@ class Planner {
     if (!given_.byzantine.empty()) plan_.options.byzantine = given_.byzantine;
     commands();
     const bool changes_too = is_mixed && given_.byzantine.empty() && plan_.options.seed % kChangesEvery == 5;
-    if (given_.profile == Profile::changes || changes_too) plan_changes(plan_, kFaultPhaseMs);
+    if (given_.profile == Profile::changes || (changes_too && lab_.changes_members)) plan_changes(plan_, kFaultPhaseMs);
     if (given_.own_service.make != nullptr) plan_own_service(plan_, given_.own_service);
     else if (is_mixed && !plan_.options.may_change && plan_.options.seed % kSitesEvery == 2) plan_site(plan_);
     const bool retries_too = (is_mixed || brutal_) && !calm && plan_.options.seed % kRetriesEvery == 0;
@@ -104,6 +94,10 @@ class Planner {
 
  private:
   bool chosen(std::uint32_t percent) { return random_.percent(brutal_ ? 95 : percent); }
+  bool may_draw_lies() const {
+    return given_.byzantine.empty() && plan_.options.max_byzantine() > 0 && budget_ > 0 && !strategies_.empty();
+  }
+  std::string_view any_strategy() { return strategies_[random_.below(strategies_.size())]; }
 
   void network() {
     ClusterOptions& o = plan_.options;
@@ -123,11 +117,10 @@ class Planner {
       budget_ -= std::min(budget_, static_cast<std::uint32_t>(given_.byzantine.size()));
       return;
     }
-    if (given_.engine == Engines::raft || !chosen(55)) return;  // Raft promises nothing when one lies
-    const std::vector<std::string_view> names = adversary::strategy_names();
+    if (!may_draw_lies() || !chosen(55)) return;
     const std::uint64_t count = random_.between(1, budget_);
     for (std::uint64_t i = 0; i < count; ++i) {
-      std::string strategy(names[random_.below(names.size())]);
+      std::string strategy(any_strategy());
       std::string options = options_of(strategy);
       if (random_.percent(30)) options += fmt::format("{}from={}", options.empty() ? "" : ",", random_.between(1, 20));
       if (!options.empty()) strategy += ":" + options;
@@ -139,22 +132,20 @@ class Planner {
   }
 
   // Each liar has its share of the time. In half of the worlds, it may go on while the next ones lie.
-  void intermittent_liars() {
+  void intermittent_byzantine() {
     ClusterOptions& o = plan_.options;
-    const std::vector<std::string_view> names = adversary::strategy_names(o.protocol());
-    const std::string_view favorite = names[random_.below(names.size())];
+    const std::string_view favorite = any_strategy();
     const std::uint64_t share_ms = kFaultPhaseMs / random_.between(1, 12),
                         longest_ms = share_ms * (random_.percent(50) ? 1 : 4);
     for (std::uint64_t at_ms = 1; at_ms + share_ms <= kFaultPhaseMs + 1; at_ms += share_ms) {
-      const std::string name(random_.percent(50) ? favorite : names[random_.below(names.size())]),
-          options = options_of(name);
+      const std::string name(random_.percent(50) ? favorite : any_strategy()), options = options_of(name);
       const std::uint32_t id = any();
       o.byzantine[id] = "";
       plan_.strategies.push_back({at_ms, id, options.empty() ? name : fmt::format("{}:{}", name, options)});
       plan_.strategies.push_back({std::min(kFaultPhaseMs, at_ms + random_.between(100, longest_ms)), id, ""});
     }
     o.lies_end = true;
-    plan_.is_beyond_budget = o.byzantine.size() > budget_ || o.engine == Engines::raft;
+    plan_.is_beyond_budget = o.byzantine.size() > o.max_byzantine();
     budget_ = 0;  // the crashes at the end need it
   }
 
@@ -162,7 +153,7 @@ class Planner {
     if (strategy == "random") return fmt::format("seed={}", random_.below(1'000'000));
     if (strategy == "slow") return fmt::format("delay_ms={}", random_.between(10, 1500));
     if (strategy == "censor" || strategy == "favour") {
-      return fmt::format("client={}", random_.between(1, Cluster::kDesks));
+      return fmt::format("client={}", random_.between(1, kDesks));
     }
     if (strategy == "leave-out") return fmt::format("every={}", random_.between(2, 9));
     return {};
@@ -199,7 +190,7 @@ class Planner {
       case FaultKind::flip_bit:
       case FaultKind::wipe_disk:
         // A replica without its store counts among the f, as a liar does.
-        if (budget_ == 0 || plan_.options.byzantine.contains(fault.place)) return;
+        if (budget_ == 0 || plan_.options.byzantine.contains(fault.host)) return;
         --budget_;
         fault.value = random_.next();
         break;
@@ -210,7 +201,7 @@ class Planner {
       case FaultKind::isolate: return with(fault, FaultKind::heal, 300, 4000);
       case FaultKind::split: fault.value = random_.next(); return with(fault, FaultKind::heal, 300, 4000);
       case FaultKind::one_way:
-        if (fault.place == fault.other) return;
+        if (fault.host == fault.other) return;
         return with(fault, FaultKind::heal, 300, 4000);
       case FaultKind::clog:
       case FaultKind::swizzle: fault.value = random_.between(100, 3000); break;
@@ -220,7 +211,7 @@ class Planner {
         return with(fault, FaultKind::heal, 1000, 8000);
       case FaultKind::roll_back:
         // It may be refused, and then counts among the f.
-        if (plan_.options.engine != Engines::raft || budget_ == 0) return;
+        if (lab_.rollback_barrier == nullptr || budget_ == 0) return;
         --budget_;
         fault.value = random_.between(100, 3000);
         plan_.faults_end_ms = std::max(plan_.faults_end_ms, fault.at_ms + fault.value);
@@ -240,7 +231,7 @@ class Planner {
   void with(const FaultEvent& fault, FaultKind end, std::uint64_t soonest_ms, std::uint64_t latest_ms) {
     plan_.faults.push_back(fault);
     if (!random_.percent(85)) return;
-    plan_.faults.push_back({fault.at_ms + random_.between(soonest_ms, latest_ms), end, fault.place, 0, 0});
+    plan_.faults.push_back({fault.at_ms + random_.between(soonest_ms, latest_ms), end, fault.host, 0, 0});
   }
 
   // Now and then the correct replicas are partitioned, so that each half sees only its own branch. When the partition
@@ -318,9 +309,7 @@ class Planner {
   }
 
   // Usually picks a coordinator, sometimes any desk.
-  std::uint32_t controller() {
-    return random_.percent(85) ? client_up_to(kCoordinators) : client_up_to(Cluster::kDesks);
-  }
+  std::uint32_t controller() { return random_.percent(85) ? client_up_to(kCoordinators) : client_up_to(kDesks); }
   // Usually picks the same desk for the same booking, so that the desk owns the booking.
   std::uint32_t desk_of(const booking::Command& command) {
     const std::uint64_t number = std::visit(
@@ -329,8 +318,8 @@ class Planner {
           else return 0;
         },
         command);
-    if (number == 0 || random_.percent(20)) return client_up_to(Cluster::kDesks);
-    return static_cast<std::uint32_t>(1 + number % Cluster::kDesks);
+    if (number == 0 || random_.percent(20)) return client_up_to(kDesks);
+    return static_cast<std::uint32_t>(1 + number % kDesks);
   }
   std::uint32_t client_up_to(std::uint32_t last) { return static_cast<std::uint32_t>(random_.between(1, last)); }
 
@@ -395,6 +384,8 @@ class Planner {
 
   Random random_;
   PlanOptions given_;
+  const LabDescriptor& lab_ = lab_of(given_.engine);
+  const std::vector<std::string_view> strategies_ = adversary::strategy_names(given_.engine);
   Plan plan_;
   std::uint32_t budget_ = 0;  // how many more replicas may be made permanently faulty
   bool brutal_ = false;
@@ -416,17 +407,10 @@ std::multimap<std::uint64_t, PlannedEvent> timeline(const Plan& plan) {
   return events;
 }
 
-std::optional<Profile> profile_named(std::string_view name) {
-  if (name == "mixed") return Profile::mixed;
-  if (name == "calm") return Profile::calm;
-  if (name == "brutal") return Profile::brutal;
-  if (name == "colluders") return Profile::colluders;
-  if (name == "twins") return Profile::twins;
-  if (name == "changes") return Profile::changes;
-  if (name == "reconfig") return Profile::reconfig;
-  if (name == "retries") return Profile::retries;
-  if (name == "intermittent") return Profile::intermittent;
-  return std::nullopt;
+std::vector<std::uint32_t> group_sizes(std::string_view engine) {
+  std::set<std::uint32_t> sizes;
+  for (const std::uint32_t n : lab_of(engine).group_sizes) sizes.insert(std::max(n, find_engine(engine)->min_replicas));
+  return {sizes.begin(), sizes.end()};
 }
 
 Plan make_plan(std::uint64_t seed, const PlanOptions& options) { return Planner(seed, options).make(); }

@@ -1,7 +1,7 @@
 // The plan of one simulated world. It is fixed before the run, so that the run can be repeated and saved.
 #pragma once
 
-#include <optional>
+#include <array>
 #include <string>
 #include <variant>
 #include <vector>
@@ -49,11 +49,15 @@ std::multimap<std::uint64_t, PlannedEvent> timeline(const Plan& plan);
 // - retries: like mixed, but callers repeat calls whose first attempt comes late. One mixed seed in five does this too.
 // - intermittent: liars come and go, and may be more than f. Under PBFT, one mixed seed in sixteen does this too.
 enum class Profile { mixed, calm, brutal, colluders, twins, changes, reconfig, retries, intermittent };
-std::optional<Profile> profile_named(std::string_view name);
+inline constexpr std::array<std::string_view, 9> kProfileNames = {  // in the same order
+    "mixed", "calm", "brutal", "colluders", "twins", "changes", "reconfig", "retries", "intermittent"};
+
+// The sizes that plans give a group of this engine, ascending. The first is the default.
+std::vector<std::uint32_t> group_sizes(std::string_view engine);
 
 struct PlanOptions {
-  Engines engine = Engines::pbft;
-  std::uint32_t replicas = 4;  // 0: by seed; 4, 5, 7 or 10, under Raft 3, 4, 5 or 7
+  std::string engine{default_engine().name};
+  std::uint32_t replicas = 4;  // 0: the seed picks one of group_sizes()
   std::uint32_t commands = 100;
   Profile profile = Profile::mixed;
   // If set, these liars replace those that the seed would pick. The engine must know their strategies.

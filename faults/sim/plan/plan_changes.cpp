@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include "pbft/messages.hpp"
-
 namespace breakwater::sim {
 
 namespace {
@@ -22,13 +20,13 @@ void aim_at_change(Plan& plan, Random& random, std::uint64_t change_ms) {
                                   FaultKind::kill_all};
   const FaultKind kind = kKinds[random.below(std::size(kKinds))];
   const std::uint64_t at_ms = change_ms + random.below(100 + 15 * plan.options.max_delay_ms);
-  const auto place = static_cast<std::uint32_t>(random.below(plan.options.hosts()));
-  plan.faults.push_back({at_ms, kind, place, 0, kind == FaultKind::split ? random.next() : random.below(8)});
+  const auto host = static_cast<std::uint32_t>(random.below(plan.options.hosts()));
+  plan.faults.push_back({at_ms, kind, host, 0, kind == FaultKind::split ? random.next() : random.below(8)});
   const bool cuts = kind == FaultKind::isolate || kind == FaultKind::split;
   const FaultKind end = cuts                           ? FaultKind::heal
                         : kind == FaultKind::disk_full ? FaultKind::disk_freed
                                                        : FaultKind::restart;
-  plan.faults.push_back({at_ms + random.between(200, 4000), end, place, 0, 0});
+  plan.faults.push_back({at_ms + random.between(200, 4000), end, host, 0, 0});
 }
 
 }  // namespace
@@ -50,7 +48,7 @@ void plan_changes(Plan& plan, std::uint64_t phase_ms) {
   }
   for (FaultEvent& fault : plan.faults) {
     if (fault.kind != FaultKind::disk_full && fault.kind != FaultKind::disk_freed && random.percent(20))
-      fault.place = spare();
+      fault.host = spare();
   }
   const auto add = [&](std::uint64_t at_ms, FaultKind kind) {
     plan.faults.push_back({at_ms, kind, 0, static_cast<std::uint32_t>(random.below(2)), random.next()});
@@ -96,25 +94,21 @@ void plan_reconfiguration(Plan& plan) {
 }
 
 void apply_reconfiguration_schedule(Cluster& world, const ReconfigurationSchedule& schedule) {
-  world.change({.add = {kNewcomer}, .remove = {kLeaver}});
-  world.filter([&world, schedule, last = std::optional<SequenceNumber>()](ReplicaId from, ReplicaId to,
-                                                                          const Message& m) mutable {
+  world.group_changes().start({.add = {kNewcomer}, .remove = {kLeaver}});
+  world.network().filter([&world, schedule, last = std::optional<adversary::Range>()](ReplicaId from, ReplicaId to,
+                                                                                      const Message& m) mutable {
     const auto has = [](std::uint32_t set, ReplicaId id) { return (set >> id.value & 1) != 0; };
-    const auto* const proposal = dynamic_cast<const pbft::PrePrepare*>(&m);
-    if (!last && proposal != nullptr && may_end_configuration(proposal->batch)) {
-      last = proposal->sequence();
-      if (schedule.crash) world.apply(*schedule.crash);
+    if (!last && may_end_configuration(world.group().engine().lab.messages.proposed_batch(m))) {
+      last = adversary::subject_of(m).slots;
+      if (schedule.crash) world.faults().apply(*schedule.crash);
     }
     if (!last || to.value == schedule.byzantine_id || to.value == kNewcomer) return true;
     if (chain_body<EndVote>(m) != nullptr || chain_body<ChainResponse>(m) != nullptr) {
       return from.value == schedule.byzantine_id ? has(schedule.gets_byzantine_vote, to)
                                                  : has(schedule.vote_delivered_from, from);
     }
-    const auto* const commit = dynamic_cast<const pbft::Commit*>(&m);
-    const auto* const decided = dynamic_cast<const pbft::DecidedSlot*>(&m);
-    const bool decides = (commit != nullptr && commit->sequence() == last) ||
-                         (decided != nullptr && decided->commits.statement.sequence == last);
-    return !decides || has(schedule.gets_commits, to);
+    const bool decides = m.kind() == MessageKind::commit || m.kind() == MessageKind::decided_slot;
+    return !decides || adversary::subject_of(m).slots != last || has(schedule.gets_commits, to);
   });
 }
 

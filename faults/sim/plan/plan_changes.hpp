@@ -21,7 +21,7 @@ struct ReconfigurationSchedule {
 // The numbers 0 to 16,383 give all schedules.
 ReconfigurationSchedule reconfiguration_schedule(std::uint32_t number);
 
-// Makes the plan one of Profile::reconfig. The caller guarantees four PBFT replicas.
+// Makes the plan one of Profile::reconfig. The caller guarantees four replicas, and MessageModel::proposed_batch.
 void plan_reconfiguration(Plan& plan);
 // Begins the change, and makes the network follow the schedule until the faults end.
 void apply_reconfiguration_schedule(Cluster& world, const ReconfigurationSchedule& schedule);

@@ -9,8 +9,8 @@ namespace {
 PlannedCommand site_command(const PlannedCommand& usual, Random& random) {
   using namespace booking;
   const std::uint64_t number = random.between(1, 24);
-  const BookingId id = std::to_string(number), partner = std::to_string(number + Cluster::kDesks);
-  const auto desk = static_cast<std::uint32_t>(1 + number % Cluster::kDesks);
+  const BookingId id = std::to_string(number), partner = std::to_string(number + kDesks);
+  const auto desk = static_cast<std::uint32_t>(1 + number % kDesks);
   const bool is_v_first = random.percent(75);
   const std::string voyage = is_v_first ? "V" : "W", suite = fmt::format("A-{}", random.between(1, 6));
   std::vector<std::string> voyages = {voyage};
@@ -63,8 +63,8 @@ void plan_late_attempts(Plan& plan, std::uint64_t phase_ms) {
   const std::uint64_t small_table = plan.options.may_change ? 65536 : random.between(300, 3000);
   if (random.percent(40)) plan.options.service.set(kIdempotencyTableBytes, small_table);
   for (std::uint64_t left = random.between(6, 16); left > 0; --left) {
-    const auto place = static_cast<std::uint32_t>(random.below(plan.options.replicas));
-    plan.faults.push_back({random.below(phase_ms), FaultKind::late_attempt, place, 0, random.next()});
+    const auto host = static_cast<std::uint32_t>(random.below(plan.options.replicas));
+    plan.faults.push_back({random.below(phase_ms), FaultKind::late_attempt, host, 0, random.next()});
   }
 }
 

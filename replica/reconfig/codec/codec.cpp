@@ -9,7 +9,7 @@ namespace breakwater {
 Bytes encode_chain_frame(const ChainMessage::Body& body) {
   const Bytes bytes = encode(body);
   flatbuffers::FlatBufferBuilder builder(bytes.size() + 64);
-  const auto envelope = wire::reconfig::CreateEnvelope(builder, wire::kProtocol, wire::put_bytes(builder, bytes));
+  const auto envelope = wire::reconfig::CreateEnvelope(builder, wire::kWireVersion, wire::put_bytes(builder, bytes));
   wire::reconfig::FinishEnvelopeBuffer(builder, envelope);
   return wire::take_frame(builder);
 }

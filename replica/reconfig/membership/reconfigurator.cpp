@@ -106,10 +106,11 @@ std::expected<Reconfigurator::Transition, StoreError> Reconfigurator::choose(Mem
   const bool leaves = spare == spares.end() && of_current != nullptr && of_current->name != latest.name;
   const MembershipRecord without_vote{membership.chain_entry, false, membership.votes_from};
 
-  if (!leaves && latest.configuration.rules > parts_.host.latest_rules()) {
+  if (!leaves && latest.configuration.protocol_version > parts_.host.latest_protocol()) {
     return fatal_error(fmt::format(
-        "{} runs rules {}, and this program knows only rules up to {}; install the newer program, and start {} again",
-        name_of(latest), latest.configuration.rules, parts_.host.latest_rules(), who));
+        "{} runs protocol version {}, and this program knows only versions up to {}; install the newer program, "
+        "and start {} again",
+        name_of(latest), latest.configuration.protocol_version, parts_.host.latest_protocol(), who));
   }
   if (current && is_members(*current)) {
     if (has_voted) return Transition{membership, MemberRole::votes, *current};
@@ -271,10 +272,9 @@ std::expected<ReplicaParts, StoreError> Reconfigurator::make_parts(const Transit
   if (member_role_ != MemberRole::votes) {
     Learner::Parts learner{parts_.self, chain_,     membership_,    engine_parts->factory,    engine_parts->proves,
                            others,      is_member_, parts_.max_lag, parts_.reader.has_value()};
-    if (parts_.reader) learner.fingerprint = [this](SequenceNumber slot) { return replica_->fingerprint(slot); };
+    if (parts_.reader) learner.history_digest = [this](SequenceNumber slot) { return replica_->history_digest(slot); };
     learner_factory_ = std::make_unique<LearnerFactory>(std::move(learner), learner_);
   }
-  const ProtocolSettings& protocol = chain_entry().configuration.protocol;
   return ReplicaParts{.self = parts_.self,
                       .store = parts_.store,
                       .machine = parts_.machine,
@@ -282,9 +282,9 @@ std::expected<ReplicaParts, StoreError> Reconfigurator::make_parts(const Transit
                       .roster = engine_parts->roster,
                       .message_sender = parts_.message_sender,
                       .factory = learner_factory_ ? *learner_factory_ : engine_parts->factory,
-                      .rules = {protocol.checkpoint_interval, protocol.service},
+                      .execution = chain_entry().configuration.execution_settings(),
                       .decorate = member_role_ == MemberRole::votes ? engine_parts->decorate : nullptr,
-                      .on_replay = parts_.on_replay,
+                      .observer = parts_.observer,
                       .archive_bytes = latest.protocol.archive_mib << 20,
                       .chain_entry = &chain_entry(),
                       .chain = &chain_,

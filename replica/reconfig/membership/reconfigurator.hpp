@@ -43,8 +43,8 @@ class ReplicaHost {
   // Called at the start and whenever the assignment changes. Nothing refers to the earlier parts any more. From now
   // on, the host must deliver only what was sent to the assignment's keys, by the keys of the latest configuration.
   virtual std::expected<EngineParts, std::string> make_parts(const Assignment& assignment) = 0;
-  // The highest version of the rules that this program can run.
-  virtual std::uint32_t latest_rules() const = 0;
+  // The highest protocol version that this program can run.
+  virtual std::uint32_t latest_protocol() const = 0;
   // Returns why this host cannot be `self` in that configuration, such as a port in use. Empty if it can.
   virtual std::string refusal_to_host(const Member& /*self*/, const Configuration&) const { return {}; }
 };
@@ -63,8 +63,8 @@ class Reconfigurator {
     ReplicaHost& host;
     std::optional<SecretKeys> reader = {};  // set for a learner that is no member; `keys` is then not used
     std::string lost_store_advice = {};
-    std::uint64_t max_lag = 512;  // see Learner::Parts
-    std::function<void(const Committed&, const std::vector<Application::Answer>&)> on_replay = {};
+    std::uint64_t max_lag = 512;          // see Learner::Parts
+    ReplicaObserver* observer = nullptr;  // see ReplicaParts
   };
   // `known` is the chain that the host trusts; the store may know more. An empty store stays empty if its replica is a
   // founding member: the caller must then find out whether the group is new. An error is one line.
@@ -76,7 +76,9 @@ class Reconfigurator {
   const Replica& replica() const { return *replica_; }
   const Chain& chain() const { return chain_; }
   // Whether it has learned of a configuration that this program is too old to run.
-  bool lacks_rules() const { return learned_chain_.latest().configuration.rules > parts_.host.latest_rules(); }
+  bool lacks_protocol_version() const {
+    return learned_chain_.latest().configuration.protocol_version > parts_.host.latest_protocol();
+  }
   MemberRole member_role() const { return member_role_; }
   const Learner* learner() const { return learner_; }  // null while it votes
   const ChainEntry& chain_entry() const { return *chain_.named(membership_.chain_entry); }

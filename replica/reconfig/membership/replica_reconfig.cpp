@@ -33,8 +33,8 @@ std::expected<void, StoreError> Replica::enter(const ReplicaParts& parts) {
   return create_engine();
 }
 
-Fingerprint Replica::fingerprint(SequenceNumber slot, std::size_t* cost) {
-  if (const std::optional<Fingerprint> recent = fingerprints_.find(slot)) return *recent;
+HistoryDigest Replica::history_digest(SequenceNumber slot, std::size_t* cost) {
+  if (const std::optional<HistoryDigest> recent = history_digests_.find(slot)) return *recent;
   // The slots of an earlier configuration may have the format of another engine.
   if (slot > executed_ || parts_->chain == nullptr ||
       parts_->chain->of_slot(slot).configuration.engine != parts_->chain_entry->configuration.engine)
@@ -42,14 +42,14 @@ Fingerprint Replica::fingerprint(SequenceNumber slot, std::size_t* cost) {
   for (const Bytes& record : read_slots(slot, slot, 0)) {
     if (cost != nullptr) *cost += record.size();
     if (const std::optional<Committed> archived = parts_->factory.read_archived(record))
-      return Fingerprint::of_batch(*archived);
+      return HistoryDigest::of_batch(*archived);
   }
   return {slot};
 }
 
 // Returns the bytes of data in the answer.
 std::size_t Replica::answer_learner(ReplicaId learner, const CatchUpRequest& question, bool with_data) {
-  // Before the first push, the learner must get the fingerprint of the slot that the pushed ones follow.
+  // Before the first push, the learner must get the history digest of the slot that the pushed ones follow.
   const bool may_subscribe = subscribers_.contains(learner) || (with_data && question.after <= executed_);
   if (question.subscribes && may_subscribe) subscribers_[learner] = question.after;
   const EngineStatus status = engine_->status();
@@ -59,14 +59,14 @@ std::size_t Replica::answer_learner(ReplicaId learner, const CatchUpRequest& que
           with_data && question.with_checkpoint && !status.quarantined ? load_snapshot() : nullptr) {
     bytes += last->slot.size();
     answer.checkpoint = *last;
-    if (parts_->chain_entry == nullptr || parts_->chain_entry->configuration.kind().signs ||
+    if (parts_->chain_entry == nullptr || parts_->chain_entry->configuration.descriptor().signs ||
         last->sequence <= parts_->chain_entry->base) {
       answer.checkpoint->slot.clear();  // certificates differ between replicas; only Raft needs the slot, for its term
     }
   }
   answer.after = question.after;
   answer.number = question.number;
-  if (with_data) answer.fingerprint = fingerprint(std::min(question.after, executed_), &bytes);
+  if (with_data) answer.history_digest = history_digest(std::min(question.after, executed_), &bytes);
   if (with_data && question.window > 0) {
     const SequenceNumber last = std::min(executed_, question.after.plus(kMaxSlotsPerAnswer));
     answer.slots = read_slots(question.after.next(), last, question.window);
@@ -80,11 +80,11 @@ std::size_t Replica::answer_learner(ReplicaId learner, const CatchUpRequest& que
 
 // A subscription ends by itself when its learner has left or has fallen behind.
 void Replica::push_to_subscribers(const MessagePtr& message) {
-  const std::optional<Step> step = message->step();
-  if (!step) return;
-  std::erase_if(subscribers_, [&](const auto& entry) { return step->slot > entry.second.plus(kMaxPushedSlots); });
+  const std::optional<SlotPhase> phase = message->phase();
+  if (!phase) return;
+  std::erase_if(subscribers_, [&](const auto& entry) { return phase->slot > entry.second.plus(kMaxPushedSlots); });
   for (const auto& [learner, last] : subscribers_) {
-    if (step->slot > last) send({learner, message, std::nullopt});
+    if (phase->slot > last) send({learner, message, std::nullopt});
   }
 }
 

@@ -6,13 +6,11 @@
 #include "crypto/hash/digest.hpp"
 #include "crypto/hash/merkle.hpp"
 #include "crypto/keys.hpp"
-#include "pbft/journal_records.hpp"
 #include "replica/leaf_keys.hpp"
 #include "replica/reconfig/membership/membership_record.hpp"
 #include "replica/reconfig/proof_envelope.hpp"
 #include "replica/superseded_history.hpp"
 #include "sdk/audit/store_report.hpp"
-#include "sdk/audit/undecided_slots.hpp"
 #include "store/repair.hpp"
 
 namespace breakwater::audit {
@@ -35,7 +33,7 @@ const Reconfiguration* reconfiguration_at(SequenceNumber n, const Chain& chain) 
 }
 
 // Returns the chain that the file's own reconfigurations lead to, if it is part of the history of `trusted`.
-std::expected<Chain, std::string> carried_chain(const CheckpointFile& file, const Chain& trusted) {
+std::expected<Chain, std::string> carried_chain(const ExportFile& file, const Chain& trusted) {
   Chain carried = trusted.up_to(trusted.entries().front());
   for (const Reconfiguration& reconfiguration : file.reconfigurations) {
     if (reconfiguration.slot > file.last_decided())
@@ -64,14 +62,14 @@ std::expected<Chain, std::string> carried_chain(const CheckpointFile& file, cons
   return carried;
 }
 
-std::optional<std::string> refusal_of_proof(const CheckpointFile& file, const Period& period) {
-  const std::optional<SignedGroup>& signers = period.signatures;
+std::optional<std::string> refusal_of_proof(const ExportFile& file, const Period& period) {
+  const ProofChecker* const signers = period.signatures.get();
   if (!file.slot.empty()) {
     if (!signers && file.reconfiguration() != nullptr)
       return "it carries a last slot that its reconfiguration does not vouch for";
-    const std::optional<DecidedSlot> slot = period.replay.decode(file.slot);
+    const std::optional<StoredSlot> slot = period.replay.format.decode_slot(file.slot);
     if (!slot || slot->sequence != file.sequence) return "its last slot is not the checkpoint's";
-    if (signers && !certifies(*signers, *slot))
+    if (signers && !signers->certifies(*slot))
       return "its last slot was not decided under the keys in cluster.toml, which may be an old copy";
   } else if (!signers && file.reconfiguration() == nullptr) {
     return "it lacks its last slot, which is needed to continue the log";
@@ -83,21 +81,22 @@ std::optional<std::string> refusal_of_proof(const CheckpointFile& file, const Pe
                         ViewNumber(0),
                         file.sequence,
                         file.root};
-  if (file.vote && !(signers && signers->checker.verifies({voted, *file.vote}))) return "its vote is for another state";
+  if (file.vote && !(signers && signers->keys().verifies({voted, *file.vote}))) return "its vote is for another state";
   if (!file.certificate) return std::nullopt;
-  const Statement& vouched = file.certificate->statement;
-  if (vouched.sequence != file.sequence || vouched.digest != file.root) return "its certificate is for another state";
-  if (!certifies_checkpoint(*signers, *file.certificate)) return "its certificate does not hold";
+  const Statement& certified = file.certificate->statement;
+  if (certified.sequence != file.sequence || certified.digest != file.root)
+    return "its certificate is for another state";
+  if (!signers->certifies_checkpoint(*file.certificate)) return "its certificate does not hold";
   return std::nullopt;
 }
 
-std::optional<std::string> refusal_of_slots(const CheckpointFile& file, const AuditedGroup& group) {
+std::optional<std::string> refusal_of_slots(const ExportFile& file, const AuditedGroup& group) {
   SequenceNumber n = file.sequence;
   for (const Bytes& record : file.decided) {
     const Period& period = group.of_slot(n = n.next());
-    const std::optional<DecidedSlot> slot = period.replay.decode(record);
+    const std::optional<StoredSlot> slot = period.replay.format.decode_slot(record);
     if (!slot || slot->sequence != n) return fmt::format("its slot {} is missing or does not decode", n.value);
-    if (period.signatures && !certifies(*period.signatures, *slot))
+    if (period.signatures && !period.signatures->certifies(*slot))
       return fmt::format("the certificate of its slot {} does not hold", n.value);
   }
   const auto holds = [&](const Bytes& record) { return verified_undecided(record, group.latest()).has_value(); };
@@ -106,26 +105,30 @@ std::optional<std::string> refusal_of_slots(const CheckpointFile& file, const Au
 }
 
 // Reads the checkpoint's slot, and its certificate or else this replica's vote.
-std::expected<void, StoreError> read_proof(const Store& store, const Chain& chain, CheckpointFile& file) {
+std::expected<void, StoreError> read_proof(const Store& store, const Chain& chain, ExportFile& file) {
   // The chain vouches for the state with which a configuration begins, and that needs nothing but the state.
   if (file.sequence <= chain.first_state().slot || reconfiguration_at(file.sequence, chain) != nullptr) return {};
   const auto slot = store.get(Table::archive, sequence_key(file.sequence));
   if (!slot) return std::unexpected(slot.error());
   file.slot = slot->value_or(Bytes{});
-  if (!chain.of_slot(file.sequence).configuration.kind().signs) return {};
-  if (decode_raft_slot(file.slot)) file.slot.clear();  // it is void
-  const auto stable = stable_certificate(store);
+  if (!chain.of_slot(file.sequence).configuration.descriptor().signs) return {};
+  for (const ChainEntry& other : chain.entries()) {
+    if (other.configuration.descriptor().proofs.is_unsigned_slot(file.slot)) file.slot.clear();  // it is void
+  }
+  const ProofFormat& format = chain.of_slot(file.sequence).configuration.descriptor().proofs;
+  const auto stable = stable_certificate(store, format);
   if (!stable) return std::unexpected(stable.error());
   if (*stable && (*stable)->statement.sequence == file.sequence) file.certificate = **stable;
-  const Bytes key = pbft::journal::checkpoint_key(file.sequence);
-  const auto own = pbft::journal::read(key, store.get(Table::journal, key).value_or(std::nullopt).value_or(Bytes{}));
-  const Signature vote = own ? std::get<pbft::journal::OwnCheckpoint>(*own).vote.signature : Signature{};
-  if (!file.certificate && vote != Signature{}) file.vote = vote;
+  const auto own = store.get(Table::journal, format.checkpoint_vote_key(file.sequence));
+  if (file.certificate || !own || !*own) return {};
+  Reader in(**own);
+  const Signature vote = decode_signed_statement(in).signature;
+  if (in.finished() && vote != Signature{}) file.vote = vote;
   return {};
 }
 
 // A replica keeps a slot in its journal until the next checkpoint, so none is missed between the two reads.
-std::expected<void, StoreError> read_slots(const Store& store, const Chain& chain, CheckpointFile& file) {
+std::expected<void, StoreError> read_slots(const Store& store, const Chain& chain, ExportFile& file) {
   const auto membership = membership_of(store);
   if (!membership) return std::unexpected(membership.error());
   const ChainEntry* const present = chain.named(membership->chain_entry);
@@ -142,9 +145,15 @@ std::expected<void, StoreError> read_slots(const Store& store, const Chain& chai
     if (reconfiguration.slot <= file.last_decided()) file.reconfigurations.push_back(reconfiguration);
   }
   if (present != &chain.of_slot(file.last_decided().next())) return {};
-  auto undecided = read_undecided(store, file.last_decided());
-  if (!undecided) return std::unexpected(undecided.error());
-  file.undecided = std::move(*undecided);
+  const ProofFormat& format = present->configuration.descriptor().proofs;
+  JournalRecords later;
+  const auto read = store.scan(Table::journal, {}, [&](ByteView key, ByteView value) {
+    if (format.slot_of_journal_key(key) > file.last_decided())
+      later.emplace_back(Bytes(key.begin(), key.end()), Bytes(value.begin(), value.end()));
+    return true;
+  });
+  if (!read) return std::unexpected(read.error());
+  if (format.undecided_slots != nullptr) file.undecided = format.undecided_slots(later);
   return {};
 }
 
@@ -155,7 +164,7 @@ bool has_small_whole_archive(const Store& store) {
 }
 
 // Leaves change only together with the checkpoint. So if that is still `checkpoint`, the frozen leaves belong to it.
-std::expected<void, StoreError> read_leaves(Store& store, SequenceNumber checkpoint, CheckpointFile& file) {
+std::expected<void, StoreError> read_leaves(Store& store, SequenceNumber checkpoint, ExportFile& file) {
   const StoreError moved_on{fmt::format("{}: its replica made another checkpoint meanwhile; try again", store.where())};
   const auto frozen = store.freeze(Table::leaves);
   if (!frozen) return std::unexpected(frozen.error());
@@ -175,9 +184,13 @@ std::expected<void, StoreError> read_leaves(Store& store, SequenceNumber checkpo
 
 }  // namespace
 
-const Reconfiguration* CheckpointFile::reconfiguration() const {
+const Reconfiguration* ExportFile::reconfiguration() const {
   const auto found = std::ranges::find(reconfigurations, sequence, &Reconfiguration::slot);
   return found == reconfigurations.end() ? nullptr : &*found;
+}
+
+std::optional<StoredSlot> verified_undecided(ByteView record, const Period& period) {
+  return period.signatures ? period.signatures->verify_undecided(record) : period.replay.format.decode_slot(record);
 }
 
 Digest root_of(const std::vector<std::pair<Bytes, Bytes>>& leaves) {
@@ -186,7 +199,7 @@ Digest root_of(const std::vector<std::pair<Bytes, Bytes>>& leaves) {
   return tree.root();
 }
 
-Bytes encode(const CheckpointFile& file) {
+Bytes encode(const ExportFile& file) {
   Writer out;
   out.raw(as_bytes(kMagic)).u32(file.format).fixed(file.cluster).text(file.engine);
   out.u64(file.sequence.value).fixed(file.root).u8(file.certificate ? 1 : 0);
@@ -206,7 +219,7 @@ Bytes encode(const CheckpointFile& file) {
   return out.take();
 }
 
-std::expected<CheckpointFile, std::string> decode_checkpoint_file(ByteView bytes) {
+std::expected<ExportFile, std::string> decode_export(ByteView bytes) {
   Reader in(bytes);
   if (as_text(in.raw(kMagic.size())) != kMagic) return std::unexpected("it is not a Breakwater checkpoint");
   const std::uint32_t format = in.u32();
@@ -218,7 +231,7 @@ std::expected<CheckpointFile, std::string> decode_checkpoint_file(ByteView bytes
       sum_of(bytes.first(bytes.size() - Digest::kSize)) != Digest::from(bytes.last(Digest::kSize))) {
     return std::unexpected("it is damaged or cut short: its checksum does not hold");
   }
-  CheckpointFile file;
+  ExportFile file;
   file.format = format;
   file.cluster = in.fixed<Digest>();
   file.engine = in.text(kMaxEngineBytes);
@@ -249,7 +262,7 @@ std::expected<CheckpointFile, std::string> decode_checkpoint_file(ByteView bytes
   return file;
 }
 
-std::optional<std::string> refusal_of(const CheckpointFile& file, const Chain& trusted, Uncertified uncertified) {
+std::optional<std::string> refusal_of(const ExportFile& file, const Chain& trusted, Uncertified uncertified) {
   const Digest& cluster = trusted.group();
   if (file.cluster != cluster) {
     return fmt::format("it belongs to cluster {}, but this is cluster {}", to_hex(file.cluster.view()).substr(0, 16),
@@ -273,22 +286,21 @@ std::optional<std::string> refusal_of(const CheckpointFile& file, const Chain& t
   } else if (auto refusal = refusal_of_proof(file, group.of_slot(file.sequence))) {
     return refusal;
   }
-  if (uncertified == Uncertified::refuse && lacks_certificate(file, trusted))
+  if (uncertified == Uncertified::refuse && lacks_certificate(file, chain_with(file, trusted)))
     return "it carries no certificate for its state; only 'group restore' can check it, against other exports";
   return refusal_of_slots(file, group);
 }
 
-bool lacks_certificate(const CheckpointFile& file, const Chain& chain) {
-  const Chain known = chain_with(file, chain);
-  return known.of_slot(file.sequence).configuration.kind().signs && !file.certificate &&
-         file.sequence > known.first_state().slot && reconfiguration_at(file.sequence, known) == nullptr;
+bool lacks_certificate(const ExportFile& file, const Chain& chain) {
+  return chain.of_slot(file.sequence).configuration.descriptor().signs && !file.certificate &&
+         file.sequence > chain.first_state().slot && reconfiguration_at(file.sequence, chain) == nullptr;
 }
 
-std::expected<CheckpointFile, StoreError> read_checkpoint(Store& store, Chain trusted, Uncertified uncertified) {
+std::expected<ExportFile, StoreError> make_export(Store& store, Chain trusted, Uncertified uncertified) {
   const auto checkpoint = checkpoint_of(store);
   if (!checkpoint) return std::unexpected(checkpoint.error());
   follow_reconfigurations_in(store, trusted);
-  CheckpointFile file{};
+  ExportFile file{};
   file.sequence = *checkpoint;
   if (auto read = read_proof(store, trusted, file); !read) return std::unexpected(read.error());
   if (lacks_certificate(file, trusted)) {
@@ -306,12 +318,12 @@ std::expected<CheckpointFile, StoreError> read_checkpoint(Store& store, Chain tr
   return file;
 }
 
-Chain chain_with(const CheckpointFile& file, Chain trusted) {
+Chain chain_with(const ExportFile& file, Chain trusted) {
   static_cast<void>(trusted.follow(file.reconfigurations));  // where they differ, `trusted` holds
   return trusted;
 }
 
-std::expected<void, StoreError> fill(Store& empty, const CheckpointFile& file, const Chain& trusted, bool votes) {
+std::expected<void, StoreError> fill(Store& empty, const ExportFile& file, const Chain& trusted, bool votes) {
   const Chain chain = chain_with(file, trusted);
   std::vector<Record> records{checkpoint_record(file.sequence)};
   records.push_back({Table::roots, sequence_key(file.sequence), Bytes(file.root.bytes.begin(), file.root.bytes.end())});
@@ -321,7 +333,7 @@ std::expected<void, StoreError> fill(Store& empty, const CheckpointFile& file, c
   records.push_back(membership_record({chain.of_slot(next).name, votes, votes ? next : SequenceNumber(0)}));
   for (const Reconfiguration& reconfiguration : chain.reconfigurations())
     records.push_back(reconfiguration_record(reconfiguration));
-  // The next configuration needs nothing but the state, and nobody vouches for a slot of Raft.
+  // The next configuration needs nothing but the state, and nobody vouches for an unsigned slot.
   const bool is_needed = reconfiguration_at(file.sequence, chain) == nullptr || file.certificate;
   if (!file.slot.empty() && is_needed) records.push_back({Table::archive, sequence_key(file.sequence), file.slot});
   for (const auto& [key, value] : file.leaves) records.push_back({Table::leaves, stored_leaf_key(key), value});

@@ -7,15 +7,15 @@
 
 namespace breakwater::audit {
 
-inline constexpr std::size_t kMaxCheckpointBytes = std::size_t{1} << 32;
+inline constexpr std::size_t kMaxExportBytes = std::size_t{1} << 32;
 
-struct CheckpointFile {
-  Digest cluster;
-  std::string engine;  // of the configuration that decided slot `sequence`
+struct ExportFile {
+  Digest cluster = {};
+  std::string engine = {};  // of the configuration that decided slot `sequence`
   SequenceNumber sequence;
   Digest root;
-  std::optional<Certificate> certificate;  // a quorum's signatures on the root; nothing where replicas sign nothing
-  Bytes slot;                              // the archive's record of slot `sequence`
+  std::optional<Certificate> certificate = {};  // a quorum's signatures on the root, if replicas sign
+  Bytes slot = {};                              // the archive's record of slot `sequence`
   std::vector<std::pair<Bytes, Bytes>> leaves;  // key and value, in key order
   // From the first configuration on, all reconfigurations up to last_decided(). One at `sequence` certifies the root.
   std::vector<Reconfiguration> reconfigurations = {};
@@ -24,7 +24,9 @@ struct CheckpointFile {
   ReplicaId replica = {};              // whose store it was
   std::optional<Signature> vote = {};  // that replica's signature on the checkpoint, if it has no certificate yet
   std::vector<Bytes> decided = {};     // the archive's records of the slots after `sequence`, without gaps
-  std::vector<Bytes> undecided = {};   // see sdk/audit/undecided_slots.hpp
+  // The later slots for which the replica has voted (ProofFormat::undecided_slots). A client may have their results
+  // already: the archive is written a little later, and other replicas may have learned of the decision first.
+  std::vector<Bytes> undecided = {};
 
   SequenceNumber last_decided() const { return sequence.plus(decided.size()); }
   // Null unless the checkpoint is at a reconfiguration.
@@ -38,25 +40,29 @@ enum class Uncertified { refuse, accept };
 // the certificate, if so | slot blob | count u64 of leaves, a key blob and a value blob each | from format 2, the
 // reconfigurations | from format 3: replica u32, voted u8 and the signature, if so, then for the decided and the
 // undecided slots a count u64 and a blob each | digest 32 of all before.
-Bytes encode(const CheckpointFile& file);
+Bytes encode(const ExportFile& file);
 // The error says briefly what is wrong with the bytes.
-std::expected<CheckpointFile, std::string> decode_checkpoint_file(ByteView bytes);
+std::expected<ExportFile, std::string> decode_export(ByteView bytes);
 
 // Returns the reason why a reader who trusts `trusted` must not trust the file, or nothing. That chain may be older or
 // newer than the file. A file is refused if it belongs to another group or history, its leaves do not hash to its root,
 // a slot is out of place, or it has too few valid signatures. Between its reconfigurations, a group that
 // signs nothing has to take the file's content on trust.
-std::optional<std::string> refusal_of(const CheckpointFile& file, const Chain& trusted,
+std::optional<std::string> refusal_of(const ExportFile& file, const Chain& trusted,
                                       Uncertified uncertified = Uncertified::refuse);
 
 // Whether the file's configuration signs its checkpoints, and neither the file nor `chain` certifies this one.
-bool lacks_certificate(const CheckpointFile& file, const Chain& chain);
+// `chain` must have the file's reconfigurations: see chain_with().
+bool lacks_certificate(const ExportFile& file, const Chain& chain);
 
 // Reads the file from a sound store, whose replica may be running. Before the first checkpoint, it begins with the
 // empty state of slot 0. It also does so in place of an uncertified checkpoint, if the archive is whole and small.
 // Returns an error if the replica has made another checkpoint meanwhile.
-std::expected<CheckpointFile, StoreError> read_checkpoint(Store& store, Chain trusted,
-                                                          Uncertified uncertified = Uncertified::refuse);
+std::expected<ExportFile, StoreError> make_export(Store& store, Chain trusted,
+                                                  Uncertified uncertified = Uncertified::refuse);
+
+// Reads a record of ExportFile::undecided. Returns nothing unless it decodes, and its proof holds in `period`.
+std::optional<StoredSlot> verified_undecided(ByteView record, const Period& period);
 
 // Returns the root of the state that has these leaves.
 Digest root_of(const std::vector<std::pair<Bytes, Bytes>>& leaves);
@@ -64,12 +70,11 @@ Digest root_of(const std::vector<std::pair<Bytes, Bytes>>& leaves);
 // For the functions below, the file must have passed refusal_of().
 
 // Returns `trusted` with the reconfigurations that only the file has.
-Chain chain_with(const CheckpointFile& file, Chain trusted);
+Chain chain_with(const ExportFile& file, Chain trusted);
 
 // Fills an empty store with the checkpoint, in transactions of a bounded size. The identity is written last, so a store
 // that a crash left incomplete is refused at the next start. With `votes`, the file must hold the chain's first state,
 // and the store becomes that of a first member; otherwise that of a learner.
-std::expected<void, StoreError> fill(Store& empty, const CheckpointFile& file, const Chain& trusted,
-                                     bool votes = false);
+std::expected<void, StoreError> fill(Store& empty, const ExportFile& file, const Chain& trusted, bool votes = false);
 
 }  // namespace breakwater::audit

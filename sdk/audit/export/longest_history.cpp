@@ -4,28 +4,28 @@
 #include <algorithm>
 
 #include "replica/leaf_keys.hpp"
-#include "sdk/audit/undecided_slots.hpp"
 
 namespace breakwater::audit {
 
 namespace {
 
-using Exports = std::map<std::string, CheckpointFile>;
+using Exports = std::map<std::string, ExportFile>;
 using Export = Exports::value_type;
-using SlotMap = std::map<SequenceNumber, DecidedSlot>;
+using SlotMap = std::map<SequenceNumber, StoredSlot>;
 
 // An export does not know the changes that came after it. What it holds beyond the end of its configuration is void.
-const Period& last_period_of(const CheckpointFile& file, const AuditedGroup& group) {
+const Period& last_period_of(const ExportFile& file, const AuditedGroup& group) {
   return group.periods()[file.reconfigurations.size()];
 }
 
-std::vector<DecidedSlot> decided_in(const CheckpointFile& file, const AuditedGroup& group) {
-  std::vector<DecidedSlot> slots;
+std::vector<StoredSlot> decided_in(const ExportFile& file, const AuditedGroup& group) {
+  std::vector<StoredSlot> slots;
   SequenceNumber n = file.sequence;
-  if (!file.slot.empty()) slots.push_back(group.of_slot(n).replay.decode(file.slot).value());
+  if (!file.slot.empty()) slots.push_back(group.of_slot(n).replay.format.decode_slot(file.slot).value());
   for (const Bytes& record : file.decided) {
     n = n.next();
-    if (!last_period_of(file, group).ends_before(n)) slots.push_back(group.of_slot(n).replay.decode(record).value());
+    if (!last_period_of(file, group).ends_before(n))
+      slots.push_back(group.of_slot(n).replay.format.decode_slot(record).value());
   }
   return slots;
 }
@@ -34,7 +34,7 @@ std::expected<SlotMap, std::string> merge_decided(const Exports& exports, const 
   SlotMap merged;
   std::map<SequenceNumber, std::string_view> source;
   for (const auto& [name, file] : exports) {
-    for (const DecidedSlot& slot : decided_in(file, group)) {
+    for (const StoredSlot& slot : decided_in(file, group)) {
       source.try_emplace(slot.sequence, name);
       if (merged.try_emplace(slot.sequence, slot).first->second.digest == slot.digest) continue;
       return std::unexpected(fmt::format("{} and {} hold different decisions for slot {}, so the group has forked",
@@ -44,36 +44,36 @@ std::expected<SlotMap, std::string> merge_decided(const Exports& exports, const 
   return merged;
 }
 
-// Chooses as a new leader would: under PBFT the highest view of each slot, and under Raft the most up-to-date log.
+// Chooses as a new leader would: the highest view of each slot, or the most up-to-date log.
 SlotMap merge_undecided(const Exports& exports, const AuditedGroup& group, const Period& period) {
   SlotMap merged;
   std::pair<ViewNumber, SequenceNumber> newest_log;
   for (const auto& [name, file] : exports) {
     if (&last_period_of(file, group) != &period) continue;
-    std::vector<DecidedSlot> log = decided_in(file, group);
+    std::vector<StoredSlot> log = decided_in(file, group);
     for (const Bytes& record : file.undecided) log.push_back(verified_undecided(record, period).value());
-    std::erase_if(log, [&](const DecidedSlot& slot) { return slot.sequence <= period.base(); });
-    if (!period.signatures) {
+    std::erase_if(log, [&](const StoredSlot& slot) { return slot.sequence <= period.base(); });
+    if (!period.replay.format.votes_per_slot) {
       if (log.empty() || std::pair(log.back().view, log.back().sequence) <= newest_log) continue;
       newest_log = {log.back().view, log.back().sequence};
       merged.clear();
     }
-    for (const DecidedSlot& slot : log) {
+    for (const StoredSlot& slot : log) {
       if (period.ends_before(slot.sequence)) continue;
-      if (DecidedSlot& chosen = merged[slot.sequence]; chosen.view <= slot.view) chosen = slot;
+      if (StoredSlot& chosen = merged[slot.sequence]; chosen.view <= slot.view) chosen = slot;
     }
   }
   return merged;
 }
 
 // One of f+1 members who have signed a state is correct.
-bool is_proven(const CheckpointFile& file, const Exports& exports, const AuditedGroup& group) {
+bool is_proven(const ExportFile& file, const Exports& exports, const AuditedGroup& group) {
   if (!lacks_certificate(file, *group.chain())) return true;
   std::set<std::uint32_t> voters;
   for (const auto& [name, other] : exports) {
     if (other.vote && other.sequence == file.sequence && other.root == file.root) voters.insert(other.replica.value);
   }
-  return voters.size() >= group.of_slot(file.sequence).signatures->config.quorums.weak;
+  return voters.size() >= group.of_slot(file.sequence).signatures->quorums().weak;
 }
 
 SequenceNumber end_of_run(const SlotMap& slots, SequenceNumber after) {
@@ -99,7 +99,7 @@ std::expected<LongestHistory, std::string> execute_from(const Export& base, cons
                                                         const Exports& exports, const AuditedGroup& group) {
   const std::unique_ptr<StateMachine> machine = group.make_service();
   const Roster founders = initial_roster(base.second.cluster, group.latest().replay.roster.clients());
-  Application application(*machine, founders, group.periods().front().replay.rules);
+  Application application(*machine, founders, group.periods().front().replay.execution);
   const auto load = [&](const auto& leaf) { return application.load(leaf.first, leaf.second); };
   if (!std::ranges::all_of(base.second.leaves, load) || !application.finish_loading())
     return std::unexpected(fmt::format("the state in {} does not decode", base.first));
@@ -110,7 +110,7 @@ std::expected<LongestHistory, std::string> execute_from(const Export& base, cons
         return std::unexpected(
             fmt::format("{} holds another state of slot {} than {} leads to", name, n.value, base.first));
     }
-    // Raft's slots have no proof, but the end of their configuration has.
+    // Unsigned slots have no proof, but the end of their configuration has.
     if (const Reconfiguration* const end = group.of_slot(n).end;
         end != nullptr && end->slot == n && end->root != application.root())
       return std::unexpected(
@@ -139,7 +139,7 @@ std::expected<LongestHistory, std::string> longest_history(const Exports& export
 
   // Of the checkpoints that lead furthest, take a proven one, and of those the latest.
   const auto rank = [&](const Export& one) {
-    const CheckpointFile& file = one.second;
+    const ExportFile& file = one.second;
     return std::tuple(end_of_run(*slots, file.sequence), is_proven(file, exports, group), file.sequence);
   };
   const Export& base = *std::ranges::max_element(exports, {}, rank);

@@ -20,7 +20,7 @@ struct LongestHistory {
 
 // The keys of `exports` are names for messages. There must be at least one, and each must have passed refusal_of() with
 // the chain of `group`. The error is a sentence: two exports contradict each other, or a state does not decode.
-std::expected<LongestHistory, std::string> longest_history(const std::map<std::string, CheckpointFile>& exports,
+std::expected<LongestHistory, std::string> longest_history(const std::map<std::string, ExportFile>& exports,
                                                            const AuditedGroup& group);
 
 }  // namespace breakwater::audit

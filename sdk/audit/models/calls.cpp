@@ -22,8 +22,9 @@ Digest digest_of_parts(const auto& parts) {
 
 }  // namespace
 
-void CallModel::at_slot(SequenceNumber sequence, AgreedTime now, const ServiceSettings& settings, std::uint32_t rules) {
-  keeps_deadlines_ = rules >= kRulesOfRelease2;
+void CallModel::at_slot(SequenceNumber sequence, AgreedTime now, const ServiceSettings& settings,
+                        std::uint32_t version) {
+  keeps_deadlines_ = version >= kProtocolOfRelease2;
   sequence_ = sequence;
   now_ = now;
   window_us_ = settings.get(kIdempotencyWindow) * 1'000'000;
@@ -31,7 +32,7 @@ void CallModel::at_slot(SequenceNumber sequence, AgreedTime now, const ServiceSe
   while (!by_allowed_us_.empty() && by_allowed_us_.begin()->first < now.value) forget(by_allowed_us_.begin()->second);
 }
 
-void CallModel::keep(const CallId& id, const Outcome& outcome) {
+void CallModel::keep(const CallId& id, const Attempt& outcome) {
   forget(id);
   calls_.emplace(id, outcome);
   by_allowed_us_.emplace(outcome.allowed_us, id);
@@ -67,7 +68,7 @@ std::vector<CallViolation> CallModel::note(const Application::Answer& answer, Cl
     if (ran && header->deadline != AgreedTime() && header->deadline < now_) report("executed after its deadline");
     if (header->key.empty() || role == ClientRole::reader || result->status == CallStatus::busy) continue;
     const std::span<const Bytes> own_results = std::span(results).subspan(first, header->commands);
-    const Outcome attempt{digest_of_parts(commands.subspan(first, header->commands)),
+    const Attempt attempt{digest_of_parts(commands.subspan(first, header->commands)),
                           ran ? std::optional(digest_of_parts(own_results)) : std::nullopt, sequence_,
                           min_table_bytes(own_results)};
     if (const auto wrong = note_attempt({client, header->key}, attempt, header->deadline, *result)) report(*wrong);
@@ -75,7 +76,7 @@ std::vector<CallViolation> CallModel::note(const Application::Answer& answer, Cl
   return violations;
 }
 
-std::optional<std::string> CallModel::note_attempt(const CallId& id, Outcome attempt, AgreedTime deadline,
+std::optional<std::string> CallModel::note_attempt(const CallId& id, Attempt attempt, AgreedTime deadline,
                                                    const CallResult& result) {
   using enum CallStatus;
   const std::uint64_t deadline_us = keeps_deadlines_ ? deadline.value : 0;
@@ -93,7 +94,7 @@ std::optional<std::string> CallModel::note_attempt(const CallId& id, Outcome att
   const std::uint64_t end_us = std::max(now_.value, is_far ? 0 : deadline_us) + window_us_;
   if (known != calls_.end() && (is_promised || result.status != executed)) {
     // A repeat with a later deadline renews the record if there is room. Its answer does not show whether there was.
-    Outcome first = known->second;
+    Attempt first = known->second;
     if (is_promised && result.status != key_reused) first.promised_us = std::max(promised_us, deadline_us);
     if (deadline_us > 0) first.allowed_us = std::max(first.allowed_us, end_us + (is_far ? 2 * window_us_ : 0));
     if (first.allowed_us > first.promised_us) first.bytes = 0;
@@ -110,7 +111,7 @@ std::optional<std::string> CallModel::note_attempt(const CallId& id, Outcome att
   return std::nullopt;
 }
 
-std::optional<std::string> CallModel::compare(const Outcome& first, const Outcome& attempt, const CallResult& result) {
+std::optional<std::string> CallModel::compare(const Attempt& first, const Attempt& attempt, const CallResult& result) {
   if (first.results && attempt.results) return fmt::format("executed in slot {} and again", first.sequence.value);
   bool is_same = false;
   if (attempt.commands != first.commands) is_same = result.status == CallStatus::key_reused;

@@ -32,15 +32,15 @@ struct CallViolation {
 // A reader changes nothing, so its calls may execute again. One thread.
 class CallModel {
  public:
-  // Sets the number, the agreed time, the settings and the version of the rules of the next slot.
+  // Sets the number, the agreed time, the settings and the protocol version of the next slot.
   void at_slot(SequenceNumber sequence, AgreedTime now, const ServiceSettings& settings,
-               std::uint32_t rules = kLatestRules);
+               std::uint32_t version = kLatestProtocolVersion);
   // Records the outcome of a request in that slot. Returns the violations.
   std::vector<CallViolation> note(const Application::Answer& answer, ClientRole role);
 
  private:
   using CallId = std::pair<ClientId, std::string>;
-  struct Outcome {
+  struct Attempt {
     Digest commands;
     std::optional<Digest> results;  // nothing if the deadline had passed
     SequenceNumber sequence;
@@ -49,17 +49,17 @@ class CallModel {
     std::uint64_t allowed_us = 0;   // and may until this one
   };
 
-  std::optional<std::string> note_attempt(const CallId& id, Outcome attempt, AgreedTime deadline,
+  std::optional<std::string> note_attempt(const CallId& id, Attempt attempt, AgreedTime deadline,
                                           const CallResult& result);
-  void keep(const CallId& id, const Outcome& outcome);
+  void keep(const CallId& id, const Attempt& outcome);
   void forget(const CallId& id);
-  static std::optional<std::string> compare(const Outcome& first, const Outcome& attempt, const CallResult& result);
+  static std::optional<std::string> compare(const Attempt& first, const Attempt& attempt, const CallResult& result);
 
   SequenceNumber sequence_;
   AgreedTime now_;
   bool keeps_deadlines_ = true;
   std::uint64_t window_us_ = 0, max_bytes_ = 0, bytes_ = 0;
-  std::map<CallId, Outcome> calls_;  // the first of each
+  std::map<CallId, Attempt> calls_;  // the first of each
   std::set<std::pair<std::uint64_t, CallId>> by_allowed_us_;
 };
 

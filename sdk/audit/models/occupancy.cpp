@@ -48,7 +48,7 @@ void OccupancyModel::vacate(const SuiteId& suite) {
   offer(suite);
 }
 
-std::vector<DoubleSale> OccupancyModel::rivals_of(const booking::BookingView& view) const {
+std::vector<DoubleSale> OccupancyModel::double_sales_of(const booking::BookingView& view) const {
   std::vector<DoubleSale> twice;
   for (const std::string& voyage : view.voyages) {
     const booking::BookingId* const occupant = occupant_of({voyage, view.suite});
@@ -73,7 +73,7 @@ std::vector<DoubleSale> OccupancyModel::take(const booking::BookingView& view) {
   for (const SuiteId& old : std::exchange(suites_of_[view.booking], suites)) {
     if (std::ranges::count(suites, old) == 0) vacate(old);
   }
-  return suites.size() == view.voyages.size() ? std::vector<DoubleSale>() : rivals_of(view);
+  return suites.size() == view.voyages.size() ? std::vector<DoubleSale>() : double_sales_of(view);
 }
 
 void OccupancyModel::offer(const SuiteId& suite) {
@@ -146,7 +146,7 @@ std::vector<DoubleSale> OccupancyModel::note_booking(const booking::Command& com
   using namespace booking;
   if (waits_for_.contains(view.booking)) return take(view);  // it was served out of turn
   // A refusal sells nothing, but its view tells a customer that the suite is theirs.
-  if (!is_accepted) return rivals_of(view);
+  if (!is_accepted) return double_sales_of(view);
   if (std::holds_alternative<Cancel>(command)) free(view.booking);
   else if (std::holds_alternative<Confirm>(command)) end_hold(view.booking);
   else if (!std::holds_alternative<Show>(command)) return take(view);

@@ -48,7 +48,7 @@ class OccupancyModel {
   void end_hold(const booking::BookingId& booking);
   const booking::BookingId* occupant_of(const SuiteId& suite) const;  // null if it is free
   void vacate(const SuiteId& suite);
-  std::vector<DoubleSale> rivals_of(const booking::BookingView& view) const;
+  std::vector<DoubleSale> double_sales_of(const booking::BookingView& view) const;
   std::vector<DoubleSale> take(const booking::BookingView& view);
   std::vector<DoubleSale> note_booking(const booking::Command& command, bool is_accepted,
                                        const booking::BookingView& view);

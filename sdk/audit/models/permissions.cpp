@@ -51,7 +51,7 @@ std::uint64_t PermissionModel::holds_of(ClientId client) const {
 }
 
 bool PermissionModel::is_too_long(const booking::BookingView& hold) const {
-  return hold.hold_expires_us > now_.value + rules_.get(booking::kMaxHoldSeconds) * 1'000'000;
+  return hold.hold_expires_us > now_.value + settings_.get(booking::kMaxHoldSeconds) * 1'000'000;
 }
 
 std::optional<std::string> PermissionModel::note(const Caller& caller, const booking::Command& command,
@@ -105,7 +105,7 @@ std::optional<std::string> PermissionModel::note_new(const Caller& caller, const
     return "brought back the cancelled";
   if (!view.hold_expires_us) return std::nullopt;
   if (is_too_long(view)) return "got too long a hold for";
-  if (holds_of(caller.client) > rules_.get(booking::kMaxHoldsPerClient)) return "holds too many suites with";
+  if (holds_of(caller.client) > settings_.get(booking::kMaxHoldsPerClient)) return "holds too many suites with";
   return std::nullopt;
 }
 
@@ -129,7 +129,7 @@ std::optional<std::string> PermissionModel::note_known(const Caller& caller, con
   if (const auto* cancel = std::get_if<booking::Cancel>(&command)) {
     bookings_.erase(found);
     if (cancel->tombstone)
-      tombstones_[{before.owner, view.booking}] = now_.value + rules_.get(kIdempotencyWindow) * 1'000'000;
+      tombstones_[{before.owner, view.booking}] = now_.value + settings_.get(kIdempotencyWindow) * 1'000'000;
   }
   if (before.owner != caller.client && caller.role != ClientRole::operator_role)
     return fmt::format("was allowed to {} another client's", kind);

@@ -18,12 +18,12 @@ namespace breakwater::audit {
 // - a new booking gets a closed suite or voyage, or has a tombstone that its guard asks about;
 // - a result shows other voyages, suites or classes than the command asks for, or a wrong owner;
 // - a refusal shows a booking of another client;
-// - a hold is longer than the rules allow, or is shortened, or its client has too many holds at a time;
+// - a hold is longer than the settings allow, or is shortened, or its client has too many holds at a time;
 // - a desk takes a lease or a shard, or bumps the epoch.
 // A refusal that shows no booking is never a violation. One thread.
 class PermissionModel {
  public:
-  explicit PermissionModel(const ServiceSettings& rules = {}) : rules_(rules) {}
+  explicit PermissionModel(const ServiceSettings& settings = {}) : settings_(settings) {}
 
   // Sets the agreed time of the next slot.
   void at_time(AgreedTime now) { now_ = now; }
@@ -48,7 +48,7 @@ class PermissionModel {
   std::optional<std::string> note_known(const Caller& caller, const booking::Command& command,
                                         const booking::Result& result, const booking::BookingView& view);
 
-  ServiceSettings rules_;
+  ServiceSettings settings_;
   AgreedTime now_;
   std::map<booking::BookingId, Booking> bookings_;
   std::set<std::pair<std::string, std::string>> closed_;  // voyage and suite; no suite for a whole voyage

@@ -43,31 +43,31 @@ std::vector<DoubleSale> note_sales(const HistorySlot& slot, OccupancyModel& occu
 SalesHistory::SalesHistory() {
   occupancy_.on_change = [this](const SuiteId& suite, const booking::BookingId& booking, bool gets) {
     std::vector<Sale>& sales = sales_[suite];
-    if (gets) sales.push_back({booking, place_, {kNotEnded, 0}});
-    else sales.back().until = place_;
+    if (gets) sales.push_back({booking, position_, {kNotEnded, 0}});
+    else sales.back().until = position_;
   };
 }
 
 void SalesHistory::note(const HistorySlot& slot) {
   if (!slot.answers) return;
-  place_ = {slot.slot.sequence, 0};
-  note_sales(slot, occupancy_, [this] { ++place_.second; });
-  place_ = {slot.slot.sequence.next(), 0};
+  position_ = {slot.slot.sequence, 0};
+  note_sales(slot, occupancy_, [this] { ++position_.second; });
+  position_ = {slot.slot.sequence.next(), 0};
 }
 
 std::vector<DoubleSale> sold_differently(const SalesHistory& a, const SalesHistory& b) {
   std::vector<DoubleSale> out;
-  const SalesHistory::Place end = std::min(a.place_, b.place_);
+  const SalesHistory::LogPosition end = std::min(a.position_, b.position_);
   for (const auto& [suite, sales] : a.sales_) {
     const auto found = b.sales_.find(suite);
     if (found == b.sales_.end()) continue;
     DoubleSale twice{suite, {}};
     // Within one history, the sales of a suite never overlap. So we can move past whichever sale ends first.
     for (auto one = sales.begin(), other = found->second.begin(); one != sales.end() && other != found->second.end();) {
-      const SalesHistory::Place until = std::min(one->until, other->until);
-      const bool both_stood = std::max(one->from, other->from) < std::min(until, end);
+      const SalesHistory::LogPosition until = std::min(one->until, other->until);
+      const bool overlap = std::max(one->from, other->from) < std::min(until, end);
       const bool is_seen = compares_earlier_owners() || until >= end;
-      if (both_stood && is_seen && one->booking != other->booking) {
+      if (overlap && is_seen && one->booking != other->booking) {
         twice.bookings.insert({one->booking, other->booking});
         twice.sequence = std::max(one->from, other->from).first;
       }

@@ -33,14 +33,14 @@ class SalesHistory {
 
  private:
   // A slot, and how many of its commands came before.
-  using Place = std::pair<SequenceNumber, std::uint64_t>;
+  using LogPosition = std::pair<SequenceNumber, std::uint64_t>;
   struct Sale {
     booking::BookingId booking;
-    Place from, until;
+    LogPosition from, until;
   };
 
   OccupancyModel occupancy_;
-  Place place_;  // every slot before it was noted
+  LogPosition position_;  // every slot before it was noted
   std::map<SuiteId, std::vector<Sale>> sales_;
 };
 

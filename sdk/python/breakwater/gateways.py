@@ -93,7 +93,7 @@ class Gateways:
         timeout_s = min(self.timeout_s, self._window_s / 2)  # the group refuses a deadline beyond its window
         deadline = datetime.datetime.fromtimestamp(time.time() + timeout_s, datetime.UTC)
         headers = {"Idempotency-Key": json.dumps(key), "Breakwater-Deadline": deadline.isoformat()}
-        is_in_doubt, turned_away = False, 0
+        is_in_doubt, refusals = False, 0
         # After the deadline no attempt executes, and the group says whether one has. So each gateway gets one more chance.
         for url in self._turns(timeout_s, extra=lambda: len(self._urls) if is_in_doubt else 0):
             written = self._written
@@ -111,8 +111,8 @@ class Gateways:
             if 400 <= answer.status < 500:
                 if not is_in_doubt and (answer.reason == "malformed" or not was_tried):
                     raise Refused(answer.problem)
-                turned_away += 1
-                if not is_in_doubt and turned_away >= len(self._urls):
+                refusals += 1
+                if not is_in_doubt and refusals >= len(self._urls):
                     break
             is_in_doubt = is_in_doubt or answer.may_have_executed
         raise (Unknown if is_in_doubt or was_tried else NotSent)(answer.text)

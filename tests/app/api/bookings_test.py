@@ -38,7 +38,7 @@ class Bookings(ApiTest):
         self.assertEqual(self.call(403, "POST", "/v1/voyages/V/close"), "not_permitted")
         self.assertEqual(self.call(403, "DELETE", "/v1/bookings/2", Origin="http://evil.example"), "foreign_origin")
 
-    def test_the_rules_of_a_site_reach_the_feed_the_read_model_and_the_audit(self):
+    def test_the_inventory_commands_reach_the_feed_the_read_model_and_the_audit(self):
         self.cluster.launch("--engine", "raft")
         self.start_gateway("--operator", "operator")
         voyage, path = 'a "b"/ü', "/v1/voyages/a%20%22b%22%2F%C3%BC"

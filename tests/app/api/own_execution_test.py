@@ -25,7 +25,7 @@ class OwnExecution(ApiTest):
 
         wait_until(lambda: all(is_right() for _ in range(4)), "four answers in a row are right")
 
-    def test_a_gateway_with_other_rules_executes_nothing(self):
+    def test_a_gateway_with_other_settings_executes_nothing(self):
         self.cluster.launch()
         elsewhere = self.cluster.tmp / "elsewhere"
         shutil.copytree(self.cluster.dir / "clients", elsewhere / "clients")
@@ -44,5 +44,5 @@ class OwnExecution(ApiTest):
         wait_until(lambda: self.exchange("GET", "/v1/bookings/1")[0] == 200, "it has read the corrected file")
         self.gateway.stop()
         log = self.gateway.process.stderr.read()
-        self.assertIn("cluster.toml has other rules", log)
+        self.assertIn("cluster.toml has other settings", log)
         self.assertNotIn("another process", log)

@@ -26,8 +26,8 @@ site = breakwater.Client("http://localhost:8080", token="secret")
 try:
     booking: breakwater.Booking = site.reserve("a", ["V1", "V2"], suite_class="C", hold_s=60)
     names: list[str] = [site.prolong(booking.id, 90).voyage, *(event["id"] for event in site.changes())]
-except breakwater.Unknown as doubt:
-    site.reserve(1, "V1", suite="C-1", idempotency_key=doubt.idempotency_key)
+except breakwater.Unknown as unknown:
+    site.reserve(1, "V1", suite="C-1", idempotency_key=unknown.idempotency_key)
 except breakwater.Refused as refusal:
     print(refusal.reason.upper())
 site.confirm(None)  # type: ignore[arg-type]

@@ -15,7 +15,7 @@ class DashboardTest(ClusterTest):
         self.addCleanup(self.gateway.stop)  # it ends the commands that it has started
 
     def events(self, after=0):
-        events = [json.loads(line) for line in get(f"{self.gateway.url}/board/events?after={after}")[1].splitlines()]
+        events = [json.loads(line) for line in get(f"{self.gateway.url}/dashboard/events?after={after}")[1].splitlines()]
         return events + self.events(events[-1]["n"]) if len(events) > 200 else events  # a long answer may be cut
 
     def simulate(self, *words):

@@ -10,7 +10,7 @@ from rig import NO_PROXY, ROOT, TIMEOUT_S, Gateway, get, wait_until
 
 class Routes(DashboardTest):
     def play(self, body, **headers):
-        request = urllib.request.Request(self.gateway.url + "/board/play", json.dumps(body).encode(), {"Authorization": f"Bearer {self.token}", **headers})
+        request = urllib.request.Request(self.gateway.url + "/dashboard/play", json.dumps(body).encode(), {"Authorization": f"Bearer {self.token}", **headers})
         try:
             return NO_PROXY.open(request, timeout=TIMEOUT_S).status
         except urllib.error.HTTPError as refusal:
@@ -31,8 +31,8 @@ class Routes(DashboardTest):
             self.assertEqual(self.play({"action": "heal"}, **headers), status, headers)
         for body in ([], "stop", {"action": "rm"}, {"action": "stop"}, {"action": "stop", "replica": -1}, {"action": "stop", "replica": 2**32}):
             self.assertEqual(self.play(body), 400, body)
-        self.assertEqual(get(self.gateway.url + "/board/play")[0], 405)
-        self.assertEqual(get(self.gateway.url + "/board/events?after=x")[0], 400)
+        self.assertEqual(get(self.gateway.url + "/dashboard/play")[0], 405)
+        self.assertEqual(get(self.gateway.url + "/dashboard/events?after=x")[0], 400)
 
     def test_the_commands_of_the_buttons_end_with_a_killed_gateway(self):
         self.cluster.launch("--fault-injection")

@@ -57,7 +57,7 @@ class Doctor(DoctorTest):
         self.expect("degraded", ("slow_disk", 4), ("clock", 5))
         self.watch_alerts()
         self.cluster.reserve(1)
-        self.alerts.expect("ClockAstray", replica=5)
+        self.alerts.expect("ClockSkewed", replica=5)
         self.alerts.expect("ReplicaNotVoting", replica=5)
         self.alerts.expect("DiskSlow", replica=4)
 

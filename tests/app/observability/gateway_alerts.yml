@@ -4,8 +4,8 @@ tests:
   - name: a gateway that is not ready
     interval: 1m
     input_series:
-      - {series: 'breakwater_gateway_ready{instance="well", for="writes"}', values: 1x20}
-      - {series: 'breakwater_gateway_ready{instance="well", for="reads"}', values: 1x20}
+      - {series: 'breakwater_gateway_ready{instance="healthy", for="writes"}', values: 1x20}
+      - {series: 'breakwater_gateway_ready{instance="healthy", for="reads"}', values: 1x20}
       - {series: 'breakwater_gateway_ready{instance="no_key", for="writes"}', values: 0x20}
       - {series: 'breakwater_gateway_ready{instance="empty", for="reads"}', values: 0x20}
       - {series: 'breakwater_gateway_ready{instance="starting", for="reads"}', values: 1x17 0x2}
@@ -18,7 +18,7 @@ tests:
   - name: an old state, and a stuck group that explains it
     interval: 1m
     input_series:
-      - {series: 'breakwater_gateway_state_age_seconds{instance="well"}', values: 0.1x20}
+      - {series: 'breakwater_gateway_state_age_seconds{instance="healthy"}', values: 0.1x20}
       - {series: 'breakwater_gateway_state_age_seconds{instance="slow"}', values: 0+60x20}
       - {series: 'breakwater_gateway_state_age_seconds{instance="stuck"}', values: 0+60x20}
       - {series: 'breakwater_gateway_ready{instance="stuck", for="writes"}', values: 0x20}
@@ -35,9 +35,9 @@ tests:
   - name: writes that fail through no fault of their callers
     interval: 1m
     input_series:
-      - {series: 'breakwater_gateway_writes_total{instance="well", outcome="executed"}', values: 0+1000x20}
-      - {series: 'breakwater_gateway_writes_total{instance="well", outcome="rejected"}', values: 0+500x20}
-      - {series: 'breakwater_gateway_writes_total{instance="well", outcome="unknown"}', values: 0+1x20}
+      - {series: 'breakwater_gateway_writes_total{instance="healthy", outcome="executed"}', values: 0+1000x20}
+      - {series: 'breakwater_gateway_writes_total{instance="healthy", outcome="rejected"}', values: 0+500x20}
+      - {series: 'breakwater_gateway_writes_total{instance="healthy", outcome="unknown"}', values: 0+1x20}
       - {series: 'breakwater_gateway_writes_total{instance="once", outcome="unknown"}', values: 0x17 1x2}
       - {series: 'breakwater_gateway_writes_total{instance="lost", outcome="executed"}', values: 0+100x20}
       - {series: 'breakwater_gateway_writes_total{instance="lost", outcome="unknown"}', values: 0+5x20}
@@ -54,9 +54,9 @@ tests:
       - {series: 'breakwater_gateway_answer_seconds_bucket{instance="slow", method="PUT", le="1"}', values: 0+90x20}
       - {series: 'breakwater_gateway_answer_seconds_bucket{instance="slow", method="PUT", le="2.5"}', values: 0+100x20}
       - {series: 'breakwater_gateway_answer_seconds_bucket{instance="slow", method="PUT", le="+Inf"}', values: 0+100x20}
-      - {series: 'breakwater_gateway_answer_seconds_bucket{instance="well", method="GET", le="1"}', values: 0+90x20}
-      - {series: 'breakwater_gateway_answer_seconds_bucket{instance="well", method="GET", le="2.5"}', values: 0+100x20}
-      - {series: 'breakwater_gateway_answer_seconds_bucket{instance="well", method="GET", le="+Inf"}', values: 0+100x20}
+      - {series: 'breakwater_gateway_answer_seconds_bucket{instance="healthy", method="GET", le="1"}', values: 0+90x20}
+      - {series: 'breakwater_gateway_answer_seconds_bucket{instance="healthy", method="GET", le="2.5"}', values: 0+100x20}
+      - {series: 'breakwater_gateway_answer_seconds_bucket{instance="healthy", method="GET", le="+Inf"}', values: 0+100x20}
     promql_expr_test:
       - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
         eval_time: 20m
@@ -65,7 +65,7 @@ tests:
   - name: many callers
     interval: 1m
     input_series:
-      - {series: 'breakwater_gateway_connections{instance="well"}', values: 500x20}
+      - {series: 'breakwater_gateway_connections{instance="healthy"}', values: 500x20}
       - {series: 'breakwater_gateway_connections{instance="calls"}', values: 1000x20}
       - {series: 'breakwater_gateway_streams{instance="feeds"}', values: 16000x20}
     promql_expr_test:
@@ -77,7 +77,7 @@ tests:
   - name: a table that fills, but not one that is left over from a burst
     interval: 1m
     input_series:
-      - {series: 'breakwater_gateway_idempotency_table_usage{instance="well"}', values: 0+0.01x20}
+      - {series: 'breakwater_gateway_idempotency_table_usage{instance="healthy"}', values: 0+0.01x20}
       - {series: 'breakwater_gateway_idempotency_table_usage{instance="idle"}', values: 0.9x20}
       - {series: 'breakwater_gateway_idempotency_table_usage{instance="busy"}', values: 0+0.04x20}
     promql_expr_test:
@@ -89,9 +89,9 @@ tests:
     interval: 1m
     input_series:
       - {series: 'breakwater_capacity_usage{instance="full", replica="0"}', values: 0.8x20}
-      - {series: 'breakwater_capacity_usage{instance="well", replica="0"}', values: 1x20}
-      - {series: 'breakwater_capacity_usage{instance="well", replica="1"}', values: 0.79x20}
-      - {series: 'breakwater_capacity_usage{instance="well", replica="2"}', values: 0.79x20}
+      - {series: 'breakwater_capacity_usage{instance="healthy", replica="0"}', values: 1x20}
+      - {series: 'breakwater_capacity_usage{instance="healthy", replica="1"}', values: 0.79x20}
+      - {series: 'breakwater_capacity_usage{instance="healthy", replica="2"}', values: 0.79x20}
     promql_expr_test:
       - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
         eval_time: 20m
@@ -101,7 +101,7 @@ tests:
     interval: 1m
     input_series:
       - {series: 'breakwater_gateway_certificate_expiry_timestamp_seconds{instance="soon"}', values: 1123200x20}
-      - {series: 'breakwater_gateway_certificate_expiry_timestamp_seconds{instance="well"}', values: 1296000x20}
+      - {series: 'breakwater_gateway_certificate_expiry_timestamp_seconds{instance="healthy"}', values: 1296000x20}
     promql_expr_test:
       - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
         eval_time: 20m
@@ -111,7 +111,7 @@ tests:
     interval: 1m
     input_series:
       - {series: 'breakwater_gateway_discarded_histories{instance="lost"}', values: 1x20}
-      - {series: 'breakwater_gateway_discarded_histories{instance="well"}', values: 0x20}
+      - {series: 'breakwater_gateway_discarded_histories{instance="healthy"}', values: 0x20}
     promql_expr_test:
       - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
         eval_time: 20m

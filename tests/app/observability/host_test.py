@@ -53,7 +53,7 @@ class Host(ClusterTest):
         version = self.cluster.run("--version").stdout.split()[1]
         self.assertEqual({replica["version"] for replica in self.cluster.ask("status", "--wait")["replicas"]}, {version})
         (self.cluster.dir / "clients").rename(self.cluster.tmp / "clients")
-        self.assertTrue(self.cluster.ask("health")["well"])
+        self.assertTrue(self.cluster.ask("health")["healthy"])
         with self.cluster.paused(1):
             self.assertIn("does not answer", self.cluster.run("health", "--id", 1, "--timeout", 0.3, expect=1).stdout)
             (self.cluster.tmp / "clients").rename(self.cluster.dir / "clients")

@@ -31,7 +31,7 @@ class Verdicts(ClusterTest):
     seen = 0  # the dashboard's last event
 
     def dashboard_verdict(self):
-        while lines := get(f"{self.gateway.url}/board/events?after={self.seen}")[1].splitlines():
+        while lines := get(f"{self.gateway.url}/dashboard/events?after={self.seen}")[1].splitlines():
             events = [json.loads(line) for line in lines]
             self.seen = events[-1]["n"]
             self.verdicts = getattr(self, "verdicts", []) + [event["verdict"] for event in events if event["type"] == "verdict"]
@@ -58,7 +58,7 @@ class Verdicts(ClusterTest):
         def health():
             child = self.cluster.run("health", "--json", "--timeout", 0.5, expect=None)
             replicas = json.loads(child.stdout)["replicas"]
-            ids = {replica["id"] for replica in replicas if not replica["well"]}
+            ids = {replica["id"] for replica in replicas if not replica["healthy"]}
             return child.returncode, ALL if len(ids) == len(replicas) else ids
 
         def metrics():
@@ -125,7 +125,7 @@ class Verdicts(ClusterTest):
                    "the disk is full")
         self.expect("a full disk")
         self.alerts.expect("DiskFull", replica=3)
-        self.assertIn("ulimit -f", self.cluster.ask("health", "--id", 3, expect=1)["replicas"][0]["says"])
+        self.assertIn("ulimit -f", self.cluster.ask("health", "--id", 3, expect=1)["replicas"][0]["message"])
         self.assertIn("ulimit -f", str(self.said["findings"]))
 
     def test_a_liar_that_the_group_survives(self):
@@ -208,7 +208,7 @@ class Verdicts(ClusterTest):
         browser = self.enterContext(Browser())
         browser.open(self.gateway.url)
         wait_until(lambda: browser.text("#headline").startswith("Agreement is broken. Replicas 0 and 1 lied"), "the page names both")
-        self.assertEqual(browser.texts(".replica.liar h3"), ["Replica 0", "Replica 1"])
+        self.assertEqual(browser.texts(".replica.byzantine h3"), ["Replica 0", "Replica 1"])
         self.assertIn("Your browser checked the signature", browser.text("#evidence"))
         self.assertEqual(browser.text("#verdict"), "Forked.")
         self.assertEqual(browser.complaints(), [])

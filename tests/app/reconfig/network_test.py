@@ -26,8 +26,8 @@ def read_until(child, is_enough):
     return output
 
 
-def frame(body, rules=0):
-    return struct.pack("<II", len(body), rules) + body + bytes(-len(body) % 8)
+def frame(body, settings_checksum=0):
+    return struct.pack("<II", len(body), settings_checksum) + body + bytes(-len(body) % 8)
 
 
 def has_frame(output):
@@ -92,7 +92,7 @@ class Network(ClusterTest):
         read_until(server, has_frame)
 
     @needs("openssl")
-    def test_departed_liars_cannot_stop_a_late_member_by_naming_other_rules(self):
+    def test_departed_liars_cannot_stop_a_late_member_by_naming_other_settings(self):
         """Members that have left are outside the fault budget, so all of them may lie."""
         self.cluster.init("--engine", "raft", "--replicas", 5)
         departed = [(self.members()[number]["client_port"], self.pem_of(f"replica-{number}")) for number in (3, 4)]
@@ -104,7 +104,7 @@ class Network(ClusterTest):
                  for port, key in departed]
         late = self.cluster.begin_replica(2)
         for liar in liars:
-            liar.stdin.write(b"welcome\n" + frame(b"a lie", rules=7))
+            liar.stdin.write(b"welcome\n" + frame(b"a lie", settings_checksum=7))
 
         def has_heard_both():
             self.assertIsNone(late.poll(), self.cluster.log(2))

@@ -1,4 +1,4 @@
-// Plays the next release: this program with one more rule. Under its rules, nobody may book under the id 13.
+// Plays the next release: this program with one more protocol version. Under it, nobody may book under the id 13.
 #include "booking/booking_machine.hpp"
 #include "breakwater/server.hpp"
 
@@ -11,7 +11,8 @@ class WithOneRuleMore final : public StateMachine {
   Applied apply(ByteView command, const CommandContext& context) override {
     const std::optional<booking::Command> decoded = booking::decode_command(command);
     const auto* const reserve = decoded ? std::get_if<booking::Reserve>(&*decoded) : nullptr;
-    const bool is_refused = context.rules_version > kLatestRules && reserve != nullptr && reserve->booking == "13";
+    const bool is_refused =
+        context.protocol_version > kLatestProtocolVersion && reserve != nullptr && reserve->booking == "13";
     return machine_.apply(is_refused ? ByteView() : command, context);
   }
   std::uint64_t extra_work(ByteView command, const CommandContext& context) const override {
@@ -35,4 +36,4 @@ std::unique_ptr<StateMachine> make_service() { return std::make_unique<WithOneRu
 
 }  // namespace
 
-int main(int argc, char** argv) { return run(argc, argv, {kBookingService, kLatestRules + 1, make_service}); }
+int main(int argc, char** argv) { return run(argc, argv, {kBookingService, kLatestProtocolVersion + 1, make_service}); }

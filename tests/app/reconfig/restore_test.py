@@ -154,7 +154,7 @@ class LongRestore(RestoreTest):
         self.assertIn("signed by operator, bob", self.step("sign", "--as", "bob"))
         text = (self.cluster.tmp / "manifest").read_text()
         (self.cluster.tmp / "edited").write_text(text.replace("operators_needed = 2", "operators_needed = 1"))
-        self.assertIn("has other clients, rules", self.step("sign", manifest="edited", expect=1))
+        self.assertIn("has other clients or settings", self.step("sign", manifest="edited", expect=1))
         (self.cluster.tmp / "edited").write_text(re.sub(r"pipeline = \d+", "pipeline = 7", text))
         self.assertIn("pipeline", self.step("sign", "--dry-run", manifest="edited"))
         self.assertIn("0 of the operators", self.step("apply", "--into", new, manifest="edited", expect=1))

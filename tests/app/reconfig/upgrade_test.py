@@ -15,14 +15,14 @@ class Upgrade(ClusterTest):
 
     def test_member_by_member_under_load(self):
         self.cluster.launch()
-        self.assertIn("upgrade replicas 0, 1, 2, 3 first", self.cluster.change("--rules", "latest", expect=1)["reason"])
+        self.assertIn("upgrade replicas 0, 1, 2, 3 first", self.cluster.change("--protocol-version", "latest", expect=1)["reason"])
         self.load.start()
         self.upgrade(1)
         self.upgrade(2)
-        self.assertIn("replicas 0, 3", self.cluster.change("--rules", "latest", expect=1)["reason"])
+        self.assertIn("replicas 0, 3", self.cluster.change("--protocol-version", "latest", expect=1)["reason"])
         self.upgrade(0)
-        self.cluster.reserve(13)  # new programs speak the old rules
-        self.assertEqual(self.cluster.change("--rules", "latest")["rules"], 7)
+        self.cluster.reserve(13)  # new programs run the old protocol version
+        self.assertEqual(self.cluster.change("--protocol-version", "latest")["rules"], 7)
         self.assertEqual(self.cluster.reserve(13, expect=1)["reason"], "malformed")
         wait_until(lambda: "install the newer program" in self.cluster.log(3).splitlines()[-1], "the old program has stopped")
         wait_until(lambda: not (self.cluster.replica_dir(3) / "pid").exists(), "its process has ended")

@@ -20,7 +20,7 @@ struct Primary {
   }
   // Returns how many slots the primary opens now.
   std::size_t propose(std::uint64_t round_trip_ticks = 0) {
-    timing.round_trip = round_trip_ticks * kTick;
+    timing.round_trip_us = round_trip_ticks * kTick;
     for (std::size_t opened = 0;; ++opened) {
       std::vector<RequestPtr> requests = batcher.next_requests(queue, open.size(), timing);
       if (requests.empty()) return opened;
@@ -29,22 +29,22 @@ struct Primary {
   }
   // Decides the oldest slot after that many microseconds. Its execution takes one more.
   void end_slot(std::uint64_t after) {
-    timing.now += after;
+    timing.now_us += after;
     const BatchPtr decided = open.front();
     open.pop_front();
     propose();
     queue.executed(decided, {});
-    ++timing.now;
+    ++timing.now_us;
     propose();
   }
   // Sleeps as a node does until all requests are proposed, and returns for how long.
   std::uint64_t linger(std::uint64_t round_trip_ticks = 0) {
-    const std::uint64_t begun = timing.now;
+    const std::uint64_t begun = timing.now_us;
     for (propose(round_trip_ticks); queue.unproposed() > 0; propose(round_trip_ticks)) {
-      timing.now = batcher.wake_time(timing);
-      BOOST_REQUIRE(timing.now > begun);
+      timing.now_us = batcher.wake_time_us(timing);
+      BOOST_REQUIRE(timing.now_us > begun);
     }
-    return timing.now - begun;
+    return timing.now_us - begun;
   }
   // Runs that many slots. Every client asks again when it has an answer, but the primary proposes before that request
   // arrives. Returns how many requests each client got.
@@ -86,7 +86,7 @@ BOOST_FIXTURE_TEST_CASE(a_slot_beside_others_is_worth_its_votes, Primary) {
   ask(kDesk, 10);
   BOOST_TEST(propose() == 1u);
   ask(kDesk, 9);
-  timing.now += kTick;
+  timing.now_us += kTick;
   BOOST_TEST(propose() == 0u);
   ask(kDesk, 1);
   BOOST_TEST(propose() == 1u);
@@ -96,7 +96,7 @@ BOOST_FIXTURE_TEST_CASE(a_lone_caller_never_waits, Primary) {
   ask(kDesk, 10);
   propose();
   end_slot(kTick);
-  timing.now += kTick;
+  timing.now_us += kTick;
   for (std::uint32_t call = 0; call < 20; ++call) {
     ask(ClientId(1 + call % 3), 1);      // through several gateways
     if (!open.empty()) end_slot(kTick);  // the backups have answered before the primary
@@ -111,7 +111,7 @@ BOOST_AUTO_TEST_CASE(clients_that_come_back_one_by_one_share_a_slot_at_any_speed
     std::vector<ClientId> answered{ClientId(1), ClientId(2), ClientId(3), ClientId(4)};
     for (int slot = 0; slot < 30; ++slot) {
       for (const ClientId client : std::exchange(answered, {})) {
-        primary.timing.now += slot_time / 20;
+        primary.timing.now_us += slot_time / 20;
         primary.ask(client, 1);
         primary.propose();
       }
@@ -135,9 +135,9 @@ BOOST_AUTO_TEST_CASE(a_hostile_client_delays_others_by_at_most_half_a_slot_or_a_
       primary.linger();
       primary.end_slot(slot_time);
       primary.ask(kDesk, 1);
-      const std::uint64_t asked = primary.timing.now;
-      for (; primary.propose() == 0; primary.timing.now += bound / 20) primary.ask(ClientId(99), random.below(2));
-      longest = std::max(longest, primary.timing.now - asked);
+      const std::uint64_t asked = primary.timing.now_us;
+      for (; primary.propose() == 0; primary.timing.now_us += bound / 20) primary.ask(ClientId(99), random.below(2));
+      longest = std::max(longest, primary.timing.now_us - asked);
       primary.end_slot(slot_time);
     }
     BOOST_TEST(longest == bound);

@@ -7,7 +7,7 @@ namespace breakwater::sim::changes_test {
 namespace {
 
 void expect_clean(std::uint64_t seed, const PlanOptions& options, FaultCounts& faults) {
-  const Outcome outcome = run(make_plan(seed, options));
+  const RunResult outcome = run(make_plan(seed, options));
   if (outcome.violation)
     BOOST_ERROR("seed " << seed << ": " << outcome.violation->property << ": " << outcome.violation->detail);
   for (const auto& [name, count] : outcome.faults) faults[name] += count;
@@ -17,7 +17,7 @@ BOOST_AUTO_TEST_SUITE(changes)
 
 BOOST_AUTO_TEST_CASE(groups_change_under_faults) {
   FaultCounts faults;
-  for (const Engines engine : {Engines::pbft, Engines::raft}) {
+  for (const std::string_view engine : {"pbft", "raft"}) {
     PlanOptions options;
     options.engine = engine;
     options.profile = Profile::changes;
@@ -33,23 +33,23 @@ BOOST_AUTO_TEST_CASE(groups_change_under_faults) {
 // A Raft member had installed a state as a learner, and its slots from before that never expired.
 BOOST_AUTO_TEST_CASE(slots_from_before_an_installed_state_expire_under_raft) {
   PlanOptions options;
-  options.engine = Engines::raft;
+  options.engine = "raft";
   options.profile = Profile::changes;
   FaultCounts faults;
   for (const std::uint64_t seed : {102, 1286, 1862}) expect_clean(seed, options, faults);
 }
 
 BOOST_AUTO_TEST_CASE(a_bad_signature_that_a_byzantine_primary_lets_in_is_no_violation) {
-  constexpr std::uint64_t kBadSignatureAndAuthenticators = 6;  // see Cluster::act_as_byzantine_client
+  constexpr std::uint64_t kBadSignatureAndAuthenticators = 6;  // see Attacker::act_as_byzantine_client
   ClusterOptions options;
   options.seed = 0;  // its world is audited
   options.may_change = true;
   options.spare_hosts = 4;
   options.byzantine[0] = "favour:client=5";
   Run running(options, false, nullptr);
-  running.world().submit(0, booking::Open{"V", "A", 20, {}});
+  running.world().clients().submit(0, booking::Open{"V", "A", 20, {}});
   running.advance(1000);
-  running.world().apply({1000, FaultKind::byzantine_client, 0, 0, kBadSignatureAndAuthenticators});
+  running.world().faults().apply({1000, FaultKind::byzantine_client, 0, 0, kBadSignatureAndAuthenticators});
   running.advance(3000);
   running.end_faults();
   running.check_recovery();

@@ -9,17 +9,18 @@
 namespace breakwater::sim::disaster_test {
 namespace {
 
-using Exports = std::map<std::string, audit::CheckpointFile>;
+using Exports = std::map<std::string, audit::ExportFile>;
 
 // Returns nothing if too few correct members have reached the latest configuration.
 Exports fewest_survivors(Cluster& world, Random& random) {
-  const Chain& chain = world.history();
+  const Chain& chain = world.group().history();
   Exports exports;
   for (const auto& [id, member] : chain.latest().configuration.replicas) {
-    if (member.is_vacant() || world.is_faulty(member) || world.is_lost(id.value)) continue;
-    auto store = Store::open(world.disk(id.value), {chain.group(), id});
+    if (member.is_vacant() || world.host(member.id.value).is_faulty(member) || world.host(id.value).condition().is_lost)
+      continue;
+    auto store = Store::open(world.host(id.value).disk(), {chain.group(), id});
     if (!store || store->is_empty()) continue;
-    audit::CheckpointFile file = audit::read_checkpoint(*store, chain, audit::Uncertified::accept).value();
+    audit::ExportFile file = audit::make_export(*store, chain, audit::Uncertified::accept).value();
     if (file.last_decided() >= chain.latest().base) exports[std::to_string(id.value)] = std::move(file);
   }
   const Quorums quorums = chain.latest().configuration.quorums();
@@ -34,13 +35,13 @@ std::size_t expect_nothing_lost(const Cluster& world, const Exports& exports) {
   const auto history = audit::longest_history(exports, group);
   BOOST_REQUIRE_MESSAGE(history.has_value(), (history ? "" : history.error()));
   const std::unique_ptr<StateMachine> machine = group.make_service();
-  const Roster founders = initial_roster(world.history().group(), world.roster().clients());
-  Application restored(*machine, founders, world.group_rules());
+  const Roster founders = initial_roster(world.group().history().group(), world.group().roster().clients());
+  Application restored(*machine, founders, world.group().execution_settings());
   for (const auto& [key, value] : history->leaves) BOOST_REQUIRE(restored.load(key, value));
   BOOST_REQUIRE(restored.root() == history->root);
   std::size_t rescued = 0;
-  for (std::size_t i = 0; i < world.submissions(); ++i) {
-    const Cluster::Submission& asked = world.submission(i);
+  for (std::size_t i = 0; i < world.clients().submissions(); ++i) {
+    const Submission& asked = world.clients().submission(i);
     if (!asked.result || restored.only_reads(*asked.request)) continue;
     const auto kept = restored.cached_answer(asked.request);
     BOOST_REQUIRE_MESSAGE(kept && asked.sequence <= history->last, "slot " << asked.sequence.value << " is lost");
@@ -53,7 +54,7 @@ std::size_t expect_nothing_lost(const Cluster& world, const Exports& exports) {
 
 BOOST_AUTO_TEST_CASE(a_restore_from_the_fewest_survivors_keeps_every_answer) {
   const std::uint64_t seeds = std::getenv("BREAKWATER_FULL") != nullptr ? 100 : 5;
-  for (const Engines engine : {Engines::pbft, Engines::raft}) {
+  for (const std::string_view engine : {"pbft", "raft"}) {
     PlanOptions options;
     options.engine = engine;
     options.profile = Profile::changes;
@@ -62,8 +63,8 @@ BOOST_AUTO_TEST_CASE(a_restore_from_the_fewest_survivors_keeps_every_answer) {
       Random random(seed);
       std::size_t answers = 0;
       run(make_plan(seed, options), [&](Cluster& world) {
-        world.on_tick = [&] {
-          const std::size_t closed = world.submissions() - world.open_submissions();
+        world.hooks().on_tick = [&] {
+          const std::size_t closed = world.clients().submissions() - world.clients().open_submissions();
           if (std::exchange(answers, closed) == closed && !random.percent(1)) return;
           BOOST_TEST_INFO_SCOPE("seed " << seed << ", at " << world.now_ms() << " ms");
           if (const Exports exports = fewest_survivors(world, random); !exports.empty())

@@ -7,12 +7,11 @@
 namespace breakwater::audit::testing::exports_test {
 namespace {
 
-CheckpointFile export_of(ChangingGroup& group, std::uint32_t id) {
-  return decode_checkpoint_file(encode(read_checkpoint(group[id].store, group.first, Uncertified::accept).value()))
-      .value();
+ExportFile export_of(ChangingGroup& group, std::uint32_t id) {
+  return decode_export(encode(make_export(group[id].store, group.first, Uncertified::accept).value())).value();
 }
 
-auto restore(const ChangingGroup& group, const std::map<std::string, CheckpointFile>& exports) {
+auto restore(const ChangingGroup& group, const std::map<std::string, ExportFile>& exports) {
   for (const auto& [name, file] : exports)
     BOOST_REQUIRE_EQUAL(refusal_of(file, group.chain, Uncertified::accept).value_or(""), "");
   return longest_history(exports, group.group(group.chain));
@@ -37,22 +36,22 @@ BOOST_AUTO_TEST_SUITE(exports)
 BOOST_AUTO_TEST_CASE(a_later_slot_needs_its_proof_and_its_place) {
   ChangingGroup group("pbft");
   const BatchPtr sale = group.sale(kWriter, 1);
-  const auto refusal = [&](std::vector<Bytes> CheckpointFile::* list, Bytes record) {
-    CheckpointFile file = export_of(group, 0);
+  const auto refusal = [&](std::vector<Bytes> ExportFile::* list, Bytes record) {
+    ExportFile file = export_of(group, 0);
     (file.*list).push_back(std::move(record));
     return refusal_of(file, group.chain).value_or("");
   };
   const ChainEntry& entry = group.chain.latest();
-  BOOST_TEST(refusal(&CheckpointFile::decided, archived_in(entry, SequenceNumber(2), sale)) == "");
-  BOOST_TEST(refusal(&CheckpointFile::decided, archived_in(entry, SequenceNumber(2), sale, {0, 1})) != "");
-  BOOST_TEST(refusal(&CheckpointFile::decided, archived_in(entry, SequenceNumber(3), sale)) != "");
-  BOOST_TEST(refusal(&CheckpointFile::undecided, prepared(group, 0, sale, {2})) != "");
+  BOOST_TEST(refusal(&ExportFile::decided, archived_in(entry, SequenceNumber(2), sale)) == "");
+  BOOST_TEST(refusal(&ExportFile::decided, archived_in(entry, SequenceNumber(2), sale, {0, 1})) != "");
+  BOOST_TEST(refusal(&ExportFile::decided, archived_in(entry, SequenceNumber(3), sale)) != "");
+  BOOST_TEST(refusal(&ExportFile::undecided, prepared(group, 0, sale, {2})) != "");
   const Bytes genuine = prepared(group, 0, sale);
-  BOOST_TEST(refusal(&CheckpointFile::undecided, genuine) == "");
+  BOOST_TEST(refusal(&ExportFile::undecided, genuine) == "");
   for (const std::size_t at : {Statement::kBytes, genuine.size() - sale->encoded.size() - 20, genuine.size() - 1}) {
     Bytes forged = genuine;  // the primary's signature, a backup's, and the batch
     forged[at] ^= 1;
-    BOOST_TEST(refusal(&CheckpointFile::undecided, forged) != "");
+    BOOST_TEST(refusal(&ExportFile::undecided, forged) != "");
   }
 }
 
@@ -69,7 +68,7 @@ BOOST_AUTO_TEST_CASE(a_fork_is_refused) {
 BOOST_AUTO_TEST_CASE(unsigned_slots_must_lead_to_the_certified_end_of_their_configuration) {
   ChangingGroup group("raft");
   group.decide(group.sale(kWriter, 1));
-  CheckpointFile file = export_of(group, 0);
+  ExportFile file = export_of(group, 0);
   group.change_to("pbft");
   BOOST_TEST(restore(group, {{"a", file}}).has_value());
   file.decided.back() = archived_in(group.first.latest(), group.last, group.sale(kWriter, 2));
@@ -84,7 +83,7 @@ BOOST_AUTO_TEST_CASE(an_undecided_slot_is_chosen_as_a_new_leader_would) {
     const auto entry = [](std::uint64_t n, std::uint64_t term, const BatchPtr& batch) {
       return raft::encode_archived({SequenceNumber(n), {ViewNumber(term), batch}});
     };
-    CheckpointFile wins = export_of(group, 0), loses = export_of(group, 1);
+    ExportFile wins = export_of(group, 0), loses = export_of(group, 1);
     wins.undecided = engine == "pbft" ? std::vector<Bytes>{prepared(group, 1, sale)}
                                       : std::vector{entry(2, 2, sale), entry(3, 4, nullptr)};
     loses.undecided = {engine == "pbft" ? prepared(group, 0, other) : entry(2, 3, other)};
@@ -97,19 +96,19 @@ BOOST_AUTO_TEST_CASE(an_undecided_slot_is_chosen_as_a_new_leader_would) {
 BOOST_AUTO_TEST_CASE(an_uncertified_state_is_proven_by_slots_or_by_votes) {
   ChangingGroup group("pbft");
   group.decide_up_to(3);
-  const CheckpointFile earlier = export_of(group, 3);
+  const ExportFile earlier = export_of(group, 3);
   group.decide_up_to(5);
   BOOST_TEST(restore(group, {{"a", export_of(group, 0)}}).value().unproven == "");  // it has all slots
 
   const auto pruned = [&](std::uint32_t id) {
     ChangingGroup::write(group[id], {Table::archive, sequence_key(SequenceNumber(1)), std::nullopt});
-    CheckpointFile file = export_of(group, id);
+    ExportFile file = export_of(group, id);
     file.vote = certified_in(group.chain.latest(), StatementKind::checkpoint, file.sequence, file.root, {id})
                     .entries[0]
                     .signature;
     return file;
   };
-  CheckpointFile file = pruned(0);
+  ExportFile file = pruned(0);
   BOOST_TEST(refusal_of(file, group.chain).has_value());
   BOOST_TEST(restore(group, {{"a", file}, {"copy", file}}).value().unproven == "a");
   BOOST_TEST(restore(group, {{"a", file}, {"b", pruned(1)}}).value().unproven == "");

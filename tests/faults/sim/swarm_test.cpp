@@ -33,7 +33,7 @@ PlanOptions mixed(Profile profile = Profile::mixed) {
 struct Sums {
   FaultCounts faults;
   std::uint64_t moved = 0, worlds = 0;
-  void add(const Outcome& outcome) {
+  void add(const RunResult& outcome) {
     for (const auto& [name, count] : outcome.faults) faults[name] += count;
     moved += outcome.other_view_changes > 0;
     ++worlds;
@@ -41,7 +41,7 @@ struct Sums {
 };
 
 void expect_clean(std::uint64_t seed, const Plan& plan, const std::string& more, Sums& sums) {
-  const Outcome outcome = run(plan);
+  const RunResult outcome = run(plan);
   if (outcome.violation) {
     BOOST_ERROR("seed " << seed << ": " << outcome.violation->property << ": " << outcome.violation->detail
                         << rerun(seed, more));
@@ -93,7 +93,7 @@ BOOST_AUTO_TEST_CASE(seeds_that_once_failed) {
   for (const std::uint64_t seed : {3191u, 4448u})
     expect_clean(seed, make_plan(seed, flooded), "--profile intermittent", sums);
   PlanOptions raft;  // the logs fork in an empty entry, and the audit must see that
-  raft.engine = Engines::raft;
+  raft.engine = "raft";
   raft.replicas = 3;
   raft.profile = Profile::intermittent;
   expect_clean(104, make_plan(104, raft), "--engine raft --profile intermittent", sums);
@@ -119,7 +119,7 @@ BOOST_AUTO_TEST_CASE(liars_come_and_go) {
 
 BOOST_AUTO_TEST_CASE(calm_worlds_change_their_view_only_as_planned) {
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
-    const Outcome outcome = run(make_plan(seed, mixed(Profile::calm)));
+    const RunResult outcome = run(make_plan(seed, mixed(Profile::calm)));
     BOOST_TEST(!outcome.violation.has_value());
     BOOST_TEST((outcome.hand_overs > 0u && outcome.other_view_changes == 0u), "seed " << seed);
     BOOST_TEST(outcome.faults.empty());
@@ -134,16 +134,17 @@ std::set<std::string> outcomes_of_calm_worlds() {
     Cluster world(plan.options);
     for (const PlannedCommand& planned : plan.commands) {
       world.run_for(planned.at_ms - std::min(planned.at_ms, world.now_ms()));
-      world.submit(planned.client, planned.command);
+      world.clients().submit(planned.client, planned.command);
     }
     BOOST_TEST(world.run_until([&] { return world.all_answered(); }, 10'000));
-    for (std::size_t i = 0; i < world.submissions(); ++i) {
-      const booking::Command& command = world.submission(i).command;
+    for (std::size_t i = 0; i < world.clients().submissions(); ++i) {
+      const booking::Command& command = world.clients().submission(i).command;
       const booking::Guard guard = guard_of(command);
-      met.insert(
-          std::string(kind_of(command)) + (guard.fence ? " under a token" : "") + (guard.epoch ? " in an epoch" : "") +
-          (world.submission(i).result->accepted ? " accepted"
-                                                : " " + std::string(name_of(world.submission(i).result->reason))));
+      met.insert(std::string(kind_of(command)) + (guard.fence ? " under a token" : "") +
+                 (guard.epoch ? " in an epoch" : "") +
+                 (world.clients().submission(i).result->accepted
+                      ? " accepted"
+                      : " " + std::string(name_of(world.clients().submission(i).result->reason))));
     }
   }
   return met;
@@ -182,9 +183,9 @@ BOOST_AUTO_TEST_SUITE_END()
 BOOST_AUTO_TEST_SUITE(simulator)
 
 BOOST_AUTO_TEST_CASE(one_seed_is_one_world) {
-  Outcome previous;
+  RunResult previous;
   for (const std::uint64_t seed : testing::sampled_seeds(4)) {
-    const Outcome once = run(make_plan(seed, mixed())), again = run(make_plan(seed, mixed()));
+    const RunResult once = run(make_plan(seed, mixed())), again = run(make_plan(seed, mixed()));
     BOOST_TEST(once.trace_hash == again.trace_hash, "seed " << seed);
     BOOST_TEST((once.faults == again.faults));
     BOOST_TEST(once.trace_hash != std::exchange(previous, once).trace_hash);
@@ -200,7 +201,7 @@ Plan canary() {
 }
 
 BOOST_AUTO_TEST_CASE(the_canary_fails) {
-  const Outcome outcome = run(canary());
+  const RunResult outcome = run(canary());
   BOOST_REQUIRE(outcome.violation.has_value());
   BOOST_TEST(!outcome.violation->property.empty());
 }

@@ -79,7 +79,7 @@ bool same(const raft::RaftMessage& a, const raft::RaftMessage& b) {
 }
 
 Bytes raft_frame(flatbuffers::FlatBufferBuilder& builder, wire::raft::Message kind, flatbuffers::Offset<void> message,
-                 std::uint16_t protocol = wire::kProtocol) {
+                 std::uint16_t protocol = wire::kWireVersion) {
   wire::raft::FinishEnvelopeBuffer(builder, wire::raft::CreateEnvelope(builder, protocol, kind, message));
   return wire::take_frame(builder);
 }
@@ -180,10 +180,10 @@ BOOST_AUTO_TEST_CASE(random_bytes_are_refused) {
 
 BOOST_AUTO_TEST_CASE(another_protocol_or_message_is_unexpected) {
   using Kind = wire::raft::Message;
-  BOOST_TEST(outcome(small_frame(wire::kProtocol, Kind::InstallSnapshotResult)) == "decoded");
-  BOOST_TEST(outcome(small_frame(wire::kProtocol - 1, Kind::InstallSnapshotResult)) == "unexpected_message");
-  BOOST_TEST(outcome(small_frame(wire::kProtocol, static_cast<Kind>(77))) == "unexpected_message");
-  BOOST_TEST(outcome(small_frame(wire::kProtocol, Kind::NONE)) == "unexpected_message");
+  BOOST_TEST(outcome(small_frame(wire::kWireVersion, Kind::InstallSnapshotResult)) == "decoded");
+  BOOST_TEST(outcome(small_frame(wire::kWireVersion - 1, Kind::InstallSnapshotResult)) == "unexpected_message");
+  BOOST_TEST(outcome(small_frame(wire::kWireVersion, static_cast<Kind>(77))) == "unexpected_message");
+  BOOST_TEST(outcome(small_frame(wire::kWireVersion, Kind::NONE)) == "unexpected_message");
 }
 
 BOOST_AUTO_TEST_CASE(frames_of_the_other_schemas_are_refused) {

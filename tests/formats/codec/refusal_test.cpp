@@ -127,11 +127,12 @@ BOOST_AUTO_TEST_CASE(a_decided_slot_needs_a_certificate_of_commits) {
 
 BOOST_AUTO_TEST_CASE(another_protocol_or_message_is_unexpected) {
   using Kind = wire::pbft::Message;
-  BOOST_TEST(outcome(decode_pbft_frame(commit_frame(wire::kProtocol, Kind::Commit))) == "decoded");
-  BOOST_TEST(outcome(decode_pbft_frame(commit_frame(wire::kProtocol + 1, Kind::Commit))) == "unexpected_message");
+  BOOST_TEST(outcome(decode_pbft_frame(commit_frame(wire::kWireVersion, Kind::Commit))) == "decoded");
+  BOOST_TEST(outcome(decode_pbft_frame(commit_frame(wire::kWireVersion + 1, Kind::Commit))) == "unexpected_message");
   BOOST_TEST(outcome(decode_pbft_frame(commit_frame(0, Kind::Commit))) == "unexpected_message");
-  BOOST_TEST(outcome(decode_pbft_frame(commit_frame(wire::kProtocol, static_cast<Kind>(77)))) == "unexpected_message");
-  BOOST_TEST(outcome(decode_pbft_frame(commit_frame(wire::kProtocol, Kind::NONE))) == "unexpected_message");
+  BOOST_TEST(outcome(decode_pbft_frame(commit_frame(wire::kWireVersion, static_cast<Kind>(77)))) ==
+             "unexpected_message");
+  BOOST_TEST(outcome(decode_pbft_frame(commit_frame(wire::kWireVersion, Kind::NONE))) == "unexpected_message");
 }
 
 BOOST_AUTO_TEST_CASE(frames_of_the_other_schema_or_direction_are_refused) {
@@ -236,7 +237,7 @@ BOOST_AUTO_TEST_CASE(a_leader_goes_with_a_redirection_only) {
     const auto reply =
         wire::client::CreateReply(builder, 1, 7, 1, &request, static_cast<std::uint8_t>(status), 0, 1, results, 0, 2);
     return outcome(
-        decode_answer_frame(client_frame(builder, wire::kProtocol, wire::client::Message::Reply, reply.Union())));
+        decode_answer_frame(client_frame(builder, wire::kWireVersion, wire::client::Message::Reply, reply.Union())));
   };
   BOOST_TEST(with_status(ReplyStatus::redirected) == "decoded");
   BOOST_TEST(with_status(ReplyStatus::executed) == "malformed");
@@ -249,7 +250,7 @@ BOOST_AUTO_TEST_CASE(the_results_of_a_reply_must_fill_their_bytes) {
     const auto request = wire::to_wire(Digest{});
     const auto reply = wire::client::CreateReply(builder, 1, 7, 1, &request, 0, 0, 1, results);
     return outcome(
-        decode_answer_frame(client_frame(builder, wire::kProtocol, wire::client::Message::Reply, reply.Union())));
+        decode_answer_frame(client_frame(builder, wire::kWireVersion, wire::client::Message::Reply, reply.Union())));
   };
   BOOST_TEST(with_results(Writer().u32(2).text("one").text("")) == "decoded");
   BOOST_TEST(with_results(Writer().u32(0)) == "decoded");

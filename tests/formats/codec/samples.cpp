@@ -180,7 +180,7 @@ StatusReport report() {
   report.settings = {{"pipeline", "2"}};
   report.open = OpenSlot{SequenceNumber(141), "commit", {ReplicaId(2)}};
   report.cut_off = {ReplicaId(0), ReplicaId(2)};
-  report.unheard = {ReplicaId(3)};
+  report.silent_peers = {ReplicaId(3)};
   return report;
 }
 

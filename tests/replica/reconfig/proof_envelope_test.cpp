@@ -44,8 +44,8 @@ bool convicts(const Bytes& file, Chain trusted) {
   return opened && verify(*opened, trusted, {});
 }
 
-std::string refusal(const CheckpointFile& file, const Chain& trusted) {
-  return refusal_of(decode_checkpoint_file(encode(file)).value(), trusted).value_or("");
+std::string refusal(const ExportFile& file, const Chain& trusted) {
+  return refusal_of(decode_export(encode(file)).value(), trusted).value_or("");
 }
 
 BOOST_AUTO_TEST_SUITE(proof_envelopes)
@@ -99,7 +99,7 @@ BOOST_AUTO_TEST_CASE(any_changed_byte_is_refused) {
 BOOST_AUTO_TEST_CASE(a_reconfiguration_certifies_the_checkpoint_at_its_slot) {
   ChangingGroup group("raft");
   group.change_to("pbft");
-  CheckpointFile file = read_checkpoint(group[1].store, group.first).value();
+  ExportFile file = make_export(group[1].store, group.first).value();
   BOOST_TEST((file.reconfiguration() != nullptr && file.engine == "raft"));
   BOOST_TEST(refusal(file, group.first) == "");
   BOOST_TEST(read_store(group.group(group.first), group[1].store).checkpoint_is_certified);
@@ -118,7 +118,7 @@ BOOST_AUTO_TEST_CASE(a_later_checkpoint_becomes_the_store_of_a_learner) {
   const Certificate stable =
       certified_in(group.chain_entry(3), StatementKind::checkpoint, group.last, group[0].application.root());
   ChangingGroup::write(group[0], pbft::journal::record_of(pbft::journal::Stable{stable}));
-  const CheckpointFile file = read_checkpoint(group[0].store, group.first).value();
+  const ExportFile file = make_export(group[0].store, group.first).value();
   BOOST_TEST(refusal(file, group.first) == "");
   MemoryDisk disk;
   Store store = Store::open(disk, {group.keys.cluster, ReplicaId(7)}).value();
@@ -134,7 +134,7 @@ BOOST_AUTO_TEST_CASE(a_reconfiguration_that_the_readers_chain_refutes_is_refused
     real.decide_up_to(real_end);
     real.change_to("raft");
     forged.change_to("pbft");
-    const CheckpointFile file = read_checkpoint(forged[0].store, forged.first).value();
+    const ExportFile file = make_export(forged[0].store, forged.first).value();
     BOOST_TEST(refusal(file, real.first) == "");
     BOOST_TEST(refusal(file, real.chain).starts_with("it carries another end of configuration 1"));
   }

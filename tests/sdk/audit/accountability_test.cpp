@@ -57,7 +57,7 @@ struct TwoViews : AuditRig {
 
 std::set<EvidenceKind> kinds(const Report& report) {
   std::set<EvidenceKind> out;
-  for (const pbft::Evidence& evidence : report.evidence) out.insert(evidence.kind);
+  for (const EvidenceSummary& evidence : report.evidence) out.insert(pbft::decode_evidence(evidence.encoded)->kind);
   return out;
 }
 
@@ -195,7 +195,8 @@ BOOST_AUTO_TEST_CASE(each_statement_is_verified_once) {
   TwoViews cluster;
   const auto asked = [&](const std::string& guilty) {
     const CountingChecker checker(cluster.keys.roster);
-    const AuditedGroup group{{cluster.keys.roster, decode_pbft_slot, {2}}, SignedGroup{checker, cluster.keys.config}};
+    const AuditedGroup group{{cluster.keys.roster, pbft::kProofFormat, {2}},
+                             pbft::make_proof_checker(checker, cluster.keys.config)};
     const Report report = audit::run_audit(group, cluster.audited_stores(), [](auto, auto) {});
     BOOST_TEST(names(report.accused) == guilty);
     return checker.asked;

@@ -1,6 +1,7 @@
 // The audit of stores that hold no signatures: logs that differ are a conflict, and nobody can be accused of it.
 #include <boost/test/unit_test.hpp>
 
+#include "raft/descriptor.hpp"
 #include "raft/entry.hpp"
 #include "tests/support/audit_rig.hpp"
 
@@ -28,7 +29,7 @@ struct RaftGroup {
   Report run_audit() const {
     std::map<ReplicaId, AuditedStore> stores;
     for (std::uint32_t id = 0; id < 3; ++id) stores[ReplicaId(id)] = &replica_stores[id]->store;
-    const AuditedGroup group{{keys.roster, decode_raft_slot, {keys.config.checkpoint_interval}}, std::nullopt};
+    const AuditedGroup group{{keys.roster, raft::kDescriptor.proofs, {keys.config.checkpoint_interval}}, nullptr};
     return audit::run_audit(group, stores, [](auto, auto) {});
   }
   BatchPtr race(bool reversed) const {

@@ -175,8 +175,8 @@ BOOST_AUTO_TEST_CASE(two_decisions_of_one_slot_convict_those_who_signed_both) {
   BOOST_TEST(names(conflict.guilty) == "0 1 ");
   BOOST_TEST((report.accountability == Accountability::complete));
   BOOST_REQUIRE(report.evidence.size() == 2u);
-  for (const pbft::Evidence& evidence : report.evidence) {
-    BOOST_TEST((evidence.kind == pbft::EvidenceKind::conflicting_commits));
+  for (const EvidenceSummary& evidence : report.evidence) {
+    BOOST_TEST(evidence.kind == "conflicting_commits");
     BOOST_TEST((evidence.sequence() == SequenceNumber(2)));
   }
   BOOST_TEST(report.signatures.certificates_invalid == 0u);

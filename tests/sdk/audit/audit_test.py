@@ -25,7 +25,7 @@ class Audit(UsedStoresTest):
                 tamper()
                 report = self.cluster.ask("audit", expect=3)
                 self.assertEqual((report["verdict"], report["slots"], report["accused"]), ("indeterminate", whole["slots"], []))
-                self.assertEqual(len(report["doubts"]), 1, report["doubts"])
+                self.assertEqual(len(report["uncertainties"]), 1, report["uncertainties"])
                 damaged = {damage["replica"] for damage in report["damage"]}
                 self.assertEqual((report["missing_stores"], damaged), ([2], set()) if what == "gone" else ([], {2}))
             copy(self.saved / file.relative_to(self.cluster.dir), file)
@@ -53,9 +53,9 @@ class Audit(UsedStoresTest):
         self.assertRegex(self.cluster.finish(log, expect=2).stderr, "^breakwater: a store changed while it was read")
 
 
-class OtherRules(ClusterTest):
+class OtherSettings(ClusterTest):
     def setUp(self):
-        """Starts the group, and leaves in `twin` the stores of the same group under other rules."""
+        """Starts the group, and leaves in `twin` the stores of the same group under other settings."""
         super().setUp()
         self.cluster.init()
         self.twin = self.cluster.tmp / "twin"
@@ -77,13 +77,13 @@ class OtherRules(ClusterTest):
         self.remove_stores(number)
         (self.twin / f"replica-{number}/store").rename(self.cluster.replica_dir(number) / "store")
 
-    def test_the_rules_in_a_liars_store_are_no_advice(self):
+    def test_the_settings_in_a_byzantine_store_are_no_advice(self):
         self.cluster.open("V", "C", 1)
         self.cluster.wait_for_agreement()
         self.cluster.stop()
         self.take_store_from_twin(0)
         outvoted = self.cluster.run("audit", expect=3).stdout
-        self.assertIn("names other rules", outvoted)
+        self.assertIn("names other settings", outvoted)
         self.assertNotIn("set back", outvoted)
         self.remove_stores(2, 3)
         even = self.cluster.run("audit", expect=3).stdout
@@ -91,7 +91,7 @@ class OtherRules(ClusterTest):
         self.assertIn("max_hold_seconds = 600", even)
 
     def test_the_audit_ends_if_it_cannot_check_the_store_that_knows_a_reconfiguration(self):
-        """Only the store of replica 0 knows it, and the audit closes that store because the other names other rules."""
+        """Only the store of replica 0 knows it, and the audit closes that store because the other names other settings."""
         file = self.cluster.dir / "cluster.toml"
         first = file.read_text()
         self.cluster.change("--rotate", 0)

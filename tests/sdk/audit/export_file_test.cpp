@@ -10,7 +10,7 @@
 #include "tests/support/chain_rig.hpp"
 #include "tests/support/scratch.hpp"
 
-namespace breakwater::audit::testing::checkpoint_file_test {
+namespace breakwater::audit::testing::export_file_test {
 namespace {
 
 // A group at a stable checkpoint. The rig's checkpoint interval is 2, so that is slot 2.
@@ -37,12 +37,12 @@ struct Fixture {
                cluster.keys.statement(StatementKind::checkpoint, sequence, replica_store.application.root()), kQuorum));
     replica_store.put(Table::journal, to_bytes("S"), stable.take());
   }
-  CheckpointFile file() {
-    auto read = read_checkpoint(cluster[0].store, chain);
+  ExportFile file() {
+    auto read = make_export(cluster[0].store, chain);
     BOOST_REQUIRE_MESSAGE(read.has_value(), (read ? "" : read.error().message));
     return *read;
   }
-  std::string refusal(const CheckpointFile& file) const { return refusal_of(file, chain).value_or(""); }
+  std::string refusal(const ExportFile& file) const { return refusal_of(file, chain).value_or(""); }
 
   AuditRig cluster;
   Chain chain;
@@ -51,14 +51,14 @@ struct Fixture {
 
 bool mentions(const std::string& text, const std::string& part) { return text.find(part) != std::string::npos; }
 
-BOOST_AUTO_TEST_SUITE(checkpoint_file)
+BOOST_AUTO_TEST_SUITE(export_file)
 
 BOOST_AUTO_TEST_CASE(a_checkpoint_travels_and_is_believed) {
   Fixture fixture;
-  const CheckpointFile file = fixture.file();
+  const ExportFile file = fixture.file();
   BOOST_TEST(file.sequence.value == 2u);
   BOOST_TEST(!file.leaves.empty());
-  const auto again = decode_checkpoint_file(encode(file));
+  const auto again = decode_export(encode(file));
   BOOST_REQUIRE(again.has_value());
   BOOST_TEST((encode(*again) == encode(file)));
   BOOST_TEST(fixture.refusal(*again) == "");
@@ -70,10 +70,10 @@ BOOST_AUTO_TEST_CASE(any_flipped_byte_and_any_truncation_is_refused) {
   for (std::size_t i = 0; i < whole.size(); ++i) {
     Bytes flipped = whole;
     flipped[i] ^= 0x20;
-    BOOST_TEST(!decode_checkpoint_file(flipped).has_value());
+    BOOST_TEST(!decode_export(flipped).has_value());
   }
   for (std::size_t size = 0; size < whole.size(); size += 7) {
-    BOOST_TEST(!decode_checkpoint_file(ByteView(whole).first(size)).has_value());
+    BOOST_TEST(!decode_export(ByteView(whole).first(size)).has_value());
   }
 }
 
@@ -81,15 +81,15 @@ BOOST_AUTO_TEST_CASE(an_unknown_format_is_named) {
   Fixture fixture;
   Bytes bytes = encode(fixture.file());
   bytes[std::string_view("breakwater checkpoint\n").size()] = 9;
-  const auto decoded = decode_checkpoint_file(bytes);
+  const auto decoded = decode_export(bytes);
   BOOST_REQUIRE(!decoded.has_value());
   BOOST_TEST(mentions(decoded.error(), "has checkpoint format 9, this program knows format 1"), decoded.error());
 }
 
 BOOST_AUTO_TEST_CASE(what_the_group_did_not_certify_is_refused) {
   Fixture fixture;
-  const CheckpointFile good = fixture.file();
-  CheckpointFile bad = good;
+  const ExportFile good = fixture.file();
+  ExportFile bad = good;
   bad.leaves.front().second.push_back(0);
   BOOST_TEST(fixture.refusal(bad) == "its leaves do not hash to its root");
   bad = good;
@@ -129,14 +129,14 @@ BOOST_AUTO_TEST_CASE(a_state_that_is_not_the_certified_one_is_not_exported) {
   Fixture fixture;
   ReplicaStore& replica_store = fixture.cluster[0];
   replica_store.put(Table::meta, to_bytes("checkpoint"), Writer().u64(4).take());
-  const auto read = read_checkpoint(replica_store.store, fixture.chain);
+  const auto read = make_export(replica_store.store, fixture.chain);
   BOOST_REQUIRE(!read.has_value());
   BOOST_TEST(mentions(read.error().message, "has no certificate for checkpoint 4"), read.error().message);
 }
 
 BOOST_AUTO_TEST_CASE(an_imported_store_is_a_learners) {
   Fixture fixture;
-  const CheckpointFile file = fixture.file();
+  const ExportFile file = fixture.file();
   MemoryDisk disk;
   const StoreIdentity ours{fixture.cluster.keys.cluster, ReplicaId(3)};
   Store store = Store::open(disk, ours).value();
@@ -155,21 +155,21 @@ BOOST_AUTO_TEST_CASE(an_imported_store_is_a_learners) {
 BOOST_AUTO_TEST_CASE(a_checkpoint_is_read_from_a_read_only_disk) {
   ChangingGroup group("raft");
   group.decide_up_to(4);
-  const CheckpointFile file = read_checkpoint(group[3].store, group.first).value();
+  const ExportFile file = make_export(group[3].store, group.first).value();
   const breakwater::testing::Scratch directory;
   const StoreIdentity ours{group.keys.cluster, ReplicaId(3)};
   for (const OpenMode mode : {OpenMode::read_write, OpenMode::read_only}) {
     const auto disk = LmdbDisk::open(directory.path() / "store", mode).value();
     Store store = Store::open(*disk, ours).value();
     if (mode == OpenMode::read_write) BOOST_REQUIRE(fill(store, file, group.first));
-    BOOST_TEST((encode(read_checkpoint(store, group.first).value()) == encode(file)));
+    BOOST_TEST((encode(make_export(store, group.first).value()) == encode(file)));
   }
 }
 
 // A crash before the end of an import leaves a store without an identity. No replica accepts such a store.
 BOOST_AUTO_TEST_CASE(a_half_imported_store_is_refused) {
   Fixture fixture;
-  const CheckpointFile file = fixture.file();
+  const ExportFile file = fixture.file();
   MemoryDisk disk;
   const StoreIdentity ours{fixture.cluster.keys.cluster, ReplicaId(3)};
   Store store = Store::open(disk, ours).value();
@@ -201,4 +201,4 @@ BOOST_AUTO_TEST_CASE(a_report_names_what_does_not_fit_together) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater::audit::testing::checkpoint_file_test
+}  // namespace breakwater::audit::testing::export_file_test

@@ -16,7 +16,7 @@ BOOST_AUTO_TEST_CASE(stores_with_one_history_share_one_replay) {
     std::string run(const std::string&, const CommandContext&) override { return std::to_string(++executed); }
   };
   AuditRig cluster;
-  AuditedGroup group({cluster.keys.roster, decode_pbft_slot, {}}, std::nullopt);
+  AuditedGroup group({cluster.keys.roster, pbft::kProofFormat, {}}, nullptr);
   group.replay_with([]() -> std::unique_ptr<StateMachine> { return std::make_unique<Counting>(); });
   const auto batch_of = [](const char* text) {
     const Request request = make_request(kWriter, RequestNumber(1), encode_commands({to_bytes(text)}), {});

@@ -46,7 +46,7 @@ struct Task {
   std::uint32_t jobs;
 };
 
-Verdict try_one(Restart& restart, const Bytes& flipped, const Restart::Outcome& sound, Shared::Worker& worker,
+Verdict try_one(Restart& restart, const Bytes& flipped, const Restart::RecoveredState& sound, Shared::Worker& worker,
                 std::string& complaint) {
   worker.checking = true;
   const FileCheck check = check_file(flipped);
@@ -69,7 +69,7 @@ Verdict try_one(Restart& restart, const Bytes& flipped, const Restart::Outcome& 
   const std::filesystem::path scratch = task.scratch / std::to_string(self);
   std::filesystem::create_directories(scratch);
   Restart restart(task.cluster, task.id, scratch);
-  const Restart::Outcome sound = restart.run(task.file, check_file(task.file)).value().value();
+  const Restart::RecoveredState sound = restart.run(task.file, check_file(task.file)).value().value();
   Bytes flipped(task.file.begin(), task.file.end());
   Shared::Worker& worker = shared.workers[self];
   for (; worker.next < task.offsets.size(); worker.next += task.jobs) {

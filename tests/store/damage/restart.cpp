@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <cstring>
 
-#include "app/node/engines/engine_config.hpp"
+#include "app/node/host/store_identity.hpp"
 #include "booking/booking_machine.hpp"
 #include "crypto/hash/digest.hpp"
 #include "replica/replica.hpp"
@@ -26,9 +26,9 @@ constexpr std::size_t kRetried = 4;
 // Everything that leaves the replica, in order.
 class Recorder final : public MessageSender {
  public:
-  explicit Recorder(const EngineAdapter& adapter) : adapter_(adapter) {}
+  explicit Recorder(const HostedEngine& engine) : engine_(engine) {}
   void send(std::optional<ReplicaId> to, const MessagePtr& message) override {
-    said_.u32(to ? to->value : ~0u).blob(adapter_.encode(*message));
+    said_.u32(to ? to->value : ~0u).blob(engine_.encode(*message));
   }
   void reply(const Reply& reply) override {
     said_.u32(reply.client.value).u64(reply.number.value).u8(static_cast<std::uint8_t>(reply.status));
@@ -38,7 +38,7 @@ class Recorder final : public MessageSender {
   Digest digest() const { return hash("said", said_.bytes()); }
 
  private:
-  const EngineAdapter& adapter_;
+  const HostedEngine& engine_;
   Writer said_;
 };
 
@@ -109,38 +109,39 @@ Restart::Restart(const std::filesystem::path& cluster, ReplicaId id, std::filesy
       roster_(chain_entry_.roster(cluster_.roster())),
       scratch_(std::move(scratch)) {
   const SecretKeys keys = load_secret_keys(cluster / ("replica-" + std::to_string(id.value)) / "key").value();
-  adapter_ = make_engine_adapter(cluster_, chain_entry_, id, keys.seed, roster_);
+  engine_ = std::make_unique<HostedEngine>(cluster_, chain_entry_, id, keys.seed, roster_);
 }
 
-bool Restart::Outcome::like(const Outcome& sound) const {
+bool Restart::RecoveredState::like(const RecoveredState& sound) const {
   if (promises != sound.promises || state != sound.state) return false;
   if (!repaired) return sent == sound.sent && served == sound.served;
   return served.size() < sound.served.size() && std::equal(served.begin(), served.end(), sound.served.begin());
 }
 
-std::expected<std::optional<Restart::Outcome>, std::string> Restart::run(ByteView file, const FileCheck& check) {
-  if (check.fault) return std::optional<Outcome>{};
+std::expected<std::optional<Restart::RecoveredState>, std::string> Restart::run(ByteView file, const FileCheck& check) {
+  if (check.fault) return std::optional<RecoveredState>{};
   std::optional<SequenceNumber> drop;
   if (!check.sound()) {
     // The checkpoint's slot is known only once the store is open. Skip opening it when that slot cannot matter.
     drop = droppable_archive(check.content, SequenceNumber(~std::uint64_t{0}));
-    if (!drop) return std::optional<Outcome>{};
+    if (!drop) return std::optional<RecoveredState>{};
   }
   auto outcome = start(file, drop);
-  if (!outcome && outcome.error().empty()) return std::optional<Outcome>{};
+  if (!outcome && outcome.error().empty()) return std::optional<RecoveredState>{};
   if (!outcome) return std::unexpected(outcome.error());
-  return std::optional<Outcome>(*outcome);
+  return std::optional<RecoveredState>(*outcome);
 }
 
 // An empty error is a refusal to start.
-std::expected<Restart::Outcome, std::string> Restart::start(ByteView file, const std::optional<SequenceNumber>& drop) {
+std::expected<Restart::RecoveredState, std::string> Restart::start(ByteView file,
+                                                                   const std::optional<SequenceNumber>& drop) {
   std::filesystem::remove(scratch_ / "lock.mdb");
   if (auto failed = put_in_place(scratch_ / "data.mdb", file, held_)) return std::unexpected(*failed);
   auto disk = LmdbDisk::open(scratch_, OpenMode::read_write, StoreSize{kMapBytes});
   if (!disk) return std::unexpected(disk.error().message);
   auto store = Store::open(**disk, store_identity(cluster_, id_));
   if (!store) return std::unexpected(store.error().message);
-  Outcome outcome;
+  RecoveredState outcome;
   if (drop) {
     const auto checkpoint = checkpoint_of(*store);
     if (!checkpoint) return std::unexpected(checkpoint.error().message);
@@ -149,9 +150,9 @@ std::expected<Restart::Outcome, std::string> Restart::start(ByteView file, const
     outcome.repaired = true;
   }
   booking::BookingMachine machine;
-  Recorder recorder(*adapter_);
-  auto replica = Replica::recover(
-      {id_, *store, machine, adapter_->reply_signer(), roster_, recorder, adapter_->factory(), cluster_.group_rules()});
+  Recorder recorder(*engine_);
+  auto replica = Replica::recover({id_, *store, machine, engine_->reply_signer(), roster_, recorder, engine_->factory(),
+                                   cluster_.execution_settings()});
   if (!replica) return std::unexpected(replica.error().message);
   outcome.promises = content_of(*store, {Table::meta, Table::journal, Table::evidence, Table::transcripts});
 
@@ -162,16 +163,16 @@ std::expected<Restart::Outcome, std::string> Restart::start(ByteView file, const
 
   std::vector<RequestPtr> requests;
   const auto read = store->scan(Table::archive, {}, [&](ByteView key, ByteView record) {
-    const MessagePtr message = adapter_->factory().slot_message(record);
-    const auto slot = adapter_->factory().read_archived(record);
-    outcome.served.push_back(hash("served", key, message == nullptr ? Bytes{} : adapter_->encode(*message)));
+    const MessagePtr message = engine_->factory().slot_message(record);
+    const auto slot = engine_->factory().read_archived(record);
+    outcome.served.push_back(hash("served", key, message == nullptr ? Bytes{} : engine_->encode(*message)));
     if (slot && slot->batch != nullptr) requests.push_back(slot->batch->requests.front());
     return true;
   });
   if (!read) return std::unexpected(read.error().message);
   std::ranges::reverse(outcome.served);
   for (std::size_t i = 0; i < std::min(kRetried, requests.size()); ++i) {
-    (*replica)->request(std::move(*adapter_->authenticator().authenticate(requests[requests.size() - 1 - i])));
+    (*replica)->request(std::move(*engine_->authenticator().authenticate(requests[requests.size() - 1 - i])));
   }
   for (int i = 0; i < kTicks; ++i) {
     (*replica)->tick(AgreedTime(kNowUs + static_cast<std::uint64_t>(i) * 10'000));

@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "app/node/engines/engine_adapter.hpp"
+#include "app/node/host/hosted_engine.hpp"
 #include "sdk/config/cluster_config.hpp"
 #include "store/lmdb/lmdb_check.hpp"
 
@@ -17,27 +17,27 @@ class Restart {
   // `scratch`: an empty directory, on a disk in memory if possible.
   Restart(const std::filesystem::path& cluster, ReplicaId id, std::filesystem::path scratch);
 
-  struct Outcome {
+  struct RecoveredState {
     bool repaired = false;
     Digest promises;             // journal, evidence, transcripts, identity
     Digest state;                // the application's state, its sessions, and the roots
     Digest sent;                 // in the first ticks, and in answer to retried requests
     std::vector<Digest> served;  // archived slots, the last first
     // True if both starts had the same outcome. Slots that a repair dropped are ignored.
-    bool like(const Outcome& sound) const;
+    bool like(const RecoveredState& sound) const;
   };
   // Starts as `breakwater replica` does after the check, then does work that reuses the free pages, then checks again.
   // An empty result means a clean stop. An error means that something went wrong although the file passed the check.
-  std::expected<std::optional<Outcome>, std::string> run(ByteView file, const FileCheck& check);
+  std::expected<std::optional<RecoveredState>, std::string> run(ByteView file, const FileCheck& check);
 
  private:
-  std::expected<Outcome, std::string> start(ByteView file, const std::optional<SequenceNumber>& drop);
+  std::expected<RecoveredState, std::string> start(ByteView file, const std::optional<SequenceNumber>& drop);
 
   ClusterConfig cluster_;
   ReplicaId id_;
   ChainEntry chain_entry_;
   Roster roster_;
-  std::unique_ptr<EngineAdapter> adapter_;
+  std::unique_ptr<HostedEngine> engine_;
   std::filesystem::path scratch_;
   Bytes held_;  // the file as the last start left it; kept to reuse the buffer
 };

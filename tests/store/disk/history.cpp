@@ -22,7 +22,7 @@ sim::Plan script() {
   plan.options.view_change_timeout_ticks = 50;
   plan.commands.push_back({0, 0, booking::Open{"V", "A", 200, {}}});
   for (std::uint64_t i = 1; i < 200; ++i) {
-    const auto desk = static_cast<std::uint32_t>(1 + i % sim::Cluster::kDesks);
+    const auto desk = static_cast<std::uint32_t>(1 + i % sim::kDesks);
     plan.commands.push_back({i * 35, desk, booking::Reserve{{{"V"}, std::nullopt, "A"}, std::to_string(i)}});
   }
   // The first primary is away until there is a view change, and until it must fetch the state.
@@ -46,9 +46,9 @@ std::expected<std::vector<Record>, StoreError> records_of(const Disk& disk) {
 
 History make_history() {
   History made;
-  const sim::Outcome outcome = sim::run(script(), [&](sim::Cluster& world) {
-    made.transactions.push_back(records_of(world.disk(0)).value());  // it has claimed its store already
-    world.on_commit = [&](std::uint32_t replica, std::span<const Record> records) {
+  const sim::RunResult outcome = sim::run(script(), [&](sim::Cluster& world) {
+    made.transactions.push_back(records_of(world.host(0).disk()).value());  // it has claimed its store already
+    world.hooks().on_commit = [&](std::uint32_t replica, std::span<const Record> records) {
       if (replica == 0) made.transactions.emplace_back(records.begin(), records.end());
     };
   });
@@ -76,14 +76,14 @@ const History& history() {
 
 std::expected<std::unique_ptr<WalDisk>, std::string> start_on(const std::filesystem::path& store) {
   sim::Cluster world(script().options);
-  auto trusted = open_trusted(store, world.store(0).identity());
+  auto trusted = open_trusted(store, world.host(0).store().identity());
   if (!trusted) return std::unexpected(trusted.error().message);
-  world.crash(0);
-  world.disk(0).wipe();
+  world.host(0).crash();
+  world.host(0).disk().wipe();
   const auto all = records_of(*trusted->disk);
   if (!all) return std::unexpected(all.error().message);
-  if (!world.disk(0).commit(*all)) return std::unexpected("the copy does not fit into memory");
-  if (!world.try_restart(0)) return std::unexpected("the replica does not recover from it");
+  if (!world.host(0).disk().commit(*all)) return std::unexpected("the copy does not fit into memory");
+  if (!world.host(0).try_restart()) return std::unexpected("the replica does not recover from it");
   return std::move(trusted->disk);
 }
 

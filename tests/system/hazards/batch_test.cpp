@@ -2,6 +2,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "pbft/codec/codec.hpp"
+#include "tests/support/occupied_suites.hpp"
 #include "tests/system/hazards/fixture.hpp"
 
 using namespace breakwater;
@@ -14,9 +15,9 @@ static RequestPtr replay_a_cancelled_reservation(Fixture& fixture) {
   fixture.open();
   const std::size_t first = fixture.reserve(1, 101);
   fixture.answered();
-  fixture.submit(1, booking::Cancel{"101"});
+  fixture.clients().submit(1, booking::Cancel{"101"});
   fixture.answered();
-  const RequestPtr old = fixture.submission(first).request;
+  const RequestPtr old = fixture.clients().submission(first).request;
   fixture.broadcast_as(0, fixture.pre_prepare(0, 0, 4, fixture.batch({old})));
   fixture.run_for(500);
   return old;
@@ -25,9 +26,10 @@ static RequestPtr replay_a_cancelled_reservation(Fixture& fixture) {
 BOOST_AUTO_TEST_CASE(hazard_07_request_replayed_in_a_later_batch) {
   Fixture fixture(group_of(4, {{0, "silent:from=4"}}));
   const RequestPtr old = replay_a_cancelled_reservation(fixture);
-  const std::size_t show = fixture.submit(1, booking::Show{std::nullopt, std::nullopt, "101"});
+  const std::size_t show = fixture.clients().submit(1, booking::Show{std::nullopt, std::nullopt, "101"});
   BOOST_TEST(fixture.answered());
-  BOOST_TEST(!fixture.submission(show).result->accepted);  // still cancelled: the old request did not execute again
+  BOOST_TEST(
+      !fixture.clients().submission(show).result->accepted);  // still cancelled: the old request did not execute again
   BOOST_TEST(fixture.heals_and_converges());
 
   // The attack is real: the replayed request was decided, and a service without sessions books it again.
@@ -41,15 +43,14 @@ BOOST_AUTO_TEST_CASE(hazard_07_request_replayed_in_a_later_batch) {
     }
   }
   BOOST_TEST(decided == 2u);
-  const auto occupied = without_sessions.occupied();
-  BOOST_TEST(std::ranges::count(occupied, "101", &booking::BookingMachine::Occupied::booking) == 1);
+  const auto occupied = occupied_suites(without_sessions);
+  BOOST_TEST(std::ranges::count(occupied, "101", &booking::Occupied::booking) == 1);
 }
 
 // Sets the time back by an hour, which would revive an expired hold.
 static void backdate(Fixture& fixture) {
   fixture.open();
-  const BatchPtr backdated =
-      make_batch(AgreedTime(Fixture::kEpochUs - 3'600'000'000), {fixture.reserve_request(1, 1, 1)});
+  const BatchPtr backdated = make_batch(AgreedTime(sim::kEpochUs - 3'600'000'000), {fixture.reserve_request(1, 1, 1)});
   fixture.broadcast_as(0, fixture.pre_prepare(0, 0, 2, backdated));
   fixture.run_for(500);
 }
@@ -79,18 +80,18 @@ BOOST_AUTO_TEST_CASE(hazard_09_oversized_malformed_and_empty_batches) {
   for (std::uint64_t i = 1; i <= 17; ++i) many.push_back(fixture.reserve_request(3, i, 700 + i));
   const RequestPtr once = fixture.reserve_request(4, 1, 800);
   fixture.send_as(0, 1, fixture.pre_prepare(0, 0, 2, fixture.batch(many)));
-  fixture.send_as(0, 2, fixture.pre_prepare(0, 0, 2, make_batch(AgreedTime(Fixture::kEpochUs), {})));
+  fixture.send_as(0, 2, fixture.pre_prepare(0, 0, 2, make_batch(AgreedTime(sim::kEpochUs), {})));
   fixture.send_as(0, 3, fixture.pre_prepare(0, 0, 2, fixture.batch({once, once})));
   const SignedStatement null = fixture.sign(StatementKind::pre_prepare, 0, 0, 3, kNullDigest);
   fixture.send_as(0, 3, std::make_shared<pbft::PrePrepare>(null, nullptr));
   const SignedStatement mismatch = fixture.sign(StatementKind::pre_prepare, 0, 0, 4, hash("another", {}));
   fixture.send_as(0, 3, std::make_shared<pbft::PrePrepare>(mismatch, fixture.batch({once})));
   fixture.run_for(50);
-  BOOST_TEST(fixture.rejected(1, RejectReason::oversized) == 1u);
-  BOOST_TEST(fixture.rejected(2, RejectReason::empty_batch) == 1u);
-  BOOST_TEST(fixture.rejected(3, RejectReason::duplicate_request) == 1u);
-  BOOST_TEST(fixture.rejected(3, RejectReason::empty_batch) == 1u);
-  BOOST_TEST(fixture.rejected(3, RejectReason::digest_mismatch) == 1u);
+  BOOST_TEST(fixture.host(1).rejected(RejectReason::oversized) == 1u);
+  BOOST_TEST(fixture.host(2).rejected(RejectReason::empty_batch) == 1u);
+  BOOST_TEST(fixture.host(3).rejected(RejectReason::duplicate_request) == 1u);
+  BOOST_TEST(fixture.host(3).rejected(RejectReason::empty_batch) == 1u);
+  BOOST_TEST(fixture.host(3).rejected(RejectReason::digest_mismatch) == 1u);
   fixture.reserve(1, 101);
   BOOST_TEST(fixture.answered());
   BOOST_TEST(fixture.heals_and_converges());

@@ -15,7 +15,7 @@ BOOST_AUTO_TEST_CASE(hazard_35_client_skips_to_the_last_number) {
   fixture.open(4);
   const auto send_to_all = [&](std::uint64_t number, std::uint64_t booking) {
     const RequestPtr request = fixture.reserve_request(5, number, booking);
-    for (std::uint32_t id = 0; id < 4; ++id) fixture.send_request(request, ReplicaId(id));
+    for (std::uint32_t id = 0; id < 4; ++id) fixture.clients().send_request(request, ReplicaId(id));
     fixture.run_for(1000);
   };
   for (const std::uint64_t n : {std::uint64_t{1'000'000}, ~std::uint64_t{0}, kMaxPosition}) {
@@ -23,14 +23,14 @@ BOOST_AUTO_TEST_CASE(hazard_35_client_skips_to_the_last_number) {
     BOOST_TEST(fixture.has_executed(1, ClientId(5), n));
   }
   // The client harms only itself: every replica treats its lower numbers as spent for ever.
-  const std::uint64_t slots = fixture.status(1).executed.value;
+  const std::uint64_t slots = fixture.host(1).status().executed.value;
   send_to_all(7, 999);
-  BOOST_TEST(fixture.status(1).executed.value == slots);
+  BOOST_TEST(fixture.host(1).status().executed.value == slots);
   BOOST_TEST(!fixture.has_executed(1, ClientId(5), 7));
   fixture.reserve(6, 106);
   BOOST_TEST(fixture.answered());
-  for (std::uint32_t id = 0; id < 4; ++id) fixture.crash(id);
-  for (std::uint32_t id = 0; id < 4; ++id) fixture.restart(id);
+  for (std::uint32_t id = 0; id < 4; ++id) fixture.host(id).crash();
+  for (std::uint32_t id = 0; id < 4; ++id) fixture.host(id).restart();
   send_to_all(8, 998);
   BOOST_TEST(!fixture.has_executed(1, ClientId(5), 8));
   BOOST_TEST(fixture.heals_and_converges());
@@ -47,10 +47,10 @@ BOOST_AUTO_TEST_CASE(hazard_36_f_replicas_lie_in_replies) {
   }
   std::size_t lies = 0, accepted = 0;
   for (const std::size_t index : calls) {
-    const auto& call = fixture.submission(index);
+    const auto& call = fixture.clients().submission(index);
     accepted += call.result->accepted;
     for (const auto& [replica, reply] : call.replies) {
-      if (fixture.is_byzantine(replica.value)) {
+      if (fixture.options().is_byzantine(replica.value)) {
         lies += reply.sequence != call.sequence || booking::decode_result(reply.results.views()[0]) != call.result;
       } else {
         BOOST_TEST((booking::decode_result(reply.results.views()[0]) == call.result));
@@ -72,7 +72,8 @@ BOOST_AUTO_TEST_CASE(hazard_37_flood_of_well_signed_requests) {
   std::uint64_t booking = 0;
   for (int i = 0; i < 1000; ++i) {  // ten seconds: five time-outs
     for (std::uint32_t id = 0; id < 4; ++id) {
-      for (int k = 0; k < 80; ++k) fixture.send_request(fixture.reserve_request(9, ++number, 5000), ReplicaId(id));
+      for (int k = 0; k < 80; ++k)
+        fixture.clients().send_request(fixture.reserve_request(9, ++number, 5000), ReplicaId(id));
     }
     if (i % 10 == 0) fixture.reserve(1 + i / 10 % 8, 100 + ++booking);
     fixture.run_for(10);
@@ -89,13 +90,13 @@ BOOST_DATA_TEST_CASE(hazard_37_request_that_the_primary_is_kept_from, boost::uni
   Fixture fixture(group_of(4));
   fixture.open(64);
   std::uint64_t sent = 0;
-  const std::uint64_t before = fixture.replica(0).counters().requests;
+  const std::uint64_t before = fixture.host(0).replica().counters().requests;
   const auto fill_for = [&](int ms) {
     for (int i = 0; i < ms; ++i) {
-      const std::uint64_t executed = fixture.replica(0).counters().requests - before;
+      const std::uint64_t executed = fixture.host(0).replica().counters().requests - before;
       const std::uint64_t refused = fixture.rejected_anywhere(RejectReason::client_window_full);
       while (sent < executed + refused + kSessionWindow + 200) {  // some are still on their way
-        fixture.send_request(fixture.reserve_request(9, ++sent, 5000), ReplicaId(0));
+        fixture.clients().send_request(fixture.reserve_request(9, ++sent, 5000), ReplicaId(0));
       }
       fixture.run_for(1);
     }
@@ -103,7 +104,7 @@ BOOST_DATA_TEST_CASE(hazard_37_request_that_the_primary_is_kept_from, boost::uni
   fill_for(20);
   const RequestNumber number = number_in(SessionId(static_cast<std::uint16_t>(session)), 1'000'000'000);
   const RequestPtr kept = fixture.reserve_request(9, number.value, 5000);
-  for (const std::uint32_t backup : {2u, 3u}) fixture.send_request(kept, ReplicaId(backup));
+  for (const std::uint32_t backup : {2u, 3u}) fixture.clients().send_request(kept, ReplicaId(backup));
   for (int quarter = 0; quarter < 4; ++quarter) {
     fill_for(20);
     fixture.run_for(460);
@@ -122,7 +123,7 @@ BOOST_AUTO_TEST_CASE(hazard_37_flood_of_badly_signed_requests) {
       Request request = *fixture.reserve_request(9, i * 40 + k, 5000);
       request.signature.bytes[k % Signature::kSize] ^= 1;
       for (std::uint32_t id = 0; id < 4; ++id) {
-        fixture.send_request(std::make_shared<const Request>(request), ReplicaId(id));
+        fixture.clients().send_request(std::make_shared<const Request>(request), ReplicaId(id));
       }
     }
     if (i % 10 == 0) fixture.reserve(1 + i / 10 % 8, 100 + i);
@@ -140,7 +141,7 @@ BOOST_AUTO_TEST_CASE(hazard_38_last_suite_raced_through_different_replicas) {
   std::vector<RequestPtr> race;
   for (std::uint32_t client = 1; client <= 15; ++client) {
     race.push_back(fixture.reserve_request(client, 1, 100 + client));
-    fixture.send_request(race.back(), ReplicaId(client % 4));
+    fixture.clients().send_request(race.back(), ReplicaId(client % 4));
   }
   fixture.run_for(3000);
   BOOST_TEST(fixture.double_sale() == "");
@@ -169,7 +170,8 @@ BOOST_AUTO_TEST_CASE(hazard_38_bites_when_the_replicas_of_each_side_are_a_quorum
   fixture.split({{0, 1}, {2, 3}});
   for (std::uint32_t client = 1; client <= 16; ++client) {
     const RequestPtr request = fixture.reserve_request(client, 1, 100 + client);
-    for (const std::uint32_t id : {client % 4, (client % 4) ^ 1}) fixture.send_request(request, ReplicaId(id));
+    for (const std::uint32_t id : {client % 4, (client % 4) ^ 1})
+      fixture.clients().send_request(request, ReplicaId(id));
   }
   fixture.run_for(15'000);
   BOOST_TEST(fixture.double_sale().find("sold 2 times") != std::string::npos);

@@ -7,8 +7,10 @@
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
 
+#include "pbft/evidence/proofs.hpp"
 #include "replica/superseded_history.hpp"
 #include "sdk/audit/audit.hpp"
+#include "tests/support/pbft_config.hpp"
 #include "tests/system/hazards/fixture.hpp"
 
 using namespace breakwater;
@@ -29,11 +31,12 @@ static std::map<std::uint32_t, std::string> colluding(const Ids& ids) {
 
 static audit::Report run_audit(Fixture& fixture) {
   std::map<ReplicaId, audit::AuditedStore> stores;
-  for (std::uint32_t id = 0; id < fixture.replicas(); ++id) {
-    if (fixture.is_up(id)) stores[ReplicaId(id)] = &fixture.store(id);
+  for (std::uint32_t id = 0; id < fixture.options().replicas; ++id) {
+    if (fixture.host(id).is_up()) stores[ReplicaId(id)] = &fixture.host(id).store();
   }
-  const audit::AuditedGroup group{{fixture.roster(), audit::decode_pbft_slot, fixture.group_rules()},
-                                  audit::SignedGroup{fixture.crypto(), fixture.config(0)}};
+  const audit::AuditedGroup group{
+      {fixture.group().roster(), pbft::kProofFormat, fixture.group().execution_settings()},
+      pbft::make_proof_checker(fixture.group().crypto(), testing::simulated_config(fixture.group(), 0))};
   return audit::run_audit(group, stores, [](auto, auto) {});
 }
 
@@ -88,12 +91,12 @@ BOOST_AUTO_TEST_CASE(hazard_20_the_proof_outlives_the_meeting_of_the_halves) {
   Fixture fixture(group_of(4, colluding({0, 1})));
   race_for_a_suite(fixture);
   // A state is certified only if both liars follow the same branch.
-  BOOST_REQUIRE(fixture.replica(0).state_digest() == fixture.replica(1).state_digest());
+  BOOST_REQUIRE(fixture.host(0).replica().state_digest() == fixture.host(1).replica().state_digest());
   BOOST_REQUIRE(fixture.double_sale().find("sold 2 times") != std::string::npos);
   fixture.clear_rule();
   const auto has_given_up = [&] {
-    return std::ranges::any_of(fixture.correct(),
-                               [&](std::uint32_t id) { return !installed_checkpoints(fixture.store(id))->empty(); });
+    return std::ranges::any_of(
+        fixture.correct(), [&](std::uint32_t id) { return !installed_checkpoints(fixture.host(id).store())->empty(); });
   };
   for (std::uint64_t booking = 200; booking < 300 && !has_given_up(); ++booking) {
     fixture.reserve(3 + static_cast<std::uint32_t>(booking % 8), booking);
@@ -123,12 +126,12 @@ BOOST_AUTO_TEST_CASE(hazard_20_three_colluders_of_seven) {
 // to identify liars across views.
 BOOST_AUTO_TEST_CASE(hazard_20_new_views_are_kept) {
   Fixture fixture(group_of(4, {{0, "silent"}}));
-  fixture.submit(1, booking::Show{"V", std::nullopt, std::nullopt});
+  fixture.clients().submit(1, booking::Show{"V", std::nullopt, std::nullopt});
   BOOST_TEST(fixture.answered());
   fixture.run_for(1000);
   for (const std::uint32_t id : {1u, 2u, 3u}) {
     std::vector<std::uint64_t> views;
-    BOOST_REQUIRE(fixture.store(id).scan(Table::transcripts, {}, [&](ByteView, ByteView value) {
+    BOOST_REQUIRE(fixture.host(id).store().scan(Table::transcripts, {}, [&](ByteView, ByteView value) {
       const auto kept = pbft::decode_transcript(value);
       BOOST_REQUIRE(kept != nullptr);
       views.push_back(kept->view().value);
@@ -157,7 +160,7 @@ BOOST_DATA_TEST_CASE(hazard_20_f_colluders_break_nothing, boost::unit_test::data
 static void swarm_of_colluders(std::uint32_t replicas, std::uint64_t seeds, std::uint64_t& conflicts) {
   const std::uint32_t f = (replicas - 1) / 3;
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
-    sim::Random random(seed);
+    Random random(seed);
     Ids byzantine;
     while (byzantine.size() < f + 1) byzantine.insert(static_cast<std::uint32_t>(random.below(replicas)));
     sim::ClusterOptions options = group_of(replicas, colluding(byzantine));
@@ -177,10 +180,10 @@ static void swarm_of_colluders(std::uint32_t replicas, std::uint64_t seeds, std:
       }
       fixture.run_for(200 + random.below(4000));
       const auto victim = static_cast<std::uint32_t>(random.below(replicas));
-      if (random.below(4) == 0 && fixture.is_up(victim)) {
-        fixture.crash(victim);
+      if (random.below(4) == 0 && fixture.host(victim).is_up()) {
+        fixture.host(victim).crash();
         fixture.run_for(random.below(500));
-        fixture.restart(victim);
+        fixture.host(victim).restart();
       }
     }
     fixture.clear_rule();
@@ -205,11 +208,11 @@ BOOST_AUTO_TEST_CASE(hazard_20_whenever_agreement_breaks_the_guilty_are_named) {
 }
 
 static void book_until(Fixture& fixture, std::uint64_t slot) {
-  for (std::uint64_t n = fixture.status(2).executed.value; n < slot; ++n) {
+  for (std::uint64_t n = fixture.host(2).status().executed.value; n < slot; ++n) {
     fixture.reserve(3 + n % 8, 200 + n);
     BOOST_REQUIRE(fixture.answered());
   }
-  BOOST_REQUIRE(fixture.run_until([&] { return fixture.status(2).stable_checkpoint.value == slot; }, 10'000));
+  BOOST_REQUIRE(fixture.run_until([&] { return fixture.host(2).status().stable_checkpoint.value == slot; }, 10'000));
 }
 
 // Two liars give replica 3 a history of its own. It learns of the other history, and fetches checkpoint 8. The state
@@ -229,24 +232,24 @@ BOOST_AUTO_TEST_CASE(a_replica_that_goes_back_signs_no_checkpoint_twice) {
     fixture.run_for(5);
   }
   book_until(fixture, 8);
-  BOOST_REQUIRE(fixture.status(3).executed.value == 24u);
+  BOOST_REQUIRE(fixture.host(3).status().executed.value == 24u);
   bool state_arrives = false;
   fixture.rule([&](ReplicaId from, ReplicaId to, const Message& m) {
     if (dynamic_cast<const TransferMessage*>(&m) != nullptr) return to.value != 3 || state_arrives;
     if (to.value == 3) return m.name().contains("checkpoint");
     return from.value != 3 || m.name() == "status";
   });
-  BOOST_REQUIRE(fixture.run_until([&] { return fixture.status(3).stable_checkpoint.value == 8; }, 10'000));
+  BOOST_REQUIRE(fixture.run_until([&] { return fixture.host(3).status().stable_checkpoint.value == 8; }, 10'000));
   book_until(fixture, 24);
-  BOOST_REQUIRE(fixture.run_until([&] { return fixture.status(3).stable_checkpoint.value == 24; }, 10'000));
+  BOOST_REQUIRE(fixture.run_until([&] { return fixture.host(3).status().stable_checkpoint.value == 24; }, 10'000));
   state_arrives = true;
-  BOOST_REQUIRE(fixture.run_until([&] { return fixture.status(3).executed.value == 8; }, 20'000));
+  BOOST_REQUIRE(fixture.run_until([&] { return fixture.host(3).status().executed.value == 8; }, 20'000));
   for (const pbft::ArchivedSlot& slot : fixture.archive(2)) {
     fixture.send_as(0, 3, std::make_shared<pbft::DecidedSlot>(ReplicaId(0), slot.commits, slot.batch));
     fixture.run_for(2);
   }
-  BOOST_REQUIRE(fixture.status(3).executed.value >= 16u);
-  BOOST_TEST(installed_states(fixture.store(3))->begin()->first.value == 8u);  // for the audit
+  BOOST_REQUIRE(fixture.host(3).status().executed.value >= 16u);
+  BOOST_TEST(installed_states(fixture.host(3).store())->begin()->first.value == 8u);  // for the audit
   fixture.clear_rule();
   BOOST_TEST(fixture.converges());
   BOOST_TEST(!fixture.convicted_by_transcript().contains(3));
@@ -261,7 +264,7 @@ BOOST_AUTO_TEST_CASE(a_store_whose_votes_lie_below_its_stable_checkpoint_is_not_
     return m.name() == "commit" ? to.value != 3 && from.value != 2 : m.name() != "decided-slot";
   });
   book_until(fixture, 8);
-  BOOST_REQUIRE(fixture.run_until([&] { return fixture.status(3).stable_checkpoint.value == 8; }, 10'000));
+  BOOST_REQUIRE(fixture.run_until([&] { return fixture.host(3).status().stable_checkpoint.value == 8; }, 10'000));
   fixture.run_for(200);
   const audit::Report report = run_audit(fixture);
   BOOST_REQUIRE(report.lagging_stores.size() == 1u);

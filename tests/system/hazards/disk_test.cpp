@@ -27,28 +27,28 @@ static void work(AnyFixture& fixture) {
 }
 
 static bool starts(sim::Cluster& world) {
-  if (world.is_up(kVictim)) world.crash(kVictim);
-  return world.try_restart(kVictim);
+  if (world.host(kVictim).is_up()) world.host(kVictim).crash();
+  return world.host(kVictim).try_restart();
 }
 
 // Damages each stored value in turn, at three bytes, and removes each record. Returns how many starts were repaired.
 static std::size_t harm_each(sim::Cluster& world) {
   std::size_t repaired = 0;
-  world.crash(kVictim);
-  const MemoryDisk sound = world.disk(kVictim);
+  world.host(kVictim).crash();
+  const MemoryDisk sound = world.host(kVictim).disk();
   for (std::size_t k = 0; k < sound.size(); ++k) {
     const auto [table, key] = sound.key_at(k).value();
     for (const std::size_t byte : {std::size_t{0}, std::size_t{15}, std::size_t{17}, SIZE_MAX}) {
-      world.disk(kVictim) = sound;
-      if (byte == SIZE_MAX) world.disk(kVictim).lose(table, key);
-      else if (!world.disk(kVictim).damage(table, key, byte, 0x08)) continue;
+      world.host(kVictim).disk() = sound;
+      if (byte == SIZE_MAX) world.host(kVictim).disk().lose(table, key);
+      else if (!world.host(kVictim).disk().damage(table, key, byte, 0x08)) continue;
       if (!starts(world)) continue;
       ++repaired;
       BOOST_TEST((table == Table::archive));
-      BOOST_TEST(check_content(world.disk(kVictim)).value().sound());
+      BOOST_TEST(check_content(world.host(kVictim).disk()).value().sound());
     }
   }
-  world.disk(kVictim) = sound;
+  world.host(kVictim).disk() = sound;
   return repaired;
 }
 
@@ -78,14 +78,14 @@ BOOST_AUTO_TEST_CASE(hazard_24_a_repaired_replica_takes_part_again) {
   Fixture fixture(group_of(4));
   fixture.open(64);
   work(fixture);
-  fixture.crash(kVictim);
-  BOOST_REQUIRE(fixture.disk(kVictim).damage(Table::archive, sequence_key(SequenceNumber(1)), 20, 1));
-  BOOST_REQUIRE(fixture.try_restart(kVictim));
+  fixture.host(kVictim).crash();
+  BOOST_REQUIRE(fixture.host(kVictim).disk().damage(Table::archive, sequence_key(SequenceNumber(1)), 20, 1));
+  BOOST_REQUIRE(fixture.host(kVictim).try_restart());
   BOOST_TEST(fixture.archive(kVictim).front().commits.statement.sequence.value == 2u);
-  fixture.crash(3);  // now the group needs the repaired replica
+  fixture.host(3).crash();  // now the group needs the repaired replica
   fixture.reserve(1, 900);
   BOOST_TEST(fixture.answered());
-  fixture.restart(3);
+  fixture.host(3).restart();
   BOOST_TEST(fixture.heals_and_converges());
   BOOST_TEST(fixture.convicted_by_transcript().empty());
   BOOST_TEST(fixture.accused().empty());
@@ -95,9 +95,9 @@ BOOST_AUTO_TEST_CASE(hazard_24_a_repaired_replica_takes_part_again) {
 BOOST_AUTO_TEST_CASE(hazard_24_bites_when_a_lost_record_is_not_missed) {
   Fixture fixture(group_of(4));
   fixture.open();
-  fixture.crash(0);
+  fixture.host(0).crash();
   {
-    Store store = Store::open_any(fixture.disk(0)).value();
+    Store store = Store::open_any(fixture.host(0).disk()).value();
     std::vector<Record> gone;
     for (const Table table : {Table::journal, Table::archive}) {
       BOOST_REQUIRE(store.scan_keys(table, [&](ByteView key) {
@@ -107,8 +107,8 @@ BOOST_AUTO_TEST_CASE(hazard_24_bites_when_a_lost_record_is_not_missed) {
     }
     BOOST_REQUIRE(store.commit(gone).has_value());
   }
-  BOOST_REQUIRE(fixture.try_restart(0));
-  fixture.send_request(fixture.reserve_request(1, 1, 101), ReplicaId(0));
+  BOOST_REQUIRE(fixture.host(0).try_restart());
+  fixture.clients().send_request(fixture.reserve_request(1, 1, 101), ReplicaId(0));
   fixture.run_for(100);
   const Ids forgetful{0};
   BOOST_TEST(fixture.convicted_by_transcript() == forgetful, boost::test_tools::per_element());

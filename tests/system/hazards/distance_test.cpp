@@ -23,9 +23,9 @@ static sim::ClusterOptions far_group(std::uint64_t round_trip_ms, std::map<std::
 static std::uint64_t book_steadily(Fixture& fixture, std::uint64_t ms, std::uint64_t between_ms = 7) {
   std::uint64_t longest = 0;
   for (std::uint32_t i = 0; i < ms / between_ms; ++i) {
-    fixture.submit(1 + i % Fixture::kDesks, booking::Cancel{"1"});
+    fixture.clients().submit(1 + i % sim::kDesks, booking::Cancel{"1"});
     fixture.run_for(between_ms);
-    longest = std::max(longest, fixture.longest_wait_ms());
+    longest = std::max(longest, fixture.clients().longest_wait_ms());
   }
   return longest;
 }
@@ -56,7 +56,7 @@ BOOST_AUTO_TEST_CASE(a_correct_primary_stays_when_two_backups_share_a_site) {
   Fixture fixture(far_group(200));
   fixture.open();
   std::vector<std::pair<ReplicaId, MessagePtr>> near;
-  fixture.filter([&](ReplicaId from, ReplicaId to, const Message& message) {
+  fixture.network().filter([&](ReplicaId from, ReplicaId to, const Message& message) {
     if (from.value + to.value != 5) return true;
     if (const auto* m = dynamic_cast<const pbft::Prepare*>(&message))
       near.emplace_back(to, std::make_shared<pbft::Prepare>(*m));
@@ -65,9 +65,9 @@ BOOST_AUTO_TEST_CASE(a_correct_primary_stays_when_two_backups_share_a_site) {
     return true;
   });
   for (std::uint32_t i = 0; i < 1200; ++i) {
-    if (i % 4 == 0) fixture.submit(1 + i / 4 % Fixture::kDesks, booking::Cancel{"1"});
+    if (i % 4 == 0) fixture.clients().submit(1 + i / 4 % sim::kDesks, booking::Cancel{"1"});
     fixture.run_for(5);
-    for (const auto& [to, vote] : std::exchange(near, {})) fixture.inject(ReplicaId(5 - to.value), to, vote);
+    for (const auto& [to, vote] : std::exchange(near, {})) fixture.network().inject(ReplicaId(5 - to.value), to, vote);
   }
   BOOST_TEST(fixture.highest_view() == 0u);
 }

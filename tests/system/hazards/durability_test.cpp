@@ -16,14 +16,14 @@ enum class Boundary { before_send, at_commit };
 static void die_and_return(std::uint32_t victim, Boundary boundary, std::uint64_t k) {
   Fixture fixture(group_of(4));
   fixture.open(64);
-  if (boundary == Boundary::before_send) fixture.crash_before_send(victim, k);
-  if (boundary == Boundary::at_commit) fixture.crash_at_commit(victim, k);
+  if (boundary == Boundary::before_send) fixture.host(victim).condition().crash_before_send(k);
+  if (boundary == Boundary::at_commit) fixture.host(victim).condition().fail_commit(k);
   for (std::uint32_t i = 0; i < 4; ++i) fixture.reserve(1 + i, 100 + i);
   fixture.run_for(20);
   fixture.cut_off(0);  // votes of view 0 meet a view change
   fixture.run_for(4000);
   fixture.clear_rule();
-  if (!fixture.is_up(victim)) fixture.restart(victim);
+  if (!fixture.host(victim).is_up()) fixture.host(victim).restart();
   BOOST_TEST(fixture.answered());
   BOOST_TEST(fixture.heals_and_converges());
   BOOST_TEST(fixture.convicted_by_transcript().empty());  // no vote contradicts one sent before
@@ -42,10 +42,10 @@ BOOST_DATA_TEST_CASE(hazard_21_kill_at_each_transaction, boost::unit_test::data:
 BOOST_AUTO_TEST_CASE(hazard_21_bites_when_the_journal_is_lost) {
   Fixture fixture(group_of(4));
   fixture.open();
-  fixture.crash(0);
-  fixture.disk(0).wipe();
-  fixture.restart(0);
-  fixture.send_request(fixture.reserve_request(1, 1, 101), ReplicaId(0));
+  fixture.host(0).crash();
+  fixture.host(0).disk().wipe();
+  fixture.host(0).restart();
+  fixture.clients().send_request(fixture.reserve_request(1, 1, 101), ReplicaId(0));
   fixture.run_for(100);
   const Ids forgetful{0};
   BOOST_TEST(fixture.convicted_by_transcript() == forgetful, boost::test_tools::per_element());

@@ -12,7 +12,6 @@
 #include "tests/support/sample.hpp"
 
 using namespace breakwater;
-using sim::Engines;
 using sim::FaultKind;
 
 namespace {
@@ -24,18 +23,17 @@ constexpr std::uint64_t kFixMs = 700;  // at this interval, dead replicas restar
 // The replica whose calls are counted. There are three: the first primary (in Raft, usually a follower), a replica that
 // stays a backup, and the replica that is away until it must fetch the state (in Raft, replica 2).
 struct Victim {
-  Engines engine;
+  std::string_view engine;
   std::uint32_t id;
 };
 std::ostream& operator<<(std::ostream& out, const Victim& victim) {
-  return out << (victim.engine == Engines::raft ? "raft " : "pbft ") << victim.id;
+  return out << (victim.engine == "raft" ? "raft " : "pbft ") << victim.id;
 }
-const Victim kGroups[] = {{Engines::pbft, 0}, {Engines::raft, 0}};
-const Victim kVictims[] = {
-    {Engines::pbft, 0}, {Engines::pbft, 2}, {Engines::pbft, 3}, {Engines::raft, 0}, {Engines::raft, 2}};
+const Victim kGroups[] = {{"pbft", 0}, {"raft", 0}};
+const Victim kVictims[] = {{"pbft", 0}, {"pbft", 2}, {"pbft", 3}, {"raft", 0}, {"raft", 2}};
 
 void in_order(std::vector<sim::FaultEvent>& faults) {
-  std::ranges::sort(faults, {}, [](const sim::FaultEvent& f) { return std::tuple(f.at_ms, f.kind, f.place); });
+  std::ranges::sort(faults, {}, [](const sim::FaultEvent& f) { return std::tuple(f.at_ms, f.kind, f.host); });
 }
 
 // Which replica is cut off, and when. In PBFT, cutting off the first primary forces a view change. In Raft the first
@@ -44,32 +42,32 @@ struct Absence {
   std::uint32_t id;
   std::uint64_t from_ms, to_ms;
 };
-std::vector<Absence> absences(Engines engine) {
-  if (engine == Engines::pbft) return {{0, 2'500, 3'700}, {3, 4'000, 7'600}};
+std::vector<Absence> absences(std::string_view engine) {
+  if (engine == "pbft") return {{0, 2'500, 3'700}, {3, 4'000, 7'600}};
   return {{0, 2'000, 2'900}, {1, 3'000, 3'900}, {2, 4'000, 7'600}};
 }
 
 // The first quarter of the commands is spread over the time before the last absence, and the rest over that absence.
-std::uint64_t command_ms(Engines engine, std::uint64_t i) {
+std::uint64_t command_ms(std::string_view engine, std::uint64_t i) {
   const Absence last = absences(engine).back();
   constexpr std::uint64_t kBefore = kCommands / 4;
   if (i < kBefore) return i * last.from_ms / kBefore;
   return last.from_ms + (i - kBefore) * (last.to_ms - last.from_ms) / (kCommands - kBefore);
 }
 
-sim::Plan script(Engines engine) {
+sim::Plan script(std::string_view engine) {
   sim::Plan plan;
   plan.options.engine = engine;
-  plan.options.replicas = engine == Engines::raft ? 3 : 4;
+  plan.options.replicas = engine == "raft" ? 3 : 4;
   plan.options.view_change_timeout_ticks = 50;
   plan.options.view_change_timeout_cap_ticks = 800;
   plan.options.snapshot_lag = 64;
-  if (engine == Engines::pbft) plan.options.archive_retention = 64;  // else donors would send the missing slots
+  if (engine == "pbft") plan.options.archive_retention = 64;  // else donors would send the missing slots
   plan.faults_end_ms = kScriptMs;
   plan.commands.push_back({0, 0, booking::Open{"V", "A", kCommands, {}}});
   for (std::uint64_t i = 1; i < kCommands; ++i) {
     const std::uint64_t booking = 1 + i / 2;
-    const auto desk = static_cast<std::uint32_t>(1 + booking % sim::Cluster::kDesks);
+    const auto desk = static_cast<std::uint32_t>(1 + booking % sim::kDesks);
     const std::uint64_t at_ms = command_ms(engine, i);
     if (i % 2 == 0)
       plan.commands.push_back({at_ms, desk, booking::Reserve{{{"V"}, std::nullopt, "A"}, std::to_string(booking)}});
@@ -100,23 +98,23 @@ Calls calls_of(const Victim& victim) {
   Calls calls;
   sim::Cluster* world = nullptr;
   std::uint64_t before = 0;  // calls during startup, before the script
-  const sim::Outcome outcome = sim::run(script(victim.engine), [&](sim::Cluster& cluster) {
+  const sim::RunResult outcome = sim::run(script(victim.engine), [&](sim::Cluster& cluster) {
     world = &cluster;
-    before = cluster.commits(victim.id);
-    cluster.on_commit = [&](std::uint32_t replica, std::span<const Record> records) {
+    before = cluster.host(victim.id).condition().commits;
+    cluster.hooks().on_commit = [&](std::uint32_t replica, std::span<const Record> records) {
       if (replica != victim.id) return;
       const auto touches = [&](Table table) {
         return std::ranges::find(records, table, &Record::table) != records.end();
       };
       if (touches(Table::roots)) calls.checkpoints.push_back(calls.commits);
       if (touches(Table::staging)) calls.transfer.push_back(calls.commits);
-      calls.commits = world->commits(victim.id) - before;
-      calls.sends = world->sends(victim.id);
+      calls.commits = world->host(victim.id).condition().commits - before;
+      calls.sends = world->host(victim.id).condition().sends;
     };
   });
   BOOST_REQUIRE_MESSAGE(!outcome.violation, outcome.violation->property << ": " << outcome.violation->detail);
-  BOOST_TEST(outcome.other_view_changes > (victim.engine == Engines::pbft ? 0u : 3u));  // beyond the first election
-  BOOST_REQUIRE(calls.checkpoints.size() >= (victim.engine == Engines::pbft ? 3u : 1u));
+  BOOST_TEST(outcome.other_view_changes > (victim.engine == "pbft" ? 0u : 3u));  // beyond the first election
+  BOOST_REQUIRE(calls.checkpoints.size() >= (victim.engine == "pbft" ? 3u : 1u));
   BOOST_REQUIRE(calls.commits > 100u);
   if (victim.id == absences(victim.engine).back().id) BOOST_REQUIRE(calls.transfer.size() >= 2u);
   return calls;
@@ -126,7 +124,7 @@ Calls calls_of(const Victim& victim) {
 bool holds_with(const Victim& victim, FaultKind kind, std::uint64_t k) {
   sim::Plan plan = script(victim.engine);
   plan.faults.insert(plan.faults.begin(), {0, kind, victim.id, 0, k});
-  const sim::Outcome outcome = sim::run(plan);
+  const sim::RunResult outcome = sim::run(plan);
   if (outcome.violation) {
     BOOST_ERROR(victim << ", k = " << k << ": " << outcome.violation->property << ": " << outcome.violation->detail);
   }
@@ -154,7 +152,7 @@ BOOST_DATA_TEST_CASE(hazard_21_kill_at_every_transaction_of_a_script, kVictims, 
 // Each replica dies during a transaction, which some lose and others keep. Then all replicas die at once.
 BOOST_DATA_TEST_CASE(hazard_22_power_loss, kGroups, group) {
   for (const std::uint64_t seed : testing::sampled_seeds(10)) {
-    sim::Random random(seed);
+    Random random(seed);
     sim::Plan plan = script(group.engine);
     plan.options.seed = seed;
     for (int times = 0; times < 3; ++times) {
@@ -166,7 +164,7 @@ BOOST_DATA_TEST_CASE(hazard_22_power_loss, kGroups, group) {
       plan.faults.push_back({at_ms + random.below(200), FaultKind::kill_all, 0, 0, 0});
     }
     in_order(plan.faults);
-    const sim::Outcome outcome = sim::run(plan);
+    const sim::RunResult outcome = sim::run(plan);
     if (outcome.violation) {
       BOOST_ERROR("seed " << seed << ": " << outcome.violation->property << ": " << outcome.violation->detail);
     }
@@ -192,7 +190,7 @@ BOOST_DATA_TEST_CASE(hazard_25_all_disks_full_at_once, kGroups, group) {
     for (std::uint32_t id = 0; id < plan.options.replicas; ++id) {
       plan.faults.insert(plan.faults.begin(), {0, FaultKind::disk_full, id, 0, k});
     }
-    const sim::Outcome outcome = sim::run(plan);
+    const sim::RunResult outcome = sim::run(plan);
     if (outcome.violation) {
       BOOST_ERROR("k = " << k << ": " << outcome.violation->property << ": " << outcome.violation->detail);
     }

@@ -1,4 +1,5 @@
 #include "tests/system/hazards/fixture.hpp"
+#include "tests/support/pbft_config.hpp"
 
 #include <algorithm>
 
@@ -29,7 +30,7 @@ sim::ClusterOptions group_of(std::uint32_t replicas, std::map<std::uint32_t, std
 }
 
 Fixture::Fixture(sim::ClusterOptions options) : Cluster(options), replicas_(options.replicas) {
-  filter([this](ReplicaId from, ReplicaId to, const Message& message) {
+  network().filter([this](ReplicaId from, ReplicaId to, const Message& message) {
     record(message);
     return !rule_ || rule_(from, to, message);
   });
@@ -60,7 +61,7 @@ void Fixture::cut_off(std::uint32_t replica) {
 
 void Fixture::send_as(std::uint32_t byzantine_id, std::uint32_t to, const MessagePtr& message) {
   record(*message);
-  if (byzantine_id != to) inject(ReplicaId(byzantine_id), ReplicaId(to), message);
+  if (byzantine_id != to) network().inject(ReplicaId(byzantine_id), ReplicaId(to), message);
 }
 
 void Fixture::broadcast_as(std::uint32_t byzantine_id, const MessagePtr& message) {
@@ -68,16 +69,17 @@ void Fixture::broadcast_as(std::uint32_t byzantine_id, const MessagePtr& message
 }
 
 void Fixture::open(std::uint32_t suites) {
-  submit(0, booking::Open{"V", "A", suites, {}});
+  clients().submit(0, booking::Open{"V", "A", suites, {}});
   answered();
 }
 
 std::size_t Fixture::reserve(std::uint32_t client, std::uint64_t booking) {
-  return submit(client, booking::Reserve{{{"V"}, std::nullopt, "A"}, std::to_string(booking)});
+  return clients().submit(client, booking::Reserve{{{"V"}, std::nullopt, "A"}, std::to_string(booking)});
 }
 
 RequestPtr Fixture::reserve_request(std::uint32_t client, std::uint64_t number, std::uint64_t booking) {
-  return make_signed_request(client, number, booking::Reserve{{{"V"}, std::nullopt, "A"}, std::to_string(booking)});
+  return clients().make_signed_request(client, number,
+                                       booking::Reserve{{{"V"}, std::nullopt, "A"}, std::to_string(booking)});
 }
 
 bool Fixture::answered(std::uint64_t limit_ms) {
@@ -89,10 +91,10 @@ bool Fixture::converges(std::uint64_t limit_ms) {
       [this] {
         std::set<std::pair<std::uint64_t, Digest>> states;
         for (const std::uint32_t id : correct()) {
-          if (!is_up(id)) continue;
-          const EngineStatus s = status(id);
+          if (!host(id).is_up()) continue;
+          const EngineStatus s = host(id).status();
           if (s.executed != s.chosen) return false;
-          states.emplace(s.executed.value, replica(id).state_digest());
+          states.emplace(s.executed.value, host(id).replica().state_digest());
         }
         return states.size() == 1;
       },
@@ -101,9 +103,9 @@ bool Fixture::converges(std::uint64_t limit_ms) {
 
 bool Fixture::heals_and_converges() {
   clear_rule();
-  set_loss(0, 0);
+  network().links().set_loss(0, 0);
   for (const std::uint32_t id : correct()) {
-    if (!is_up(id)) restart(id);
+    if (!host(id).is_up()) host(id).restart();
   }
   reserve(16, next_booking_++);
   return answered() && converges() && violation().empty();
@@ -111,10 +113,10 @@ bool Fixture::heals_and_converges() {
 
 SignedStatement Fixture::sign(StatementKind kind, std::uint32_t signer_id, std::uint64_t view, std::uint64_t sequence,
                               const Digest& digest) {
-  const Config& of = config(signer_id);
+  const Config of = testing::simulated_config(group(), signer_id);
   const Statement s{kind,  of.cluster, of.signatory(ReplicaId(signer_id)), ViewNumber(view), SequenceNumber(sequence),
                     digest};
-  return {s, signer(signer_id).sign(s)};
+  return {s, host(signer_id).signer().sign(s)};
 }
 
 MessagePtr Fixture::pre_prepare(std::uint32_t primary, std::uint64_t view, std::uint64_t sequence,
@@ -123,7 +125,7 @@ MessagePtr Fixture::pre_prepare(std::uint32_t primary, std::uint64_t view, std::
 }
 
 MessagePtr Fixture::prepare(std::uint32_t signer_id, std::uint64_t view, std::uint64_t sequence, const Digest& digest) {
-  const std::uint32_t primary = config(signer_id).primary_of(ViewNumber(view)).value;
+  const std::uint32_t primary = testing::simulated_config(group(), signer_id).primary_of(ViewNumber(view)).value;
   const SignedStatement answered = sign(StatementKind::pre_prepare, primary, view, sequence, digest);
   return std::make_shared<Prepare>(sign(StatementKind::prepare, signer_id, view, sequence, digest),
                                    answered.statement.signer, answered.signature);
@@ -134,7 +136,7 @@ MessagePtr Fixture::commit(std::uint32_t signer_id, std::uint64_t view, std::uin
 }
 
 BatchPtr Fixture::batch(std::vector<RequestPtr> requests) {
-  return make_batch(AgreedTime(kEpochUs + now_ms() * 1000), std::move(requests));
+  return make_batch(AgreedTime(sim::kEpochUs + now_ms() * 1000), std::move(requests));
 }
 
 }  // namespace breakwater::hazards

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "booking/booking_machine.hpp"
 #include "crypto/batch.hpp"
 #include "faults/sim/cluster/cluster.hpp"
 #include "pbft/messages.hpp"
@@ -25,7 +26,7 @@ class Fixture : public sim::Cluster {
   explicit Fixture(sim::ClusterOptions options);
 
   // Sets the network's filter; null lets everything through. Each signed message is recorded once, even if filtered.
-  void rule(Filter rule) { rule_ = std::move(rule); }
+  void rule(sim::Network::Filter rule) { rule_ = std::move(rule); }
   void split(std::vector<std::vector<std::uint32_t>> sides);
   void cut_off(std::uint32_t replica);
   void clear_rule() { rule_ = nullptr; }
@@ -92,7 +93,7 @@ class Fixture : public sim::Cluster {
 
   std::uint32_t replicas_;
   std::uint64_t next_booking_ = 9000;
-  Filter rule_;
+  sim::Network::Filter rule_;
   std::vector<MessagePtr> wire_;
   std::set<SignedStatement> recorded_;
 };

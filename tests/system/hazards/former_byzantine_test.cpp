@@ -4,7 +4,7 @@
 
 #include "tests/system/hazards/fixture.hpp"
 
-namespace breakwater::hazards::former_liars_test {
+namespace breakwater::hazards::former_byzantine_test {
 namespace {
 
 sim::ClusterOptions where_all_may_lie() {
@@ -15,9 +15,10 @@ sim::ClusterOptions where_all_may_lie() {
 }
 
 void lie_under_load(Fixture& fixture, const Ids& liars, const std::string& strategy) {
-  for (const std::uint32_t id : liars) fixture.set_strategy(id, strategy);
-  for (std::uint32_t i = 0; i < 50; ++i, fixture.run_for(100)) fixture.reserve(1 + i % 16, fixture.submissions());
-  for (const std::uint32_t id : liars) fixture.set_strategy(id, "");
+  for (const std::uint32_t id : liars) fixture.faults().set_strategy(id, strategy);
+  for (std::uint32_t i = 0; i < 50; ++i, fixture.run_for(100))
+    fixture.reserve(1 + i % 16, fixture.clients().submissions());
+  for (const std::uint32_t id : liars) fixture.faults().set_strategy(id, "");
 }
 
 // A restart would forget some of the lies, so each replica is only cut off.
@@ -25,13 +26,13 @@ void expect_to_do_without_each_replica(Fixture& fixture) {
   for (std::uint32_t id = 0; id < 4; ++id) {
     fixture.cut_off(id);
     for (std::uint64_t slot = 0; slot <= fixture.options().log_window; ++slot) {
-      fixture.reserve(1, fixture.submissions());
+      fixture.reserve(1, fixture.clients().submissions());
       BOOST_REQUIRE_MESSAGE(fixture.answered(), "no answer without replica " << id);
     }
   }
 }
 
-BOOST_AUTO_TEST_SUITE(former_liars)
+BOOST_AUTO_TEST_SUITE(former_byzantine)
 
 BOOST_DATA_TEST_CASE(each_replica_lies_in_turn,
                      boost::unit_test::data::make({"equivocate", "view-flood", "bad-view-change", "bad-new-view"}),
@@ -51,4 +52,4 @@ BOOST_DATA_TEST_CASE(all_lie_at_once, boost::unit_test::data::make({"view-flood"
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace breakwater::hazards::former_liars_test
+}  // namespace breakwater::hazards::former_byzantine_test

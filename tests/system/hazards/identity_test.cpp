@@ -2,6 +2,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "pbft/codec/codec.hpp"
+#include "tests/support/pbft_config.hpp"
 #include "tests/system/hazards/fixture.hpp"
 
 using namespace breakwater;
@@ -16,10 +17,10 @@ BOOST_AUTO_TEST_CASE(hazard_31_signature_of_another_cluster_kind_or_view) {
   fixture.open();
   const SignedStatement genuine = fixture.sign(StatementKind::commit, 1, 0, 2, hash("a batch", {}));
   const auto refused = [&](const MessagePtr& message, RejectReason reason) {
-    const std::uint64_t before = fixture.rejected(2, reason);
-    fixture.inject(ReplicaId(3), ReplicaId(2), message);
+    const std::uint64_t before = fixture.host(2).rejected(reason);
+    fixture.network().inject(ReplicaId(3), ReplicaId(2), message);
     fixture.run_for(5);
-    return fixture.rejected(2, reason) == before + 1;
+    return fixture.host(2).rejected(reason) == before + 1;
   };
   SignedStatement other = genuine;
   other.statement.cluster = hash("another cluster", {});
@@ -44,11 +45,11 @@ BOOST_AUTO_TEST_CASE(hazard_31_signature_of_another_cluster_kind_or_view) {
   other.statement.sequence = SequenceNumber(8);
   BOOST_TEST(refused(std::make_shared<Checkpoint>(other), RejectReason::bad_signature));
   other = genuine;
-  other.statement.signer = fixture.config(0).signatory(ReplicaId(0));
+  other.statement.signer = testing::simulated_config(fixture.group(), 0).signatory(ReplicaId(0));
   BOOST_TEST(refused(std::make_shared<Commit>(other), RejectReason::bad_signature));
 
   // In the right context the signature is accepted from any sender: a second copy counts as a duplicate.
-  fixture.inject(ReplicaId(3), ReplicaId(2), std::make_shared<Commit>(genuine));
+  fixture.network().inject(ReplicaId(3), ReplicaId(2), std::make_shared<Commit>(genuine));
   fixture.run_for(5);
   BOOST_TEST(refused(std::make_shared<Commit>(genuine), RejectReason::duplicate));
   BOOST_TEST(fixture.accused().empty());
@@ -61,12 +62,12 @@ BOOST_AUTO_TEST_CASE(hazard_31_signature_of_another_view) {
   fixture.cut_off(0);
   fixture.reserve(1, 101);
   BOOST_TEST(fixture.answered());
-  BOOST_TEST(fixture.status(1).view.value == 1u);
+  BOOST_TEST(fixture.host(1).status().view.value == 1u);
   SignedStatement old = fixture.sign(StatementKind::commit, 0, 0, 5, hash("a batch", {}));
   old.statement.view = ViewNumber(1);
-  fixture.inject(ReplicaId(3), ReplicaId(2), std::make_shared<Commit>(old));
+  fixture.network().inject(ReplicaId(3), ReplicaId(2), std::make_shared<Commit>(old));
   fixture.run_for(5);
-  BOOST_TEST(fixture.rejected(2, RejectReason::bad_signature) == 1u);
+  BOOST_TEST(fixture.host(2).rejected(RejectReason::bad_signature) == 1u);
   BOOST_TEST(fixture.heals_and_converges());
 }
 
@@ -85,26 +86,29 @@ BOOST_AUTO_TEST_CASE(hazard_32_clocks_an_hour_off_backwards_frozen) {
       BOOST_TEST(fixture.time_running_back() == "");
     }
   };
-  busy(10, [&] { fixture.skew_clock(1, kHour); });                // a backup: the others do without its prepares
-  BOOST_TEST(fixture.rejected(1, RejectReason::time_skew) > 0u);  // that backup votes for nothing new
+  // If a backup's clock is wrong, the others do without its prepares.
+  busy(10, [&] { fixture.host(1).condition().clock_skew_us = kHour; });
+  BOOST_TEST(fixture.host(1).rejected(RejectReason::time_skew) > 0u);  // that backup votes for nothing new
   BOOST_TEST(fixture.answered());
-  fixture.skew_clock(1, 0);
-  busy(30, [&] { fixture.skew_clock(0, -kHour); });  // the primary, set back: its time stands still
+  fixture.host(1).condition().clock_skew_us = 0;
+  // If the primary's clock is set back, its time stands still.
+  busy(30, [&] { fixture.host(0).condition().clock_skew_us = -kHour; });
   BOOST_TEST(fixture.answered());
   BOOST_TEST(fixture.highest_view() >= 1u);
-  BOOST_TEST(fixture.status(2).view_change_reason ==
+  BOOST_TEST(fixture.host(2).status().view_change_reason ==
              ViewChangeReason::planned_hand_over);  // it sees that nobody shares its time
-  fixture.skew_clock(0, 0);
+  fixture.host(0).condition().clock_skew_us = 0;
   const std::uint64_t frozen_at = fixture.now_ms();
   busy(10, [&] {
     for (std::uint32_t id = 0; id < 4; ++id) {
-      fixture.skew_clock(id, -static_cast<std::int64_t>(fixture.now_ms() - frozen_at) * 1000);
+      fixture.host(id).condition().clock_skew_us = -static_cast<std::int64_t>(fixture.now_ms() - frozen_at) * 1000;
     }
   });
   busy(10, [&] {  // all clocks are wrong, each differently: safety is required, progress is not
-    for (std::uint32_t id = 0; id < 4; ++id) fixture.skew_clock(id, (static_cast<std::int64_t>(id) - 1) * kHour);
+    for (std::uint32_t id = 0; id < 4; ++id)
+      fixture.host(id).condition().clock_skew_us = (static_cast<std::int64_t>(id) - 1) * kHour;
   });
-  for (std::uint32_t id = 0; id < 4; ++id) fixture.skew_clock(id, 0);
+  for (std::uint32_t id = 0; id < 4; ++id) fixture.host(id).condition().clock_skew_us = 0;
   BOOST_TEST(fixture.answered());
   BOOST_TEST(fixture.heals_and_converges());
   BOOST_TEST(fixture.accused().empty());
@@ -119,26 +123,26 @@ BOOST_AUTO_TEST_CASE(hazard_33_peer_claims_another_name) {
   status->view = ViewNumber(9);
   const auto decoded = decode_pbft_frame(encode_frame(*status));
   BOOST_REQUIRE(decoded.has_value());
-  const SignatureAuthenticator authenticator(fixture.crypto(), fixture.roster().cluster());
+  const SignatureAuthenticator authenticator(fixture.group().crypto(), fixture.group().roster().cluster());
   BOOST_TEST((authenticator.authenticate(*decoded, ReplicaId(3)).dropped == RejectReason::sender_mismatch));
   BOOST_TEST(authenticator.authenticate(*decoded, ReplicaId(1)).good.has_value());
 
-  const std::uint64_t before = fixture.rejected(2, RejectReason::sender_mismatch);
-  fixture.inject(ReplicaId(3), ReplicaId(2), status);
+  const std::uint64_t before = fixture.host(2).rejected(RejectReason::sender_mismatch);
+  fixture.network().inject(ReplicaId(3), ReplicaId(2), status);
   // The liar signs with its own key under another replica's name. It also sends another's statement in a client's role.
   SignedStatement borrowed = fixture.sign(StatementKind::commit, 1, 0, 2, hash("a batch", {}));
   borrowed.signature = fixture.sign(StatementKind::commit, 3, 0, 2, hash("a batch", {})).signature;
-  fixture.inject(ReplicaId(3), ReplicaId(2), std::make_shared<Commit>(borrowed));
+  fixture.network().inject(ReplicaId(3), ReplicaId(2), std::make_shared<Commit>(borrowed));
   SignedStatement as_client = fixture.sign(StatementKind::commit, 1, 0, 3, hash("a batch", {}));
   as_client.statement.signer.role = SignerRole::client;
-  fixture.inject(ReplicaId(3), ReplicaId(2), std::make_shared<Commit>(as_client));
+  fixture.network().inject(ReplicaId(3), ReplicaId(2), std::make_shared<Commit>(as_client));
   SignedStatement non_member = fixture.sign(StatementKind::commit, 1, 0, 3, hash("a batch", {}));
   non_member.statement.signer.id = 77;
-  fixture.inject(ReplicaId(3), ReplicaId(2), std::make_shared<Commit>(non_member));
+  fixture.network().inject(ReplicaId(3), ReplicaId(2), std::make_shared<Commit>(non_member));
   fixture.run_for(5);
-  BOOST_TEST(fixture.rejected(2, RejectReason::sender_mismatch) == before + 1);
-  BOOST_TEST(fixture.rejected(2, RejectReason::bad_signature) == 1u);
-  BOOST_TEST(fixture.rejected(2, RejectReason::unknown_sender) == 2u);
+  BOOST_TEST(fixture.host(2).rejected(RejectReason::sender_mismatch) == before + 1);
+  BOOST_TEST(fixture.host(2).rejected(RejectReason::bad_signature) == 1u);
+  BOOST_TEST(fixture.host(2).rejected(RejectReason::unknown_sender) == 2u);
   const auto refused = decode_pbft_frame(encode_frame(Commit(as_client)));
   BOOST_TEST((!refused && refused.error() == RejectReason::sender_mismatch));
   BOOST_TEST(fixture.heals_and_converges());

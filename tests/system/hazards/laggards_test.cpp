@@ -24,8 +24,8 @@ void book(Fixture& fixture, std::uint64_t slots) {
 
 void restart_correct(Fixture& fixture) {
   for (const std::uint32_t id : fixture.correct()) {
-    if (fixture.is_up(id)) fixture.crash(id);
-    fixture.restart(id);
+    if (fixture.host(id).is_up()) fixture.host(id).crash();
+    fixture.host(id).restart();
   }
 }
 
@@ -39,10 +39,10 @@ void choose_attacks(Fixture& fixture, Random& random, std::uint32_t replicas) {
     }
   }
   fixture.rule([&fixture, withheld](ReplicaId from, ReplicaId to, const Message& m) {
-    return !fixture.is_byzantine(from.value) || !withheld.contains({m.name(), to.value});
+    return !fixture.options().is_byzantine(from.value) || !withheld.contains({m.name(), to.value});
   });
   for (std::uint32_t byzantine_id = 0; byzantine_id < replicas; ++byzantine_id) {
-    if (!fixture.is_byzantine(byzantine_id) || !random.percent(30)) continue;
+    if (!fixture.options().is_byzantine(byzantine_id) || !random.percent(30)) continue;
     const SignedStatement vote =
         fixture.sign(StatementKind::checkpoint, byzantine_id, 0, 8 * random.between(1, 40), Digest{{1}});
     fixture.broadcast_as(byzantine_id, std::make_shared<pbft::Checkpoint>(vote));
@@ -63,17 +63,18 @@ void run_world(std::uint64_t seed) {
   for (std::uint64_t absences = random.between(1, 3); absences > 0; --absences) {
     Ids away;
     while (away.size() < f) {
-      if (const std::uint32_t id = anybody(); !fixture.is_byzantine(id) && away.insert(id).second) fixture.crash(id);
+      if (const std::uint32_t id = anybody(); !fixture.options().is_byzantine(id) && away.insert(id).second)
+        fixture.host(id).crash();
     }
     fixture.clear_rule();
     book(fixture, random.between(0, 100));
     choose_attacks(fixture, random, replicas);
     book(fixture, random.between(0, 40));
-    for (const std::uint32_t id : away) fixture.restart(id);
+    for (const std::uint32_t id : away) fixture.host(id).restart();
     fixture.run_for(random.between(0, 300));
     if (random.percent(40)) restart_correct(fixture);
   }
-  for (const auto& [byzantine_id, strategy] : options.byzantine) fixture.crash(byzantine_id);
+  for (const auto& [byzantine_id, strategy] : options.byzantine) fixture.host(byzantine_id).crash();
   fixture.answered(200'000);
   book(fixture, options.log_window);
   BOOST_TEST(fixture.heals_and_converges(), "seed " << seed << " " << fixture.violation());
@@ -85,15 +86,15 @@ BOOST_AUTO_TEST_CASE(no_donor_holds_the_stable_checkpoint) {
   for (const bool donors_restart : {false, true}) {
     Fixture fixture(with_short_archives(group_of(4, {{3, kScripted}})));
     fixture.open(250);
-    fixture.crash(2);
+    fixture.host(2).crash();
     book(fixture, 95);
     fixture.run_for(100);
     fixture.rule([](ReplicaId from, ReplicaId, const Message& m) {
       return from != ReplicaId(3) || !m.name().ends_with("checkpoint");
     });
     book(fixture, donors_restart ? 10 : 24);
-    fixture.crash(3);
-    BOOST_REQUIRE(fixture.status(0).stable_checkpoint.value == 96u);
+    fixture.host(3).crash();
+    BOOST_REQUIRE(fixture.host(0).status().stable_checkpoint.value == 96u);
     if (donors_restart) restart_correct(fixture);
     BOOST_TEST(fixture.heals_and_converges());
   }
@@ -106,11 +107,11 @@ BOOST_AUTO_TEST_CASE(slots_from_before_a_state_transfer_expire_too) {
     Fixture fixture(options);
     fixture.open(250);
     book(fixture, 10);
-    fixture.crash(3);
+    fixture.host(3).crash();
     book(fixture, 60);
     fixture.rule([](ReplicaId, ReplicaId, const Message& m) { return m.name() != "decided-slot"; });
-    fixture.restart(3);
-    BOOST_REQUIRE(fixture.run_until([&] { return fixture.status(3).executed.value >= 64; }, 10'000));
+    fixture.host(3).restart();
+    BOOST_REQUIRE(fixture.run_until([&] { return fixture.host(3).status().executed.value >= 64; }, 10'000));
     fixture.clear_rule();
     if (restarts) restart_correct(fixture);
     book(fixture, 110);
@@ -126,21 +127,21 @@ BOOST_AUTO_TEST_CASE(the_correct_replicas_go_on_when_the_liars_fall_silent) {
 
 BOOST_AUTO_TEST_CASE(a_raft_follower_is_seen_to_have_caught_up_though_its_answers_were_lost) {
   sim::ClusterOptions options = group_of(3);
-  options.engine = sim::Engines::raft;
+  options.engine = "raft";
   options.snapshot_lag = 40;
   Fixture fixture(options);
   fixture.open(250);
   std::uint32_t leader = 0;
-  while (fixture.status(leader).role != ReplicaRole::leader) ++leader;
+  while (fixture.host(leader).status().role != ReplicaRole::leader) ++leader;
   fixture.run_for(200);
-  fixture.crash((leader + 1) % 3);
-  book(fixture, 64 - fixture.status(leader).executed.value);  // it ends on a checkpoint
+  fixture.host((leader + 1) % 3).crash();
+  book(fixture, 64 - fixture.host(leader).status().executed.value);  // it ends on a checkpoint
   fixture.run_for(200);
   int results = 0;
   fixture.rule(
       [&](ReplicaId, ReplicaId, const Message& m) { return m.name() != "install-snapshot-result" || ++results > 2; });
-  fixture.restart((leader + 1) % 3);
-  fixture.crash((leader + 2) % 3);
+  fixture.host((leader + 1) % 3).restart();
+  fixture.host((leader + 2) % 3).crash();
   fixture.reserve(1, 1);
   BOOST_TEST(fixture.answered());
   BOOST_TEST(results > 0);

@@ -17,8 +17,7 @@ const auto kEngines = boost::unit_test::data::make({"pbft", "raft"});
 // Raft promises nothing when a member lies, so there the attempt waits in the network instead.
 sim::ClusterOptions options_for(std::string_view engine, Holder holder) {
   const std::optional<std::uint32_t> liar = holder == Holder::byzantine_replica ? std::optional(0u) : std::nullopt;
-  sim::ClusterOptions options =
-      engine == "raft" ? testing::changing(sim::Engines::raft) : testing::changing(sim::Engines::pbft, liar);
+  sim::ClusterOptions options = engine == "raft" ? testing::changing("raft") : testing::changing("pbft", liar);
   options.log_window = 16;
   options.snapshot_lag = 8;
   return options;
@@ -36,14 +35,14 @@ class Story : public testing::ReconfigCluster {
   }
 
   void begin(const std::string& key = "k") {
-    caller_ = &call_late({.client = kDesk,
-                          .command = booking::ChangeSuite{"1", {}, "A-2"},
-                          .key = key,
-                          .holder = holder_,
-                          .replica = leader(),
-                          .held_ms = 15000,
-                          .retry_ms = 100,
-                          .next = booking::Cancel{"2"}});
+    caller_ = &faults().call_late({.client = kDesk,
+                                   .command = booking::ChangeSuite{"1", {}, "A-2"},
+                                   .key = key,
+                                   .holder = holder_,
+                                   .replica = leader(),
+                                   .held_ms = 15000,
+                                   .retry_ms = 100,
+                                   .next = booking::Cancel{"2"}});
     run_for(3000);
   }
 
@@ -51,13 +50,14 @@ class Story : public testing::ReconfigCluster {
   std::string end() {
     BOOST_REQUIRE(!caller_->is_done());
     BOOST_REQUIRE(settles());
-    const Submission &late = submission(caller_->first()), &retry = submission(caller_->second());
+    const sim::Submission& late = clients().submission(caller_->first());
+    const sim::Submission& retry = clients().submission(caller_->second());
     BOOST_TEST((retry.result == booking::refused(booking::Reason::suite_taken)));
     BOOST_TEST(late.sequence.value > retry.sequence.value + 1);
-    BOOST_TEST(faults().contains("late-attempt"));
-    const std::size_t show = submit(kDesk, booking::Show{{}, {}, "1"});
+    BOOST_TEST(faults().counts().contains("late-attempt"));
+    const std::size_t show = clients().submit(kDesk, booking::Show{{}, {}, "1"});
     check_safe_and_live();
-    const std::string suite = std::get<booking::BookingView>(submission(show).result.value().view).suite;
+    const std::string suite = std::get<booking::BookingView>(clients().submission(show).result.value().view).suite;
     BOOST_TEST((late.result == retry.result) == (suite == "A-1"));
     return suite;
   }
@@ -86,7 +86,7 @@ BOOST_DATA_TEST_CASE(hazard_41_across_a_restart_from_a_checkpoint, kEngines, eng
   Story story(engine, Holder::network);
   story.begin();
   story.pass_checkpoint();
-  story.apply({story.now_ms(), sim::FaultKind::kill_all});
+  story.faults().apply({story.now_ms(), sim::FaultKind::kill_all});
   BOOST_TEST(story.end() == "A-1");
 }
 
@@ -94,11 +94,11 @@ BOOST_DATA_TEST_CASE(hazard_41_across_a_restart_from_a_checkpoint, kEngines, eng
 BOOST_DATA_TEST_CASE(hazard_41_across_a_state_transfer, kEngines, engine) {
   Story story(engine, Holder::network);
   const std::uint32_t absent = story.leader() == kBackup ? 1 : kBackup;
-  story.crash(absent);
+  story.host(absent).crash();
   story.begin();
   for (int i = 0; i < 16; ++i) story.pass_checkpoint();
-  story.restart(absent);
-  BOOST_TEST(story.soon([&] { return !installed_checkpoints(story.store(absent))->empty(); }));
+  story.host(absent).restart();
+  BOOST_TEST(story.soon([&] { return !installed_checkpoints(story.host(absent).store())->empty(); }));
   BOOST_TEST(story.end() == "A-1");
 }
 

@@ -64,9 +64,10 @@ class Collector {
     const auto falsified = std::make_shared<pbft::ViewChange>(header, body, encoded);
     for (const std::uint32_t to : fixture_.correct()) {
       if (gives_late_ && shown.contains(view)) {
-        fixture_.inject(ReplicaId(0), ReplicaId(to), std::make_shared<pbft::BatchBody>(ReplicaId(0), shown[view]), 0);
+        fixture_.network().inject(ReplicaId(0), ReplicaId(to),
+                                  std::make_shared<pbft::BatchBody>(ReplicaId(0), shown[view]), 0);
       }
-      for (std::uint32_t ms = 3; ms < 20; ++ms) fixture_.inject(ReplicaId(0), ReplicaId(to), falsified, ms);
+      for (std::uint32_t ms = 3; ms < 20; ++ms) fixture_.network().inject(ReplicaId(0), ReplicaId(to), falsified, ms);
     }
   }
 
@@ -75,7 +76,7 @@ class Collector {
   bool delay(ReplicaId from, ReplicaId to, const M& m, std::uint32_t ms) {
     const MessagePtr copy = std::make_shared<M>(m);
     delayed_.emplace(copy.get(), copy);
-    fixture_.inject(from, to, copy, ms);
+    fixture_.network().inject(from, to, copy, ms);
     return false;
   }
 
@@ -93,7 +94,7 @@ BOOST_AUTO_TEST_CASE(a_liar_shows_a_certificate_whose_body_all_have_dropped) {
     Fixture fixture(group_of(4, {{0, kScripted}}));
     fixture.open();
     fixture.run_for(200);
-    fixture.crash(0);
+    fixture.host(0).crash();
     Collector attacker(fixture, gives_late);
     fixture.rule([&](ReplicaId from, ReplicaId to, const Message& m) { return attacker.passes(from, to, m); });
     fixture.reserve(1, 1);
@@ -107,7 +108,7 @@ BOOST_AUTO_TEST_CASE(a_liar_shows_a_certificate_whose_body_all_have_dropped) {
 
 BOOST_AUTO_TEST_CASE(thousands_of_leaders_were_replaced_before_they_could_commit) {
   sim::ClusterOptions options = group_of(3);
-  options.engine = sim::Engines::raft;
+  options.engine = "raft";
   Fixture fixture(options);
   fixture.open();
   SequenceNumber longest;
@@ -128,15 +129,15 @@ BOOST_AUTO_TEST_CASE(a_liar_cannot_end_each_turn_before_a_slow_network_has_decid
   options.view_change_timeout_ticks = 20;
   options.min_delay_ms = options.max_delay_ms = 1800;
   Fixture fixture(options);
-  fixture.crash(0);
+  fixture.host(0).crash();
   fixture.reserve(1, 1);
   while (!fixture.all_answered() && fixture.now_ms() < 600'000) {
     fixture.run_for(50);
     for (const std::uint32_t to : fixture.correct()) {
       auto status = std::make_shared<pbft::Status>(ReplicaId(0));
-      status->view = fixture.status(to).view;
+      status->view = fixture.host(to).status().view;
       status->suspects_primary = true;
-      fixture.inject(ReplicaId(0), ReplicaId(to), status, 1);
+      fixture.network().inject(ReplicaId(0), ReplicaId(to), status, 1);
     }
   }
   BOOST_TEST(fixture.all_answered());
@@ -149,7 +150,7 @@ BOOST_AUTO_TEST_CASE(timeouts_double_where_only_view_changes_are_quick) {
   Fixture fixture(options);
   fixture.rule([&](ReplicaId from, ReplicaId to, const Message& m) {
     if (m.name() != "view-change" && m.name() != "new-view") return true;
-    fixture.inject(from, to, Fixture::copy_of(m), 20);
+    fixture.network().inject(from, to, Fixture::copy_of(m), 20);
     return false;
   });
   fixture.run_for(30'000);
@@ -182,26 +183,26 @@ BOOST_AUTO_TEST_CASE(a_state_is_fetched_over_slow_links) {
   sim::ClusterOptions options = group_of(4);
   options.min_delay_ms = options.max_delay_ms = 2500;
   Fixture fixture(options);
-  fixture.crash(3);
+  fixture.host(3).crash();
   for (std::uint64_t booking = 1; booking <= 2 * options.log_window; ++booking) {
     fixture.reserve(1, booking);
     BOOST_REQUIRE(fixture.answered(900'000));
   }
-  fixture.restart(3);
+  fixture.host(3).restart();
   BOOST_TEST(fixture.converges(600'000));
 }
 
 BOOST_AUTO_TEST_CASE(a_replica_that_is_a_little_behind_fetches_the_state_if_no_slots_come) {
   const sim::ClusterOptions options = group_of(4);
   Fixture fixture(options);
-  fixture.crash(3);
+  fixture.host(3).crash();
   for (std::uint64_t booking = 1; booking <= options.checkpoint_interval; ++booking) {
     fixture.reserve(1, booking);
     BOOST_REQUIRE(fixture.answered());
   }
   fixture.run_for(1000);
   fixture.rule([](ReplicaId, ReplicaId, const Message& m) { return m.name() != "decided-slot"; });
-  fixture.restart(3);
+  fixture.host(3).restart();
   for (const std::uint32_t id : {0, 1, 2}) {
     const auto votes = fixture.wire_of<pbft::Checkpoint>();
     fixture.send_as(votes.at(id)->sender().value, 3, votes.at(id));

@@ -17,8 +17,8 @@ static void equivocate_around_a_loss(Fixture& fixture, bool forgets) {
     ++branch;
     fixture.split({{0, first, second}});
     if (branch == 2) {
-      fixture.wipe(2);
-      if (forgets) fixture.restart_with_amnesia(2);
+      fixture.faults().apply({.kind = sim::FaultKind::wipe_disk, .host = 2});
+      if (forgets) fixture.faults().restart_with_amnesia(2);
       fixture.run_for(3000);  // it fetches slot 1 again
     }
     const BatchPtr batch = fixture.batch({fixture.reserve_request(branch, 1, 100 + branch)});
@@ -33,8 +33,8 @@ static void equivocate_around_a_loss(Fixture& fixture, bool forgets) {
 BOOST_AUTO_TEST_CASE(hazard_19_a_lost_replica_stays_silent) {
   Fixture fixture(group_of(4, {{0, kScriptedAfterOpening}}));
   equivocate_around_a_loss(fixture, false);
-  BOOST_TEST(fixture.status(1).executed.value == 2u);
-  BOOST_TEST(fixture.status(3).executed.value == 1u);  // two of four decide nothing
+  BOOST_TEST(fixture.host(1).status().executed.value == 2u);
+  BOOST_TEST(fixture.host(3).status().executed.value == 1u);  // two of four decide nothing
   BOOST_TEST(fixture.violation() == "");
 }
 
@@ -50,21 +50,22 @@ BOOST_AUTO_TEST_CASE(a_false_time_that_came_during_the_silence) {
   options.rollback_detection_ticks = 120;
   Fixture fixture(options);
   fixture.open(200);
-  fixture.crash(0);
+  fixture.host(0).crash();
   fixture.reserve(5, 500);
   BOOST_REQUIRE(fixture.answered());
-  fixture.restart(0);
+  fixture.host(0).restart();
   fixture.run_for(3000);
-  BOOST_REQUIRE(fixture.status(2).view.value == 1);
-  const std::uint64_t n = fixture.status(2).executed.value + 1;
-  for (const std::uint32_t id : {1, 2, 3}) fixture.crash(id);
-  for (const std::uint32_t id : {2, 3}) fixture.restart(id);  // they vote on the proposal when their silence ends
+  BOOST_REQUIRE(fixture.host(2).status().view.value == 1);
+  const std::uint64_t n = fixture.host(2).status().executed.value + 1;
+  for (const std::uint32_t id : {1, 2, 3}) fixture.host(id).crash();
+  for (const std::uint32_t id : {2, 3})
+    fixture.host(id).restart();  // they vote on the proposal when their silence ends
   fixture.run_for(50);
   const AgreedTime never(UINT64_MAX);
-  fixture.broadcast_as(1, fixture.pre_prepare(1, 1, n, make_batch(never, {fixture.submission(0).request})));
+  fixture.broadcast_as(1, fixture.pre_prepare(1, 1, n, make_batch(never, {fixture.clients().submission(0).request})));
   fixture.run_for(5000);
   for (const std::uint32_t id : {0, 2, 3}) {
-    BOOST_TEST(fixture.rejected(id, RejectReason::time_skew) > 0u);
+    BOOST_TEST(fixture.host(id).rejected(RejectReason::time_skew) > 0u);
   }
   for (const auto& prepare : fixture.wire_of<Prepare>()) {
     BOOST_TEST((prepare->view().value != 1 || prepare->sequence().value != n));

@@ -11,15 +11,17 @@ BOOST_AUTO_TEST_SUITE(network)
 static void split_evenly(Fixture& fixture) {
   fixture.open(1);
   fixture.split({{0, 1}, {2, 3}});
-  for (const std::uint32_t id : {0u, 1u}) fixture.send_request(fixture.reserve_request(1, 1, 101), ReplicaId(id));
-  for (const std::uint32_t id : {2u, 3u}) fixture.send_request(fixture.reserve_request(2, 1, 102), ReplicaId(id));
+  for (const std::uint32_t id : {0u, 1u})
+    fixture.clients().send_request(fixture.reserve_request(1, 1, 101), ReplicaId(id));
+  for (const std::uint32_t id : {2u, 3u})
+    fixture.clients().send_request(fixture.reserve_request(2, 1, 102), ReplicaId(id));
   fixture.run_for(15'000);
 }
 
 BOOST_AUTO_TEST_CASE(hazard_28_even_split) {
   Fixture fixture(group_of(4));
   split_evenly(fixture);
-  for (std::uint32_t id = 0; id < 4; ++id) BOOST_TEST(fixture.status(id).executed.value == 1u);
+  for (std::uint32_t id = 0; id < 4; ++id) BOOST_TEST(fixture.host(id).status().executed.value == 1u);
   BOOST_TEST(fixture.heals_and_converges());
   BOOST_TEST(fixture.double_sale() == "");
   BOOST_TEST(fixture.accused().empty());
@@ -38,7 +40,8 @@ static bool serves_with_one_way_links(Fixture& fixture, const Ids& unreachable) 
   fixture.rule([&](ReplicaId, ReplicaId to, const Message&) { return !unreachable.contains(to.value); });
   for (std::uint32_t i = 0; i < 20; ++i) {
     const std::size_t call = fixture.reserve(1 + i % 8, 100 + i);
-    for (const std::uint32_t id : unreachable) fixture.send_request(fixture.submission(call).request, ReplicaId(id));
+    for (const std::uint32_t id : unreachable)
+      fixture.clients().send_request(fixture.clients().submission(call).request, ReplicaId(id));
     fixture.run_for(1000);
   }
   return fixture.answered(1000);
@@ -49,13 +52,13 @@ BOOST_AUTO_TEST_CASE(hazard_29_one_way_link) {
   options.primary_term_ticks = 10'000;
   Fixture fixture(options);
   BOOST_TEST(serves_with_one_way_links(fixture, {3}));
-  for (const std::uint32_t id : {0u, 1u, 2u, 3u}) BOOST_TEST(fixture.status(id).view.value == 0u);
+  for (const std::uint32_t id : {0u, 1u, 2u, 3u}) BOOST_TEST(fixture.host(id).status().view.value == 0u);
   BOOST_TEST(fixture.heals_and_converges());
   // That replica still votes when the group needs it.
-  fixture.crash(0);
+  fixture.host(0).crash();
   fixture.reserve(9, 900);
   BOOST_TEST(fixture.answered());
-  BOOST_TEST(fixture.status(3).role != ReplicaRole::view_changing);
+  BOOST_TEST(fixture.host(3).status().role != ReplicaRole::view_changing);
   BOOST_TEST(fixture.heals_and_converges());
   BOOST_TEST(fixture.accused().empty());
 }
@@ -78,7 +81,7 @@ BOOST_AUTO_TEST_CASE(hazard_30_drops_duplicates_reorders_and_hour_old_replays) {
     fixture.run_for(200);
   }
   BOOST_TEST(fixture.answered());
-  fixture.set_loss(0, 0);
+  fixture.network().links().set_loss(0, 0);
   fixture.cut_off(
       static_cast<std::uint32_t>(fixture.highest_view() % 4));  // the primary: some messages grow stale by view
   fixture.reserve(1, 200);
@@ -90,24 +93,24 @@ BOOST_AUTO_TEST_CASE(hazard_30_drops_duplicates_reorders_and_hour_old_replays) {
   const auto rejected = [&] {
     std::uint64_t count = 0;
     for (std::uint32_t id = 0; id < 4; ++id) {
-      for (const std::uint64_t n : fixture.replica(id).counters().rejected) count += n;
+      for (const std::uint64_t n : fixture.host(id).replica().counters().rejected) count += n;
     }
     return count;
   };
   const auto replay = [&] {
     for (const MessagePtr& message : old) {
-      for (std::uint32_t to = 0; to < 4; ++to) fixture.inject(ReplicaId(3), ReplicaId(to), message);
+      for (std::uint32_t to = 0; to < 4; ++to) fixture.network().inject(ReplicaId(3), ReplicaId(to), message);
     }
     fixture.run_for(5);
   };
-  const Digest state = fixture.replica(0).state_digest();
+  const Digest state = fixture.host(0).replica().state_digest();
   replay();  // messages that were lost earlier may be new to their receivers
   const std::uint64_t before = rejected();
   replay();
   BOOST_TEST(rejected() - before == 4 * old.size());  // each arrived, and each was refused
   BOOST_TEST(fixture.rejected_anywhere(RejectReason::stale_view) > 0u);
   BOOST_TEST(fixture.rejected_anywhere(RejectReason::outside_watermarks) > 0u);
-  BOOST_TEST((fixture.replica(0).state_digest() == state));
+  BOOST_TEST((fixture.host(0).replica().state_digest() == state));
   BOOST_TEST(fixture.accused().empty());
   BOOST_TEST(fixture.heals_and_converges());
 }
@@ -116,17 +119,18 @@ BOOST_AUTO_TEST_CASE(hazard_30_drops_duplicates_reorders_and_hour_old_replays) {
 static void lead_while_partitioned(Fixture& fixture) {
   fixture.open(1);
   fixture.split({{0}, {1, 2, 3}});
-  fixture.send_request(fixture.reserve_request(1, 1, 101), ReplicaId(0));
-  for (const std::uint32_t id : {1u, 2u, 3u}) fixture.send_request(fixture.reserve_request(2, 1, 102), ReplicaId(id));
+  fixture.clients().send_request(fixture.reserve_request(1, 1, 101), ReplicaId(0));
+  for (const std::uint32_t id : {1u, 2u, 3u})
+    fixture.clients().send_request(fixture.reserve_request(2, 1, 102), ReplicaId(id));
   fixture.run_for(8000);
 }
 
 BOOST_AUTO_TEST_CASE(hazard_39_stale_leader_returns) {
   Fixture fixture(group_of(4));
   lead_while_partitioned(fixture);
-  BOOST_TEST(fixture.status(0).role == ReplicaRole::primary);
-  BOOST_TEST(fixture.status(0).executed.value == 1u);
-  BOOST_TEST(fixture.status(1).view.value == 1u);
+  BOOST_TEST(fixture.host(0).status().role == ReplicaRole::primary);
+  BOOST_TEST(fixture.host(0).status().executed.value == 1u);
+  BOOST_TEST(fixture.host(1).status().view.value == 1u);
   BOOST_TEST(fixture.has_executed(1, ClientId(2), 1));
   fixture.clear_rule();
   for (const auto& proposal : fixture.wire_of<pbft::PrePrepare>()) {
@@ -135,10 +139,10 @@ BOOST_AUTO_TEST_CASE(hazard_39_stale_leader_returns) {
   }
   fixture.run_for(10);
   for (const std::uint32_t id : {1u, 2u, 3u}) {
-    BOOST_TEST(fixture.rejected(id, RejectReason::stale_view) > 0u);  // fenced by its view
+    BOOST_TEST(fixture.host(id).rejected(RejectReason::stale_view) > 0u);  // fenced by its view
   }
   BOOST_TEST(fixture.heals_and_converges());
-  BOOST_TEST(fixture.status(0).view.value >= 1u);
+  BOOST_TEST(fixture.host(0).status().view.value >= 1u);
   BOOST_TEST(fixture.double_sale() == "");
   BOOST_TEST(fixture.accused().empty());
 }
@@ -155,11 +159,12 @@ BOOST_AUTO_TEST_CASE(hazard_40_minority_side) {
   Fixture fixture(group_of(7));
   fixture.open(4);
   fixture.split({{0, 6}, {1, 2, 3, 4, 5}});
-  for (const std::uint32_t id : {0u, 6u}) fixture.send_request(fixture.reserve_request(1, 1, 101), ReplicaId(id));
+  for (const std::uint32_t id : {0u, 6u})
+    fixture.clients().send_request(fixture.reserve_request(1, 1, 101), ReplicaId(id));
   fixture.run_for(10'000);
   for (const std::uint32_t id : {0u, 6u}) {
-    BOOST_TEST(fixture.status(id).executed.value == 1u);
-    BOOST_TEST(!fixture.status(id).waiting_for.empty());  // it accepts nothing and reports that it waits
+    BOOST_TEST(fixture.host(id).status().executed.value == 1u);
+    BOOST_TEST(!fixture.host(id).status().waiting_for.empty());  // it accepts nothing and reports that it waits
   }
   fixture.reserve(2, 102);
   BOOST_TEST(fixture.answered());  // the majority serves
@@ -172,8 +177,10 @@ BOOST_AUTO_TEST_CASE(hazard_40_bites_when_two_of_seven_are_a_quorum) {
   Fixture fixture(group_of(7, {}, 2));
   fixture.open(1);
   fixture.split({{0, 6}, {1, 2, 3, 4, 5}});
-  for (const std::uint32_t id : {0u, 6u}) fixture.send_request(fixture.reserve_request(1, 1, 101), ReplicaId(id));
-  for (const std::uint32_t id : {1u, 2u, 3u}) fixture.send_request(fixture.reserve_request(2, 1, 102), ReplicaId(id));
+  for (const std::uint32_t id : {0u, 6u})
+    fixture.clients().send_request(fixture.reserve_request(1, 1, 101), ReplicaId(id));
+  for (const std::uint32_t id : {1u, 2u, 3u})
+    fixture.clients().send_request(fixture.reserve_request(2, 1, 102), ReplicaId(id));
   fixture.run_for(10'000);
   BOOST_TEST(fixture.violation().find("agreement violated") != std::string::npos);
   BOOST_TEST(fixture.double_sale().find("sold 2 times") != std::string::npos);

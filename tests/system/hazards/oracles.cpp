@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "tests/support/occupied_suites.hpp"
+#include "tests/support/pbft_config.hpp"
 #include "tests/system/hazards/fixture.hpp"
 
 namespace breakwater::hazards {
@@ -11,8 +13,8 @@ using namespace pbft;
 
 std::vector<ArchivedSlot> Fixture::archive(std::uint32_t id) {
   std::vector<ArchivedSlot> slots;
-  if (!is_up(id)) return slots;
-  (void)store(id).scan(Table::archive, {}, [&](ByteView, ByteView value) {
+  if (!host(id).is_up()) return slots;
+  (void)host(id).store().scan(Table::archive, {}, [&](ByteView, ByteView value) {
     slots.push_back(decode_archived(value).value());
     return true;
   });
@@ -30,7 +32,7 @@ bool Fixture::has_executed(std::uint32_t id, ClientId client, std::uint64_t numb
 Ids Fixture::correct() const {
   Ids ids;
   for (std::uint32_t id = 0; id < replicas_; ++id) {
-    if (!is_byzantine(id)) ids.insert(id);
+    if (!options().is_byzantine(id)) ids.insert(id);
   }
   return ids;
 }
@@ -38,28 +40,28 @@ Ids Fixture::correct() const {
 std::uint64_t Fixture::highest_view() const {
   std::uint64_t view = 0;
   for (const std::uint32_t id : correct()) {
-    if (is_up(id)) view = std::max(view, status(id).view.value);
+    if (host(id).is_up()) view = std::max(view, host(id).status().view.value);
   }
   return view;
 }
 
 Ids Fixture::accused_by(std::uint32_t id) const {
   Ids ids;
-  for (const Conviction& conviction : convictions(id)) ids.insert(conviction.accused.value);
+  for (const Conviction& conviction : host(id).convictions()) ids.insert(conviction.accused.value);
   return ids;
 }
 
 Ids Fixture::accused() const {
   Ids ids;
   for (const std::uint32_t id : correct()) {
-    if (is_up(id)) ids.merge(accused_by(id));
+    if (host(id).is_up()) ids.merge(accused_by(id));
   }
   return ids;
 }
 
 bool Fixture::everybody_accuses(std::uint32_t byzantine_id, const std::string& kind) const {
   return std::ranges::all_of(correct(), [&](std::uint32_t id) {
-    return !is_up(id) || std::ranges::any_of(convictions(id), [&](const Conviction& conviction) {
+    return !host(id).is_up() || std::ranges::any_of(host(id).convictions(), [&](const Conviction& conviction) {
       return conviction.accused == ReplicaId(byzantine_id) && conviction.kind == kind;
     });
   });
@@ -67,13 +69,14 @@ bool Fixture::everybody_accuses(std::uint32_t byzantine_id, const std::string& k
 
 std::uint64_t Fixture::rejected_anywhere(RejectReason reason) {
   std::uint64_t count = 0;
-  for (const std::uint32_t id : correct()) count += is_up(id) ? rejected(id, reason) : 0;
+  for (const std::uint32_t id : correct()) count += host(id).is_up() ? host(id).rejected(reason) : 0;
   return count;
 }
 
 Bytes Fixture::apply(booking::BookingMachine& machine, const Request& request, AgreedTime now) const {
   const auto commands = decode_commands(request.body);
-  return machine.apply(commands.value().at(0), {request.client, roster().client(request.client)->role, now}).result;
+  return machine.apply(commands.value().at(0), {request.client, group().roster().client(request.client)->role, now})
+      .result;
 }
 
 // Applies each replica's slots to a separate machine. Across all machines, a suite may belong to only one booking.
@@ -91,7 +94,7 @@ std::string Fixture::double_sale() {
         apply(machine, *request, now);
       }
     }
-    for (const auto& taken : machine.occupied()) buyers[{taken.voyage, taken.suite}].insert(taken.booking);
+    for (const auto& taken : occupied_suites(machine)) buyers[{taken.voyage, taken.suite}].insert(taken.booking);
   }
   for (const auto& [suite, bookings] : buyers) {
     if (bookings.size() > 1) return fmt::format("suite {} was sold {} times", suite.second, bookings.size());
@@ -104,7 +107,7 @@ std::string Fixture::forged_execution() {
     for (const ArchivedSlot& slot : archive(id)) {
       if (slot.batch == nullptr) continue;
       for (const RequestPtr& request : slot.batch->requests) {
-        if (!crypto().verifies({request_statement(roster().cluster(), *request), request->signature})) {
+        if (!group().crypto().verifies({request_statement(group().roster().cluster(), *request), request->signature})) {
           return fmt::format("replica {} executed a request that its client never signed", id);
         }
       }
@@ -142,7 +145,8 @@ Ids Fixture::convicted_by_transcript() const {
       if (a.statement.signer != b.statement.signer) continue;
       const auto body = bodies.find(b.statement.digest);
       const auto evidence = contradiction(a, b, body == bodies.end() ? ByteView() : ByteView(body->second));
-      if (evidence && verify(*evidence, crypto(), config(0))) convicted.insert(evidence->accused().value);
+      if (evidence && verify(*evidence, group().crypto(), testing::simulated_config(group(), 0)))
+        convicted.insert(evidence->accused().value);
     }
   }
   return convicted;

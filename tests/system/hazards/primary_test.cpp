@@ -110,7 +110,7 @@ BOOST_AUTO_TEST_CASE(hazard_04_correct_primary_is_not_blamed_for_what_others_kee
     fixture.open(8000);
     std::uint64_t served = 0;
     for (int pauses = 0; pauses < 6; ++pauses) {
-      fixture.Cluster::apply({fixture.now_ms(), sim::FaultKind::pause, 2, 0, 1000});
+      fixture.faults().apply({fixture.now_ms(), sim::FaultKind::pause, 2, 0, 1000});
       for (const std::uint64_t end = fixture.now_ms() + 2'500; fixture.now_ms() < end; served += 4) {
         for (std::uint32_t client = 1; client < 5; ++client) fixture.reserve(client, 300 + served + client);
         BOOST_TEST_REQUIRE(fixture.answered());
@@ -128,7 +128,8 @@ static bool censored_client_is_served(Fixture& fixture, const std::vector<std::u
     return to != ReplicaId(0) || request == nullptr || request->client != ClientId(2);
   });
   fixture.open(64);
-  for (const std::uint32_t id : recipients) fixture.send_request(fixture.reserve_request(2, 1, 202), ReplicaId(id));
+  for (const std::uint32_t id : recipients)
+    fixture.clients().send_request(fixture.reserve_request(2, 1, 202), ReplicaId(id));
   for (std::uint32_t i = 0; i < 40 && !fixture.has_executed(1, ClientId(2), 1); ++i) {
     fixture.reserve(1, 300 + i);  // others make progress all the while
     fixture.answered();
@@ -147,8 +148,8 @@ BOOST_AUTO_TEST_CASE(hazard_05_censoring_primary) {
 BOOST_AUTO_TEST_CASE(hazard_05_bites_when_too_few_replicas_run_a_timer) {
   Fixture fixture(group_of(4, {{0, kScripted}}));
   BOOST_TEST(!censored_client_is_served(fixture, {3}));  // one backup's timer is not enough: the client starves
-  BOOST_TEST(fixture.status(1).view.value == 0u);
-  BOOST_TEST(fixture.status(1).executed.value > 10u);
+  BOOST_TEST(fixture.host(1).status().view.value == 0u);
+  BOOST_TEST(fixture.host(1).status().executed.value > 10u);
 }
 
 // The primary censors single requests, and serves all other requests of the same clients.

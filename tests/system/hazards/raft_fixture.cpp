@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <boost/test/unit_test.hpp>
 
+#include "tests/support/occupied_suites.hpp"
+
 namespace breakwater::hazards {
 
 using namespace sim;
@@ -11,7 +13,7 @@ namespace {
 
 ClusterOptions raft_group(Strategies strategies, std::uint32_t replicas, std::uint64_t seed) {
   ClusterOptions options;
-  options.engine = Engines::raft;
+  options.engine = "raft";
   options.replicas = replicas;
   options.seed = seed;
   options.byzantine = std::move(strategies);
@@ -20,7 +22,7 @@ ClusterOptions raft_group(Strategies strategies, std::uint32_t replicas, std::ui
 
 PlanOptions raft_worlds(std::uint32_t replicas, Profile profile) {
   PlanOptions options;
-  options.engine = Engines::raft;
+  options.engine = "raft";
   options.replicas = replicas;
   options.profile = profile;
   return options;
@@ -34,12 +36,12 @@ RaftFixture::RaftFixture(Strategies strategies, std::uint32_t replicas, std::uin
 }
 
 void RaftFixture::open() {
-  world.submit(0, booking::Open{"V", "A", 0, {"S11", "S12"}});
+  world.clients().submit(0, booking::Open{"V", "A", 0, {"S11", "S12"}});
   BOOST_TEST_REQUIRE(answered());
 }
 
 std::size_t RaftFixture::reserve(std::uint32_t client, std::uint64_t booking, const std::string& suite) {
-  return world.submit(client, booking::Reserve{{{"V"}, suite, std::nullopt}, std::to_string(booking), {}});
+  return world.clients().submit(client, booking::Reserve{{{"V"}, suite, std::nullopt}, std::to_string(booking), {}});
 }
 
 bool RaftFixture::answered(std::uint64_t limit_ms) {
@@ -47,26 +49,26 @@ bool RaftFixture::answered(std::uint64_t limit_ms) {
 }
 
 bool RaftFixture::waits_until_leads(std::uint32_t id) {
-  return world.run_until([&] { return world.status(id).role == ReplicaRole::leader; }, 10'000);
+  return world.run_until([&] { return world.host(id).status().role == ReplicaRole::leader; }, 10'000);
 }
 
 std::vector<std::uint32_t> RaftFixture::correct() const {
   std::vector<std::uint32_t> ids;
   for (std::uint32_t id = 0; id < replicas_; ++id) {
-    if (!world.is_byzantine(id)) ids.push_back(id);
+    if (!world.options().is_byzantine(id)) ids.push_back(id);
   }
   return ids;
 }
 
 void RaftFixture::broadcast_as(std::uint32_t byzantine_id, const MessagePtr& message) {
   for (std::uint32_t id = 0; id < replicas_; ++id) {
-    if (id != byzantine_id) world.inject(ReplicaId(byzantine_id), ReplicaId(id), message);
+    if (id != byzantine_id) world.network().inject(ReplicaId(byzantine_id), ReplicaId(id), message);
   }
 }
 
 std::vector<raft::ArchivedEntry> RaftFixture::archive(std::uint32_t id) {
   std::vector<raft::ArchivedEntry> slots;
-  const auto scanned = world.store(id).scan(Table::archive, {}, [&](ByteView, ByteView value) {
+  const auto scanned = world.host(id).store().scan(Table::archive, {}, [&](ByteView, ByteView value) {
     slots.push_back(raft::decode_archived(value).value());
     return true;
   });
@@ -83,10 +85,10 @@ std::set<booking::BookingId> RaftFixture::buyers_of(const std::string& suite) {
       for (const RequestPtr& request : slot.entry.batch->requests) {
         const auto commands = decode_commands(request->body);
         machine.apply(commands.value().at(0),
-                      {request->client, world.roster().client(request->client)->role, slot.entry.batch->time});
+                      {request->client, world.group().roster().client(request->client)->role, slot.entry.batch->time});
       }
     }
-    for (const auto& taken : machine.occupied()) {
+    for (const auto& taken : occupied_suites(machine)) {
       if (taken.suite == suite) buyers.insert(taken.booking);
     }
   }
@@ -118,7 +120,7 @@ void expect_worlds_hold(const std::set<FaultKind>& kinds, std::uint32_t replicas
     ClusterOptions& o = plan.options;
     o.quorum_delay_ms = 0;
     if (!bad_network) o.drop_percent = o.duplicate_percent = o.tail_percent = 0;
-    const Outcome outcome = run(plan);
+    const RunResult outcome = run(plan);
     if (outcome.violation) {
       BOOST_ERROR("seed " << seed << ": " << outcome.violation->property << ": " << outcome.violation->detail);
     }

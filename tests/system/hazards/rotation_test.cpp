@@ -18,21 +18,21 @@ Observed load(Fixture& fixture, std::uint32_t clients, std::uint64_t ms) {
   std::map<std::uint32_t, std::size_t> open;
   for (const std::uint64_t end = fixture.now_ms() + ms; fixture.now_ms() < end; fixture.run_for(10)) {
     for (std::uint32_t client = 1; client <= clients; ++client) {
-      if (open.contains(client) && fixture.submission(open[client]).is_open) continue;
+      if (open.contains(client) && fixture.clients().submission(open[client]).is_open) continue;
       observed.answers += open.count(client);
-      open[client] = fixture.reserve(client, fixture.submissions());
+      open[client] = fixture.reserve(client, fixture.clients().submissions());
     }
-    observed.longest_wait_ms = std::max(observed.longest_wait_ms, fixture.longest_wait_ms());
+    observed.longest_wait_ms = std::max(observed.longest_wait_ms, fixture.clients().longest_wait_ms());
     for (const std::uint32_t id : fixture.correct()) {
-      if (fixture.is_up(id) && fixture.status(id).view > ViewNumber(0))
-        observed.reasons.insert(fixture.status(id).view_change_reason);
+      if (fixture.host(id).is_up() && fixture.host(id).status().view > ViewNumber(0))
+        observed.reasons.insert(fixture.host(id).status().view_change_reason);
     }
   }
   return observed;
 }
 
 sim::ClusterOptions with_term(sim::ClusterOptions options, std::uint64_t ms) {
-  options.primary_term_ticks = ms / Fixture::kTickMs;
+  options.primary_term_ticks = ms / sim::kTickMs;
   return options;
 }
 
@@ -89,7 +89,7 @@ BOOST_AUTO_TEST_CASE(silent_and_convicted_replicas_cost_no_term) {
 BOOST_AUTO_TEST_CASE(a_replica_with_a_wrong_clock_or_without_input_declines_its_turn) {
   for (const bool has_wrong_clock : {true, false}) {
     Fixture fixture(with_term(group_of(4), 1500));
-    if (has_wrong_clock) fixture.skew_clock(2, 60'000'000);
+    if (has_wrong_clock) fixture.host(2).condition().clock_skew_us = 60'000'000;
     else fixture.rule([](ReplicaId, ReplicaId to, const Message&) { return to != ReplicaId(2); });
     BOOST_TEST(load(fixture, 1, 5000).longest_wait_ms < 300u);
     BOOST_TEST(fixture.highest_view() >= 4u);
@@ -100,7 +100,7 @@ BOOST_AUTO_TEST_CASE(five_dead_replicas_in_a_row_cost_one_timeout) {
   for (const bool have_started : {true, false}) {
     Fixture fixture(group_of(16));
     if (have_started) fixture.open();
-    for (std::uint32_t id = 0; id < 5; ++id) fixture.crash(id);
+    for (std::uint32_t id = 0; id < 5; ++id) fixture.host(id).crash();
     fixture.reserve(1, 1);
     BOOST_TEST(fixture.answered(3000));
     BOOST_TEST(fixture.highest_view() == 5u);

@@ -12,12 +12,12 @@ BOOST_AUTO_TEST_SUITE(transfer)
 // Replica `away` misses several log windows and comes back. That is more than peers send at once from their archives.
 static void miss_a_window(Fixture& fixture, std::uint32_t away) {
   fixture.open(250);
-  fixture.crash(away);
+  fixture.host(away).crash();
   for (std::uint32_t i = 0; i < 150; ++i) {
     fixture.reserve(1 + i % 16, 100 + i);
     BOOST_REQUIRE(fixture.answered());
   }
-  fixture.restart(away);
+  fixture.host(away).restart();
 }
 
 // True if the replica executed every slot. Checks its archive after one more booking: skipped slots are missing there.
@@ -45,7 +45,7 @@ BOOST_AUTO_TEST_CASE(hazard_17_a_lying_donor_is_found_out) {
     BOOST_TEST(fixture.heals_and_converges());
     BOOST_TEST(!has_all_slots(fixture, 3));
     BOOST_TEST(fixture.accused().empty());  // a transfer is not signed, so nobody is accused; nobody is harmed either
-    found_out += fixture.rejected(3, RejectReason::bad_chunk);
+    found_out += fixture.host(3).rejected(RejectReason::bad_chunk);
   }
   BOOST_TEST(found_out > 0u);  // not every liar is asked for the part that it lies about
 }
@@ -59,8 +59,8 @@ BOOST_AUTO_TEST_CASE(hazard_17_bites_with_liars_alone) {
   });
   miss_a_window(fixture, 3);
   fixture.run_for(20'000);
-  BOOST_TEST(fixture.rejected(3, RejectReason::bad_chunk) > 0u);
-  BOOST_TEST(fixture.status(3).executed.value < fixture.status(0).executed.value);
+  BOOST_TEST(fixture.host(3).rejected(RejectReason::bad_chunk) > 0u);
+  BOOST_TEST(fixture.host(3).status().executed.value < fixture.host(0).status().executed.value);
   fixture.clear_rule();
   BOOST_TEST(fixture.heals_and_converges());
 }
@@ -96,26 +96,26 @@ BOOST_AUTO_TEST_CASE(a_replica_whose_state_is_wrong_fixes_it) {
     BOOST_REQUIRE(fixture.answered());
   }
   BOOST_REQUIRE(fixture.converges());
-  forget_a_booking(fixture.store(3));
-  fixture.crash(3);
-  fixture.restart(3);
+  forget_a_booking(fixture.host(3).store());
+  fixture.host(3).crash();
+  fixture.host(3).restart();
   bool was_quarantined = false;
   for (std::uint32_t i = 12; i < 40; ++i) {
     fixture.reserve(1 + i % 16, 100 + i);
     BOOST_REQUIRE(fixture.run_until(
         [&] {
-          was_quarantined = was_quarantined || fixture.status(3).quarantined;
+          was_quarantined = was_quarantined || fixture.host(3).status().quarantined;
           return fixture.all_answered();
         },
         60'000));
   }
   BOOST_TEST(was_quarantined);
   BOOST_TEST(fixture.heals_and_converges());
-  BOOST_TEST(!fixture.status(3).quarantined);
+  BOOST_TEST(!fixture.host(3).status().quarantined);
   BOOST_TEST(fixture.convicted_by_transcript().empty());
 
   // The replica votes again: the group survives the loss of another replica.
-  fixture.crash(0);
+  fixture.host(0).crash();
   fixture.reserve(1, 999);
   BOOST_TEST(fixture.answered());
 }
@@ -125,9 +125,9 @@ BOOST_AUTO_TEST_CASE(hazard_27_crash_in_mid_transfer) {
   for (std::uint64_t k = 0; k < 12; ++k) {
     Fixture fixture(group_of(4));
     miss_a_window(fixture, 3);
-    fixture.crash_at_commit(3, k);
+    fixture.host(3).condition().fail_commit(k);
     fixture.run_for(3'000);
-    if (!fixture.is_up(3)) fixture.restart(3);
+    if (!fixture.host(3).is_up()) fixture.host(3).restart();
     BOOST_TEST(fixture.heals_and_converges());
     BOOST_TEST(fixture.convicted_by_transcript().empty());
   }

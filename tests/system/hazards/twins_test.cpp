@@ -2,6 +2,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "pbft/factory.hpp"
+#include "tests/support/pbft_config.hpp"
 #include "tests/system/hazards/fixture.hpp"
 
 using namespace breakwater;
@@ -16,18 +17,18 @@ class Twin final : private MessageSender {
       : world_(fixture),
         id_(id),
         partners_(std::move(partners)),
-        authenticator_(fixture.crypto(), fixture.roster().cluster()) {
-    store_.emplace(Store::open(disk_, {fixture.roster().cluster(), ReplicaId(id)}).value());
+        authenticator_(fixture.group().crypto(), fixture.group().roster().cluster()) {
+    store_.emplace(Store::open(disk_, {fixture.group().roster().cluster(), ReplicaId(id)}).value());
     BOOST_REQUIRE(store_->claim().has_value());
-    factory_.emplace(fixture.config(id), fixture.signer(id));
+    factory_.emplace(testing::simulated_config(fixture.group(), id), fixture.host(id).signer());
     replica_ = Replica::recover({ReplicaId(id),
                                  *store_,
                                  machine_,
-                                 &fixture.signer(id),
-                                 fixture.roster(),
+                                 &fixture.host(id).signer(),
+                                 fixture.group().roster(),
                                  *this,
                                  *factory_,
-                                 {fixture.config(id).checkpoint_interval}})
+                                 {fixture.options().checkpoint_interval}})
                    .value();
   }
   bool talks_to(ReplicaId peer) const { return partners_.contains(peer.value); }
@@ -43,7 +44,7 @@ class Twin final : private MessageSender {
     BOOST_REQUIRE(replica_->run().has_value());
   }
   void tick() {
-    replica_->tick(AgreedTime(Fixture::kEpochUs + world_.now_ms() * 1000));
+    replica_->tick(AgreedTime(sim::kEpochUs + world_.now_ms() * 1000));
     BOOST_REQUIRE(replica_->run().has_value());
   }
 
@@ -78,10 +79,10 @@ static void lead_two_ways(Fixture& fixture) {
     return first_side || (twin_side && from.value >= 2 && to.value >= 2);
   });
   twin.tick();
-  fixture.submit(0, booking::Open{"V", "A", 1, {}});
-  const RequestPtr opening = fixture.submission(0).request;
+  fixture.clients().submit(0, booking::Open{"V", "A", 1, {}});
+  const RequestPtr opening = fixture.clients().submission(0).request;
   twin.request(opening);
-  fixture.send_request(fixture.reserve_request(1, 1, 101), ReplicaId(0));
+  fixture.clients().send_request(fixture.reserve_request(1, 1, 101), ReplicaId(0));
   twin.request(fixture.reserve_request(2, 1, 102));
   for (int round = 0; round < 60; ++round) {
     fixture.run_for(10);

@@ -176,7 +176,7 @@ BOOST_AUTO_TEST_CASE(hazard_15_digest_carried_over_body_withheld) {
   fixture.run_for(500);
   fixture.reserve(2, 102);
   BOOST_REQUIRE(fixture.run_until(
-      [&] { return fixture.status(3).view.value >= 1 && fixture.status(1).view.value >= 1; }, 20'000));
+      [&] { return fixture.host(3).status().view.value >= 1 && fixture.host(1).status().view.value >= 1; }, 20'000));
   fixture.run_for(1000);
   const auto prepared_by_3 = [&] {
     return std::ranges::count_if(fixture.wire_of<Prepare>(), [&](const auto& m) {
@@ -184,7 +184,7 @@ BOOST_AUTO_TEST_CASE(hazard_15_digest_carried_over_body_withheld) {
     });
   };
   BOOST_TEST(prepared_by_3() == 0);  // replica 3 knows the digest, but does not vote without the body
-  BOOST_TEST(fixture.status(3).executed.value == 1u);
+  BOOST_TEST(fixture.host(3).status().executed.value == 1u);
   withheld = false;
   BOOST_TEST(fixture.answered());
   BOOST_TEST(prepared_by_3() == 1);  // fetched by digest

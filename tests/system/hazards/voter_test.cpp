@@ -109,8 +109,8 @@ BOOST_AUTO_TEST_CASE(hazard_16_false_checkpoint_digest) {
   BOOST_TEST(fixture.heals_and_converges());
   BOOST_TEST(fixture.violation() == "");
   for (const std::uint32_t id : {0u, 1u, 2u}) {
-    BOOST_TEST(fixture.status(id).stable_checkpoint.value >= 16u);  // the correct ones stabilise
-    BOOST_TEST(!fixture.status(id).quarantined);
+    BOOST_TEST(fixture.host(id).status().stable_checkpoint.value >= 16u);  // the correct ones stabilise
+    BOOST_TEST(!fixture.host(id).status().quarantined);
   }
   BOOST_TEST(fixture.everybody_accuses(3, "conflicting_checkpoints"));  // it signed the honest root as well
   BOOST_TEST(fixture.accused() == Ids{3}, boost::test_tools::per_element());

@@ -40,8 +40,8 @@ std::vector<Attack> all_attacks() {
       // A request that arrives while proposals are held waits for two delays.
       {.name = "slow-half", .what = "the primary holds each proposal for 45 % of the timeout",
        .byzantine = primary, .strategy = slow_by(45)},
-      {.name = "aloof", .what = "the primary orders only what backups pass on to it",
-       .byzantine = primary, .strategy = "aloof"},
+      {.name = "relayed-only", .what = "the primary orders only what backups pass on to it",
+       .byzantine = primary, .strategy = "relayed-only"},
       {.name = "favour", .what = "the primary orders one desk's listings at once, and others once a second",
        .byzantine = primary, .strategy = fmt::format("favour:client=desk-{}", kHonestDesks + 1),
        .desks = 1, .make_attacker = make_listings},

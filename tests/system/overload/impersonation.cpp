@@ -1,7 +1,7 @@
 // Attackers that take a replica's place and use its keys.
 #include <set>
 
-#include "app/node/engines/engine_config.hpp"
+#include "app/node/host/store_identity.hpp"
 #include "bench/workload.hpp"
 #include "core/engine/pull.hpp"
 #include "pbft/codec/codec.hpp"
@@ -18,7 +18,6 @@ class Impersonator : public Attacker {
   explicit Impersonator(const ClusterDir& cluster)
       : Attacker(cluster), self_(cluster.config.replicas.rbegin()->second), keys_(keys_of(cluster)) {
     ReplicaTransportConfig config;
-    config.self = self_.id;
     config.keys = {self_.transport_key, keys_.transport};
     config.bind_replicas = tcp_endpoint(self_.host, self_.replica_port);
     config.bind_clients = tcp_endpoint(self_.host, self_.client_port);
@@ -28,10 +27,11 @@ class Impersonator : public Attacker {
       peers_.push_back(id);
     }
     config.limits = with_tiny_buffers(cluster).config.limits;
-    config.rules = rules_fingerprint(store_identity(cluster.config, self_.id).rules);
-    auto opened = ReplicaTransport::open(std::move(config));
+    config.settings_checksum = settings_checksum(store_identity(cluster.config, self_.id).settings);
+    auto opened = ReplicaTransport::prepare(std::move(config));
     if (!opened) throw UserError(opened.error().message);
     transport_ = std::move(*opened);
+    if (const auto error = transport_->listen()) throw UserError(error->message);
     let_peers_in();
   }
 
@@ -60,7 +60,7 @@ class Impersonator : public Attacker {
     const auto deadline = ClientProxy::Clock::now() + kPatience;
     std::set<ReplicaId> connected;
     while (connected.size() < peers_.size() && ClientProxy::Clock::now() < deadline) {
-      listen(std::chrono::milliseconds(10), 1, [&](FromReplica from, ByteView) { connected.insert(from.replica); });
+      listen(std::chrono::milliseconds(10), 1, [&](ReplicaId from, ByteView) { connected.insert(from); });
     }
     if (connected.size() < peers_.size()) throw UserError("the other replicas did not connect to the attacker");
   }
@@ -100,10 +100,10 @@ class FarBehind final : public Impersonator {
     SequenceNumber first(UINT64_MAX);
     for (std::uint64_t i = 1; i <= kLargeRequests; ++i) {
       desk.client().submit(RequestNumber(i), commands, ClientProxy::Clock::now(), kPatience,
-                           [&](const Outcome& outcome) {
+                           [&](const RequestOutcome& outcome) {
                              if (outcome.status) first = std::min(first, outcome.sequence);
                            });
-      while (desk.client().outstanding() > 0) pump({&desk});
+      while (desk.client().outstanding() > 0) poll_clients({&desk});
     }
     if (first.value == UINT64_MAX) throw UserError("the group did not take the attacker's requests");
     return first;
@@ -121,7 +121,7 @@ class StuffedViewChanges final : public Impersonator {
       : Impersonator(cluster), cluster_(cluster.config.cluster), log_window_(cluster.config.protocol.log_window) {}
 
   void wait_for_start() override {
-    listen(std::chrono::milliseconds(10), 128, [this](FromReplica, ByteView frame) { collect(frame); });
+    listen(std::chrono::milliseconds(10), 128, [this](ReplicaId, ByteView frame) { collect(frame); });
   }
 
   void attack_step() override {

@@ -15,8 +15,8 @@ void open_large_voyage(const ClusterDir& cluster) {
   const booking::Open open{kListedVoyage, std::string(58, 'C'), booking::kSuitesPerPage, {}};
   bool is_open = false;
   client.submit({booking::encode(open)}, kPatience,
-                [&](const Outcome& outcome) { is_open = outcome.status == ReplyStatus::executed; });
-  while (client.outstanding() > 0) pump({&client});
+                [&](const RequestOutcome& outcome) { is_open = outcome.status == ReplyStatus::executed; });
+  while (client.outstanding() > 0) poll_clients({&client});
   if (!is_open) throw UserError("the group did not open a voyage for the attacker");
 }
 

@@ -78,7 +78,7 @@ std::uint64_t peak_memory_of(pid_t pid) {
 
 // Without a Byzantine replica the lead does not rotate, so that hostile clients know where the primary is.
 ClusterDir make_attacked_cluster(const Attack& attack, const std::filesystem::path& dir) {
-  bench::BenchCase group = bench::product();
+  bench::BenchCase group;
   group.term_ms = attack.byzantine == Byzantine::none ? 0 : kShortTermMs;
   return make_bench_cluster(group, {.desks = kHonestDesks + attack.desks, .fault_injection = !attack.strategy.empty()},
                             dir);

@@ -30,7 +30,7 @@ BOOST_AUTO_TEST_CASE(hazard_01_raft_sells_a_suite_twice) {
 BOOST_AUTO_TEST_CASE(hazard_02_raft_entries_beyond_every_log) {
   RaftFixture fixture({{0, "silent:from=3"}});
   fixture.open();
-  const ViewNumber term = fixture.world.status(0).view;
+  const ViewNumber term = fixture.world.host(0).status().view;
   const raft::Entry entry{term, nullptr};
   const auto far = std::make_shared<raft::AppendEntries>(ReplicaId(0), term, SequenceNumber(UINT64_MAX - 1), term,
                                                          SequenceNumber(UINT64_MAX), std::uint64_t{1}, AgreedTime(0),
@@ -41,7 +41,7 @@ BOOST_AUTO_TEST_CASE(hazard_02_raft_entries_beyond_every_log) {
     fixture.world.run_for(100);
   }
   BOOST_TEST(!fixture.world.all_answered());
-  BOOST_TEST(fixture.world.rejected(1, RejectReason::log_mismatch) > 100u);
+  BOOST_TEST(fixture.world.host(1).rejected(RejectReason::log_mismatch) > 100u);
   BOOST_TEST(fixture.answered());  // once the liar stops, the others elect a new leader
   BOOST_TEST(fixture.oracles.violated_properties().empty());
 }
@@ -60,18 +60,18 @@ BOOST_AUTO_TEST_CASE(hazard_08_raft_believes_a_backdated_time) {
   const auto is_sold = [](std::int64_t after_the_hold_us) {
     RaftFixture fixture({{0, "silent:from=4"}});
     fixture.open();
-    fixture.world.submit(1, booking::Hold{{{"V"}, "S12", std::nullopt}, "101", 1, {}});
+    fixture.world.clients().submit(1, booking::Hold{{{"V"}, "S12", std::nullopt}, "101", 1, {}});
     BOOST_TEST_REQUIRE(fixture.answered());
-    const AgreedTime now(sim::Cluster::kEpochUs + fixture.world.now_ms() * 1000);
+    const AgreedTime now(sim::kEpochUs + fixture.world.now_ms() * 1000);
     const std::size_t call = fixture.reserve(2, 102);
     const BatchPtr batch = make_batch(AgreedTime(now.value + static_cast<std::uint64_t>(after_the_hold_us)),
-                                      {fixture.world.submission(call).request});
-    const ViewNumber term = fixture.world.status(0).view;
+                                      {fixture.world.clients().submission(call).request});
+    const ViewNumber term = fixture.world.host(0).status().view;
     fixture.broadcast_as(
         0, std::make_shared<raft::AppendEntries>(ReplicaId(0), term, SequenceNumber(3), term, SequenceNumber(4),
                                                  std::uint64_t{1}, now, std::vector<raft::Entry>{{term, batch}}));
     BOOST_TEST_REQUIRE(fixture.answered());
-    return fixture.world.submission(call).result->accepted;
+    return fixture.world.clients().submission(call).result->accepted;
   };
   BOOST_TEST(is_sold(10'000'000));
   BOOST_TEST(!is_sold(-3'600'000'000));
@@ -84,21 +84,21 @@ BOOST_AUTO_TEST_CASE(hazard_10_raft_two_votes_elect_two_leaders) {
 BOOST_AUTO_TEST_CASE(hazard_11_raft_elects_who_lacks_committed_entries) {
   RaftFixture fixture({{0, "bad-view-change"}});
   const auto asks_for_votes = [](const Message& m) { return dynamic_cast<const raft::RequestVote*>(&m) != nullptr; };
-  fixture.world.filter(
+  fixture.world.network().filter(
       [&](ReplicaId from, ReplicaId, const Message& m) { return from.value != 0 || !asks_for_votes(m); });
   fixture.open();
-  const std::uint32_t leader = fixture.world.status(1).role == ReplicaRole::leader ? 1 : 2;
-  const SequenceNumber opened = fixture.world.status(leader).executed;
-  BOOST_REQUIRE(fixture.world.run_until([&] { return fixture.world.status(0).executed == opened; }, 30'000));
+  const std::uint32_t leader = fixture.world.host(1).status().role == ReplicaRole::leader ? 1 : 2;
+  const SequenceNumber opened = fixture.world.host(leader).status().executed;
+  BOOST_REQUIRE(fixture.world.run_until([&] { return fixture.world.host(0).status().executed == opened; }, 30'000));
   // The liar misses the booking. The other follower gets it, but does not learn that it is committed.
-  fixture.world.filter([&](ReplicaId from, ReplicaId to, const Message& m) {
+  fixture.world.network().filter([&](ReplicaId from, ReplicaId to, const Message& m) {
     const auto* append = dynamic_cast<const raft::AppendEntries*>(&m);
     return from.value != 0 && to.value != 0 && (append == nullptr || append->leader_commit <= opened);
   });
   fixture.reserve(1, 101);
   BOOST_REQUIRE(fixture.answered());
-  fixture.world.crash(leader);
-  fixture.world.filter(
+  fixture.world.host(leader).crash();
+  fixture.world.network().filter(
       [&](ReplicaId from, ReplicaId, const Message& m) { return from.value == 0 || !asks_for_votes(m); });
   const auto is_lost = [&] { return fixture.oracles.violated_properties().contains("leader-completeness"); };
   BOOST_TEST(fixture.world.run_until(is_lost, 30'000));

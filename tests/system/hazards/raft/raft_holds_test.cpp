@@ -19,7 +19,7 @@ BOOST_AUTO_TEST_CASE(hazard_03_raft_silent_leaders_are_replaced) {
     fixture.reserve(i, 100 + i);
     BOOST_TEST(fixture.answered());
   }
-  BOOST_TEST(fixture.world.status(2).view.value >= 2u);
+  BOOST_TEST(fixture.world.host(2).status().view.value >= 2u);
   BOOST_TEST(fixture.oracles.violated_properties().empty());
 }
 
@@ -29,9 +29,9 @@ BOOST_AUTO_TEST_CASE(hazard_07_raft_replayed_request_executes_once) {
   fixture.open();
   const std::size_t call = fixture.reserve(1, 101);
   BOOST_TEST(fixture.answered());
-  const RequestPtr again = fixture.world.submission(call).request;
-  const ViewNumber term = fixture.world.status(0).view;
-  const BatchPtr batch = make_batch(AgreedTime(sim::Cluster::kEpochUs + fixture.world.now_ms() * 1000), {again});
+  const RequestPtr again = fixture.world.clients().submission(call).request;
+  const ViewNumber term = fixture.world.host(0).status().view;
+  const BatchPtr batch = make_batch(AgreedTime(sim::kEpochUs + fixture.world.now_ms() * 1000), {again});
   fixture.broadcast_as(
       0, std::make_shared<raft::AppendEntries>(ReplicaId(0), term, SequenceNumber(3), term, SequenceNumber(4),
                                                std::uint64_t{1}, batch->time, std::vector<raft::Entry>{{term, batch}}));
@@ -50,24 +50,24 @@ BOOST_AUTO_TEST_CASE(hazard_07_raft_replayed_request_executes_once) {
 BOOST_AUTO_TEST_CASE(hazard_14_raft_repeated_vote_counts_once) {
   RaftFixture fixture({{1, "silent"}}, 5);
   fixture.open();
-  fixture.world.partition({{0, 1}, {2, 3, 4}});
+  fixture.world.network().partition({{0, 1}, {2, 3, 4}});
   fixture.world.run_for(3'000);
   bool ever_led = false;
   for (int i = 0; i < 200; ++i) {
-    const ViewNumber term = fixture.world.status(0).view;
+    const ViewNumber term = fixture.world.host(0).status().view;
     for (const bool pre_vote : {true, false}) {
       for (int times = 0; times < 3; ++times) {
-        fixture.world.inject(ReplicaId(1), ReplicaId(0),
-                             std::make_shared<raft::RequestVoteResult>(
-                                 ReplicaId(1), pre_vote ? term.next() : term, pre_vote, true,
-                                 AgreedTime(sim::Cluster::kEpochUs + fixture.world.now_ms() * 1000)));
+        fixture.world.network().inject(
+            ReplicaId(1), ReplicaId(0),
+            std::make_shared<raft::RequestVoteResult>(ReplicaId(1), pre_vote ? term.next() : term, pre_vote, true,
+                                                      AgreedTime(sim::kEpochUs + fixture.world.now_ms() * 1000)));
       }
     }
     fixture.world.run_for(50);
-    ever_led = ever_led || fixture.world.status(0).role == ReplicaRole::leader;
+    ever_led = ever_led || fixture.world.host(0).status().role == ReplicaRole::leader;
   }
   BOOST_TEST(!ever_led);
-  fixture.world.heal();
+  fixture.world.network().heal();
   fixture.reserve(1, 101);
   BOOST_TEST(fixture.answered());
   BOOST_TEST(fixture.oracles.violated_properties().empty());
@@ -90,11 +90,11 @@ BOOST_AUTO_TEST_CASE(hazard_25_raft_full_disk_pauses_the_replica) { expect_world
 BOOST_AUTO_TEST_CASE(hazard_28_raft_even_split) {
   RaftFixture fixture({}, 4);
   fixture.open();
-  fixture.world.partition({{0, 1}, {2, 3}});
+  fixture.world.network().partition({{0, 1}, {2, 3}});
   fixture.world.run_for(1'500);  // the leader notices
   fixture.reserve(1, 101);
   BOOST_TEST(!fixture.answered(10'000));
-  fixture.world.heal();
+  fixture.world.network().heal();
   BOOST_TEST(fixture.answered());
   BOOST_TEST(fixture.oracles.violated_properties().empty());
 }
@@ -116,12 +116,12 @@ BOOST_AUTO_TEST_CASE(hazard_38_raft_last_suite_raced) {
   fixture.open();
   for (std::uint32_t client = 1; client <= 8; ++client) {
     const std::size_t call = fixture.reserve(client, 100 + client);
-    fixture.world.send_request(fixture.world.submission(call).request, ReplicaId(client % 3));
+    fixture.world.clients().send_request(fixture.world.clients().submission(call).request, ReplicaId(client % 3));
   }
   BOOST_TEST(fixture.answered());
   int sold = 0;
-  for (std::size_t call = 1; call < fixture.world.submissions(); ++call)
-    sold += fixture.world.submission(call).result->accepted;
+  for (std::size_t call = 1; call < fixture.world.clients().submissions(); ++call)
+    sold += fixture.world.clients().submission(call).result->accepted;
   BOOST_TEST(sold == 1);
   BOOST_TEST(fixture.world.run_until([&] { return fixture.buyers_of("S12").size() == 1; }, 10'000));
   BOOST_TEST(fixture.oracles.violated_properties().empty());
@@ -137,14 +137,14 @@ BOOST_AUTO_TEST_CASE(a_rollback_at_any_moment_around_a_checkpoint_raises_no_fals
   for (std::uint64_t ms = 1000; ms < 1200; ms += 2) {
     RaftFixture fixture;
     fixture.open();
-    const std::uint32_t follower = fixture.world.status(2).role == ReplicaRole::follower ? 2 : 1;
-    fixture.world.apply({fixture.world.now_ms(), FaultKind::roll_back, follower, 0, ms});
+    const std::uint32_t follower = fixture.world.host(2).status().role == ReplicaRole::follower ? 2 : 1;
+    fixture.world.faults().apply({fixture.world.now_ms(), FaultKind::roll_back, follower, 0, ms});
     for (std::uint32_t i = 1; i <= 50; ++i) {
       fixture.reserve(1, 100 + i);
       fixture.world.run_for(25);
     }
     BOOST_TEST(fixture.oracles.violated_properties().empty(), "rolled back after " << ms << " ms");
-    rollbacks += fixture.world.faults().contains("rollback") ? 1 : 0;
+    rollbacks += fixture.world.faults().counts().contains("rollback") ? 1 : 0;
   }
   BOOST_TEST(rollbacks > 0);
 }
@@ -155,32 +155,32 @@ BOOST_AUTO_TEST_CASE(a_follower_that_gets_a_snapshot_after_a_rollback_leads_with
   sim::Cluster& world = fixture.world;
   const auto sell = [&](std::uint64_t slots) {
     for (std::uint64_t i = 0; i < slots; ++i) {
-      fixture.reserve(1, world.submissions());
+      fixture.reserve(1, world.clients().submissions());
       BOOST_REQUIRE(fixture.answered());
     }
   };
   const auto restart_leader = [&] {
     for (const std::uint32_t id : fixture.correct()) {
-      if (world.status(id).role != ReplicaRole::leader) continue;
-      world.crash(id);
-      world.restart(id);
+      if (world.host(id).status().role != ReplicaRole::leader) continue;
+      world.host(id).crash();
+      world.host(id).restart();
     }
     sell(1);
   };
   fixture.open();
-  const std::uint32_t follower = world.status(2).role == ReplicaRole::follower ? 2 : 1;
+  const std::uint32_t follower = world.host(2).status().role == ReplicaRole::follower ? 2 : 1;
   const std::uint64_t start_ms = world.now_ms();
-  world.apply({start_ms, FaultKind::roll_back, follower, 0, 2000});
+  world.faults().apply({start_ms, FaultKind::roll_back, follower, 0, 2000});
   sell(20);
   world.run_for(start_ms + 1900 - world.now_ms());
-  world.isolate(follower);
-  BOOST_REQUIRE(world.run_until([&] { return world.faults().contains("rollback"); }, 200));
+  world.network().isolate(follower);
+  BOOST_REQUIRE(world.run_until([&] { return world.faults().counts().contains("rollback"); }, 200));
   restart_leader();  // it would notice the rollback
   sell(world.options().snapshot_lag);
-  world.heal();
+  world.network().heal();
   world.run_for(2000);
-  for (int i = 0; i < 20 && world.status(follower).role != ReplicaRole::leader; ++i) restart_leader();
-  BOOST_REQUIRE((world.status(follower).role == ReplicaRole::leader));
+  for (int i = 0; i < 20 && world.host(follower).status().role != ReplicaRole::leader; ++i) restart_leader();
+  BOOST_REQUIRE((world.host(follower).status().role == ReplicaRole::leader));
   BOOST_TEST(fixture.oracles.violated_properties().empty());
 }
 

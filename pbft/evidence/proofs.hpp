@@ -1,0 +1,16 @@
+// How the audit and other offline readers check what PBFT replicas have stored.
+#pragma once
+
+#include "pbft/descriptor.hpp"
+
+namespace breakwater::pbft {
+
+extern const ProofFormat kProofFormat;
+
+// `keys` must outlive the result.
+std::unique_ptr<ProofChecker> make_proof_checker(const SignatureChecker& keys, const Config& config);
+// `keys` and `config` must outlive the result.
+std::unique_ptr<ContradictionFinder> make_finder(const SignatureChecker& keys, const Config& config,
+                                                 std::set<SequenceNumber> disputed);
+
+}  // namespace breakwater::pbft

@@ -1,0 +1,15 @@
+// Raft, as the rest of the program sees it.
+#pragma once
+
+#include "replica/engine_descriptor.hpp"
+
+namespace breakwater::raft {
+
+extern const EngineDescriptor kDescriptor;
+
+// A client does not sign its requests and needs one answer. It learns the leader from redirections and status reports.
+// Until then, it guesses that the replica that answers is the leader. It asks all replicas while it has not heard from
+// the leader itself, and from a timeout until the leader's next reply.
+std::unique_ptr<RoutingPolicy> make_routing_policy(const Quorums& quorums);
+
+}  // namespace breakwater::raft

@@ -1,0 +1,124 @@
+// Everything that shared code knows about an engine. Each engine defines one descriptor in its own folder, and
+// sdk/engines.hpp registers it. What only the lab needs is in faults/lab_descriptor.hpp.
+#pragma once
+
+#include <algorithm>
+#include <span>
+
+#include "core/engine/engine.hpp"
+#include "crypto/authenticator.hpp"
+#include "replica/proof_format.hpp"
+#include "replica/reconfig/settings.hpp"
+#include "replica/routing_policy.hpp"
+
+namespace breakwater {
+
+struct ChainEntry;     // replica/reconfig/chain.hpp
+struct Configuration;  // replica/reconfig/configuration.hpp
+
+// What a replica process or the simulator gives to the engine of one replica in one configuration.
+struct EngineContext {
+  Digest group;                   // the id that clients sign
+  const ChainEntry& chain_entry;  // valid only during the call
+  ReplicaId self;
+  Signer& signer;            // it outlives the factory and its engines
+  std::uint64_t secret = 0;  // a random number that no other replica knows
+  // For fault injection: the engine need not wait for its peers to show that its store is not an old copy.
+  bool trusts_store = false;
+};
+
+// One of the optional ProtocolSettings, with its comments in cluster.toml.
+struct EngineSetting {
+  std::string_view name;
+  std::string_view comment_above = {}, comment_beside = {};
+};
+
+// A constant that lives as long as the program; any thread may use it. An engine must set `name`, `title`,
+// `make_factory`, `encode`, `decode` and `proofs`. The defaults describe an engine with a leader and trusted members.
+struct EngineDescriptor {
+  std::string_view name;   // for cluster.toml and --engine; at most 32 bytes
+  std::string_view title;  // for sentences
+
+  // --- the fault model
+
+  Quorums (*quorums)(std::uint32_t n) = Quorums::crash;
+  std::uint32_t min_replicas = 3;  // also the default size of a group
+  std::string_view sizes = "2f+1 survive f crashes";
+  std::string_view may = "may crash; none may lie";  // what f replicas may do: it follows "1 of 3"
+  // If true, members sign their votes and replies, and clients sign their requests. If false, all trust the channel.
+  bool signs = false;
+
+  // --- roles and words
+
+  ReplicaRole leading_role = ReplicaRole::leader;      // of the replica that orders requests
+  ReplicaRole following_role = ReplicaRole::follower;  // of the other working replicas
+  std::string_view view_word = "view";                 // what the engine calls a ViewNumber
+  // If true, nothing is decided while no replica leads, and only the leader hears every member. If false, all members
+  // hear each other and lead in turn, and a quorum replaces a missing primary as soon as a request arrives.
+  bool needs_a_leader = true;
+
+  // --- settings
+
+  std::span<const EngineSetting> settings = {};
+  // The setting that says how long members wait for a silent leader.
+  std::uint32_t ProtocolSettings::* leader_timeout_ms = &ProtocolSettings::election_timeout_ms;
+  // Optional. Returns "NAME must ..." if the settings contradict each other. Each of them is within its range.
+  std::optional<std::string> (*settings_error)(const ProtocolSettings&) = nullptr;
+  // Optional. Returns one line with the fix if a message might be longer than `max_bytes`, or else an empty string.
+  std::string (*message_size_error)(const Configuration&, std::uint64_t max_bytes) = nullptr;
+
+  // --- a replica
+
+  // Never returns null.
+  std::unique_ptr<EngineFactory> (*make_factory)(const EngineContext&) = nullptr;
+  // The codec of the engine's own messages. Bytes 4 to 7 of a frame tell it from those of state transfer and of
+  // reconfiguration, so put a constant of the engine there. `decode` gets hostile input, and authenticates nothing.
+  Bytes (*encode)(const Message&) = nullptr;
+  std::expected<MessagePtr, RejectReason> (*decode)(ByteView frame, const Configuration&) = nullptr;
+
+  // --- a client
+
+  // Optional. Without it, clients use a plain RoutingPolicy.
+  std::unique_ptr<RoutingPolicy> (*make_routing_policy)(const Quorums&) = nullptr;
+
+  // --- the normal case, from which `bench` computes the lowest possible cost
+
+  // How often the members vote on a slot; 0 if the leader decides alone. The leader's proposal is its first vote.
+  std::uint32_t vote_phases = 0;
+  // If true, every member counts the votes and replies to the client. If false, only the leader does.
+  bool broadcasts_votes = false;
+
+  // --- the audit, exports and evidence
+
+  const ProofFormat& proofs;
+
+  // --- what follows from the members above
+
+  bool has(const Setting& setting) const {
+    return !setting.is_optional || std::ranges::count(settings, setting.name, &EngineSetting::name) > 0;
+  }
+  // "1 of 3 may crash; none may lie".
+  std::string survives(const Quorums& group) const {
+    return std::to_string(group.f) + " of " + std::to_string(group.n) + " " + std::string(may);
+  }
+  std::unique_ptr<RoutingPolicy> routing_policy(const Quorums& group) const {
+    return make_routing_policy != nullptr ? make_routing_policy(group) : std::make_unique<RoutingPolicy>(group, signs);
+  }
+  // Returns the check of a replica's input. `factory` and `checker` must outlive it. `group` is the group's id.
+  std::unique_ptr<GateAuthenticator> authenticator(const EngineFactory& factory, const SignatureChecker& checker,
+                                                   const Digest& group) const {
+    if (!signs) return std::make_unique<ChannelAuthenticator>();
+    const auto is_sound = [&factory](const Message& message) { return factory.is_sound(message); };
+    return std::make_unique<SignatureAuthenticator>(checker, group, is_sound);
+  }
+};
+
+// The registered engines, the default first. A configuration names its engine in signed bytes, so this folder must
+// look names up. It only declares these three functions; sdk/engines.cpp defines them.
+std::span<const EngineDescriptor* const> engines();
+// Returns null for a name that no engine has.
+const EngineDescriptor* find_engine(std::string_view name);
+// Returns all names for a message, each between two `quote`s, joined by " or ".
+std::string engine_names(std::string_view quote = "\"");
+
+}  // namespace breakwater
