@@ -1,5 +1,6 @@
 // The whole program `breakwater`, with one more engine (docs/own-engine.md).
 #include "app/node/program.hpp"
+#include "faults/lab_descriptor.hpp"
 #include "replica/reconfig/chain.hpp"
 #include "sdk/engines.hpp"
 #include "tests/own_engine/engine.hpp"
@@ -47,9 +48,17 @@ constexpr EngineDescriptor kDescriptor{
     .proofs = kProofFormat,
 };
 
+// With this list, a scenario that misspells a message is refused.
+const LabDescriptor kLab{
+    .engine = kDescriptor.name,
+    .messages = {.types = {{.kind = custom_kind(0), .name = "decision", .has_view = false},
+                           {.kind = custom_kind(1), .name = "poll", .has_view = false, .has_slot = false}}},
+};
+
 }  // namespace breakwater::fixed_leader
 
 int main(int argc, char** argv) {
   breakwater::register_engine(breakwater::fixed_leader::kDescriptor);
+  breakwater::register_lab(breakwater::fixed_leader::kLab);
   return breakwater::run(argc, argv, breakwater::this_program());
 }
