@@ -24,13 +24,13 @@ class FixedLeader(ClusterTest):
         self.cluster.launch()
         suites = set()
         for victim in (1, 0):
-            suites.add(self.cluster.reserve(f"before-{victim}")["suite"])
+            suites.add(self.cluster.reserve(f"before-{victim}")["result"]["suite"])
             self.cluster.kill(victim)
             self.cluster.start()
         self.cluster.wait_for_agreement()
         self.assertTrue(Gateway(self.cluster).metrics())
         self.cluster.change("--engine", "raft")
-        suites.add(self.cluster.reserve("after")["suite"])
+        suites.add(self.cluster.reserve("after")["result"]["suite"])
         self.assertEqual(len(suites), 3)
         self.cluster.expect_safe()
 
