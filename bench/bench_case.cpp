@@ -15,16 +15,12 @@ namespace {
 constexpr BenchCase kProductCase{.kind = kProduct};
 const std::vector<std::uint32_t> kLoadsOverDistance = {1, 64, 256, 512, 1024};
 
-// Whether `pattern` matches all of `text`. A * matches any text.
-bool glob_matches(std::string_view pattern, std::string_view text) {
-  if (pattern.empty()) return text.empty();
-  if (pattern.front() != '*') {
-    return !text.empty() && text.front() == pattern.front() && glob_matches(pattern.substr(1), text.substr(1));
-  }
-  for (std::size_t skipped = 0; skipped <= text.size(); ++skipped) {
-    if (glob_matches(pattern.substr(1), text.substr(skipped))) return true;
-  }
-  return false;
+// Whether `pattern` matches a part of `text`. A * matches any text.
+bool contains_pattern(std::string_view text, std::string_view pattern) {
+  const std::string_view literal = pattern.substr(0, pattern.find('*'));
+  const std::size_t at = text.find(literal);
+  if (at == std::string_view::npos) return false;
+  return literal == pattern || contains_pattern(text.substr(at + literal.size()), pattern.substr(literal.size() + 1));
 }
 
 // If the suite has no kind of a chosen size or engine, the engine runs with its defaults.
@@ -166,8 +162,7 @@ std::vector<BenchCase> choose(const Choice& choice) {
   std::vector<BenchCase> cases = choice.is_custom()                       ? custom_cases(choice)
                                  : choice.full || !choice.pattern.empty() ? all_cases()
                                                                           : default_cases();
-  const std::string pattern = fmt::format("*{}*", choice.pattern);
-  std::erase_if(cases, [&](const BenchCase& bench_case) { return !glob_matches(pattern, bench_case.name()); });
+  std::erase_if(cases, [&](const BenchCase& c) { return !contains_pattern(c.name(), choice.pattern); });
   return cases;
 }
 

@@ -3,15 +3,17 @@
 #include <time.h>
 
 #include <algorithm>
-#include <atomic>
-#include <functional>
+#include <future>
+#include <latch>
 #include <thread>
 
+#include "app/admin/temporary_directory.hpp"
 #include "bench/window.hpp"
 #include "core/assert.hpp"
 #include "crypto/hash/digest.hpp"
 #include "crypto/keys.hpp"
 #include "crypto/statement.hpp"
+#include "sdk/config/user_error.hpp"
 #include "store/store.hpp"
 #include "store/wal/wal_disk.hpp"
 
@@ -26,51 +28,11 @@ constexpr auto kCommitTime = std::chrono::milliseconds(200);
 constexpr std::size_t kRecordBytes = 256;  // a vote and its related data
 constexpr std::size_t kMinCommits = 8;
 
-double us_since(Clock::time_point from) {
-  return std::chrono::duration<double, std::micro>(Clock::now() - from).count();
-}
-
 // The processor time of this thread. It excludes the time that others take on a shared machine.
 double thread_cpu_us() {
   timespec now{};
   ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &now);
   return static_cast<double>(now.tv_sec) * 1e6 + static_cast<double>(now.tv_nsec) / 1e3;
-}
-
-// The processor time of one call, in microseconds. It is the median of several rounds, which together last `time`.
-double time_of(const std::function<void()>& operation, std::chrono::milliseconds time) {
-  constexpr int kRounds = 5, kCallsPerClockRead = 16;
-  std::vector<double> rounds;
-  for (int round = 0; round < kRounds; ++round) {
-    const auto from = Clock::now();
-    const double before = thread_cpu_us();
-    std::uint64_t calls = 0;
-    while (Clock::now() - from < time / kRounds) {
-      for (int i = 0; i < kCallsPerClockRead; ++i) operation();
-      calls += kCallsPerClockRead;
-    }
-    rounds.push_back((thread_cpu_us() - before) / static_cast<double>(calls));
-  }
-  return spread_of(std::move(rounds)).median;
-}
-
-// Like time_of(), but with a thread on every core at once. Returns the mean over the threads.
-double busy_time_of(std::uint32_t threads, const std::function<std::function<void()>()>& make_operation) {
-  std::vector<double> times(threads);
-  std::vector<std::jthread> running;
-  running.reserve(threads);
-  std::atomic<std::uint32_t> ready = 0;
-  for (double& time : times) {
-    running.emplace_back([&, operation = make_operation()] {
-      ++ready;
-      while (ready < threads) std::this_thread::yield();
-      time = time_of(operation, kSignatureTime);
-    });
-  }
-  running.clear();  // joins
-  double sum = 0;
-  for (const double time : times) sum += time;
-  return sum / threads;
 }
 
 // Distinct statements, and the key that signs them all.
@@ -99,53 +61,63 @@ class Signatures {
   std::size_t next_ = 0;
 };
 
-std::function<void()> signing() {
-  return [s = std::make_shared<Signatures>()] { s->sign(); };
-}
-std::function<void()> verifying() {
-  return [s = std::make_shared<Signatures>()] { s->verify(); };
+using Operation = void (Signatures::*)();
+
+// The processor time of one operation, in microseconds. It is the median of several rounds.
+double time_of(Operation operation, std::latch& ready) {
+  constexpr int kRounds = 5, kCallsPerClockRead = 16;
+  Signatures signatures;
+  ready.arrive_and_wait();
+  std::vector<double> rounds;
+  for (int round = 0; round < kRounds; ++round) {
+    const auto from = Clock::now();
+    const double before = thread_cpu_us();
+    std::uint64_t calls = 0;
+    while (Clock::now() - from < kSignatureTime / kRounds) {
+      for (int i = 0; i < kCallsPerClockRead; ++i) (signatures.*operation)();
+      calls += kCallsPerClockRead;
+    }
+    rounds.push_back((thread_cpu_us() - before) / static_cast<double>(calls));
+  }
+  return spread_of(std::move(rounds)).median;
 }
 
-using CommitTimes = std::vector<double>;  // the duration of each transaction, in microseconds
+// The mean of time_of() over so many threads, which run at once.
+double mean_time_of(Operation operation, std::uint32_t threads) {
+  std::latch ready(threads);
+  std::vector<std::future<double>> times(threads);
+  for (auto& time : times) time = std::async(std::launch::async, time_of, operation, std::ref(ready));
+  double sum = 0;
+  for (auto& time : times) sum += time.get();
+  return sum / threads;
+}
 
-std::expected<CommitTimes, std::string> commit_for_a_while(const std::filesystem::path& directory) {
+// Returns the duration of each transaction, in microseconds.
+std::vector<double> commit_for_a_while(const std::filesystem::path& directory) {
   std::filesystem::create_directories(directory);
-  auto disk = WalDisk::open(directory, OpenMode::read_write);
-  if (!disk) return std::unexpected(disk.error().message);
-  if (auto started = (*disk)->start_log(); !started) return std::unexpected(started.error().message);
-  auto store = Store::open(**disk, {Digest{{1}}, ReplicaId(0)});
-  if (!store) return std::unexpected(store.error().message);
-  if (auto claimed = store->claim(); !claimed) return std::unexpected(claimed.error().message);
-  CommitTimes times;
+  const auto disk = or_throw(WalDisk::open(directory, OpenMode::read_write));
+  or_throw(disk->start_log());
+  Store store = or_throw(Store::open(*disk, {Digest{{1}}, ReplicaId(0)}));
+  or_throw(store.claim());
+  std::vector<double> times;
   const auto from = Clock::now();
   while (Clock::now() - from < kCommitTime || times.size() < kMinCommits) {
     const Record record{Table::journal, Writer().ordered_u64(times.size()).take(), Bytes(kRecordBytes, 0x5a)};
     const auto begun = Clock::now();
-    if (auto done = store->commit({&record, 1}); !done) return std::unexpected(done.error().message);
-    times.push_back(us_since(begun));
+    or_throw(store.commit({&record, 1}));
+    times.push_back(std::chrono::duration<double, std::micro>(Clock::now() - begun).count());
   }
   return times;
 }
 
-std::expected<CommitTimes, std::string> commit_side_by_side(const std::filesystem::path& directory,
-                                                            std::uint32_t writers) {
-  const std::filesystem::path scratch = directory / "calibration";
-  std::vector<std::expected<CommitTimes, std::string>> each(writers);
-  {
-    std::vector<std::jthread> running;
-    running.reserve(writers);
-    for (std::uint32_t i = 0; i < writers; ++i) {
-      running.emplace_back([&, i] { each[i] = commit_for_a_while(scratch / std::to_string(i)); });
-    }
-  }
-  std::error_code ignored;
-  std::filesystem::remove_all(scratch, ignored);
-  CommitTimes all;
-  for (auto& times : each) {
-    if (!times) return std::unexpected(times.error());
-    all.insert(all.end(), times->begin(), times->end());
-  }
-  return all;
+double median_commit_us(const std::filesystem::path& directory, std::uint32_t writers) {
+  const TemporaryDirectory scratch(directory / "calibration");
+  std::vector<std::future<std::vector<double>>> each(writers);
+  for (std::uint32_t i = 0; i < writers; ++i)
+    each[i] = std::async(std::launch::async, commit_for_a_while, scratch.path() / std::to_string(i));
+  std::vector<double> all;
+  for (auto& times : each) std::ranges::copy(times.get(), std::back_inserter(all));
+  return spread_of(std::move(all)).median;
 }
 
 }  // namespace
@@ -161,21 +133,16 @@ void Calibration::improve(const Calibration& other) {
   }
 }
 
-std::expected<Calibration, std::string> calibrate(const std::filesystem::path& directory,
-                                                  const std::vector<std::uint32_t>& writers) {
+Calibration calibrate(const std::filesystem::path& directory, std::vector<std::uint32_t> writers) {
   Calibration c;
   c.cores = std::max(1u, std::thread::hardware_concurrency());
-  c.sign_us = time_of(signing(), kSignatureTime);
-  c.verify_us = time_of(verifying(), kSignatureTime);
-  c.sign_busy_us = busy_time_of(c.cores, signing);
-  c.verify_busy_us = busy_time_of(c.cores, verifying);
-  std::vector<std::uint32_t> counts = writers;
-  counts.push_back(1);
-  for (const std::uint32_t count : counts) {
-    if (c.commit_us.contains(count)) continue;
-    const auto times = commit_side_by_side(directory, count);
-    if (!times) return std::unexpected(times.error());
-    c.commit_us[count] = spread_of(*times).median;
+  c.sign_us = mean_time_of(&Signatures::sign, 1);
+  c.verify_us = mean_time_of(&Signatures::verify, 1);
+  c.sign_busy_us = mean_time_of(&Signatures::sign, c.cores);
+  c.verify_busy_us = mean_time_of(&Signatures::verify, c.cores);
+  writers.push_back(1);
+  for (const std::uint32_t count : writers) {
+    if (!c.commit_us.contains(count)) c.commit_us[count] = median_commit_us(directory, count);
   }
   return c;
 }

@@ -1,7 +1,6 @@
 // The cost of the basic operations on this machine, measured in the same run as the cases.
 #pragma once
 
-#include <expected>
 #include <filesystem>
 #include <map>
 
@@ -26,8 +25,7 @@ struct Calibration {
 };
 
 // Takes about a second. `directory` must exist on the disk to be measured; the files created in it are removed. A
-// single writer is always measured too. The error is one line.
-std::expected<Calibration, std::string> calibrate(const std::filesystem::path& directory,
-                                                  const std::vector<std::uint32_t>& writers);
+// single writer is always measured too. Throws UserError.
+Calibration calibrate(const std::filesystem::path& directory, std::vector<std::uint32_t> writers);
 
 }  // namespace breakwater::bench

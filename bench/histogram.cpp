@@ -9,21 +9,22 @@ namespace breakwater::bench {
 namespace {
 constexpr unsigned kBits = 10;  // the bits of a value that are kept after its highest set bit
 constexpr std::uint64_t kPerPower = std::uint64_t{1} << kBits;
-}  // namespace
 
 // Each value below 2 * kPerPower has its own bucket. Larger values are grouped by magnitude and the next kBits bits.
-std::size_t Histogram::bucket_of(std::uint64_t value) {
+std::size_t bucket_of(std::uint64_t value) {
   if (value < 2 * kPerPower) return value;
   const unsigned shift = static_cast<unsigned>(std::bit_width(value)) - kBits - 1;
   return shift * kPerPower + (value >> shift);
 }
 
-std::uint64_t Histogram::upper_end(std::size_t bucket) {
+std::uint64_t upper_end(std::size_t bucket) {
   if (bucket < 2 * kPerPower) return bucket;
   const std::size_t shift = bucket / kPerPower - 1;
   const std::uint64_t first = kPerPower + bucket % kPerPower;
   return ((first + 1) << shift) - 1;
 }
+
+}  // namespace
 
 void Histogram::add(std::uint64_t value, std::uint64_t times) {
   if (times == 0) return;

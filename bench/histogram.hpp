@@ -20,8 +20,6 @@ class Histogram {
   std::uint64_t percentile(double p) const;
 
  private:
-  static std::size_t bucket_of(std::uint64_t value);
-  static std::uint64_t upper_end(std::size_t bucket);
   std::vector<std::uint64_t> buckets_;  // as many as the highest value needs
   std::uint64_t count_ = 0, max_ = 0;
 };

@@ -1,3 +1,4 @@
+#include <fmt/chrono.h>
 #include <sys/utsname.h>
 
 #include <ctime>
@@ -23,15 +24,11 @@ std::optional<std::string> processor_model() {
 }  // namespace
 
 Provenance provenance_now() {
-  const std::time_t now = std::time(nullptr);
-  std::tm utc{};
-  char date[32] = {};
-  std::strftime(date, sizeof date, "%Y-%m-%dT%H:%M:%SZ", ::gmtime_r(&now, &utc));
   utsname machine{};
   ::uname(&machine);
   return {version(),
           source_commit(),
-          date,
+          fmt::format("{:%FT%TZ}", fmt::gmtime(std::time(nullptr))),
           machine.nodename,
           processor_model().value_or(machine.machine),
           std::string(machine.sysname) + " " + machine.release};

@@ -46,7 +46,7 @@ double CaseResult::verifications_per_request() const {
     verifications += w.window.verifications;
     requests += w.window.requests;
   }
-  return requests == 0 ? 0 : static_cast<double>(verifications) / static_cast<double>(requests);
+  return quotient(verifications, requests);
 }
 
 CaseResult summarize(Measurement measurement, const Calibration& calibration) {
@@ -70,12 +70,9 @@ CaseResult summarize(Measurement measurement, const Calibration& calibration) {
   result.cpu_us_per_command =
       over([](const Window& w) { return w.commands == 0 ? 0 : w.cpu_us / static_cast<double>(w.commands); });
   result.requests_per_slot = over([](const Window& w) { return w.requests_per_slot(); });
-  const auto quotient = [](std::uint64_t a, std::uint64_t b) {
-    return b == 0 ? 0 : static_cast<double>(a) / static_cast<double>(b);
-  };
-  result.bytes_per_command = over([&](const Window& w) { return quotient(w.bytes_sent, w.commands); });
-  const double bundle = std::max<double>(
-      bench_case.bundle, over([&](const Window& w) { return quotient(w.commands, w.requests); }).median);
+  result.bytes_per_command = over([](const Window& w) { return quotient(w.bytes_sent, w.commands); });
+  const double bundle = std::max<double>(bench_case.bundle,
+                                         over([](const Window& w) { return quotient(w.commands, w.requests); }).median);
   result.commands_per_request = bundle;
   result.idle_share = over([](const Window& w) { return w.idle_share; }).median;
   result.stolen_share = over([](const Window& w) { return w.stolen_share; }).median;

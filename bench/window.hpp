@@ -8,6 +8,11 @@
 
 namespace breakwater::bench {
 
+// Zero if `b` is zero.
+inline double quotient(std::uint64_t a, std::uint64_t b) {
+  return b == 0 ? 0 : static_cast<double>(a) / static_cast<double>(b);
+}
+
 // The observations during one interval of a load.
 struct Window {
   double seconds = 0;
@@ -33,10 +38,7 @@ struct Window {
   std::uint64_t verifications = 0, bytes_sent = 0;
 
   double throughput_per_s() const { return seconds > 0 ? static_cast<double>(commands) / seconds : 0; }
-  // Zero when nothing was executed.
-  double requests_per_slot() const {
-    return slots == 0 ? 0 : static_cast<double>(requests) / static_cast<double>(slots);
-  }
+  double requests_per_slot() const { return quotient(requests, slots); }
 };
 
 struct ValidityLimits {

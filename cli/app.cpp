@@ -49,15 +49,11 @@ What Byzantine tolerance costs on this machine:
 'breakwater --help' lists all commands; each has its own --help.
 )";
 
-std::string one_line(std::string text) {
-  while (!text.empty() && text.back() == '\n') text.pop_back();
-  std::ranges::replace(text, '\n', ' ');
-  return printable(std::move(text));
-}
-
-int fail_with(const std::string& line) {
+int fail_with(std::string line) {
+  while (line.ends_with('\n')) line.pop_back();
+  std::ranges::replace(line, '\n', ' ');
   if (is_stderr_journal()) std::cerr << journal_prefix(Severity::error);
-  std::cerr << "breakwater: " << one_line(line) << "\n";
+  std::cerr << "breakwater: " << printable(line) << "\n";
   return kUserError;
 }
 

@@ -26,15 +26,11 @@ struct Answer : SendResult {
   std::optional<booking::Result> result;  // what the group decided, if that is known
 };
 
-std::optional<booking::Result> result_of(const RequestOutcome& outcome) {
-  if (outcome.status != ReplyStatus::executed || outcome.results.size() != 1) return std::nullopt;
-  return booking::decode_result(outcome.results[0]);
-}
-
 Answer ask(const ClusterDir& cluster, ClusterClient& client, const booking::Command& command,
            ClientProxy::Clock::duration timeout) {
   const SendResult send_result = send_and_wait(cluster, client, booking::encode(command), timeout);
-  return {send_result, send_result.outcome ? result_of(*send_result.outcome) : std::nullopt};
+  return {send_result,
+          send_result.has_result() ? booking::decode_result(send_result.outcome->results[0]) : std::nullopt};
 }
 
 // The outcome is that of the last page, with the time of all.
@@ -293,7 +289,7 @@ int book(const GlobalOptions& options, const std::string& as, const std::string&
   std::optional<ReceiptWriter> receipt;
   if (!receipt_file.empty()) receipt.emplace(cluster, receipt_file);
   ClusterClient client(cluster, as, nullptr, ClusterClient::kOne);
-  if (receipt) receipt->ask(client);
+  if (receipt) client.want_receipts(ReceiptWriter::kWait);
   const auto* const show = std::get_if<booking::Show>(&command);
   // A receipt proves the result of one request, so it is for one page.
   const Answer answer = show != nullptr && !receipt ? ask_for_all_pages(cluster, client, *show, options.timeout_or(30))
@@ -313,10 +309,8 @@ int book(const GlobalOptions& options, const std::string& as, const std::string&
   }
   const booking::Result& result = *answer.result;
   if (!options.json) {
-    const bool is_show = show != nullptr;
     if (!result.accepted) std::cout << refusal(result, command, cluster) << "\n";
-    else
-      std::cout << "accepted  " << (is_show ? shown_text(result, cluster.config.clients) : result_text(result)) << "\n";
+    else std::cout << "accepted  " << (show ? shown_text(result, cluster.config.clients) : result_text(result)) << "\n";
     std::cout << "  slot " << answer.outcome->sequence.value << ", " << agreement(*answer.outcome) << ", "
               << static_cast<double>(answer.outcome->latency.count()) / 1000 << " ms\n";
   }

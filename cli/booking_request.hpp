@@ -12,6 +12,9 @@ struct SendResult {
   std::optional<RequestOutcome> outcome;  // empty if the wait was cut short
 
   bool is_sent() const { return sent.value != 0; }
+  bool has_result() const {
+    return outcome && outcome->status == ReplyStatus::executed && outcome->results.size() == 1;
+  }
 };
 // Waits until there is an outcome, the user interrupts, or no replica is left to answer. If there is no outcome, the
 // caller must not pump `client` again.

@@ -8,11 +8,6 @@
 
 namespace breakwater::cli {
 
-namespace {
-// How long to keep asking for signed replies once the outcome is known.
-constexpr auto kWaitForReceipt = std::chrono::seconds(3);
-}  // namespace
-
 ReceiptWriter::ReceiptWriter(const ClusterDir& cluster, const std::string& file) : file_(file) {
   if (!cluster.config.descriptor().signs) {
     const EngineDescriptor* const signing = *std::ranges::find_if(engines(), &EngineDescriptor::signs);
@@ -29,8 +24,6 @@ ReceiptWriter::ReceiptWriter(const ClusterDir& cluster, const std::string& file)
     throw UserError(fmt::format("--receipt must name a file, and {} looks like an option", file_));
   or_throw(can_write_new_file(file_));
 }
-
-void ReceiptWriter::ask(ClusterClient& client) const { client.want_receipts(kWaitForReceipt); }
 
 void ReceiptWriter::save(const RequestOutcome& outcome, const Chain& chain) {
   const ChainEntry& chain_entry = chain.of_slot(outcome.sequence);

@@ -8,10 +8,11 @@ namespace breakwater::cli {
 
 class ReceiptWriter {
  public:
+  static constexpr std::chrono::seconds kWait{3};  // how long to ask for signed replies once the outcome is known
+
   // Throws UserError before anything is sent if the group does not sign replies, or the file exists or is unwritable.
   ReceiptWriter(const ClusterDir& cluster, const std::string& file);
 
-  void ask(ClusterClient& client) const;
   // Writes the receipt atomically, if the outcome has one.
   void save(const RequestOutcome& outcome, const Chain& chain);
   bool is_saved() const { return error_.empty(); }

@@ -31,11 +31,10 @@ Option add_mutant_option(Subcommand command, std::string& name) {
 
 std::string choose_mutant(std::string option, const std::string& in_file) {
   if (option.empty()) option = requested_mutant();
-  const auto found = scenario::find_mutant(option.empty() ? in_file : option);
-  if (!found) throw UserError(found.error());
-  if (!found->name.empty())
-    std::cerr << fmt::format("breakwater: the mutant '{}' is on: {}\n", found->name, found->summary);
-  return found->name;
+  const auto found = or_throw(scenario::find_mutant(option.empty() ? in_file : option));
+  if (!found.name.empty())
+    std::cerr << fmt::format("breakwater: the mutant '{}' is on: {}\n", found.name, found.summary);
+  return found.name;
 }
 
 }  // namespace breakwater::cli

@@ -6,9 +6,7 @@
 namespace breakwater::pbft {
 
 std::expected<std::unique_ptr<Engine>, std::string> PbftFactory::create(const Recovered& recovered) {
-  auto engine = PbftEngine::create(config_, signer_, recovered);
-  if (!engine) return std::unexpected(engine.error());
-  return std::unique_ptr<Engine>(std::move(*engine));
+  return PbftEngine::create(config_, signer_, recovered);
 }
 
 std::optional<Committed> PbftFactory::read_archived(ByteView record) const {

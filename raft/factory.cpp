@@ -5,9 +5,7 @@
 namespace breakwater::raft {
 
 std::expected<std::unique_ptr<Engine>, std::string> RaftFactory::create(const Recovered& recovered) {
-  auto engine = RaftEngine::create(config_, recovered);
-  if (!engine) return std::unexpected(engine.error());
-  return std::unique_ptr<Engine>(std::move(*engine));
+  return RaftEngine::create(config_, recovered);
 }
 
 std::optional<Committed> RaftFactory::read_archived(ByteView record) const {

@@ -191,8 +191,6 @@ bool Application::reads_same_at(const Request& request, AgreedTime later) const 
   return later <= now_ || read(request, now_).results == read(request, later).results;
 }
 
-Application::Done Application::read(const Request& request) const { return read(request, now_); }
-
 Application::Done Application::read(const Request& request, AgreedTime time) const {
   const auto commands = decode_commands(request.body);
   BW_ASSERT(commands);

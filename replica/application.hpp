@@ -71,7 +71,7 @@ class Application {
     Results results;
     std::uint64_t work = 0;
   };
-  Done read(const Request& request) const;
+  Done read(const Request& request) const { return read(request, now_); }
 
   // Later slots execute under this configuration's settings and protocol version. No leaf changes.
   void enter(const ChainEntry& chain_entry);

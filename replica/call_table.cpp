@@ -26,11 +26,6 @@ bool is_too_far(AgreedTime deadline, const CommandContext& context) {
   return deadline > context.now.plus(idempotency_window_us(context.settings));
 }
 
-AgreedTime expiry_for(AgreedTime deadline, const CommandContext& context) {
-  const AgreedTime from = has_older_protocol(context) ? context.now : std::max(context.now, deadline);
-  return from.plus(idempotency_window_us(context.settings));
-}
-
 }  // namespace
 
 // A reader changes nothing, not even this table.
@@ -57,7 +52,9 @@ std::optional<Applied> CallTable::admit(const Attempt& attempt, const StateMachi
                                         const CommandContext& context) {
   if (attempt.key) {
     records_.drop_expired_page(context.now);
-    const auto first = find(*attempt.key, context.now);
+    // If both tables have the key, then repeat() has copied it from the reserve, with a later expiry.
+    auto first = records_.find(*attempt.key, context.now);
+    if (!first) first = reserve_.find(*attempt.key, context.now);
     if (first && !mutant(Mutant::call_forgotten)) return repeat(*first, attempt, context);
     if (attempt.deadline != AgreedTime() && !has_older_protocol(context)) {
       if (is_too_far(attempt.deadline, context)) return refusal(CallStatus::deadline_too_far);
@@ -71,12 +68,6 @@ std::optional<Applied> CallTable::admit(const Attempt& attempt, const StateMachi
   if (attempt.key && !mutant(Mutant::refusal_forgotten))
     remember(attempt, context, encode(CallResult{CallStatus::deadline_passed}));
   return refusal(CallStatus::deadline_passed);
-}
-
-// If both tables have the key, then repeat() has copied it from the reserve, with a later expiry.
-std::optional<ExpiringTable::Entry> CallTable::find(const Digest& key, AgreedTime now) const {
-  const auto found = records_.find(key, now);
-  return found ? found : reserve_.find(key, now);
 }
 
 Applied CallTable::repeat(const ExpiringTable::Entry& first, const Attempt& attempt, const CommandContext& context) {
@@ -128,7 +119,9 @@ void CallTable::remember(const Attempt& attempt, const CommandContext& context, 
   record.raw(attempt.fingerprint.view().first(kFingerprintBytes));
   if (result.size() > kMaxResultBytes) record.raw(encode(CallResult{CallStatus::results_dropped}));
   else record.raw(result);
-  (is_full ? reserve_ : records_).add(*attempt.key, record.bytes(), expiry_for(attempt.deadline, context), context);
+  const AgreedTime from = has_older_protocol(context) ? context.now : std::max(context.now, attempt.deadline);
+  const AgreedTime expiry = from.plus(idempotency_window_us(context.settings));
+  (is_full ? reserve_ : records_).add(*attempt.key, record.bytes(), expiry, context);
 }
 
 double CallTable::usage(const ServiceSettings& settings, AgreedTime now) const {

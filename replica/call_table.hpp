@@ -42,7 +42,6 @@ class CallTable {
   bool load_leaf(ByteView key, ByteView value);
 
  private:
-  std::optional<ExpiringTable::Entry> find(const Digest& key, AgreedTime now) const;
   Applied repeat(const ExpiringTable::Entry& first, const Attempt& attempt, const CommandContext& context);
   bool make_room(const Attempt& attempt, const StateMachine& service, const CommandContext& context);
 

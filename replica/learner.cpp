@@ -18,10 +18,6 @@ constexpr std::size_t kBusyBytesPerTick = 2048;
 
 bool learner_checks_slots() { return !mutant(Mutant::learner_believes); }
 
-bool is_same(const Snapshot& a, const Snapshot& b) {
-  return a.sequence == b.sequence && a.root == b.root && a.slot == b.slot;
-}
-
 }  // namespace
 
 Learner::Learner(Parts parts, const Recovered& recovered)
@@ -245,9 +241,7 @@ std::optional<Snapshot> Learner::best_checkpoint() const {
   for (const auto& [id, source] : sources_) {
     for (const Snapshot& named : source.checkpoints) {
       if (best && named.sequence <= best->sequence) continue;
-      const auto agrees = [&](const auto& other) {
-        return std::ranges::any_of(other.second.checkpoints, [&](const Snapshot& s) { return is_same(s, named); });
-      };
+      const auto agrees = [&](const auto& other) { return std::ranges::count(other.second.checkpoints, named) > 0; };
       if (std::ranges::count_if(sources_, agrees) >= weak_ || !learner_checks_slots()) best = named;
     }
   }

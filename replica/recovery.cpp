@@ -21,6 +21,10 @@ bool still_convicts(ByteView key, const Chain& chain) {
   });
 }
 
+std::unexpected<StoreError> damage_in(const Store& store, std::string_view what) {
+  return std::unexpected(StoreError{fmt::format("{}: {}", store.where(), what)});
+}
+
 }  // namespace
 
 std::expected<std::unique_ptr<Replica>, StoreError> Replica::recover(const ReplicaParts& parts) {
@@ -34,7 +38,7 @@ std::expected<void, StoreError> Replica::create_engine() {
   const std::expected<Recovered, StoreError> journal = read_journal();
   if (!journal) return std::unexpected(journal.error());
   auto engine = parts_->factory.create(*journal);
-  if (!engine) return std::unexpected(StoreError{fmt::format("{}: {}", parts_->store.where(), engine.error())});
+  if (!engine) return damage_in(parts_->store, engine.error());
   engine_ = parts_->decorate ? parts_->decorate(std::move(*engine)) : std::move(*engine);
   if (group().end()) engine_->end_at(executed_);
   for (ReplicaObserver* const observer : observers_) report_start(*observer);
@@ -47,56 +51,50 @@ void Replica::report_start(ReplicaObserver& observer) const {
 
 // Loads the leaves of the last checkpoint, then applies every later archived slot in order.
 std::expected<void, StoreError> Replica::restore() {
-  const auto checkpoint = checkpoint_of(parts_->store);
+  const Store& store = parts_->store;
+  const auto checkpoint = checkpoint_of(store);
   if (!checkpoint) return std::unexpected(checkpoint.error());
   executed_ = *checkpoint;
   if (auto loaded = load_leaves(); !loaded) return loaded;
   if (executed_.value != 0) {
-    const auto root = parts_->store.get(Table::roots, sequence_key(executed_));
+    const auto root = store.get(Table::roots, sequence_key(executed_));
     if (!root) return std::unexpected(root.error());
     const Digest loaded = application_.root();
-    if (!*root || Digest::from(**root) != loaded) {
-      return std::unexpected(StoreError{fmt::format("{}: the leaves of checkpoint {} do not hash to its root",
-                                                    parts_->store.where(), executed_.value)});
-    }
+    if (!*root || Digest::from(**root) != loaded)
+      return damage_in(store, fmt::format("the leaves of checkpoint {} do not hash to its root", executed_.value));
     history_digests_.add_checkpoint(executed_, loaded);
     if (auto held = transfer_.hold(executed_, application_.nodes()); !held) return held;
   }
-  std::optional<StoreError> damage;
-  const auto slots =
-      parts_->store.scan(Table::archive, sequence_key(executed_.next()), [&](ByteView key, ByteView value) {
-        const std::optional<Committed> slot = parts_->factory.read_archived(value);
-        if (!slot || sequence_key(slot->sequence) != Bytes(key.begin(), key.end())) {
-          damage = StoreError{fmt::format("{}: archived slot {} does not decode", parts_->store.where(), to_hex(key))};
-          return false;
-        }
-        if (slot->sequence != executed_.next()) return false;  // no slot after a gap was delivered
-        const std::vector<Application::Answer> answers = application_.apply(*slot);
-        notify(&ReplicaObserver::on_replay, *slot, answers);
-        executed_ = slot->sequence;
-        history_digests_.add_slot(*slot);
-        if (slot->checkpoint_due) history_digests_.add_checkpoint(executed_, application_.root());
-        record_group_changes(false);
-        return true;
-      });
-  if (!slots) return std::unexpected(slots.error());
-  if (damage) return std::unexpected(*damage);
+  std::expected<void, StoreError> decoded;
+  const auto slots = store.scan(Table::archive, sequence_key(executed_.next()), [&](ByteView key, ByteView value) {
+    const std::optional<Committed> slot = parts_->factory.read_archived(value);
+    if (!slot || sequence_key(slot->sequence) != Bytes(key.begin(), key.end())) {
+      decoded = damage_in(store, fmt::format("archived slot {} does not decode", to_hex(key)));
+      return false;
+    }
+    if (slot->sequence != executed_.next()) return false;  // no slot after a gap was delivered
+    const std::vector<Application::Answer> answers = application_.apply(*slot);
+    notify(&ReplicaObserver::on_replay, *slot, answers);
+    executed_ = slot->sequence;
+    history_digests_.add_slot(*slot);
+    if (slot->checkpoint_due) history_digests_.add_checkpoint(executed_, application_.root());
+    record_group_changes(false);
+    return true;
+  });
   application_.take_invalidated_clients();
-  return {};
+  return slots ? decoded : slots;
 }
 
 std::expected<void, StoreError> Replica::load_leaves() {
-  std::optional<StoreError> damage;
+  std::expected<void, StoreError> decoded;
   const auto leaves = parts_->store.scan(Table::leaves, {}, [&](ByteView stored, ByteView value) {
     if (application_.load(leaf_key(stored), value)) return true;
-    damage = StoreError{fmt::format("{}: checkpoint leaf {} does not decode", parts_->store.where(), to_hex(stored))};
+    decoded = damage_in(parts_->store, fmt::format("checkpoint leaf {} does not decode", to_hex(stored)));
     return false;
   });
   if (!leaves) return leaves;
-  if (damage) return std::unexpected(*damage);
-  if (application_.finish_loading()) return {};
-  return std::unexpected(
-      StoreError{fmt::format("{}: the leaves of its checkpoint contradict each other", parts_->store.where())});
+  if (!decoded || application_.finish_loading()) return decoded;
+  return damage_in(parts_->store, "the leaves of its checkpoint contradict each other");
 }
 
 std::expected<Recovered, StoreError> Replica::read_journal() {

@@ -22,13 +22,12 @@ std::vector<ReplicaId> donors_in(const Roster& roster) {
 }
 
 // For a mutant: orders the requests as a container with a different seed on each replica would.
-Committed shuffled(const Committed& slot, ReplicaId self) {
+Committed shuffled(Committed slot, ReplicaId self) {
   if (slot.batch == nullptr || self.value % 2 == 0) return slot;
   Batch batch = *slot.batch;
   std::ranges::reverse(batch.requests);
-  Committed out = slot;
-  out.batch = std::make_shared<const Batch>(std::move(batch));
-  return out;
+  slot.batch = std::make_shared<const Batch>(std::move(batch));
+  return slot;
 }
 
 }  // namespace
@@ -108,15 +107,14 @@ bool Replica::step(Authenticated message) {
 
 bool Replica::step(Verified<MessagePtr> verified) {
   const MessagePtr message = *verified;
-  std::optional<RejectReason> refusal = refusal_of_relay(*message);
-  if (refusal) {
+  if (const auto refusal = refusal_of_relay(*message)) {
     count_rejected(*refusal);
     return false;
   }
   if (message->kind() == MessageKind::state_request || message->kind() == MessageKind::catch_up_request)
     return answer_peer(*message);
   if (message->kind() == MessageKind::state_answer) {
-    refusal = transfer_.step(static_cast<const StateAnswer&>(*message));
+    const auto refusal = transfer_.step(static_cast<const StateAnswer&>(*message));
     if (refusal) count_rejected(*refusal);
     return !refusal;
   }
@@ -355,8 +353,7 @@ Digest Replica::checkpoint(SequenceNumber sequence) {
   std::ranges::move(application_.take_unsaved(), std::back_inserter(with_next_transaction_));
   const Digest root = application_.root();
   history_digests_.add_checkpoint(sequence, root);
-  const Bytes bytes(root.bytes.begin(), root.bytes.end());
-  with_next_transaction_.push_back(sealed({Table::roots, sequence_key(sequence), bytes}));
+  with_next_transaction_.push_back(sealed({Table::roots, sequence_key(sequence), Writer().fixed(root).take()}));
   with_next_transaction_.push_back(sealed(checkpoint_record(sequence)));
   unsaved_checkpoint_ = UnsavedCheckpoint{sequence, application_.nodes()};
   return root;
@@ -432,13 +429,11 @@ SnapshotPtr Replica::load_snapshot() {
   const auto checkpoint = checkpoint_of(parts_->store);
   if (!checkpoint) failure_ = checkpoint.error();
   if (!checkpoint || checkpoint->value == 0) return nullptr;
-  auto snapshot = std::make_shared<Snapshot>();
-  snapshot->sequence = *checkpoint;
-  const std::optional<Bytes> root = read(Table::roots, sequence_key(snapshot->sequence));
+  const std::optional<Bytes> root = read(Table::roots, sequence_key(*checkpoint));
   if (!root) return nullptr;
-  snapshot->root = Digest::from(*root).value_or(Digest{});
-  snapshot->slot = read(Table::archive, sequence_key(snapshot->sequence)).value_or(Bytes{});
-  return failure_ ? nullptr : snapshot;
+  Bytes slot = read(Table::archive, sequence_key(*checkpoint)).value_or(Bytes{});
+  if (failure_) return nullptr;
+  return std::make_shared<Snapshot>(Snapshot{*checkpoint, std::move(slot), Digest::from(*root).value_or(Digest{})});
 }
 
 // Erases the roots, and the archived slots that are not kept as past history (replica/superseded_history.hpp).
@@ -496,22 +491,18 @@ std::expected<void, StoreError> Replica::supersede_history(const Install& instal
 std::expected<bool, PersistError> Replica::install(const Install& install) {
   const Snapshot& snapshot = install.snapshot;
   auto leaves = transfer_.installation(snapshot.root);
-  if (leaves && !*leaves) return false;
+  if (!leaves) return fail(leaves.error());
+  if (!*leaves) return false;
   std::vector<Record> records = install.records;
-  std::expected<void, StoreError> read;
-  if (!leaves) read = std::unexpected(leaves.error());
-  if (read) read = supersede_history(install, records);
-  if (const ChainEntry* const chain_entry = parts_->chain_entry;
-      read && install.keeps_slots_from && chain_entry != nullptr && !chain_entry->configuration.descriptor().signs) {
-    auto abandoned =
-        abandon_state(parts_->store, {chain_entry->name, executed_, state_digest()}, *install.keeps_slots_from);
-    if (abandoned) records.push_back(std::move(*abandoned));
-    else read = std::unexpected(abandoned.error());
+  if (const auto read = supersede_history(install, records); !read) return fail(read.error());
+  const ChainEntry* const entry = parts_->chain_entry;
+  if (install.keeps_slots_from && entry != nullptr && !entry->configuration.descriptor().signs) {
+    auto abandoned = abandon_state(parts_->store, {entry->name, executed_, state_digest()}, *install.keeps_slots_from);
+    if (!abandoned) return fail(abandoned.error());
+    records.push_back(std::move(*abandoned));
   }
-  if (!read) return fail(read.error());
   std::ranges::move(**leaves, std::back_inserter(records));
-  records.push_back(
-      {Table::roots, sequence_key(snapshot.sequence), Bytes(snapshot.root.bytes.begin(), snapshot.root.bytes.end())});
+  records.push_back({Table::roots, sequence_key(snapshot.sequence), Writer().fixed(snapshot.root).take()});
   records.push_back(checkpoint_record(snapshot.sequence));
   if (!snapshot.slot.empty()) records.push_back({Table::archive, sequence_key(snapshot.sequence), snapshot.slot});
   with_next_transaction_.clear();  // these records belong to an earlier checkpoint

@@ -42,10 +42,8 @@ inline std::expected<InstalledStates, StoreError> installed_states(const Store& 
   if (!value) return std::unexpected(value.error());
   InstalledStates states;
   if (!*value) return states;
-  for (Reader in(**value); in.remaining() >= sizeof(std::uint64_t) + Digest::kSize;) {
-    const SequenceNumber n(in.u64());
-    states.emplace(n, *Digest::from(in.raw(Digest::kSize)));
-  }
+  for (Reader in(**value); in.remaining() >= sizeof(std::uint64_t) + Digest::kSize;)
+    states.insert({SequenceNumber(in.u64()), in.fixed<Digest>()});
   return states;
 }
 

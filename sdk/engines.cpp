@@ -38,7 +38,6 @@ void register_engine(const EngineDescriptor& engine) {
   BW_ASSERT(engine.make_factory != nullptr && engine.encode != nullptr && engine.decode != nullptr);
   BW_ASSERT(engine.proofs.decode_slot != nullptr && engine.signs == (engine.proofs.make_checker != nullptr));
   BW_ASSERT(!engine.signs || (engine.proofs.stable_checkpoint_key && engine.proofs.checkpoint_vote_key));
-  BW_ASSERT(engine.proofs.decode_slot != nullptr && engine.signs == (engine.proofs.make_checker != nullptr));
   for (const EngineSetting& setting : engine.settings)
     BW_ASSERT(std::ranges::count(all_settings(), setting.name, &Setting::name) == 1);
   registered_engines().push_back(&engine);

@@ -2,19 +2,18 @@
 
 #include <fcntl.h>
 #include <sys/file.h>
-#include <unistd.h>
 
 #include <cstring>
 
 #include "app/admin/ownership.hpp"
-#include "sdk/config/cluster_dir.hpp"
+#include "sdk/config/user_error.hpp"
 #include "store/files/system_errors.hpp"
 
 namespace breakwater {
 
 FileLock::FileLock(const std::filesystem::path& file)
-    : fd_(::open(file.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600)) {
-  if (const int error = errno; fd_ < 0) {
+    : file_(::open(file.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600)) {
+  if (const int error = errno; !file_.is_open()) {
     const char* const as_owner = "run this as the owner of the cluster";
     throw UserError(file.string() + ": cannot be written: " + std::strerror(error) + "; " +
                     (error == EACCES ? as_owner : fix_for_errno(error, as_owner)))
@@ -23,10 +22,8 @@ FileLock::FileLock(const std::filesystem::path& file)
   chown_like(file.parent_path(), file);
 }
 
-FileLock::~FileLock() { ::close(fd_); }
+bool FileLock::take() { return ::flock(file_.get(), LOCK_EX | LOCK_NB) == 0; }
 
-bool FileLock::take() { return ::flock(fd_, LOCK_EX | LOCK_NB) == 0; }
-
-void FileLock::release() { ::flock(fd_, LOCK_UN); }
+void FileLock::release() { ::flock(file_.get(), LOCK_UN); }
 
 }  // namespace breakwater

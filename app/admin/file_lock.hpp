@@ -3,6 +3,8 @@
 
 #include <filesystem>
 
+#include "store/files/descriptor.hpp"
+
 namespace breakwater {
 
 // The cluster directory's lock file for commands that make new replica keys.
@@ -12,16 +14,13 @@ inline constexpr const char* kKeysLock = "change.lock";
 class FileLock {
  public:
   explicit FileLock(const std::filesystem::path& file);  // throws UserError when the file cannot be opened
-  ~FileLock();
-  FileLock(const FileLock&) = delete;
-  FileLock& operator=(const FileLock&) = delete;
 
   // Returns false while another process holds the lock.
   bool take();
   void release();
 
  private:
-  int fd_;
+  const Descriptor file_;
 };
 
 }  // namespace breakwater

@@ -1,6 +1,5 @@
 #include "app/admin/init.hpp"
 
-#include <arpa/inet.h>
 #include <fmt/format.h>
 #include <unistd.h>
 
@@ -17,7 +16,6 @@
 #include "app/node/program.hpp"
 #include "core/text/plural.hpp"
 #include "crypto/hash/digest.hpp"
-#include "sdk/config/cluster_dir.hpp"
 #include "sdk/config/host_name.hpp"
 #include "sdk/engines.hpp"
 #include "store/files/durable_file.hpp"
@@ -40,11 +38,9 @@ std::string host_of(const InitArguments& a, std::size_t id) {
 std::map<ReplicaId, Member> make_members(const InitArguments& a, const std::filesystem::path& dir) {
   std::map<ReplicaId, Member> members;
   const std::uint32_t replicas = *a.replicas;
-  std::vector<std::uint16_t> ports;
-  for (std::uint32_t i = 0; i < 2 * replicas && a.base_port != 0; ++i) {
-    ports.push_back(static_cast<std::uint16_t>(a.base_port + i));
-  }
-  if (ports.empty()) ports = free_ports(std::size_t{2} * replicas);
+  std::vector<std::uint16_t> ports(std::size_t{2} * replicas);
+  if (a.base_port == 0) ports = free_ports(ports.size());
+  else std::iota(ports.begin(), ports.end(), static_cast<std::uint16_t>(a.base_port));
   for (std::uint32_t id = 0; id < replicas; ++id) {
     const NewKeys keys = new_keys();
     const std::size_t port = std::size_t{2} * id;
@@ -192,9 +188,7 @@ ClusterConfig init_cluster(const std::filesystem::path& wanted, InitArguments a)
   const TemporaryDirectory unless_moved(fresh);
   std::filesystem::permissions(fresh, std::filesystem::perms::owner_all);
   ClusterConfig config = make_config(a, fresh);
-  if (const auto saved = save_cluster_config(fresh / "cluster.toml", config); !saved) {
-    throw UserError(saved.error().message);
-  }
+  or_throw(save_cluster_config(fresh / "cluster.toml", config));
   std::error_code taken;
   std::filesystem::rename(fresh, dir, taken);
   if (taken == std::errc::directory_not_empty || taken == std::errc::file_exists) {

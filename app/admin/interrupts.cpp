@@ -7,7 +7,6 @@
 #include <atomic>
 #include <csignal>
 #include <cstdlib>
-#include <initializer_list>
 #include <iostream>
 #include <thread>
 #include <utility>

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 
-#include "booking/command_kind.hpp"
 #include "sdk/verify/proofs.hpp"
 
 namespace breakwater::events {

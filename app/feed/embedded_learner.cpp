@@ -42,10 +42,8 @@ std::string choose_client(const ClusterDir& cluster, const std::string& given) {
       ErrorCode::no_key);
 }
 
-EventIds event_ids_of(const ClusterConfig& config) {
-  if (config.first_state.slot.value == 0) return {};
-  return {(std::uint64_t{Reader(config.cluster.view()).u32()} + 1) * EventIds::kIndexes};
-}
+// See EventIds. It takes the first four bytes of `seed`.
+std::uint64_t first_index_from(ByteView seed) { return (std::uint64_t{Reader(seed).u32()} + 1) * EventIds::kIndexes; }
 
 }  // namespace
 
@@ -143,7 +141,8 @@ class EmbeddedLearner::Inner final : public ReplicaObserver {
     return data_dir_ / fmt::format("discarded-{}", to_hex(cluster_.config.cluster.view().first(8)));
   }
   void load_ids() {
-    next_.ids = event_ids_of(cluster_.config);
+    const bool is_restored = cluster_.config.first_state.slot.value > 0;
+    if (is_restored) next_.ids.first_index = first_index_from(cluster_.config.cluster.view());
     std::ifstream(discard_file()) >> next_.ids.discarded_to >> next_.ids.first_rebuilt_index;
     progress_ = next_;
   }
@@ -151,8 +150,7 @@ class EmbeddedLearner::Inner final : public ReplicaObserver {
   // Tells the readers before it writes any file, because a write may fail. The next follow() replaces the store.
   [[noreturn]] void discard_history() {
     next_.ids.discarded_to = std::max(next_.ids.discarded_to, next_.span.last);
-    const Bytes random = random_bytes(4);
-    next_.ids.first_rebuilt_index = (std::uint64_t{Reader(random).u32()} + 1) * EventIds::kIndexes;
+    next_.ids.first_rebuilt_index = first_index_from(random_bytes(4));
     next_.fault = Fault::diverged;
     must_discard_ = true;
     clear_state();
@@ -238,25 +236,15 @@ class EmbeddedLearner::Inner final : public ReplicaObserver {
     disk_.reset();
     std::filesystem::remove_all(data_dir_ / "store");
     journal_->clear(next_.span);
-    auto disk = WalDisk::open(data_dir_ / "store", OpenMode::read_write);
-    if (!disk) throw UserError(disk.error().message);
-    disk_ = std::move(*disk);
-    if (const auto started = disk_->start_log(); !started) throw UserError(started.error().message);
-    auto store = Store::open(*disk_, store_identity(cluster_.config, kSelf));
-    if (!store) throw UserError(store.error().message);
-    store_.emplace(*store);
+    disk_ = or_throw(WalDisk::open(data_dir_ / "store", OpenMode::read_write));
+    or_throw(disk_->start_log());
+    store_.emplace(or_throw(Store::open(*disk_, store_identity(cluster_.config, kSelf))));
   }
 
   [[noreturn]] void give_up(const StoreError& error) {
     if (!error.store_is_sound && !error.no_space) store_.reset();
     if (error.store_is_sound) fault_on_error_ = Fault::other_settings;
     throw UserError(error.message);
-  }
-
-  void reset_storage_if_incomplete() {
-    // A rebuilt journal lacks the slots before the store's checkpoint.
-    const auto checkpoint = store_ ? checkpoint_of(*store_) : SequenceNumber();
-    if (!store_ || !checkpoint || checkpoint->value > next_.span.last) reset_storage();
   }
 
   // Returns when it should stop, or when cluster.toml has a change that no member can report.
@@ -274,7 +262,9 @@ class EmbeddedLearner::Inner final : public ReplicaObserver {
     }
     next_.span = journal_->span();
     next_.last_event_slot = next_.span.last;
-    reset_storage_if_incomplete();
+    // A rebuilt journal lacks the slots before the store's checkpoint.
+    const auto checkpoint = store_ ? checkpoint_of(*store_) : SequenceNumber();
+    if (!store_ || !checkpoint || checkpoint->value > next_.span.last) reset_storage();
     events_.clear();
     ended_ = 0;
     booking_state_.clear();
@@ -290,7 +280,7 @@ class EmbeddedLearner::Inner final : public ReplicaObserver {
     replica_ = &reconfigurator.replica();
     commit_slot(replica_->executed());
     fault_on_error_ = Fault::no_network;
-    if (const auto admitted = host.admit(replica_->group()); !admitted) throw UserError(admitted.error());
+    or_throw(host.admit(replica_->group()));
     if (const auto error = host.transport().listen()) throw UserError(error->message);
     fault_on_error_ = Fault::no_storage;
     Metrics metrics(kSystemClocks);

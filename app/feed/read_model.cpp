@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "app/admin/interrupts.hpp"
-#include "app/feed/event_text.hpp"
 #include "app/feed/tables.hpp"
 #include "core/text/printable.hpp"
 #include "core/text/whole_number.hpp"
@@ -62,7 +61,17 @@ std::size_t ReadModel::advance(const Events& events, std::uint64_t end) {
   bool is_retry = false;
   with_retries([&] {
     // The last attempt may have committed, although its answer was lost.
-    if (!std::exchange(is_retry, true) || position_ != end) try_advance(events, name, from, end, applied);
+    if (std::exchange(is_retry, true) && position_ == end) return;
+    database_->begin_write();
+    bool is_next = false;
+    database_->run("UPDATE progress SET slot = $1 WHERE slot = $2 AND cluster = $3 RETURNING name",
+                   {std::to_string(end), std::to_string(from), group_},
+                   [&](std::span<const std::string_view> row) { return is_next = name_in(row[0]) == name; });
+    applied = 0;
+    if (is_next) events([&](std::string_view event) { apply_event(*database_, event, applied++); });
+    database_->run(is_next ? "COMMIT" : "ROLLBACK");
+    if (is_next) position_ = end;
+    else read_position();
   });
   return applied;
 }
@@ -130,20 +139,6 @@ void ReadModel::read_position() {
     return has_row = true;
   });
   if (!has_row) throw UserError("--to: somebody has emptied the table 'progress'; name an empty database");
-}
-
-void ReadModel::try_advance(const Events& events, const std::string& name, std::uint64_t from, std::uint64_t end,
-                            std::size_t& applied) {
-  database_->begin_write();
-  bool is_next = false;
-  database_->run("UPDATE progress SET slot = $1 WHERE slot = $2 AND cluster = $3 RETURNING name",
-                 {std::to_string(end), std::to_string(from), group_},
-                 [&](std::span<const std::string_view> row) { return is_next = name_in(row[0]) == name; });
-  applied = 0;
-  if (is_next) events([&](std::string_view event) { apply_event(*database_, event, applied++); });
-  database_->run(is_next ? "COMMIT" : "ROLLBACK");
-  if (is_next) position_ = end;
-  else read_position();
 }
 
 }  // namespace breakwater::feed

@@ -38,8 +38,6 @@ class ReadModel {
   void with_retries(const std::function<void()>& work);
   void connect();
   void read_position();
-  void try_advance(const Events& events, const std::string& name, std::uint64_t from, std::uint64_t end,
-                   std::size_t& applied);
 
   const std::string target_, group_;
   const std::optional<std::chrono::milliseconds> timeout_;

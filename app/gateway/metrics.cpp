@@ -52,11 +52,13 @@ class MetricsWriter : PrometheusWriter {
     begin(name, "gauge", help);
     for (const ReplicaId id : quorums_.ids()) put(of(id), those.contains(id));
   }
-  void each_link(
-      const std::function<void(const StatusReport&, ReplicaId peer, const std::string& labels)>& visit) const {
+  // `value` may return nothing, and that link then has no series.
+  void of_links(const std::string& name, const std::string& type, const std::string& help, const auto& value) {
+    begin(name, type, help);
     for (const auto& [id, report] : group_.reports) {
       for (const ReplicaId peer : quorums_.ids()) {
-        if (peer != id) visit(report, peer, fmt::format("{},{}", of(id), label("peer", std::to_string(peer.value))));
+        if (const std::optional figure = value(report, peer); figure && peer != id)
+          put(fmt::format("{},{}", of(id), label("peer", std::to_string(peer.value))), *figure);
       }
     }
   }
@@ -118,21 +120,17 @@ class MetricsWriter : PrometheusWriter {
   }
 
   void add_peers() {
-    begin("peer_round_trip_seconds", "gauge",
-          "Round-trip time to a peer, as TCP measures it. Absent while the link is down.");
-    each_link([&](const StatusReport& report, ReplicaId peer, const std::string& labels) {
-      const std::uint64_t us = figure_of(report.round_trips_us, peer);
-      if (us > 0) put(labels, as_seconds(us));
-    });
-    begin("peer_silent", "gauge", "1 if the replica expects to hear this peer, and has not for some seconds.");
-    each_link([&](const StatusReport& report, ReplicaId peer, const std::string& labels) {
-      put(labels, misses(configuration_.descriptor(), report, peer));
-    });
-    begin("missed_votes_total", "counter",
-          "Executed slots for which the peer's last vote had not come a second later.");
-    each_link([&](const StatusReport& report, ReplicaId peer, const std::string& labels) {
-      put(labels, figure_of(report.missed_votes, peer));
-    });
+    const auto round_trip = [](const StatusReport& r, ReplicaId peer) {
+      const std::uint64_t us = figure_of(r.round_trips_us, peer);
+      return us > 0 ? std::optional(as_seconds(us)) : std::nullopt;
+    };
+    of_links("peer_round_trip_seconds", "gauge",
+             "Round-trip time to a peer, as TCP measures it. Absent while the link is down.", round_trip);
+    of_links("peer_silent", "gauge", "1 if the replica expects to hear this peer, and has not for some seconds.",
+             [&](const StatusReport& r, ReplicaId peer) { return misses(configuration_.descriptor(), r, peer); });
+    of_links("missed_votes_total", "counter",
+             "Executed slots for which the peer's last vote had not come a second later.",
+             [](const StatusReport& r, ReplicaId peer) { return figure_of(r.missed_votes, peer); });
   }
 
   void add_faults() {

@@ -49,9 +49,9 @@ void Node::enqueue(const Principal& principal, ByteView frame, ClientRoute route
   admission_queue_.push(principal, {Bytes(frame.begin(), frame.end()), std::move(route)}, frame.size(), now);
 }
 
-void Node::on_flood(const Principal& principal, std::chrono::nanoseconds time) {
+void Node::on_flood(const Principal& principal, std::int64_t time_ns) {
   if (principal == Principal::of(kAnonymousClient)) return;  // the transport limits each such connection
-  const auto seconds = std::chrono::ceil<std::chrono::seconds>(time);
+  const auto seconds = std::chrono::ceil<std::chrono::seconds>(std::chrono::nanoseconds(time_ns));
   parts_.log.warn("{} {} floods this replica with useless input; it is disconnected for {} s",
                   principal.is_replica ? "replica" : "client", principal.id, seconds.count());
   if (principal.is_replica) transport().disconnect(ReplicaId(principal.id), seconds);

@@ -9,20 +9,18 @@
 
 namespace breakwater {
 
-namespace {
-std::filesystem::path last_error_file(const std::filesystem::path& data_dir) { return data_dir / "last-error"; }
-}  // namespace
+constexpr const char* kLastErrorFile = "last-error";
 
 void save_last_error(const std::filesystem::path& data_dir, const std::string& line) {
   clear_last_error(data_dir);
-  write_mark(last_error_file(data_dir), as_bytes(line));
+  write_mark(data_dir / kLastErrorFile, as_bytes(line));
 }
 
-void clear_last_error(const std::filesystem::path& data_dir) { ::unlink(last_error_file(data_dir).c_str()); }
+void clear_last_error(const std::filesystem::path& data_dir) { ::unlink((data_dir / kLastErrorFile).c_str()); }
 
 // The replica's user could make the file a link to a secret, or a pipe.
 std::optional<std::string> last_error_of(const std::filesystem::path& data_dir) {
-  const Descriptor file(::open(last_error_file(data_dir).c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+  const Descriptor file(::open((data_dir / kLastErrorFile).c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
   std::string line(2048, ' ');
   const ssize_t size = ::read(file.get(), line.data(), line.size());
   if (size <= 0) return std::nullopt;

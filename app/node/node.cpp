@@ -29,10 +29,6 @@ constexpr auto kSilenceTimeout = std::chrono::seconds(3);
 
 constexpr auto kHealthCheckInterval = std::chrono::milliseconds(100);
 
-std::filesystem::path trace_file_of(const NodeParts& parts) {
-  return parts.cluster.fault_injection ? parts.data_dir() / TraceBuffer::kFileName : "";
-}
-
 }  // namespace
 
 Node::Node(NodeParts parts)
@@ -40,16 +36,15 @@ Node::Node(NodeParts parts)
       replica_(parts_.reconfigurator.replica()),
       chain_service_(parts_),
       events_(parts_.log),
-      trace_buffer_(parts_.self, parts_.clocks, parts_.machine, trace_file_of(parts_)) {
+      trace_buffer_(parts_.self, parts_.clocks, parts_.machine,
+                    parts_.cluster.fault_injection ? parts_.data_dir() / TraceBuffer::kFileName : "") {
   parts_.host.on_reconfigure = [this] {
     // An id may belong to other keys now.
     for (ReplicaId id; id.value < kMaxReplicas; id = id.next()) admission_queue_.forget(Principal::of(id));
     enter_configuration();
   };
   admission_queue_.on_drop = [this](RejectReason reason) { replica_.count_rejected(reason); };
-  admission_queue_.on_flood = [this](const Principal& principal, auto time) {
-    on_flood(principal, std::chrono::nanoseconds(time));
-  };
+  admission_queue_.on_flood = std::bind_front(&Node::on_flood, this);
   parts_.host.message_sender().on_send = [this](const Message& message) {
     parts_.metrics.note_proposal(message);
     trace_buffer_.tracer().sent(message);

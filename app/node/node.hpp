@@ -67,7 +67,7 @@ class Node final : public Ingress, private ReplicaObserver {
   // The gate (ingress.cpp).
   void on_hint(const Principal& principal, const Hint& hint, const ClientRoute& route);
   void enqueue(const Principal& principal, ByteView frame, ClientRoute route);
-  void on_flood(const Principal& principal, std::chrono::nanoseconds time);
+  void on_flood(const Principal& principal, std::int64_t time_ns);
   void on_frame(const Principal& principal, const Input& input);
   Handled on_replica_frame(ReplicaId from, ByteView frame);
   bool handle_chain_frame(ReplicaId from, const Message& message);

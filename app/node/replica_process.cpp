@@ -4,8 +4,6 @@
 #include <signal.h>
 #include <sys/prctl.h>
 
-#include <algorithm>
-
 #include "app/node/faults/faulty_ingress.hpp"
 #include "app/node/host/store_identity.hpp"
 #include "app/node/host_waiter.hpp"
@@ -20,6 +18,7 @@
 #include "replica/command_failure.hpp"
 #include "sdk/config/key_files.hpp"
 #include "sdk/config/suggested_commands.hpp"
+#include "sdk/config/user_error.hpp"
 #include "store/files/system_errors.hpp"
 #include "store/layout.hpp"
 #include "store/lmdb/blank_store.hpp"
@@ -64,17 +63,17 @@ struct HostParts {
   std::optional<ExitOnStopSignal>& starting;
 };
 
-std::optional<ConfigError> check_faults(const ReplicaOptions& options, const ClusterConfig& cluster) {
+void check_faults(const ReplicaOptions& options, const ClusterConfig& cluster) {
   if (!cluster.fault_injection && (options.byzantine || options.is_controlled || !requested_mutant().empty())) {
     const char* const asked = options.byzantine ? "--byzantine" : options.is_controlled ? "--controlled" : "BW_MUTANT";
-    return ConfigError{
+    throw UserError(
         fmt::format("{} needs fault_injection = true in {}; leave it out, or make a new cluster that has it: "
                     "breakwater init --dir NEW_DIR --fault-injection",
-                    asked, (options.cluster / "cluster.toml").string())};
+                    asked, (options.cluster / "cluster.toml").string()));
   }
-  if (!options.byzantine) return std::nullopt;
+  if (!options.byzantine) return;
   const auto strategy = adversary::parse_strategy(*options.byzantine, cluster);
-  return strategy ? std::nullopt : std::optional(ConfigError{"--byzantine: " + strategy.error()});
+  if (!strategy) throw UserError("--byzantine: " + strategy.error());
 }
 
 // The reconfigurator checks the keys fully. These checks need no store, so they run first.
@@ -95,16 +94,13 @@ std::optional<ConfigError> check_keys(const ReplicaOptions& options, const Clust
                                  lost_store_command(data_dir / "store", options.id))};
 }
 
-std::expected<Inputs, ConfigError> read_inputs(const ReplicaOptions& options) {
-  auto cluster = load_cluster_config(options.cluster / "cluster.toml");
-  if (!cluster) return std::unexpected(cluster.error());
+Inputs read_inputs(const ReplicaOptions& options) {
+  ClusterConfig cluster = or_throw(load_cluster_config(options.cluster / "cluster.toml"));
   const std::filesystem::path data_dir = options.cluster / fmt::format("replica-{}", options.id.value);
-  if (auto lack = std::filesystem::exists(data_dir) ? std::nullopt : check_keys(options, *cluster, data_dir))
-    return std::unexpected(std::move(*lack));
-  if (auto mistake = check_faults(options, *cluster)) return std::unexpected(std::move(*mistake));
-  const auto mutant = activate_mutant(requested_mutant());
-  if (!mutant) return std::unexpected(ConfigError{mutant.error()});
-  return Inputs{options, std::move(*cluster), data_dir, *mutant};
+  if (const auto lack = std::filesystem::exists(data_dir) ? std::nullopt : check_keys(options, cluster, data_dir))
+    throw UserError(lack->message);
+  check_faults(options, cluster);
+  return {options, std::move(cluster), data_dir, or_throw(activate_mutant(requested_mutant()))};
 }
 
 void announce(spdlog::logger& log, const Inputs& in, const ProcessHost& host, const Replica& replica) {
@@ -210,11 +206,10 @@ RunResult run_on_disk(const Inputs& in, const HostParts& parts) {
 
 // Runs with the same store code in memory. Every record is sealed and kept, but nothing is written or synced.
 RunResult run_in_memory(const Inputs& in, const HostParts& parts) {
-  const ReplicaOptions& options = in.options;
   MemoryDisk disk;
-  auto store = Store::open(disk, store_identity(in.cluster, options.id));
+  auto store = Store::open(disk, store_identity(in.cluster, in.options.id));
   if (!store) return fault(store.error().message);
-  Metrics metrics(options.clocks);
+  Metrics metrics(in.options.clocks);
   return run_with_store(in, parts, *store, metrics);
 }
 
@@ -260,17 +255,16 @@ std::expected<int, ConfigError> run_locked(const Inputs& in, spdlog::logger& log
 
 }  // namespace
 
-std::expected<int, ConfigError> run_replica(const ReplicaOptions& options) {
+int run_replica(const ReplicaOptions& options) {
   prefer_throughput();  // before any thread starts
   if (options.is_controlled) ::prctl(PR_SET_PDEATHSIG, SIGTERM);
-  const auto in = read_inputs(options);
-  if (!in) return std::unexpected(in.error());
+  const Inputs in = read_inputs(options);
   std::filesystem::current_path(options.cluster);
-  const LogSettings settings{options.logs_json ? "json" : in->cluster.log.format, in->cluster.log.level};
+  const LogSettings settings{options.logs_json ? "json" : in.cluster.log.format, in.cluster.log.level};
   queue_log(options.id, settings);
   const std::shared_ptr<spdlog::logger> log = make_log(options.id, settings);
-  auto code = run_locked(*in, *log);
-  if (code || settings.format != "json") return code;
+  auto code = run_locked(in, *log);
+  if (code || settings.format != "json") return or_throw(std::move(code));
   log->critical("{}", code.error().message);  // the caller's line would not be JSON
   return 2;
 }

@@ -68,9 +68,8 @@ class ControlledGroup {
     std::unique_ptr<ClusterClient> poller = nullptr;
   };
 
-  const ClusterDir& cluster_of(ProcessId process_id) const {
-    return directories_.at(process_id.is_twin ? 1 : 0).cluster;
-  }
+  const Directory& directory_of(ProcessId process_id) const { return directories_.at(process_id.is_twin ? 1 : 0); }
+  const ClusterDir& cluster_of(ProcessId process_id) const { return directory_of(process_id).cluster; }
   void make_twins_dir();
   void start(const std::set<ProcessId>& process_ids);
   void wait_for_links();

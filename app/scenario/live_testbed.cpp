@@ -10,7 +10,6 @@
 #include "app/admin/stores/store_files.hpp"
 #include "app/admin/temporary_directory.hpp"
 #include "app/gateway/dashboard/event_buffer.hpp"
-#include "app/scenario/report.hpp"
 #include "app/scenario/steps.hpp"
 #include "booking/fields.hpp"
 #include "core/text/plural.hpp"
@@ -76,9 +75,7 @@ void LiveTestbed::apply(const Step& step) {
         if (on_crash) on_crash(crash.replica);
       },
       [this](const Restart& restart) { group_.restart(restart); },
-      [this](const Partition& partition) { group_.change_network(partition); },
-      [this](const Heal&) { group_.change_network(Heal{}); },
-      [this](const sim::FaultEvent& fault) { group_.change_network(fault); },
+      [this](const auto& network_step) { group_.change_network(network_step); },
       [this](const SetStrategy& set) { group_.set_strategy(set.replica, set.text()); },
       [this](const Twin& twin) {
         group_.start_twin(twin.replica, clients_.submitted() > 0);

@@ -3,7 +3,6 @@
 
 #include <filesystem>
 
-#include "app/events/event.hpp"
 #include "app/scenario/controlled_group.hpp"
 #include "app/scenario/live_clients.hpp"
 #include "app/scenario/report.hpp"

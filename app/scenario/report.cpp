@@ -17,15 +17,11 @@ using ReportJson = nlohmann::ordered_json;
 
 constexpr std::size_t kMaxReportedEventBytes = std::size_t{32} << 20;  // a browser holds all of it
 
-bool is_drawn(const events::Event& event) {
-  static const std::set<std::string, std::less<>> kUnused = {"voted", "decided", "booked", "suites", "group"};
-  return !kUnused.contains(event.type);
-}
-
 std::string event_lines(const std::vector<events::Event>& events, bool& is_cut) {
+  static const std::set<std::string, std::less<>> kNotDrawn = {"voted", "decided", "booked", "suites", "group"};
   std::vector<const events::Event*> drawn;
   for (const events::Event& event : events) {
-    if (is_drawn(event)) drawn.push_back(&event);
+    if (!kNotDrawn.contains(event.type)) drawn.push_back(&event);
   }
   std::ranges::sort(drawn, {}, [](const events::Event* event) { return std::pair(event->ms, event); });
   std::string lines;

@@ -19,11 +19,7 @@ void create_or_throw(const std::filesystem::path& file, const std::set<ReplicaId
 }  // namespace
 
 void record_steps(sim::Cluster& world, const std::filesystem::path& file) {
-  std::set<ReplicaId> byzantine;
-  for (std::uint32_t id = 0; id < world.options().hosts(); ++id) {
-    if (world.options().is_byzantine(id)) byzantine.emplace(id);
-  }
-  create_or_throw(file, byzantine);
+  create_or_throw(file, world.options().byzantine_ids());
   world.observe_steps([file](ReplicaId id) { return std::make_unique<events::StepRecorder>(file, id); });
 }
 

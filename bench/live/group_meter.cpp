@@ -3,9 +3,9 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <fstream>
 
 #include "app/admin/health/group_status.hpp"
-#include "bench/live/cpu_times.hpp"
 
 namespace breakwater {
 
@@ -14,13 +14,34 @@ namespace {
 constexpr auto kReportTimeout = std::chrono::seconds(2);
 constexpr auto kMeterStep = std::chrono::milliseconds(2);  // between two checks of a condition
 
+// The processor time of one process since its start. Zero if the process is gone.
+// schedstat counts in nanoseconds, while stat counts in ticks of ten milliseconds. Threads that have ended are not
+// counted, but no thread ends while a replica runs.
+double cpu_time_us(pid_t pid) {
+  double sum = 0;
+  std::error_code gone;
+  const std::filesystem::path tasks = "/proc/" + std::to_string(pid) + "/task";
+  std::filesystem::directory_iterator task(tasks, gone);
+  for (; !gone && task != std::filesystem::directory_iterator(); task.increment(gone)) {
+    if (double ran_ns = 0; std::ifstream(task->path() / "schedstat") >> ran_ns) sum += ran_ns / 1000;
+  }
+  return sum;
+}
+
 struct ProcessorTimes {
   double own_us = 0;  // of the replicas and the clients
-  MachineTime machine;
+  // Of all processors together, in kernel ticks since boot. Other machines on the same host take the stolen ones.
+  std::uint64_t all = 0, idle = 0, stolen = 0;
 };
 
 ProcessorTimes processor_times(const std::map<ReplicaId, pid_t>& processes) {
-  ProcessorTimes times{cpu_time_us(::getpid()), machine_time()};
+  std::string label;
+  std::uint64_t user = 0, nice = 0, system = 0, idle = 0, iowait = 0, irq = 0, softirq = 0, steal = 0;
+  std::ifstream("/proc/stat") >> label >> user >> nice >> system >> idle >> iowait >> irq >> softirq >> steal;
+  ProcessorTimes times{.own_us = cpu_time_us(::getpid()),
+                       .all = user + nice + system + idle + iowait + irq + softirq + steal,
+                       .idle = idle + iowait,
+                       .stolen = steal};
   for (const auto& [id, pid] : processes) times.own_us += cpu_time_us(pid);
   return times;
 }
@@ -55,10 +76,10 @@ void add_reports(bench::Window& window, const StatusSampler::Reports& before, co
 
 void add_times(bench::Window& window, const ProcessorTimes& before, const ProcessorTimes& after) {
   window.cpu_us = after.own_us - before.own_us;
-  const auto all = static_cast<double>(after.machine.all - before.machine.all);
+  const auto all = static_cast<double>(after.all - before.all);
   if (all <= 0) return;
-  window.idle_share = static_cast<double>(after.machine.idle - before.machine.idle) / all;
-  window.stolen_share = static_cast<double>(after.machine.stolen - before.machine.stolen) / all;
+  window.idle_share = static_cast<double>(after.idle - before.idle) / all;
+  window.stolen_share = static_cast<double>(after.stolen - before.stolen) / all;
   const double own = window.cpu_us / (1e6 * all / static_cast<double>(::sysconf(_SC_CLK_TCK)));
   window.others_share = std::max(0.0, 1 - window.idle_share - window.stolen_share - own);
 }

@@ -11,16 +11,6 @@
 
 namespace breakwater {
 
-namespace {
-
-constexpr auto kMaxWait = std::chrono::milliseconds(5);  // for an answer, before the caller gets a turn
-
-std::chrono::microseconds time_between(BenchLoad::Clock::time_point from, BenchLoad::Clock::time_point to) {
-  return std::chrono::duration_cast<std::chrono::microseconds>(to - from);
-}
-
-}  // namespace
-
 BenchLoad::BenchLoad(const ClusterDir& cluster, LoadOptions options) : cluster_(cluster), options_(std::move(options)) {
   if (is_stopped(cluster)) throw ExperimentFailed("no replica runs; start them with: " + start_command(cluster));
   const auto name = local_client_name(cluster.dir, cluster.config.clients, ClientRole::operator_role);
@@ -69,6 +59,7 @@ void BenchLoad::call(Client& client, std::vector<Bytes> commands, Handler handle
 }
 
 void BenchLoad::receive(Clock::time_point until) {
+  constexpr auto kMaxWait = std::chrono::milliseconds(5);  // for an answer, before the caller gets a turn
   std::unique_lock lock(mutex_);
   has_answers_.wait_until(lock, std::min(until, Clock::now() + kMaxWait), [&] { return !answers_.empty(); });
   const auto answers = std::exchange(answers_, {});
@@ -182,7 +173,7 @@ void BenchLoad::count(const Client::Answer& answer, Clock::time_point due) {
     else totals_.not_sent[std::string(name_of(answer.error))] += commands;
     return;
   }
-  const std::chrono::microseconds latency = time_between(due, Clock::now());
+  const auto latency = std::chrono::duration_cast<std::chrono::microseconds>(Clock::now() - due);
   window_.commands += commands;
   totals_.commands += commands;
   for (bench::Histogram* latencies : {&window_.latency_us, &totals_.latency_us})

@@ -30,8 +30,7 @@ bench::Calibration BenchSite::calibrate() const {
   prefer_latency();
   auto calibration = bench::calibrate(dir(), group_sizes_);
   prefer_throughput();
-  if (!calibration) throw UserError(calibration.error());
-  return std::move(*calibration);
+  return calibration;
 }
 
 bench::Result BenchSite::new_result() const {

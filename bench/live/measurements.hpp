@@ -1,4 +1,4 @@
-// The runs of `bench`: the comparison of the engines, a list of cases, or a running group.
+// The runs of `bench`: the comparison of the engines, a list of cases, a running group, or regions.
 //
 // Each tells `progress` of its steps. It stops on an interrupt or a failure, and keeps the results so far. Each throws
 // UserError.
@@ -27,6 +27,18 @@ bench::BenchCase case_of_group(const ClusterConfig& config);
 // own, and closes them at the end.
 bench::Result measure_running_group(ClusterDir cluster, const std::vector<std::uint32_t>& outstanding,
                                     std::uint32_t bundle, const BenchTiming& timing, const BenchProgress& progress);
+
+struct PlacedGroup {
+  bench::BenchCase bench_case;
+  bench::Placement placement;  // a region for each of its replicas
+};
+
+// Starts a fresh group for each entry, and measures it with the leader in each of its regions. The leader stays; the
+// regions rotate among the replicas. With `running`, the one entry describes that group. It needs fault injection, and
+// its links are healed at the end.
+bench::Result measure_regions(const bench::RegionMatrix& matrix, const std::vector<PlacedGroup>& groups,
+                              const std::optional<ClusterDir>& running, const BenchTiming& timing,
+                              const BenchProgress& progress);
 
 // What each run begins with: a directory for its clusters, and the calibration of this machine.
 class BenchSite {

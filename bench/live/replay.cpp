@@ -35,7 +35,8 @@ std::map<std::string, std::uint32_t> parse_capacities(const std::string& text) {
   return out;
 }
 
-std::size_t desk_of(const booking::BookingId& booking, std::size_t desks) {
+// The desk, from 0, that sends the events of a booking. For an id of digits, it is that number modulo `desks`.
+static std::size_t desk_of(const booking::BookingId& booking, std::size_t desks) {
   std::size_t desk = 0;
   for (const char c : booking)
     desk = (desk * 10 + static_cast<std::size_t>(c >= '0' && c <= '9' ? c - '0' : c)) % desks;
@@ -43,14 +44,14 @@ std::size_t desk_of(const booking::BookingId& booking, std::size_t desks) {
 }
 
 void TraceReplay::count(const RequestOutcome& outcome, std::size_t sent) {
-  tally_.latency_us.add(static_cast<std::uint64_t>(outcome.latency.count()), sent);
-  if (outcome.status != ReplyStatus::executed) return tally_.give_up(sent);
-  tally_.commands += sent;
+  totals_.latency_us.add(static_cast<std::uint64_t>(outcome.latency.count()), sent);
+  if (outcome.status != ReplyStatus::executed) return totals_.give_up(sent);
+  totals_.commands += sent;
   for (const Bytes& bytes : outcome.results) {
     const auto result = booking::decode_result(bytes);
-    if (!result) ++tally_.unknown;
-    else if (result->accepted) ++tally_.accepted;
-    else ++tally_.refused[std::string(name_of(result->reason))];
+    if (!result) ++totals_.unknown;
+    else if (result->accepted) ++totals_.accepted;
+    else ++totals_.refused[std::string(name_of(result->reason))];
   }
 }
 
@@ -76,24 +77,17 @@ bool TraceReplay::open_voyages(const std::vector<TraceEvent>& events) {
   for (const TraceEvent& event : events) {
     for (const std::string& voyage : event.voyages) classes.emplace(voyage, event.suite_class);
   }
-  std::vector<Bytes> commands;
-  std::vector<std::uint64_t> work;  // per command
-  for (const auto& [voyage, suite_class] : classes) {
-    const std::uint32_t suites = capacity_of(suite_class);
-    commands.push_back(booking::encode(booking::Open{voyage, suite_class, suites, {}}));
-    work.push_back(suites * booking::kWorkPerSuiteOpened);
-  }
   std::map<booking::Reason, std::size_t> refused;
   bool known = true;
-  const std::vector<ClusterClient*> clients = {&operator_};
-  for (std::size_t at = 0; at < commands.size() && !was_interrupted();) {
-    std::size_t end = at;
-    for (std::uint64_t left = kMaxExtraWork; end < std::min(at + kOpensPerRequest, commands.size()); ++end) {
-      if (work[end] > left) break;
-      left -= work[end];
+  for (auto next = classes.begin(); next != classes.end() && !was_interrupted();) {
+    std::vector<Bytes> bundle;
+    for (std::uint64_t work = 0; next != classes.end() && bundle.size() < kOpensPerRequest; ++next) {
+      const auto& [voyage, suite_class] = *next;
+      const std::uint32_t suites = capacity_of(suite_class);
+      work += suites * booking::kWorkPerSuiteOpened;
+      if (work > kMaxExtraWork) break;
+      bundle.push_back(booking::encode(booking::Open{voyage, suite_class, suites, {}}));
     }
-    const std::vector<Bytes> bundle(commands.begin() + static_cast<std::ptrdiff_t>(at),
-                                    commands.begin() + static_cast<std::ptrdiff_t>(end));
     operator_.submit(bundle, timeout_, [&](const RequestOutcome& o) {
       known = known && o.status == ReplyStatus::executed;
       for (const Bytes& bytes : o.results) {
@@ -103,8 +97,7 @@ bool TraceReplay::open_voyages(const std::vector<TraceEvent>& events) {
         else ++refused[result->reason];
       }
     });
-    at = end;
-    while (operator_.outstanding() > 0 && !was_interrupted()) poll_clients(clients);
+    while (operator_.outstanding() > 0 && !was_interrupted()) poll_clients({&operator_});
     if (!known) return false;
   }
   for (const auto& [reason, count] : refused) {
@@ -141,13 +134,13 @@ void TraceReplay::run(const std::vector<TraceEvent>& events) {
     }
     poll_clients(clients_);
     finished_ = ClientProxy::Clock::now();
-    progress.show(tally_.commands);
+    progress.show(totals_.commands);
   }
 }
 
 const LoadTotals& TraceReplay::settle() {
-  tally_.give_up(std::exchange(under_way_, 0));
-  return tally_;
+  totals_.give_up(std::exchange(under_way_, 0));
+  return totals_;
 }
 
 bool TraceReplay::send_bundle(ClusterClient& desk, TraceQueue& queue, std::size_t& left) {

@@ -15,9 +15,6 @@ struct ReplayArguments {
 // Reads "A=60,D=20,default=6". Throws UserError.
 std::map<std::string, std::uint32_t> parse_capacities(const std::string& text);
 
-// The desk, from 0, that sends the events of a booking. For an id of digits, it is that number modulo `desks`.
-std::size_t desk_of(const booking::BookingId& booking, std::size_t desks);
-
 class TraceReplay {
  public:
   TraceReplay(const ClusterDir& cluster, std::chrono::milliseconds timeout, const ReplayArguments& arguments);
@@ -47,7 +44,7 @@ class TraceReplay {
   ClusterClient operator_;
   std::vector<std::unique_ptr<ClusterClient>> desks_;
   std::vector<ClusterClient*> clients_;
-  LoadTotals tally_;
+  LoadTotals totals_;
   std::uint64_t unanswered_ = 0;  // requests in a row
   std::size_t under_way_ = 0;     // commands
   ClientProxy::Clock::time_point started_{}, finished_{};

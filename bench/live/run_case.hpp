@@ -14,13 +14,6 @@ struct BenchTiming {
   std::optional<double> open_loop_per_s = {};  // commands; absent: closed loop
   std::chrono::milliseconds timeout{20'000};   // of each call
   std::chrono::steady_clock::time_point deadline = std::chrono::steady_clock::time_point::max();  // it fails after that
-
-  // Over distance, a load needs several requests in a row to settle.
-  BenchTiming at(const bench::BenchCase& bench_case) const {
-    BenchTiming longer = *this;
-    longer.warm_up += std::chrono::milliseconds(10 * bench_case.round_trip_ms);
-    return longer;
-  }
 };
 
 // Creates a new cluster directory in `dir`, starts the group, and measures it under load. Removes `dir` and its

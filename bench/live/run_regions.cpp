@@ -1,5 +1,4 @@
-#include "bench/live/run_regions.hpp"
-
+// `bench --regions`: latency by the leader's region.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -8,6 +7,7 @@
 #include "app/admin/interrupts.hpp"
 #include "bench/live/case_cluster.hpp"
 #include "bench/live/group_meter.hpp"
+#include "bench/live/measurements.hpp"
 #include "bench/live/region_links.hpp"
 
 namespace breakwater {
@@ -32,8 +32,9 @@ StatusReport leader_report(const ClusterDir& cluster) {
 
 class RegionRun {
  public:
-  RegionRun(const bench::RegionMatrix& matrix, const BenchTiming& timing, const BenchProgress& progress)
-      : matrix_(matrix), timing_(timing), progress_(progress) {}
+  RegionRun(const bench::RegionMatrix& matrix, const BenchTiming& timing, const BenchProgress& progress,
+            bench::Result& result)
+      : matrix_(matrix), timing_(timing), progress_(progress), result_(result) {}
 
   void measure(const PlacedGroup& group, const ClusterDir& cluster, GroupMeter& meter) {
     const std::vector<std::string>& regions = group.placement.replicas;
@@ -44,8 +45,6 @@ class RegionRun {
       measure_one(group.bench_case, group.placement.rotated(region - regions.begin()), cluster, meter);
     }
   }
-
-  std::vector<bench::Measurement> take() { return std::move(measured_); }
 
  private:
   void measure_one(const bench::BenchCase& bench_case, const bench::Placement& placement, const ClusterDir& cluster,
@@ -70,13 +69,14 @@ class RegionRun {
     for (auto& [window, invalid] : measured.windows) {
       if (window.last_view > leader.view.value) invalid = "the leader changed, and may be in another region";
     }
-    measured_.push_back(std::move(measured));
+    bench::CaseResult& summary = result_.cases.emplace_back(summarize(std::move(measured), result_.calibration));
+    summary.floor.latency_us += 1000 * summary.bound_ms;
   }
 
   const bench::RegionMatrix& matrix_;
   const BenchTiming& timing_;
   const BenchProgress& progress_;
-  std::vector<bench::Measurement> measured_;
+  bench::Result& result_;
 };
 
 void measure_fresh_group(RegionRun& run, const PlacedGroup& placed, const BenchTiming& timing,
@@ -126,7 +126,7 @@ bench::Result measure_regions(const bench::RegionMatrix& matrix, const std::vect
   }
   const BenchSite site(std::move(sizes), progress);
   bench::Result result = site.new_result();
-  RegionRun run(matrix, timing, progress);
+  RegionRun run(matrix, timing, progress, result);
   try {
     for (const PlacedGroup& group : groups) {
       progress(fmt::format("{}: connecting ...", group.bench_case.kind.name()));
@@ -135,10 +135,6 @@ bench::Result measure_regions(const bench::RegionMatrix& matrix, const std::vect
     }
   } catch (const ExperimentFailed& failed) {
     result.ended_early = failed.what();
-  }
-  for (bench::Measurement& measured : run.take()) {
-    result.cases.push_back(summarize(std::move(measured), result.calibration));
-    result.cases.back().floor.latency_us += 1000 * result.cases.back().bound_ms;
   }
   return result;
 }

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <cmath>
 
-#include "bench/report/page.hpp"
+#include "bench/report/figure.hpp"
 
 namespace breakwater::bench {
 
@@ -17,16 +17,16 @@ constexpr double kTextLine = 18;
 constexpr int kAxisMargin = 46, kEndMargin = 24;
 
 // Draws as many names on a line as fit on a phone. Returns the height that they take.
-double draw_legend(Svg& svg, const std::vector<Series>& legend) {
+double draw_legend(Svg& svg, const std::vector<Curve>& curves) {
   constexpr double kPhoneWidth = 350, kLetterWidth = 7.5, kSymbolWidth = 28;
   double x = kPhoneWidth, y = 0;
-  for (const Series& series : legend) {
+  for (const auto& [series, points] : curves) {
     const double width = kSymbolWidth + kLetterWidth * static_cast<double>(series.name.size());
     if (x + width > kPhoneWidth) x = 0, y += kTextLine;
     svg.label(y - 4, "● " + series.name, "bold " + series.css, x);
     x += width;
   }
-  return legend.empty() ? 0 : y + 6;
+  return y + 6;
 }
 
 // A logarithmic axis with ticks at 1, 2 and 5 times the powers of ten.
@@ -90,10 +90,7 @@ Svg curve_chart(const std::string& title, const std::string& x_axis, const std::
   constexpr double kPlotHeight = 300, kCap = 0.006;
   constexpr std::size_t kTicksOnPhone = 6;
   Svg svg(title, kAxisMargin, kEndMargin);
-  std::vector<Series> legend;
-  legend.reserve(curves.size());
-  for (const Curve& curve : curves) legend.push_back(curve.series);
-  const double top = draw_legend(svg, legend) + kTextLine + 10, bottom = top + kPlotHeight;
+  const double top = draw_legend(svg, curves) + kTextLine + 10, bottom = top + kPlotHeight;
   const LogAxis x(curves, &Point::x), y(curves, &Point::y);
   const auto y_at = [&](double value) { return bottom - kPlotHeight * y.at(value); };
   svg.label(top - 14, y_axis, "note");

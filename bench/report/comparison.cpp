@@ -56,12 +56,6 @@ std::vector<ComparedFigure> figures_of(const Json& result) {
   return figures;
 }
 
-const ComparedFigure* same_figure(const std::vector<ComparedFigure>& figures, const ComparedFigure& wanted) {
-  const auto found = std::ranges::find_if(
-      figures, [&](const ComparedFigure& f) { return f.name == wanted.name && f.figure == wanted.figure; });
-  return found == figures.end() ? nullptr : &*found;
-}
-
 // What weakens one result alone. `which` is "old" or "new".
 void add_warnings(std::vector<std::string>& warnings, const Json& result, const std::vector<ComparedFigure>& others,
                   std::string_view which) {
@@ -111,8 +105,9 @@ Comparison compare_results(const Json& before, const Json& after) {
   Comparison comparison;
   const std::vector<ComparedFigure> old_figures = figures_of(before), new_figures = figures_of(after);
   for (const ComparedFigure& was : old_figures) {
-    const ComparedFigure* const is = same_figure(new_figures, was);
-    if (is == nullptr) continue;
+    const auto is = std::ranges::find_if(
+        new_figures, [&](const ComparedFigure& f) { return f.name == was.name && f.figure == was.figure; });
+    if (is == new_figures.end()) continue;
     comparison.differences.push_back({was.name, was.figure, was.value, is->value, std::nullopt});
     if (was.noise && is->noise)
       comparison.differences.back().exceeds_noise = std::abs(std::log(is->value / was.value)) > *was.noise + *is->noise;

@@ -1,4 +1,4 @@
-#include "bench/report/csv.hpp"
+#include "bench/report/report.hpp"
 
 namespace breakwater::bench {
 

@@ -11,6 +11,14 @@ std::string figure(double value) {
   return fmt::format("{:.{}f}", value, size < 0.995 ? 2 : size < 99.5 ? 1 : 0);
 }
 
+std::string whole(double value) {
+  std::string digits = std::to_string(std::llround(value));
+  for (std::size_t at = digits.size(); at > (value < 0 ? 4u : 3u);) digits.insert(at -= 3, ",");
+  return digits;
+}
+
+std::string ms(double us) { return figure(us / 1000); }
+
 std::string percent(double share) { return fmt::format("{} %", std::lround(share * 100)); }
 
 std::string factor(double value) { return fmt::format("{:.2f}", std::round(value * 1000) / 1000); }

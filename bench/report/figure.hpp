@@ -7,6 +7,9 @@ namespace breakwater::bench {
 
 // Prints only the useful decimals: 0.42, 9.3, 123, 4567.
 std::string figure(double value);
+// whole() prints a figure as "31,616". ms() prints microseconds as milliseconds.
+std::string whole(double value);
+std::string ms(double us);
 // "59 %".
 std::string percent(double share);
 // "7.36". It first rounds as the JSON does, so that a saved result shows the same digits.

@@ -12,6 +12,40 @@ namespace breakwater::bench {
 
 namespace {
 
+std::string case_remark(const Json& c) {
+  if (const std::string reason = text_at(c, "invalid_reason"); !reason.empty())
+    return (field_at(c, "throughput_per_s").is_null() ? "not measured: " : "invalid: ") + reason;
+  return field_at(c, "insecure") == true ? "insecure" : "";
+}
+
+ReportSection case_section(const Json& result) {
+  std::vector<Cells> rows;
+  for (const Json& c : field_at(result, "cases")) {
+    const auto cell = [&](const char* path, std::string (*print)(double)) {
+      return field_at(c, path).is_number() ? print(number_at(c, path)) : "–";
+    };
+    rows.push_back(
+        {text_at(c, "name") + "\n" + case_remark(c),
+         fmt::format("{}\n{} to {}", cell("throughput_per_s", whole), cell("throughput_spread_per_s/low", whole),
+                     cell("throughput_spread_per_s/high", whole)),
+         cell("latency_us/p50", ms), cell("latency_us/p99", ms), cell("latency_floor_us", ms),
+         cell("cpu_us_per_command", figure), cell("signature_floor_us_per_command", figure),
+         cell("requests_per_slot", figure), cell("machine_others_share", percent),
+         fmt::format("{}/{}", number_at(c, "valid_windows"), field_at(c, "windows").size())});
+  }
+  return {
+      "All cases",
+      fmt::format("In a name, “b” is the number of commands in a call, and “o” the number in flight. Clients sign "
+                  "waiting calls together, unless the case is unbundled. Throughput and latency are {} of the valid "
+                  "windows. A floor is the lowest cost that the protocol allows on this machine. An insecure case "
+                  "omits signatures to show their cost, and survives no liar.",
+                  field_at(result, "curve").empty() ? "medians" : "geometric means"),
+      {},
+      table({"case", "commands a second", "p50 ms", "p99 ms", "latency floor ms", "CPU µs", "CPU floor µs",
+             "requests in a slot", "other programs", "valid windows"},
+            rows)};
+}
+
 ReportSection provenance_section(const Json& result) {
   const auto us = [&](const std::string& name) { return figure(number_at(result, "machine/" + name)) + " µs"; };
   const std::pair<const char*, std::string> facts[] = {
@@ -63,7 +97,26 @@ void add_caption_lines(std::vector<std::string>& lines, std::string_view text) {
   }
 }
 
+std::string table_row(std::string_view tag, const Cells& cells) {
+  std::string row = "<tr>";
+  for (const std::string& cell : cells) {
+    const std::size_t end = cell.find('\n');
+    const std::string remark = end == std::string::npos ? "" : "<small>" + escaped(cell.substr(end + 1)) + "</small>";
+    row += fmt::format("<{0}>{1}{2}</{0}>", tag, escaped(cell.substr(0, end)), remark);
+  }
+  return row + "</tr>\n";
+}
+
 }  // namespace
+
+std::string table(const Cells& head, const std::vector<Cells>& rows) {
+  constexpr std::size_t kColumnsOnPhone = 5;
+  if (rows.empty()) return "";
+  std::string body;
+  for (const Cells& row : rows) body += table_row("td", row);
+  return fmt::format(R"(<div class="wide{}"><table><thead>{}</thead><tbody>{}</tbody></table></div>)",
+                     head.size() > kColumnsOnPhone ? " many" : "", table_row("th", head), body);
+}
 
 std::string report_page(const Json& result) {
   const std::string sentence = text_at(result, "headline/sentence"), ended = text_at(result, "ended_early");

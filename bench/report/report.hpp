@@ -1,4 +1,4 @@
-// The report of a benchmark, for people. Each function takes the document of `bench --json`.
+// The report of a benchmark, as a page, a chart or a table. Each function takes the document of `bench --json`.
 #pragma once
 
 #include <optional>
@@ -12,5 +12,9 @@ std::string report_page(const Json& result);
 
 // Returns the page's first chart as an SVG file, or nothing if the page has no chart.
 std::optional<std::string> report_chart(const Json& result);
+
+// Returns CSV with a header, quoted as in RFC 4180, and a row for each case. Every kind of run has the same columns. A
+// cell is empty if its figure was not measured.
+std::string result_csv(const Json& result);
 
 }  // namespace breakwater::bench

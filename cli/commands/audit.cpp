@@ -4,7 +4,7 @@
 
 #include <algorithm>
 #include <iostream>
-#include <span>
+#include <ranges>
 
 #include "app/admin/progress.hpp"
 #include "app/admin/stores/cluster_audit.hpp"
@@ -52,32 +52,9 @@ Json conflicts_json(const audit::Report& report) {
   return conflicts;
 }
 
-const char* name_of(audit::Verdict verdict) {
-  switch (verdict) {
-    case audit::Verdict::safe: return "safe";
-    case audit::Verdict::violated: return "violated";
-    case audit::Verdict::indeterminate: break;
-  }
-  return "indeterminate";
-}
-
-// "Cannot tell" has the exit code of an unknown outcome, for scripts that check only the exit code.
-int exit_code_of(audit::Verdict verdict) {
-  switch (verdict) {
-    case audit::Verdict::safe: return kDone;
-    case audit::Verdict::violated: return kRefused;
-    case audit::Verdict::indeterminate: break;
-  }
-  return kUnknown;
-}
-
 Json accountability_json(const audit::Report& report) {
-  switch (report.accountability) {
-    case audit::Accountability::complete: return "complete";
-    case audit::Accountability::indeterminate: return "indeterminate";
-    case audit::Accountability::no_conflict: break;
-  }
-  return nullptr;
+  if (report.accountability == audit::Accountability::no_conflict) return nullptr;
+  return report.accountability == audit::Accountability::complete ? "complete" : "indeterminate";
 }
 
 void print_accountability(const audit::Report& report) {
@@ -134,7 +111,7 @@ Json report_json(const audit::Report& report, const std::vector<EvidenceFile>& f
     call_violations.push_back({{"sequence", v.sequence.value}, {"client", v.client.value}, {"what", v.what}});
   for (const audit::Damage& d : report.damage) damage.push_back({{"replica", d.replica.value}, {"what", d.what}});
   return {
-      {"verdict", name_of(report.verdict)},
+      {"verdict", verdict_name(report)},
       {"uncertainties", report.uncertainties},
       {"configuration", latest.number},
       {"engine", latest.engine},
@@ -159,7 +136,7 @@ Json report_json(const audit::Report& report, const std::vector<EvidenceFile>& f
       {"accused_under_replaced_keys", std::move(replaced)},
       {"accountability", accountability_json(report)},
       {"state_digests_equal", !report.states_differ_at},
-      {"common_checkpoint", report.common_checkpoint ? Json(report.common_checkpoint->value) : Json(nullptr)},
+      {"common_checkpoint", or_null(report.common_checkpoint)},
       {"damage", std::move(damage)},
       {"missing_stores", events::numbers_of(report.missing)},
       {"former_damage", report.former_damage}};
@@ -245,15 +222,12 @@ void print_verdict(const audit::Report& report) {
     range = fmt::format("slots {} to {}", from, report.to.value);
   }
   const std::string slots = fmt::format("{} in {} of a {} group", range, plural(stores, "store"), latest.engine);
+  const std::string survives = latest.descriptor().survives(latest.quorums());
   switch (report.verdict) {
-    case audit::Verdict::safe: std::cout << "safe: " << slots; break;
-    case audit::Verdict::violated: std::cout << "VIOLATED: " << slots; break;
-    case audit::Verdict::indeterminate: std::cout << "CANNOT TELL: no contradiction in " << slots << ", but"; break;
+    case audit::Verdict::safe: std::cout << "safe: " << slots << "; " << survives << "\n"; break;
+    case audit::Verdict::violated: std::cout << "VIOLATED: " << slots << "; " << survives << "\n"; break;
+    case audit::Verdict::indeterminate: std::cout << "CANNOT TELL: no contradiction in " << slots << ", but\n"; break;
   }
-  if (report.verdict != audit::Verdict::indeterminate) {
-    std::cout << "; " << latest.descriptor().survives(latest.quorums());
-  }
-  std::cout << "\n";
   for (const std::string& reason : report.uncertainties) std::cout << "  " << printable(reason) << "\n";
   if (!report.violated()) print_not_covered(report);
   for (const audit::LaggingStore& store : report.lagging_stores) {
@@ -293,21 +267,18 @@ void print_accused(const audit::Report& report, const std::vector<EvidenceFile>&
 
 void print_report(const audit::Report& report, const std::vector<EvidenceFile>& files, const ClusterDir& cluster) {
   print_verdict(report);
-  for (const audit::Conflict& c : std::span(report.conflicts).first(std::min(kListed, report.conflicts.size()))) {
+  for (const audit::Conflict& c : report.conflicts | std::views::take(kListed)) {
     std::cout << "  slot " << c.sequence.value << " was decided in " << c.replicas.size() << " ways\n";
   }
   print_rest(report.conflicts.size(), "slot");
-  for (const audit::DoubleSale& sale :
-       std::span(report.double_sold).first(std::min(kListed, report.double_sold.size()))) {
+  for (const audit::DoubleSale& sale : report.double_sold | std::views::take(kListed)) {
     std::cout << "  voyage " << sale.suite.voyage << ", suite " << sale.suite.suite << " was sold to bookings "
               << fmt::format("{}", fmt::join(sale.bookings, ", "));
     if (!report.chain->reconfigurations().empty()) std::cout << ", last in slot " << sale.sequence.value;
     std::cout << "\n";
   }
   print_rest(report.double_sold.size(), "suite");
-  std::size_t calls_listed = 0;
-  for (const audit::CallViolation& v : report.call_violations) {
-    if (calls_listed++ == kListed) break;
+  for (const audit::CallViolation& v : report.call_violations | std::views::take(kListed)) {
     std::cout << "  slot " << v.sequence.value << ", client " << v.client.value << ": " << v.what << "\n";
   }
   print_rest(report.call_violations.size(), "call");
@@ -322,6 +293,7 @@ void print_report(const audit::Report& report, const std::vector<EvidenceFile>& 
 }
 
 int audit_cluster(const GlobalOptions& options) {
+  continue_in_child_process(options.cluster());
   const ClusterDir cluster = open_cluster(options.cluster());
   std::optional<ProgressLine> line;
   const auto progress = [&](ReplicaId id, audit::Progress now) {
@@ -339,7 +311,9 @@ int audit_cluster(const GlobalOptions& options) {
   }
   if (options.json) print_json(report_json(report, evidence));
   else print_report(report, evidence, cluster);
-  return exit_code_of(report.verdict);
+  // "Cannot tell" has the exit code of an unknown outcome, for scripts that check only the exit code.
+  if (report.verdict == audit::Verdict::indeterminate) return kUnknown;
+  return report.violated() ? kRefused : kDone;
 }
 
 }  // namespace
@@ -347,10 +321,7 @@ int audit_cluster(const GlobalOptions& options) {
 void add_audit_command(Subcommand app, const GlobalOptions& options) {
   Subcommand command =
       app.add_subcommand("audit", "check all stores in the cluster directory: do they agree, and did a replica lie?");
-  command.runs([&options] {
-    continue_in_child_process(options.cluster());
-    return audit_cluster(options);
-  });
+  command.runs([&options] { return audit_cluster(options); });
 }
 
 }  // namespace breakwater::cli

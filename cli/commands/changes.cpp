@@ -46,7 +46,7 @@ void print_event(std::string_view line) {
 std::optional<feed::ReadModel> open_model(const ClusterDir& cluster, const ChangesArguments& a,
                                           std::chrono::milliseconds timeout) {
   if (a.to.empty()) return std::nullopt;
-  return feed::ReadModel(a.to, to_hex(cluster.config.cluster.view()), a.follow ? std::nullopt : std::optional(timeout));
+  return feed::ReadModel(a.to, cluster.id(), a.follow ? std::nullopt : std::optional(timeout));
 }
 
 class ChangeReader {
@@ -114,7 +114,7 @@ class ChangeReader {
       if (has_more && !take_page()) {
         return fail(kRefused,
                     fmt::format("history is gone up to slot {}; begin from the present state with --checkpoint{}",
-                                now.span.pruned_to, empty_database_hint()));
+                                now.span.pruned_to, model_ ? " and an empty database" : ""));
       }
       if (!a_.follow && at_.slot >= end) break;
       if (has_more) continue;
@@ -141,7 +141,6 @@ class ChangeReader {
     std::cerr << "breakwater: " << line << "\n";
     return code;
   }
-  std::string empty_database_hint() const { return model_ ? " and an empty database" : ""; }
 
   // A full pipe or a locked database can hold the main thread for ever. Exiting at any moment loses no data.
   static void end_soon_after_interrupt(const std::stop_token& stop, int code) {

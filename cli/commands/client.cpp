@@ -19,7 +19,7 @@ int request_keys(const GlobalOptions& options, const ClientArguments& a) {
   const ClusterDir cluster = open_cluster(options.cluster());
   expect_client_name(a.name);
   const PublicKeys keys = unused_client_keys(cluster, a.name);
-  write_request(a.request, cluster, a.name, keys);
+  write_request(a.request, cluster.id(), a.name, keys);
   if (options.json) print_json({{"file", a.request}, {"fingerprint", fingerprint(keys)}});
   else
     std::cout << a.request << " asks for the client " << a.name << ", with the keys of fingerprint "

@@ -43,10 +43,7 @@ void print_diagnosis(const HealthCheck& health_check, const Diagnosis& diagnosis
 Json diagnosis_json(const HealthCheck& health_check, const Diagnosis& diagnosis) {
   Json findings = Json::array(), open = nullptr;
   for (const Finding& f : diagnosis.findings) {
-    findings.push_back({{"cause", f.cause},
-                        {"replica", f.replica ? Json(f.replica->value) : Json(nullptr)},
-                        {"what", f.what},
-                        {"fix", f.fix}});
+    findings.push_back({{"cause", f.cause}, {"replica", or_null(f.replica)}, {"what", f.what}, {"fix", f.fix}});
   }
   if (diagnosis.open) {
     open = {{"slot", diagnosis.open->slot.value}, {"phase", diagnosis.open->phase}, {"missing", Json::array()}};
@@ -54,7 +51,7 @@ Json diagnosis_json(const HealthCheck& health_check, const Diagnosis& diagnosis)
   }
   return {{"verdict", name_of(diagnosis.verdict)},
           {"summary", diagnosis.summary},
-          {"faults_left", diagnosis.faults_left ? Json(*diagnosis.faults_left) : Json(nullptr)},
+          {"faults_left", or_null(diagnosis.faults_left)},
           {"configuration", health_check.cluster.config.number},
           {"configuration_on_file", health_check.configuration_on_file},
           {"open_slot", std::move(open)},

@@ -31,36 +31,31 @@ Json statement_json(const SignedStatement& s) {
 }
 
 int verify(const GlobalOptions& options, const EvidenceArguments& arguments) {
-  auto config = load_cluster_config(options.roster(arguments.roster));
-  if (!config) throw UserError(config.error().message);
-  Chain chain = config->chain();
+  const ClusterConfig config = or_throw(load_cluster_config(options.roster(arguments.roster)));
+  Chain chain = config.chain();
 
-  const auto checked = read_evidence(arguments.file, *config, chain);
+  const auto checked = read_evidence(arguments.file, config, chain);
   const auto conviction = checked ? checked->conviction : std::unexpected(checked.error());
-  Json json = {{"convicts", false}, {"accused", nullptr}, {"kind", nullptr}, {"why", nullptr}};
   Json statements = Json::array();
   Json public_key = nullptr;
   const auto* const opened = checked ? &checked->opened : nullptr;
   const EvidenceSummary* const evidence = opened ? &opened->proof : nullptr;
   const bool has_ended = checked && checked->configuration_has_ended;
   if (opened) {
-    const Roster roster = opened->chain_entry.roster(config->roster());
+    const Roster roster = opened->chain_entry.roster(config.roster());
     statements.push_back(statement_json(evidence->first));
     if (evidence->second) statements.push_back(statement_json(*evidence->second));
     if (const PublicKey* key = roster.key_of(evidence->first.statement.signer)) public_key = to_hex(key->view());
   }
-  if (conviction) {
-    json["convicts"] = true;
-    json["accused"] = conviction->accused.value;
-    json["kind"] = conviction->kind;
-  }
-  json["why"] = conviction ? conviction->why : conviction.error();
-  json["configuration"] = opened ? Json(opened->chain_entry.configuration.number) : Json(nullptr);
-  json["configuration_has_ended"] = opened ? Json(has_ended) : Json(nullptr);
-  json["statements"] = std::move(statements);
-  json["public_key"] = std::move(public_key);
   if (options.json) {
-    print_json(json);
+    print_json({{"convicts", conviction.has_value()},
+                {"accused", conviction ? Json(conviction->accused.value) : Json(nullptr)},
+                {"kind", conviction ? Json(conviction->kind) : Json(nullptr)},
+                {"why", conviction ? conviction->why : conviction.error()},
+                {"configuration", opened ? Json(opened->chain_entry.configuration.number) : Json(nullptr)},
+                {"configuration_has_ended", opened ? Json(has_ended) : Json(nullptr)},
+                {"statements", std::move(statements)},
+                {"public_key", std::move(public_key)}});
   } else if (conviction) {
     std::cout << "convicts replica " << conviction->accused.value << ": " << conviction->why << "\n";
     if (!chain.reconfigurations().empty()) {

@@ -50,7 +50,7 @@ int serve_site(const GlobalOptions& options, GatewayArguments& a, gateway::HttpS
     print_json({{"url", url},
                 {"board", dashboard},
                 {"token", site.fault_injector != nullptr ? Json(site.fault_token) : Json(nullptr)},
-                {"token_file", token_file.empty() ? Json(nullptr) : Json(token_file)}});
+                {"token_file", or_null(token_file)}});
   } else {
     std::cout << "the dashboard is at " << dashboard << "\n";
     if (site.is_live) std::cout << "also serving " << url << "/metrics, /readyz and /healthz\n";

@@ -54,7 +54,7 @@ int change(const GlobalOptions& options, const GroupArguments& a) {
       const Configuration& present = session.chain().named(plan.ends)->configuration;
       std::set<ReplicaId> asking;
       for (const std::string& file : a.change_options.requests)
-        asking.insert(read_member_request(file, session.cluster()).id);
+        asking.insert(read_member_request(file, session.cluster().id()).id);
       for (const std::uint32_t id : a.change_options.replace) asking.emplace(id);
       if (!options.json) print_plan(plan, present, asking);
       else if (a.dry_run) print_json({{"outcome", "dry_run"}, {"change", plan_json(plan, present, asking)}});
@@ -135,14 +135,14 @@ int request(const GlobalOptions& options, const GroupArguments& a) {
   return run_group_command(options, [&] {
     if (a.is_new) {
       const Member made = prepare_founding_request(options.cluster(), ReplicaId(a.id), a.host);
-      write_founding_request(a.file, made);
+      write_request(a.file, kNewCluster, made);
       return print_request(options, a, made);
     }
     const ClusterLock lock(options.cluster());
     or_throw(can_write_new_file(a.file));
     const ClusterDir cluster = open_cluster(options.cluster());
     const Member made = prepare_request(cluster, ReplicaId(a.id), a.host, a.is_lost);
-    write_request(a.file, cluster, made);
+    write_request(a.file, cluster.id(), made);
     print_request(options, a, made);
   });
 }
@@ -151,16 +151,17 @@ int request(const GlobalOptions& options, const GroupArguments& a) {
 
 void add_group_commands(Subcommand app, const GlobalOptions& options) {
   const auto a = std::make_shared<GroupArguments>();
+  ChangeOptions& changes = a->change_options;
   Subcommand group = app.add_subcommand("group", "show or change the group's members, engine and settings");
   group.needs_subcommand();
-  const auto for_operator = [&](Subcommand parent, const std::string& name, const std::string& help) {
-    Subcommand command = parent.add_subcommand(name, help);
+  const auto for_operator = [&](const std::string& name, const std::string& help) {
+    Subcommand command = group.add_subcommand(name, help);
     command.add_option("--as", a->as, "the operator (default: one whose key is here)");
     return command;
   };
   const auto add_absent = [&](Subcommand command) {
     command
-        .add_option("--absent", a->change_options.absent,
+        .add_option("--absent", changes.absent,
                     "continue without this replica; if it is on another host, it loses its keys")
         .one_value_each_time();
   };
@@ -168,42 +169,37 @@ void add_group_commands(Subcommand app, const GlobalOptions& options) {
     return show_group(options, false);
   });
 
-  Subcommand command =
-      for_operator(group, "change", "begin the next configuration; all options together are one change");
-  command.add_option("--add", a->change_options.add, "HOST[:PORT]: add a replica there").one_value_each_time();
-  command.add_option("--remove", a->change_options.remove, "remove the replica with this id").one_value_each_time();
-  command.add_option("--move", a->change_options.move, "ID=HOST[:PORT]: give this replica another address")
+  Subcommand command = for_operator("change", "begin the next configuration; all options together are one change");
+  command.add_option("--add", changes.add, "HOST[:PORT]: add a replica there").one_value_each_time();
+  command.add_option("--remove", changes.remove, "remove the replica with this id").one_value_each_time();
+  command.add_option("--move", changes.move, "ID=HOST[:PORT]: give this replica another address").one_value_each_time();
+  command.add_option("--request", changes.requests, "a host's file from 'group request': adds or replaces that replica")
       .one_value_each_time();
-  command
-      .add_option("--request", a->change_options.requests,
-                  "a host's file from 'group request': adds or replaces that replica")
+  command.add_option("--set", changes.set, "NAME=VALUE: change a setting under [protocol] in cluster.toml")
       .one_value_each_time();
-  command.add_option("--set", a->change_options.set, "NAME=VALUE: change a setting under [protocol] in cluster.toml")
+  command.add_option("--replace", changes.replace, "replace the replica with this id, whose disk is lost")
       .one_value_each_time();
-  command.add_option("--replace", a->change_options.replace, "replace the replica with this id, whose disk is lost")
+  command.add_option("--rotate", changes.rotate, "give new keys to the replica with this id; it keeps its store")
       .one_value_each_time();
-  command
-      .add_option("--rotate", a->change_options.rotate, "give new keys to the replica with this id; it keeps its store")
+  command.add_option("--pardon", changes.pardon, "end the conviction of the replica with this id")
       .one_value_each_time();
-  command.add_option("--pardon", a->change_options.pardon, "end the conviction of the replica with this id")
-      .one_value_each_time();
-  command.add_option("--engine", a->change_options.engine, "switch to this engine: " + engine_names(""));
-  command.add_option("--protocol-version", a->change_options.protocol_version, "switch to a later protocol version")
+  command.add_option("--engine", changes.engine, "switch to this engine: " + engine_names(""));
+  command.add_option("--protocol-version", changes.protocol_version, "switch to a later protocol version")
       .one_of({"latest"});
   add_absent(command);
   command.add_flag("--dry-run", a->dry_run, "only show what the next configuration would be");
   command.runs([&options, a] { return change(options, *a); });
 
-  command = for_operator(group, "lead", "make this replica the primary or leader");
-  command.add_option("ID", a->change_options.lead, "the replica's id").required();
+  command = for_operator("lead", "make this replica the primary or leader");
+  command.add_option("ID", changes.lead, "the replica's id").required();
   add_absent(command);
   command.runs([&options, a] { return change(options, *a); });
 
-  command = for_operator(group, "approve", "approve what another operator proposed, and carry it out");
+  command = for_operator("approve", "approve what another operator proposed, and carry it out");
   command.add_option("PROPOSAL", a->proposal, "the proposal's name, from 'group show'").required();
   command.runs([&options, a] { return approve(options, *a); });
 
-  for_operator(group, "cancel", "cancel a change that is approved, but not yet in effect").runs([&options, a] {
+  for_operator("cancel", "cancel a change that is approved, but not yet in effect").runs([&options, a] {
     return as_operator(options, a->as, [&](OperatorSession& session) {
       drop(options, session, session.expect_agreed_report().pending_changes.plan);
     });

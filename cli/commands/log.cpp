@@ -5,11 +5,9 @@
 
 #include "app/admin/process/process.hpp"
 #include "app/admin/stores/isolated_read.hpp"
-#include "app/admin/stores/offline_store.hpp"
 #include "app/admin/stores/store_files.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/output/output.hpp"
-#include "cli/output/request_name.hpp"
 #include "sdk/audit/history.hpp"
 #include "sdk/verify/proofs.hpp"
 #include "store/wal/store_guard.hpp"
@@ -108,8 +106,7 @@ std::string outcome_text(const Json& outcome) {
   const Json& result = outcome["result"];
   if (result.contains("suite")) text += " " + as_word(result["suite"]);
   for (const char* granted : {"token", "epoch", "text"}) {
-    if (result.contains(granted))
-      text += fmt::format(" {} {}", granted, result[granted].dump(-1, ' ', false, Json::error_handler_t::replace));
+    if (result.contains(granted)) text += fmt::format(" {} {}", granted, json_line(result[granted]));
   }
   return text;
 }
@@ -124,10 +121,8 @@ void print_slot(const Json& slot) {
   std::cout << (slot["commands"].empty() ? "  executes nothing\n" : "\n");
   for (std::size_t i = 0; i < slot["commands"].size(); ++i) {
     const Json& command = slot["commands"][i];
-    const Json& request = command["request"];
-    std::cout << "  " << command["client"].get<std::string>() << " #"
-              << (request.is_string() ? request.get<std::string>() : request.dump()) << " ";
-    std::cout << " " << command["command"]["kind"].get<std::string>();
+    std::cout << fmt::format("  {} #{}  {}", command["client"].get<std::string>(), as_word(command["request"]),
+                             command["command"]["kind"].get<std::string>());
     for (const auto& [key, word] : field_words(command["command"])) std::cout << " " << key << "=" << word;
     std::cout << "  -> "
               << (slot["results"].is_array() ? outcome_text(slot["results"][i]) : "this store cannot tell the outcome");
@@ -142,7 +137,8 @@ std::string damaged(const ClusterDir& cluster, ReplicaId id, const std::vector<s
                      cluster.store_file(id).parent_path().string(), problems.front());
 }
 
-int log(const GlobalOptions& options, const LogArguments& arguments) {
+int print_log(const GlobalOptions& options, const LogArguments& arguments) {
+  continue_in_child_process(options.cluster());
   const ClusterDir cluster = open_cluster(options.cluster());
   const ReplicaId id = known_replica(cluster, arguments.replica);
   if (arguments.to && *arguments.to < arguments.from) {
@@ -184,7 +180,7 @@ int log(const GlobalOptions& options, const LogArguments& arguments) {
     if (n.value < arguments.from) return true;
     const Json json = slot_json(history, cluster.config, options.program);
     if (options.json) {
-      std::cout << (first ? "" : ",") << json.dump(-1, ' ', false, Json::error_handler_t::replace);
+      std::cout << (first ? "" : ",") << json_line(json);
     } else {
       if (group.has_changed() && (first || n == history.period.base().next()))
         print_heading(*history.period.chain_entry);
@@ -217,10 +213,7 @@ void add_log_command(Subcommand app, const GlobalOptions& options) {
   command.add_option("--replica", a->replica, "the replica whose store to read").required();
   command.add_option("--from", a->from, "the first slot to show").show_default();
   command.add_option("--to", a->to, "the last slot to show");
-  command.runs([&options, a] {
-    continue_in_child_process(options.cluster());
-    return log(options, *a);
-  });
+  command.runs([&options, a] { return print_log(options, *a); });
 }
 
 }  // namespace breakwater::cli

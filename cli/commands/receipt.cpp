@@ -7,7 +7,6 @@
 #include "app/admin/stores/proof_file.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/output/output.hpp"
-#include "cli/output/request_name.hpp"
 #include "core/quorum.hpp"
 #include "sdk/config/cluster_config.hpp"
 #include "sdk/verify/proofs.hpp"
@@ -135,18 +134,16 @@ int verify(const GlobalOptions& options, const ReceiptArguments& arguments) {
   options.expect_own_service(config, roster);  // only its own service can decode the commands
   Chain chain = config.chain();
   const std::expected<OpenedReceipt, std::string> receipt = read_receipt(arguments.file, config, chain);
-  std::string why_not = receipt ? "" : receipt.error();
   const auto lines = receipt ? lines_of(receipt->proof, options.program, config.clients) : std::nullopt;
-  if (receipt && !lines) why_not = "its outcome is in a form that this program does not know";
-  const bool proves = why_not.empty();
-  if (options.json) {
-    print_json(proves ? proved_json(*receipt, *lines, config) : Json{{"proves", false}, {"why", why_not}});
-  } else if (proves) {
-    print_proved(*receipt, *lines, config);
-  } else {
-    std::cout << "proves nothing: " << why_not << "\n";
+  if (!lines) {
+    const std::string why = receipt ? "its outcome is in a form that this program does not know" : receipt.error();
+    if (options.json) print_json({{"proves", false}, {"why", why}});
+    else std::cout << "proves nothing: " << why << "\n";
+    return kRefused;
   }
-  return proves ? kDone : kRefused;
+  if (options.json) print_json(proved_json(*receipt, *lines, config));
+  else print_proved(*receipt, *lines, config);
+  return kDone;
 }
 
 }  // namespace

@@ -83,7 +83,7 @@ int run_one(const GlobalOptions& options, const ReplicaArguments& a) {
     if (files.spares().empty()) replica.reader = reader_keys(options, a.as);  // a newcomer learns under its own keys
     std::filesystem::create_directories(cluster.replica_dir(replica.id));
   }
-  return or_throw(run_replica(replica));
+  return run_replica(replica);
 }
 
 }  // namespace

@@ -27,11 +27,11 @@ int send_text(const GlobalOptions& options, const SendArguments& a) {
   std::optional<ReceiptWriter> receipt;
   if (!a.receipt.empty()) receipt.emplace(cluster, a.receipt);
   ClusterClient client(cluster, a.as, nullptr, ClusterClient::kOne);
-  if (receipt) receipt->ask(client);
+  if (receipt) client.want_receipts(ReceiptWriter::kWait);
   const SendResult send_result = send_and_wait(cluster, client, to_bytes(a.text), options.timeout_or(30));
   const std::optional<RequestOutcome>& outcome = send_result.outcome;
   const bool is_sent = send_result.is_sent();
-  if (!outcome || outcome->status != ReplyStatus::executed || outcome->results.size() != 1) {
+  if (!send_result.has_result()) {
     if (options.json)
       print_json({{"outcome", "unknown"}, {"sequence", nullptr}, {"result", nullptr}, {"sent", is_sent}});
     else if (is_sent) std::cout << "unknown: it may have happened, or may still happen\n";

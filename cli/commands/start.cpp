@@ -14,6 +14,7 @@
 #include "cli/commands/commands.hpp"
 #include "cli/output/output.hpp"
 #include "core/text/named_replicas.hpp"
+#include "core/text/whole_number.hpp"
 #include "faults/adversary/strategies.hpp"
 #include "sdk/client/client_proxy.hpp"
 #include "sdk/config/key_files.hpp"
@@ -65,11 +66,10 @@ std::map<ReplicaId, std::string> parse_byzantine(const ClusterDir& cluster, cons
       item = fmt::format("{}={}", only.begin()->value, item);
     const std::size_t equals = item.find('=');
     const std::string id_text = item.substr(0, equals);
-    if (equals == std::string::npos || id_text.empty() || id_text.size() > 4 ||
-        id_text.find_first_not_of("0123456789") != std::string::npos) {
+    const auto number = whole_number(id_text);
+    if (equals == std::string::npos || !number || id_text.size() > 4)
       throw UserError(option + ": write it as ID=STRATEGY[:key=value,...]");
-    }
-    const ReplicaId id = startable_member(cluster, static_cast<std::uint32_t>(std::stoul(id_text)), option);
+    const ReplicaId id = startable_member(cluster, static_cast<std::uint32_t>(*number), option);
     if (!only.empty() && !only.contains(id))
       throw UserError(fmt::format("{}: this command does not start that replica; add --id {}", option, id.value));
     const auto strategy = adversary::parse_strategy(item.substr(equals + 1), cluster.config);

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <ctime>
+#include <iomanip>
 #include <iostream>
 #include <sstream>
 #include <thread>
@@ -64,14 +65,6 @@ int wait_until_in_sync(const GlobalOptions& options) {
   }
 }
 
-std::string time_of_day() {
-  const std::time_t now = std::time(nullptr);
-  std::tm parts{};
-  char text[16] = {};
-  if (::localtime_r(&now, &parts) != nullptr) std::strftime(text, sizeof text, "%T", &parts);
-  return text;
-}
-
 // Draws over the last frame without clearing it first, so that nothing flickers. It shows what fits the window.
 void redraw(const std::string& frame, const winsize& window) {
   std::istringstream lines(frame);
@@ -94,8 +87,10 @@ int watch_group(const GlobalOptions& options) {
     if (options.json) {
       print_snapshot(options, snapshot, diagnosis);
     } else {
+      const std::time_t now = std::time(nullptr);
+      std::tm local{};
       std::ostringstream frame;
-      frame << time_of_day() << "  " << snapshot.cluster.dir.string() << "\n";
+      frame << std::put_time(::localtime_r(&now, &local), "%T  ") << snapshot.cluster.dir.string() << "\n";
       print_status(frame, snapshot, diagnosis);
       winsize window{};
       if (::ioctl(STDOUT_FILENO, TIOCGWINSZ, &window) == 0) redraw(frame.str(), window);

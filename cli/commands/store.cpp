@@ -4,9 +4,8 @@
 #include <iostream>
 #include <memory>
 
-#include "app/admin/reconfig/data_dirs.hpp"
+#include "app/admin/ownership.hpp"
 #include "app/admin/stores/isolated_read.hpp"
-#include "app/admin/stores/offline_store.hpp"
 #include "app/admin/stores/store_copy.hpp"
 #include "app/admin/stores/store_files.hpp"
 #include "cli/commands/commands.hpp"
@@ -27,8 +26,6 @@ struct StoreArguments {
   std::string directory;
 };
 
-Json optional_number(const std::optional<SequenceNumber>& n) { return n ? Json(n->value) : Json(nullptr); }
-
 Json tables_json(const ContentCheck& content) {
   Json tables = Json::array();
   for (std::size_t t = 0; t < kTableCount; ++t) {
@@ -46,12 +43,12 @@ Json tables_json(const ContentCheck& content) {
 }
 
 Json report_json(const audit::StoreReport& report) {
-  return {{"checkpoint", optional_number(report.checkpoint)},
+  return {{"checkpoint", or_null(report.checkpoint)},
           {"root", report.root ? Json(to_hex(report.root->view())) : Json(nullptr)},
-          {"stable_checkpoint", optional_number(report.stable_checkpoint)},
+          {"stable_checkpoint", or_null(report.stable_checkpoint)},
           {"certified", report.checkpoint_is_certified},
-          {"first_slot", optional_number(report.first_slot)},
-          {"last_slot", optional_number(report.last_slot)},
+          {"first_slot", or_null(report.first_slot)},
+          {"last_slot", or_null(report.last_slot)},
           {"certificates_checked", report.signatures.certificates_checked},
           {"certificates_invalid", report.signatures.certificates_invalid},
           {"requests_checked", report.signatures.requests_checked},
@@ -104,16 +101,15 @@ int check(const GlobalOptions& options, const StoreArguments& arguments) {
   }
   const std::optional<SequenceNumber> dropped = fixed_by_a_start(cluster, id, found);
   if (options.json) {
-    Json json{{"replica", id.value},
-              {"sound", problems.empty()},
-              {"fixed_by_a_start", dropped.has_value()},
-              {"problems", problems},
-              {"pages", found.pages},
-              {"free_pages", found.free_pages},
-              {"transactions", found.content.head ? Json(found.content.head->transactions) : Json(nullptr)},
-              {"tables", tables_json(found.content)},
-              {"contents", report ? report_json(*report) : Json(nullptr)}};
-    print_json(json);
+    print_json({{"replica", id.value},
+                {"sound", problems.empty()},
+                {"fixed_by_a_start", dropped.has_value()},
+                {"problems", problems},
+                {"pages", found.pages},
+                {"free_pages", found.free_pages},
+                {"transactions", found.content.head ? Json(found.content.head->transactions) : Json(nullptr)},
+                {"tables", tables_json(found.content)},
+                {"contents", report ? report_json(*report) : Json(nullptr)}});
   } else {
     print_check(found, report);
     for (const std::string& line : problems) std::cout << "DAMAGED: " << printable(line) << "\n";

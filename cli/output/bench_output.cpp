@@ -1,12 +1,13 @@
 #include "cli/output/bench_output.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <algorithm>
 #include <cmath>
 #include <iostream>
 
 #include "bench/headline.hpp"
 #include "bench/report/figure.hpp"
-#include "cli/output/bench_region_output.hpp"
 #include "core/text/plural.hpp"
 
 namespace breakwater::cli {
@@ -99,7 +100,7 @@ Json windows_json(const CaseResult& result) {
                        {"p50_us", w.window.latency_us.percentile(0.5)},
                        {"requests_per_slot", rounded(w.window.requests_per_slot())},
                        {"valid", !w.invalid},
-                       {"invalid_reason", w.invalid ? Json(*w.invalid) : Json(nullptr)}});
+                       {"invalid_reason", or_null(w.invalid)}});
   }
   return windows;
 }
@@ -126,7 +127,7 @@ Json case_json(const CaseResult& r, double Spread::* average) {
                {"loss", static_cast<double>(r.bench_case.loss_ppm) / 1e6},
                {"open_loop_per_s", r.open_loop_per_s > 0 ? Json(r.open_loop_per_s) : Json(nullptr)},
                {"valid", !reason},
-               {"invalid_reason", reason ? Json(*reason) : Json(nullptr)}};
+               {"invalid_reason", or_null(reason)}};
   if (r.placement) {
     json.update({{"leader_region", r.placement->replicas.front()},
                  {"client_region", r.placement->client},
@@ -307,6 +308,44 @@ void print_running_group(const bench::Result& result) {
     std::cout << "\nEach figure has its 95 % interval, and comes from the valid windows if there are any.\n";
 }
 
+// A row for each region of the leader, and columns for each engine. The caller guarantees cases with a placement.
+void print_regions(const std::vector<CaseResult>& cases) {
+  std::vector<const CaseResult*> groups;  // the first case of each
+  std::vector<std::string> regions;
+  std::size_t width = 16;
+  for (const CaseResult& c : cases) {
+    if (groups.empty() || groups.back()->bench_case != c.bench_case) groups.push_back(&c);
+    const std::string& region = c.placement->replicas.front();
+    if (std::ranges::count(regions, region) == 0) regions.push_back(region);
+    width = std::max(width, region.size());
+  }
+  const CaseResult& first = cases.front();
+  std::cout << fmt::format("Median latency in ms, with the clients in {} and {}.\n", first.placement->client,
+                           first.open_loop_per_s > 0 ? fmt::format("{} commands a second", first.open_loop_per_s)
+                                                     : fmt::format("{} in flight", first.bench_case.outstanding));
+  std::string head = fmt::format("{:<{}}", "leader's region", width);
+  for (const CaseResult* group : groups) {
+    const std::string_view engine = group->bench_case.kind.engine->title;
+    std::cout << fmt::format("{} has replicas in {}.\n", engine, fmt::join(group->placement->replicas, ", "));
+    head += fmt::format("{:>10}{:>13}", engine, "lower bound");
+  }
+  std::cout << "\n  " << head << "\n";
+  for (const std::string& region : regions) {
+    std::cout << fmt::format("  {:<{}}", region, width);
+    for (const CaseResult* group : groups) {
+      const auto c = std::ranges::find_if(cases, [&](const CaseResult& any) {
+        return any.bench_case == group->bench_case && any.placement->replicas.front() == region;
+      });
+      const bool is_measured = c != cases.end() && c->p50_us.median > 0;
+      std::cout << fmt::format("{:>10}{:>13}", is_measured ? figure(c->p50_us.median / 1000) : "-",
+                               c != cases.end() ? figure(c->bound_ms) : "-");
+    }
+    std::cout << "\n";
+  }
+  std::cout
+      << "\nA lower bound counts only the time of the protocol's messages on the links, those of the clients too.\n";
+}
+
 // For the outputs that have no row for each case.
 void print_invalid_cases(const std::vector<CaseResult>& results) {
   std::map<std::string, std::size_t> reasons;
@@ -326,7 +365,6 @@ Json bench_json(const bench::Result& result) {
     return array;
   };
   const auto average = result.curve.empty() ? &Spread::median : &Spread::mean;  // so that cases and curve agree
-  const auto or_null = [](const std::string& text) { return text.empty() ? Json(nullptr) : Json(text); };
   return {{"version", result.provenance.version},
           {"commit", result.provenance.commit},
           {"date", result.provenance.date},

@@ -44,6 +44,15 @@ std::set<ReplicaId> unconfirmed_in(OperatorSession& session, const PlannedChange
   return unconfirmed;
 }
 
+Json client_json(ClientId id, const ClientEntry& client) {
+  return {{"name", client.name},
+          {"id", id.value},
+          {"role", name_of(client.role)},
+          {"revoked", client.is_revoked},
+          {"key_version", client.version.value},
+          {"public_key", to_hex(client.key.view())}};
+}
+
 }  // namespace
 
 int run_group_command(const GlobalOptions& options, const std::function<void()>& work) {
@@ -118,7 +127,8 @@ Json configuration_json(const Configuration& c) {
 
 Json plan_json(const PlannedChange& plan, const Configuration& present, const std::set<ReplicaId>& with_own_keys) {
   Json json = configuration_json(plan.next);
-  json["members"] = json["absent"] = Json::array();
+  json["absent"] = events::numbers_of(plan.absent);
+  json["members"] = Json::array();
   for (const auto& [id, member] : plan.next.replicas) {
     const bool has_own_keys = with_own_keys.contains(id);
     Json entry = member_json(member, present.member(id) != nullptr ? "votes" : "learns");
@@ -126,17 +136,7 @@ Json plan_json(const PlannedChange& plan, const Configuration& present, const st
     entry["fingerprint"] = has_own_keys && !member.is_vacant() ? Json(fingerprint(member.keys())) : Json(nullptr);
     json["members"].push_back(std::move(entry));
   }
-  for (const ReplicaId id : plan.absent) json["absent"].push_back(id.value);
   return json;
-}
-
-Json client_json(ClientId id, const ClientEntry& client) {
-  return {{"name", client.name},
-          {"id", id.value},
-          {"role", name_of(client.role)},
-          {"revoked", client.is_revoked},
-          {"key_version", client.version.value},
-          {"public_key", to_hex(client.key.view())}};
 }
 
 Json clients_json(const Clients& clients) {
@@ -186,15 +186,13 @@ void print_plan(const PlannedChange& plan, const Configuration& present, const s
 }
 
 void print_checked_plan(OperatorSession& session, const PlannedChange& plan) {
-  const std::set<ReplicaId> unconfirmed = unconfirmed_in(session, plan);
-  print_plan(plan, session.cluster().config, unconfirmed);
+  print_plan(plan, session.cluster().config, unconfirmed_in(session, plan));
   if (!is_operator(session))
     std::cout << "  only an operator can see whether the members that stay get their own keys\n";
 }
 
 Json checked_plan_json(OperatorSession& session, const PlannedChange& plan) {
-  const std::set<ReplicaId> unconfirmed = unconfirmed_in(session, plan);
-  Json json = plan_json(plan, session.cluster().config, unconfirmed);
+  Json json = plan_json(plan, session.cluster().config, unconfirmed_in(session, plan));
   json["keys_checked"] = is_operator(session);
   return json;
 }

@@ -20,14 +20,13 @@ Json member_json(const Member& member, std::string_view role);
 Json configuration_json(const Configuration& configuration);
 // `with_own_keys` are the members whose keys do not come from the replica that has their id now.
 Json plan_json(const PlannedChange& plan, const Configuration& present, const std::set<ReplicaId>& with_own_keys);
-Json client_json(ClientId id, const ClientEntry& client);
 Json clients_json(const Clients& clients);
 
 // "pbft, 4 replicas, protocol version 5; 1 of 4 may lie or crash"
 std::string summary(const Configuration& configuration);
 std::string address_text(const Member& member);
 void print_member_line(const Member& member, std::string_view remark);
-void print_plan(const PlannedChange& plan, const Configuration& present, const std::set<ReplicaId>& with_own_keys = {});
+void print_plan(const PlannedChange& plan, const Configuration& present, const std::set<ReplicaId>& with_own_keys);
 // These two are for a plan that somebody else made. Only the members can tell whether it names their keys, and they
 // tell only operators.
 void print_checked_plan(OperatorSession& session, const PlannedChange& plan);

@@ -10,6 +10,7 @@
 #include "app/gateway/api/responses.hpp"
 #include "booking/command_kind.hpp"
 #include "booking/fields.hpp"
+#include "core/sessions/request_number.hpp"
 #include "core/text/printable.hpp"
 #include "replica/reconfig/commands.hpp"
 #include "sdk/verify/proofs.hpp"
@@ -19,15 +20,6 @@ namespace breakwater::cli {
 namespace {
 
 constexpr std::size_t kMaxVoyagesInLine = 4, kVoyageLineColumns = 100;
-
-template <class T>
-Json field_json(const T& value) {
-  return value;
-}
-template <class T>
-Json field_json(const std::optional<T>& value) {
-  return *value;
-}
 
 void put_guard(Json& json, const booking::Guard& guard) {
   if (guard.fence) json["fence"] = fmt::format("{}:{}", guard.fence->job, guard.fence->token);
@@ -55,10 +47,8 @@ Json suite_json(const booking::SuiteView& suite) {
   return {{"suite", suite.suite},
           {"class", suite.suite_class},
           {"state", name_of(suite.state)},
-          {"booking", suite.booking ? Json(*suite.booking) : Json(nullptr)}};
+          {"booking", or_null(suite.booking)}};
 }
-
-std::string short_name(const Digest& digest) { return to_hex(digest.view()).substr(0, 16); }
 
 Json group_command_json(const GroupCommand& command) {
   return std::visit(
@@ -69,7 +59,7 @@ Json group_command_json(const GroupCommand& command) {
             Json ready = Json::array();
             for (const auto& [id, signature] : request.ready) ready.push_back(id);
             return Json{{"kind", "reconfigure"},
-                        {"plan", short_name(request.plan)},
+                        {"plan", to_hex(request.plan.view().first(8))},
                         {"roll_call", request.readiness_check.value},
                         {"ready", std::move(ready)}};
           },
@@ -114,7 +104,7 @@ Json view_json(const booking::Result& result, const Clients& clients) {
             return json;
           },
           [](const booking::ShardView& v) {
-            return Json{{"shard", v.shard}, {"owner", v.owner ? Json(*v.owner) : Json(nullptr)}, {"epoch", v.epoch}};
+            return Json{{"shard", v.shard}, {"owner", or_null(v.owner)}, {"epoch", v.epoch}};
           },
           [](const booking::JobView& v) {
             return Json{{"job", v.job},
@@ -144,7 +134,7 @@ Json rounded(const std::optional<double>& value) { return value ? rounded(*value
 std::string as_word(const Json& value) {
   const auto is_plain = [](char c) { return c > ' ' && c <= '~' && c != ',' && c != '=' && c != '"'; };
   if (value.is_string() && std::ranges::all_of(value.get<std::string>(), is_plain)) return value.get<std::string>();
-  return value.dump(-1, ' ', false, Json::error_handler_t::replace);
+  return json_line(value);
 }
 
 std::vector<std::pair<std::string, std::string>> field_words(const Json& object) {
@@ -193,10 +183,16 @@ std::string utc_text(std::uint64_t us) {
   return text;
 }
 
-void print_json(const Json& json) {
-  // Names are free text within limits. Invalid UTF-8 was already refused as malformed.
-  std::cout << json.dump(-1, ' ', false, Json::error_handler_t::replace) << std::endl;
+std::string request_name(RequestNumber number) {
+  if (session_of(number) == kSharedSession) return std::to_string(number.value);
+  return fmt::format("{}:{}", session_of(number).value, position_of(number));
 }
+
+Json request_json(RequestNumber number) {
+  return session_of(number) == kSharedSession ? Json(number.value) : Json(request_name(number));
+}
+
+void print_json(const Json& json) { std::cout << json_line(json) << std::endl; }
 
 Json command_json(ByteView encoded, const Program& program) {
   if (const auto command = decode_group_command(encoded)) return group_command_json(*command);
@@ -216,7 +212,7 @@ Json outcome_json(const CommandOutcome& outcome, const Program& program, const C
 }
 
 Json call_json(const CallHeader& call) {
-  return {{"key", call.key.empty() ? Json(nullptr) : Json(call.key)},
+  return {{"key", or_null(call.key)},
           {"deadline_us", call.deadline.value == 0 ? Json(nullptr) : Json(call.deadline.value)}};
 }
 
@@ -228,7 +224,8 @@ Json command_json(const std::optional<booking::Command>& command) {
     if constexpr (std::is_same_v<T, std::vector<std::string>>) {
       if (std::string_view(field.name) == "voyages") return put_voyages(json, value);
     }
-    json[field.name] = field_json(value);
+    if constexpr (requires { value.has_value(); }) json[field.name] = *value;
+    else json[field.name] = value;
   };
   std::visit([&]<class C>(const C& c) { C::fields(c, put); }, *command);
   if (const auto* wait = std::get_if<booking::Wait>(&*command)) put_voyages(json, {wait->voyage});
@@ -244,6 +241,11 @@ Json outcome_json(const booking::Result& result, const Clients& clients) {
   gateway::add_split_stay(json, result);
   if (!view.is_null()) json["existing"] = std::move(view);
   return json;
+}
+
+std::string_view verdict_name(const audit::Report& report) {
+  if (report.violated()) return "violated";
+  return report.verdict == audit::Verdict::safe ? "safe" : "indeterminate";
 }
 
 Json sales_json(const std::vector<audit::DoubleSale>& double_sold) {

@@ -8,14 +8,25 @@
 #include "breakwater/server.hpp"
 #include "core/sessions/call.hpp"
 #include "crypto/clients.hpp"
-#include "sdk/audit/models/occupancy.hpp"
+#include "sdk/audit/audit.hpp"
 
 namespace breakwater::cli {
 
 using Json = nlohmann::ordered_json;
 
+// Replaces invalid UTF-8 instead of throwing.
+inline std::string json_line(const Json& json) { return json.dump(-1, ' ', false, Json::error_handler_t::replace); }
 // One document on one line of stdout.
 void print_json(const Json& json);
+
+// Null stands for an empty text or a missing value. An id or a slot becomes its number.
+inline Json or_null(std::string_view text) { return text.empty() ? Json(nullptr) : Json(text); }
+template <class T>
+Json or_null(const std::optional<T>& given) {
+  if (!given) return nullptr;
+  if constexpr (requires { given->value; }) return given->value;
+  else return *given;
+}
 
 // Formats a value for people. Quotes a name that could be mistaken for several fields.
 std::string as_word(const Json& value);
@@ -29,6 +40,10 @@ std::string voyage_lines(const std::vector<std::string>& voyages);
 std::string call_text(const Json& call);
 // Agreed time, to the second: "2030-01-31 12:00:00 UTC".
 std::string utc_text(std::uint64_t us);
+// "17" in the shared session, and "40312:17" in session 40312.
+std::string request_name(RequestNumber number);
+// A number in the shared session. Otherwise the name, because JavaScript rounds numbers above 2^53.
+Json request_json(RequestNumber number);
 
 // Rounds to three decimals, the precision of the measurements. Returns null for a value that was not measured.
 Json rounded(double value);
@@ -46,6 +61,8 @@ Json outcome_json(const CommandOutcome& outcome, const Program& program, const C
 Json outcome_json(const booking::Result& result, const Clients& clients);
 // Returns {"key","deadline_us"}. Each is null if the call has none.
 Json call_json(const CallHeader& call);
+// "safe", "violated" or "indeterminate".
+std::string_view verdict_name(const audit::Report& report);
 // [{"voyage","suite","bookings","sequence"}]
 Json sales_json(const std::vector<audit::DoubleSale>& double_sold);
 

@@ -5,7 +5,6 @@
 
 #include <fstream>
 
-#include "bench/report/csv.hpp"
 #include "bench/report/report.hpp"
 #include "cli/output/whole_file.hpp"
 #include "sdk/config/user_error.hpp"

@@ -21,11 +21,6 @@ namespace {
 
 constexpr std::size_t kListedFindings = 3;
 
-std::string_view audit_word(const audit::Report& report) {
-  if (report.violated()) return "violated";
-  return report.verdict == audit::Verdict::safe ? "safe" : "indeterminate";
-}
-
 void print_indented(std::string text) {
   while (text.ends_with('\n')) text.pop_back();
   for (std::size_t at = 0; (at = text.find('\n', at)) != std::string::npos; at += 3) text.insert(at + 1, "  ");
@@ -119,13 +114,13 @@ Json verdict_json(const scenario::Scenario& scenario, const scenario::Verdict& v
                {"as_expected", differences.empty()},
                {"differences", differences},
                {"steps", steps},
-               {"audit", audit_word(verdict.audit)},
+               {"audit", verdict_name(verdict.audit)},
                {"unchecked", verdict.audit.uncertainties},
                {"conflicts", conflicts},
                {"double_sold", sales_json(verdict.audit.double_sold)},
                {"violation", violation},
                {"why_not_live", verdict.live ? Json() : Json(verdict.why_not_live)},
-               {"stalled_at", verdict.stalled_at ? Json(verdict.stalled_at->value) : Json()},
+               {"stalled_at", or_null(verdict.stalled_at)},
                {"executed", verdict.executed.value},
                {"view", verdict.view.value}};
   json.update(scenario::times_json(verdict));

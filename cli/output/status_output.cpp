@@ -13,13 +13,8 @@ namespace breakwater::cli {
 namespace {
 
 std::string_view name_of(ReplicaProcess process) {
-  switch (process) {
-    case ReplicaProcess::runs: return "runs";
-    case ReplicaProcess::suspended: return "suspended";
-    case ReplicaProcess::gone: return "gone";
-    case ReplicaProcess::elsewhere: return "elsewhere";
-  }
-  return "";
+  constexpr std::string_view kNames[] = {"runs", "suspended", "gone", "elsewhere"};
+  return kNames[static_cast<std::size_t>(process)];
 }
 
 Json counters_json(const StatusReport& r) {
@@ -78,7 +73,7 @@ Json replica_json(const ClusterDir& cluster, const Member& replica, const GroupS
           {"up", true},
           {"votes", group.voting().contains(id)},
           {"role", name_of(r.role)},
-          {"version", r.version.empty() ? Json(nullptr) : Json(r.version)},
+          {"version", or_null(r.version)},
           {"configuration", std::max(r.configuration, 1u)},
           {"view", r.view.value},
           {"hand_overs", view_changes_of(r).planned},
@@ -88,7 +83,7 @@ Json replica_json(const ClusterDir& cluster, const Member& replica, const GroupS
           {"stable_checkpoint", r.stable_checkpoint.value},
           {"state_digest", to_hex(r.state_digest.view())},
           {"suspects", events::numbers_of(r.suspects)},
-          {"byzantine", r.byzantine.empty() ? Json(nullptr) : Json(r.byzantine)},
+          {"byzantine", or_null(r.byzantine)},
           {"cut_off", events::numbers_of(r.cut_off)},
           {"slowed", events::numbers_of(r.slowed)},
           {"uptime_s", r.uptime_s},
@@ -177,9 +172,8 @@ void print_status(std::ostream& out, const HealthCheck& health_check, const Diag
   const ClusterDir& cluster = health_check.cluster;
   const GroupStatus& group = health_check.group;
   const Quorums q = cluster.quorums();
-  out << "cluster " << to_hex(cluster.config.cluster.view()).substr(0, 16) << "  configuration "
-      << cluster.config.number << "  engine " << cluster.config.engine << "  n " << q.n << "  "
-      << cluster.config.descriptor().survives(q) << "\n"
+  out << "cluster " << cluster.id().substr(0, 16) << "  configuration " << cluster.config.number << "  engine "
+      << cluster.config.engine << "  n " << q.n << "  " << cluster.config.descriptor().survives(q) << "\n"
       << verdict_line(diagnosis)
       << (group.can_decide && group.reports.size() < q.quorum
               ? fmt::format("; only {} of {} can be reached from here\n", group.reports.size(), q.n)
@@ -212,8 +206,6 @@ Json status_json(const HealthCheck& health_check, const Diagnosis& diagnosis) {
   const ClusterDir& cluster = health_check.cluster;
   const GroupStatus& group = health_check.group;
   const Quorums q = cluster.quorums();
-  const std::string warning = cluster.config.bench.warning();
-  const std::optional<std::uint32_t> spare = diagnosis.faults_left;
   Json replicas = Json::array();
   for (const auto& [id, replica] : cluster.config.replicas) replicas.push_back(replica_json(cluster, replica, group));
   return {{"engine", cluster.config.engine},
@@ -222,14 +214,14 @@ Json status_json(const HealthCheck& health_check, const Diagnosis& diagnosis) {
           {"f", q.f},
           {"quorum", q.quorum},
           {"verdict", name_of(diagnosis.verdict)},
-          {"quorum_healthy", spare.has_value()},
-          {"cluster", to_hex(cluster.config.cluster.view())},
+          {"quorum_healthy", diagnosis.faults_left.has_value()},
+          {"cluster", cluster.id()},
           {"survives", cluster.config.descriptor().survives(q)},
           {"voting", group.voting().size()},
           {"absent", group.absent(q)},
-          {"spare", spare ? Json(*spare) : Json(nullptr)},
+          {"spare", or_null(diagnosis.faults_left)},
           {"convicted", events::numbers_of(group.convicted(cluster.config))},
-          {"insecure", warning.empty() ? Json(nullptr) : Json(warning)},
+          {"insecure", or_null(cluster.config.bench.warning())},
           {"replicas", std::move(replicas)}};
 }
 

@@ -57,6 +57,7 @@ struct Snapshot {
   SequenceNumber sequence;
   Bytes slot;   // the archive's record of slot `sequence`; empty when it is past its retention
   Digest root;  // the Merkle root of the state after that slot
+  bool operator==(const Snapshot&) const = default;
 };
 using SnapshotPtr = std::shared_ptr<const Snapshot>;
 

@@ -54,7 +54,11 @@ class ByzantineEngine : public ForwardingEngine {
         factory_(parts.factory),
         quorums_(parts.quorums) {}
 
+  void submit(Verified<RequestPtr> request, bool is_read) override {
+    if (!ignores(**request)) correct_->submit(std::move(request), is_read);
+  }
   bool step(Verified<MessagePtr> message) override {
+    if (const RequestPtr request = (*message)->relayed_client_request(); request && ignores(*request)) return true;
     observe(*message);
     return correct_->step(std::move(message));
   }
@@ -67,9 +71,7 @@ class ByzantineEngine : public ForwardingEngine {
   Ready finish_round() final {
     Ready ready = correct_->finish_round();
     if (!is_active_) is_active_ = correct_->status().chosen.next() >= from_;
-    std::vector<Outbound> honest = std::move(ready.send);
-    ready.send.clear();
-    for (Outbound& outbound : honest) rewrite(std::move(outbound), ready.send);
+    for (Outbound& outbound : std::exchange(ready.send, {})) rewrite(std::move(outbound), ready.send);
     if (is_active_) add_unsolicited(ready.send);
     return ready;
   }
@@ -80,6 +82,8 @@ class ByzantineEngine : public ForwardingEngine {
   // Adds messages that the liar sends on its own initiative. A second call without new input must add nothing, or the
   // loop never ends. An added message has no token, or the token of a message that the correct engine sent.
   virtual void add_unsolicited(std::vector<Outbound>&) {}
+  // Whether to keep this request from the correct engine, also if a peer relays it.
+  virtual bool ignores(const Request&) const { return false; }
   // Called with each incoming message before the correct engine gets it.
   virtual void observe(const MessagePtr&) {}
   // Called at each tick before the correct engine gets it.

@@ -19,14 +19,10 @@ class FalseRequester final : public ByzantineEngine {
     const SequenceNumber checkpoint = status().stable_checkpoint;
     if (checkpoint.value == 0 || !take_tick()) return;
     for (int n = 0; n < kPerTick; ++n) {
-      std::vector<StateRequest::Want> wants;
-      wants.reserve(kMaxStateWants);
-      for (std::size_t i = 0; i < kMaxStateWants; ++i) {
-        wants.push_back({static_cast<std::uint32_t>(asked_++ % StateTree::kBuckets), {UINT32_MAX}});
-      }
-      out.push_back({std::nullopt,
-                     std::make_shared<StateRequest>(self_, asked_, checkpoint, StatePart::leaves, std::move(wants)),
-                     std::nullopt});
+      std::vector<StateRequest::Want> wants(kMaxStateWants);
+      for (auto& want : wants) want = {static_cast<std::uint32_t>(asked_++ % StateTree::kBuckets), {UINT32_MAX}};
+      auto request = std::make_shared<StateRequest>(self_, asked_, checkpoint, StatePart::leaves, std::move(wants));
+      out.push_back({std::nullopt, std::move(request), std::nullopt});
     }
   }
 

@@ -3,13 +3,14 @@
 #include "core/random.hpp"
 #include "faults/adversary/byzantine_engine.hpp"
 #include "faults/adversary/mutation.hpp"
-#include "faults/adversary/options.hpp"
 
 namespace breakwater::adversary {
 
 namespace {
 
 constexpr std::uint32_t kSharePercent = 30;
+
+std::uint64_t seed_of(const Strategy& strategy) { return strategy.own_option.value_or(1); }
 
 // Most changes are small, because a value that is nearly right gets past more checks.
 Mutation::Change random_change(Random& random) {

@@ -96,13 +96,10 @@ std::expected<Strategy, std::string> parse_strategy(std::string_view text, std::
   strategy.lab = &lab_of(engine);
   if (strategy.lab->find_strategy(strategy.name) == nullptr) return std::unexpected(refusal_of(strategy.name, engine));
   const StrategyEntry* const entry = lab_of(engines_with_strategy(strategy.name).front()).find_strategy(strategy.name);
-  if (strategy.name.size() == text.size()) return strategy;
-  std::string_view rest = text.substr(strategy.name.size() + 1);
-  for (bool more = true; more;) {
-    const std::size_t comma = rest.find(',');
-    const std::string_view option = rest.substr(0, comma);
-    more = comma != std::string_view::npos;
-    if (more) rest.remove_prefix(comma + 1);
+  for (std::string_view rest = text.substr(strategy.name.size()); !rest.empty();) {
+    rest.remove_prefix(1);  // the colon or a comma
+    const std::string_view option = rest.substr(0, rest.find(','));
+    rest.remove_prefix(option.size());
     if (!take_option(strategy, *entry, option)) {
       return std::unexpected(
           fmt::format("strategy '{}' does not take '{}'; {}", strategy.name, option, known_options(*entry)));

@@ -16,10 +16,7 @@ class PbftAdversary : public ByzantineEngine {
     const auto proposal = own<pbft::PrePrepare>(outbound);
     return proposal != nullptr && proposal->batch != nullptr && is_active_at(proposal->sequence()) ? proposal : nullptr;
   }
-  // The same statement over another digest, signed as this replica.
-  SignedStatement sign(StatementKind kind, const pbft::StatementMessage& like, const Digest& digest) const {
-    return byzantine_signer_.sign(kind, like.view(), like.sequence(), digest);
-  }
+  bool is_lying_primary() const { return is_active() && config_.primary_of(status().view) == self_; }
 
   const pbft::Config& config_ = pbft_config_of(factory_);
   const ByzantineSigner byzantine_signer_{factory_};

@@ -22,8 +22,7 @@ class BadNewViewer final : public PbftAdversary {
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override {
     const auto honest = own<pbft::NewView>(outbound);
     if (honest == nullptr || !is_active()) return out.push_back(std::move(outbound));
-    if (honest->view() != falsified_view_) {
-      falsified_view_ = honest->view();
+    if (second_ == nullptr || second_->view() != honest->view()) {
       first_ = honest;
       second_ = falsify(*honest);
     }
@@ -70,7 +69,6 @@ class BadNewViewer final : public PbftAdversary {
     return byzantine_signer_.new_view(honest.view(), plan.min_s, std::move(body));
   }
 
-  std::optional<ViewNumber> falsified_view_;
   std::shared_ptr<const pbft::NewView> first_, second_;  // first_ is null if all backups get second_
   std::map<ReplicaId, std::uint32_t> sent_;
 };

@@ -1,7 +1,6 @@
 // A replica that sends votes and proofs with invalid signatures. The receiver needs a full verification to reject each
 // of them.
 #include "crypto/hash/digest.hpp"
-#include "faults/adversary/options.hpp"
 #include "faults/pbft/adversary.hpp"
 
 namespace breakwater::adversary {
@@ -10,7 +9,8 @@ namespace {
 
 class BadVoter final : public PbftAdversary {
  public:
-  explicit BadVoter(AdversaryParts& parts) : PbftAdversary(parts), kb_per_s_(kb_per_s_of(parts.strategy)) {}
+  explicit BadVoter(AdversaryParts& parts)
+      : PbftAdversary(parts), kb_per_s_(std::min(parts.strategy.own_option.value_or(kDefaultKbPerS), kMaxKbPerS)) {}
 
   // The rate follows the clock, because a busy machine skips ticks.
   void tick(AgreedTime wall_clock) override {
@@ -26,6 +26,8 @@ class BadVoter final : public PbftAdversary {
   }
 
  private:
+  // The rate to each peer, which equals bytes per millisecond. The default is low enough for a simulated group.
+  static constexpr std::uint64_t kDefaultKbPerS = 400, kMaxKbPerS = 1'000'000;
   static constexpr std::uint64_t kVoteBytes = 256;  // the approximate size of a frame
   static constexpr std::uint64_t kSlots = 64;       // future slots, in which nobody has voted yet
 
@@ -36,13 +38,10 @@ class BadVoter final : public PbftAdversary {
     const Digest made_up = hash("made up", Writer().u64(count).take());
     const SequenceNumber n = status().chosen.plus(1 + count % kSlots);
     const ReplicaId primary = config_.primary_of(status().view);
-    switch (count % 3) {
-      case 0: return std::make_shared<pbft::Commit>(badly_signed(StatementKind::commit, config_.self, n, made_up));
-      case 1:
-        if (primary == config_.self) break;  // a primary sends no prepares
-        return std::make_shared<pbft::Prepare>(badly_signed(StatementKind::prepare, config_.self, n, made_up),
-                                               config_.signatory(primary), unrelated_signature_);
-      default: break;
+    if (count % 3 == 0) return std::make_shared<pbft::Commit>(badly_signed(StatementKind::commit, self_, n, made_up));
+    if (count % 3 == 1 && primary != self_) {  // a primary sends no prepares
+      return std::make_shared<pbft::Prepare>(badly_signed(StatementKind::prepare, self_, n, made_up),
+                                             config_.signatory(primary), unrelated_signature_);
     }
     // A false proof that another replica voted twice.
     const Quorums& quorums = config_.quorums;

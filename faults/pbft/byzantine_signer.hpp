@@ -19,6 +19,11 @@ class ByzantineSigner {
     const Statement s{kind, config_.cluster, config_.signatory(config_.self), view, n, digest};
     return {s, signer_.sign(s)};
   }
+  // Proposes `batch` in the view and slot of `honest`.
+  std::shared_ptr<const pbft::PrePrepare> pre_prepare(const pbft::PrePrepare& honest, const BatchPtr& batch) const {
+    const SignedStatement header = sign(StatementKind::pre_prepare, honest.view(), honest.sequence(), batch->digest);
+    return std::make_shared<pbft::PrePrepare>(header, batch);
+  }
   // The bodies are encoded as given, even if they are invalid.
   pbft::ViewChangePtr view_change(ViewNumber view, SequenceNumber low, pbft::ViewChange::Body body) const {
     Bytes encoded = pbft::encode_body(body);

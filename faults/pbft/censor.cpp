@@ -13,16 +13,8 @@ namespace {
 class Censor final : public PbftAdversary {
  public:
   explicit Censor(AdversaryParts& parts) : PbftAdversary(parts) {
-    if (parts.strategy.name == "leave-out") left_out_numbers_ = left_out_numbers(parts.strategy);
+    if (parts.strategy.name == "leave-out") every_ = std::max<std::uint64_t>(1, parts.strategy.own_option.value_or(5));
     else victim_ = chosen_client(parts.strategy);
-  }
-
-  void submit(Verified<RequestPtr> request, bool is_read) override {
-    if (!is_ignored(**request)) PbftAdversary::submit(std::move(request), is_read);
-  }
-  bool step(Verified<MessagePtr> message) override {
-    const RequestPtr request = (*message)->relayed_client_request();
-    return (request != nullptr && is_ignored(*request)) || PbftAdversary::step(std::move(message));
   }
 
  protected:
@@ -33,25 +25,20 @@ class Censor final : public PbftAdversary {
       std::vector<RequestPtr> requests = proposal->batch->requests;
       std::erase_if(requests, [&](const RequestPtr& request) { return is_censored(*request); });
       if (requests.empty()) return;
-      if (requests.size() < proposal->batch->requests.size()) {
-        const BatchPtr batch = make_batch(proposal->batch->time, std::move(requests));
-        outbound.message =
-            std::make_shared<pbft::PrePrepare>(sign(StatementKind::pre_prepare, *proposal, batch->digest), batch);
-      }
+      if (requests.size() < proposal->batch->requests.size())
+        outbound.message = byzantine_signer_.pre_prepare(*proposal, make_batch(proposal->batch->time, requests));
     }
     out.push_back(std::move(outbound));
   }
 
  private:
   bool is_censored(const Request& request) const {
-    return request.client == victim_ || (left_out_numbers_ != 0 && request.number.value % left_out_numbers_ == 0);
+    return request.client == victim_ || (every_ != 0 && request.number.value % every_ == 0);
   }
-  bool is_ignored(const Request& request) const {
-    return is_censored(request) && is_active() && config_.primary_of(status().view) == config_.self;
-  }
+  bool ignores(const Request& request) const override { return is_censored(request) && is_lying_primary(); }
 
   std::optional<ClientId> victim_;
-  std::uint64_t left_out_numbers_ = 0;  // applies to every client; 0: skip none
+  std::uint64_t every_ = 0;  // it skips every n-th request number of each client; 0: none
 };
 
 }  // namespace

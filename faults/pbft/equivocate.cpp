@@ -3,7 +3,6 @@
 // A lying primary signs one other batch for a slot: the same requests in reverse, or a single request a microsecond
 // later. It sends each accomplice the header of that proposal too, because a prepare must carry the primary's
 // signature. Every equivocating vote in that slot is then for the other batch. The liars have no other channel.
-#include <algorithm>
 #include <deque>
 #include <utility>
 
@@ -150,7 +149,7 @@ class PbftRuleEngine final : public RuleEngine {
       const BatchPtr batch =
           make_batch(requests.size() > 1 ? m.batch->time : m.batch->time.next(), {requests.rbegin(), requests.rend()});
       fork.followed = m.digest();
-      fork.other = std::make_shared<pbft::PrePrepare>(sign(StatementKind::pre_prepare, m, batch->digest), batch);
+      fork.other = signer_.pre_prepare(m, batch);
     }
     for (const ReplicaId to : recipients(outbound)) {
       Outbound proposal{to, outbound.message, outbound.after};

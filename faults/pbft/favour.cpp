@@ -29,7 +29,7 @@ class Favour final : public PbftAdversary {
     return true;
   }
   void on_tick() override {
-    if (!leads()) held_.clear();  // waiting clients have also asked the other replicas
+    if (!is_lying_primary()) held_.clear();  // waiting clients have also asked the other replicas
     for (auto& [client, held] : held_) {
       if (held.waiting.empty() || ticks_ < held.next_turn) continue;
       held.next_turn = ticks_ + pause_ticks_;
@@ -47,8 +47,7 @@ class Favour final : public PbftAdversary {
   static constexpr std::uint64_t kPauseMs = 1000;
   static constexpr std::size_t kMaxHeld = 1024;  // per client; a dropped request can be repeated later
 
-  bool leads() const { return is_active() && config_.primary_of(status().view) == config_.self; }
-  bool is_held(const Request& request) const { return leads() && request.client != colluder_; }
+  bool is_held(const Request& request) const { return is_lying_primary() && request.client != colluder_; }
   void hold(ClientId client, Input input) {
     std::deque<Input>& waiting = held_[client].waiting;
     if (waiting.size() < kMaxHeld) waiting.push_back(std::move(input));

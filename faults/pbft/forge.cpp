@@ -14,8 +14,7 @@ class Forger final : public PbftAdversary {
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override {
     if (const auto proposal = own_proposal(outbound)) {
       const BatchPtr batch = forged_batch(*proposal->batch, proposal->sequence(), config_.max_batch_requests);
-      outbound.message =
-          std::make_shared<pbft::PrePrepare>(sign(StatementKind::pre_prepare, *proposal, batch->digest), batch);
+      outbound.message = byzantine_signer_.pre_prepare(*proposal, batch);
     }
     out.push_back(std::move(outbound));
   }

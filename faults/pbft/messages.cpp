@@ -149,9 +149,8 @@ std::optional<Subject> pbft_subject(const Message& m) {
       const Statement& lie = static_cast<const pbft::Proof&>(m).first.statement;
       return Subject{lie.view.value, only_slot(lie.sequence)};
     }
-    default: break;
+    default: return Subject{};
   }
-  return Subject{};
 }
 
 std::size_t pbft_bytes(const Message& message) {
@@ -172,9 +171,8 @@ std::size_t pbft_bytes(const Message& message) {
       const auto& status = static_cast<const pbft::Status&>(message);
       return status.slots.size() * 16 + status.wanted_batches.size() * 32;
     }
-    default: break;
+    default: return 0;
   }
-  return 0;
 }
 
 void hash_pbft(const Message& message, const HashSink& add) {

@@ -23,10 +23,6 @@ void PbftOracles::sent_message(ReplicaId id, std::optional<ReplicaId>, const Mes
   for (const SignedStatement& s : new_view->body.pre_prepares) has_signed(id, s.statement);
 }
 
-void PbftOracles::wrote(ReplicaId id, const Record& record) {
-  if (record.table == Table::archive && record.value) archived(id, *record.value);
-}
-
 // A correct replica never contradicts itself, even across restarts. After asking for a view, it votes in no lower view.
 void PbftOracles::has_signed(ReplicaId id, const Statement& s) {
   const bool is_vote =
@@ -39,26 +35,19 @@ void PbftOracles::has_signed(ReplicaId id, const Statement& s) {
     violated("no-contradiction", fmt::format("{} after it had asked for view {}", what, asked_for.value));
   }
   if (s.kind == StatementKind::view_change) asked_for = std::max(asked_for, s.view);
-  const auto once = [&](StatementKind kind, const Digest& digest) {
-    const auto [held, is_new] =
-        signed_digests_.try_emplace({s.signer, kind, s.view, per_slot ? s.sequence : SequenceNumber(0)}, digest);
-    return is_new || held->second == digest;
-  };
-  if (!once(s.kind, s.digest)) violated("no-contradiction", what + ", and a different one earlier");
+  const SequenceNumber slot = per_slot ? s.sequence : SequenceNumber(0);
+  if (differs_from_first(signed_digests_, {s.signer, s.kind, s.view, slot}, s.digest))
+    violated("no-contradiction", what + ", and a different one earlier");
   if (s.kind == StatementKind::prepare || s.kind == StatementKind::commit) {
-    const auto other = signed_digests_.find(
-        {s.signer, s.kind == StatementKind::prepare ? StatementKind::commit : StatementKind::prepare, s.view,
-         s.sequence});
+    const StatementKind other_phase = s.kind == StatementKind::prepare ? StatementKind::commit : StatementKind::prepare;
+    const auto other = signed_digests_.find({s.signer, other_phase, s.view, s.sequence});
     if (other != signed_digests_.end() && other->second != s.digest) {
       violated("no-contradiction", what + ", and a vote of the other phase for another digest");
     }
   }
-  if (s.kind == StatementKind::checkpoint) {
-    const auto [held, is_new] = checkpoints_.try_emplace(s.sequence, s.digest);
-    if (!is_new && held->second != s.digest) {
-      violated("checkpoint-digests",
-               fmt::format("{} disagrees with others on the state after {}", text_of(id), text_of(s.sequence)));
-    }
+  if (s.kind == StatementKind::checkpoint && differs_from_first(checkpoints_, s.sequence, s.digest)) {
+    violated("checkpoint-digests",
+             fmt::format("{} disagrees with others on the state after {}", text_of(id), text_of(s.sequence)));
   }
 }
 
@@ -77,16 +66,15 @@ void PbftOracles::check_certificate(ReplicaId id, const Certificate& commits) {
     const SignedStatement vote = commits.signed_by(entry);
     if (members_.contains(entry.signer) && world_.group().crypto().verifies(vote)) signers.insert(entry.signer);
   }
-  const bool sound =
-      statement.kind == StatementKind::commit && statement.cluster == cluster_ && signers.size() >= quorum_;
-  if (!sound) {
+  if (statement.kind != StatementKind::commit || statement.cluster != cluster_ || signers.size() < quorum_) {
     violated("certificate-soundness", fmt::format("{} decided {} by {} good commits of distinct replicas", text_of(id),
                                                   text_of(statement.sequence), signers.size()));
   }
 }
 
-void PbftOracles::archived(ReplicaId id, ByteView record) {
-  const auto slot = pbft::decode_archived(record);
+void PbftOracles::wrote(ReplicaId id, const Record& record) {
+  if (record.table != Table::archive || !record.value) return;
+  const auto slot = pbft::decode_archived(*record.value);
   if (!slot) return violated("certificate-soundness", text_of(id) + " archived a slot that does not decode");
   check_certificate(id, slot->commits);
   agree(id, slot->commits.statement.sequence, slot->commits.statement.digest);

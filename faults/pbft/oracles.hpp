@@ -21,7 +21,6 @@ class PbftOracles final : public Oracles {
 
  private:
   void check_certificate(ReplicaId id, const Certificate& commits);
-  void archived(ReplicaId id, ByteView record);
 
   std::set<ReplicaId> members_;
   std::size_t quorum_;

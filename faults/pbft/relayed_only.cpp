@@ -11,8 +11,7 @@ class RelayedOnly final : public PbftAdversary {
   using PbftAdversary::PbftAdversary;
 
   void submit(Verified<RequestPtr> request, bool is_read) override {
-    const bool leads = config_.primary_of(status().view) == config_.self;
-    if (!leads || !is_active()) PbftAdversary::submit(std::move(request), is_read);
+    if (!is_lying_primary()) PbftAdversary::submit(std::move(request), is_read);
   }
 };
 

@@ -2,7 +2,6 @@
 // as fit. The certificates are genuine, and checking them takes thousands of verifications.
 #include <algorithm>
 
-#include "faults/adversary/options.hpp"
 #include "faults/pbft/adversary.hpp"
 
 namespace breakwater::adversary {
@@ -12,14 +11,12 @@ namespace {
 class ViewChangeStuffer final : public PbftAdversary {
  public:
   explicit ViewChangeStuffer(AdversaryParts& parts)
-      : PbftAdversary(parts), pause_ticks_(pause_ticks_of(parts.strategy)) {}
+      : PbftAdversary(parts), pause_ticks_(parts.strategy.own_option.value_or(kPauseMs) / parts.strategy.tick_ms) {}
 
  protected:
-  void observe(const MessagePtr& message) override { collect(message); }
-
   // Drops the liar's later commits. Together with a view-change that omits their slots, they would convict it.
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override {
-    collect(outbound.message);
+    observe(outbound.message);
     const auto commit = own<pbft::Commit>(outbound);
     if (commit != nullptr && commit->sequence() > last_slot()) return;
     out.push_back(std::move(outbound));
@@ -27,11 +24,11 @@ class ViewChangeStuffer final : public PbftAdversary {
 
   void add_unsolicited(std::vector<Outbound>& out) override {
     if (ticks_ < next_tick_) return;
-    next_tick_ = ticks_ + pause_ticks_;
+    next_tick_ = ticks_ + std::max<std::uint64_t>(1, pause_ticks_);
     asked_ = std::max(asked_, status().view).next();
     pbft::ViewChange::Body body;
-    for (const auto& [n, slot] : slots_) {
-      if (slot.is_prepared(config_)) body.prepared.push_back(slot.certificate);
+    for (const auto& [n, certificate] : slots_) {
+      if (is_complete(certificate)) body.prepared.push_back(certificate);
     }
     out.push_back(
         {std::nullopt, byzantine_signer_.view_change(asked_, SequenceNumber(0), std::move(body)), std::nullopt});
@@ -39,31 +36,23 @@ class ViewChangeStuffer final : public PbftAdversary {
 
  private:
   // Only the first slots are collected, because a view-change from the start of the log needs no checkpoint.
-  struct Slot {
-    pbft::PreparedCertificate certificate;
-    bool is_prepared(const pbft::Config& config) const {
-      return certificate.pre_prepare.statement.sequence.value != 0 &&
-             certificate.prepares.entries.size() + 1 == config.quorums.quorum;
-    }
-  };
   SequenceNumber last_slot() const { return SequenceNumber(config_.log_window); }
+  bool is_complete(const pbft::PreparedCertificate& certificate) const {
+    return certificate.pre_prepare.statement.sequence.value != 0 &&
+           certificate.prepares.entries.size() + 1 == config_.quorums.quorum;
+  }
 
-  void collect(const MessagePtr& message) {
+  void observe(const MessagePtr& message) override {
     const auto* received = dynamic_cast<const pbft::StatementMessage*>(message.get());
     if (received == nullptr || received->sequence().value == 0 || received->sequence() > last_slot()) return;
     if (received->view() != ViewNumber(0)) return;
-    if (received->kind() == pbft::MessageKind::pre_prepare) take_proposal(received->header);
+    if (received->kind() == MessageKind::pre_prepare) slots_[received->sequence()].pre_prepare = received->header;
     if (received->kind() == pbft::MessageKind::prepare) take_prepare(*received);
   }
 
-  void take_proposal(const SignedStatement& proposal) {
-    slots_[proposal.statement.sequence].certificate.pre_prepare = proposal;
-  }
-
   void take_prepare(const pbft::StatementMessage& prepare) {
-    Slot& slot = slots_[prepare.sequence()];
-    Certificate& votes = slot.certificate.prepares;
-    if (slot.is_prepared(config_)) return;
+    if (is_complete(slots_[prepare.sequence()])) return;
+    Certificate& votes = slots_[prepare.sequence()].prepares;
     const Statement statement = without_signer(prepare.header.statement);
     if (votes.entries.empty()) votes.statement = statement;
     const auto position = std::ranges::lower_bound(votes.entries, prepare.sender(), {}, &Certificate::Entry::signer);
@@ -72,10 +61,11 @@ class ViewChangeStuffer final : public PbftAdversary {
     votes.entries.insert(position, {prepare.sender(), prepare.header.signature});
   }
 
+  static constexpr std::uint64_t kPauseMs = 500;  // between two view-changes, by default
   const std::uint64_t pause_ticks_;
   std::uint64_t next_tick_ = 0;
   ViewNumber asked_;
-  std::map<SequenceNumber, Slot> slots_;  // at most as many as the log window
+  std::map<SequenceNumber, pbft::PreparedCertificate> slots_;  // at most as many as the log window
 };
 
 }  // namespace

@@ -7,9 +7,6 @@ namespace breakwater::adversary {
 
 namespace {
 
-// The terms that the false leader claims, in turn.
-enum class Claim { of_the_leader, next };
-
 class FalseLeader final : public RaftAdversary {
  public:
   using RaftAdversary::RaftAdversary;
@@ -28,15 +25,12 @@ class FalseLeader final : public RaftAdversary {
   // Once per election timeout, sends empty entries to replace the true leader's latest entries.
   void add_unsolicited(std::vector<Outbound>& out) override {
     if (latest_ == nullptr || !std::exchange(is_due_, false)) return;
-    const auto claim = static_cast<Claim>(claims_++ % 2);
-    const ViewNumber term = claim == Claim::next ? status().view.next() : status().view;
+    const ViewNumber term = status().view.plus(claims_++ % 2);  // the leader's term and the next one, in turn
     std::vector<raft::Entry> entries(latest_->entries.size(), raft::Entry{term, nullptr});
     if (term < latest_->term || latest_->previous_term > term) return;
-    out.push_back(
-        {std::nullopt,
-         std::make_shared<raft::AppendEntries>(self_, term, latest_->previous_index, latest_->previous_term,
-                                               SequenceNumber(0), std::uint64_t{0}, latest_->clock, std::move(entries)),
-         std::nullopt});
+    auto append = std::make_shared<raft::AppendEntries>(self_, term, latest_->previous_index, latest_->previous_term,
+                                                        SequenceNumber(0), 0U, latest_->clock, std::move(entries));
+    out.push_back({std::nullopt, std::move(append), std::nullopt});
     latest_.reset();
   }
 

@@ -8,12 +8,6 @@
 
 namespace breakwater::sim {
 
-namespace {
-
-std::string text_of(ViewNumber term) { return fmt::format("term {}", term.value); }
-
-}  // namespace
-
 void RaftOracles::sent_message(ReplicaId id, std::optional<ReplicaId> to, const Message& message) {
   const auto* m = dynamic_cast<const raft::RaftMessage*>(&message);
   if (m == nullptr || m->sender() != id) return;
@@ -48,10 +42,9 @@ void RaftOracles::answered(const Request& request, SequenceNumber sequence, cons
 }
 
 void RaftOracles::leads(ReplicaId id, ViewNumber term) {
-  const auto [held, is_new] = leaders_.try_emplace(term, id);
-  if (!is_new && held->second != id)
+  if (differs_from_first(leaders_, term, id))
     violated("election-safety",
-             fmt::format("{} and {} both lead in {}", text_of(id), text_of(held->second), text_of(term)));
+             fmt::format("{} and {} both lead in term {}", text_of(id), text_of(leaders_[term]), term.value));
 }
 
 // Election safety: a term has one leader. Leader completeness: the leader has every entry committed in earlier terms.
@@ -65,8 +58,8 @@ void RaftOracles::check_leader(ReplicaId id, ViewNumber term) {
     if (by == committed_by_.end() || by->second >= term) continue;
     const auto own = log.find(committed->first);
     if (own == log.end() || own->second.digest != committed->second) {
-      violated("leader-completeness", fmt::format("{} leads in {} without the committed entry of {}", text_of(id),
-                                                  text_of(term), text_of(committed->first)));
+      violated("leader-completeness", fmt::format("{} leads in term {} without the committed entry of {}", text_of(id),
+                                                  term.value, text_of(committed->first)));
     }
   }
 }
@@ -90,8 +83,8 @@ void RaftOracles::wrote(ReplicaId id, const Record& record) {
   const auto by = committed_by_.find(n);
   if (by != committed_by_.end() && entry->term > by->second) {
     violated("leader-completeness",
-             fmt::format("{} took another entry for {} from the leader of {}, which lacks the committed one",
-                         text_of(id), text_of(n), text_of(entry->term)));
+             fmt::format("{} took another entry for {} from the leader of term {}, which lacks the committed one",
+                         text_of(id), text_of(n), entry->term.value));
   }
   check_entry(id, n, {entry->term, digest_of(*entry)});
 }
@@ -122,8 +115,9 @@ void RaftOracles::ticked(ReplicaId id, const Replica& replica) {
     const SequenceNumber n = lost->second;
     const auto own = logs_[id].find(n);
     if (n <= executed_by(id) || (own != logs_[id].end() && own->second.term == committed_terms_[n])) continue;
-    violated("leader-completeness", fmt::format("{} gave up the committed entry of {} in {}, whose leader lacks it",
-                                                text_of(id), text_of(n), text_of(terms_[id])));
+    violated("leader-completeness",
+             fmt::format("{} gave up the committed entry of {} in term {}, whose leader lacks it", text_of(id),
+                         text_of(n), terms_[id].value));
   }
   given_up_.erase(first, last);
 }
@@ -132,15 +126,12 @@ void RaftOracles::ticked(ReplicaId id, const Replica& replica) {
 void RaftOracles::check_entry(ReplicaId id, SequenceNumber n, const LogEntry& entry) {
   auto& log = logs_[id];
   log[n] = entry;
-  const auto [same, is_new] = entries_.try_emplace({n, entry.term}, entry.digest);
-  if (!is_new && same->second != entry.digest) {
-    violated("log-matching", fmt::format("{} disagrees with others on the entry for {} in {}", text_of(id), text_of(n),
-                                         text_of(entry.term)));
+  if (differs_from_first(entries_, {n, entry.term}, entry.digest)) {
+    violated("log-matching", fmt::format("{} disagrees with others on the entry for {} in term {}", text_of(id),
+                                         text_of(n), entry.term.value));
   }
   const auto previous = n.value > 1 ? log.find(SequenceNumber(n.value - 1)) : log.end();
-  if (previous == log.end()) return;
-  const auto [before, first_seen] = before_.try_emplace({n, entry.term}, previous->second.term);
-  if (!first_seen && before->second != previous->second.term) {
+  if (previous != log.end() && differs_from_first(before_, {n, entry.term}, previous->second.term)) {
     violated("log-matching", fmt::format("{} disagrees with others on the entry before {}", text_of(id), text_of(n)));
   }
 }

@@ -21,14 +21,10 @@ class RaftSlow final : public RaftAdversary {
     const auto append = own<raft::AppendEntries>(outbound);
     if (append == nullptr) return out.push_back(std::move(outbound));
     for (const ReplicaId to : recipients(outbound)) {
-      const bool waits = is_waiting(to, *append);
       const bool is_new = !append->entries.empty() && is_active_at(append->previous_index.next());
-      if (is_new && !waits) held_.push_back({ticks_ + delay_ticks_, to, append});
-      if (is_new || is_waiting_for_any(to)) {
-        out.push_back({to, as_heartbeat(*append), outbound.after});
-      } else {
-        out.push_back({to, append, outbound.after});
-      }
+      if (is_new && !is_held(to, *append)) held_.push_back({ticks_ + delay_ticks_, to, append});
+      const bool waits = is_new || std::ranges::count(held_, to, &Waiting::to) > 0;
+      out.push_back({to, waits ? as_heartbeat(*append) : outbound.message, outbound.after});
     }
   }
 
@@ -48,14 +44,11 @@ class RaftSlow final : public RaftAdversary {
   };
 
   // Whether the same entries are already held back. That happens when the follower asks for them again.
-  bool is_waiting(ReplicaId to, const raft::AppendEntries& m) const {
+  bool is_held(ReplicaId to, const raft::AppendEntries& m) const {
     return std::ranges::any_of(held_, [&](const Waiting& w) {
       return w.to == to && w.append->term == m.term && w.append->previous_index == m.previous_index &&
              w.append->entries.size() >= m.entries.size();
     });
-  }
-  bool is_waiting_for_any(ReplicaId to) const {
-    return std::ranges::any_of(held_, [&](const Waiting& w) { return w.to == to; });
   }
   MessagePtr as_heartbeat(const raft::AppendEntries& m) const {
     return std::make_shared<raft::AppendEntries>(self_, m.term, SequenceNumber(0), ViewNumber(0), SequenceNumber(0),

@@ -142,15 +142,13 @@ constexpr FaultForm kFaultForms[] = {
 };
 static_assert(std::size(kFaultForms) == sim::kFaultKinds);
 
-const FaultForm& form_of(FaultKind kind) { return *std::ranges::find(kFaultForms, kind, &FaultForm::kind); }
-
-// The hosts on one side of a split.
-std::vector<ReplicaId> side_of(std::uint64_t sides, bool side, std::uint32_t hosts) {
+// The hosts on one side of a split, as a TOML list.
+std::string side_of(std::uint64_t sides, bool side, std::uint32_t hosts) {
   std::vector<ReplicaId> ids;
   for (std::uint32_t host = 0; host < hosts; ++host) {
     if (((sides >> host & 1) != 0) == side) ids.emplace_back(host);
   }
-  return ids;
+  return toml_list(id_texts(ids));
 }
 
 std::uint64_t read_split(const FileValue& groups, const Scenario& scenario) {
@@ -176,7 +174,9 @@ std::uint64_t read_fault_value(TableReader& table, const std::string& key, const
   return value ? value->number(0, UINT64_MAX) : 0;
 }
 
-std::string fault_value(const sim::FaultEvent& fault) {
+std::string fault_value(const sim::FaultEvent& fault, std::uint32_t hosts) {
+  if (fault.kind == FaultKind::split)
+    return toml_list({side_of(fault.value, false, hosts), side_of(fault.value, true, hosts)});
   if (fault.kind != FaultKind::skew_clock) return toml_number(fault.value);
   return std::to_string(static_cast<std::int64_t>(fault.value) / 1000);
 }
@@ -249,17 +249,14 @@ sim::FaultEvent read_simulator_fault(TableReader& table, std::string_view action
 }
 
 std::string simulator_fault_keys(const sim::FaultEvent& fault, const Scenario& scenario) {
-  const FaultForm& form = form_of(fault.kind);
+  const FaultForm& form = *std::ranges::find(kFaultForms, fault.kind, &FaultForm::kind);
   std::string text = fmt::format("action = \"{}\"\n", form.action);
   const auto key = [&](std::string_view name, const auto& value) {
     if (!name.empty()) text += fmt::format("{} = {}\n", name, value);
   };
   key(form.host, fault.host);
   key(form.other, fault.other);
-  const auto side = [&](bool which) {
-    return toml_list(id_texts(side_of(fault.value, which, scenario.options.hosts())));
-  };
-  key(form.value, fault.kind == FaultKind::split ? toml_list({side(false), side(true)}) : fault_value(fault));
+  key(form.value, fault_value(fault, scenario.options.hosts()));
   return text;
 }
 

@@ -153,11 +153,11 @@ std::string trigger_in_words(const Trigger& when, std::string_view engine) {
   return when.value == 0 ? "then" : fmt::format("{} ms later", when.value);
 }
 
-std::string partition_in_words(const Partition& partition) {
+std::vector<std::string> group_texts(const Partition& partition) {
   std::vector<std::string> groups;
   groups.reserve(partition.groups.size());
   for (const auto& group : partition.groups) groups.push_back(toml_list(id_texts(group)));
-  return fmt::format("the network splits into {}{}", listed(groups), groups.size() == 1 ? " and the others" : "");
+  return groups;
 }
 
 }  // namespace
@@ -185,12 +185,7 @@ std::string step_keys(const Step& step, const Scenario& scenario) {
     key("amnesia", true);
   if (const auto* strategy = std::get_if<SetStrategy>(&step.action)) key("name", toml_string(strategy->name));
   if (const auto* book = std::get_if<Book>(&step.action)) text += book_keys(*book);
-  if (const auto* partition = std::get_if<Partition>(&step.action)) {
-    std::vector<std::string> groups;
-    groups.reserve(partition->groups.size());
-    for (const auto& group : partition->groups) groups.push_back(toml_list(id_texts(group)));
-    key("groups", toml_list(groups));
-  }
+  if (const auto* partition = std::get_if<Partition>(&step.action)) key("groups", toml_list(group_texts(*partition)));
   return text;
 }
 
@@ -201,7 +196,10 @@ std::string describe(const Step& step, std::string_view engine) {
       [&](const Restart& restart) {
         return does(restart.replica, restart.amnesia ? "restarts with its key and an empty store" : "restarts");
       },
-      [](const Partition& partition) { return partition_in_words(partition); },
+      [](const Partition& partition) {
+        const char* const rest = partition.groups.size() == 1 ? " and the others" : "";
+        return "the network splits into " + listed(group_texts(partition)) + rest;
+      },
       [](const Heal&) { return std::string("the network heals"); },
       [&](const SetStrategy& set) {
         return does(set.replica, set.text().empty() ? "ends its strategy" : "plays the strategy " + set.name);

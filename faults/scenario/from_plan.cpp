@@ -115,12 +115,11 @@ Scenario scenario_of(const sim::Plan& plan) { return PlanTranslator(plan).scenar
 
 std::vector<std::string> describe_options(const Scenario& scenario) {
   const sim::ClusterOptions& o = scenario.options;
-  std::vector<std::string> lines;
   std::string network = fmt::format("messages take {} to {} ms", o.min_delay_ms, o.max_delay_ms);
   if (o.drop_percent > 0) network += fmt::format("; {} % are lost", o.drop_percent);
   if (o.duplicate_percent > 0) network += fmt::format("; {} % are repeated", o.duplicate_percent);
   if (o.tail_percent > 0) network += fmt::format("; {} % are up to {} ms late", o.tail_percent, o.tail_ms);
-  lines.push_back(network);
+  std::vector<std::string> lines = {network};
   if (o.quorum_delay_ms > 0)
     lines.push_back(fmt::format("each vote that completes a quorum comes {} ms later", o.quorum_delay_ms));
   for (const auto& [id, strategy] : o.byzantine) lines.push_back(fmt::format("host {} plays {}", id, strategy));

@@ -236,10 +236,8 @@ class PreviewTestbed final : public SimulatedTestbed {
 }  // namespace
 
 bool exceeds_fault_bound(const sim::ClusterOptions& options) {
-  std::uint32_t byzantine = 0;
-  for (std::uint32_t id = 0; id < options.replicas; ++id)
-    byzantine += options.byzantine.contains(id) || options.twins.contains(id);
-  return byzantine > options.max_byzantine();
+  const auto is_founder = [&](ReplicaId id) { return id.value < options.replicas; };
+  return std::ranges::count_if(options.byzantine_ids(), is_founder) > options.max_byzantine();
 }
 
 Simulation simulate(const Scenario& scenario, const std::function<void(sim::Cluster&)>& prepare,

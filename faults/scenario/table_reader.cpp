@@ -16,10 +16,6 @@ const toml::table& table_of(const FileValue& value) {
   return *value.node->as_table();
 }
 
-bool has_word(const std::vector<std::string>& words, std::string_view word) {
-  return std::ranges::find(words, word) != words.end();
-}
-
 }  // namespace
 
 std::string suggestion(const std::string& word, const std::vector<std::string>& known) {
@@ -79,7 +75,7 @@ ReplicaId FileValue::replica(std::uint32_t replicas) const {
 TableReader::TableReader(const FileValue& value) : TableReader(table_of(value), fmt::format("[{}]", value.key)) {}
 
 std::optional<FileValue> TableReader::find(const std::string& key) {
-  if (!has_word(keys_, key)) keys_.push_back(key);
+  if (std::ranges::count(keys_, key) == 0) keys_.push_back(key);
   const toml::node* const node = table_.get(key);
   return node == nullptr ? std::nullopt : std::optional(FileValue{key, node});
 }
@@ -87,7 +83,7 @@ std::optional<FileValue> TableReader::find(const std::string& key) {
 FileValue TableReader::require(const std::string& key, std::string_view example) {
   if (const auto value = find(key)) return *value;
   for (const auto& [given, node] : table_) {
-    if (!has_word(keys_, given.str()) && nearest(std::string(given.str()), {key}))
+    if (std::ranges::count(keys_, given.str()) == 0 && nearest(std::string(given.str()), {key}))
       throw FileError(given.source(), fmt::format("{} has no key '{}'; did you mean '{}'?", name_, given.str(), key));
   }
   fail(fmt::format("{0} needs '{1}'; add a line such as {1} = {2}", name_, key, example));
@@ -95,7 +91,7 @@ FileValue TableReader::require(const std::string& key, std::string_view example)
 
 void TableReader::finish() const {
   for (const auto& [key, node] : table_) {
-    if (has_word(keys_, key.str())) continue;
+    if (std::ranges::count(keys_, key.str()) > 0) continue;
     const std::string word(key.str());
     std::string fix = nearest(word, keys_) ? suggestion(word, keys_) : "remove it, or " + suggestion(word, keys_);
     for (const EngineDescriptor* engine : engines()) {

@@ -20,7 +20,9 @@ constexpr std::uint32_t kLastAttempts = 4;
 }  // namespace
 
 Run::Run(const ClusterOptions& options, bool is_beyond_budget, const std::function<void(Cluster&)>& prepare)
-    : is_beyond_budget_(is_beyond_budget), world_(options), oracles_(make_oracles()) {
+    : is_beyond_budget_(is_beyond_budget), world_(options) {
+  if (options.may_change) oracles_ = std::make_unique<ReconfigOracles>(world_);
+  else oracles_ = make_engine_oracles(world_, world_.group().history().latest());
   if (prepare) prepare(world_);
   oracles_->expect(options.service);
   world_.observe(*oracles_);
@@ -45,11 +47,6 @@ RunResult Run::outcome() const {
 }
 
 audit::Report Run::audit() { return AuditOracle(world_, is_beyond_budget_, oracles_->decided_twice()).report(); }
-
-std::unique_ptr<Oracles> Run::make_oracles() {
-  if (world_.options().may_change) return std::make_unique<ReconfigOracles>(world_);
-  return make_engine_oracles(world_, world_.group().history().latest());
-}
 
 // How long the healed world may take to answer every request.
 std::uint64_t Run::liveness_timeout_ms() const {
@@ -109,9 +106,7 @@ void Run::check_former_byzantine() {
 
 // No change may leave the group in a dead end.
 void Run::change_once_more() {
-  Change change;
-  change.attempts = kLastAttempts;
-  const Operator& active_operator = world_.group_changes().start(change);
+  const Operator& active_operator = world_.group_changes().start({.attempts = kLastAttempts});
   check_liveness();
   if (found_ || active_operator.has_succeeded()) return;
   found_ = Violation{"liveness", fmt::format("the healed group cannot be changed: {}\n{}", active_operator.last_error(),
@@ -151,8 +146,8 @@ void Run::check_stores() {
 bool Run::converged() {
   std::set<std::pair<SequenceNumber, Digest>> states;
   for (const auto& [id, member] : world_.group().history().latest().configuration.replicas) {
-    if (!world_.host(id.value).is_up() || world_.host(member.id.value).is_faulty(member)) continue;
-    states.emplace(world_.host(id.value).replica().executed(), world_.host(id.value).replica().state_digest());
+    if (const Host& host = world_.host(id.value); host.is_up() && !host.is_faulty(member))
+      states.emplace(host.replica().executed(), host.replica().state_digest());
   }
   return states.size() <= 1 && (!world_.options().may_change || is_change_over());
 }

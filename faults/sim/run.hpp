@@ -42,7 +42,6 @@ class Run {
   RunResult outcome() const;
 
  private:
-  std::unique_ptr<Oracles> make_oracles();
   std::uint64_t liveness_timeout_ms() const;
   void change_once_more();
   void check_liveness();

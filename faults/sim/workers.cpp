@@ -74,7 +74,7 @@ class Seeds {
 
   std::expected<Totals, std::string> run(std::uint32_t jobs, const std::function<void(const Totals&)>& progress) {
     while (true) {
-      while (workers_.size() < jobs && !exhausted() && !error_) start_next();
+      while (workers_.size() < jobs && left_ > 0 && !must_stop() && !error_) start_next();
       if (error_ && totals_.failures.empty()) return std::unexpected(*error_);
       if (error_ || workers_.empty()) break;  // a violation matters more than the error
       poll_workers();
@@ -85,8 +85,6 @@ class Seeds {
   }
 
  private:
-  bool exhausted() const { return left_ == 0 || exhausted_by_failure(); }
-
   void start_next() {
     const std::uint64_t seeds = std::min(left_, kChunk);
     start(next_, seeds);
@@ -153,9 +151,9 @@ class Seeds {
     }
     ++totals_.seeds;
     totals_.failures.push_back({worker.next, "crash", fmt::format("the process ended with status {}", status)});
-    if (worker.left > 1 && !exhausted_by_failure()) start(worker.next + 1, worker.left - 1);
+    if (worker.left > 1 && !must_stop()) start(worker.next + 1, worker.left - 1);
   }
-  bool exhausted_by_failure() const { return stop_at_first_ && !totals_.failures.empty(); }
+  bool must_stop() const { return stop_at_first_ && !totals_.failures.empty(); }
 
   std::uint64_t next_, left_;
   const RunSeed& run_seed_;

@@ -12,39 +12,23 @@ namespace breakwater {
 namespace {
 
 using flatbuffers::FlatBufferBuilder;
-using Kind = wire::client::Message;
 
 constexpr std::size_t kMaxPathDigests = 32;  // a path under 2^32 leaves
 constexpr std::size_t kMaxLongTextBytes = 4096;
 constexpr std::uint32_t kMaxTables = 8;
 
 template <class T>
-Bytes seal(FlatBufferBuilder& builder, Kind kind, flatbuffers::Offset<T> message) {
-  const auto envelope = wire::client::CreateEnvelope(builder, wire::kWireVersion, kind, message.Union());
-  wire::client::FinishEnvelopeBuffer(builder, envelope);
+Bytes seal(FlatBufferBuilder& builder, flatbuffers::Offset<T> message) {
+  const auto kind = wire::client::MessageTraits<T>::enum_value;
+  FinishEnvelopeBuffer(builder, CreateEnvelope(builder, wire::kWireVersion, kind, message.Union()));
   return wire::take_frame(builder);
 }
 
 flatbuffers::Offset<wire::client::ReplyProof> put_proof(FlatBufferBuilder& builder, const Reply& reply) {
-  std::vector<wire::Digest32> path;
-  path.reserve(reply.path.size());
-  for (const Digest& digest : reply.path) path.push_back(wire::to_wire(digest));
-  const auto path_at = builder.CreateVectorOfStructs(path);
+  const auto path_at = wire::put_digests(builder, reply.path);
   const auto root = wire::to_wire(reply.root);
   const auto signature = wire::to_wire(reply.signature);
   return wire::client::CreateReplyProof(builder, &root, &signature, reply.path_index, reply.path_leaves, path_at);
-}
-
-bool read_proof(const wire::client::ReplyProof& in, Reply& reply) {
-  const std::size_t path = wire::size_of(in.path());
-  if (path > kMaxPathDigests) return false;
-  reply.signed_reply = true;
-  reply.root = wire::from_wire(*in.root());
-  reply.signature = wire::from_wire(*in.signature());
-  reply.path_index = in.index();
-  reply.path_leaves = in.leaves();
-  for (std::size_t i = 0; i < path; ++i) reply.path.push_back(wire::from_wire(wire::element(*in.path(), i)));
-  return true;
 }
 
 std::expected<ReplicaAnswer, RejectReason> read(const wire::client::Reply& in) {
@@ -64,12 +48,23 @@ std::expected<ReplicaAnswer, RejectReason> read(const wire::client::Reply& in) {
   std::optional<Results> results = Results::decode(wire::view_of(in.results()));
   if (!results) return std::unexpected(RejectReason::malformed);
   reply.results = std::move(*results);
-  if (in.proof() != nullptr && !read_proof(*in.proof(), reply)) return std::unexpected(RejectReason::oversized);
+  const wire::client::ReplyProof* const proof = in.proof();
+  if (proof == nullptr) return reply;
+  if (wire::size_of(proof->path()) > kMaxPathDigests) return std::unexpected(RejectReason::oversized);
+  reply.signed_reply = true;
+  reply.root = wire::from_wire(*proof->root());
+  reply.signature = wire::from_wire(*proof->signature());
+  reply.path_index = proof->index();
+  reply.path_leaves = proof->leaves();
+  reply.path = wire::digests_of(proof->path());
   return reply;
 }
 
-std::expected<ReplicaAnswer, RejectReason> read(const wire::client::StatusReport& in) {
-  if (auto report = decode_status(wire::view_of(in.body()))) return std::move(*report);
+std::expected<ReplicaAnswer, RejectReason> read_answer(const wire::client::Envelope& in) {
+  if (const auto* reply = in.message_as_Reply()) return read(*reply);
+  const auto* status = in.message_as_StatusReport();
+  if (status == nullptr) return std::unexpected(RejectReason::unexpected_message);
+  if (auto report = decode_status(wire::view_of(status->body()))) return std::move(*report);
   return std::unexpected(RejectReason::malformed);
 }
 
@@ -116,15 +111,11 @@ std::expected<ClientFrame, RejectReason> read(const wire::client::SetFaults& in)
   return faults;
 }
 
-std::expected<const wire::client::Envelope*, RejectReason> open(const wire::AlignedFrame& frame) {
-  return wire::open_envelope<wire::client::Envelope>(frame, wire::client::EnvelopeIdentifier(), kMaxTables);
-}
-
 }  // namespace
 
 Bytes encode_frame(const Request& request) {
   FlatBufferBuilder builder(wire::kTableOverheadBytes + request.body.size());
-  return seal(builder, Kind::Request, wire::to_wire(builder, request));
+  return seal(builder, wire::to_wire(builder, request));
 }
 
 Bytes encode_frame(const StatusQuery& query) {
@@ -133,9 +124,8 @@ Bytes encode_frame(const StatusQuery& query) {
   if (query.events) after = query.events->after;
   flatbuffers::Optional<std::uint16_t> session;
   if (query.session) session = query.session->value;
-  return seal(builder, Kind::StatusQuery,
-              wire::client::CreateStatusQuery(builder, query.with_state_digest, after,
-                                              query.events && query.events->with_suites, session));
+  return seal(builder, wire::client::CreateStatusQuery(builder, query.with_state_digest, after,
+                                                       query.events && query.events->with_suites, session));
 }
 
 Bytes encode_frame(const SetLinkFaults& faults) {
@@ -147,8 +137,7 @@ Bytes encode_frame(const SetLinkFaults& faults) {
   const LinkFault fault = faults.clients.value_or(LinkFault{});
   const wire::client::Link clients(0, fault.delay_ms, fault.jitter_ms, fault.loss_ppm, fault.kbit_per_s);
   const auto links_at = builder.CreateVectorOfStructs(links);
-  return seal(builder, Kind::SetLinkFaults,
-              wire::client::CreateSetLinkFaults(builder, links_at, faults.clients ? &clients : nullptr));
+  return seal(builder, wire::client::CreateSetLinkFaults(builder, links_at, faults.clients ? &clients : nullptr));
 }
 
 Bytes encode_frame(const SetFaults& faults) {
@@ -160,7 +149,7 @@ Bytes encode_frame(const SetFaults& faults) {
   twins.reserve(faults.twins.size());
   for (const auto& [peer, port] : faults.twins) twins.emplace_back(static_cast<std::uint16_t>(peer.value), port);
   const auto twins_at = builder.CreateVectorOfStructs(twins);
-  return seal(builder, Kind::SetFaults, wire::client::CreateSetFaults(builder, strategy, scenario, twins_at));
+  return seal(builder, wire::client::CreateSetFaults(builder, strategy, scenario, twins_at));
 }
 
 Bytes encode_frame(const Reply& reply) {
@@ -172,43 +161,31 @@ Bytes encode_frame(const Reply& reply) {
   const auto request = wire::to_wire(reply.request);
   flatbuffers::Optional<std::uint32_t> leader;
   if (reply.leader && reply.status == ReplyStatus::redirected) leader = reply.leader->value;
-  return seal(builder, Kind::Reply,
-              wire::client::CreateReply(builder, reply.replica.value, reply.client.value, reply.number.value, &request,
-                                        static_cast<std::uint8_t>(reply.status), reply.view.value, reply.sequence.value,
-                                        results_at, proof, leader));
+  return seal(builder, wire::client::CreateReply(builder, reply.replica.value, reply.client.value, reply.number.value,
+                                                 &request, static_cast<std::uint8_t>(reply.status), reply.view.value,
+                                                 reply.sequence.value, results_at, proof, leader));
 }
 
 Bytes encode_frame(const StatusReport& report) {
   FlatBufferBuilder builder(4096);
   const auto body = wire::put_bytes(builder, encode_status(report));
-  return seal(builder, Kind::StatusReport, wire::client::CreateStatusReport(builder, body));
+  return seal(builder, wire::client::CreateStatusReport(builder, body));
 }
 
-std::expected<ClientFrame, RejectReason> decode_client_frame(
-    ByteView frame, const std::function<std::optional<RejectReason>(const RequestHead&)>& refuses) {
+std::expected<ClientFrame, RejectReason> decode_client_frame(ByteView frame, const wire::Refuses& refuses) {
   if (frame.size() > wire::kMaxClientFrameBytes) return std::unexpected(RejectReason::oversized);
-  const wire::AlignedFrame aligned(frame);
-  const auto in = open(aligned);
-  if (!in) return std::unexpected(in.error());
-  if (const auto* request = (*in)->message_as_Request()) {
-    auto decoded = wire::from_wire(*request, refuses);
-    if (!decoded) return std::unexpected(decoded.error());
-    return std::move(*decoded);
-  }
-  if (const auto* query = (*in)->message_as_StatusQuery()) return read(*query);
-  if (const auto* faults = (*in)->message_as_SetLinkFaults()) return read(*faults);
-  if (const auto* faults = (*in)->message_as_SetFaults()) return read(*faults);
-  return std::unexpected(RejectReason::unexpected_message);
+  const auto read_message = [&](const wire::client::Envelope& in) -> std::expected<ClientFrame, RejectReason> {
+    if (const auto* request = in.message_as_Request()) return wire::from_wire(*request, refuses);
+    if (const auto* query = in.message_as_StatusQuery()) return read(*query);
+    if (const auto* faults = in.message_as_SetLinkFaults()) return read(*faults);
+    if (const auto* faults = in.message_as_SetFaults()) return read(*faults);
+    return std::unexpected(RejectReason::unexpected_message);
+  };
+  return wire::read_frame<wire::client::Envelope>(frame, wire::client::EnvelopeIdentifier(), kMaxTables, read_message);
 }
 
 std::expected<ReplicaAnswer, RejectReason> decode_answer_frame(ByteView frame) {
-  if (frame.size() > wire::kMaxReplicaFrameBytes) return std::unexpected(RejectReason::oversized);
-  const wire::AlignedFrame aligned(frame);
-  const auto in = open(aligned);
-  if (!in) return std::unexpected(in.error());
-  if (const auto* reply = (*in)->message_as_Reply()) return read(*reply);
-  if (const auto* report = (*in)->message_as_StatusReport()) return read(*report);
-  return std::unexpected(RejectReason::unexpected_message);
+  return wire::read_frame<wire::client::Envelope>(frame, wire::client::EnvelopeIdentifier(), kMaxTables, read_answer);
 }
 
 }  // namespace breakwater

@@ -7,13 +7,6 @@
 
 namespace breakwater::wire {
 
-AlignedFrame::AlignedFrame(ByteView frame) : bytes_(frame) {
-  if (reinterpret_cast<std::uintptr_t>(frame.data()) % alignof(std::uint64_t) == 0) return;
-  copy_.resize(frame.size() / sizeof(std::uint64_t) + 1);
-  std::memcpy(copy_.data(), frame.data(), frame.size());
-  bytes_ = {reinterpret_cast<const std::uint8_t*>(copy_.data()), frame.size()};
-}
-
 Bytes take_frame(const flatbuffers::FlatBufferBuilder& builder) {
   const std::uint8_t* begin = builder.GetBufferPointer();
   return Bytes(begin, begin + builder.GetSize());
@@ -26,6 +19,18 @@ ByteView view_of(const flatbuffers::Vector<std::uint8_t>* bytes) {
 flatbuffers::Offset<flatbuffers::Vector<std::uint8_t>> put_bytes(flatbuffers::FlatBufferBuilder& builder,
                                                                  ByteView bytes) {
   return builder.CreateVector(bytes.data(), bytes.size());
+}
+
+flatbuffers::Offset<Digests> put_digests(flatbuffers::FlatBufferBuilder& builder, std::span<const Digest> digests) {
+  std::vector<Digest32> out(digests.size());
+  for (std::size_t i = 0; i < out.size(); ++i) out[i] = to_wire(digests[i]);
+  return builder.CreateVectorOfStructs(out);
+}
+
+std::vector<Digest> digests_of(const Digests* digests) {
+  std::vector<Digest> out(size_of(digests));
+  for (std::size_t i = 0; i < out.size(); ++i) out[i] = from_wire(element(*digests, i));
+  return out;
 }
 
 Digest32 to_wire(const Digest& digest) { return std::bit_cast<Digest32>(digest.bytes); }

@@ -3,8 +3,8 @@
 #pragma once
 
 #include <flatbuffers/flatbuffers.h>
-#include <algorithm>
 
+#include <algorithm>
 #include <expected>
 #include <functional>
 
@@ -34,31 +34,27 @@ inline constexpr std::size_t kMinFrameBytes = sizeof(flatbuffers::uoffset_t) + f
 // For the first size of a builder: the envelope and vtables of a message, and the table and padding of an element.
 inline constexpr std::size_t kTableOverheadBytes = 512, kElementOverheadBytes = 64;
 
-// A frame that is aligned for the widest number in the schemas, because generated accessors read in place. The ZeroMQ
-// transport delivers aligned bytes, so only other callers need a copy. `frame` must outlive this object.
-class AlignedFrame {
- public:
-  explicit AlignedFrame(ByteView frame);
-  ByteView bytes() const { return bytes_; }
-
- private:
-  std::vector<std::uint64_t> copy_;
-  ByteView bytes_;
-};
-
-// The envelope of `frame`, verified as a whole before any of its fields is read. Valid as long as `frame`.
-template <class Envelope>
-std::expected<const Envelope*, RejectReason> open_envelope(const AlignedFrame& frame, const char* identifier,
-                                                           std::uint32_t max_tables) {
+// Verifies `frame` as a whole, and only then returns `read(envelope)`, which is a std::expected with a RejectReason.
+// The envelope is valid only during that call.
+template <class Envelope, class Read>
+std::invoke_result_t<Read, const Envelope&> read_frame(ByteView frame, const char* identifier, std::uint32_t max_tables,
+                                                       Read read) {
+  if (frame.size() > kMaxReplicaFrameBytes) return std::unexpected(RejectReason::oversized);
+  // Generated accessors read in place. The ZeroMQ transport delivers aligned bytes, so only other callers need a copy.
+  Bytes aligned;
+  if (reinterpret_cast<std::uintptr_t>(frame.data()) % alignof(std::uint64_t) != 0) {
+    aligned.assign(frame.begin(), frame.end());
+    frame = aligned;
+  }
   flatbuffers::Verifier::Options options;
   options.max_depth = 8;
   // A frame may have at most one table for every four bytes.
-  options.max_tables = static_cast<std::uint32_t>(std::min<std::size_t>(max_tables, frame.bytes().size() / 4));
-  flatbuffers::Verifier verifier(frame.bytes().data(), frame.bytes().size(), options);
+  options.max_tables = static_cast<std::uint32_t>(std::min<std::size_t>(max_tables, frame.size() / 4));
+  flatbuffers::Verifier verifier(frame.data(), frame.size(), options);
   if (!verifier.VerifyBuffer<Envelope>(identifier)) return std::unexpected(RejectReason::malformed);
-  const auto* envelope = flatbuffers::GetRoot<Envelope>(frame.bytes().data());
+  const auto* envelope = flatbuffers::GetRoot<Envelope>(frame.data());
   if (envelope->protocol() != kWireVersion) return std::unexpected(RejectReason::unexpected_message);
-  return envelope;
+  return read(*envelope);
 }
 
 // The finished buffer of `builder`.
@@ -72,6 +68,9 @@ std::size_t size_of(const flatbuffers::Vector<T>* vector) {
 }
 flatbuffers::Offset<flatbuffers::Vector<std::uint8_t>> put_bytes(flatbuffers::FlatBufferBuilder& builder,
                                                                  ByteView bytes);
+using Digests = flatbuffers::Vector<const Digest32*>;
+flatbuffers::Offset<Digests> put_digests(flatbuffers::FlatBufferBuilder& builder, std::span<const Digest> digests);
+std::vector<Digest> digests_of(const Digests* digests);  // none if the vector is absent
 
 // Returns a copy of element `i` of a vector of structs. We never read such an element in place.
 template <class Struct>

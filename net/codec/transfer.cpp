@@ -11,16 +11,15 @@ namespace {
 using Decoded = std::expected<std::shared_ptr<const TransferMessage>, RejectReason>;
 using flatbuffers::FlatBufferBuilder;
 using wire::put_bytes;
-using Kind = wire::transfer::Message;
 
 constexpr std::uint32_t kMaxTables = 8 + kMaxStateWants + kMaxStateLeaves;
 
 Decoded refused(RejectReason reason) { return std::unexpected(reason); }
 
 template <class T>
-Bytes seal(FlatBufferBuilder& builder, Kind kind, flatbuffers::Offset<T> message) {
-  const auto envelope = wire::transfer::CreateEnvelope(builder, wire::kWireVersion, kind, message.Union());
-  wire::transfer::FinishEnvelopeBuffer(builder, envelope);
+Bytes seal(FlatBufferBuilder& builder, flatbuffers::Offset<T> message) {
+  const auto kind = wire::transfer::MessageTraits<T>::enum_value;
+  FinishEnvelopeBuffer(builder, CreateEnvelope(builder, wire::kWireVersion, kind, message.Union()));
   return wire::take_frame(builder);
 }
 
@@ -32,22 +31,18 @@ Bytes write(const StateRequest& m) {
     wants.push_back(wire::transfer::CreateWant(builder, want.index, positions));
   }
   const auto wants_at = builder.CreateVector(wants);
-  return seal(builder, Kind::StateRequest,
-              wire::transfer::CreateStateRequest(builder, m.sender().value, m.id, m.checkpoint.value,
-                                                 static_cast<std::uint8_t>(m.part), wants_at, m.window));
+  return seal(builder, wire::transfer::CreateStateRequest(builder, m.sender().value, m.id, m.checkpoint.value,
+                                                          static_cast<std::uint8_t>(m.part), wants_at, m.window));
 }
 
 flatbuffers::Offset<wire::transfer::Given> write(FlatBufferBuilder& builder, const StateAnswer::Given& given) {
-  std::vector<wire::Digest32> digests;
-  digests.reserve(given.digests.size());
-  for (const Digest& digest : given.digests) digests.push_back(wire::to_wire(digest));
   std::vector<flatbuffers::Offset<wire::transfer::Leaf>> leaves;
   for (const StateAnswer::Leaf& leaf : given.leaves) {
     const auto key = put_bytes(builder, leaf.key);
     const auto value = put_bytes(builder, leaf.value);
     leaves.push_back(wire::transfer::CreateLeaf(builder, leaf.position, key, value));
   }
-  const auto digests_at = builder.CreateVectorOfStructs(digests);
+  const auto digests_at = wire::put_digests(builder, given.digests);
   const auto leaves_at = builder.CreateVector(leaves);
   return wire::transfer::CreateGiven(builder, given.index, digests_at, leaves_at);
 }
@@ -64,23 +59,17 @@ Bytes write(const StateAnswer& m) {
   given.reserve(m.given.size());
   for (const StateAnswer::Given& g : m.given) given.push_back(write(builder, g));
   const auto given_at = builder.CreateVector(given);
-  return seal(builder, Kind::StateAnswer,
-              wire::transfer::CreateStateAnswer(builder, m.sender().value, m.id, m.checkpoint.value,
-                                                static_cast<std::uint8_t>(m.part), m.held, given_at));
+  return seal(builder, wire::transfer::CreateStateAnswer(builder, m.sender().value, m.id, m.checkpoint.value,
+                                                         static_cast<std::uint8_t>(m.part), m.held, given_at));
 }
 
-std::optional<StatePart> part_of(std::uint8_t part) {
-  if (part < static_cast<std::uint8_t>(StatePart::nodes) || part > static_cast<std::uint8_t>(StatePart::leaves)) {
-    return std::nullopt;
-  }
-  return static_cast<StatePart>(part);
-}
+bool is_known(StatePart part) { return part >= StatePart::nodes && part <= StatePart::leaves; }
 
 // Offsets may share a target, so copied data is counted once per reference.
 Decoded read(const wire::transfer::StateRequest& in) {
-  const auto part = part_of(in.part());
+  const auto part = static_cast<StatePart>(in.part());
   const std::size_t count = wire::size_of(in.wants());
-  if (!part) return refused(RejectReason::malformed);
+  if (!is_known(part)) return refused(RejectReason::malformed);
   if (count > kMaxStateWants) return refused(RejectReason::oversized);
   std::vector<StateRequest::Want> wants;
   std::size_t positions = 0;
@@ -92,19 +81,19 @@ Decoded read(const wire::transfer::StateRequest& in) {
     if (want->positions() != nullptr)
       wants.back().positions.assign(want->positions()->begin(), want->positions()->end());
   }
-  auto request = std::make_shared<StateRequest>(ReplicaId(in.from()), in.id(), SequenceNumber(in.checkpoint()), *part,
+  auto request = std::make_shared<StateRequest>(ReplicaId(in.from()), in.id(), SequenceNumber(in.checkpoint()), part,
                                                 std::move(wants));
   request->window = in.window();
   return request;
 }
 
 Decoded read(const wire::transfer::StateAnswer& in, std::size_t frame_bytes) {
-  const auto part = part_of(in.part());
+  const auto part = static_cast<StatePart>(in.part());
   const std::size_t count = wire::size_of(in.given());
-  if (!part) return refused(RejectReason::malformed);
+  if (!is_known(part)) return refused(RejectReason::malformed);
   if (count > kMaxStateWants) return refused(RejectReason::oversized);
   auto answer =
-      std::make_shared<StateAnswer>(ReplicaId(in.from()), in.id(), SequenceNumber(in.checkpoint()), *part, in.held());
+      std::make_shared<StateAnswer>(ReplicaId(in.from()), in.id(), SequenceNumber(in.checkpoint()), part, in.held());
   std::size_t bytes = 0, leaves = 0;
   for (std::size_t i = 0; i < count; ++i) {
     const auto* given = in.given()->Get(static_cast<flatbuffers::uoffset_t>(i));
@@ -112,10 +101,7 @@ Decoded read(const wire::transfer::StateAnswer& in, std::size_t frame_bytes) {
     bytes += wire::size_of(given->digests()) * Digest::kSize;
     leaves += wire::size_of(given->leaves());
     if (bytes > frame_bytes || leaves > kMaxStateLeaves) return refused(RejectReason::oversized);
-    out.digests.reserve(wire::size_of(given->digests()));
-    for (std::size_t d = 0; d < wire::size_of(given->digests()); ++d) {
-      out.digests.push_back(wire::from_wire(wire::element(*given->digests(), d)));
-    }
+    out.digests = wire::digests_of(given->digests());
     for (std::size_t l = 0; l < wire::size_of(given->leaves()); ++l) {
       const auto* leaf = given->leaves()->Get(static_cast<flatbuffers::uoffset_t>(l));
       const ByteView key = wire::view_of(leaf->key());
@@ -140,18 +126,12 @@ bool is_transfer_frame(ByteView frame) {
 }
 
 Decoded decode_transfer_frame(ByteView frame) {
-  if (frame.size() > wire::kMaxReplicaFrameBytes) return refused(RejectReason::oversized);
-  const wire::AlignedFrame aligned(frame);
-  const auto opened =
-      wire::open_envelope<wire::transfer::Envelope>(aligned, wire::transfer::EnvelopeIdentifier(), kMaxTables);
-  if (!opened) return refused(opened.error());
-  const wire::transfer::Envelope& in = **opened;
-  switch (in.message_type()) {
-    case Kind::StateRequest: return read(*in.message_as_StateRequest());
-    case Kind::StateAnswer: return read(*in.message_as_StateAnswer(), frame.size());
-    case Kind::NONE: break;
-  }
-  return refused(RejectReason::unexpected_message);
+  using wire::transfer::Envelope;
+  return wire::read_frame<Envelope>(frame, wire::transfer::EnvelopeIdentifier(), kMaxTables, [&](const Envelope& in) {
+    if (const auto* request = in.message_as_StateRequest()) return read(*request);
+    if (const auto* answer = in.message_as_StateAnswer()) return read(*answer, frame.size());
+    return refused(RejectReason::unexpected_message);
+  });
 }
 
 }  // namespace breakwater

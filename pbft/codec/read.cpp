@@ -17,8 +17,6 @@ constexpr std::uint8_t kKnownSlotBits = pbft::Status::kHasPrePrepare | pbft::Sta
 constexpr std::size_t kMaxArchivedBytes =
     Statement::kBytes + 4 + kMaxSigners * (4 + 4 + Signature::kSize) + 4 + kMaxBatchBytes;
 
-Decoded refused(RejectReason reason) { return std::unexpected(reason); }
-
 // Reads the statement of a message that its sender signed. The signer must be a replica, and the kind must match.
 std::expected<SignedStatement, RejectReason> read_header(const wire::SignedStatement& in, StatementKind kind) {
   std::expected<SignedStatement, RejectReason> header = wire::from_wire(in);
@@ -37,19 +35,19 @@ std::expected<BatchPtr, RejectReason> read_batch(ByteView bytes) {
 
 Decoded read(const wire::pbft::PrePrepare& in) {
   const auto header = read_header(*in.header(), StatementKind::pre_prepare);
-  if (!header) return refused(header.error());
+  if (!header) return std::unexpected(header.error());
   if (in.batch() == nullptr) return std::make_shared<pbft::PrePrepare>(*header, nullptr);
   auto batch = read_batch(wire::view_of(in.batch()));
-  if (!batch) return refused(batch.error());
+  if (!batch) return std::unexpected(batch.error());
   return std::make_shared<pbft::PrePrepare>(*header, std::move(*batch));
 }
 
 Decoded read(const wire::pbft::Prepare& in) {
   const auto header = read_header(*in.header(), StatementKind::prepare);
-  if (!header) return refused(header.error());
+  if (!header) return std::unexpected(header.error());
   const auto primary = wire::from_wire(*in.primary());
-  if (!primary) return refused(primary.error());
-  if (primary->role != SignerRole::replica) return refused(RejectReason::malformed);
+  if (!primary) return std::unexpected(primary.error());
+  if (primary->role != SignerRole::replica) return std::unexpected(RejectReason::malformed);
   return std::make_shared<pbft::Prepare>(*header, *primary, wire::from_wire(*in.primary_signature()));
 }
 
@@ -57,27 +55,27 @@ Decoded read(const wire::pbft::Prepare& in) {
 template <class Vote>
 Decoded read_vote(const wire::SignedStatement& in, StatementKind kind) {
   const auto header = read_header(in, kind);
-  if (!header) return refused(header.error());
+  if (!header) return std::unexpected(header.error());
   return std::make_shared<Vote>(*header);
 }
 
 Decoded read(const wire::pbft::ViewChange& in, const pbft::BodyLimits& limits) {
   const auto header = read_header(*in.header(), StatementKind::view_change);
-  if (!header) return refused(header.error());
+  if (!header) return std::unexpected(header.error());
   const ByteView bytes = wire::view_of(in.body());
-  if (bytes.size() > limits.view_change) return refused(RejectReason::oversized);
+  if (bytes.size() > limits.view_change) return std::unexpected(RejectReason::oversized);
   auto body = pbft::decode_view_change_body(bytes);
-  if (!body) return refused(RejectReason::malformed);
+  if (!body) return std::unexpected(RejectReason::malformed);
   return std::make_shared<pbft::ViewChange>(*header, std::move(*body), Bytes(bytes.begin(), bytes.end()));
 }
 
 Decoded read(const wire::pbft::NewView& in, const pbft::BodyLimits& limits) {
   const auto header = read_header(*in.header(), StatementKind::new_view);
-  if (!header) return refused(header.error());
+  if (!header) return std::unexpected(header.error());
   const ByteView bytes = wire::view_of(in.body());
-  if (bytes.size() > limits.new_view) return refused(RejectReason::oversized);
+  if (bytes.size() > limits.new_view) return std::unexpected(RejectReason::oversized);
   auto body = pbft::decode_new_view_body(bytes);
-  if (!body) return refused(RejectReason::malformed);
+  if (!body) return std::unexpected(RejectReason::malformed);
   return std::make_shared<pbft::NewView>(*header, std::move(*body), Bytes(bytes.begin(), bytes.end()));
 }
 
@@ -86,7 +84,7 @@ Decoded read(const wire::pbft::Status& in) {
   const std::size_t view_changes = wire::size_of(in.view_changes());
   const std::size_t wanted = wire::size_of(in.wanted_batches());
   if (slots > pbft::kMaxLogWindow || view_changes > kMaxSigners || wanted > pbft::kMaxLogWindow) {
-    return refused(RejectReason::oversized);
+    return std::unexpected(RejectReason::oversized);
   }
   auto status = std::make_shared<pbft::Status>(ReplicaId(in.from()));
   status->view = ViewNumber(in.view());
@@ -102,64 +100,56 @@ Decoded read(const wire::pbft::Status& in) {
   status->window = in.window();
   for (std::size_t i = 0; i < slots; ++i) {
     const auto slot = wire::element(*in.slots(), i);
-    if ((slot.has() & ~kKnownSlotBits) != 0) return refused(RejectReason::malformed);
+    if ((slot.has() & ~kKnownSlotBits) != 0) return std::unexpected(RejectReason::malformed);
     status->slots.push_back({SequenceNumber(slot.sequence()), slot.has()});
   }
   for (std::size_t i = 0; i < view_changes; ++i) {
     status->view_changes.emplace_back(in.view_changes()->Get(static_cast<flatbuffers::uoffset_t>(i)));
   }
-  for (std::size_t i = 0; i < wanted; ++i) {
-    status->wanted_batches.push_back(wire::from_wire(wire::element(*in.wanted_batches(), i)));
-  }
+  status->wanted_batches = wire::digests_of(in.wanted_batches());
   return status;
 }
 
 Decoded read(const wire::pbft::RelayedRequest& in) {
   auto request = wire::from_wire(*in.request());
-  if (!request) return refused(request.error());
+  if (!request) return std::unexpected(request.error());
   return std::make_shared<pbft::RelayedRequest>(ReplicaId(in.from()), std::move(*request));
 }
 
 Decoded read(const wire::pbft::BatchBody& in) {
   auto batch = read_batch(wire::view_of(in.batch()));
-  if (!batch) return refused(batch.error());
+  if (!batch) return std::unexpected(batch.error());
   return std::make_shared<pbft::BatchBody>(ReplicaId(in.from()), std::move(*batch));
 }
 
 Decoded read(const wire::pbft::DecidedSlot& in) {
   const ByteView bytes = wire::view_of(in.archived());
-  if (bytes.size() > kMaxArchivedBytes) return refused(RejectReason::oversized);
+  if (bytes.size() > kMaxArchivedBytes) return std::unexpected(RejectReason::oversized);
   auto slot = pbft::decode_archived(bytes);
-  if (!slot) return refused(RejectReason::malformed);
-  if (slot->commits.statement.kind != StatementKind::commit) return refused(RejectReason::wrong_kind);
+  if (!slot) return std::unexpected(RejectReason::malformed);
+  if (slot->commits.statement.kind != StatementKind::commit) return std::unexpected(RejectReason::wrong_kind);
   return std::make_shared<pbft::DecidedSlot>(ReplicaId(in.from()), std::move(slot->commits), std::move(slot->batch));
 }
 
 Decoded read(const wire::pbft::StableCheckpoint& in) {
   Reader bytes(wire::view_of(in.certificate()));
   Certificate votes = decode_certificate(bytes);
-  if (!bytes.finished()) return refused(RejectReason::malformed);
-  if (votes.statement.kind != StatementKind::checkpoint) return refused(RejectReason::wrong_kind);
+  if (!bytes.finished()) return std::unexpected(RejectReason::malformed);
+  if (votes.statement.kind != StatementKind::checkpoint) return std::unexpected(RejectReason::wrong_kind);
   return std::make_shared<pbft::StableCheckpoint>(ReplicaId(in.from()), std::move(votes));
 }
 
 Decoded read(const wire::pbft::Proof& in, const pbft::BodyLimits& limits) {
   const auto first = wire::from_wire(*in.first());
   const auto second = wire::from_wire(*in.second());
-  if (!first || !second) return refused(RejectReason::malformed);
+  if (!first || !second) return std::unexpected(RejectReason::malformed);
   const ByteView body = wire::view_of(in.body());
-  if (body.size() > std::min(limits.new_view, pbft::kMaxProofBodyBytes)) return refused(RejectReason::oversized);
+  if (body.size() > std::min(limits.new_view, pbft::kMaxProofBodyBytes))
+    return std::unexpected(RejectReason::oversized);
   return std::make_shared<pbft::Proof>(ReplicaId(in.from()), *first, *second, Bytes(body.begin(), body.end()));
 }
 
-}  // namespace
-
-Decoded decode_pbft_frame(ByteView frame, const pbft::BodyLimits& limits) {
-  if (frame.size() > wire::kMaxReplicaFrameBytes) return refused(RejectReason::oversized);
-  const wire::AlignedFrame aligned(frame);
-  const auto opened = wire::open_envelope<wire::pbft::Envelope>(aligned, wire::pbft::EnvelopeIdentifier(), kMaxTables);
-  if (!opened) return refused(opened.error());
-  const wire::pbft::Envelope& in = **opened;
+Decoded read_message(const wire::pbft::Envelope& in, const pbft::BodyLimits& limits) {
   using Kind = wire::pbft::Message;
   switch (in.message_type()) {
     case Kind::PrePrepare: return read(*in.message_as_PrePrepare());
@@ -179,7 +169,14 @@ Decoded decode_pbft_frame(ByteView frame, const pbft::BodyLimits& limits) {
       return read_vote<pbft::ViewChangeHeader>(*in.message_as_ViewChangeHeader()->header(), StatementKind::view_change);
     case Kind::NONE: break;
   }
-  return refused(RejectReason::unexpected_message);
+  return std::unexpected(RejectReason::unexpected_message);
+}
+
+}  // namespace
+
+Decoded decode_pbft_frame(ByteView frame, const pbft::BodyLimits& limits) {
+  return wire::read_frame<wire::pbft::Envelope>(frame, wire::pbft::EnvelopeIdentifier(), kMaxTables,
+                                                [&](const auto& in) { return read_message(in, limits); });
 }
 
 }  // namespace breakwater

@@ -34,7 +34,18 @@ class StatementCollector final : public ContradictionFinder {
   }
 
   void add_transcript(ByteView record) override {
-    if (const auto new_view = decode_transcript(record)) add(new_view);
+    const auto new_view = decode_transcript(record);
+    if (new_view == nullptr) return;
+    if (new_views_.contains(new_view->header.statement) || !add_header(*new_view, StatementKind::new_view)) return;
+    new_views_.emplace(new_view->header.statement, new_view);
+    std::set<ReplicaId> heard;
+    for (const ViewChangePtr& view_change : new_view->body.view_changes) {
+      if (heard.insert(view_change->sender()).second) add(view_change);
+    }
+    std::set<SequenceNumber> proposed;
+    for (const SignedStatement& pre_prepare : new_view->body.pre_prepares) {
+      if (proposed.insert(pre_prepare.statement.sequence).second) add(pre_prepare);
+    }
   }
 
   std::uint64_t transcripts() const override { return new_views_.size(); }
@@ -56,11 +67,13 @@ class StatementCollector final : public ContradictionFinder {
         note(Evidence{EvidenceKind::bad_view_change, m->header, std::nullopt, m->encoded_body});
         continue;
       }
-      for (const SignedStatement& commit : commits_hidden_by(*m)) {
-        const std::pair matter(statement.signer, commit.statement.sequence);
-        if (hidden.contains(matter)) continue;
-        const std::optional<Evidence> evidence = contradiction(commit, m->header, m->encoded_body);
-        if (evidence) hidden.insert(matter);
+      for (const auto& [commit, signature] : first_commits_) {
+        const bool is_due =
+            commit.signer == statement.signer && commit.view < m->view() && commit.sequence > m->sequence();
+        const std::pair promise(statement.signer, commit.sequence);
+        if (!is_due || keeps_promise(m->body, commit) || hidden.contains(promise)) continue;
+        const std::optional<Evidence> evidence = contradiction({commit, signature}, m->header, m->encoded_body);
+        if (evidence) hidden.insert(promise);
         note(evidence);
       }
     }
@@ -136,38 +149,9 @@ class StatementCollector final : public ContradictionFinder {
     }
   }
 
-  void add(const std::shared_ptr<const NewView>& new_view) {
-    if (new_views_.contains(new_view->header.statement) || !add_header(*new_view, StatementKind::new_view)) return;
-    new_views_.emplace(new_view->header.statement, new_view);
-    std::set<ReplicaId> heard;
-    for (const ViewChangePtr& view_change : new_view->body.view_changes) {
-      if (heard.insert(view_change->sender()).second) add(view_change);
-    }
-    std::set<SequenceNumber> proposed;
-    for (const SignedStatement& pre_prepare : new_view->body.pre_prepares) {
-      if (proposed.insert(pre_prepare.statement.sequence).second) add(pre_prepare);
-    }
-  }
-
   // True for the first slot in a run of disputed slots. The later slots differ as a result.
   bool begins_a_conflict(SequenceNumber n) const {
     return disputed_.contains(n) && !disputed_.contains(SequenceNumber(n.value - 1));
-  }
-
-  // With a commit, the signer promises to include the slot's certificate when it leaves the view.
-  std::vector<SignedStatement> commits_hidden_by(const ViewChange& view_change) const {
-    const auto carries = [&](const Statement& commit) {
-      return std::ranges::any_of(view_change.body.prepared, [&](const PreparedCertificate& certificate) {
-        return certificate.sequence() == commit.sequence && certificate.view() >= commit.view;
-      });
-    };
-    std::vector<SignedStatement> hidden;
-    for (const auto& [commit, signature] : first_commits_) {
-      const bool is_due = commit.signer == view_change.header.statement.signer && commit.view < view_change.view() &&
-                          commit.sequence > view_change.sequence();
-      if (is_due && !carries(commit)) hidden.push_back({commit, signature});
-    }
-    return hidden;
   }
 
   const SignatureChecker& keys_;

@@ -1,9 +1,7 @@
 // Finding, keeping and spreading evidence, and leaving the view of a convicted primary.
 #include <algorithm>
 
-#include "core/mutant.hpp"
 #include "pbft/engine.hpp"
-#include "pbft/limits.hpp"
 #include "pbft/validation.hpp"
 
 namespace breakwater::pbft {

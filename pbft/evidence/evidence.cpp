@@ -26,7 +26,6 @@ constexpr std::string_view kNames[] = {"",
                                        "bad_view_change",
                                        "bad_new_view",
                                        "conflicting_pre_prepare_commit"};
-constexpr std::uint8_t kLastKind = 13;
 
 bool convicts_itself(EvidenceKind kind) {
   return kind >= EvidenceKind::forged_request && kind <= EvidenceKind::bad_new_view;
@@ -54,10 +53,7 @@ bool hides_prepared(const Statement& commit, const Statement& view_change, ByteV
   if (view_change.view <= commit.view || view_change.sequence >= commit.sequence) return false;
   if (view_change_body_digest(body_bytes) != view_change.digest) return false;
   const std::optional<ViewChange::Body> body = decode_view_change_body(body_bytes);
-  if (!body) return false;
-  return std::ranges::none_of(body->prepared, [&](const PreparedCertificate& certificate) {
-    return certificate.sequence() == commit.sequence && certificate.view() >= commit.view;
-  });
+  return body && !keeps_promise(*body, commit);
 }
 
 std::optional<EvidenceKind> conflict_kind(const Statement& a, const Statement& b, ByteView body) {
@@ -105,8 +101,10 @@ std::string why_of(const Evidence& evidence) {
   }
 }
 
-bool all_verify(const std::vector<CarriedSignature>& carried, const SignatureChecker& checker) {
-  return std::ranges::all_of(carried, [&](const CarriedSignature& c) { return c.verifies(checker); });
+bool carries_bad_signature(const SignedMessage& message, const Digest& cluster, const SignatureChecker& checker) {
+  std::vector<CarriedSignature> carried;
+  message.list_carried(carried, cluster);
+  return !std::ranges::all_of(carried, [&](const CarriedSignature& c) { return c.verifies(checker); });
 }
 
 bool needs_new_view(const Evidence& evidence) {
@@ -121,59 +119,44 @@ bool is_own_proposal(const Evidence& evidence, const SignatureChecker& checker) 
 }
 
 bool has_bad_certificates(const SignedMessage& message, const SignatureChecker& checker, const Config& config) {
-  if (!is_sound(message, config)) return true;
-  std::vector<CarriedSignature> carried;
-  message.list_carried(carried, config.cluster);
-  return !all_verify(carried, checker);
+  return !is_sound(message, config) || carries_bad_signature(message, config.cluster, checker);
 }
 
 // True when `body` proves that no correct replica signs `header`.
 bool body_convicts(const Evidence& evidence, const SignatureChecker& checker, const Config& config) {
   const SignedStatement& header = evidence.first;
+  const auto names = [&](StatementKind kind, const Digest& digest) {
+    return header.statement.kind == kind && header.statement.digest == digest;
+  };
   if (evidence.kind == EvidenceKind::forged_request) {
     const BatchPtr batch = decode_batch(evidence.body);
-    if (header.statement.kind != StatementKind::pre_prepare || batch == nullptr ||
-        batch->digest != header.statement.digest) {
-      return false;
-    }
-    std::vector<CarriedSignature> carried;
-    PrePrepare(header, batch).list_carried(carried, config.signed_by_clients());
-    return is_own_proposal(evidence, checker) && !all_verify(carried, checker);
+    if (batch == nullptr || !names(StatementKind::pre_prepare, batch->digest)) return false;
+    return is_own_proposal(evidence, checker) &&
+           carries_bad_signature(PrePrepare(header, batch), config.signed_by_clients(), checker);
   }
   if (evidence.kind == EvidenceKind::bad_view_change) {
     std::optional<ViewChange::Body> body = decode_view_change_body(evidence.body);
-    if (header.statement.kind != StatementKind::view_change || !body ||
-        view_change_body_digest(evidence.body) != header.statement.digest) {
-      return false;
-    }
+    if (!body || !names(StatementKind::view_change, view_change_body_digest(evidence.body))) return false;
     return has_bad_certificates(ViewChange(header, std::move(*body), evidence.body), checker, config);
   }
   std::optional<NewView::Body> body = decode_new_view_body(evidence.body);
-  if (header.statement.kind != StatementKind::new_view || !body ||
-      new_view_body_digest(evidence.body) != header.statement.digest) {
-    return false;
-  }
+  if (!body || !names(StatementKind::new_view, new_view_body_digest(evidence.body))) return false;
   return has_bad_certificates(NewView(header, std::move(*body), evidence.body), checker, config);
-}
-
-bool only_members_convict() { return !mutant(Mutant::anybody_convicts); }
-
-// Returns nothing if `signer` is a member of the group.
-std::optional<std::string> why_no_member(const Signatory& signer, const Config& config) {
-  if (!only_members_convict() || config.knows(signer)) return std::nullopt;
-  if (signer.role == SignerRole::replica) return fmt::format("this roster has no replica {}", signer.id);
-  return fmt::format("client {0} signed it, which says nothing about replica {0}", signer.id);
 }
 
 }  // namespace
 
 std::string_view name_of(EvidenceKind kind) { return kNames[static_cast<std::size_t>(kind)]; }
 
+bool keeps_promise(const ViewChange::Body& body, const Statement& commit) {
+  return std::ranges::any_of(body.prepared, [&](const PreparedCertificate& certificate) {
+    return certificate.sequence() == commit.sequence && certificate.view() >= commit.view;
+  });
+}
+
 std::optional<Evidence> contradiction(const SignedStatement& a, const SignedStatement& b, ByteView view_change_body) {
   // Sort by kind, then by bytes, so that each contradiction has one encoding.
-  const bool in_order = a <= b;
-  const SignedStatement& first = in_order ? a : b;
-  const SignedStatement& second = in_order ? b : a;
+  const auto& [first, second] = std::minmax(a, b);
   const std::optional<EvidenceKind> kind = conflict_kind(first.statement, second.statement, view_change_body);
   if (!kind) return std::nullopt;
   Evidence evidence{*kind, first, second, {}};
@@ -197,12 +180,10 @@ std::optional<Evidence> decode_evidence(ByteView bytes) {
   if (as_text(in.raw(kMagic.size())) != kMagic) return std::nullopt;
   Evidence evidence{};
   const std::uint8_t kind = in.u8();
-  if (kind > kLastKind || kNames[kind].empty()) return std::nullopt;
+  if (kind >= std::size(kNames) || kNames[kind].empty()) return std::nullopt;
   evidence.kind = static_cast<EvidenceKind>(kind);
   evidence.first = decode_signed_statement(in);
-  const std::uint8_t has_second = in.u8();
-  if (has_second > 1) return std::nullopt;
-  if (has_second == 1) evidence.second = decode_signed_statement(in);
+  if (in.flag()) evidence.second = decode_signed_statement(in);
   const ByteView body = in.blob(kMaxProofBodyBytes);
   evidence.body.assign(body.begin(), body.end());
   if (needs_new_view(evidence)) {
@@ -230,7 +211,11 @@ EvidenceSummary summary_of(const Evidence& evidence) {
 std::expected<Conviction, std::string> verify(const Evidence& evidence, const SignatureChecker& checker,
                                               const Config& config) {
   if (evidence.first.statement.cluster != config.cluster) return std::unexpected("it is about another cluster");
-  if (auto why = why_no_member(evidence.signer(), config)) return std::unexpected(std::move(*why));
+  if (const Signatory& signer = evidence.signer(); !config.knows(signer) && !mutant(Mutant::anybody_convicts)) {
+    if (signer.role == SignerRole::replica)
+      return std::unexpected(fmt::format("this roster has no replica {}", signer.id));
+    return std::unexpected(fmt::format("client {0} signed it, which says nothing about replica {0}", signer.id));
+  }
   if (!checker.verifies(evidence.first)) return std::unexpected("the first signature does not hold under this roster");
   if (evidence.second) {
     if (!checker.verifies(*evidence.second)) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "pbft/config.hpp"
+#include "pbft/messages.hpp"
 #include "replica/proof_format.hpp"
 
 namespace breakwater::pbft {
@@ -42,6 +43,9 @@ struct Evidence {
   ViewNumber view() const { return first.statement.view; }
   SequenceNumber sequence() const { return first.statement.sequence; }
 };
+
+// With a commit, the signer promises to include the slot's certificate when it leaves the view.
+bool keeps_promise(const ViewChange::Body& body, const Statement& commit);
 
 // Returns the contradiction between two authentic statements, if it is of a listed kind. Their order does not matter:
 // the result is normalised, so that one contradiction has one encoding. If one statement is a view-change,

@@ -1,6 +1,7 @@
 #include "pbft/evidence/evidence_pool.hpp"
 
 #include <algorithm>
+#include <ranges>
 
 #include "pbft/limits.hpp"
 
@@ -36,10 +37,8 @@ bool EvidencePool::is_known(EvidenceKind kind, const SignedStatement& s) const {
 }
 
 std::vector<Signatory> EvidencePool::convicted() const {
-  std::vector<Signatory> signers;
-  signers.reserve(kept_.size());
-  for (const auto& [signer, kept] : kept_) signers.push_back(signer);
-  return signers;
+  const auto signers = std::views::keys(kept_);
+  return {signers.begin(), signers.end()};
 }
 
 ResourceUsage EvidencePool::held_count() const {

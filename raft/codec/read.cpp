@@ -17,8 +17,6 @@ constexpr std::size_t kMaxArchivedBytes = 8 + kMaxEntryBytes;
 // The limit in raft/messages.hpp counts only the batches. Each entry also has a term.
 constexpr std::size_t kMaxEntriesBytes = raft::kMaxAppendBytes + 8 * raft::kMaxEntriesPerAppend;
 
-Decoded refused(RejectReason reason) { return std::unexpected(reason); }
-
 Decoded read(const wire::raft::RequestVote& in) {
   return std::make_shared<raft::RequestVote>(ReplicaId(in.from()), ViewNumber(in.term()), in.pre_vote(),
                                              SequenceNumber(in.last_index()), ViewNumber(in.last_term()),
@@ -33,15 +31,15 @@ Decoded read(const wire::raft::RequestVoteResult& in) {
 // Offsets may share a target, so the bytes are counted once per reference.
 Decoded read(const wire::raft::AppendEntries& in) {
   const std::size_t count = wire::size_of(in.entries());
-  if (count > raft::kMaxEntriesPerAppend) return refused(RejectReason::oversized);
+  if (count > raft::kMaxEntriesPerAppend) return std::unexpected(RejectReason::oversized);
   std::vector<raft::Entry> entries;
   std::size_t total = 0;
   for (std::size_t i = 0; i < count; ++i) {
     const ByteView bytes = wire::view_of(in.entries()->Get(static_cast<flatbuffers::uoffset_t>(i))->bytes());
     total += bytes.size();
-    if (bytes.size() > kMaxEntryBytes || total > kMaxEntriesBytes) return refused(RejectReason::oversized);
+    if (bytes.size() > kMaxEntryBytes || total > kMaxEntriesBytes) return std::unexpected(RejectReason::oversized);
     std::optional<raft::Entry> entry = raft::decode_entry(bytes);
-    if (!entry) return refused(RejectReason::malformed);
+    if (!entry) return std::unexpected(RejectReason::malformed);
     entries.push_back(std::move(*entry));
   }
   auto append = std::make_shared<raft::AppendEntries>(
@@ -61,7 +59,7 @@ Decoded read(const wire::raft::AppendEntriesResult& in) {
 
 Decoded read(const wire::raft::InstallSnapshot& in) {
   const ByteView slot = wire::view_of(in.slot());
-  if (slot.size() > kMaxArchivedBytes) return refused(RejectReason::oversized);
+  if (slot.size() > kMaxArchivedBytes) return std::unexpected(RejectReason::oversized);
   return std::make_shared<raft::InstallSnapshot>(ReplicaId(in.from()), ViewNumber(in.term()),
                                                  SequenceNumber(in.sequence()), Bytes(slot.begin(), slot.end()),
                                                  wire::from_wire(*in.root()));
@@ -78,7 +76,7 @@ Decoded read(const wire::raft::TimeoutNow& in) {
 
 Decoded read(const wire::raft::RelayedRequest& in) {
   auto request = wire::from_wire(*in.request());
-  if (!request) return refused(request.error());
+  if (!request) return std::unexpected(request.error());
   return std::make_shared<raft::RelayedRequest>(ReplicaId(in.from()), ViewNumber(in.term()), std::move(*request));
 }
 
@@ -90,20 +88,13 @@ Decoded read(const wire::raft::ReadIndex& in) {
 
 Decoded read(const wire::raft::CommittedSlot& in) {
   const ByteView bytes = wire::view_of(in.archived());
-  if (bytes.size() > kMaxArchivedBytes) return refused(RejectReason::oversized);
+  if (bytes.size() > kMaxArchivedBytes) return std::unexpected(RejectReason::oversized);
   std::optional<raft::ArchivedEntry> slot = raft::decode_archived(bytes);
-  if (!slot) return refused(RejectReason::malformed);
+  if (!slot) return std::unexpected(RejectReason::malformed);
   return std::make_shared<raft::CommittedSlot>(ReplicaId(in.from()), std::move(*slot));
 }
 
-}  // namespace
-
-Decoded decode_raft_frame(ByteView frame) {
-  if (frame.size() > wire::kMaxReplicaFrameBytes) return refused(RejectReason::oversized);
-  const wire::AlignedFrame aligned(frame);
-  const auto opened = wire::open_envelope<wire::raft::Envelope>(aligned, wire::raft::EnvelopeIdentifier(), kMaxTables);
-  if (!opened) return refused(opened.error());
-  const wire::raft::Envelope& in = **opened;
+Decoded read_message(const wire::raft::Envelope& in) {
   using Kind = wire::raft::Message;
   switch (in.message_type()) {
     case Kind::RequestVote: return read(*in.message_as_RequestVote());
@@ -118,7 +109,13 @@ Decoded decode_raft_frame(ByteView frame) {
     case Kind::ReadIndex: return read(*in.message_as_ReadIndex());
     case Kind::NONE: break;
   }
-  return refused(RejectReason::unexpected_message);
+  return std::unexpected(RejectReason::unexpected_message);
+}
+
+}  // namespace
+
+Decoded decode_raft_frame(ByteView frame) {
+  return wire::read_frame<wire::raft::Envelope>(frame, wire::raft::EnvelopeIdentifier(), kMaxTables, read_message);
 }
 
 }  // namespace breakwater

@@ -11,27 +11,24 @@ namespace {
 
 using flatbuffers::FlatBufferBuilder;
 using wire::put_bytes;
-using Kind = wire::raft::Message;
 
 template <class T>
-Bytes seal(FlatBufferBuilder& builder, Kind kind, flatbuffers::Offset<T> message) {
-  const auto envelope = wire::raft::CreateEnvelope(builder, wire::kWireVersion, kind, message.Union());
-  wire::raft::FinishEnvelopeBuffer(builder, envelope);
+Bytes seal(FlatBufferBuilder& builder, flatbuffers::Offset<T> message) {
+  const auto kind = wire::raft::MessageTraits<T>::enum_value;
+  FinishEnvelopeBuffer(builder, CreateEnvelope(builder, wire::kWireVersion, kind, message.Union()));
   return wire::take_frame(builder);
 }
 
 Bytes write(const raft::RequestVote& m) {
   FlatBufferBuilder builder(wire::kTableOverheadBytes);
-  return seal(builder, Kind::RequestVote,
-              wire::raft::CreateRequestVote(builder, m.sender().value, m.term.value, m.pre_vote, m.last_index.value,
-                                            m.last_term.value, m.is_transfer));
+  return seal(builder, wire::raft::CreateRequestVote(builder, m.sender().value, m.term.value, m.pre_vote,
+                                                     m.last_index.value, m.last_term.value, m.is_transfer));
 }
 
 Bytes write(const raft::RequestVoteResult& m) {
   FlatBufferBuilder builder(wire::kTableOverheadBytes);
-  return seal(builder, Kind::RequestVoteResult,
-              wire::raft::CreateRequestVoteResult(builder, m.sender().value, m.term.value, m.pre_vote, m.granted,
-                                                  m.clock.value));
+  return seal(builder, wire::raft::CreateRequestVoteResult(builder, m.sender().value, m.term.value, m.pre_vote,
+                                                           m.granted, m.clock.value));
 }
 
 Bytes write(const raft::AppendEntries& m) {
@@ -46,60 +43,55 @@ Bytes write(const raft::AppendEntries& m) {
     entries.push_back(wire::raft::CreateEntry(builder, bytes));
   }
   const auto entries_at = builder.CreateVector(entries);
-  return seal(builder, Kind::AppendEntries,
-              wire::raft::CreateAppendEntries(builder, m.sender().value, m.term.value, m.previous_index.value,
-                                              m.previous_term.value, m.leader_commit.value, m.round, entries_at,
-                                              m.clock.value, m.acknowledged.value));
+  return seal(builder, wire::raft::CreateAppendEntries(builder, m.sender().value, m.term.value, m.previous_index.value,
+                                                       m.previous_term.value, m.leader_commit.value, m.round,
+                                                       entries_at, m.clock.value, m.acknowledged.value));
 }
 
 Bytes write(const raft::AppendEntriesResult& m) {
   FlatBufferBuilder builder(wire::kTableOverheadBytes);
-  return seal(builder, Kind::AppendEntriesResult,
-              wire::raft::CreateAppendEntriesResult(builder, m.sender().value, m.term.value, m.success, m.index.value,
-                                                    m.committed.value, m.previous_index.value, m.round, m.clock.value,
-                                                    m.is_fetching));
+  return seal(builder, wire::raft::CreateAppendEntriesResult(builder, m.sender().value, m.term.value, m.success,
+                                                             m.index.value, m.committed.value, m.previous_index.value,
+                                                             m.round, m.clock.value, m.is_fetching));
 }
 
 Bytes write(const raft::InstallSnapshot& m) {
   FlatBufferBuilder builder(wire::kTableOverheadBytes + m.slot.size());
   const auto slot = put_bytes(builder, m.slot);
   const auto root = wire::to_wire(m.root);
-  return seal(
-      builder, Kind::InstallSnapshot,
-      wire::raft::CreateInstallSnapshot(builder, m.sender().value, m.term.value, m.sequence.value, slot, &root));
+  return seal(builder, wire::raft::CreateInstallSnapshot(builder, m.sender().value, m.term.value, m.sequence.value,
+                                                         slot, &root));
 }
 
 Bytes write(const raft::InstallSnapshotResult& m) {
   FlatBufferBuilder builder(wire::kTableOverheadBytes);
-  return seal(builder, Kind::InstallSnapshotResult,
+  return seal(builder,
               wire::raft::CreateInstallSnapshotResult(builder, m.sender().value, m.term.value, m.sequence.value));
 }
 
 Bytes write(const raft::TimeoutNow& m) {
   FlatBufferBuilder builder(wire::kTableOverheadBytes);
-  return seal(builder, Kind::TimeoutNow, wire::raft::CreateTimeoutNow(builder, m.sender().value, m.term.value));
+  return seal(builder, wire::raft::CreateTimeoutNow(builder, m.sender().value, m.term.value));
 }
 
 Bytes write(const raft::RelayedRequest& m) {
   FlatBufferBuilder builder(wire::kTableOverheadBytes + m.request->body.size());
   const auto request = wire::to_wire(builder, *m.request);
-  return seal(builder, Kind::RelayedRequest,
-              wire::raft::CreateRelayedRequest(builder, m.sender().value, m.term.value, request));
+  return seal(builder, wire::raft::CreateRelayedRequest(builder, m.sender().value, m.term.value, request));
 }
 
 Bytes write(const raft::ReadIndex& m) {
   FlatBufferBuilder builder(wire::kTableOverheadBytes);
   const wire::Digest32 digest = wire::to_wire(m.digest);
-  return seal(builder, Kind::ReadIndex,
-              wire::raft::CreateReadIndex(builder, m.sender().value, m.term.value, m.request.first.value,
-                                          m.request.second.value, &digest, m.index.value));
+  return seal(builder, wire::raft::CreateReadIndex(builder, m.sender().value, m.term.value, m.request.first.value,
+                                                   m.request.second.value, &digest, m.index.value));
 }
 
 Bytes write(const raft::CommittedSlot& m) {
   const Bytes archived = raft::encode_archived(m.archived);
   FlatBufferBuilder builder(wire::kTableOverheadBytes + archived.size());
   const auto bytes = put_bytes(builder, archived);
-  return seal(builder, Kind::CommittedSlot, wire::raft::CreateCommittedSlot(builder, m.sender().value, bytes));
+  return seal(builder, wire::raft::CreateCommittedSlot(builder, m.sender().value, bytes));
 }
 
 }  // namespace

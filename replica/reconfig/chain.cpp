@@ -11,8 +11,6 @@ namespace breakwater {
 
 namespace {
 
-bool end_vote_names_successor() { return !mutant(Mutant::end_vote_unnamed); }
-
 bool is_end_certificate(const Reconfiguration& reconfiguration, const Configuration& ending) {
   const std::size_t needed = mutant(Mutant::begins_uncertified) ? 1 : ending.quorums().quorum;
   const Digest name = reconfiguration.name();
@@ -53,7 +51,7 @@ Digest Reconfiguration::name() const {
 }
 
 Statement end_statement(const Digest& configuration, ReplicaId signer, SequenceNumber slot, const Digest& next) {
-  const Digest named = end_vote_names_successor() ? next : Digest{};
+  const Digest named = mutant(Mutant::end_vote_unnamed) ? Digest{} : next;
   return {StatementKind::end_vote, configuration, {SignerRole::replica, signer.value}, ViewNumber(0), slot, named};
 }
 
@@ -67,13 +65,11 @@ void encode(Writer& out, const Reconfiguration& reconfiguration) {
 }
 
 Reconfiguration decode_reconfiguration(Reader& in) {
-  Reconfiguration reconfiguration;
-  reconfiguration.previous = in.fixed<Digest>();
-  reconfiguration.slot = SequenceNumber(in.u64());
-  reconfiguration.root = in.fixed<Digest>();
-  reconfiguration.next = decode_configuration(in);
-  reconfiguration.votes = decode_signatures(in);
-  return reconfiguration;
+  return {.previous = in.fixed<Digest>(),
+          .slot = SequenceNumber(in.u64()),
+          .root = in.fixed<Digest>(),
+          .next = decode_configuration(in),
+          .votes = decode_signatures(in)};
 }
 
 void encode(Writer& out, std::span<const Reconfiguration> reconfigurations) {

@@ -1,7 +1,6 @@
 #include "replica/reconfig/commands.hpp"
 
 #include <fmt/format.h>
-#include <algorithm>
 #include <array>
 
 #include "crypto/hash/digest.hpp"

@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <algorithm>
-#include <set>
+#include <ranges>
 
 #include "crypto/keys.hpp"
 
@@ -61,10 +61,7 @@ std::set<ReplicaId> Configuration::with_standing(Standing standing) const {
 }
 
 std::string listed(const std::set<ReplicaId>& ids) {
-  std::vector<std::uint32_t> values;
-  values.reserve(ids.size());
-  for (const ReplicaId id : ids) values.push_back(id.value);
-  return fmt::format("{}", fmt::join(values, ", "));
+  return fmt::format("{}", fmt::join(ids | std::views::transform(&ReplicaId::value), ", "));
 }
 
 std::string ids_of(const Configuration& configuration) {

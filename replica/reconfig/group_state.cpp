@@ -152,18 +152,15 @@ GroupResult GroupState::reconfigure(const Reconfigure& command, AgreedTime now, 
 bool GroupState::is_in_effect(const PlannedChange& change) const { return plan() != nullptr && *plan() == change; }
 
 GroupReason GroupState::refusal(const PlannedChange& change) const {
+  const Configuration& present = chain_entry_.configuration;
   const Configuration& next = change.next;
-  if (change.ends != chain_entry_.name || next.number != chain_entry_.configuration.number + 1)
-    return GroupReason::configuration_ended;
-  const bool goes_back = next.protocol_version < chain_entry_.configuration.protocol_version;
-  if (goes_back || validation_error(next) || change.absent.size() > next.quorums().f ||
-      change.absent.contains(next.first)) {
-    return GroupReason::cannot_start;
-  }
-  if (moved_members(chain_entry_.configuration, next).size() > chain_entry_.configuration.quorums().f)
-    return GroupReason::cannot_start;
-  if (!std::ranges::all_of(change.absent, [&](ReplicaId id) { return next.replicas.contains(id); })) {
-    return GroupReason::cannot_start;
+  if (change.ends != chain_entry_.name || next.number != present.number + 1) return GroupReason::configuration_ended;
+  const bool goes_back = next.protocol_version < present.protocol_version;
+  if (goes_back || validation_error(next)) return GroupReason::cannot_start;
+  if (change.absent.size() > next.quorums().f) return GroupReason::cannot_start;
+  if (moved_members(present, next).size() > present.quorums().f) return GroupReason::cannot_start;
+  for (const ReplicaId id : change.absent) {
+    if (id == next.first || !next.replicas.contains(id)) return GroupReason::cannot_start;
   }
   for (const auto& [id, member] : next.replicas) {
     if (member.is_vacant() && !change.absent.contains(id)) return GroupReason::cannot_start;
@@ -268,8 +265,7 @@ bool GroupState::is_taken(const PublicKeys& keys) const {
 }
 
 std::size_t GroupState::operators() const {
-  return static_cast<std::size_t>(
-      std::ranges::count_if(clients_, [](const auto& client) { return client.second.is_live_operator(); }));
+  return std::ranges::count_if(clients_, [](const auto& client) { return client.second.is_live_operator(); });
 }
 
 void GroupState::put(ClientId id, const ClientEntry& entry) {

@@ -1,8 +1,5 @@
 #include "replica/reconfig/messages.hpp"
 
-#include <algorithm>
-#include <array>
-
 namespace breakwater {
 
 namespace {
@@ -11,36 +8,27 @@ constexpr std::size_t kMaxRecordBytes = 2 * kMaxBatchBytes;
 constexpr std::size_t kMaxAnswerBytes = 63 * 1024;  // of reconfigurations; an anonymous peer may have 64 KiB unread
 constexpr std::size_t kMaxReasonBytes = 1024;
 
-Writer& flag(Writer& out, bool value) { return out.u8(value ? 1 : 0); }
-
 Bytes read_record(Reader& in) {
   const ByteView record = in.blob(kMaxRecordBytes);
   return {record.begin(), record.end()};
 }
 
-template <class Fixed>
-std::optional<Fixed> read_last(Reader& in) {
-  return in.remaining() == 0 ? std::nullopt : std::optional(in.fixed<Fixed>());
-}
-
 void write(Writer& out, const EndVote& m) { out.u64(m.slot.value).fixed(m.next).fixed(m.signature); }
 void write(Writer& out, const ChainRequest& m) { out.fixed(m.known); }
-void write(Writer& out, const ChainResponse& m) {
-  encode(out.u32(m.votes_in), std::span<const Reconfiguration>(m.reconfigurations));
-}
+void write(Writer& out, const ChainResponse& m) { encode(out.u32(m.votes_in), std::span(m.reconfigurations)); }
 void write(Writer& out, const CatchUpRequest& m) {
-  flag(flag(out.u64(m.after.value).u32(m.window), m.with_checkpoint).u64(m.number), m.subscribes);
+  out.u64(m.after.value).u32(m.window).u8(m.with_checkpoint).u64(m.number).u8(m.subscribes);
 }
 
 void write(Writer& out, const GroupQuery& m) {
-  flag(flag(out, m.with_clients), m.with_next_keys);
+  out.u8(m.with_clients).u8(m.with_next_keys);
   if (m.challenge) out.fixed(*m.challenge);
 }
 
 void write(Writer& out, const CatchUpResponse& m) {
-  flag(flag(out.u64(m.executed.value), m.leads), m.checkpoint.has_value());
+  out.u64(m.executed.value).u8(m.leads).u8(m.checkpoint.has_value());
   if (m.checkpoint) out.u64(m.checkpoint->sequence.value).blob(m.checkpoint->slot).fixed(m.checkpoint->root);
-  flag(out.u64(m.after.value).u64(m.number), m.slots.has_value());
+  out.u64(m.after.value).u64(m.number).u8(m.slots.has_value());
   if (m.slots) {
     out.u32(static_cast<std::uint32_t>(m.slots->size()));
     for (const Bytes& record : *m.slots) out.blob(record);
@@ -49,12 +37,12 @@ void write(Writer& out, const CatchUpResponse& m) {
 }
 
 void write(Writer& out, const GroupReport& m) {
-  encode(flag(out.fixed(m.latest), m.votes).u32(m.latest_protocol).u64(m.executed.value), m.pending_changes);
+  encode(out.fixed(m.latest).u8(m.votes).u32(m.latest_protocol).u64(m.executed.value), m.pending_changes);
   out.u32(static_cast<std::uint32_t>(m.clients.size()));
   for (const auto& [id, client] : m.clients) encode(out.u32(id.value), client);
-  flag(out, m.next_keys.has_value());
+  out.u8(m.next_keys.has_value());
   if (m.next_keys) encode(out, *m.next_keys);
-  flag(out, m.ready.has_value());
+  out.u8(m.ready.has_value());
   if (m.ready)
     out.fixed(m.ready->plan).u64(m.ready->readiness_check.value).fixed(m.ready->root).fixed(m.ready->signature);
   out.text(std::string_view(m.why_not_ready).substr(0, kMaxReasonBytes))
@@ -100,7 +88,7 @@ GroupReport read_group_report(Reader& in) {
     if (!m.catch_up_requests.empty() && id <= m.catch_up_requests.rbegin()->first) in.fail();
     m.catch_up_requests[id] = in.u64();
   }
-  if (const auto by_key = read_last<Signature>(in)) m.possession = {*by_key, in.fixed<Signature>()};
+  if (in.remaining() > 0) m.possession = {in.fixed<Signature>(), in.fixed<Signature>()};
   return m;
 }
 
@@ -111,7 +99,8 @@ std::optional<ChainMessage::Body> read_body(Reader& in) {
     case 2: return read_chain_response(in);
     case 3: return CatchUpRequest{SequenceNumber(in.u64()), in.u32(), in.flag(), in.u64(), in.flag()};
     case 4: return read_catch_up_response(in);
-    case 5: return GroupQuery{in.flag(), in.flag(), read_last<Digest>(in)};
+    case 5:
+      return GroupQuery{in.flag(), in.flag(), in.remaining() > 0 ? std::optional(in.fixed<Digest>()) : std::nullopt};
     case 6: return read_group_report(in);
     default: return std::nullopt;
   }

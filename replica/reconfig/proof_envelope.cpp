@@ -1,7 +1,5 @@
 #include "replica/reconfig/proof_envelope.hpp"
 
-#include <algorithm>
-
 namespace breakwater {
 
 namespace {
@@ -11,8 +9,7 @@ constexpr std::string_view kChainMagic = "breakwater-chain/1\n";
 Bytes with_reconfigurations(const Chain& chain, const ChainEntry& chain_entry, ByteView proof) {
   const std::vector<Reconfiguration> reconfigurations = chain.up_to(chain_entry).reconfigurations();
   Writer out;
-  if (!reconfigurations.empty())
-    encode(out.raw(as_bytes(kChainMagic)), std::span<const Reconfiguration>(reconfigurations));
+  if (!reconfigurations.empty()) encode(out.raw(as_bytes(kChainMagic)), std::span(reconfigurations));
   return out.raw(proof).take();
 }
 

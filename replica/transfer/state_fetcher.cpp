@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include <algorithm>
+#include <ranges>
 
 #include "core/assert.hpp"
 #include "core/mutant.hpp"
@@ -328,11 +329,8 @@ void StateFetcher::fill(StateRequest& request, LocalCheckpoint local, const Stor
 std::expected<std::optional<std::vector<Record>>, StoreError> StateFetcher::installation(LocalCheckpoint local,
                                                                                          const Store& store) const {
   std::vector<Record> records;
-  std::vector<Digest> buckets;  // the bucket digests after the records are written
-  buckets.reserve(StateTree::kBuckets);
-  for (std::uint32_t index = 0; index < StateTree::kBuckets; ++index) {
-    buckets.push_back(local == nullptr ? Digest{} : local->nodes[node_of_bucket(index)]);
-  }
+  std::vector<Digest> buckets(StateTree::kBuckets);  // the bucket digests after the records are written
+  for (std::uint32_t i = 0; local != nullptr && i < buckets.size(); ++i) buckets[i] = local->nodes[node_of_bucket(i)];
   const auto visit_bucket = [&](Table table, std::uint32_t index, const auto& visit) {
     return store.scan(table, bucket_prefix(index), [&](ByteView stored, ByteView value) {
       if (!is_in_bucket(stored, index)) return false;
@@ -353,10 +351,8 @@ std::expected<std::optional<std::vector<Record>>, StoreError> StateFetcher::inst
       left.emplace(stored, leaf);
       records.push_back({Table::leaves, std::move(stored), Bytes(value.begin(), value.end())});
     });
-    std::vector<Digest> digests;
-    digests.reserve(left.size());
-    for (const auto& [stored, leaf] : left) digests.push_back(leaf);
-    buckets[index] = state_bucket_digest(digests);
+    const auto digests = std::views::values(left);
+    buckets[index] = state_bucket_digest(std::vector(digests.begin(), digests.end()));
     return done;
   };
   for (const auto& [index, bucket] : buckets_) {

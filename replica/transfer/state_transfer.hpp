@@ -1,7 +1,6 @@
 // Both directions of a replica's state transfer: serving peers, and fetching from them.
 #pragma once
 
-#include "core/verified.hpp"
 #include "replica/transfer/state_fetcher.hpp"
 #include "replica/transfer/state_source.hpp"
 

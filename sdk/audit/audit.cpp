@@ -75,6 +75,11 @@ class Auditor {
     bool is_former = false;
   };
 
+  template <class... Values>
+  void add_uncertainty(fmt::format_string<Values...> text, Values&&... values) {
+    report_.uncertainties.push_back(fmt::format(text, std::forward<Values>(values)...));
+  }
+
   void list_members() {
     for (const ReplicaId id : group_.members()) {
       const auto audited = stores_.find(id);
@@ -124,7 +129,10 @@ class Auditor {
         if (!is_former) report_.invalid_in.insert(id);
         return true;
       }
-      if (slot.commits) note_voters(*slot.commits);
+      if (slot.commits) {
+        for (const Certificate::Entry& vote : slot.commits->entries)
+          last_votes_[vote.signer] = std::max(last_votes_[vote.signer], slot.commits->statement.sequence);
+      }
       Decision& decision = decided_[slot.sequence];
       // Unsigned empty slots of different terms conflict too: no leader can continue both logs.
       const Digest digest =
@@ -160,22 +168,12 @@ class Auditor {
     }
   }
 
-  void note_voters(const Certificate& commits) {
-    for (const Certificate::Entry& entry : commits.entries) {
-      SequenceNumber& last = last_votes_[entry.signer];
-      last = std::max(last, commits.statement.sequence);
-    }
-  }
-
   // Replicas may be running, so this check comes after all stores were read.
   void find_lagging_stores() {
     for (const auto& [id, audited] : stores_) {
       if (audited.store == nullptr) continue;
-      const auto end = end_of(*audited.store, group_);
-      if (!end) {
-        summaries_[id].findings.add(end.error().message);
-        continue;
-      }
+      const auto end = summaries_[id].findings.check(end_of(*audited.store, group_));
+      if (!end) continue;
       // The store keeps no slots. A liar may claim the highest number, so next() may overflow.
       if (!summaries_[id].first && end->decided.value > 0)
         summaries_[id].first = std::max(end->decided, end->decided.next());
@@ -207,9 +205,8 @@ class Auditor {
                                 ? decision.from_non_members.count(digest) == decision.from_non_members.size()
                                 : decision.stores.contains(digest);
         if (agrees || !disputed_.insert(store).second) continue;
-        report_.uncertainties.push_back(
-            fmt::format("{} differs from another store in slot {}, which nobody signed; its replica was no member then",
-                        store->where(), sequence.value));
+        add_uncertainty("{} differs from another store in slot {}, which nobody signed; its replica was no member then",
+                        store->where(), sequence.value);
       }
       if (decision.stores.size() > 1) report_.conflicts.push_back({sequence, decision.stores, decision.views, {}});
     }
@@ -275,8 +272,7 @@ class Auditor {
                    fmt::format("the beginning of configuration {}", period.end->next.number), !period.signatures);
     }
     for (const Source& source : sources_) {
-      const auto stable = stable_certificate(*source.store, group_);
-      if (!stable) source.summary->findings.add(stable.error().message);
+      const auto stable = source.summary->findings.check(stable_certificate(*source.store, group_));
       if (!stable || !*stable || !certifies_checkpoint(group_, **stable)) continue;
       certified[(*stable)->statement.sequence].insert((*stable)->statement.digest);
       note_state((*stable)->statement.sequence, (*stable)->statement.digest, source);
@@ -329,11 +325,9 @@ class Auditor {
   void compare_installed_states() {
     for (const Source& source : sources_) {
       if (is_of_convicted(source)) continue;
-      const auto installed = installed_states(*source.store);
-      if (!installed) source.summary->findings.add(installed.error().message);
+      const auto installed = source.summary->findings.check(installed_states(*source.store));
       if (installed && *installed != source.summary->installed_before) {
-        report_.uncertainties.push_back(
-            fmt::format("replica {} fetched a state during the audit; audit again", source.replica.value));
+        add_uncertainty("replica {} fetched a state during the audit; audit again", source.replica.value);
       }
       source.summary->installed = installed_checkpoints(*source.store).value_or(std::set<SequenceNumber>{});
       for (const auto& [n, root] : installed.value_or(InstalledStates{})) {
@@ -347,8 +341,7 @@ class Auditor {
   // leaves out the slots before such a state if nothing can be compared with it.
   void compare_abandoned_states() {
     for (const Source& source : sources_) {
-      const auto states = abandoned_states(*source.store);
-      if (!states) source.summary->findings.add(states.error().message);
+      const auto states = source.summary->findings.check(abandoned_states(*source.store));
       for (const auto& [chain_entry, n, root] : states.value_or(std::vector<AbandonedState>{})) {
         const Period* const period = group_.named(chain_entry);
         const bool has_expired = !source.summary->first || n < *source.summary->first;
@@ -389,10 +382,10 @@ class Auditor {
     if (last < report_.to) {
       report_.from = std::max(report_.from, last.next());
     } else if (last > SequenceNumber(0) && report_.from <= report_.to) {
-      report_.uncertainties.push_back(
-          fmt::format("replica {} gave up a state that no replay confirms; audit again when every replica has executed "
-                      "a slot after {}",
-                      source.replica.value, std::max(last.value, report_.slots)));
+      add_uncertainty(
+          "replica {} gave up a state that no replay confirms; audit again when every replica has executed "
+          "a slot after {}",
+          source.replica.value, std::max(last.value, report_.slots));
     }
   }
 
@@ -507,20 +500,17 @@ class Auditor {
       const std::string name = fmt::format("replica {}", member.value);
       if (report_.accused.contains(member)) continue;
       if (report_.missing.contains(member)) {
-        report_.uncertainties.push_back(fmt::format("{} has no store here, so what it decided is not known", name));
+        add_uncertainty("{} has no store here, so what it decided is not known", name);
       } else if (stores_.at(member).store == nullptr) {
-        report_.uncertainties.push_back(
-            fmt::format("the store of {} cannot be read, so what it decided is not known", name));
+        add_uncertainty("the store of {} cannot be read, so what it decided is not known", name);
       } else if (std::ranges::count(report_.damage, member, &Damage::replica) > 0) {
-        report_.uncertainties.push_back(fmt::format("the store of {} is damaged or was altered", name));
+        add_uncertainty("the store of {} is damaged or was altered", name);
       }
     }
     for (const LaggingStore& store : report_.lagging_stores) {
-      if (report_.accused.contains(store.replica)) continue;
-      if (store.voted.value > report_.slots) {  // otherwise this is only an older copy than the others
-        report_.uncertainties.push_back(
-            fmt::format("replica {} decided more than any store here holds", store.replica.value));
-      }
+      // A store whose replica voted on no later slot is only an older copy than the others.
+      if (report_.accused.contains(store.replica) || store.voted.value <= report_.slots) continue;
+      add_uncertainty("replica {} decided more than any store here holds", store.replica.value);
     }
     find_range();
     // If histories differ, one may lack its beginning or its end here, and the second sale may be in the missing part.
@@ -529,24 +519,23 @@ class Auditor {
     exclude_coverage_gaps();
     if (report_.slots > group_.periods().front().base().value && report_.to < report_.from &&
         !(stores_overlap && has_just_begun())) {
-      report_.uncertainties.push_back(
-          fmt::format("these stores have no slot in common that can be compared; audit again when every replica has "
-                      "executed slot {}",
-                      report_.from.value));
+      add_uncertainty(
+          "these stores have no slot in common that can be compared; audit again when every replica has "
+          "executed slot {}",
+          report_.from.value);
     }
     if (exceeds_fault_bound_) {
-      report_.uncertainties.emplace_back("more replicas are convicted than the group can tolerate");
+      add_uncertainty("more replicas are convicted than the group can tolerate");
     }
     report_.states_differ_at = states_.differ_at();
     if (report_.states_differ_at) {
-      report_.uncertainties.push_back(
-          fmt::format("the stores hold different states of one checkpoint: see {}", states_.differing_stores()));
+      add_uncertainty("the stores hold different states of one checkpoint: see {}", states_.differing_stores());
     }
     const bool states_violate = !report_.checkpoints_in_conflict.empty() || states_.proofs_differ();
     // Backups accept a client's request authenticator in place of its signature. No store shows whether it sent one.
     const bool has_unsigned = report_.signatures.requests_forged != 0;
     if (has_unsigned) {
-      report_.uncertainties.emplace_back(
+      add_uncertainty(
           "a decided request has no valid signature: either its client sent it so and a lying primary proposed it, or "
           "a quorum lied; 'breakwater log --json' marks its slot as forged");
     }

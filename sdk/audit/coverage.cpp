@@ -28,7 +28,7 @@ std::expected<SequenceNumber, CoverageGap::Why> seen_from(const Period& period, 
 
 Coverage coverage_of_ended(const AuditedGroup& group, std::span<const StoreCoverage> store_coverages) {
   Coverage coverage;
-  std::map<ReplicaId, CoverageGap> coverage_gaps;
+  std::map<ReplicaId, CoverageGap> gaps;
   for (const Period& period : group.periods()) {
     if (period.end == nullptr) break;
     const Configuration& configuration = period.chain_entry->configuration;
@@ -37,11 +37,10 @@ Coverage coverage_of_ended(const AuditedGroup& group, std::span<const StoreCover
       const auto seen = seen_from(period, id, store_coverages);
       const SequenceNumber from = seen.value_or(period.end->slot.next());
       if (from > period.base().next()) coverage.from = std::max(coverage.from, from);
-      if (!seen)
-        coverage_gaps.insert_or_assign(id, CoverageGap{id, configuration.number, period.end->slot, seen.error()});
+      if (!seen) gaps.insert_or_assign(id, CoverageGap{id, configuration.number, period.end->slot, seen.error()});
     }
   }
-  for (const auto& [id, gap] : coverage_gaps) coverage.coverage_gaps.push_back(gap);
+  for (const auto& [id, gap] : gaps) coverage.coverage_gaps.push_back(gap);
   return coverage;
 }
 

@@ -15,10 +15,6 @@ namespace breakwater::audit {
 
 namespace {
 
-bool applies_only_certified_slots() { return !mutant(Mutant::audit_uncertified); }
-
-bool reads_on_after_a_gap() { return !mutant(Mutant::audit_skips_gap); }
-
 class HistoryWalker {
  public:
   HistoryWalker(const Store& store, const AuditedGroup& group, Replay& replay, Signatures& signatures,
@@ -32,11 +28,8 @@ class HistoryWalker {
         reconfiguration_ahead_(reconfiguration_ahead_of(group, store)) {}
 
   HistoryReport run() {
-    const auto checkpoint = checkpoint_of(store_);  // read it first, because a running replica keeps adding slots
-    if (!checkpoint) findings_.add(checkpoint.error().message);
-    auto checkpoints = installed_checkpoints(store_);
-    if (checkpoints) installed_checkpoints_ = std::move(*checkpoints);
-    else findings_.add(checkpoints.error().message);
+    const auto checkpoint = findings_.check(checkpoint_of(store_));  // first, because a running replica adds slots
+    if (auto installed = findings_.check(installed_checkpoints(store_))) installed_checkpoints_ = std::move(*installed);
     forget_impossible_states();
     for (const AbandonedState& state : abandoned_states(store_).value_or(std::vector<AbandonedState>{})) {
       if (!group_.of_slot(state.slot).signatures) abandoned_at_.insert(state.slot);
@@ -117,19 +110,16 @@ class HistoryWalker {
   // The last slots of an abandoned history are stored separately if they come after the installed checkpoint.
   void end_history() {
     if (installed_checkpoints_.empty()) return;
-    for (auto next = superseded_.find(previous_.value + 1); next != superseded_.end() && !is_over_;
-         next = superseded_.find(previous_.value + 1)) {
-      read_superseded(next);
-    }
+    while (!is_over_ && superseded_.contains(previous_.value + 1))
+      read_superseded(superseded_.find(previous_.value + 1));
     can_apply_ = has_diverged_ = false;
   }
 
   void read_superseded(SupersededSlots::iterator entry) {
-    const auto record = store_.get(Table::transcripts, entry->second);
+    const auto record = findings_.check(store_.get(Table::transcripts, entry->second));
     const SequenceNumber n(entry->first);
     superseded_.erase(entry);
-    if (!record) findings_.add(record.error().message);
-    else if (*record) read(n, **record, false);
+    if (record && *record) read(n, **record, false);
   }
 
   // True if the record comes from a configuration that had ended before slot `n`.
@@ -174,7 +164,7 @@ class HistoryWalker {
     HistorySlot visited{*slot, period, SlotValidity::decided, is_superseded, {}, {}, {}, replay_.application().group()};
     if (period.signatures) visited.validity = signatures_.verify(period, *slot);
     if (visited.validity == SlotValidity::unproven) is_whole_ = false;
-    if (visited.validity == SlotValidity::unproven && applies_only_certified_slots()) can_apply_ = false;
+    if (visited.validity == SlotValidity::unproven && !mutant(Mutant::audit_uncertified)) can_apply_ = false;
     if (is_whole_ && is_archived) report_.last = n;
     if (can_apply_ && !replay_.agrees_with(*slot)) {
       findings_.add(fmt::format("{}: slot {} changed while it was read", store_.where(), n.value));
@@ -200,7 +190,7 @@ class HistoryWalker {
   // Replicas archive each slot once and in order, so a missing slot must have been lost.
   void note_gap(SequenceNumber n) {
     is_whole_ = can_apply_ = false;
-    if (!reads_on_after_a_gap()) {
+    if (mutant(Mutant::audit_skips_gap)) {
       is_over_ = true;
       return;
     }

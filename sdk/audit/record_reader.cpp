@@ -6,30 +6,8 @@
 
 namespace breakwater::audit {
 
-namespace {
-
-constexpr std::size_t kLinesKept = 8;
-
-using Visit = std::function<bool(ByteView key, ByteView value)>;
-
-// Reads the records that follow `after` one by one, because a scan stops at a damaged value.
-void read_singly(const Store& store, Table table, Findings& findings, const Bytes& after, const Visit& visit) {
-  std::vector<Bytes> keys;
-  const auto listed = store.scan_keys(table, [&](ByteView key) {
-    if (Bytes bytes(key.begin(), key.end()); bytes > after) keys.push_back(std::move(bytes));
-    return true;
-  });
-  if (!listed) findings.add(listed.error().message);
-  for (const Bytes& key : keys) {
-    const auto value = store.get(table, key);
-    if (!value) findings.add(value.error().message);
-    else if (*value && !visit(key, **value)) return;
-  }
-}
-
-}  // namespace
-
 void Findings::add(std::string line) {
+  constexpr std::size_t kLinesKept = 8;
   if (lines_.size() < kLinesKept) lines_.push_back(std::move(line));
   else ++more_;
 }
@@ -40,7 +18,7 @@ std::vector<std::string> Findings::lines() const {
   return lines;
 }
 
-void read_records(const Store& store, Table table, Findings& findings, const Visit& visit) {
+void read_records(const Store& store, Table table, Findings& findings, const RecordVisitor& visit) {
   Bytes last;
   bool is_over = false;
   const auto read = store.scan(table, {}, [&](ByteView key, ByteView value) {
@@ -48,7 +26,19 @@ void read_records(const Store& store, Table table, Findings& findings, const Vis
     is_over = !visit(key, value);
     return !is_over;
   });
-  if (!read && !is_over) read_singly(store, table, findings, last, visit);
+  if (read || is_over) return;
+
+  // A scan stops at a damaged value, so read the remaining records one by one.
+  std::vector<Bytes> keys;
+  const auto listed = store.scan_keys(table, [&](ByteView key) {
+    if (Bytes bytes(key.begin(), key.end()); bytes > last) keys.push_back(std::move(bytes));
+    return true;
+  });
+  if (!listed) findings.add(listed.error().message);
+  for (const Bytes& key : keys) {
+    const auto value = findings.check(store.get(table, key));
+    if (value && *value && !visit(key, **value)) return;
+  }
 }
 
 }  // namespace breakwater::audit

@@ -1,7 +1,6 @@
 // Reads a store in which any record may be damaged, and to which its replica may be writing.
 #pragma once
 
-#include <functional>
 #include <string>
 #include <vector>
 
@@ -13,6 +12,13 @@ namespace breakwater::audit {
 class Findings {
  public:
   void add(std::string line);
+  // Returns the value, or adds the error and returns nothing.
+  template <class T>
+  std::optional<T> check(std::expected<T, StoreError> result) {
+    if (result) return std::move(*result);
+    add(result.error().message);
+    return std::nullopt;
+  }
   std::vector<std::string> lines() const;
 
  private:
@@ -21,7 +27,6 @@ class Findings {
 };
 
 // Visits the records of a table in order, and continues after damaged ones. `visit` returns false to stop.
-void read_records(const Store& store, Table table, Findings& findings,
-                  const std::function<bool(ByteView key, ByteView value)>& visit);
+void read_records(const Store& store, Table table, Findings& findings, const RecordVisitor& visit);
 
 }  // namespace breakwater::audit

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include <algorithm>
+#include <ranges>
 
 #include "crypto/hash/digest.hpp"
 #include "sdk/verify/proofs.hpp"
@@ -58,10 +59,8 @@ bool Signatures::add_evidence(const ProofChecker& checker, const EvidenceSummary
 }
 
 std::vector<EvidenceSummary> Signatures::evidence() const {
-  std::vector<EvidenceSummary> found;
-  found.reserve(evidence_.size());
-  for (const auto& [bytes, evidence] : evidence_) found.push_back(evidence);
-  return found;
+  const auto found = std::views::values(evidence_);
+  return {found.begin(), found.end()};
 }
 
 }  // namespace breakwater::audit

@@ -29,16 +29,8 @@ class StoreInspector {
   }
 
  private:
-  void problem(std::string line) { findings_.add(std::move(line)); }
-  template <class T>
-  std::optional<T> taken(std::expected<T, StoreError> value) {
-    if (value) return std::move(*value);
-    problem(value.error().message);
-    return std::nullopt;
-  }
-
   void read_checkpoint() {
-    const auto checkpoint = taken(checkpoint_of(store_));
+    const auto checkpoint = findings_.check(checkpoint_of(store_));
     StateTree tree;
     std::uint64_t leaves = 0;
     const auto scanned = store_.scan(Table::leaves, {}, [&](ByteView stored, ByteView value) {
@@ -46,32 +38,32 @@ class StoreInspector {
       ++leaves;
       return true;
     });
-    if (!scanned) problem(scanned.error().message);
+    if (!scanned) findings_.add(scanned.error().message);
     if (!checkpoint || !scanned) return;
     if (checkpoint->value == 0) {
-      if (leaves != 0) problem("there are leaves of a checkpoint, but none is named");
+      if (leaves != 0) findings_.add("there are leaves of a checkpoint, but none is named");
       return;
     }
     report_.checkpoint = *checkpoint;
     report_.root = tree.root();
-    const auto root = taken(store_.get(Table::roots, sequence_key(*checkpoint)));
+    const auto root = findings_.check(store_.get(Table::roots, sequence_key(*checkpoint)));
     if (root && (!*root || Digest::from(**root) != report_.root)) {
-      problem(fmt::format("the leaves of checkpoint {} do not hash to its root", checkpoint->value));
+      findings_.add(fmt::format("the leaves of checkpoint {} do not hash to its root", checkpoint->value));
     }
   }
 
   void read_certificate() {
-    const auto certificate = taken(stable_certificate(store_, group_));
+    const auto certificate = findings_.check(stable_certificate(store_, group_));
     if (!certificate || !*certificate) return;
     const Statement& stable = (*certificate)->statement;
     report_.stable_checkpoint = stable.sequence;
     if (!certifies_checkpoint(group_, **certificate)) {
-      return problem(fmt::format("the certificate of checkpoint {} does not hold", stable.sequence.value));
+      return findings_.add(fmt::format("the certificate of checkpoint {} does not hold", stable.sequence.value));
     }
     report_.checkpoint_is_certified = report_.checkpoint == stable.sequence && report_.root == stable.digest;
     if (report_.checkpoint == stable.sequence && !report_.checkpoint_is_certified) {
-      problem(fmt::format("this replica's state at checkpoint {} is not the one that its group certified",
-                          stable.sequence.value));
+      findings_.add(fmt::format("this replica's state at checkpoint {} is not the one that its group certified",
+                                stable.sequence.value));
     }
   }
 
@@ -80,14 +72,14 @@ class StoreInspector {
     if (end == nullptr || end->slot != report_.checkpoint) return;
     report_.checkpoint_is_certified = report_.root == end->root;
     if (report_.checkpoint_is_certified) return;
-    problem(fmt::format("this replica's state at slot {} is not the one that configuration {} began with",
-                        end->slot.value, end->next.number));
+    findings_.add(fmt::format("this replica's state at slot {} is not the one that configuration {} began with",
+                              end->slot.value, end->next.number));
   }
 
   void read_archive() {
     const auto visit = [&](const HistorySlot& slot) {
       if (slot.validity == SlotValidity::unproven) {
-        problem(fmt::format("the certificate of slot {} does not hold", slot.slot.sequence.value));
+        findings_.add(fmt::format("the certificate of slot {} does not hold", slot.slot.sequence.value));
       }
       return true;
     };
@@ -99,11 +91,8 @@ class StoreInspector {
   void read_evidence() {
     signatures_.read_evidence(group_, store_, findings_);
     report_.evidence = signatures_.evidence().size();
-    if (signatures_.counts().evidence_rejected != 0) {
-      problem(
-          plural(signatures_.counts().evidence_rejected, "piece of evidence convicts", "pieces of evidence convict") +
-          " nobody");
-    }
+    if (const std::uint64_t rejected = signatures_.counts().evidence_rejected; rejected != 0)
+      findings_.add(plural(rejected, "piece of evidence convicts", "pieces of evidence convict") + " nobody");
   }
 
   const AuditedGroup& group_;

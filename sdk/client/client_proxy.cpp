@@ -6,7 +6,6 @@
 #include "crypto/batch.hpp"
 #include "net/codec/hint.hpp"
 #include "replica/reconfig/codec/codec.hpp"
-#include "sdk/client/receipts.hpp"
 
 namespace breakwater {
 
@@ -18,13 +17,42 @@ constexpr auto kBetweenEchoes = std::chrono::milliseconds(500);
 constexpr int kRoundTripsOfRequest = 3;  // PBFT needs two and a half
 
 std::uint64_t microseconds_of(ClientProxy::Clock::time_point time) {
-  return static_cast<std::uint64_t>(
-      std::chrono::duration_cast<std::chrono::microseconds>(time.time_since_epoch()).count());
+  return time.time_since_epoch() / std::chrono::microseconds(1);
 }
 
 // True if two replies to one request say the same.
 bool agree(const Reply& a, const Reply& b) {
   return a.status == b.status && a.request == b.request && a.sequence == b.sequence && a.results == b.results;
+}
+
+MerklePath path_of(const Reply& reply) { return {reply.path_index, reply.path_leaves, reply.path}; }
+
+// The path must lead from the reply's content to the root. The replica that the reply names must have signed that root.
+bool has_good_proof(const Reply& reply, const Roster& roster, const SignatureChecker& checker) {
+  if (!reply.signed_reply || reply.status != ReplyStatus::executed) return false;
+  const Digest leaf = result_leaf(reply.client, reply.number, reply.request, reply.results);
+  if (!merkle_path_leads_to(leaf, path_of(reply), reply.root)) return false;
+  const Signatory signer{SignerRole::replica, reply.replica.value};
+  return checker.verifies({reply_statement(roster.cluster(), signer, reply.sequence, reply.root), reply.signature});
+}
+
+// Returns the receipt with the `signers` lowest-numbered replicas that signed the same root, or nothing if no root has
+// enough. The replies in `proved` must have good proofs, agree with each other, and be sorted by replica.
+std::optional<Receipt> make_receipt(const Request& request, const std::vector<Reply>& proved, std::size_t signers,
+                                    const Roster& roster) {
+  std::map<Digest, std::vector<const Reply*>> by_root;
+  for (const Reply& reply : proved) by_root[reply.root].push_back(&reply);
+  for (const auto& [root, replies] : by_root) {
+    if (replies.size() < signers) continue;
+    const Reply& one = *replies.front();
+    const Statement statement = without_signer(reply_statement(roster.cluster(), {}, one.sequence, root));
+    Receipt receipt{request.client, request.number, request.body, one.results.list(), path_of(one), {statement, {}}};
+    for (std::size_t i = 0; i < signers; ++i) {
+      receipt.replies.entries.push_back({replies[i]->replica, replies[i]->signature});
+    }
+    return receipt;
+  }
+  return std::nullopt;
 }
 }  // namespace
 
@@ -168,9 +196,7 @@ void ClientProxy::on_echo(ReplicaId from, const Echo& echo, Clock::time_point no
 void ClientProxy::handle_chain_frame(ReplicaId from, ByteView frame) {
   const auto body = decode_chain_frame(frame);
   if (!body) return;
-  if (const auto* reconfigurations = std::get_if<ChainResponse>(&*body);
-      reconfigurations != nullptr && on_reconfigurations)
-    on_reconfigurations(*reconfigurations);
+  if (const auto* chain = std::get_if<ChainResponse>(&*body); chain && on_reconfigurations) on_reconfigurations(*chain);
   if (const auto* report = std::get_if<GroupReport>(&*body); report != nullptr && on_report) on_report(from, *report);
 }
 
@@ -217,8 +243,17 @@ void ClientProxy::finish(const Pending& pending, RequestOutcome outcome, const R
 // True if the request has its outcome now, and its receipt if one is wanted.
 bool ClientProxy::is_complete(Pending& pending, const Reply& last, Clock::time_point now) {
   if (pending.outcome ? !agree(last, pending.agreed) : !is_agreed(pending, last, now)) return false;
-  if (receipt_for(pending.agreed) == nullptr || pending.outcome->status != ReplyStatus::executed) return true;
-  try_make_receipt(pending);
+  const ReceiptsWanted* const wanted = receipt_for(pending.agreed);
+  if (wanted == nullptr || pending.outcome->status != ReplyStatus::executed) return true;
+  std::vector<Reply> proved;
+  pending.outcome->replicas.clear();
+  for (const auto& [replica, reply] : pending.replies) {
+    if (!agree(reply, pending.agreed)) continue;
+    pending.outcome->replicas.push_back(replica);
+    if (has_good_proof(reply, wanted->roster, wanted->checker)) proved.push_back(reply);
+  }
+  pending.outcome->signed_replies = proved.size();
+  pending.outcome->receipt = make_receipt(pending.request, proved, wanted->signers, wanted->roster);
   return pending.outcome->receipt.has_value();
 }
 
@@ -242,19 +277,6 @@ bool ClientProxy::is_agreed(Pending& pending, const Reply& last, Clock::time_poi
     next_deadline_ = std::min(next_deadline_, pending.deadline);
   }
   return true;
-}
-
-void ClientProxy::try_make_receipt(Pending& pending) const {
-  std::vector<Reply> agreeing;
-  for (const auto& [replica, reply] : pending.replies) {
-    if (agree(reply, pending.agreed)) agreeing.push_back(reply);
-  }
-  pending.outcome->replicas.clear();
-  for (const Reply& reply : agreeing) pending.outcome->replicas.push_back(reply.replica);
-  const ReceiptsWanted& wanted = *receipt_for(pending.agreed);
-  const std::vector<Reply> proved = with_good_proof(agreeing, wanted.roster, wanted.checker);
-  pending.outcome->signed_replies = proved.size();
-  pending.outcome->receipt = make_receipt(pending.request, proved, wanted.signers, wanted.roster);
 }
 
 void ClientProxy::drive(Clock::time_point now) {
@@ -283,15 +305,11 @@ void ClientProxy::give_up_late_requests(Clock::time_point now) {
   }
   for (const RequestNumber number : given_up) {
     const auto node = pending_.extract(number);
-    if (node.mapped().outcome) {  // the outcome is known, but no receipt came
-      node.mapped().done(*node.mapped().outcome);
-      continue;
-    }
     RequestOutcome unknown;
     unknown.number = number;
     unknown.view = current_view();
     unknown.latency = std::chrono::duration_cast<std::chrono::microseconds>(now - node.mapped().started);
-    node.mapped().done(unknown);
+    node.mapped().done(node.mapped().outcome.value_or(unknown));  // a known outcome has only waited for its receipt
   }
   if (timer_ && pending_.empty()) timer_->length = kFirstTimeout;  // the next request does not inherit the back-off
 }

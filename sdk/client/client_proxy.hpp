@@ -130,7 +130,6 @@ class ClientProxy {
   bool is_complete(Pending& pending, const Reply& last, Clock::time_point now);
   void finish(const Pending& pending, RequestOutcome outcome, const Results& results, Clock::time_point now);
   bool is_agreed(Pending& pending, const Reply& last, Clock::time_point now);
-  void try_make_receipt(Pending& pending) const;
   void give_up_late_requests(Clock::time_point now);
   void on_timer(Clock::time_point now);
   void on_echo(ReplicaId from, const Echo& echo, Clock::time_point now);

@@ -25,6 +25,10 @@ std::unexpected<std::string> fault(const std::filesystem::path& file, const std:
   return std::unexpected(fmt::format("{}: {}", file.string(), what));
 }
 
+std::unexpected<std::string> write_fault(const std::filesystem::path& file, int error) {
+  return fault(file, fmt::format("cannot be written: {}; free space or fix permissions", std::strerror(error)));
+}
+
 // The last number spent; 0 when there is no counter yet.
 std::expected<std::uint64_t, std::string> read_counter(const std::filesystem::path& file) {
   const Descriptor in(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
@@ -95,10 +99,7 @@ std::optional<std::uint64_t> lowest_locked(int fd, std::uint64_t first, std::uin
 
 // The file offset that records when `number` was taken, in seconds since the epoch.
 off_t time_offset(std::uint64_t number) { return static_cast<off_t>(number % kSessionWindow * sizeof(std::int64_t)); }
-std::int64_t seconds_now() {
-  const auto since_epoch = std::chrono::system_clock::now().time_since_epoch();
-  return std::chrono::duration_cast<std::chrono::seconds>(since_epoch).count();
-}
+std::int64_t seconds_now() { return std::chrono::system_clock::now().time_since_epoch() / std::chrono::seconds(1); }
 
 }  // namespace
 
@@ -152,10 +153,7 @@ std::expected<std::optional<RequestNumber>, std::string> RequestNumbers::take_lo
         oldest ? *oldest + kSessionWindow - std::min(first, *oldest + kSessionWindow) : block_;
     if (capacity == 0) return std::nullopt;
     const std::uint64_t last = first + std::min(capacity, block_) - 1;
-    if (const auto written = write_counter(file, last); !written) {
-      return fault(file,
-                   fmt::format("cannot be written: {}; free space or fix permissions", std::strerror(written.error())));
-    }
+    if (const auto written = write_counter(file, last); !written) return write_fault(file, written.error());
     next_ = first;
     last_ = last;
   }
@@ -164,10 +162,8 @@ std::expected<std::optional<RequestNumber>, std::string> RequestNumbers::take_lo
     return fault(directory_ / "counter.lock", fmt::format("cannot be locked: {}", std::strerror(errno)));
   }
   const std::int64_t now = seconds_now();
-  if (::pwrite(lock_, &now, sizeof now, time_offset(next_)) != sizeof now) {
-    return fault(directory_ / "counter.lock",
-                 fmt::format("cannot be written: {}; free space or fix permissions", std::strerror(errno)));
-  }
+  if (::pwrite(lock_, &now, sizeof now, time_offset(next_)) != sizeof now)
+    return write_fault(directory_ / "counter.lock", errno);
   in_use_.insert(next_);
   return RequestNumber(next_++);
 }

@@ -50,14 +50,9 @@ void ClientSession::ask_for_spent(Clock::time_point now) {
 
 void ClientSession::give_up(Clock::time_point now, Clock::time_point latest_deadline) {
   std::vector<Waiting> late;
-  for (auto it = waiting_.begin(); it != waiting_.end();) {
-    if (latest_deadline < it->deadline) {
-      ++it;
-      continue;
-    }
-    late.push_back(std::move(*it));
-    it = waiting_.erase(it);
-  }
+  const auto is_late = [&](const Waiting& request) { return request.deadline <= latest_deadline; };
+  std::ranges::copy_if(waiting_, std::back_inserter(late), is_late);
+  std::erase_if(waiting_, is_late);
   for (const Waiting& request : late) {
     --outstanding_;
     RequestOutcome outcome{};

@@ -6,7 +6,6 @@
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
-#include <unistd.h>
 
 #include <toml++/toml.h>
 #include <algorithm>
@@ -18,6 +17,7 @@
 #include "crypto/keys.hpp"
 #include "sdk/config/host_name.hpp"
 #include "sdk/config/toml_section.hpp"
+#include "store/files/descriptor.hpp"
 #include "store/files/durable_file.hpp"
 
 namespace breakwater {
@@ -41,13 +41,13 @@ void read_protocol(const toml::table& table, ClusterConfig& config, std::string&
 void read_bench(const toml::table& table, ClusterConfig& config, std::string& first_error) {
   TomlSection s(table, "bench", first_error);
   BenchSettings& b = config.bench;
-  b.in_memory = s.flag("in_memory", false);
+  b.in_memory = s.flag("in_memory");
   if (!config.descriptor().signs) {
-    b.signed_requests = s.flag("signed_requests", false);
+    b.signed_requests = s.flag("signed_requests");
     return;
   }
-  b.insecure_unsigned_votes = s.flag("insecure_unsigned_votes", false);
-  b.insecure_unsigned_requests = s.flag("insecure_unsigned_requests", false);
+  b.insecure_unsigned_votes = s.flag("insecure_unsigned_votes");
+  b.insecure_unsigned_requests = s.flag("insecure_unsigned_requests");
 }
 
 // The first item is the first configuration, and each other item is a reconfiguration. They must lead to what the file
@@ -86,8 +86,7 @@ void read_chain(const toml::table& table, ClusterConfig& config, std::string& fi
     }
     first_error = fmt::format(
         "its engine, [protocol] or [[replica]] are not those of configuration {}{}; undo that edit, and use "
-        "'breakwater "
-        "group change'",
+        "'breakwater group change'",
         chain.latest().configuration.number, values);
   }
   config.history = std::move(chain);
@@ -130,10 +129,9 @@ void read_replica(const toml::table& table, std::size_t index, ClusterConfig& co
   }
   for (const auto& [id, other] : config.replicas) {
     if (config.number > 1) break;  // the chain vouches for these members
-    if (other.key == r.key) s.report_error("key", fmt::format("is also replica {}'s; each needs its own", id.value));
-    if (other.transport_key == r.transport_key) {
-      s.report_error("transport_key", fmt::format("is also replica {}'s; each needs its own", id.value));
-    }
+    const std::string shared_key = fmt::format("is also replica {}'s; each needs its own", id.value);
+    if (other.key == r.key) s.report_error("key", shared_key);
+    if (other.transport_key == r.transport_key) s.report_error("transport_key", shared_key);
     for (const std::uint16_t port : {other.replica_port, other.client_port}) {
       if (other.host != r.host) continue;
       const std::string fix = fmt::format("is taken by replica {} on that host; choose another", id.value);
@@ -157,7 +155,7 @@ void read_client(const toml::table& table, std::size_t index, ClusterConfig& con
   else s.report_error("role", "must be \"operator\", \"coordinator\", \"desk\" or \"reader\"");
   c.key = s.hex<PublicKey>("key");
   c.transport_key = s.hex<TransportPublicKey>("transport_key");
-  c.is_revoked = s.flag("revoked", false);
+  c.is_revoked = s.flag("revoked");
   for (const Bytes& keys : s.blobs("earlier_keys")) {
     Reader in(keys);
     c.earlier.push_back(decode_public_keys(in));
@@ -173,25 +171,17 @@ void read_client(const toml::table& table, std::size_t index, ClusterConfig& con
   if (!config.clients.emplace(id, c).second) s.report_error("id", "is given twice");
 }
 
-template <class Read>
-void read_list(const toml::table& root, const char* name, std::string& first_error, Read read) {
+void read_list(const toml::table& root, const char* name, auto read, ClusterConfig& config, std::string& first_error) {
   const toml::array* list = root.get_as<toml::array>(name);
-  if (list == nullptr) {
-    if (first_error.empty()) first_error = fmt::format("[[{}]] is missing", name);
-    return;
-  }
-  for (std::size_t i = 0; i < list->size(); ++i) {
-    const toml::table* table = list->get_as<toml::table>(i);
-    if (table != nullptr) {
-      read(*table, i);
-    } else if (first_error.empty()) {
-      first_error = fmt::format("{}[{}] must be a table", name, i);
-    }
+  if (list == nullptr && first_error.empty()) first_error = fmt::format("[[{}]] is missing", name);
+  for (std::size_t i = 0; list != nullptr && i < list->size(); ++i) {
+    if (const toml::table* table = list->get_as<toml::table>(i)) read(*table, i, config, first_error);
+    else if (first_error.empty()) first_error = fmt::format("{}[{}] must be a table", name, i);
   }
 }
 
-ConfigError in_file(const std::filesystem::path& file, const std::string& what) {
-  return {fmt::format("{}: {}", file.string(), what)};
+std::unexpected<ConfigError> error_in(const std::filesystem::path& file, const std::string& what) {
+  return std::unexpected(ConfigError{fmt::format("{}: {}", file.string(), what)});
 }
 
 }  // namespace
@@ -279,8 +269,8 @@ std::expected<ClusterConfig, ConfigError> parse_cluster_config(const std::string
     if (first_error.empty()) first_error = protocol_version_error(config.protocol_version).value_or("");
     config.first =
         ReplicaId(static_cast<std::uint32_t>(s.number("leads_first", 0, config.number > 1 ? kMaxReplicas - 1 : 0, 0)));
-    config.fault_injection = s.flag("fault_injection", false);
-    s.flag("began_with_changes", true);  // a file may have this key, which has no effect
+    config.fault_injection = s.flag("fault_injection");
+    s.flag("began_with_changes");  // a file may have this key, which has no effect
     config.log = {s.one_of("log_format", {"text", "json"}), s.one_of("log_level", {"info", "debug", "warning"})};
     if (find_engine(config.engine) == nullptr) s.report_error("engine", "must be " + engine_names());
   }
@@ -289,10 +279,8 @@ std::expected<ClusterConfig, ConfigError> parse_cluster_config(const std::string
     read_protocol(table("protocol"), config, first_error);
   }
   read_limits(table("limits"), config.limits, first_error);
-  read_list(root, "replica", first_error,
-            [&](const toml::table& t, std::size_t i) { read_replica(t, i, config, first_error); });
-  read_list(root, "client", first_error,
-            [&](const toml::table& t, std::size_t i) { read_client(t, i, config, first_error); });
+  read_list(root, "replica", read_replica, config, first_error);
+  read_list(root, "client", read_client, config, first_error);
   // With replicas missing, a proof would be checked against the wrong quorums and primaries.
   if (first_error.empty() && size != 0 && config.replicas.size() != size) {
     first_error = fmt::format("lists {} of the group's {} replicas; take the group's whole cluster.toml",
@@ -311,21 +299,18 @@ std::expected<ClusterConfig, ConfigError> parse_cluster_config(const std::string
 
 std::expected<ClusterConfig, ConfigError> load_cluster_config(const std::filesystem::path& file) {
   std::error_code none;
-  if (std::filesystem::is_directory(file, none)) {
-    return std::unexpected(in_file(file, "is a directory; name the file in it"));
-  }
+  if (std::filesystem::is_directory(file, none)) return error_in(file, "is a directory; name the file in it");
   std::ifstream in(file);
-  if (!in) {
-    return std::unexpected(
-        in_file(file, "cannot be read; check the path (--dir or --roster), or make a cluster with 'breakwater init'"));
-  }
+  if (!in)
+    return error_in(file,
+                    "cannot be read; check the path (--dir or --roster), or make a cluster with 'breakwater init'");
   std::string text;
   for (char block[65536]; in && text.size() <= kMaxClusterFileBytes;) {
     in.read(block, sizeof block);
     text.append(block, static_cast<std::size_t>(in.gcount()));
   }
-  if (in.bad()) return std::unexpected(in_file(file, "cannot be read completely; copy it from another host"));
-  if (text.size() > kMaxClusterFileBytes) return std::unexpected(in_file(file, "is too large for a cluster.toml"));
+  if (in.bad()) return error_in(file, "cannot be read completely; copy it from another host");
+  if (text.size() > kMaxClusterFileBytes) return error_in(file, "is too large for a cluster.toml");
   return parse_cluster_config(text, file.string());
 }
 
@@ -371,6 +356,12 @@ void write_protocol(std::string& out, const ProtocolSettings& p, const EngineDes
   }
 }
 
+Bytes blob_of(const auto& value) {
+  Writer out;
+  encode(out, value);
+  return out.take();
+}
+
 void write_blobs(std::string& out, const char* key, const std::vector<Bytes>& blobs) {
   constexpr std::size_t kBytesPerLine = 64;
   out += fmt::format("{} = [", key);
@@ -390,23 +381,13 @@ void write_client(std::string& out, ClientId id, const ClientEntry& c) {
   if (c.is_revoked) out += "revoked = true\n";
   if (c.version != KeyVersion(0)) out += fmt::format("key_version = {}\n", c.version.value);
   std::vector<Bytes> earlier;
-  for (const PublicKeys& keys : c.earlier) {
-    Writer bytes;
-    encode(bytes, keys);
-    earlier.push_back(bytes.take());
-  }
+  std::ranges::transform(c.earlier, std::back_inserter(earlier), blob_of<PublicKeys>);
   if (!earlier.empty()) write_blobs(out, "earlier_keys", earlier);
 }
 
 void write_chain(std::string& out, const Chain& chain) {
-  Writer first;
-  encode(first, chain.entries().front().configuration);
-  std::vector<Bytes> links{first.take()};
-  for (const Reconfiguration& reconfiguration : chain.reconfigurations()) {
-    Writer link;
-    encode(link, reconfiguration);
-    links.push_back(link.take());
-  }
+  std::vector<Bytes> links{blob_of(chain.entries().front().configuration)};
+  for (const Reconfiguration& reconfiguration : chain.reconfigurations()) links.push_back(blob_of(reconfiguration));
   out +=
       "\n# The first configuration, and the signed reconfigurations that lead from it to the one above. "
       "'breakwater group show'\n# reads them.\n[chain]\n";
@@ -451,53 +432,45 @@ std::string to_toml(const ClusterConfig& config) {
 
 std::expected<void, ConfigError> save_cluster_config(const std::filesystem::path& file, const ClusterConfig& config) {
   // The file is public, whatever the writer's umask is.
-  if (!write_durably(file, as_bytes(to_toml(config)), {.replaces = true, .mode = 0644, .ignores_umask = true})) {
-    return std::unexpected(in_file(file, "cannot be written; check the directory's permissions and free space"));
-  }
+  if (!write_durably(file, as_bytes(to_toml(config)), {.replaces = true, .mode = 0644, .ignores_umask = true}))
+    return error_in(file, "cannot be written; check the directory's permissions and free space");
   return {};
 }
 
 std::expected<ClusterConfig, ConfigError> update_cluster_config(const std::filesystem::path& file, const Chain& chain,
                                                                 const Clients& clients) {
-  const int lock = ::open(file.parent_path().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (lock >= 0) ::flock(lock, LOCK_EX);
+  const Descriptor lock(::open(file.parent_path().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (lock.is_open()) ::flock(lock.get(), LOCK_EX);
   auto config = load_cluster_config(file);
-  if (config) {
-    Chain known = config->chain();
-    const std::size_t reconfigurations = known.reconfigurations().size();
-    const bool is_same = known.follow(chain.reconfigurations()) && known.latest().name == chain.latest().name;
-    config->move_to(known);
-    const bool has_clients = is_same && merge(config->clients, clients);
-    if (has_clients || known.reconfigurations().size() > reconfigurations) {
-      if (const auto saved = save_cluster_config(file, *config); !saved) config = std::unexpected(saved.error());
-    }
-  }
-  if (lock >= 0) ::close(lock);
+  if (!config) return config;
+  Chain known = config->chain();
+  const std::size_t reconfigurations = known.reconfigurations().size();
+  const bool is_same = known.follow(chain.reconfigurations()) && known.latest().name == chain.latest().name;
+  config->move_to(known);
+  const bool has_clients = is_same && merge(config->clients, clients);
+  if (!has_clients && known.reconfigurations().size() == reconfigurations) return config;
+  if (const auto saved = save_cluster_config(file, *config); !saved) return std::unexpected(saved.error());
   return config;
 }
 
 std::expected<SecretKeys, ConfigError> load_secret_keys(const std::filesystem::path& file) {
   struct stat info{};
-  if (::stat(file.c_str(), &info) != 0) {
-    return std::unexpected(in_file(file, "the key is missing; restore it from a copy"));
-  }
+  if (::stat(file.c_str(), &info) != 0) return error_in(file, "the key is missing; restore it from a copy");
   // Containers get their secrets on a read-only mount, by default with a mode that lets all their users read.
   struct statvfs mount{};
   const bool is_read_only = ::statvfs(file.c_str(), &mount) == 0 && (mount.f_flag & ST_RDONLY) != 0;
-  if ((info.st_mode & (S_IWGRP | S_IRWXO)) != 0 && !is_read_only) {
-    return std::unexpected(in_file(file, "the key is open to others; run: chmod 600 " + file.string()));
-  }
+  if ((info.st_mode & (S_IWGRP | S_IRWXO)) != 0 && !is_read_only)
+    return error_in(file, "the key is open to others; run: chmod 600 " + file.string());
   std::ifstream in(file);
-  if (!in) return std::unexpected(in_file(file, "the key cannot be read by this user; run this as its owner"));
+  if (!in) return error_in(file, "the key cannot be read by this user; run this as its owner");
   std::string word1, seed_hex, word2, transport_hex, rest;
   in >> word1 >> seed_hex >> word2 >> transport_hex;
   const auto seed = from_hex(seed_hex);
   const auto transport = from_hex(transport_hex);
   const auto fixed_seed = seed ? decltype(SecretKeys::seed)::from(*seed) : std::nullopt;
   const auto fixed_transport = transport ? TransportSecretKey::from(*transport) : std::nullopt;
-  if (!in || (in >> rest) || word1 != "ed25519" || word2 != "transport" || !fixed_seed || !fixed_transport) {
-    return std::unexpected(in_file(file, "is not a key file; it must hold 'ed25519 HEX' and 'transport HEX'"));
-  }
+  if (!in || (in >> rest) || word1 != "ed25519" || word2 != "transport" || !fixed_seed || !fixed_transport)
+    return error_in(file, "is not a key file; it must hold 'ed25519 HEX' and 'transport HEX'");
   return SecretKeys{*fixed_seed, *fixed_transport};
 }
 
@@ -505,7 +478,7 @@ std::expected<void, ConfigError> write_secret_keys(const std::filesystem::path& 
   const std::string text =
       fmt::format("ed25519 {}\ntransport {}\n", to_hex(keys.seed.view()), to_hex(keys.transport.view()));
   if (write_durably(file, as_bytes(text))) return {};
-  return std::unexpected(in_file(file, "cannot be written; check the directory's permissions and free space"));
+  return error_in(file, "cannot be written; check the directory's permissions and free space");
 }
 
 }  // namespace breakwater

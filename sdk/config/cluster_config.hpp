@@ -3,7 +3,6 @@
 
 #include <expected>
 #include <filesystem>
-#include <map>
 #include <string>
 
 #include "breakwater/booking.hpp"

@@ -54,11 +54,11 @@ class TomlSection {
     report_error(key, fmt::format("must be \"{}\"", fmt::join(words.begin(), words.end(), "\" or \"")));
     return std::string(*words.begin());
   }
-  bool flag(const std::string& key, bool otherwise) {
+  bool flag(const std::string& key) {
     const toml::node* node = find(key, false);
-    if (node == nullptr) return otherwise;
+    if (node == nullptr) return false;
     if (!node->is_boolean()) report_error(key, "must be true or false");
-    return node->value<bool>().value_or(otherwise);
+    return node->value<bool>().value_or(false);
   }
   template <class Fixed>
   Fixed hex(const std::string& key) {

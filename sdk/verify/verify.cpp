@@ -1,6 +1,5 @@
 #include "breakwater/verify.hpp"
 
-#include "booking/command_kind.hpp"
 #include "core/sessions/call.hpp"
 #include "sdk/config/cluster_dir.hpp"
 #include "sdk/verify/proofs.hpp"
@@ -20,16 +19,11 @@ std::expected<ClusterConfig, Error> load_trusted_config(const std::filesystem::p
 std::string owner_in(ByteView encoded, const ClusterConfig& config) {
   const auto result = config.service == kBookingService ? booking::decode_result(encoded) : std::nullopt;
   if (!result) return "";
-  return std::visit(
-      [&]<class View>(const View& view) -> std::string {
-        if constexpr (booking::OneOf<View, booking::BookingView, booking::WaitView>)
-          return audit::client_name(config.clients, view.owner);
-        if constexpr (std::is_same_v<View, booking::PartyView>) {
-          if (!view.bookings.empty()) return audit::client_name(config.clients, view.bookings.front().owner);
-        }
-        return "";
-      },
-      result->view);
+  const auto name = [&](ClientId owner) { return audit::client_name(config.clients, owner); };
+  if (const auto* one = std::get_if<booking::BookingView>(&result->view)) return name(one->owner);
+  if (const auto* waits = std::get_if<booking::WaitView>(&result->view)) return name(waits->owner);
+  const auto* party = std::get_if<booking::PartyView>(&result->view);
+  return party == nullptr || party->bookings.empty() ? "" : name(party->bookings.front().owner);
 }
 
 }  // namespace

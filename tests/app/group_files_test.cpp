@@ -131,22 +131,22 @@ struct Requests {
 BOOST_FIXTURE_TEST_SUITE(request_files, Requests)
 
 BOOST_AUTO_TEST_CASE(a_members_request_is_read_back_by_its_group_only) {
-  write_request(file, cluster, member);
-  BOOST_TEST((read_member_request(file, cluster) == member));
-  BOOST_CHECK_THROW(read_client_request(file, cluster, "desk-1"), UserError);
+  write_request(file, cluster.id(), member);
+  BOOST_TEST((read_member_request(file, cluster.id()) == member));
+  BOOST_CHECK_THROW(read_client_request(file, cluster.id(), "desk-1"), UserError);
   cluster.config.cluster = Digest{{8}};
-  BOOST_CHECK_THROW(read_member_request(file, cluster), UserError);
+  BOOST_CHECK_THROW(read_member_request(file, cluster.id()), UserError);
 }
 
 BOOST_AUTO_TEST_CASE(a_clients_request_is_for_one_name) {
-  write_request(file, cluster, "night-desk", member.keys());
-  BOOST_TEST((read_client_request(file, cluster, "night-desk") == member.keys()));
-  BOOST_CHECK_THROW(read_client_request(file, cluster, "operator"), UserError);
-  BOOST_CHECK_THROW(read_member_request(file, cluster), UserError);
+  write_request(file, cluster.id(), "night-desk", member.keys());
+  BOOST_TEST((read_client_request(file, cluster.id(), "night-desk") == member.keys()));
+  BOOST_CHECK_THROW(read_client_request(file, cluster.id(), "operator"), UserError);
+  BOOST_CHECK_THROW(read_member_request(file, cluster.id()), UserError);
 }
 
 BOOST_AUTO_TEST_CASE(an_edited_request_is_refused) {
-  write_request(file, cluster, member);
+  write_request(file, cluster.id(), member);
   const std::string text(as_text(testing::content_of_file(file)));
   for (const std::string& edited :
        {std::string(), text + "key 00\n", text.substr(0, text.size() - 3), replaced(text, "request 1", "request 2"),
@@ -155,7 +155,7 @@ BOOST_AUTO_TEST_CASE(an_edited_request_is_refused) {
         replaced(text, to_hex(member.key.view()), std::string(64, '0')),
         replaced(text, to_hex(member.key.view()), std::string(64, 'g'))}) {
     testing::write_to_file(file, to_bytes(edited));
-    BOOST_TEST_CONTEXT(edited) { BOOST_CHECK_THROW(read_member_request(file, cluster), UserError); }
+    BOOST_TEST_CONTEXT(edited) { BOOST_CHECK_THROW(read_member_request(file, cluster.id()), UserError); }
   }
 }
 

@@ -3,14 +3,13 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <thread>
 #include <utility>
 
+#include "app/admin/file_lock.hpp"
+#include "app/admin/ownership.hpp"
 #include "app/admin/process/process.hpp"
-#include "app/admin/reconfig/data_dirs.hpp"
 #include "app/admin/stores/former_stores.hpp"
-#include "app/admin/stores/offline_store.hpp"
 #include "app/admin/stores/proof_file.hpp"
 #include "app/admin/stores/store_files.hpp"
 #include "app/node/host/store_identity.hpp"

@@ -8,6 +8,7 @@
 #include "app/admin/backup/backup.hpp"
 #include "app/admin/health/group_status.hpp"
 #include "app/admin/init.hpp"
+#include "app/admin/ownership.hpp"
 #include "app/admin/reconfig/data_dirs.hpp"
 #include "app/admin/reconfig/discovery.hpp"
 #include "app/admin/reconfig/key_request.hpp"

@@ -8,7 +8,6 @@
 #include "replica/reconfig/codec/codec.hpp"
 #include "sdk/audit/audited_group.hpp"
 #include "sdk/client/cluster_client.hpp"
-#include "sdk/config/key_files.hpp"
 
 namespace breakwater {
 

@@ -303,15 +303,12 @@ class Diagnoser {
   // All clocks of the group may agree, and still be wrong.
   void check_clocks() {
     const std::uint64_t skew_ms = cluster_.config.protocol.max_clock_skew_ms;
-    std::vector<std::uint64_t> ahead_ms;
-    for (const auto& [id, report] : group_.reports) {
-      if (!group_.skewed_clocks.contains(id)) ahead_ms.push_back(report.agreed_time_ahead_ms);
-    }
-    std::ranges::sort(ahead_ms, std::greater{});
-    if (ahead_ms.size() >= quorums_.weak && ahead_ms[quorums_.weak - 1] > skew_ms) {
+    GroupStatus in_sync = group_;
+    std::erase_if(in_sync.reports, [&](const auto& report) { return group_.skewed_clocks.contains(report.first); });
+    if (const auto ahead_ms = in_sync.reached(quorums_, &StatusReport::agreed_time_ahead_ms); ahead_ms > skew_ms) {
       find("clock", {},
            fmt::format("agreed time is {} s ahead of the replicas' clocks, so holds and leases expire that much later",
-                       ahead_ms[quorums_.weak - 1] / 1000),
+                       ahead_ms / 1000),
            "on each host: timedatectl set-ntp true; agreed time never goes back, so it waits for the clocks");
     }
     const auto differs = [&](const auto& clock) { return std::cmp_greater(std::abs(clock.second.count()), skew_ms); };

@@ -4,11 +4,11 @@
 #include <ranges>
 
 #include <algorithm>
-#include <memory>
 
 #include "app/admin/interrupts.hpp"
 #include "app/admin/process/hosts.hpp"
 #include "app/admin/process/process.hpp"
+#include "app/node/os/clocks.hpp"
 #include "app/node/os/ports.hpp"
 #include "app/node/os/replica_lock.hpp"
 #include "core/text/printable.hpp"
@@ -88,10 +88,6 @@ std::string on_one_line(std::string text) {
   return text;
 }
 
-std::chrono::milliseconds now_ms() {
-  return std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch());
-}
-
 }  // namespace
 
 bool votes(const StatusReport& report) {
@@ -155,7 +151,8 @@ bool is_stopped(const ClusterDir& cluster) {
 }
 
 void GroupStatus::add(StatusReport report) {
-  if (report.clock_ms != 0) clocks_ahead[report.replica] = std::chrono::milliseconds(report.clock_ms) - now_ms();
+  const std::chrono::milliseconds now(kSystemClocks.wall_ms());
+  if (report.clock_ms != 0) clocks_ahead[report.replica] = std::chrono::milliseconds(report.clock_ms) - now;
   for (std::string* text : {&report.byzantine, &report.waiting_for, &report.version})
     *text = on_one_line(std::move(*text));
   if (report.open) report.open->phase = on_one_line(std::move(report.open->phase));
@@ -192,9 +189,8 @@ void GroupStatus::evaluate(const Configuration& configuration) {
 
 // A clock is skewed if it is far from more than f other clocks, because at least one of those is correct.
 void GroupStatus::find_skewed_clocks(const Quorums& quorums, std::chrono::milliseconds max_skew) {
-  std::vector<std::chrono::milliseconds> clocks;
-  clocks.reserve(clocks_ahead.size());
-  for (const auto& [id, ahead] : clocks_ahead) clocks.push_back(ahead);
+  const auto all = std::views::values(clocks_ahead);
+  std::vector<std::chrono::milliseconds> clocks(all.begin(), all.end());
   std::ranges::sort(clocks);
   for (const auto& [id, ahead] : clocks_ahead) {
     const auto far =
@@ -205,18 +201,15 @@ void GroupStatus::find_skewed_clocks(const Quorums& quorums, std::chrono::millis
 
 void GroupStatus::find_disconnected(const Quorums& quorums) {
   const std::set<ReplicaId> ids = voting();
-  std::map<ReplicaId, std::set<ReplicaId>> hearing_nothing_of;
+  std::map<ReplicaId, std::uint32_t> times_missed;
   for (const ReplicaId id : ids) {
     std::uint32_t missed = 0;
     for (const ReplicaId other : reports.at(id).silent_peers) {
       if (!ids.contains(other)) continue;
       if (++missed > quorums.f) not_receiving.insert(id);
-      hearing_nothing_of[other].insert(id);
+      if (++times_missed[other] > quorums.f) silent_peers.insert(other);
       if (reports.at(other).silent_peers.contains(id)) disconnected_peers[id].insert(other);
     }
-  }
-  for (const auto& [id, others] : hearing_nothing_of) {
-    if (others.size() > quorums.f) silent_peers.insert(id);
   }
 }
 

@@ -4,7 +4,6 @@
 #include <chrono>
 #include <map>
 #include <set>
-#include <string_view>
 
 #include "replica/proof_format.hpp"
 #include "sdk/client/cluster_client.hpp"

@@ -100,9 +100,9 @@ std::set<ReplicaId> set_links(const ClusterDir& cluster, const std::set<ReplicaI
 }
 
 std::set<ReplicaId> set_links(const ClusterDir& cluster, LinkFault fault, std::chrono::milliseconds timeout) {
-  std::vector<ReplicaId> ids = cluster.quorums().ids();
-  ids.push_back(kAllClients);
-  return set_links(cluster, {ids.begin(), ids.end()}, {ids.begin(), ids.end()}, fault, timeout);
+  std::set<ReplicaId> all{kAllClients};
+  for (const ReplicaId id : cluster.quorums().ids()) all.insert(id);
+  return set_links(cluster, all, all, fault, timeout);
 }
 
 }  // namespace breakwater

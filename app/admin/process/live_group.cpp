@@ -39,10 +39,8 @@ void wait_for(const std::function<bool()>& condition, std::chrono::milliseconds 
 // This constructor delegates, so that the destructor runs and stops the started replicas if the body throws.
 LiveGroup::LiveGroup(const ClusterDir& cluster, const std::map<ReplicaId, std::string>& byzantine)
     : LiveGroup(cluster, Idle{}) {
-  for (const auto& [id, replica] : cluster_.config.replicas) {
-    const auto strategy = byzantine.find(id);
-    pids_[id] = spawn_replica(cluster_, id, strategy == byzantine.end() ? "" : strategy->second);
-  }
+  for (const auto& [id, replica] : cluster_.config.replicas)
+    pids_[id] = spawn_replica(cluster_, id, byzantine.contains(id) ? byzantine.at(id) : "");
   const auto works = [&] {
     for (const ReplicaId id : cluster_.quorums().ids()) {
       if (!has_ended(pids_.at(id))) continue;

@@ -18,8 +18,7 @@ namespace breakwater {
 
 namespace {
 
-constexpr auto kRemainingReplicasTimeout =
-    std::chrono::seconds(3);  // the wait for the other replicas, once a quorum answers
+constexpr std::chrono::seconds kRemainingReplicasTimeout{3};  // once a quorum answers
 
 // A leaver erases its keys once the next configuration has begun. One that died before still has them.
 std::set<ReplicaId> stopped_leavers(const ClusterDir& cluster) {
@@ -73,14 +72,12 @@ StartedReplicas::StartedReplicas(const ClusterDir& cluster, const std::set<Repli
       throw UserError(fmt::format("replica {} is running already; use 'breakwater fault set', or first run: {}",
                                   id.value, command_for(cluster.dir, fmt::format("stop --id {}", id.value))));
     } else {
-      ran_.insert(id);
+      found_running_.insert(id);
     }
   }
   try {
-    for (const ReplicaId id : to_start) {
-      const auto strategy = byzantine.find(id);
-      pids_[id] = spawn_replica(cluster, id, strategy == byzantine.end() ? "" : strategy->second);
-    }
+    for (const ReplicaId id : to_start)
+      pids_[id] = spawn_replica(cluster, id, byzantine.contains(id) ? byzantine.at(id) : "");
     for (const ReplicaId id : leavers) leavers_[id] = spawn_replica(cluster, id, "");
   } catch (...) {
     stop();
@@ -89,23 +86,20 @@ StartedReplicas::StartedReplicas(const ClusterDir& cluster, const std::set<Repli
 }
 
 void StartedReplicas::supervise_start(const GroupStatus& group) {
-  std::erase_if(ran_, [&](ReplicaId id) {
+  std::erase_if(found_running_, [&](ReplicaId id) {
     if (is_running(cluster_, id)) return false;
     pids_[id] = spawn_replica(cluster_, id, "");
     return true;
   });
   for (const auto& [id, pid] : pids_) {
-    if (!group.reports.contains(id)) stop_if_waiting(id, pid);
+    if (group.reports.contains(id)) continue;
+    const std::optional<std::string> problem = host_problem_of(cluster_, id);
+    const auto now = std::chrono::steady_clock::now();
+    if (!problem || now - waits_since_.try_emplace(id, now).first->second < std::chrono::seconds(1)) continue;
+    given_up_[id] = *problem;
+    failed_.insert(id);
+    stop_processes({pid}, std::chrono::seconds(10));
   }
-}
-
-void StartedReplicas::stop_if_waiting(ReplicaId id, pid_t pid) {
-  const std::optional<std::string> problem = host_problem_of(cluster_, id);
-  const auto now = std::chrono::steady_clock::now();
-  if (!problem || now - waits_since_.try_emplace(id, now).first->second < std::chrono::seconds(1)) return;
-  given_up_[id] = *problem;
-  failed_.insert(id);
-  stop_processes({pid}, std::chrono::seconds(10));
 }
 
 std::vector<ReplicaId> StartedReplicas::reap_exited() {
@@ -130,7 +124,7 @@ void StartedReplicas::stop() {
 
 void StartedReplicas::adopt_restarted() {
   for (const ReplicaId id : only_.empty() ? cluster_.data_dir_ids() : only_) {
-    if (pids_.contains(id) || ran_.contains(id) || leavers_.contains(id)) continue;
+    if (pids_.contains(id) || found_running_.contains(id) || leavers_.contains(id)) continue;
     const std::optional<pid_t> pid = replica_pid(cluster_, id);
     if (!pid) continue;
     pids_[id] = *pid;
@@ -157,10 +151,14 @@ std::string StartedReplicas::advice() const {
 }
 
 // Each poll connects again, which takes four round trips. So the wait grows until it suits distant replicas.
-static GroupStatus poll_starting_group(const ClusterDir& cluster, ClientProxy::Clock::time_point begun) {
+static GroupStatus poll_starting_group(const ClusterDir& cluster, StartedReplicas& started,
+                                       ClientProxy::Clock::time_point begun, std::vector<std::string>& exit_messages) {
   using namespace std::chrono_literals;
   const auto waited = std::chrono::ceil<std::chrono::milliseconds>(ClientProxy::Clock::now() - begun);
-  return ask_group(cluster, std::clamp(2 * waited, 250ms, 2000ms), false, 250ms);
+  GroupStatus group = ask_group(cluster, std::clamp(2 * waited, 250ms, 2000ms), false, 250ms);
+  started.supervise_start(group);
+  for (const ReplicaId id : started.reap_exited()) exit_messages.push_back(started.describe_exit(id));
+  return group;
 }
 
 std::set<ReplicaId> wait_for_remaining_replicas(const ClusterDir& cluster, StartedReplicas& started,
@@ -168,9 +166,7 @@ std::set<ReplicaId> wait_for_remaining_replicas(const ClusterDir& cluster, Start
   GroupStatus group;
   const auto begun = ClientProxy::Clock::now();
   while (ClientProxy::Clock::now() < begun + kRemainingReplicasTimeout && !was_interrupted()) {
-    group = poll_starting_group(cluster, begun);
-    started.supervise_start(group);
-    for (const ReplicaId id : started.reap_exited()) exit_messages.push_back(started.describe_exit(id));
+    group = poll_starting_group(cluster, started, begun, exit_messages);
     const bool all = std::ranges::all_of(cluster.config.replicas, [&](const auto& replica) {
       return !started.runs(replica.first) || group.reports.contains(replica.first);
     });
@@ -185,9 +181,7 @@ bool wait_for_answers(const ClusterDir& cluster, StartedReplicas& started, std::
   const Quorums quorums = cluster.quorums();
   const auto begun = ClientProxy::Clock::now();
   while (ClientProxy::Clock::now() < begun + timeout && !was_interrupted()) {
-    const GroupStatus group = poll_starting_group(cluster, begun);
-    started.supervise_start(group);
-    for (const ReplicaId id : started.reap_exited()) exit_messages.push_back(started.describe_exit(id));
+    const GroupStatus group = poll_starting_group(cluster, started, begun, exit_messages);
     if (exit_messages.size() > quorums.n - quorums.quorum) {
       started.stop();
       throw UserError(exit_messages[0]);

@@ -28,15 +28,13 @@ class StartedReplicas {
   // What to do when the group does not come up.
   std::string advice() const;
   const std::set<ReplicaId>& only() const { return only_; }
-  const std::set<ReplicaId>& found_running() const { return ran_; }
+  const std::set<ReplicaId>& found_running() const { return found_running_; }
   // True if this command started the replica or found it running.
-  bool runs(ReplicaId id) const { return pids_.contains(id) || ran_.contains(id); }
+  bool runs(ReplicaId id) const { return pids_.contains(id) || found_running_.contains(id); }
 
  private:
-  void stop_if_waiting(ReplicaId id, pid_t pid);
-
   const ClusterDir& cluster_;
-  std::set<ReplicaId> only_, local_, ran_, failed_;
+  std::set<ReplicaId> only_, local_, found_running_, failed_;
   std::map<ReplicaId, pid_t> pids_;
   std::map<ReplicaId, pid_t> leavers_;  // they end by themselves, which is not a failure
   std::map<ReplicaId, std::chrono::steady_clock::time_point> waits_since_;

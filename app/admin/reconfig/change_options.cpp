@@ -29,8 +29,8 @@ class DraftBuilder {
   }
 
   ConfigDraft build(const ChangeOptions& options) {
-    for (const std::uint32_t id : options.remove) next_.replicas.erase(once("--remove", id));
-    for (const std::uint32_t id : options.rotate) once("--rotate", id);  // every change gives all members new keys
+    for (const std::uint32_t id : options.remove) next_.replicas.erase(member_named_once("--remove", id));
+    for (const std::uint32_t id : options.rotate) member_named_once("--rotate", id);  // all get new keys anyway
     for (const std::string& file : options.requests) take_request(file);
     for (const std::string& text : options.move) move(text);
     for (const std::uint32_t id : options.replace) replace(member("--replace", id));
@@ -62,7 +62,7 @@ class DraftBuilder {
     throw UserError(
         fmt::format("{} {}: this group has replicas {}; name one of them", option, id, ids_of(cluster_.config)));
   }
-  ReplicaId once(const std::string& option, std::uint64_t id) {
+  ReplicaId member_named_once(const std::string& option, std::uint64_t id) {
     if (!named_.insert(member(option, id)).second) {
       throw UserError(fmt::format("{} {}: this command names that replica twice", option, id));
     }
@@ -70,7 +70,7 @@ class DraftBuilder {
   }
 
   void take_request(const std::string& file) {
-    const Member asking = read_member_request(file, cluster_);
+    const Member asking = read_member_request(file, cluster_.id());
     if (!named_.insert(asking.id).second)
       throw UserError(fmt::format("{}: this command names replica {} twice", file, asking.id.value));
     next_.replicas[asking.id] = asking;
@@ -92,7 +92,7 @@ class DraftBuilder {
     const std::size_t equals = text.find('=');
     const auto number = equals == std::string::npos ? std::nullopt : whole_number(text.substr(0, equals));
     if (!number) throw UserError(fmt::format("--move '{}': write it as ID=HOST[:PORT]", text));
-    const ReplicaId id = once("--move", *number);
+    const ReplicaId id = member_named_once("--move", *number);
     const Member from = next_.replicas.at(id), to = address(id, text.substr(equals + 1), "--move");
     const bool stays = from.host == to.host || (is_local(from.host) && is_local(to.host));
     if (!stays) draft_.fresh.insert(id);
@@ -118,10 +118,7 @@ class DraftBuilder {
     for (ReplicaId id; id.value < kMaxReplicas; id = id.next()) {
       const bool is_a_reader = is_running(cluster_, id) && KeyFiles(cluster_.replica_dir(id)).spares().empty();
       if (next_.replicas.contains(id) || cluster_.config.member(id) != nullptr || is_a_reader) continue;
-      if (std::ranges::none_of(chain.entries(), [&](const ChainEntry& chain_entry) {
-            return chain_entry.configuration.member(id) != nullptr;
-          }))
-        return id;
+      if (!was_ever_member(chain, id)) return id;
       if (!used_before) used_before = id;
     }
     if (!used_before) throw refused(fmt::format("a group has at most {} replicas", kMaxReplicas));
@@ -162,6 +159,10 @@ class DraftBuilder {
 
 }  // namespace
 
+bool was_ever_member(const Chain& chain, ReplicaId id) {
+  return std::ranges::any_of(chain.entries(), [&](const auto& e) { return e.configuration.replicas.contains(id); });
+}
+
 Digest ChangeOptions::digest() const {
   Writer out;
   for (const auto* texts : {&add, &move, &set}) {
@@ -200,9 +201,7 @@ Member address_of(const ClusterDir& cluster, ReplicaId id, const std::string& te
   Member given = parse_address(id, text, option);
   if (given.replica_port != 0) return given;
   const std::string& host = given.host;
-  const auto at = [&](std::uint64_t first, std::uint64_t second) {
-    return Member{id, host, static_cast<std::uint16_t>(first), static_cast<std::uint16_t>(second), {}, {}};
-  };
+  const auto at = [&](std::uint16_t first, std::uint16_t second) { return Member{id, host, first, second, {}, {}}; };
   const auto is_taken = [&](const Member& m) {
     return std::ranges::any_of(cluster.config.replicas, [&](const auto& entry) {
       const Member& other = entry.second;

@@ -30,6 +30,7 @@ ConfigDraft draft_of(const ClusterDir& cluster, const ChangeOptions& options);
 // and those of a present member on another. `option` is for the error.
 Member address_of(const ClusterDir& cluster, ReplicaId id, const std::string& text, const std::string& option);
 
+bool was_ever_member(const Chain& chain, ReplicaId id);
 // Whether this machine holds the directory that the member runs from.
 bool has_local_data_dir(const ClusterDir& cluster, const Member& member);
 

@@ -36,7 +36,7 @@ std::optional<SecretKeys> unused_spare(const ClusterDir& cluster, const std::str
 }
 
 PublicKeys requested_keys(OperatorSession& session, const std::string& name, const std::string& request) {
-  const PublicKeys keys = read_client_request(request, session.cluster(), name);
+  const PublicKeys keys = read_client_request(request, session.cluster().id(), name);
   session.progress() << request << " has keys with the fingerprint " << fingerprint(keys) << std::endl;
   return keys;
 }

@@ -57,13 +57,6 @@ void keep_store_in(const std::filesystem::path& former_dir, const std::filesyste
 }
 }  // namespace
 
-void act_as_owner_of(const std::filesystem::path& dir) {
-  if (const int error = become_owner_of(dir); error != 0) {
-    throw UserError(fmt::format("cannot act as the owner of {}: {}; run this as that user, as with 'runuser -u'",
-                                dir.string(), std::strerror(error)));
-  }
-}
-
 PublicKeys next_keys_in(const ClusterDir& cluster, const std::filesystem::path& directory) {
   return or_throw(keys_to_change(cluster, directory).next_or_new(cluster.config.chain())).public_keys();
 }

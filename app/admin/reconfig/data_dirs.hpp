@@ -20,8 +20,6 @@ std::optional<std::filesystem::path> clear_data_dir(const ClusterDir& cluster, R
 
 // Throws unless the replica's store is blank: it was made with a key, and no replica has run on it.
 void expect_blank_store(const ClusterDir& cluster, ReplicaId id);
-// A process of root belongs to the owner of `dir` afterwards.
-void act_as_owner_of(const std::filesystem::path& dir);
 
 // On a host: makes the keys that a request names. `address` is HOST[:PORT], or empty for the replica's present one.
 Member prepare_request(const ClusterDir& cluster, ReplicaId id, const std::string& address, bool is_lost);

@@ -339,9 +339,7 @@ void prepare_data_dirs(OperatorSession& session, ConfigDraft& draft) {
     Member& member = draft.next.replicas.at(id);
     const bool has_keys = KeyFiles(cluster.replica_dir(id)).has_spare(member.keys()) && cluster.has_store(id);
     if (has_keys || (!member.is_vacant() && !is_local(member.host))) continue;
-    const bool was_used = std::ranges::any_of(session.chain().entries(), [&](const ChainEntry& chain_entry) {
-      return chain_entry.configuration.member(id) != nullptr;
-    });
+    const bool was_used = was_ever_member(session.chain(), id);
     // A liar may say that it votes. Erase nothing before the group has shown that it decides.
     if (was_used) session.request(ReadinessCheck{});
     if (session.chain().latest().name != draft.ends) throw refused(kSupersededMessage);
@@ -378,7 +376,7 @@ std::optional<ChangeResult> make_change(OperatorSession& session, const ChangeOp
   }
   session.save();
   std::set<ReplicaId> newcomers = draft.fresh;
-  for (const std::string& file : options.requests) newcomers.insert(read_member_request(file, cluster).id);
+  for (const std::string& file : options.requests) newcomers.insert(read_member_request(file, cluster.id()).id);
   return execute_plan(session, plan, {newcomers, options.lead.has_value()});
 }
 

@@ -2,17 +2,15 @@
 
 #include <fmt/format.h>
 
-#include <charconv>
 #include <sstream>
 
 #include "app/admin/stores/proof_file.hpp"
+#include "core/text/whole_number.hpp"
 #include "crypto/hash/digest.hpp"
 
 namespace breakwater {
 
 namespace {
-
-constexpr const char* kNewCluster = "new";  // in place of a cluster's id
 
 void write_lines(const std::filesystem::path& file, const std::string& cluster, const std::string& who,
                  const PublicKeys& keys) {
@@ -45,8 +43,7 @@ class RequestLines {
   }
   std::uint16_t number(const std::string& name) {
     const std::string digits = text(name);
-    std::uint16_t value = 0;
-    std::from_chars(digits.data(), digits.data() + digits.size(), value);
+    const auto value = static_cast<std::uint16_t>(whole_number(digits).value_or(0));
     if (std::to_string(value) != digits) fail();
     return value;
   }
@@ -74,14 +71,16 @@ class RequestLines {
   std::istringstream in_;
 };
 
-void write_member(const std::filesystem::path& file, const std::string& cluster, const Member& m) {
+}  // namespace
+
+void write_request(const std::filesystem::path& file, const std::string& cluster, const Member& member) {
   write_lines(file, cluster,
-              fmt::format("replica {}\nhost {}\nreplica_port {}\nclient_port {}", m.id.value, m.host, m.replica_port,
-                          m.client_port),
-              m.keys());
+              fmt::format("replica {}\nhost {}\nreplica_port {}\nclient_port {}", member.id.value, member.host,
+                          member.replica_port, member.client_port),
+              member.keys());
 }
 
-Member read_member(const std::filesystem::path& file, const std::string& cluster) {
+Member read_member_request(const std::filesystem::path& file, const std::string& cluster) {
   RequestLines in(file, cluster, "group");
   Member member{
       ReplicaId(in.number("replica")), in.text("host"), in.number("replica_port"), in.number("client_port"), {}, {}};
@@ -89,29 +88,15 @@ Member read_member(const std::filesystem::path& file, const std::string& cluster
   return member;
 }
 
-}  // namespace
-
-void write_request(const std::filesystem::path& file, const ClusterDir& cluster, const Member& member) {
-  write_member(file, cluster.id(), member);
-}
-
-void write_request(const std::filesystem::path& file, const ClusterDir& cluster, const std::string& client,
+void write_request(const std::filesystem::path& file, const std::string& cluster, const std::string& client,
                    const PublicKeys& keys) {
-  write_lines(file, cluster.id(), "client " + client, keys);
-}
-
-Member read_member_request(const std::filesystem::path& file, const ClusterDir& cluster) {
-  return read_member(file, cluster.id());
-}
-
-void write_founding_request(const std::filesystem::path& file, const Member& member) {
-  write_member(file, kNewCluster, member);
+  write_lines(file, cluster, "client " + client, keys);
 }
 
 std::map<ReplicaId, Member> read_founding_requests(const std::vector<std::string>& files) {
   std::map<ReplicaId, Member> members;
   for (const std::string& file : files) {
-    const Member member = read_member(file, kNewCluster);
+    const Member member = read_member_request(file, kNewCluster);
     if (!members.emplace(member.id, member).second)
       throw UserError(
           fmt::format("{} is a second request for replica {}; give each host its own --id", file, member.id.value));
@@ -121,12 +106,11 @@ std::map<ReplicaId, Member> read_founding_requests(const std::vector<std::string
   return members;
 }
 
-PublicKeys read_client_request(const std::filesystem::path& file, const ClusterDir& cluster,
-                               const std::string& client) {
-  RequestLines in(file, cluster.id(), "client");
-  const std::string name = in.text("client");
-  if (name != client)
-    throw UserError(fmt::format("{} is a request for the client {}, not for {}", file.string(), name, client));
+PublicKeys read_client_request(const std::filesystem::path& file, const std::string& cluster, const std::string& name) {
+  RequestLines in(file, cluster, "client");
+  const std::string client = in.text("client");
+  if (client != name)
+    throw UserError(fmt::format("{} is a request for the client {}, not for {}", file.string(), client, name));
   return in.last_lines();
 }
 

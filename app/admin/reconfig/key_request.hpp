@@ -5,16 +5,16 @@
 
 namespace breakwater {
 
-// Lines of the form "NAME VALUE", for people to read. All functions throw UserError.
-void write_request(const std::filesystem::path& file, const ClusterDir& cluster, const Member& member);
-void write_request(const std::filesystem::path& file, const ClusterDir& cluster, const std::string& client,
+inline constexpr const char* kNewCluster = "new";  // in place of the id of a group that does not exist yet
+
+// Lines of the form "NAME VALUE", for people to read. `cluster` is ClusterDir::id(). All functions throw UserError.
+void write_request(const std::filesystem::path& file, const std::string& cluster, const Member& member);
+void write_request(const std::filesystem::path& file, const std::string& cluster, const std::string& client,
                    const PublicKeys& keys);
-Member read_member_request(const std::filesystem::path& file, const ClusterDir& cluster);
-// The same for a member of a group that does not exist yet.
-void write_founding_request(const std::filesystem::path& file, const Member& member);
+Member read_member_request(const std::filesystem::path& file, const std::string& cluster);
 // The files must have the ids 0, 1, 2 and so on, in any order.
 std::map<ReplicaId, Member> read_founding_requests(const std::vector<std::string>& files);
-PublicKeys read_client_request(const std::filesystem::path& file, const ClusterDir& cluster, const std::string& client);
+PublicKeys read_client_request(const std::filesystem::path& file, const std::string& cluster, const std::string& name);
 
 // A few digits that the host's owner and the operator can compare over the telephone.
 std::string fingerprint(const PublicKeys& keys);

@@ -4,7 +4,7 @@
 #include <cstring>
 
 #include "app/admin/stores/proof_file.hpp"
-#include "sdk/config/cluster_dir.hpp"
+#include "sdk/config/user_error.hpp"
 #include "store/files/durable_file.hpp"
 
 namespace breakwater {
@@ -17,16 +17,11 @@ Bytes ResumeFile::read() const {
 }
 
 void ResumeFile::write(ByteView content) const {
-  Bytes bytes(options_digest_.bytes.begin(), options_digest_.bytes.end());
-  bytes.insert(bytes.end(), content.begin(), content.end());
+  const Bytes bytes = Writer().fixed(options_digest_).raw(content).take();
   if (const auto written = write_durably(file_, bytes, {.replaces = true, .mode = 0644}); !written) {
     throw UserError(fmt::format("{} cannot be written: {}; check the directory's permissions and free space",
                                 file_.string(), std::strerror(written.error())));
   }
-}
-
-std::filesystem::file_time_type::duration ResumeFile::age() const {
-  return std::filesystem::file_time_type::clock::now() - std::filesystem::last_write_time(file_);
 }
 
 }  // namespace breakwater

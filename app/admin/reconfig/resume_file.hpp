@@ -13,7 +13,6 @@ class ResumeFile {
   // `options_digest` is the digest of what the command was asked to do.
   ResumeFile(std::filesystem::path file, const Digest& options_digest)
       : file_(std::move(file)), options_digest_(options_digest) {}
-  const std::filesystem::path& file() const { return file_; }
 
   // Empty if there is no file, or if it was written for other options.
   Bytes read() const;
@@ -21,7 +20,7 @@ class ResumeFile {
   void write(ByteView content) const;
   void remove() const { std::filesystem::remove(file_); }
   // The caller guarantees that the file exists.
-  std::filesystem::file_time_type::duration age() const;
+  auto age() const { return std::filesystem::file_time_type::clock::now() - std::filesystem::last_write_time(file_); }
 
  private:
   std::filesystem::path file_;

@@ -8,7 +8,6 @@
 #include "app/admin/ownership.hpp"
 #include "app/admin/process/process.hpp"
 #include "app/admin/stores/former_stores.hpp"
-#include "app/admin/stores/offline_store.hpp"
 #include "app/admin/stores/proof_file.hpp"
 #include "app/admin/stores/store_files.hpp"
 #include "crypto/hash/digest.hpp"
@@ -194,7 +193,7 @@ std::vector<EvidenceFile> write_evidence(const ClusterDir& cluster, const audit:
     throw UserError(directory.string() + " is a link, which root does not follow; run this as the cluster's owner");
   }
   // An audit takes long. If the cluster directory was moved meanwhile, this must not create it again.
-  if (std::filesystem::create_directory(directory)) static_cast<void>(chown_like(cluster.dir, directory));
+  if (std::filesystem::create_directory(directory)) chown_like(cluster.dir, directory);
   for (const EvidenceSummary& evidence : report.evidence) {
     const Chain& chain = *report.chain;
     const Bytes bytes = with_reconfigurations(chain, *chain.named(evidence.first.statement.cluster), evidence.encoded);

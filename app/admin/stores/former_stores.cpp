@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <functional>
-#include <string>
 
 namespace breakwater {
 
@@ -23,9 +22,7 @@ FormerStores former_stores(const std::filesystem::path& replica_directory) {
     stores.incomplete =
         fmt::format("{} has {} former stores, and {} of them were read; move away those that are not real stores",
                     replica_directory.string(), found.size(), FormerStores::kLimit);
-    const auto number = [](const std::filesystem::path& path) {
-      return std::pair(path.string().size(), path.string());
-    };
+    const auto number = [](const auto& path) { return std::pair(path.string().size(), path.string()); };
     std::ranges::sort(found, std::greater(), number);
     found.resize(FormerStores::kLimit);
   }

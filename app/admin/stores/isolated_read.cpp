@@ -23,13 +23,6 @@ namespace {
 
 constexpr std::array kCrashSignals{SIGBUS, SIGSEGV, SIGABRT, SIGFPE, SIGILL};
 
-void become_reader(pid_t parent) {
-  ::prctl(PR_SET_PDEATHSIG, SIGKILL);
-  if (::getppid() != parent) ::_exit(EXIT_FAILURE);
-  const rlimit no_core{0, 0};
-  ::setrlimit(RLIMIT_CORE, &no_core);
-}
-
 bool has_pid_of_a_reader(const std::filesystem::path& cluster) {
   std::error_code reported_later;
   return std::ranges::any_of(std::filesystem::directory_iterator(cluster, reported_later),
@@ -40,11 +33,14 @@ bool has_pid_of_a_reader(const std::filesystem::path& cluster) {
 
 void continue_in_child_process(const std::filesystem::path& cluster) {
   expect_supported_lmdb();
-  const pid_t self = ::getpid();
+  const pid_t parent = ::getpid();
   const pid_t child = ::fork();
   if (child < 0) throw UserError("cannot start another process; raise this user's process limit (ulimit -u)");
   if (child == 0) {
-    become_reader(self);
+    ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+    if (::getppid() != parent) ::_exit(EXIT_FAILURE);
+    const rlimit no_core{0, 0};
+    ::setrlimit(RLIMIT_CORE, &no_core);
     if (has_pid_of_a_reader(cluster)) continue_in_child_process(cluster);
     return;
   }

@@ -13,10 +13,6 @@ namespace breakwater {
 
 namespace {
 
-std::filesystem::path directory_of(const std::filesystem::path& file) {
-  return file.has_parent_path() ? file.parent_path() : std::filesystem::path(".");
-}
-
 std::unexpected<std::string> fault(const std::filesystem::path& file, int error) {
   if (error == EEXIST) return std::unexpected(file.string() + " exists already; name a new file, or remove that one");
   return std::unexpected(fmt::format("{} cannot be written: {}; name a file in a directory that can be written",
@@ -45,7 +41,8 @@ std::expected<void, std::string> can_write_new_file(const std::filesystem::path&
   if (type == std::filesystem::file_type::none) return fault(file, why.value());
   if (type != std::filesystem::file_type::not_found) return fault(file, EEXIST);
   if (!file.has_filename()) return fault(file, EISDIR);
-  if (::access(directory_of(file).c_str(), W_OK | X_OK) != 0) return fault(file, errno);
+  const std::filesystem::path directory = file.has_parent_path() ? file.parent_path() : ".";
+  if (::access(directory.c_str(), W_OK | X_OK) != 0) return fault(file, errno);
   return {};
 }
 

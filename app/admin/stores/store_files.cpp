@@ -3,11 +3,41 @@
 #include <fmt/format.h>
 
 #include "app/admin/ownership.hpp"
+#include "app/admin/process/process.hpp"
 #include "app/node/host/store_identity.hpp"
-#include "breakwater/server.hpp"
 #include "store/layout.hpp"
+#include "store/wal/store_guard.hpp"
 
 namespace breakwater {
+
+ReplicaId known_replica(const ClusterDir& cluster, std::uint32_t id) {
+  const std::set<ReplicaId> ids = cluster.data_dir_ids();
+  if (ids.contains(ReplicaId(id))) return ReplicaId(id);
+  const std::string list = ids.rbegin()->value + 1 == ids.size() ? fmt::format("0 to {}", ids.size() - 1) : listed(ids);
+  throw UserError(fmt::format("--replica {}: this cluster has replicas {}", id, list));
+}
+
+void expect_stopped(const ClusterDir& cluster, ReplicaId id) {
+  if (is_running(cluster, id)) {
+    throw UserError(fmt::format("replica {} runs; stop it first, because it changes its store: {}", id.value,
+                                command_for(cluster.dir, fmt::format("stop --id {}", id.value))));
+  }
+}
+
+ReplicaId stopped_replica(const ClusterDir& cluster, std::uint32_t id) {
+  const ReplicaId known = known_replica(cluster, id);
+  expect_stopped(cluster, known);
+  return known;
+}
+
+FileCheck check_offline(const ClusterDir& cluster, ReplicaId id) {
+  const auto verdict = or_throw(check_in_child(cluster.replica_dir(id) / "store"));
+  if (!verdict.exists || (verdict.check.content.empty && verdict.check.sound())) {
+    throw UserError(fmt::format("replica {} has no store in {}; start it first, or run this on its host", id.value,
+                                cluster.replica_dir(id).string()));
+  }
+  return verdict.check;
+}
 
 std::unique_ptr<StoreFile> StoreFile::open(const ClusterDir& cluster, ReplicaId id) {
   return open(cluster, id, cluster.replica_dir(id) / "store");
@@ -19,7 +49,7 @@ std::unique_ptr<StoreFile> StoreFile::open(const ClusterDir& cluster, ReplicaId 
   const bool had_lock_file = std::filesystem::exists(std::filesystem::symlink_status(directory / kLockFile));
   auto disk = WalDisk::open(directory, OpenMode::read_only);
   // LMDB creates a missing lock file, which then belongs to the user of this process.
-  if (!had_lock_file) static_cast<void>(chown_like(directory, directory / kLockFile));
+  if (!had_lock_file) chown_like(directory, directory / kLockFile);
   if (!disk) throw UnreadableStore(disk.error().message);
   StoreIdentity identity = store_identity(cluster.config, id);
   auto store = Store::open(**disk, identity);
@@ -32,10 +62,7 @@ std::unique_ptr<StoreFile> StoreFile::open(const ClusterDir& cluster, ReplicaId 
     throw UserError(store.error().message);
   }
   if (store->is_empty()) return nullptr;
-  std::unique_ptr<StoreFile> file(new StoreFile);
-  file->disk_ = std::move(*disk);
-  file->store_ = *store;
-  return file;
+  return std::unique_ptr<StoreFile>(new StoreFile(std::move(*disk), std::move(*store)));
 }
 
 audit::AuditedGroup audit_group(Chain chain, const Clients& clients, const Program& program) {

@@ -63,7 +63,7 @@ BookingApi::BookingApi(HttpServer& server, const Options& options)
     if (!options.writer.empty() || !options.operator_client.empty() || may_pass(error)) throw;
     close_routes({"PUT", "POST", "DELETE"}, std::string("/v1 takes no bookings: ") + error.what());
   }
-  if (read_replica_) read_replica_->start([this](const OwnExecution& execution) { on_execute(execution); });
+  if (read_replica_) read_replica_->start(std::bind_front(&BookingApi::on_execute, this));
   routes_.push_back({"GET", "/openapi.json", [](const RouteCall& call) {
                        call.respond({200, "application/json", std::string(dashboard_files().at("openapi.json"))});
                      }});

@@ -4,10 +4,6 @@
 
 namespace breakwater::gateway {
 
-ReadReplica::ReadReplica(HttpServer& server, std::unique_ptr<feed::EmbeddedLearner> learner,
-                         std::chrono::milliseconds timeout)
-    : server_(server), timeout_(timeout), learner_(std::move(learner)) {}
-
 void ReadReplica::start(std::function<void(const OwnExecution&)> on_execute) {
   const auto wake = [this] {
     if (!has_update_.exchange(true)) server_.post([this] { on_progress(); });

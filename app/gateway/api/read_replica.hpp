@@ -14,7 +14,8 @@ class ReadReplica {
  public:
   static constexpr std::size_t kMaxWaiting = 4 * HttpServer::kMaxConnections;  // some have lost their connection
 
-  ReadReplica(HttpServer& server, std::unique_ptr<feed::EmbeddedLearner> learner, std::chrono::milliseconds timeout);
+  ReadReplica(HttpServer& server, std::unique_ptr<feed::EmbeddedLearner> learner, std::chrono::milliseconds timeout)
+      : server_(server), timeout_(timeout), learner_(std::move(learner)) {}
   // Call it once. See EmbeddedLearner::start().
   void start(std::function<void(const OwnExecution&)> on_execute);
 

@@ -85,14 +85,12 @@ std::uint64_t slot_to_await(const RouteCall& call) {
 
 std::vector<Route> read_routes(ReadReplica& read_replica) {
   const auto get_list = [&read_replica, lists = std::make_shared<VoyageListCache>()](const RouteCall& call) {
-    query_when_fresh(read_replica, call,
-                     [&read_replica, lists, name = call.words.empty() ? "" : call.words[0]](const auto& machine,
-                                                                                            std::uint64_t slot) {
-                       return lists->of(name, machine, read_replica.progress().ids.end_of(slot));
-                     });
+    const std::string name = call.words.empty() ? "" : call.words[0];
+    query_when_fresh(read_replica, call, [&read_replica, lists, name](const auto& machine, std::uint64_t slot) {
+      return lists->of(name, machine, read_replica.progress().ids.end_of(slot));
+    });
   };
-  return {read_route("/v1/bookings/*", {"after"},
-                     [&read_replica](const RouteCall& call) { get_booking(read_replica, call); }),
+  return {read_route("/v1/bookings/*", {"after"}, std::bind_front(get_booking, std::ref(read_replica))),
           read_route("/v1/voyages", {"after"}, get_list), read_route("/v1/voyages/*", {"after"}, get_list)};
 }
 

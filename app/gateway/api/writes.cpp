@@ -213,9 +213,9 @@ class WriteHandler {
   // Two refusals lead to another call. The group remembers them under the key, so all attempts take the same path.
   void on_answer(Write write, const Client::Answer& answer) const {
     const std::optional<booking::Result> result = answer.result();
-    if (!result) return finish(write, marked(failure_response(answer), answer.is_repeat));
+    if (!result) return finish(write, mark_repeat(failure_response(answer), answer.is_repeat));
     if (result->reason == booking::Reason::not_permitted && write.may_escalate) {
-      HttpResponse refusal = marked(response_to(write, *result, "", answer.slot.value), answer.is_repeat);
+      HttpResponse refusal = mark_repeat(response_to(write, *result, "", answer.slot.value), answer.is_repeat);
       return escalate(std::move(write), std::move(refusal));
     }
     const auto* const open = std::get_if<booking::Open>(&write.command);
@@ -230,11 +230,11 @@ class WriteHandler {
   // An operator may change the booking of a client that is newer than the read replica's state.
   void answer_with(Write write, const booking::Result& result, std::uint64_t slot, bool is_repeat) const {
     if (const std::optional<std::string> owner = owner_name(result))
-      return finish(write, marked(response_to(write, result, *owner, slot), is_repeat));
+      return finish(write, mark_repeat(response_to(write, result, *owner, slot), is_repeat));
     context_.read_replica.await(slot, [this, later = std::move(write), result, slot, is_repeat](bool) {
       const std::optional<std::string> owner = owner_name(result);
       if (!owner) return finish(later, failure_response({Client::Status::unknown}));
-      finish(later, marked(response_to(later, result, *owner, slot), is_repeat));
+      finish(later, mark_repeat(response_to(later, result, *owner, slot), is_repeat));
     });
   }
 
@@ -248,7 +248,7 @@ class WriteHandler {
     return write_response(write.command, !write.identity.idempotency_key.empty(), result, owner, slot);
   }
 
-  static HttpResponse marked(HttpResponse response, bool is_repeat) {
+  static HttpResponse mark_repeat(HttpResponse response, bool is_repeat) {
     if (is_repeat) response.headers["Idempotent-Replayed"] = "true";
     return response;
   }
@@ -293,8 +293,7 @@ std::vector<Route> write_routes(const WriteContext& context) {
           write("POST", "/v1/voyages/*/suites/*/close", post_suite<booking::CloseSuite>, Sender::operator_only),
           write("POST", "/v1/voyages/*/suites/*/reopen", post_suite<booking::ReopenSuite>, Sender::operator_only),
           write("POST", "/v1/voyages/*/close", post_close_voyage, Sender::operator_only),
-          read_route("/v1/bookings/*/receipt", {"after"},
-                     [handler](const RouteCall& call) { handler->get_receipt(call); })};
+          read_route("/v1/bookings/*/receipt", {"after"}, std::bind_front(&WriteHandler::get_receipt, handler))};
 }
 
 }  // namespace breakwater::gateway

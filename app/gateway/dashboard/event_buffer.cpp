@@ -14,11 +14,6 @@ constexpr std::size_t kMaxRecordedBytes = std::size_t{128} << 20;  // a browser 
 constexpr const char* kRecordingHint = "; 'sim --seed N --trace FILE' writes such a file";
 }  // namespace
 
-std::uint64_t wall_ms() {
-  const auto now = std::chrono::system_clock::now().time_since_epoch();
-  return std::chrono::duration_cast<std::chrono::milliseconds>(now).count();
-}
-
 EventBuffer::EventBuffer()
     : capacity_{.usual = 4000, .notable = 256, .bytes = std::size_t{2} << 20}, last_(wall_ms() * 1000) {}
 

@@ -6,10 +6,11 @@
 #include <mutex>
 
 #include "app/events/ring_buffer.hpp"
+#include "app/node/os/clocks.hpp"
 
 namespace breakwater::gateway {
 
-std::uint64_t wall_ms();
+inline std::uint64_t wall_ms() { return kSystemClocks.wall_ms(); }
 
 // Each replica has a ring of its own, so a liar pushes out only its own events. Any thread.
 class EventBuffer {

@@ -25,10 +25,8 @@ using Words = std::vector<std::string>;
 
 // The value of `links --between` that names all links of one replica to the others.
 std::string links_of(const ClusterDir& cluster, ReplicaId replica) {
-  std::vector<std::uint32_t> others;
-  for (const ReplicaId id : cluster.quorums().ids()) {
-    if (id != replica) others.push_back(id.value);
-  }
+  events::Numbers others = events::numbers_of(cluster.quorums().ids());
+  std::erase(others, replica.value);
   return fmt::format("{}:{}", replica.value, fmt::join(others, ","));
 }
 

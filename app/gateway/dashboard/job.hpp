@@ -18,8 +18,6 @@ class Job {
   // Throws UserError.
   explicit Job(std::vector<std::string> words);
   ~Job();
-  Job(const Job&) = delete;
-  Job& operator=(const Job&) = delete;
 
   void lower_priority() const;  // so that the replicas get the processors first
   struct End {

@@ -25,10 +25,7 @@ std::string as_data_url(std::string_view module) {
 // In JSON, '<' occurs only inside strings. It must not end the script element.
 std::string for_script(std::string_view json) {
   std::string safe;
-  for (const char c : json) {
-    if (c == '<') safe += "\\u003c";
-    else safe += c;
-  }
+  for (const char c : json) safe += c == '<' ? "\\u003c" : std::string_view(&c, 1);
   return safe;
 }
 

@@ -1,6 +1,5 @@
 #include "app/gateway/dashboard/status_poller.hpp"
 
-#include <numeric>
 #include <tuple>
 
 #include "app/admin/health/diagnosis.hpp"
@@ -122,16 +121,14 @@ class StatusPoller {
 
   // A replica that is up to date, and that the fewest suspect.
   std::optional<ReplicaId> most_trusted() const {
-    std::optional<std::tuple<std::size_t, bool, ReplicaId>> best;
+    std::set<std::tuple<std::size_t, bool, ReplicaId>> ranked;
     const SequenceNumber reached = group_.reached(cluster_.quorums(), &StatusReport::executed);
     for (const auto& [id, report] : group_.reports) {
       const auto suspects_it = [&, it = id](const auto& other) { return other.second.suspects.contains(it); };
-      const std::tuple<std::size_t, bool, ReplicaId> rank(
-          std::ranges::count_if(group_.reports, suspects_it) + (report.byzantine.empty() ? 0 : 1),
-          report.executed.plus(AuditRunner::kBusySlotsPerPoll) < reached || !report.cut_off.empty(), id);
-      if (!best || rank < *best) best = rank;
+      ranked.emplace(std::ranges::count_if(group_.reports, suspects_it) + (report.byzantine.empty() ? 0 : 1),
+                     report.executed.plus(AuditRunner::kBusySlotsPerPoll) < reached || !report.cut_off.empty(), id);
     }
-    return best ? std::optional(std::get<ReplicaId>(*best)) : std::nullopt;
+    return ranked.empty() ? std::nullopt : std::optional(std::get<ReplicaId>(*ranked.begin()));
   }
 
   void take(StatusReport report) {
@@ -157,10 +154,9 @@ class StatusPoller {
 
   // In the order in which things happened, as far as the clocks can tell.
   void flush_events() {
-    std::vector<std::size_t> order(pending_events_.size());
-    std::iota(order.begin(), order.end(), 0);
-    std::ranges::sort(order, {}, [&](std::size_t i) { return std::pair(pending_events_[i].ms, i); });
-    for (const std::size_t i : order) event_buffer_.add(pending_events_[i]);
+    std::multimap<std::uint64_t, const events::Event*> by_time;
+    for (const events::Event& event : pending_events_) by_time.emplace(event.ms, &event);
+    for (const auto& [ms, event] : by_time) event_buffer_.add(*event);
     pending_events_.clear();
   }
 

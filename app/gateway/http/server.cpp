@@ -1,6 +1,6 @@
 #include "app/gateway/http/server.hpp"
 
-#include <fmt/format.h>
+#include <fmt/chrono.h>
 #include <sys/ioctl.h>
 #include <sys/resource.h>
 
@@ -47,13 +47,7 @@ std::size_t files_of_callers(std::size_t own_files) {
 }
 
 // RFC 9110, §5.6.7. The program keeps the locale "C", so the names are English.
-std::string date_now() {
-  const std::time_t now = std::time(nullptr);
-  std::tm parts{};
-  std::string text(32, '\0');
-  text.resize(std::strftime(text.data(), text.size(), "%a, %d %b %Y %H:%M:%S GMT", ::gmtime_r(&now, &parts)));
-  return text;
-}
+std::string date_now() { return fmt::format("{:%a, %d %b %Y %H:%M:%S} GMT", fmt::gmtime(std::time(nullptr))); }
 
 }  // namespace
 
@@ -260,14 +254,10 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
     framing_ = reader_->framing();
     reader_.reset();
     asked_at_ = SteadyClock::now();
-    if (!progress) {
-      framing_.keeps_alive = false;
-      return write(progress.error());
-    }
-    if (server_.certificate != nullptr && !tls_) {
-      framing_.keeps_alive = false;
-      return write(problem(400, "https_required", "this port speaks HTTPS; begin the URL with https://"));
-    }
+    const bool lacks_tls = server_.certificate != nullptr && !tls_;
+    if (!progress || lacks_tls) framing_.keeps_alive = false;
+    if (!progress) return write(progress.error());
+    if (lacks_tls) return write(problem(400, "https_required", "this port speaks HTTPS; begin the URL with https://"));
     // The last owner must let go on the server's thread.
     const auto owner = std::make_shared<std::shared_ptr<Connection>>(shared_from_this());
     server_.handler(*request, [owner, &io = server_.io](HttpResponse response) {

@@ -70,12 +70,9 @@ bool take_target(std::string_view target, HttpRequest& request) {
 
 }  // namespace
 
-std::expected<RequestReader::Progress, HttpResponse> RequestReader::read(beast::flat_buffer& input) {
-  return has_header() ? read_body(input) : read_header(input);
-}
-
 // The parser gets a header only when it is whole and within our limit.
-std::expected<RequestReader::Progress, HttpResponse> RequestReader::read_header(beast::flat_buffer& input) {
+std::expected<RequestReader::Progress, HttpResponse> RequestReader::read(beast::flat_buffer& input) {
+  if (has_header()) return read_body(input);
   while (text_of(input).starts_with("\r\n")) input.consume(2);  // RFC 9112, §2.2
   std::string_view header = text_of(input).substr(0, HttpServer::kMaxHeaderBytes);
   const std::size_t end = header.find("\r\n\r\n");

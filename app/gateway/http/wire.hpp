@@ -36,7 +36,6 @@ class RequestReader {
   const Framing& framing() const { return framing_; }
 
  private:
-  std::expected<Progress, HttpResponse> read_header(boost::beast::flat_buffer& input);
   std::expected<Progress, HttpResponse> read_body(boost::beast::flat_buffer& input);
   std::optional<HttpResponse> take_fields();
 

@@ -27,10 +27,8 @@ class HostedEngine {
   Bytes encode(const Message& message) const;
   std::expected<MessagePtr, RejectReason> decode(ByteView frame, ReplicaId from = {}) const;
 
-  struct SignatureCounts {
-    std::uint64_t made = 0, verified = 0;
-  };
-  SignatureCounts signatures() const { return {ed25519_signer_.signatures(), ed25519_checker_.verifications()}; }
+  std::uint64_t signatures_made() const { return ed25519_signer_.signatures(); }
+  std::uint64_t signatures_verified() const { return ed25519_checker_.verifications(); }
 
  private:
   const Configuration configuration_;

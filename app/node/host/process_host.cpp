@@ -157,12 +157,13 @@ std::string ProcessHost::refusal_to_host(const Member& self, const Configuration
   if (!cluster_.bench.warning().empty() || cluster_.bench.signed_requests)
     return "this cluster was made for a measurement";
   const std::string host = listen_host(self.host);
-  const bool stays_on_host = address_ && listen_host(address_->host) == host;
+  const std::string present_host = address_ ? listen_host(address_->host) : "";
+  const bool may_overlap = is_host_name(present_host) || is_host_name(host);  // a name may cover every interface
   for (const bool of_clients : {false, true}) {
     const std::uint16_t port = of_clients ? self.client_port : self.replica_port;
     const bool is_own_port = address_ && port == (of_clients ? address_->client_port : address_->replica_port);
-    if (is_own_port && stays_on_host) continue;
-    if (!can_listen(host, is_own_port && may_overlap(listen_host(address_->host), host) ? 0 : port)) {
+    if (is_own_port && present_host == host) continue;
+    if (!can_listen(host, is_own_port && may_overlap ? 0 : port)) {
       return fmt::format("it cannot listen on {}, port {}", host, port);
     }
   }

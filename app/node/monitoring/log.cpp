@@ -55,9 +55,7 @@ class LineFormatter final : public spdlog::formatter {
                    {"level", std::string(level.data(), level.size())},
                    {"replica", self_.value},
                    {"message", message}};
-      if (!fields.empty()) {
-        if (const Json more = Json::parse(fields, nullptr, false); more.is_object()) line.update(more);
-      }
+      if (const Json more = Json::parse(fields, nullptr, false); more.is_object()) line.update(more);
       fmt::format_to(to, "{}", dump(line));
     } else {
       fmt::format_to(to, "{} [replica {}] {}: {}", fmt::to_string(time), self_.value, level, message);

@@ -96,6 +96,4 @@ std::expected<void, StoreError> StateComparison::save(Store& store) {
   return {};
 }
 
-void StateComparison::report(StatusReport& out) const { out.mismatches = mismatches_; }
-
 }  // namespace breakwater

@@ -37,8 +37,7 @@ class StateComparison {
 
   // Writes new mismatches. On a full disk, it leaves them for a later call. An error means fail-stop.
   std::expected<void, StoreError> save(Store& store);
-  // Appends a counter for each mismatch.
-  void report(StatusReport& out) const;
+  void report(StatusReport& out) const { out.mismatches = mismatches_; }
 
  private:
   void keep_root(SequenceNumber slot);

@@ -84,20 +84,17 @@ StatusReport make_status_report(const NodeParts& parts, bool with_state_digest) 
     report.settings = shared_settings(parts.cluster, parts.host.latest());
   }
   report.byzantine = parts.host.byzantine();
-  const auto uptime = parts.clocks.steady() - parts.started;
-  report.uptime_s = static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::seconds>(uptime).count());
+  report.uptime_s = (parts.clocks.steady() - parts.started) / std::chrono::seconds(1);
   report.rss_bytes = resident_bytes();
   report.cut_off = parts.host.links().peers(true);
   report.slowed = parts.host.links().peers(false);
-  const HostedEngine::SignatureCounts signatures = parts.host.engine().signatures();
-  const auto clock = parts.clocks.wall().time_since_epoch();
-  report.clock_ms = std::chrono::duration_cast<std::chrono::milliseconds>(clock).count();
+  report.clock_ms = parts.clocks.wall_ms();
   report.agreed_time_ahead_ms = replica.time_ahead_us() / 1000;
   report.capacity_used_percent = replica.application().capacity_used_percent();
   report.call_table_used_percent =
       static_cast<std::uint64_t>(100 * replica.application().call_table_usage(parts.clocks.wall_time()));
-  report.signatures_made = signatures.made;
-  report.verifications_done = signatures.verified;
+  report.signatures_made = parts.host.engine().signatures_made();
+  report.verifications_done = parts.host.engine().signatures_verified();
   const ReplicaTransport& transport = parts.host.transport();
   add_counts(report, replica.counters(), transport.counters());
   for (const auto& [peer, time] : transport.round_trips()) report.round_trips_us[peer] = time.count();

@@ -2,22 +2,21 @@
 
 #include <fmt/format.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include <cstdlib>
 
 #include "app/node/os/unix_address.hpp"
+#include "store/files/descriptor.hpp"
 
 namespace breakwater {
 
 void notify_systemd(const std::string& lines) {
   const char* const name = std::getenv("NOTIFY_SOCKET");
   if (name == nullptr) return;
-  const int fd = ::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-  if (fd < 0) return;
+  const Descriptor socket(::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  if (!socket.is_open()) return;
   const UnixAddress address(name);
-  ::sendto(fd, lines.data(), lines.size(), MSG_DONTWAIT | MSG_NOSIGNAL, address.get(), address.size());
-  ::close(fd);
+  ::sendto(socket.get(), lines.data(), lines.size(), MSG_DONTWAIT | MSG_NOSIGNAL, address.get(), address.size());
 }
 
 // Children inherit the variable, also where their stderr goes elsewhere.

@@ -6,21 +6,17 @@ TraceBuffer::TraceBuffer(ReplicaId self, Clocks clocks, const StateMachine& mach
     : self_(self),
       clocks_(clocks),
       bookings_(dynamic_cast<const booking::BookingMachine*>(&machine)),
-      first_(now_ms() * 1000),
+      first_(clocks_.wall_ms() * 1000),
       ring_({.usual = kMaxEventsInReport * 3 / 4, .notable = kMaxEventsInReport / 8, .bytes = kMaxEventBytes / 3}),
       file_(file, std::ios::in | std::ios::ate),  // this mode creates no file
       tracer_(
           self, file_.is_open() ? events::Tracer::Slots::all : events::Tracer::Slots::one_a_second,
-          [this] { return now_ms(); }, [this](const events::Event& event) { add(event); }) {}
+          [this] { return clocks_.wall_ms(); }, [this](const events::Event& event) { add(event); }) {}
 
 // Each line is written at once, because a scenario kills the process.
 void TraceBuffer::add(const events::Event& event) {
   ring_.add(event, ++last_);
   if (file_.is_open()) file_ << events::line_of(event, last_) << std::endl;
-}
-
-std::uint64_t TraceBuffer::now_ms() const {
-  return std::chrono::duration_cast<std::chrono::milliseconds>(clocks_.wall().time_since_epoch()).count();
 }
 
 // The suites are not in the ring, and have the number 0.
@@ -29,10 +25,10 @@ std::string TraceBuffer::read(const EventQuery& question, SequenceNumber execute
   ring_.collect(question.after, SIZE_MAX, lines);
   std::string text = events::joined(std::move(lines));
   if (!question.with_suites || bookings_ == nullptr) return text;
-  auto fields = events::suites_of(*bookings_, tracer_.voyage(), AgreedTime(now_ms() * 1000));
+  auto fields = events::suites_of(*bookings_, tracer_.voyage(), AgreedTime(clocks_.wall_ms() * 1000));
   if (!fields) return text;
   fields->emplace("slot", executed.value);
-  return text + events::line_of({"suites", now_ms(), self_, std::move(*fields)}, 0) + "\n";
+  return text + events::line_of({"suites", clocks_.wall_ms(), self_, std::move(*fields)}, 0) + "\n";
 }
 
 }  // namespace breakwater

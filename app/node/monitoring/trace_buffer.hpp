@@ -18,8 +18,6 @@ class TraceBuffer {
 
   // If `file` exists, the replica traces every slot, and also appends each event to that file.
   TraceBuffer(ReplicaId self, Clocks clocks, const StateMachine& machine, const std::filesystem::path& file);
-  TraceBuffer(const TraceBuffer&) = delete;
-  TraceBuffer& operator=(const TraceBuffer&) = delete;
 
   events::Tracer& tracer() { return tracer_; }
   // The number of the first event. It comes from the clock, so the numbers go on after a restart.
@@ -28,7 +26,6 @@ class TraceBuffer {
   std::string read(const EventQuery& question, SequenceNumber executed) const;
 
  private:
-  std::uint64_t now_ms() const;
   void add(const events::Event& event);
 
   const ReplicaId self_;

@@ -16,6 +16,7 @@ struct Clocks {
   AgreedTime wall_time() const {
     return AgreedTime(std::chrono::duration_cast<std::chrono::microseconds>(wall().time_since_epoch()).count());
   }
+  std::uint64_t wall_ms() const { return wall_time().value / 1000; }  // since 1970
 };
 
 inline constexpr Clocks kSystemClocks{[] { return std::chrono::steady_clock::now(); },

@@ -1,9 +1,9 @@
 #include "app/node/os/ports.hpp"
 
 #include <arpa/inet.h>
-#include <unistd.h>
 
 #include "net/transport/tcp_connection.hpp"
+#include "store/files/descriptor.hpp"
 
 namespace breakwater {
 
@@ -19,14 +19,12 @@ bool try_socket(int (*call)(int, const sockaddr*, socklen_t), const std::string&
   v6.sin6_port = htons(port);
   const bool is_v6 = ::inet_pton(AF_INET6, host.c_str(), &v6.sin6_addr) == 1;
   ::inet_pton(AF_INET, host.c_str(), &v4.sin_addr);
-  const int fd = ::socket(is_v6 ? AF_INET6 : AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  if (fd < 0) return false;
+  const Descriptor socket(::socket(is_v6 ? AF_INET6 : AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  if (!socket.is_open()) return false;
   const int reuses = host.empty() ? 0 : 1;  // as a replica does
-  ::setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &reuses, sizeof reuses);
-  const bool has_succeeded = is_v6 ? call(fd, reinterpret_cast<sockaddr*>(&v6), sizeof v6) == 0
-                                   : call(fd, reinterpret_cast<sockaddr*>(&v4), sizeof v4) == 0;
-  ::close(fd);
-  return has_succeeded;
+  ::setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &reuses, sizeof reuses);
+  return is_v6 ? call(socket.get(), reinterpret_cast<sockaddr*>(&v6), sizeof v6) == 0
+               : call(socket.get(), reinterpret_cast<sockaddr*>(&v4), sizeof v4) == 0;
 }
 
 }  // namespace
@@ -36,9 +34,5 @@ bool can_listen(const std::string& host, std::uint16_t port) { return try_socket
 bool can_connect(const std::string& address, std::uint16_t port) { return try_socket(::connect, address, port); }
 
 bool is_host_name(const std::string& host) { return whole_address_of(host).empty() && !host.starts_with('['); }
-
-bool may_overlap(const std::string& one, const std::string& other) {
-  return one == other || is_host_name(one) || is_host_name(other);
-}
 
 }  // namespace breakwater

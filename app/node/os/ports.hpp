@@ -16,7 +16,4 @@ bool can_connect(const std::string& address, std::uint16_t port);
 // False for an IPv4 or IPv6 address.
 bool is_host_name(const std::string& host);
 
-// Whether listeners at these two hosts may be in each other's way, if they use one port.
-bool may_overlap(const std::string& one, const std::string& other);
-
 }  // namespace breakwater

@@ -5,12 +5,9 @@
 
 namespace breakwater {
 
-static void choose_class(int policy) {
-  const sched_param no_priority{};
-  ::sched_setscheduler(0, policy, &no_priority);
-}
+constexpr sched_param kNoPriority{};
 
-void prefer_throughput() { choose_class(SCHED_BATCH); }
+void prefer_throughput() { ::sched_setscheduler(0, SCHED_BATCH, &kNoPriority); }
 
 void allow_many_connections() {
   rlimit descriptors{};
@@ -19,6 +16,6 @@ void allow_many_connections() {
   ::setrlimit(RLIMIT_NOFILE, &descriptors);
 }
 
-void prefer_latency() { choose_class(SCHED_OTHER); }
+void prefer_latency() { ::sched_setscheduler(0, SCHED_OTHER, &kNoPriority); }
 
 }  // namespace breakwater

@@ -8,7 +8,6 @@
 #include "app/admin/interrupts.hpp"
 #include "bench/headline.hpp"
 #include "bench/live/measurements.hpp"
-#include "bench/live/run_regions.hpp"
 #include "bench/workload.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/output/bench_output.hpp"

@@ -31,7 +31,7 @@ Json comparison_json(const Json& before, const Json& after, const bench::Compari
                            {"old", d.before},
                            {"new", d.after},
                            {"ratio", rounded(d.after / d.before)},
-                           {"exceeds_noise", d.exceeds_noise ? Json(*d.exceeds_noise) : Json(nullptr)}});
+                           {"exceeds_noise", or_null(d.exceeds_noise)}});
   }
   return {
       {"old", origin(before)}, {"new", origin(after)}, {"differences", differences}, {"warnings", comparison.warnings}};
@@ -79,8 +79,7 @@ int export_saved(const GlobalOptions& options, const SavedResults& a) {
     throw UserError("name what to write: --report FILE.html, --report FILE.svg or --csv FILE");
   a.files.check();
   a.files.write(read_result(a.exported));
-  const auto name = [](const std::optional<std::string>& file) { return file ? Json(*file) : Json(nullptr); };
-  if (options.json) print_json({{"report", name(a.files.report)}, {"csv", name(a.files.csv)}});
+  if (options.json) print_json({{"report", or_null(a.files.report)}, {"csv", or_null(a.files.csv)}});
   return kDone;
 }
 

@@ -9,6 +9,7 @@
 #include "app/admin/interrupts.hpp"
 #include "app/admin/process/live_group.hpp"
 #include "app/admin/temporary_directory.hpp"
+#include "app/events/event.hpp"
 #include "app/scenario/contrast.hpp"
 #include "app/scenario/live_testbed.hpp"
 #include "cli/commands/commands.hpp"
@@ -31,26 +32,8 @@ struct Row : ContrastRow {
   bool as_expected() const { return (!raft || raft->as_expected) && pbft.as_expected; }
 };
 
-// Holds the cluster directories. It is removed at the end unless the user wants to keep it.
-class WorkDirectory {
- public:
-  explicit WorkDirectory(const std::string& keep) {
-    path_ = keep.empty() ? make_temporary_directory("contrast") : scenario::directory_to_keep(keep);
-    if (keep.empty()) temporary_.emplace(path_);
-  }
-
-  const std::filesystem::path& path() const { return path_; }
-  bool is_kept() const { return !temporary_; }
-
- private:
-  std::filesystem::path path_;
-  std::optional<TemporaryDirectory> temporary_;
-};
-
 Json contrast_json(const std::optional<ContrastResult>& r, bool kept) {
   if (!r) return nullptr;
-  Json accused = Json::array();
-  for (const ReplicaId id : r->accused) accused.push_back(id.value);
   return {{"n", r->quorums.n},
           {"f", r->quorums.f},
           {"safe", r->safe},
@@ -58,7 +41,7 @@ Json contrast_json(const std::optional<ContrastResult>& r, bool kept) {
           {"over_f", r->over_f ? Json({{"safe", r->over_f->safe}, {"live", r->over_f->live}}) : Json(nullptr)},
           {"double_sold", sales_json(r->double_sold)},
           {"recovery_ms", r->recovery ? Json(r->recovery->count()) : Json(nullptr)},
-          {"accused", std::move(accused)},
+          {"accused", events::numbers_of(r->accused)},
           {"proofs", r->proofs},
           {"slots", r->slots ? Json({{"from", r->slots->from.value}, {"to", r->slots->to.value}}) : Json(nullptr)},
           {"dir", kept ? Json(r->cluster.string()) : Json(nullptr)},
@@ -99,7 +82,7 @@ void print_paragraph(const std::string& heading, const std::string& text) {
   std::cout << line << "\n";
 }
 
-void print_rows(const std::vector<Row>& rows, const WorkDirectory& work_dir) {
+void print_rows(const std::vector<Row>& rows, const std::filesystem::path& work_dir, bool is_kept) {
   std::cout
       << "fault           engine n safe  live  sold twice  back after  beyond f     convicted, on what evidence\n";
   for (const Row& row : rows) {
@@ -107,36 +90,25 @@ void print_rows(const std::vector<Row>& rows, const WorkDirectory& work_dir) {
     print_line(row.raft ? "" : std::string(row.fault.name), row.pbft);
   }
   for (const Row& row : rows) {
-    const std::string heading = fmt::format("{}: {}", row.fault.name, row.fault.what);
-    std::string text;
-    if (row.raft) text += fmt::format("Raft: {} ", row.raft->detail);
-    text += "PBFT: " + row.pbft.detail;
-    print_paragraph(heading, text);
+    const std::string raft = row.raft ? fmt::format("Raft: {} ", row.raft->detail) : "";
+    print_paragraph(fmt::format("{}: {}", row.fault.name, row.fault.what), raft + "PBFT: " + row.pbft.detail);
   }
-  if (work_dir.is_kept()) {
-    std::cout << "\nThe cluster directories are in " << work_dir.path().string()
+  if (is_kept) {
+    std::cout << "\nThe cluster directories are in " << work_dir.string()
               << "; audit one: " << command_for(rows.front().pbft.cluster, "audit") << "\n";
   }
 }
 
-Row run_row(const FaultModel& fault, const WorkDirectory& work_dir) {
-  if (::isatty(STDERR_FILENO) != 0) std::cerr << "\r\033[K" << fault.name << " ..." << std::flush;
-  return {contrast_fault_model(work_dir.path(), std::string(fault.name)), fault};
-}
-
 std::vector<FaultModel> chosen_faults(const ContrastArguments& a) {
-  std::vector<FaultModel> faults = fault_models();
-  const bool is_named = a.only == kOverBudget.name;
-  if (!a.only.empty() && !is_named) {
-    std::string known;
-    for (const FaultModel& fault : faults) known += fmt::format("{}, ", fault.name);
-    std::erase_if(faults, [&](const FaultModel& fault) { return fault.name != a.only; });
-    if (faults.empty()) {
-      throw UserError(fmt::format("--only {}: the faults are {}{}", a.only, known, kOverBudget.name));
-    }
+  if (a.only == kOverBudget.name) return {kOverBudget};
+  std::vector<FaultModel> faults;
+  std::string known;
+  for (const FaultModel& fault : fault_models()) {
+    known += fmt::format("{}, ", fault.name);
+    if (a.only.empty() || fault.name == a.only) faults.push_back(fault);
   }
-  if (is_named) faults.clear();
-  if (is_named || a.over_budget) faults.push_back(kOverBudget);
+  if (faults.empty()) throw UserError(fmt::format("--only {}: the faults are {}{}", a.only, known, kOverBudget.name));
+  if (a.over_budget) faults.push_back(kOverBudget);
   return faults;
 }
 
@@ -147,12 +119,17 @@ int contrast(const GlobalOptions& options, const ContrastArguments& a) {
     if (!a.strategy.empty() && !strategy) throw UserError("--lie: " + strategy.error());
   }
   const std::vector<FaultModel> faults = a.strategy.empty() ? chosen_faults(a) : std::vector<FaultModel>();
-  const WorkDirectory work_dir(a.keep);
+  const bool is_kept = !a.keep.empty();
+  const auto work_dir = is_kept ? scenario::directory_to_keep(a.keep) : make_temporary_directory("contrast");
+  std::optional<TemporaryDirectory> temporary;
+  if (!is_kept) temporary.emplace(work_dir);
   std::vector<Row> rows;
   try {
-    for (const FaultModel& fault : faults) rows.push_back(run_row(fault, work_dir));
-    if (!a.strategy.empty())
-      rows.push_back({contrast_strategy(work_dir.path(), a.strategy), {"byzantine", a.strategy}});
+    for (const FaultModel& fault : faults) {
+      if (::isatty(STDERR_FILENO) != 0) std::cerr << "\r\033[K" << fault.name << " ..." << std::flush;
+      rows.push_back({contrast_fault_model(work_dir, std::string(fault.name)), fault});
+    }
+    if (!a.strategy.empty()) rows.push_back({contrast_strategy(work_dir, a.strategy), {"byzantine", a.strategy}});
   } catch (const ExperimentFailed& failure) {
     if (was_interrupted()) {
       std::cerr << "breakwater: contrast: interrupted; nothing is left running\n";
@@ -165,15 +142,14 @@ int contrast(const GlobalOptions& options, const ContrastArguments& a) {
     Json json = Json::array();
     for (const Row& row : rows) {
       json.push_back({{"fault", row.fault.name},
-                      {"raft", contrast_json(row.raft, work_dir.is_kept())},
-                      {"pbft", contrast_json(row.pbft, work_dir.is_kept())}});
+                      {"raft", contrast_json(row.raft, is_kept)},
+                      {"pbft", contrast_json(row.pbft, is_kept)}});
     }
     print_json({{"rows", std::move(json)}});
   } else {
-    print_rows(rows, work_dir);
+    print_rows(rows, work_dir, is_kept);
   }
-  const bool as_expected = std::ranges::all_of(rows, [](const Row& row) { return row.as_expected(); });
-  return as_expected ? kDone : kRefused;
+  return std::ranges::all_of(rows, &Row::as_expected) ? kDone : kRefused;
 }
 
 }  // namespace

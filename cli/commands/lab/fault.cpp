@@ -32,10 +32,7 @@ int list_strategies(const GlobalOptions& options) {
   for (const adversary::StrategyEntry& s : adversary::strategy_descriptions()) {
     const std::vector<std::string_view> names = adversary::engines_with_strategy(s.name);
     if (has_cluster && std::ranges::count(names, engine) == 0) continue;
-    strategies.push_back({{"name", s.name},
-                          {"summary", s.summary},
-                          {"option", s.option.empty() ? Json(nullptr) : Json(s.option)},
-                          {"engines", names}});
+    strategies.push_back({{"name", s.name}, {"summary", s.summary}, {"option", or_null(s.option)}, {"engines", names}});
     table += fmt::format("{:<22}{:<12}{}\n", s.name, fmt::format("{} ", fmt::join(names, ", ")), s.summary);
     if (!s.option.empty()) table += fmt::format("{:<34}option: {}\n", "", s.option);
   }
@@ -92,7 +89,7 @@ int change_strategy(const GlobalOptions& options, const FaultArguments& a) {
   if (!a.strategy.empty()) warn_beyond_fault_bound(cluster, ReplicaId(*a.id));
   std::erase_if(ids, [&](ReplicaId id) { return unconfirmed.contains(id); });
   if (options.json) {
-    print_json({{"strategy", a.strategy.empty() ? Json(nullptr) : Json(a.strategy)},
+    print_json({{"strategy", or_null(a.strategy)},
                 {"confirmed", events::numbers_of(ids)},
                 {"unconfirmed", events::numbers_of(unconfirmed)}});
   } else if (!a.strategy.empty() && !ids.empty()) {

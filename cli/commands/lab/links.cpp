@@ -130,7 +130,7 @@ int links(const GlobalOptions& options, const LinksArguments& a) {
                  {"delay_ms", fault.delay_ms},
                  {"jitter_ms", fault.jitter_ms},
                  {"loss", static_cast<double>(fault.loss_ppm) / LinkFault::kAllLost},
-                 {"bandwidth_kbit", a.kbit_per_s ? Json(*a.kbit_per_s) : Json(nullptr)},
+                 {"bandwidth_kbit", or_null(a.kbit_per_s)},
                  {"unconfirmed", Json::array()}};
     for (const ReplicaId id : change.unconfirmed) json["unconfirmed"].push_back(id.value);
     json.update(change.json);

@@ -46,12 +46,12 @@ int replay(const GlobalOptions& options, const ReplayArguments& arguments) {
     std::cerr << "breakwater: the group did not answer in time when the voyages were opened; see: " << status << "\n";
     can_go_on = false;
   }
-  const LoadTotals& tally = run.settle();
-  if (tally.commands < events.size() && !was_interrupted() && can_go_on) {
+  const LoadTotals& totals = run.settle();
+  if (totals.commands < events.size() && !was_interrupted() && can_go_on) {
     std::cerr << "breakwater: the group has stopped answering; unsent commands are left out; see: " << status << "\n";
   }
-  print_load_summary(tally, run.seconds(), options.json);
-  return tally.commands < events.size() || tally.unknown > 0 ? kUnknown : kDone;
+  print_load_summary(totals, run.seconds(), options.json);
+  return totals.commands < events.size() || totals.unknown > 0 ? kUnknown : kDone;
 }
 
 }  // namespace

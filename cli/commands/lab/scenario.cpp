@@ -1,6 +1,5 @@
 // scenario: plays an attack in the simulator or on real processes, searches for one, and shrinks one.
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <cstring>
 #include <fstream>
@@ -93,15 +92,14 @@ int list_mutants(const GlobalOptions& options) {
 }
 
 scenario::Scenario parse_scenario(const std::string& text, const ScenarioArguments& a) {
-  auto parsed = scenario::parse(text, a.file, a.target());
-  if (!parsed) throw UserError(parsed.error());
-  parsed->options.seed = a.seed.value_or(parsed->options.seed);
-  parsed->mutant = choose_mutant(a.mutant, parsed->mutant);
-  const EngineDescriptor* const mutated = scenario::engine_of_mutant(parsed->mutant);
-  if (mutated != nullptr && mutated->name != parsed->options.engine && !parsed->options.may_change)
+  scenario::Scenario parsed = or_throw(scenario::parse(text, a.file, a.target()));
+  parsed.options.seed = a.seed.value_or(parsed.options.seed);
+  parsed.mutant = choose_mutant(a.mutant, parsed.mutant);
+  const EngineDescriptor* const mutated = scenario::engine_of_mutant(parsed.mutant);
+  if (mutated != nullptr && mutated->name != parsed.options.engine && !parsed.options.may_change)
     std::cerr << fmt::format("breakwater: warning: this mutant changes only {}, and the scenario runs {}\n",
-                             mutated->title, parsed->options.descriptor().title);
-  return std::move(*parsed);
+                             mutated->title, parsed.options.descriptor().title);
+  return parsed;
 }
 
 void print_scenario_heading(const scenario::Scenario& played, const ScenarioArguments& a) {
@@ -119,9 +117,15 @@ void print_scenario_heading(const scenario::Scenario& played, const ScenarioArgu
   std::cout.flush();
 }
 
-scenario::Verdict play_simulated(const scenario::Scenario& played, const ScenarioArguments& a,
-                                 std::vector<events::Event>& events, Json& more) {
-  scenario::SimTracer tracer([&](const events::Event& event) { events.push_back(event); });
+scenario::RecordedRun play_once(const scenario::Scenario& played, const ScenarioArguments& a, Json& more) {
+  if (a.live) {
+    scenario::switch_mutant(played.mutant);           // for the clients and the audit
+    ::setenv("BW_MUTANT", played.mutant.c_str(), 1);  // for the replicas
+    return scenario::play_live(played, {a.keep, !a.report.empty(), a.steps},
+                               [](const std::string& line) { std::cerr << "  ... " << line << "\n"; });
+  }
+  scenario::RecordedRun run;
+  scenario::SimTracer tracer([&](const events::Event& event) { run.events.push_back(event); });
   const auto prepare = [&](sim::Cluster& world) {
     if (!a.report.empty()) tracer.watch(world);
     if (!a.steps.empty()) scenario::record_steps(world, a.steps);
@@ -131,18 +135,7 @@ scenario::Verdict play_simulated(const scenario::Scenario& played, const Scenari
   });
   more["seed"] = played.options.seed;
   more["trace_hash"] = fmt::format("{:016x}", simulation.outcome.trace_hash);
-  return std::move(simulation.verdict);
-}
-
-scenario::RecordedRun play_once(const scenario::Scenario& played, const ScenarioArguments& a, Json& more) {
-  if (a.live) {
-    scenario::switch_mutant(played.mutant);           // for the clients and the audit
-    ::setenv("BW_MUTANT", played.mutant.c_str(), 1);  // for the replicas
-    return scenario::play_live(played, {a.keep, !a.report.empty(), a.steps},
-                               [](const std::string& line) { std::cerr << "  ... " << line << "\n"; });
-  }
-  scenario::RecordedRun run;
-  run.verdict = play_simulated(played, a, run.events, more);
+  run.verdict = std::move(simulation.verdict);
   return run;
 }
 
@@ -234,7 +227,7 @@ int show_scenario(const GlobalOptions& options, const ScenarioArguments& a, cons
   if (!a.report.empty()) write_report(played, run, a);
   if (options.json) {
     Json json = verdict_json(played, run.verdict);
-    json["mutant"] = played.mutant.empty() ? Json() : Json(played.mutant);
+    json["mutant"] = or_null(played.mutant);
     json.update(more);
     print_json(json);
   } else {
@@ -271,12 +264,10 @@ scenario::Search search_with_progress(const std::string& mutant, std::uint64_t s
   const EngineDescriptor* const mutated = scenario::engine_of_mutant(mutant);
   const std::string_view engine = mutated != nullptr ? mutated->name : default_engine().name;
   ProgressLine progress("candidates", std::nullopt);
-  const auto found = scenario::search(engine, mutant, seed, [&](const scenario::Search& now) {
+  return or_throw(scenario::search(engine, mutant, seed, [&](const scenario::Search& now) {
     progress.show(now.candidates, now.harm == scenario::Harm::none ? "" : "one does harm, and another may do more");
     return std::chrono::steady_clock::now() < deadline;
-  });
-  if (!found) throw UserError(found.error());
-  return *found;
+  }));
 }
 
 // Never replaces an earlier copy with other content. Returns the name of the copy.

@@ -236,8 +236,7 @@ int run_many(const GlobalOptions& options, const SimArguments& a) {
     progress->show(now.seeds, plural(now.failures.size(), "violation"));
   });
   progress.reset();
-  if (!ran) throw UserError(ran.error());
-  const sim::Totals& totals = *ran;
+  const sim::Totals totals = or_throw(ran);
   const auto expected = totals.failures.empty() ? expected_violation(totals.faults) : std::nullopt;
   const double seconds = std::chrono::duration<double>(std::chrono::steady_clock::now() - started).count();
   if (options.json) {

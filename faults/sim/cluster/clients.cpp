@@ -159,18 +159,15 @@ void Clients::send_request_auth(const Request& request, ReplicaId to) {
 
 void Clients::send_request(RequestPtr request, ReplicaId to, ClientId from) {
   for (Host& host : hosts_) {
-    if (host.id() == to) send_to_host(request, host, from);
+    if (host.id() != to) continue;
+    const auto take = [this, request, from, &host] {
+      if (connects(from, host.endpoint().channel)) host.take_request(request, from);
+    };
+    context_.scheduler.after(links_.draw_usual_delay_ms(), [this, take, &host] {
+      if (!host.is_up()) return;
+      context_.scheduler.carry_out(host.endpoint().faults.delivery_of_request(), [take, &host] { host.arrive(take); });
+    });
   }
-}
-
-void Clients::send_to_host(const RequestPtr& request, Host& host, ClientId from) {
-  const auto take = [this, request, from, &host] {
-    if (connects(from, host.endpoint().channel)) host.take_request(request, from);
-  };
-  context_.scheduler.after(links_.draw_usual_delay_ms(), [this, take, &host] {
-    if (!host.is_up()) return;
-    context_.scheduler.carry_out(host.endpoint().faults.delivery_of_request(), [take, &host] { host.arrive(take); });
-  });
 }
 
 void Clients::tick() {

@@ -99,7 +99,6 @@ class Clients final : public ClientInbox {
   void close(Submission& submission);
   RequestNumber take_number(ClientId client);
   void ask_again(Submission& submission, RequestNumber number);
-  void send_to_host(const RequestPtr& request, Host& host, ClientId from);
   void send_to_all(const Submission& submission);
   ClientKey named_key_of(std::uint32_t client);
   ReplicaId believed_primary(ClientId client);

@@ -115,11 +115,7 @@ void Faults::set_rules(const std::vector<adversary::Rule>& rules) {
 }
 
 void Faults::give_rules(Host& host) {
-  std::set<ReplicaId> byzantine;
-  for (std::uint32_t id = 0; id < context_.options.hosts(); ++id) {
-    if (context_.options.is_byzantine(id)) byzantine.emplace(id);
-  }
-  host.endpoint().faults.set_rules(rules_, std::move(byzantine), rule_counts_, context_.options.seed);
+  host.endpoint().faults.set_rules(rules_, context_.options.byzantine_ids(), rule_counts_, context_.options.seed);
 }
 
 void Faults::end_rules() {

@@ -25,8 +25,13 @@ Group::Group(const ClusterOptions& options)
       history_(make_genesis_chain(options, id_)),
       engine_(engine_of(history_.latest())) {}
 
+// The roster holds no keys, because the simulated crypto identifies signers by name.
 Roster Group::fresh_roster() const {
-  return make_roster(id_, options_.replicas, options_.may_change ? kSecondOperator : kDesks + kByzantineClients);
+  Roster roster(id_);
+  for (std::uint32_t id = 0; id < options_.replicas; ++id) roster.add_replica(ReplicaId(id), {});
+  const ClientId last(options_.may_change ? kSecondOperator : kDesks + kByzantineClients);
+  for (ClientId id(0); id <= last; id = id.next()) roster.add_client(id, {{}, role_of(id), client_name(id)});
+  return roster;
 }
 
 const GroupEngine& Group::engine_of(const ChainEntry& chain_entry) {

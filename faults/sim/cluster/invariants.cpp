@@ -61,17 +61,14 @@ std::string Cluster::violation() const {
       return true;
     });
     if (!problem.empty()) return problem;
-    if (host.is_up()) {
-      const EngineStatus now = host.status();
-      const bool is_right_to_refuse = now.old_copy && host.condition().was_rolled_back;
-      if (now.role == ReplicaRole::quarantined && !is_right_to_refuse)
-        return fmt::format("correct replica {} is quarantined: {}", id, now.waiting_for);
-    }
-    if (host.is_up()) {
-      for (const Conviction& conviction : host.convictions()) {
-        if (!options().is_byzantine(conviction.accused.value))
-          return "an innocent replica is convicted: " + conviction.why;
-      }
+    if (!host.is_up()) continue;
+    const EngineStatus now = host.status();
+    const bool is_right_to_refuse = now.old_copy && host.condition().was_rolled_back;
+    if (now.role == ReplicaRole::quarantined && !is_right_to_refuse)
+      return fmt::format("correct replica {} is quarantined: {}", id, now.waiting_for);
+    for (const Conviction& conviction : host.convictions()) {
+      if (!options().is_byzantine(conviction.accused.value))
+        return "an innocent replica is convicted: " + conviction.why;
     }
   }
   return {};

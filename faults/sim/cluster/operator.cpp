@@ -19,8 +19,8 @@ std::uint32_t client_id_of(const std::string& name) {
   return static_cast<std::uint32_t>(std::stoul(name.substr(name.find('-') + 1)));
 }
 
-booking::Command some_booking(const Clients& clients) {
-  return booking::Reserve{{{"V"}, std::nullopt, "A"}, std::to_string(800'000 + clients.submissions())};
+void submit_booking(Clients& clients, std::uint32_t client) {
+  clients.submit(client, booking::Reserve{{{"V"}, std::nullopt, "A"}, std::to_string(800'000 + clients.submissions())});
 }
 
 }  // namespace
@@ -88,10 +88,9 @@ std::optional<GroupResult> Operator::result_of(const GroupCommand& command, std:
 
 // A newcomer has the keys of its request. A member makes keys for each challenge.
 GroupQuery Operator::question_for_keys(const ChainEntry& chain_entry, ReplicaId id) const {
-  const bool is_member =
-      chain_entry.configuration.member(id) != nullptr && hosts_[id.value].key_ring().current() &&
-      hosts_[id.value].key_ring().current()->public_keys() == chain_entry.configuration.member(id)->keys();
-  if (!is_member) return {.with_next_keys = true};
+  const Member* const member = chain_entry.configuration.member(id);
+  const std::optional<SecretKeys> keys = hosts_[id.value].key_ring().current();
+  if (member == nullptr || !keys || keys->public_keys() != member->keys()) return {.with_next_keys = true};
   const Digest attempt = hash("simulated challenge", Writer().u32(change_.by).u64(since_ms_).bytes());
   return {.with_next_keys = true, .challenge = attempt};
 }
@@ -167,17 +166,15 @@ void Operator::approve() {
 
 void Operator::keep_client_busy() {
   if (ticks_ > kBusyTicks) return;
-  if (const auto* rotate = std::get_if<RotateClient>(&*proposal_))
-    clients_.submit(client_id_of(rotate->name), some_booking(clients_));
-  if (const auto* revoke = std::get_if<RevokeClient>(&*proposal_))
-    clients_.submit(client_id_of(revoke->name), some_booking(clients_));
+  if (const auto* rotate = std::get_if<RotateClient>(&*proposal_)) submit_booking(clients_, client_id_of(rotate->name));
+  if (const auto* revoke = std::get_if<RevokeClient>(&*proposal_)) submit_booking(clients_, client_id_of(revoke->name));
 }
 
 // The client uses its new key at once, though some replicas may not know it yet.
 void Operator::use_changed_client() {
   if (const auto* rotate = std::get_if<RotateClient>(&*proposal_)) {
     clients_.use_key(client_id_of(rotate->name), rotate->replaces.next());
-    clients_.submit(client_id_of(rotate->name), some_booking(clients_));
+    submit_booking(clients_, client_id_of(rotate->name));
   }
   const auto* const add = std::get_if<AddClient>(&*proposal_);
   for (std::uint32_t host = 0; add != nullptr && host < context_.options.hosts(); ++host) {
@@ -186,7 +183,7 @@ void Operator::use_changed_client() {
     const auto added = client_named(report->clients, add->name);
     if (added == report->clients.end()) continue;
     clients_.use_key(added->first.value, added->second.version);
-    clients_.submit(added->first.value, some_booking(clients_));
+    submit_booking(clients_, added->first.value);
     return;
   }
 }

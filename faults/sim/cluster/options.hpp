@@ -64,6 +64,13 @@ struct ClusterOptions {
   std::optional<std::uint32_t> weakened_quorum;
 
   bool is_byzantine(std::uint32_t id) const { return byzantine.contains(id) || twins.contains(id); }
+  std::set<ReplicaId> byzantine_ids() const {
+    std::set<ReplicaId> ids;
+    for (std::uint32_t id = 0; id < hosts(); ++id) {
+      if (is_byzantine(id)) ids.emplace(id);
+    }
+    return ids;
+  }
   std::uint32_t hosts() const { return replicas + spare_hosts; }
   const EngineDescriptor& descriptor() const { return *find_engine(engine); }
   // How many liars the first configuration survives. An engine that signs nothing survives none.

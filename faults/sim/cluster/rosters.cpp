@@ -13,15 +13,6 @@ ClientRole role_of(ClientId client) {
 
 std::string client_name(ClientId client) { return fmt::format("client-{}", client.value); }
 
-Roster make_roster(const Digest& cluster, std::uint32_t replicas, std::uint32_t desks) {
-  Roster roster(cluster);
-  for (std::uint32_t id = 0; id < replicas; ++id) roster.add_replica(ReplicaId(id), {});
-  for (std::uint32_t id = 0; id <= desks; ++id) {
-    roster.add_client(ClientId(id), {{}, role_of(ClientId(id)), client_name(ClientId(id))});
-  }
-  return roster;
-}
-
 SecretKeys keys_of_host(const Digest& cluster, std::uint32_t host, std::uint64_t number) {
   const Bytes name = Writer().fixed(cluster).u32(host).u64(number).take();
   return {{hash("simulated seed", name).bytes}, {hash("simulated channel", name).bytes}};

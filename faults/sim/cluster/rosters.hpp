@@ -14,10 +14,6 @@ inline constexpr std::uint32_t kSecondOperator = 19;  // the last founder in a w
 ClientRole role_of(ClientId client);
 std::string client_name(ClientId client);
 
-// Lists `replicas` replicas, and clients 0 to `desks`: the operator, the coordinators, then the other desks. The roster
-// holds no keys, because the simulated crypto identifies signers by name.
-Roster make_roster(const Digest& cluster, std::uint32_t replicas, std::uint32_t desks);
-
 // The keys that a host makes, by their number. End votes and readiness are signed with them, with real Ed25519.
 SecretKeys keys_of_host(const Digest& cluster, std::uint32_t host, std::uint64_t number);
 Member member_at(ReplicaId id, const PublicKeys& keys);

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <map>
-#include <memory>
 #include <set>
 
 #include "crypto/hash/digest.hpp"
@@ -22,7 +21,7 @@ class FakeCrypto final : public SignatureChecker {
   // Signs as anybody; hand each party a FakeSigner of its own.
   Signature sign(const Statement& statement) const {
     const auto bytes = statement.encode();
-    if (real_) return keys_of(statement.signer).first.sign(bytes);
+    if (real_) return key_of(statement.signer).sign(bytes);
     Signature out;
     const Digest low = hash("stand-in-signature", bytes);
     std::copy(low.bytes.begin(), low.bytes.end(), out.bytes.begin());
@@ -31,15 +30,13 @@ class FakeCrypto final : public SignatureChecker {
   bool verifies(const SignedStatement& s) const override {
     ++checks_;
     if (s.statement.cluster != cluster_ && !later_names_.contains(s.statement.cluster)) return false;
-    if (real_) {
-      const auto bytes = s.statement.encode();
-      const Digest key = hash("held", bytes, s.signature.view());
-      if (held_.contains(key)) return true;
-      if (!verify_ed25519(keys_of(s.statement.signer).second, bytes, s.signature)) return false;
-      held_.insert(key);
-      return true;
-    }
-    return s.signature == sign(s.statement);
+    if (!real_) return s.signature == sign(s.statement);
+    const auto bytes = s.statement.encode();
+    const Digest key = hash("held", bytes, s.signature.view());
+    if (verified_.contains(key)) return true;
+    if (!verify_ed25519(key_of(s.statement.signer).public_key(), bytes, s.signature)) return false;
+    verified_.insert(key);
+    return true;
   }
   // Accepts the statements of a later configuration too.
   void admit(const Digest& name) { later_names_.insert(name); }
@@ -47,23 +44,20 @@ class FakeCrypto final : public SignatureChecker {
   std::uint64_t checks() const { return checks_; }
 
  private:
-  using Keys = std::pair<SigningKey, PublicKey>;
-  const Keys& keys_of(const Signatory& signer) const {
+  const SigningKey& key_of(const Signatory& signer) const {
     const auto known = keys_.find(signer);
     if (known != keys_.end()) return known->second;
     Writer name;
     name.fixed(cluster_).u8(static_cast<std::uint8_t>(signer.role)).u32(signer.id).u32(signer.version.value);
-    SigningKey key = SigningKey::from_seed({hash("simulated key", name.bytes()).bytes});
-    const PublicKey public_key = key.public_key();
-    return keys_.emplace(signer, Keys{std::move(key), public_key}).first->second;
+    return keys_.emplace(signer, SigningKey::from_seed({hash("simulated key", name.bytes()).bytes})).first->second;
   }
 
   Digest cluster_;
   std::set<Digest> later_names_;
   bool real_;
   mutable std::uint64_t checks_ = 0;
-  mutable std::map<Signatory, Keys> keys_;
-  mutable DigestCache held_{4096};
+  mutable std::map<Signatory, SigningKey> keys_;
+  mutable DigestCache verified_{4096};
 };
 
 class FakeSigner final : public Signer {

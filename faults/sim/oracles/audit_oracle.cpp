@@ -6,7 +6,6 @@
 #include <deque>
 
 #include "crypto/batch.hpp"
-#include "replica/proof_format.hpp"
 #include "replica/superseded_history.hpp"
 #include "store/content_check.hpp"
 
@@ -116,7 +115,8 @@ std::string AuditOracle::find_error(const audit::Report& report, std::optional<s
   }
   for (const audit::Damage& damage : report.damage) {
     const std::uint32_t id = damage.replica.value;
-    if (id != altered && !may_lack_its_store(id)) return "the audit reports damage in a sound store: " + damage.what;
+    const bool may_be_damaged = world_.options().is_byzantine(id) || world_.host(id).condition().is_lost;
+    if (id != altered && !may_be_damaged) return "the audit reports damage in a sound store: " + damage.what;
   }
   if (!decided_twice_.empty()) {
     if (!altered && !report.violated()) {

@@ -41,9 +41,6 @@ class AuditOracle {
   std::string find_error(const audit::Report& report, std::optional<std::uint32_t> altered) const;
   std::string alter(MemoryDisk& disk, std::uint32_t id, const Disks& disks);
   MemoryDisk forged_store(MemoryDisk& genuine, std::uint32_t id) const;
-  bool may_lack_its_store(std::uint32_t id) const {
-    return world_.options().is_byzantine(id) || world_.host(id).condition().is_lost;
-  }
 
   Cluster& world_;
   const bool is_beyond_budget_;

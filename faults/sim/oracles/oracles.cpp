@@ -46,14 +46,13 @@ void Oracles::installed(ReplicaId id, SequenceNumber sequence) {
 }
 
 void Oracles::agree(ReplicaId id, SequenceNumber sequence, const Digest& digest) {
-  const auto [held, is_new] = decided_.try_emplace(sequence, digest);
-  if (!is_new && held->second != digest) {
+  if (differs_from_first(decided_, sequence, digest)) {
     violated("agreement", fmt::format("{} disagrees with others on the batch of {}", text_of(id), text_of(sequence)));
   }
 }
 
 void Oracles::kept(SequenceNumber sequence, const Digest& digest) {
-  if (kept_.try_emplace(sequence, digest).first->second != digest) decided_twice_.insert(sequence);
+  if (differs_from_first(kept_, sequence, digest)) decided_twice_.insert(sequence);
 }
 
 void Oracles::executed(ReplicaId id, const Committed& slot, const std::vector<Application::Answer>& answers) {

@@ -25,6 +25,12 @@ struct Violation {
 inline std::string text_of(SequenceNumber n) { return "slot " + std::to_string(n.value); }
 inline std::string text_of(ReplicaId id) { return "replica " + std::to_string(id.value); }
 
+// Keeps the first value of each key in `seen`. Returns whether this value differs from it.
+template <class Key, class Value>
+bool differs_from_first(std::map<Key, Value>& seen, const Key& key, const Value& value) {
+  return seen.try_emplace(key, value).first->second != value;
+}
+
 // Checks the invariants that are common to all engines, at each sent message, transaction, execution, answer and tick.
 // It keeps the first violation. One thread.
 class Oracles : public Observer {

@@ -4,7 +4,6 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <array>
 #include <map>
 #include <set>
 
@@ -27,13 +26,12 @@ constexpr std::size_t kJobs = 2;  // few, so that their candidates compete
 constexpr std::uint64_t kLongestHoldSeconds = 5;
 constexpr std::uint64_t kTwinViewMs = 900;  // longer than the view-change timeout
 
-// Sorts by time. Events with the same time keep the order in which they were planned.
-template <class Event>
-void in_order(std::vector<Event>& events) {
-  std::multimap<std::uint64_t, Event> sorted;
-  for (Event& event : events) sorted.emplace(event.at_ms, std::move(event));
+// Events with the same time keep the order in which they were planned.
+void sort_by_time(std::vector<FaultEvent>& events) {
+  std::multimap<std::uint64_t, FaultEvent> sorted;
+  for (const FaultEvent& event : events) sorted.emplace(event.at_ms, event);
   events.clear();
-  for (auto& [at_ms, event] : sorted) events.push_back(std::move(event));
+  for (const auto& [at_ms, event] : sorted) events.push_back(event);
 }
 
 class Planner {
@@ -62,25 +60,25 @@ class Planner {
     brutal_ = given_.profile == Profile::brutal || (is_mixed && random_.percent(8));
     const bool may_collude = lab_.find_strategy("collude") != nullptr && given_.byzantine.empty();
     if (given_.profile == Profile::twins) {
-      twins();
+      draw_twins();
     } else if (may_collude && (given_.profile == Profile::colluders ||
                                (given_.profile == Profile::mixed && plan_.options.seed % kColludersEvery == 9))) {
-      collude();
+      draw_colluders();
     } else if ((given_.profile == Profile::intermittent && given_.byzantine.empty() && !strategies_.empty()) ||
                (may_draw_lies() && given_.profile == Profile::mixed && plan_.options.seed % kIntermittentEvery == 12)) {
-      network();
-      intermittent_byzantine();
+      draw_network();
+      draw_intermittent_byzantine();
       add_faults();
     } else if (given_.profile == Profile::reconfig) {
       plan_reconfiguration(plan_);
     } else if (!calm) {
-      network();
-      faulty_replicas();
+      draw_network();
+      draw_byzantine();
       add_faults();
       if (chosen(15)) crash_in_a_row();
     }
     if (!given_.byzantine.empty()) plan_.options.byzantine = given_.byzantine;
-    commands();
+    draw_commands();
     const bool changes_too = is_mixed && given_.byzantine.empty() && plan_.options.seed % kChangesEvery == 5;
     if (given_.profile == Profile::changes || (changes_too && lab_.changes_members)) plan_changes(plan_, kFaultPhaseMs);
     if (given_.own_service.make != nullptr) plan_own_service(plan_, given_.own_service);
@@ -88,7 +86,7 @@ class Planner {
     const bool retries_too = (is_mixed || brutal_) && !calm && plan_.options.seed % kRetriesEvery == 0;
     if ((is_retries || retries_too) && given_.own_service.make == nullptr && !plan_.is_beyond_budget)
       plan_late_attempts(plan_, kFaultPhaseMs);
-    in_order(plan_.faults);
+    sort_by_time(plan_.faults);
     return std::move(plan_);
   }
 
@@ -99,7 +97,7 @@ class Planner {
   }
   std::string_view any_strategy() { return strategies_[random_.below(strategies_.size())]; }
 
-  void network() {
+  void draw_network() {
     ClusterOptions& o = plan_.options;
     o.max_delay_ms = random_.between(1, 60);
     o.measures_distance = o.max_delay_ms % 2 == 0;
@@ -112,7 +110,7 @@ class Planner {
     if (random_.percent(15)) o.quorum_delay_ms = random_.between(100, 900);
   }
 
-  void faulty_replicas() {
+  void draw_byzantine() {
     if (!given_.byzantine.empty()) {
       budget_ -= std::min(budget_, static_cast<std::uint32_t>(given_.byzantine.size()));
       return;
@@ -132,14 +130,14 @@ class Planner {
   }
 
   // Each liar has its share of the time. In half of the worlds, it may go on while the next ones lie.
-  void intermittent_byzantine() {
+  void draw_intermittent_byzantine() {
     ClusterOptions& o = plan_.options;
     const std::string_view favorite = any_strategy();
     const std::uint64_t share_ms = kFaultPhaseMs / random_.between(1, 12),
                         longest_ms = share_ms * (random_.percent(50) ? 1 : 4);
     for (std::uint64_t at_ms = 1; at_ms + share_ms <= kFaultPhaseMs + 1; at_ms += share_ms) {
       const std::string name(random_.percent(50) ? favorite : any_strategy()), options = options_of(name);
-      const std::uint32_t id = any();
+      const std::uint32_t id = any_replica();
       o.byzantine[id] = "";
       plan_.strategies.push_back({at_ms, id, options.empty() ? name : fmt::format("{}:{}", name, options)});
       plan_.strategies.push_back({std::min(kFaultPhaseMs, at_ms + random_.between(100, longest_ms)), id, ""});
@@ -173,13 +171,13 @@ class Planner {
   // A rack fails: replicas that would lead one after another go down together.
   void crash_in_a_row() {
     const std::uint64_t at_ms = random_.below(kFaultPhaseMs);
-    const std::uint32_t first = any();
+    const std::uint32_t first = any_replica();
     for (std::uint32_t i = 0; i < budget_; ++i)
       with({at_ms, FaultKind::crash, (first + i) % plan_.options.replicas, 0, 0}, FaultKind::restart, 4000, 12'000);
   }
 
   void add(FaultKind kind) {
-    FaultEvent fault{random_.below(kFaultPhaseMs), kind, any(), any(), 0};
+    FaultEvent fault{random_.below(kFaultPhaseMs), kind, any_replica(), any_replica(), 0};
     switch (kind) {
       case FaultKind::crash: return with(fault, FaultKind::restart, 100, 4000);
       case FaultKind::crash_at_send: fault.value = random_.below(20); return with(fault, FaultKind::restart, 500, 5000);
@@ -236,12 +234,12 @@ class Planner {
 
   // Now and then the correct replicas are partitioned, so that each half sees only its own branch. When the partition
   // ends, a replica on the wrong side takes over the state of the right side.
-  void collude() {
+  void draw_colluders() {
     ClusterOptions& o = plan_.options;
     plan_.is_beyond_budget = true;
     o.max_delay_ms = random_.between(1, 40);
     std::set<std::uint32_t> faulty_replicas{static_cast<std::uint32_t>(random_.below(2))};  // one of them leads early
-    while (faulty_replicas.size() < budget_ + 1) faulty_replicas.insert(any());
+    while (faulty_replicas.size() < budget_ + 1) faulty_replicas.insert(any_replica());
     for (const std::uint32_t id : faulty_replicas) {
       std::set<std::uint32_t> others = faulty_replicas;
       others.erase(id);
@@ -263,10 +261,10 @@ class Planner {
       plan_.faults.push_back({begins + random_.between(1000, kFaultPhaseMs / partitions), FaultKind::heal, 0, 0, 0});
     }
     if (random_.percent(50))
-      with({random_.below(kFaultPhaseMs), FaultKind::crash, any(), 0, 0}, FaultKind::restart, 100, 4000);
+      with({random_.below(kFaultPhaseMs), FaultKind::crash, any_replica(), 0, 0}, FaultKind::restart, 100, 4000);
   }
 
-  void twins() {
+  void draw_twins() {
     ClusterOptions& o = plan_.options;
     o.rollback_detection_ticks = 0;  // otherwise each copy would notice what the other copy sent
     std::uint64_t index = o.seed - 1;
@@ -292,7 +290,7 @@ class Planner {
     plan_.faults_end_ms = phases * kTwinViewMs;
   }
 
-  void commands() {
+  void draw_commands() {
     plan_.commands.push_back({0, 0, booking::Open{"V", "A", 20, {}}});
     std::multiset<std::uint64_t> times;
     while (times.size() + 1 < given_.commands) {
@@ -380,7 +378,7 @@ class Planner {
     }
   }
 
-  std::uint32_t any() { return static_cast<std::uint32_t>(random_.below(plan_.options.replicas)); }
+  std::uint32_t any_replica() { return static_cast<std::uint32_t>(random_.below(plan_.options.replicas)); }
 
   Random random_;
   PlanOptions given_;

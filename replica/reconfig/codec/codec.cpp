@@ -20,15 +20,13 @@ bool is_chain_frame(ByteView frame) {
 
 std::expected<ChainMessage::Body, RejectReason> decode_chain_frame(ByteView frame) {
   constexpr std::size_t kMaxFraming = 64;
-  if (frame.size() > wire::kMaxReplicaFrameBytes) return std::unexpected(RejectReason::oversized);
-  const wire::AlignedFrame aligned(frame);
-  const auto in = wire::open_envelope<wire::reconfig::Envelope>(aligned, wire::reconfig::EnvelopeIdentifier(), 1);
-  if (!in) return std::unexpected(in.error());
-  const ByteView bytes = wire::view_of((*in)->body());
-  if (frame.size() > bytes.size() + kMaxFraming) return std::unexpected(RejectReason::oversized);
-  std::optional<ChainMessage::Body> body = decode_chain_body(bytes);
-  if (!body) return std::unexpected(RejectReason::malformed);
-  return std::move(*body);
+  const auto read_body = [&](const wire::reconfig::Envelope& in) -> std::expected<ChainMessage::Body, RejectReason> {
+    const ByteView bytes = wire::view_of(in.body());
+    if (frame.size() > bytes.size() + kMaxFraming) return std::unexpected(RejectReason::oversized);
+    if (auto body = decode_chain_body(bytes)) return std::move(*body);
+    return std::unexpected(RejectReason::malformed);
+  };
+  return wire::read_frame<wire::reconfig::Envelope>(frame, wire::reconfig::EnvelopeIdentifier(), 1, read_body);
 }
 
 }  // namespace breakwater

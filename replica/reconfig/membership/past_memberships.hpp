@@ -4,6 +4,7 @@
 #include <set>
 
 #include "replica/reconfig/membership/membership_record.hpp"
+#include "store/repair.hpp"
 
 namespace breakwater {
 
@@ -50,14 +51,23 @@ inline std::expected<std::vector<AbandonedState>, StoreError> abandoned_states(c
   return states;
 }
 
-inline Record abandoned_states_record(const std::vector<AbandonedState>& states) {
-  Writer value;
-  for (const auto& [chain_entry, slot, root] : states) value.fixed(chain_entry).u64(slot.value).fixed(root);
-  return {Table::meta, abandoned_states_key(), value.take()};
-}
-
 // Returns the record that adds `present` and the store's last checkpoint, and drops the states before `first_kept`.
-std::expected<Record, StoreError> abandon_state(const Store& store, const AbandonedState& present,
-                                                SequenceNumber first_kept);
+inline std::expected<Record, StoreError> abandon_state(const Store& store, const AbandonedState& present,
+                                                       SequenceNumber first_kept) {
+  auto states = abandoned_states(store);
+  if (!states) return std::unexpected(states.error());
+  const auto checkpoint = checkpoint_of(store);
+  if (!checkpoint) return std::unexpected(checkpoint.error());
+  const auto value = store.get(Table::roots, sequence_key(*checkpoint));
+  if (!value) return std::unexpected(value.error());
+  // A replica that missed the end of its configuration has a present state that nothing can be compared with.
+  const std::optional<Digest> root = *value ? Digest::from(**value) : std::nullopt;
+  if (root && *checkpoint != present.slot) states->push_back({present.chain_entry, *checkpoint, *root});
+  states->push_back(present);
+  std::erase_if(*states, [&](const AbandonedState& state) { return state.slot < first_kept; });
+  Writer out;
+  for (const AbandonedState& state : *states) out.fixed(state.chain_entry).u64(state.slot.value).fixed(state.root);
+  return Record{Table::meta, abandoned_states_key(), out.take()};
+}
 
 }  // namespace breakwater

@@ -7,7 +7,6 @@
 
 #include "core/mutant.hpp"
 #include "replica/reconfig/membership/past_memberships.hpp"
-#include "store/repair.hpp"
 
 namespace breakwater {
 
@@ -31,13 +30,23 @@ std::vector<Member> last_leavers(const Chain& chain) {
   return leavers;
 }
 
-}  // namespace
+class LearnerFactory final : public EngineFactory {
+ public:
+  LearnerFactory(Learner::Parts parts, Learner*& made) : parts_(std::move(parts)), made_(made) {}
+  std::expected<std::unique_ptr<Engine>, std::string> create(const Recovered& recovered) override {
+    auto learner = std::make_unique<Learner>(parts_, recovered);
+    made_ = learner.get();
+    return learner;
+  }
+  std::optional<Committed> read_archived(ByteView slot) const override { return parts_.archive.read_archived(slot); }
+  MessagePtr slot_message(ByteView) const override { return nullptr; }
 
-std::expected<std::unique_ptr<Engine>, std::string> Reconfigurator::LearnerFactory::create(const Recovered& recovered) {
-  auto learner = std::make_unique<Learner>(parts_, recovered);
-  made_ = learner.get();
-  return learner;
-}
+ private:
+  Learner::Parts parts_;
+  Learner*& made_;
+};
+
+}  // namespace
 
 std::expected<std::unique_ptr<Reconfigurator>, StoreError> Reconfigurator::recover(Parts parts, Chain known) {
   std::unique_ptr<Reconfigurator> self(new Reconfigurator(std::move(parts), std::move(known)));
@@ -118,9 +127,8 @@ std::expected<Reconfigurator::Transition, StoreError> Reconfigurator::choose(Mem
                                    parts_.store.where(), who, name_of(latest), parts_.lost_store_advice));
   }
   if (spare != spares.end()) {
-    if (has_voted)
-      return Transition{membership, MemberRole::votes,
-                        *spare};  // it died just before it made the spare its current key
+    // If it has voted, it died just before it made the spare its current key.
+    if (has_voted) return Transition{membership, MemberRole::votes, *spare};
     if (membership.chain_entry != latest.name) return Transition{without_vote, MemberRole::learns, *spare};
     const SequenceNumber from = membership.votes_from == SequenceNumber(0) ? latest.base.next() : membership.votes_from;
     return Transition{{membership.chain_entry, true, from}, MemberRole::votes, *spare};

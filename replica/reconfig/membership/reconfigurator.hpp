@@ -132,20 +132,6 @@ class Reconfigurator {
   void report_readiness(GroupReport& report);
   std::expected<void, StoreError> release();
 
-  class LearnerFactory final : public EngineFactory {
-   public:
-    LearnerFactory(Learner::Parts parts, Learner*& made) : parts_(std::move(parts)), made_(made) {}
-    std::expected<std::unique_ptr<Engine>, std::string> create(const Recovered& recovered) override;
-    std::optional<Committed> read_archived(ByteView record) const override {
-      return parts_.archive.read_archived(record);
-    }
-    MessagePtr slot_message(ByteView) const override { return nullptr; }
-
-   private:
-    Learner::Parts parts_;
-    Learner*& made_;
-  };
-
   Parts parts_;
   Chain chain_;          // as the engine knows it
   Chain learned_chain_;  // the same, or longer until the next transition
@@ -155,7 +141,7 @@ class Reconfigurator {
   SecretKeys keys_{};
   bool is_member_ = false;                // these keys are in the latest configuration
   std::optional<Transition> transition_;  // its records wait for the disk
-  std::unique_ptr<LearnerFactory> learner_factory_;
+  std::unique_ptr<EngineFactory> learner_factory_;
   Learner* learner_ = nullptr;  // the replica's engine, unless it votes
   std::unique_ptr<Replica> replica_;
 

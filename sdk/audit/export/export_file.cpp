@@ -5,7 +5,6 @@
 
 #include "crypto/hash/digest.hpp"
 #include "crypto/hash/merkle.hpp"
-#include "crypto/keys.hpp"
 #include "replica/leaf_keys.hpp"
 #include "replica/reconfig/membership/membership_record.hpp"
 #include "replica/reconfig/proof_envelope.hpp"
@@ -25,8 +24,6 @@ constexpr std::uint64_t kSmallArchiveBytes = std::uint64_t{32} << 20;  // its ce
 
 Digest sum_of(ByteView bytes) { return hash("checkpoint file", bytes); }
 
-std::string at(SequenceNumber n) { return fmt::format("checkpoint {}", n.value); }
-
 const Reconfiguration* reconfiguration_at(SequenceNumber n, const Chain& chain) {
   const Reconfiguration* const end = chain.end_of(chain.of_slot(n));
   return end != nullptr && end->slot == n ? end : nullptr;
@@ -43,7 +40,7 @@ std::expected<Chain, std::string> carried_chain(const ExportFile& file, const Ch
   }
   const Chain known = chain_with(file, trusted);
   if (known.of_slot(file.sequence).name != carried.of_slot(file.sequence).name) {
-    return std::unexpected(fmt::format("its configuration had ended before {}", at(file.sequence)));
+    return std::unexpected(fmt::format("its configuration had ended before checkpoint {}", file.sequence.value));
   }
   for (const Reconfiguration* const reconfiguration :
        {file.reconfiguration(), reconfiguration_at(file.sequence, known)}) {
@@ -75,12 +72,8 @@ std::optional<std::string> refusal_of_proof(const ExportFile& file, const Period
     return "it lacks its last slot, which is needed to continue the log";
   }
   if (!signers && file.certificate) return "it carries a certificate, but this group signs nothing";
-  const Statement voted{StatementKind::checkpoint,
-                        period.name(),
-                        {SignerRole::replica, file.replica.value},
-                        ViewNumber(0),
-                        file.sequence,
-                        file.root};
+  const Signatory voter{SignerRole::replica, file.replica.value};
+  const Statement voted{StatementKind::checkpoint, period.name(), voter, ViewNumber(0), file.sequence, file.root};
   if (file.vote && !(signers && signers->keys().verifies({voted, *file.vote}))) return "its vote is for another state";
   if (!file.certificate) return std::nullopt;
   const Statement& certified = file.certificate->statement;
@@ -238,27 +231,22 @@ std::expected<ExportFile, std::string> decode_export(ByteView bytes) {
   file.sequence = SequenceNumber(in.u64());
   file.root = in.fixed<Digest>();
   if (in.u8() != 0) file.certificate = decode_certificate(in);
-  const ByteView slot = in.blob(kMaxBlob);
-  file.slot.assign(slot.begin(), slot.end());
-  for (std::uint64_t left = in.u64(); left > 0 && !in.failed(); --left) {
-    const ByteView key = in.blob(kMaxBlob), value = in.blob(kMaxBlob);
-    file.leaves.emplace_back(Bytes(key.begin(), key.end()), Bytes(value.begin(), value.end()));
-  }
+  const auto read_blob = [&] {
+    const ByteView blob = in.blob(kMaxBlob);
+    return Bytes(blob.begin(), blob.end());
+  };
+  file.slot = read_blob();
+  for (auto left = in.u64(); left > 0 && !in.failed(); --left) file.leaves.push_back({read_blob(), read_blob()});
   if (format >= 2) file.reconfigurations = decode_reconfigurations(in, kMaxEnvelopeBytes);
   if (format >= 3) {
     file.replica = ReplicaId(in.u32());
     if (in.u8() != 0) file.vote = in.fixed<Signature>();
     for (std::vector<Bytes>* records : {&file.decided, &file.undecided}) {
-      for (std::uint64_t left = in.u64(); left > 0 && !in.failed(); --left) {
-        const ByteView record = in.blob(kMaxBlob);
-        records->emplace_back(record.begin(), record.end());
-      }
+      for (auto left = in.u64(); left > 0 && !in.failed(); --left) records->push_back(read_blob());
     }
   }
   in.fixed<Digest>();
-  if (!in.finished() || encode(file) != Bytes(bytes.begin(), bytes.end())) {
-    return std::unexpected("it does not decode");
-  }
+  if (!in.finished() || !std::ranges::equal(encode(file), bytes)) return std::unexpected("it does not decode");
   return file;
 }
 
@@ -305,7 +293,8 @@ std::expected<ExportFile, StoreError> make_export(Store& store, Chain trusted, U
   if (auto read = read_proof(store, trusted, file); !read) return std::unexpected(read.error());
   if (lacks_certificate(file, trusted)) {
     if (uncertified == Uncertified::refuse)
-      return std::unexpected(StoreError{fmt::format("{} has no certificate for {}", store.where(), at(*checkpoint))});
+      return std::unexpected(
+          StoreError{fmt::format("{} has no certificate for checkpoint {}", store.where(), checkpoint->value)});
     if (has_small_whole_archive(store)) file = {};
   }
   file.cluster = trusted.group();

@@ -5,13 +5,6 @@
 
 namespace breakwater::audit {
 
-namespace {
-
-// Returns the JobView that an accepted result must contain, or null if it contains something else.
-const booking::JobView* job_in(const booking::Result& result) { return std::get_if<booking::JobView>(&result.view); }
-
-}  // namespace
-
 std::optional<std::string> FencingModel::note(const booking::Command& command, const booking::Result& result) {
   if (!result.accepted) return std::nullopt;
   const booking::Guard guard = guard_of(command);
@@ -25,7 +18,7 @@ std::optional<std::string> FencingModel::note(const booking::Command& command, c
 }
 
 FencingModel::Violation FencingModel::of(const booking::Acquire& acquire, const booking::Result& result) {
-  const booking::JobView* granted = job_in(result);
+  const auto* granted = std::get_if<booking::JobView>(&result.view);
   Job& job = jobs_[acquire.job];
   const booking::Token before = job.highest;
   const bool free = job.over_us <= now_.value;
@@ -38,14 +31,9 @@ FencingModel::Violation FencingModel::of(const booking::Acquire& acquire, const 
   return std::nullopt;
 }
 
-FencingModel::Violation FencingModel::of(const booking::Renew& renew, const booking::Result& result) {
-  const Violation wrong = under_token(renew.job, renew.token);
-  note_lease(result);
-  return wrong;
-}
-
-FencingModel::Violation FencingModel::of(const booking::Release& release, const booking::Result& result) {
-  const Violation wrong = under_token(release.job, release.token);
+FencingModel::Violation FencingModel::of(const booking::OneOf<booking::Renew, booking::Release> auto& command,
+                                         const booking::Result& result) {
+  const Violation wrong = under_token(command.job, command.token);
   note_lease(result);
   return wrong;
 }
@@ -87,7 +75,7 @@ FencingModel::Violation FencingModel::at_epoch(booking::Epoch claimed) const {
 }
 
 void FencingModel::note_lease(const booking::Result& result) {
-  const booking::JobView* reported = job_in(result);
+  const auto* reported = std::get_if<booking::JobView>(&result.view);
   if (reported == nullptr) return;
   Job& job = jobs_[reported->job];
   job.highest = std::max(job.highest, reported->token);

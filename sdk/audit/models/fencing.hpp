@@ -43,8 +43,7 @@ class FencingModel {
     return std::nullopt;
   }
   Violation of(const booking::Acquire& acquire, const booking::Result& result);
-  Violation of(const booking::Renew& renew, const booking::Result& result);
-  Violation of(const booking::Release& release, const booking::Result& result);
+  Violation of(const booking::OneOf<booking::Renew, booking::Release> auto& command, const booking::Result& result);
   Violation of(const booking::CheckFence& check, const booking::Result& result);
   Violation of(const booking::AssignShard& assign, const booking::Result& result);
   Violation of(const booking::BumpEpoch& bump, const booking::Result& result);

@@ -7,11 +7,6 @@
 
 namespace breakwater::audit {
 
-namespace {
-bool compares_earlier_owners() { return !mutant(Mutant::audit_last_owner); }
-constexpr SequenceNumber kNotEnded(UINT64_MAX);
-}  // namespace
-
 void for_each_executed(const Application::Answer& answer,
                        const std::function<void(const booking::Command&, const booking::Result&)>& visit) {
   if (answer.verdict != SessionVerdict::fresh) return;  // it did not execute in this slot
@@ -42,6 +37,7 @@ std::vector<DoubleSale> note_sales(const HistorySlot& slot, OccupancyModel& occu
 
 SalesHistory::SalesHistory() {
   occupancy_.on_change = [this](const SuiteId& suite, const booking::BookingId& booking, bool gets) {
+    constexpr SequenceNumber kNotEnded(UINT64_MAX);
     std::vector<Sale>& sales = sales_[suite];
     if (gets) sales.push_back({booking, position_, {kNotEnded, 0}});
     else sales.back().until = position_;
@@ -66,7 +62,7 @@ std::vector<DoubleSale> sold_differently(const SalesHistory& a, const SalesHisto
     for (auto one = sales.begin(), other = found->second.begin(); one != sales.end() && other != found->second.end();) {
       const SalesHistory::LogPosition until = std::min(one->until, other->until);
       const bool overlap = std::max(one->from, other->from) < std::min(until, end);
-      const bool is_seen = compares_earlier_owners() || until >= end;
+      const bool is_seen = !mutant(Mutant::audit_last_owner) || until >= end;
       if (overlap && is_seen && one->booking != other->booking) {
         twice.bookings.insert({one->booking, other->booking});
         twice.sequence = std::max(one->from, other->from).first;

@@ -76,11 +76,8 @@ class FaultyDisk final : public Disk {
     if (context_.observer_of(host_.id) == nullptr) return;
     for (const Record& record : records) {
       Record unsealed{record.table, record.key, std::nullopt};
-      if (record.value) {
-        if (const auto value = unseal_value(record.table, record.key, *record.value)) {
-          unsealed.value.emplace(value->begin(), value->end());
-        }
-      }
+      if (const auto value = record.value ? unseal_value(record.table, record.key, *record.value) : std::nullopt)
+        unsealed.value.emplace(value->begin(), value->end());
       context_.observer->wrote(host_.id, unsealed);
     }
   }
