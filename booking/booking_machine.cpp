@@ -18,7 +18,7 @@ constexpr std::uint64_t kSecond = 1'000'000;
 
 std::optional<Command> decode_under(ByteView bytes, const CommandContext& context) {
   std::optional<Command> command = decode_command(bytes);
-  if (command && describe_kind(*command).since_protocol > context.protocol_version) command.reset();
+  if (command && describe_kind(*command).since_protocol_version > context.protocol_version) command.reset();
   return command;
 }
 
@@ -331,7 +331,7 @@ Result BookingMachine::on(const Cancel& cancel, const CommandContext& context) {
     // From protocol version 6 on, a full table refuses new bookings instead. So it overflows by at most one record
     // per booking.
     if (!tombstones_.make_room(context.client, context.settings.get(kIdempotencyTableBytes), context.now) &&
-        context.protocol_version < kProtocolOfRelease2)
+        context.protocol_version < kProtocolVersionOfRelease2)
       return refused(Reason::too_many_tombstones);
     tombstones_.add(tombstone_of(cancel.booking), {}, context.now.plus(idempotency_window_us(context.settings)),
                     context);

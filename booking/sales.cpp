@@ -141,7 +141,7 @@ Result BookingMachine::make_bookings(const NewBookings& asked, std::span<Legs> s
 // `reason` is that of a SuiteSearch. `own` has the suites of a booking that changes.
 Result BookingMachine::refuse_class(Reason reason, std::span<const BookingId> ids, const ClassLegs& classes,
                                     const Legs& own, const CommandContext& context) {
-  if (reason != Reason::sold_out || classes.size() == 1 || context.protocol_version < kProtocolOfRelease2)
+  if (reason != Reason::sold_out || classes.size() == 1 || context.protocol_version < kProtocolVersionOfRelease2)
     return refused(reason);
   auto split = SplitSearch(inventory_, classes, own, search_work_left_).find(ids);
   if (!split) return refused(split.error());
@@ -177,7 +177,7 @@ Reason BookingMachine::check_new_bookings(std::size_t count, const Guard& guard,
     if (holds + count > context.settings.get(kMaxHoldsPerClient)) return Reason::too_many_holds;
   }
   const bool has_room = tombstones_.has_room(context.client, context.settings.get(kIdempotencyTableBytes));
-  return has_room || context.protocol_version < kProtocolOfRelease2 ? Reason::none : Reason::too_many_tombstones;
+  return has_room || context.protocol_version < kProtocolVersionOfRelease2 ? Reason::none : Reason::too_many_tombstones;
 }
 
 // Returns nothing also for an expired hold.

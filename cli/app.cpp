@@ -93,7 +93,7 @@ void add_commands(Subcommand app, GlobalOptions& options) {
                  "how many seconds to wait for the group; a command that needs no group stops after so many")
       .range(0.001, 1e6);
   app.has_version(fmt::format("breakwater {} (commit {}, protocol versions up to {}, store format {})", version(),
-                              source_commit(), options.program.latest_protocol, kStoreFormat));
+                              source_commit(), options.program.latest_protocol_version, kStoreFormat));
   add_init_command(app, options);
   add_start_command(app, options);
   add_stop_command(app, options);

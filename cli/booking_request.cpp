@@ -199,7 +199,7 @@ std::string agreement(const RequestOutcome& outcome) {
 // Describes the limits of a command, because the group only answers "malformed".
 std::string limits_of(const booking::Command& command, const ClusterDir& cluster) {
   std::string names = fmt::format("a name has 1 to {} bytes", booking::kMaxNameBytes);
-  if (booking::describe_kind(command).since_protocol > cluster.config.protocol_version)
+  if (booking::describe_kind(command).since_protocol_version > cluster.config.protocol_version)
     return "this command needs a later protocol version; upgrade the programs, and run "
            "'breakwater group change --protocol-version latest'";
   if (std::holds_alternative<booking::Open>(command) || std::holds_alternative<booking::Extend>(command)) {

@@ -81,7 +81,7 @@ struct LabDescriptor {
   // --- what plans may do
 
   std::vector<std::uint32_t> group_sizes = {3, 4, 5, 7};  // sizes below the engine's minimum are raised to it
-  bool survives_lost_stores = false;                      // any f replicas may stay down for good
+  bool survives_lost_stores = false;                      // any f replicas may lose their stores, and stay down
   bool changes_members = false;                           // mixed plans may reconfigure the group
   // Draws the options that matter only to this engine.
   void (*draw_options)(sim::ClusterOptions&, Random&) = [](sim::ClusterOptions&, Random&) {};

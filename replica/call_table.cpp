@@ -18,7 +18,7 @@ Applied refusal(CallStatus status) { return {encode(CallResult{status})}; }
 std::uint64_t capacity_of(const CommandContext& context) { return context.settings.get(kIdempotencyTableBytes); }
 
 // Protocol version 5 keeps a key for one window, whatever its deadline, and has no reserve.
-bool has_older_protocol(const CommandContext& context) { return context.protocol_version < kProtocolOfRelease2; }
+bool has_older_protocol(const CommandContext& context) { return context.protocol_version < kProtocolVersionOfRelease2; }
 
 bool is_late(AgreedTime deadline, AgreedTime now) { return deadline != AgreedTime() && deadline < now; }
 

@@ -43,9 +43,10 @@ struct EngineDescriptor {
 
   Quorums (*quorums)(std::uint32_t n) = Quorums::crash;
   std::uint32_t min_replicas = 3;  // also the default size of a group
-  std::string_view sizes = "2f+1 survive f crashes";
-  std::string_view may = "may crash; none may lie";  // what f replicas may do: it follows "1 of 3"
+  std::string_view size_hint = "2f+1 survive f crashes";
+  std::string_view fault_model_text = "may crash; none may lie";  // it follows "1 of 3"
   // If true, members sign their votes and replies, and clients sign their requests. If false, all trust the channel.
+  // Only an engine that signs is expected to survive lies.
   bool signs = false;
 
   // --- roles and words
@@ -53,9 +54,9 @@ struct EngineDescriptor {
   ReplicaRole leading_role = ReplicaRole::leader;      // of the replica that orders requests
   ReplicaRole following_role = ReplicaRole::follower;  // of the other working replicas
   std::string_view view_word = "view";                 // what the engine calls a ViewNumber
-  // If true, nothing is decided while no replica leads, and only the leader hears every member. If false, all members
-  // hear each other and lead in turn, and a quorum replaces a missing primary as soon as a request arrives.
-  bool needs_a_leader = true;
+  std::string_view slot_word = "slot";                 // and a SequenceNumber
+  // If true, a view has no leader until one wins an election. If false, Quorums::in_turn() gives each view's leader.
+  bool elects_leader = false;
 
   // --- settings
 
@@ -81,11 +82,12 @@ struct EngineDescriptor {
   // Optional. Without it, clients use a plain RoutingPolicy.
   std::unique_ptr<RoutingPolicy> (*make_routing_policy)(const Quorums&) = nullptr;
 
-  // --- the normal case, from which `bench` computes the lowest possible cost
+  // --- the normal case, for the floors of `bench` and the diagnosis of broken links
 
   // How often the members vote on a slot; 0 if the leader decides alone. The leader's proposal is its first vote.
   std::uint32_t vote_phases = 0;
-  // If true, every member counts the votes and replies to the client. If false, only the leader does.
+  // If true, every member hears all others, counts the votes, and replies to the client. If false, only the leader
+  // does.
   bool broadcasts_votes = false;
 
   // --- the audit, exports and evidence
@@ -99,7 +101,7 @@ struct EngineDescriptor {
   }
   // "1 of 3 may crash; none may lie".
   std::string survives(const Quorums& group) const {
-    return std::to_string(group.f) + " of " + std::to_string(group.n) + " " + std::string(may);
+    return std::to_string(group.f) + " of " + std::to_string(group.n) + " " + std::string(fault_model_text);
   }
   std::unique_ptr<RoutingPolicy> routing_policy(const Quorums& group) const {
     return make_routing_policy != nullptr ? make_routing_policy(group) : std::make_unique<RoutingPolicy>(group, signs);

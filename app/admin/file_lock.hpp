@@ -3,7 +3,7 @@
 
 #include <filesystem>
 
-#include "store/files/descriptor.hpp"
+#include "store/files/file_descriptor.hpp"
 
 namespace breakwater {
 
@@ -20,7 +20,7 @@ class FileLock {
   void release();
 
  private:
-  const Descriptor file_;
+  const FileDescriptor file_;
 };
 
 }  // namespace breakwater

@@ -57,7 +57,7 @@ ClusterConfig make_config(const InitArguments& a, const std::filesystem::path& d
   config.cluster = hash("cluster id", SigningKey::random_seed().view());
   config.service = a.service;
   config.engine = a.engine;
-  config.protocol_version = this_program().latest_protocol;
+  config.protocol_version = this_program().latest_protocol_version;
   config.fault_injection = a.fault_injection;
   config.replicas = a.members.empty() ? make_members(a, dir) : a.members;
   if (const auto error = a.members.empty() ? std::nullopt : validation_error(config))
@@ -80,7 +80,7 @@ void check(const InitArguments& a, const EngineDescriptor& engine) {
   const std::uint32_t replicas = *a.replicas;
   if (replicas < engine.min_replicas || replicas > kMaxReplicas) {
     throw UserError(fmt::format("--replicas {}: a {} group has {} to {} replicas ({})", replicas, a.engine,
-                                engine.min_replicas, kMaxReplicas, engine.sizes));
+                                engine.min_replicas, kMaxReplicas, engine.size_hint));
   }
   if (a.hosts.size() > 1 && a.hosts.size() != replicas) {
     throw UserError(fmt::format("--hosts names {} hosts for {}; name one for all, or one for each", a.hosts.size(),

@@ -11,7 +11,7 @@ namespace breakwater::events {
 
 namespace {
 
-bool append_line(const Descriptor& file, const std::string& object) {
+bool append_line(const FileDescriptor& file, const std::string& object) {
   const std::string line = object + '\n';
   return ::write(file.get(), line.data(), line.size()) == std::ssize(line);
 }
@@ -19,7 +19,7 @@ bool append_line(const Descriptor& file, const std::string& object) {
 }  // namespace
 
 bool create_steps_file(const std::filesystem::path& file, const std::set<ReplicaId>& byzantine) {
-  const Descriptor out(::open(file.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666));
+  const FileDescriptor out(::open(file.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666));
   return out.is_open() &&
          append_line(out, fmt::format(R"({{"byzantine":[{}]}})", fmt::join(numbers_of(byzantine), ",")));
 }

@@ -8,7 +8,7 @@
 
 #include "faults/adversary/tracing.hpp"
 #include "replica/replica_observer.hpp"
-#include "store/files/descriptor.hpp"
+#include "store/files/file_descriptor.hpp"
 
 namespace breakwater::events {
 
@@ -35,7 +35,7 @@ class StepRecorder final : public ReplicaObserver {
   bool has_model() const { return tracing_.write_step != nullptr; }
   void add(std::string_view step, std::string_view fields) const;
 
-  Descriptor file_;
+  FileDescriptor file_;
   ReplicaId self_;
   Tracing tracing_;          // of the present engine
   bool is_writing_ = false;  // the latest line is a write

@@ -110,10 +110,10 @@ class MetricsWriter : PrometheusWriter {
           "How often the replica went on to a later view. The cause 'planned hand-over' is normal under load.");
     for (const auto& [id, report] : group_.reports) {
       const auto usual =
-          configuration_.descriptor().needs_a_leader ? ViewChangeReason::election : ViewChangeReason::others_left;
+          configuration_.descriptor().elects_leader ? ViewChangeReason::election : ViewChangeReason::others_left;
       auto causes = report.view_changes;
       causes.emplace(usual, 0);
-      if (!configuration_.descriptor().needs_a_leader) causes.emplace(ViewChangeReason::planned_hand_over, 0);
+      if (!configuration_.descriptor().elects_leader) causes.emplace(ViewChangeReason::planned_hand_over, 0);
       for (const auto& [cause, count] : causes)
         put(fmt::format("{},{}", of(id), label("cause", label_of(cause))), count);
     }

@@ -41,7 +41,7 @@ void HostWaiter::announce(const std::string& cause) {
 }
 
 void expect_resources(std::size_t threads) {
-  std::vector<Descriptor> files;
+  std::vector<FileDescriptor> files;
   while (files.size() < 32) {
     if (!files.emplace_back(::fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0)).is_open())
       throw std::system_error(errno, std::generic_category());

@@ -4,8 +4,8 @@
 #include <unistd.h>
 
 #include "core/text/printable.hpp"
-#include "store/files/descriptor.hpp"
 #include "store/files/durable_file.hpp"
+#include "store/files/file_descriptor.hpp"
 
 namespace breakwater {
 
@@ -20,7 +20,8 @@ void clear_last_error(const std::filesystem::path& data_dir) { ::unlink((data_di
 
 // The replica's user could make the file a link to a secret, or a pipe.
 std::optional<std::string> last_error_of(const std::filesystem::path& data_dir) {
-  const Descriptor file(::open((data_dir / kLastErrorFile).c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+  const FileDescriptor file(
+      ::open((data_dir / kLastErrorFile).c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
   std::string line(2048, ' ');
   const ssize_t size = ::read(file.get(), line.data(), line.size());
   if (size <= 0) return std::nullopt;

@@ -261,8 +261,8 @@ void Node::report_health() {
   if (now < next_health_) return;
   next_health_ = now + kHealthCheckInterval;
   StatusReport report = make_brief_report(parts_);
-  // Under Raft, only a leader hears everybody. A new one has not heard the others for a long time.
-  if (!parts_.host.latest().descriptor().needs_a_leader) report.silent_peers = silent_peers();
+  // Without broadcasts, only a leader hears everybody. A new one has not heard the others for a long time.
+  if (parts_.host.latest().descriptor().broadcasts_votes) report.silent_peers = silent_peers();
   states_.report(report);
   events_.observe_silence(report.silent_peers);
   events_.observe_host(report.has_host_problem() ? report.waiting_for : "");

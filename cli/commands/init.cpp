@@ -51,7 +51,7 @@ std::vector<Option> add_init_options(Subcommand command, InitArguments& a) {
   std::string sizes;
   for (const EngineDescriptor* engine : engines()) {
     sizes += fmt::format("{}{}: {} when not given, {}", sizes.empty() ? "" : "; ", engine->name, engine->min_replicas,
-                         engine->sizes);
+                         engine->size_hint);
   }
   const Option replicas = command.add_option("--replicas", a.replicas, fmt::format("how many replicas ({})", sizes));
   command.add_option("--engine", a.engine, engine_names("")).show_default(std::string(default_engine().name));

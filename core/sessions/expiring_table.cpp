@@ -53,7 +53,7 @@ double ExpiringTable::usage(std::uint64_t capacity, AgreedTime now) const {
 
 std::uint64_t ExpiringTable::page_for(AgreedTime expiry, const Lookup& older, const CommandContext& context) {
   std::uint64_t first = 0, span = UINT64_MAX;  // the numbers to choose from
-  if (context.protocol_version >= kProtocolOfRelease2) {
+  if (context.protocol_version >= kProtocolVersionOfRelease2) {
     constexpr std::uint64_t kSpansPerWindow = 16;
     span = idempotency_window_us(context.settings) / kSpansPerWindow + 1;
     first = (expiry.value / span + 1) * span;

@@ -98,8 +98,7 @@ void check_options(const TableReader& table, const sim::ClusterOptions& o, Targe
     table.fail("spare_hosts, falsifies_chain and operators_needed need a group that changes; add may_change = true");
   if (o.reconfiguration_schedule && (!lab.messages.proposed_batch || o.replicas != 4 || o.spare_hosts == 0))
     table.fail(
-        fmt::format("reconfiguration_schedule does not fit this group; use four {} replicas, and add spare_hosts = 1",
-                    default_engine().title));
+        "reconfiguration_schedule does not fit this group; leave out engine and replicas, and add spare_hosts = 1");
 }
 
 // How a fault of the simulator is written: the keys for its host, its other host and its value.

@@ -17,7 +17,7 @@ class PlanTranslator {
  public:
   explicit PlanTranslator(const sim::Plan& plan) : has_fixed_members_(!plan.options.may_change) {
     scenario_.options = plan.options;
-    scenario_.options.any_first_leader = plan.options.descriptor().needs_a_leader;
+    scenario_.options.any_first_leader = plan.options.descriptor().elects_leader;
     scenario_.options.always_checks_properties = !plan.is_beyond_budget && exceeds_fault_bound(plan.options);
     scenario_.slots = 0;
     if (!plan.is_beyond_budget) scenario_.expect = {true, true, std::nullopt};

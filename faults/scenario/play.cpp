@@ -25,7 +25,7 @@ booking::Command reserve_for_load(std::uint64_t suite, std::string booking) {
 }
 
 std::uint64_t stall_ms_of(const sim::ClusterOptions& options) {
-  const std::uint64_t election_ticks = options.descriptor().needs_a_leader ? options.election_timeout_ticks : 0;
+  const std::uint64_t election_ticks = options.descriptor().elects_leader ? options.election_timeout_ticks : 0;
   return kTimeoutsInStall * std::max(options.view_change_timeout_ticks, election_ticks) * kScenarioTickMs;
 }
 

@@ -110,7 +110,7 @@ class AttackDraw {
     if (random_.percent(70)) rule.to = one_or_two();
     if (random_.percent(70)) rule.messages = {type.kind};
     if (type.has_slot) rule.slot = random_.percent(50) ? Range{kSlot, kSlot} : Range{kSlot};
-    const std::uint64_t first_view = attack_.options.descriptor().needs_a_leader ? 1 : 0;  // an election comes first
+    const std::uint64_t first_view = attack_.options.descriptor().elects_leader ? 1 : 0;  // an election comes first
     if (type.has_view) rule.view = Range{0, first_view + random_.below(2)};
     add(rule);
   }

@@ -161,7 +161,7 @@ class SimulatedTestbed : public Testbed {
   // If leaders are elected, each process that replica 0 has at the start campaigns, as real processes do.
   void campaign_if_first(std::uint32_t host) {
     const sim::ClusterOptions& options = world_.options();
-    if (options.descriptor().needs_a_leader && !options.any_first_leader && world_.now_ms() == 0 &&
+    if (options.descriptor().elects_leader && !options.any_first_leader && world_.now_ms() == 0 &&
         world_.host(host).id() == ReplicaId(0) && world_.host(host).is_up())
       world_.faults().campaign(host);
   }

@@ -94,9 +94,13 @@ void TableReader::finish() const {
     if (std::ranges::count(keys_, key.str()) > 0) continue;
     const std::string word(key.str());
     std::string fix = nearest(word, keys_) ? suggestion(word, keys_) : "remove it, or " + suggestion(word, keys_);
+    const auto ends_in_synonym = [&](std::string_view it, std::string_view of) {
+      return it != of && word.ends_with(it);
+    };
     for (const EngineDescriptor* engine : engines()) {
-      if (engine->view_word != "view" && (word.ends_with(engine->view_word) || word.ends_with("index")))
-        fix = fmt::format("write 'view' for {}'s {}, and 'slot' for its index", engine->title, engine->view_word);
+      if (ends_in_synonym(engine->view_word, "view") || ends_in_synonym(engine->slot_word, "slot"))
+        fix = fmt::format("write 'view' for {}'s {}, and 'slot' for its {}", engine->title, engine->view_word,
+                          engine->slot_word);
     }
     throw FileError(key.source(), fmt::format("{} has no key '{}'; {}", name_, word, fix));
   }

@@ -52,7 +52,7 @@ audit::Report Run::audit() { return AuditOracle(world_, is_beyond_budget_, oracl
 std::uint64_t Run::liveness_timeout_ms() const {
   const ClusterOptions& o = world_.options();
   const std::uint32_t f = o.may_change ? Quorums::byzantine(o.hosts()).f : world_.group().quorums().f;
-  const bool elects = o.descriptor().needs_a_leader && !o.may_change;
+  const bool elects = o.descriptor().elects_leader && !o.may_change;
   const std::uint64_t ticks =
       elects ? kElections * 2 * o.election_timeout_ticks : (f + 2) * o.view_change_timeout_cap_ticks;
   return ticks * kTickMs + kTransferMs;

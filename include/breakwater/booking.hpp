@@ -62,7 +62,7 @@ struct Kind {
   Effect effect;
   std::string_view shown_by;  // the flag of `book show` that tells whether it happened; empty: just ask again
   std::string_view help;
-  std::uint32_t since_protocol = kOldestProtocolVersion;  // before that version it is `malformed`
+  std::uint32_t since_protocol_version = kOldestProtocolVersion;  // before that version it is `malformed`
 };
 
 // A command's fields() calls visit(Field, member) for each member except the guard, in the order of the bytes.

@@ -21,7 +21,7 @@ struct Program {
   // The newest protocol version that the service knows; at least kOldestProtocolVersion. A change that affects a result
   // needs a new version, and applies only if CommandContext::protocol_version allows it. An operator can then replace
   // the programs one by one, and switch the group to the new version afterwards.
-  std::uint32_t latest_protocol;
+  std::uint32_t latest_protocol_version;
   // Returns the service in its empty state; never null.
   std::unique_ptr<StateMachine> (*make_service)();
   // Returns a command for the simulator, which must depend on `random` alone. Every service except the booking service

@@ -9,7 +9,7 @@ namespace breakwater {
 // configuration of a cluster names one version, and a program refuses a version that it does not run.
 inline constexpr std::uint32_t kOldestProtocolVersion = 5, kLatestProtocolVersion = 6;
 // The version of release 2.0. A group that release 1.0.0 made has an older one until an operator switches it.
-inline constexpr std::uint32_t kProtocolOfRelease2 = 6;
+inline constexpr std::uint32_t kProtocolVersionOfRelease2 = 6;
 
 // Returns the release as "MAJOR.MINOR.PATCH". The text is static. Never fails; any thread.
 const char* version();

@@ -8,7 +8,7 @@
 
 #include "core/assert.hpp"
 #include "net/transport/link.hpp"
-#include "store/files/descriptor.hpp"
+#include "store/files/file_descriptor.hpp"
 
 namespace breakwater {
 
@@ -49,7 +49,7 @@ class ClientIo {
   Resolver resolver;
 
  private:
-  const Descriptor epoll_{::epoll_create1(EPOLL_CLOEXEC)}, event_{::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
+  const FileDescriptor epoll_{::epoll_create1(EPOLL_CLOEXEC)}, event_{::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
   StreamSocket::Signal interruption_{event_.get()};
 };
 std::shared_ptr<ClientIo> make_client_io() { return std::make_shared<ClientIo>(); }

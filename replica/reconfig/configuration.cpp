@@ -96,7 +96,7 @@ std::optional<std::string> validation_error(const Configuration& c) {
   const EngineDescriptor* const engine = find_engine(c.engine);
   if (engine == nullptr) return fmt::format("the engine must be {}", engine_names());
   if (c.replicas.size() < engine->min_replicas) {
-    return fmt::format("a {} group needs at least {} replicas ({})", c.engine, engine->min_replicas, engine->sizes);
+    return fmt::format("a {} group needs at least {} replicas ({})", c.engine, engine->min_replicas, engine->size_hint);
   }
   if (auto fault = protocol_version_error(c.protocol_version)) return fault;
   if (!c.replicas.contains(c.first)) return fmt::format("replica {} is not a member, so it cannot lead", c.first.value);

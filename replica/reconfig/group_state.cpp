@@ -22,7 +22,7 @@ bool has_key(const Configuration& configuration, const PublicKeys& keys) {
 
 // Older protocol versions took any key, and their slots must execute as they did.
 bool are_acceptable(const PublicKeys& keys, const ChainEntry& chain_entry) {
-  return chain_entry.configuration.protocol_version < kProtocolOfRelease2 || are_valid(keys);
+  return chain_entry.configuration.protocol_version < kProtocolVersionOfRelease2 || are_valid(keys);
 }
 
 }  // namespace

@@ -37,7 +37,7 @@ void write(Writer& out, const CatchUpResponse& m) {
 }
 
 void write(Writer& out, const GroupReport& m) {
-  encode(out.fixed(m.latest).u8(m.votes).u32(m.latest_protocol).u64(m.executed.value), m.pending_changes);
+  encode(out.fixed(m.latest).u8(m.votes).u32(m.latest_protocol_version).u64(m.executed.value), m.pending_changes);
   out.u32(static_cast<std::uint32_t>(m.clients.size()));
   for (const auto& [id, client] : m.clients) encode(out.u32(id.value), client);
   out.u8(m.next_keys.has_value());
@@ -73,7 +73,7 @@ GroupReport read_group_report(Reader& in) {
   GroupReport m;
   m.latest = in.fixed<Digest>();
   m.votes = in.flag();
-  m.latest_protocol = in.u32();
+  m.latest_protocol_version = in.u32();
   m.executed = SequenceNumber(in.u64());
   m.pending_changes = decode_pending_changes(in);
   for (std::uint32_t left = in.count(UINT32_MAX, 2 * PublicKey::kSize); left > 0 && !in.failed(); --left) {

@@ -64,9 +64,9 @@ struct Readiness {
   Signature signature;  // on ready_statement()
 };
 struct GroupReport {
-  Digest latest;                      // the name of the latest configuration that the sender knows
-  bool votes = false;                 // in that configuration
-  std::uint32_t latest_protocol = 0;  // the highest version that its program can run
+  Digest latest;                              // the name of the latest configuration that the sender knows
+  bool votes = false;                         // in that configuration
+  std::uint32_t latest_protocol_version = 0;  // the highest version that its program can run
   SequenceNumber executed;
   PendingChanges pending_changes;
   Clients clients;

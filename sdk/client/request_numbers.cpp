@@ -12,8 +12,8 @@
 #include <thread>
 
 #include "core/sessions/sessions.hpp"
-#include "store/files/descriptor.hpp"
 #include "store/files/durable_file.hpp"
+#include "store/files/file_descriptor.hpp"
 
 namespace breakwater {
 
@@ -31,7 +31,7 @@ std::unexpected<std::string> write_fault(const std::filesystem::path& file, int 
 
 // The last number spent; 0 when there is no counter yet.
 std::expected<std::uint64_t, std::string> read_counter(const std::filesystem::path& file) {
-  const Descriptor in(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
+  const FileDescriptor in(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
   if (in.get() < 0 && errno == ENOENT) return 0;
   char text[32];
   const ssize_t size = in.get() < 0 ? -1 : ::read(in.get(), text, sizeof text);
@@ -50,7 +50,7 @@ std::expected<std::uint64_t, std::string> read_counter(const std::filesystem::pa
 // Overwrites the counter in place if the number of digits is unchanged. They fit in one sector, which a disk writes
 // atomically. This costs a third as much as a rename with its two syncs, which would stall a waiting client.
 bool overwrite_durably(const std::filesystem::path& file, const std::string& text) {
-  const Descriptor out(::open(file.c_str(), O_RDWR | O_NOFOLLOW | O_CLOEXEC));
+  const FileDescriptor out(::open(file.c_str(), O_RDWR | O_NOFOLLOW | O_CLOEXEC));
   if (out.get() < 0 || ::lseek(out.get(), 0, SEEK_END) != static_cast<off_t>(text.size())) return false;
   return ::pwrite(out.get(), text.data(), text.size(), 0) == static_cast<ssize_t>(text.size()) &&
          ::fdatasync(out.get()) == 0;

@@ -17,8 +17,8 @@
 #include "crypto/keys.hpp"
 #include "sdk/config/host_name.hpp"
 #include "sdk/config/toml_section.hpp"
-#include "store/files/descriptor.hpp"
 #include "store/files/durable_file.hpp"
+#include "store/files/file_descriptor.hpp"
 
 namespace breakwater {
 
@@ -288,7 +288,7 @@ std::expected<ClusterConfig, ConfigError> parse_cluster_config(const std::string
   }
   if (first_error.empty() && config.replicas.size() < config.descriptor().min_replicas) {
     first_error = fmt::format("a {} group needs at least {} replicas ({}); list the others", config.engine,
-                              config.descriptor().min_replicas, config.descriptor().sizes);
+                              config.descriptor().min_replicas, config.descriptor().size_hint);
   }
   read_chain(table("chain"), config, first_error);
   if (first_error.empty()) first_error = message_size_error(config, config.limits);
@@ -439,7 +439,7 @@ std::expected<void, ConfigError> save_cluster_config(const std::filesystem::path
 
 std::expected<ClusterConfig, ConfigError> update_cluster_config(const std::filesystem::path& file, const Chain& chain,
                                                                 const Clients& clients) {
-  const Descriptor lock(::open(file.parent_path().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  const FileDescriptor lock(::open(file.parent_path().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (lock.is_open()) ::flock(lock.get(), LOCK_EX);
   auto config = load_cluster_config(file);
   if (!config) return config;

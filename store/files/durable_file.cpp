@@ -9,7 +9,7 @@
 #include <cstdio>
 #include <tuple>
 
-#include "store/files/descriptor.hpp"
+#include "store/files/file_descriptor.hpp"
 
 namespace breakwater {
 
@@ -65,7 +65,7 @@ bool rename_into_place(const char* from, const char* to, bool replaces) {
 std::expected<void, int> write_durably(const std::filesystem::path& file, ByteView content,
                                        const FileOptions& options) {
   std::filesystem::path temporary;
-  Descriptor out(open_temporary_file(file, options, temporary));
+  FileDescriptor out(open_temporary_file(file, options, temporary));
   if (!out.is_open()) return std::unexpected(errno);
   if (set_owner_and_mode(out.get(), options) && write_and_sync(out.get(), content) && out.close() &&
       rename_into_place(temporary.c_str(), file.c_str(), options.replaces)) {
@@ -77,7 +77,7 @@ std::expected<void, int> write_durably(const std::filesystem::path& file, ByteVi
 }
 
 bool write_mark(const std::filesystem::path& file, ByteView content) {
-  const Descriptor out(::open(file.c_str(), O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600));
+  const FileDescriptor out(::open(file.c_str(), O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600));
   if (out.get() < 0) return false;
   if (!content.empty()) std::ignore = ::write(out.get(), content.data(), content.size());
   std::ignore = ::fsync(out.get());
@@ -91,7 +91,7 @@ std::expected<void, int> rename_durably(const std::filesystem::path& from, const
 }
 
 std::expected<void, int> sync_directory(const std::filesystem::path& directory) {
-  const Descriptor opened(::open(directory.empty() ? "." : directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  const FileDescriptor opened(::open(directory.empty() ? "." : directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!opened.is_open() || ::fsync(opened.get()) != 0) return std::unexpected(errno);
   return {};
 }

@@ -14,8 +14,8 @@
 #include <utility>
 
 #include "core/mutant.hpp"
-#include "store/files/descriptor.hpp"
 #include "store/files/durable_file.hpp"
+#include "store/files/file_descriptor.hpp"
 #include "store/files/system_errors.hpp"
 #include "store/layout.hpp"
 #include "store/lmdb/lmdb_files.hpp"
@@ -261,7 +261,7 @@ std::expected<void, StoreError> LmdbDisk::check_in_place() const {
 }
 
 std::expected<void, StoreError> LmdbDisk::copy_compacted_to(const std::filesystem::path& file) const {
-  const Descriptor out(::open(file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+  const FileDescriptor out(::open(file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
   int status = out.is_open() ? mdb_env_copyfd2(environment_->env, out.get(), MDB_CP_COMPACT) : errno;
   if (status == 0 && ::fsync(out.get()) != 0) status = errno;
   if (status == 0) return {};

@@ -6,8 +6,8 @@
 
 #include <cerrno>
 
-#include "store/files/descriptor.hpp"
 #include "store/files/durable_file.hpp"
+#include "store/files/file_descriptor.hpp"
 #include "store/lmdb/lmdb_handles.hpp"
 
 namespace breakwater {
@@ -25,7 +25,7 @@ StoreError store_in_use(const std::filesystem::path& directory) {
 
 // A process that reads locks the byte of lock.mdb whose offset is its pid.
 bool is_own_pid_taken(const std::filesystem::path& directory) {
-  const Descriptor file(::open((directory / kLockFile).c_str(), O_RDONLY | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC));
+  const FileDescriptor file(::open((directory / kLockFile).c_str(), O_RDONLY | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC));
   struct flock byte{F_WRLCK, SEEK_SET, ::getpid(), 1, 0};
   return ::fcntl(file.get(), F_GETLK, &byte) == 0 && byte.l_type != F_UNLCK && byte.l_len != 0;
 }

@@ -10,8 +10,8 @@
 #include <cstring>
 #include <memory>
 
-#include "store/files/descriptor.hpp"
 #include "store/files/durable_file.hpp"
+#include "store/files/file_descriptor.hpp"
 #include "store/files/system_errors.hpp"
 #include "store/layout.hpp"
 
@@ -23,8 +23,8 @@ namespace fs = std::filesystem;
 constexpr std::size_t kBlock = std::size_t{1} << 20;
 constexpr std::size_t kAlignment = 4096;
 
-Descriptor open_file(const fs::path& path, int flags) {
-  return Descriptor(::open(path.c_str(), flags | O_CLOEXEC, 0600));
+FileDescriptor open_file(const fs::path& path, int flags) {
+  return FileDescriptor(::open(path.c_str(), flags | O_CLOEXEC, 0600));
 }
 
 StoreError failure(const fs::path& path, const std::string& action, int error) {
@@ -35,7 +35,7 @@ StoreError failure(const fs::path& path, const std::string& action, int error) {
 
 // Bypasses the page cache if the file system supports that. Otherwise it asks the cache to drop the file, which works
 // for pages that no process has mapped.
-Descriptor open_past_cache(const fs::path& path) {
+FileDescriptor open_past_cache(const fs::path& path) {
   auto direct = open_file(path, O_RDONLY | O_DIRECT);
   if (direct.is_open()) return direct;
   auto file = open_file(path, O_RDONLY);
@@ -44,9 +44,9 @@ Descriptor open_past_cache(const fs::path& path) {
 }
 
 std::expected<std::size_t, StoreError> copy_file_past_cache(const fs::path& from, const fs::path& to) {
-  const Descriptor in = open_past_cache(from);
+  const FileDescriptor in = open_past_cache(from);
   if (!in.is_open()) return std::unexpected(failure(from, "cannot be read", errno));
-  const Descriptor out = open_file(to, O_WRONLY | O_CREAT | O_TRUNC);
+  const FileDescriptor out = open_file(to, O_WRONLY | O_CREAT | O_TRUNC);
   if (!out.is_open()) return std::unexpected(failure(to, "cannot be made", errno));
   const std::unique_ptr<void, decltype(&std::free)> block(std::aligned_alloc(kAlignment, kBlock), &std::free);
   std::size_t done = 0;
@@ -69,7 +69,7 @@ std::expected<std::size_t, StoreError> copy_file_past_cache(const fs::path& from
 
 // Returns false if a write by any process has failed, and this process is the first to learn of it.
 bool syncs(const fs::path& path) {
-  const Descriptor file = open_file(path, O_RDWR);
+  const FileDescriptor file = open_file(path, O_RDWR);
   return !file.is_open() || ::fdatasync(file.get()) == 0;
 }
 
@@ -86,7 +86,7 @@ bool mark_write_failure(const fs::path& directory, std::optional<std::uint64_t> 
 }
 
 std::optional<std::uint64_t> last_good_transaction(const fs::path& directory) {
-  const Descriptor file =
+  const FileDescriptor file =
       open_file(write_failure_marker(directory), O_RDONLY | O_NONBLOCK);  // a foreign store's mark may be a pipe
   std::uint64_t number = 0;
   if (!file.is_open() || ::read(file.get(), &number, sizeof number) != sizeof number) return std::nullopt;

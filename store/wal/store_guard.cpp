@@ -15,8 +15,8 @@
 #include <cerrno>
 #include <cstring>
 
-#include "store/files/descriptor.hpp"
 #include "store/files/durable_file.hpp"
+#include "store/files/file_descriptor.hpp"
 #include "store/files/system_errors.hpp"
 #include "store/lmdb/lmdb_files.hpp"
 #include "store/repair.hpp"
@@ -45,7 +45,7 @@ std::expected<GuardVerdict, StoreError> check_locked(const std::filesystem::path
   if (seen ? status.st_size == 0 : errno == ENOENT) return verdict;
   verdict.exists = true;
   const auto cannot = [&](const char* what) { return std::unexpected(failed_call(path, what)); };
-  const Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  const FileDescriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (file.get() < 0) return cannot("open");
   if (::fstat(file.get(), &status) != 0) return cannot("read");
   const auto size = static_cast<std::size_t>(status.st_size);
@@ -128,8 +128,8 @@ std::expected<GuardVerdict, StoreError> run_in_child(Check check, const std::fil
   const pid_t self = ::getpid();
   int ends[2];
   if (::pipe2(ends, O_CLOEXEC) != 0) return std::unexpected(failed_call(directory, "make a pipe for its check"));
-  const Descriptor from(ends[0]);
-  Descriptor to(ends[1]);
+  const FileDescriptor from(ends[0]);
+  FileDescriptor to(ends[1]);
   const pid_t child = ::fork();
   if (child < 0) return std::unexpected(failed_call(directory, "start a process for its check"));
   if (child == 0) check_and_report(check, directory, to.get(), self);
@@ -192,7 +192,7 @@ std::expected<std::string, StoreError> repair(Store& store, const FileCheck& che
 }  // namespace
 
 std::expected<GuardVerdict, StoreError> check_in_process(const std::filesystem::path& directory) {
-  const Descriptor lock(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  const FileDescriptor lock(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (lock.is_open() && ::flock(lock.get(), LOCK_SH | LOCK_NB) != 0) return std::unexpected(store_in_use(directory));
   if (const auto error = sparse_file_error(directory / kDataFile)) {
     GuardVerdict verdict{{}, true};

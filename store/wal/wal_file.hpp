@@ -6,7 +6,7 @@
 
 #include "crypto/hash/short_hash.hpp"
 #include "store/disk.hpp"
-#include "store/files/descriptor.hpp"
+#include "store/files/file_descriptor.hpp"
 #include "store/layout.hpp"
 
 namespace breakwater {
@@ -59,7 +59,7 @@ class WalFile {
 
   std::filesystem::path path_;
   ShortHashKey key_;
-  Descriptor file_;
+  FileDescriptor file_;
 };
 
 }  // namespace breakwater

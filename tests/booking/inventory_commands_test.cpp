@@ -52,7 +52,7 @@ BOOST_AUTO_TEST_SUITE(inventory_commands)
 
 BOOST_FIXTURE_TEST_CASE(a_command_is_malformed_before_its_first_version, Site) {
   execute(Open{"V", "C", 1, {}}, 0);
-  protocol_version = Wait::kKind.since_protocol - 1;
+  protocol_version = Wait::kKind.since_protocol_version - 1;
   BOOST_TEST((execute(Wait{"V", "C", "1"}) == refused(Reason::malformed)));
   ++protocol_version;
   BOOST_TEST((execute(Wait{"V", "C", "1"}) != refused(Reason::malformed)));

@@ -99,7 +99,8 @@ BOOST_AUTO_TEST_CASE(readiness_lasts) {
 
 BOOST_AUTO_TEST_CASE(ready_for_any_rules) {
   ReconfigCluster world(changing("pbft"));
-  for (const std::uint32_t host : {0u, 1u}) world.host(host).condition().latest_protocol = kLatestProtocolVersion + 1;
+  for (const std::uint32_t host : {0u, 1u})
+    world.host(host).condition().latest_protocol_version = kLatestProtocolVersion + 1;
   world.work_on({.protocol_version = kLatestProtocolVersion + 1});
   world.check_safe_and_live();
 }

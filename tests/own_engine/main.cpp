@@ -41,7 +41,7 @@ constexpr EngineDescriptor kDescriptor{
     .name = "fixed-leader",
     .title = "Fixed leader",
     .quorums = quorums,
-    .sizes = "no size survives the loss of the leader",
+    .size_hint = "no size survives the loss of the leader",
     .make_factory = make_factory,
     .encode = encode,
     .decode = decode,

@@ -418,7 +418,7 @@ class Diagnoser {
     const auto may_win = [&](const StatusReport& r) {
       return takes_part(r) && r.silent_peers.size() <= quorums_.n - quorums_.quorum;
     };
-    return cluster_.config.descriptor().needs_a_leader && count(takes_part) >= quorums_.quorum && count(may_win) > 0;
+    return cluster_.config.descriptor().elects_leader && count(takes_part) >= quorums_.quorum && count(may_win) > 0;
   }
 
   // Silence alone proves nothing: this machine may be the one that is cut off.

@@ -72,8 +72,8 @@ std::set<ReplicaId> deciding_replicas(const Configuration& configuration, const 
   for (const ReplicaId collector : able) {
     std::set<ReplicaId> heard = able;
     std::erase_if(heard,
-                  [&](ReplicaId id) { return !hears(collector, id) || !(engine.needs_a_leader || is_linked(id)); });
-    if (heard.size() >= quorums.quorum && (!engine.needs_a_leader || may_lead(collector))) deciding.merge(heard);
+                  [&](ReplicaId id) { return !hears(collector, id) || (engine.broadcasts_votes && !is_linked(id)); });
+    if (heard.size() >= quorums.quorum && (engine.broadcasts_votes || may_lead(collector))) deciding.merge(heard);
   }
   return deciding;
 }
@@ -169,13 +169,13 @@ void GroupStatus::evaluate(const Configuration& configuration) {
   const ProtocolSettings& protocol = configuration.protocol;
   const EngineDescriptor& engine = configuration.descriptor();
   const std::uint64_t timeout_ms = protocol.*engine.leader_timeout_ms;
-  follows_any_clock = engine.needs_a_leader;
+  follows_any_clock = !engine.signs;
   find_skewed_clocks(quorums, std::chrono::milliseconds(protocol.max_clock_skew_ms));
   for (const auto& [id, report] : reports) {
     if (std::max(report.settled, reached(quorums, &StatusReport::settled)) > report.executed) behind.insert(id);
     if (report.stalled_ms > kStallTimeouts * std::max(timeout_ms, kShortestTimeoutMs)) stalled.insert(id);
   }
-  if (!engine.needs_a_leader) find_disconnected(quorums);
+  if (engine.broadcasts_votes) find_disconnected(quorums);
   else if (const StatusReport* leader = in_latest_term(*this, engine.leading_role)) silent_peers = leader->silent_peers;
   const std::set<ReplicaId> deciding = deciding_replicas(configuration, *this);
   can_decide = !deciding.empty();

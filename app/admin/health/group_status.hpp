@@ -42,7 +42,7 @@ bool votes(const StatusReport& report);
 
 // Whether the replica expects to hear `peer`, and does not. In some engines only the leader hears everybody.
 inline bool misses(const EngineDescriptor& engine, const StatusReport& report, ReplicaId peer) {
-  return report.silent_peers.contains(peer) && (!engine.needs_a_leader || report.role == engine.leading_role);
+  return report.silent_peers.contains(peer) && (engine.broadcasts_votes || report.role == engine.leading_role);
 }
 
 // Two valid commit certificates for one slot, with different batches.

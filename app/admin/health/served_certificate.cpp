@@ -7,7 +7,7 @@
 #include <fstream>
 
 #include "core/text/printable.hpp"
-#include "store/files/descriptor.hpp"
+#include "store/files/file_descriptor.hpp"
 
 namespace breakwater {
 
@@ -44,7 +44,7 @@ std::optional<Finding> certificate_finding(const std::filesystem::path& chain_fi
 void add_certificate_findings(const std::filesystem::path& cluster_dir, Diagnosis& diagnosis) {
   for (unsigned number = 1;; ++number) {
     const std::filesystem::path file = certificate_record(cluster_dir, number);
-    const Descriptor record(::open(file.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+    const FileDescriptor record(::open(file.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
     if (!record.is_open()) return;
     if (::flock(record.get(), LOCK_SH | LOCK_NB) == 0) continue;  // its gateway has stopped
     std::time_t end = 0;

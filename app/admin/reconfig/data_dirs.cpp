@@ -19,8 +19,8 @@
 #include "app/node/old_copy.hpp"
 #include "replica/reconfig/membership/membership_record.hpp"
 #include "sdk/config/key_files.hpp"
-#include "store/files/descriptor.hpp"
 #include "store/files/durable_file.hpp"
+#include "store/files/file_descriptor.hpp"
 #include "store/files/system_errors.hpp"
 #include "store/lmdb/blank_store.hpp"
 #include "store/lmdb/salvage.hpp"
@@ -43,7 +43,7 @@ void keep_store_in(const std::filesystem::path& former_dir, const std::filesyste
     if (!std::filesystem::exists(store / name)) return true;
     std::filesystem::create_hard_link(std::filesystem::canonical(store / name), former_dir / name, error);
     if (error) std::filesystem::copy_file(store / name, former_dir / name, error);
-    const Descriptor kept(::open((former_dir / name).c_str(), O_RDONLY | O_CLOEXEC));
+    const FileDescriptor kept(::open((former_dir / name).c_str(), O_RDONLY | O_CLOEXEC));
     return !error && kept.is_open() && ::fsync(kept.get()) == 0;
   };
   std::filesystem::create_directory(former_dir, store, error);

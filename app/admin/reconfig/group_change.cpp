@@ -83,7 +83,7 @@ bool is_needed_again(const OperatorSession& session, const ChangeOptions& option
     return has_lost_keys_or_store(cluster, *member);
   };
   const auto is_newer = [&](const auto& entry) {
-    return entry.second.latest_protocol > cluster.config.protocol_version;
+    return entry.second.latest_protocol_version > cluster.config.protocol_version;
   };
   if (!options.add.empty() || !options.remove.empty() || !options.move.empty() || !options.requests.empty())
     return false;
@@ -286,7 +286,7 @@ class Planner {
   void choose_protocol_version() {
     std::vector<std::uint32_t> known;
     for (const auto& [id, member] : plan_.next.replicas) {
-      if (!plan_.absent.contains(id)) known.push_back(stays(id) ? reports_.at(id).latest_protocol : UINT32_MAX);
+      if (!plan_.absent.contains(id)) known.push_back(stays(id) ? reports_.at(id).latest_protocol_version : UINT32_MAX);
     }
     std::ranges::sort(known, std::greater{});
     const Quorums quorums = plan_.next.quorums();
@@ -294,7 +294,8 @@ class Planner {
     std::set<ReplicaId> behind;
     const std::uint32_t wanted = std::max(version, plan_.next.protocol_version + 1);
     for (const auto& [id, member] : plan_.next.replicas) {
-      if (stays(id) && (plan_.absent.contains(id) || reports_.at(id).latest_protocol < wanted)) behind.insert(id);
+      if (stays(id) && (plan_.absent.contains(id) || reports_.at(id).latest_protocol_version < wanted))
+        behind.insert(id);
     }
     if (version <= plan_.next.protocol_version || version == UINT32_MAX) {
       const std::string fix = plan_.absent.empty() ? "; if there is a newer program, upgrade "

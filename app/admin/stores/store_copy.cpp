@@ -30,7 +30,7 @@ bool copy_live_files(const std::filesystem::path& from, const std::filesystem::p
   };
   Bytes content(WalFile::kFileBytes);
   const std::optional<Bytes> before = manifest();
-  const Descriptor log(::open((from / kWalFile).c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+  const FileDescriptor log(::open((from / kWalFile).c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
   const ssize_t bytes = log.is_open() ? ::read(log.get(), content.data(), content.size()) : -1;
   if (bytes < 0 && errno != ENOENT) throw failure(from, errno);
   or_throw(disk->copy_to(to));

@@ -67,7 +67,7 @@ std::unique_ptr<StoreFile> StoreFile::open(const ClusterDir& cluster, ReplicaId 
 
 audit::AuditedGroup audit_group(Chain chain, const Clients& clients, const Program& program) {
   const Configuration& latest = chain.latest().configuration;
-  if (latest.protocol_version > program.latest_protocol) {
+  if (latest.protocol_version > program.latest_protocol_version) {
     throw UserError(fmt::format(
         "configuration {} runs protocol version {}, which this program cannot replay; install the newer program",
         latest.number, latest.protocol_version));

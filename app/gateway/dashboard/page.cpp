@@ -63,7 +63,7 @@ Json engines_json() {
                    {"leaderWord", name_of(engine->leading_role)},
                    {"quorumWord", engine->quorums == Quorums::crash ? "majority" : "quorum"},
                    {"signs", engine->signs},
-                   {"needsLeader", engine->needs_a_leader},
+                   {"electsLeader", engine->elects_leader},
                    {"broadcastsVotes", engine->broadcasts_votes},
                    {"minReplicas", engine->min_replicas},
                    {"sizes", sizes}});

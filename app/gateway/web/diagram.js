@@ -105,7 +105,7 @@ class Drawing {
     }
     this.y += 14;
   }
-  changeTitle(view) { return `The ${this.engine.needsLeader ? "election for" : "change to"} ${this.engine.viewWord} ${view}`; }
+  changeTitle(view) { return `The ${this.engine.electsLeader ? "election for" : "change to"} ${this.engine.viewWord} ${view}`; }
 
   lanes() {
     for (const id of this.ids) {

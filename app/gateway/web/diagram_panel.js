@@ -7,24 +7,24 @@ const SAVED_WIDTH = 960, SAVED_LANE = 140;
 
 // Returns a rank and a few words. The first topic of the highest rank opens.
 function interestOf(topic, facts, { log, group, isBroken }) {
-  const { viewWord, needsLeader } = engineOf(group);  // an engine that needs a leader begins with an election, which is no news
+  const { viewWord, electsLeader } = engineOf(group);  // an engine that needs a leader begins with an election, which is no news
   if (facts.hasConflict && isBroken) return [6, "decided twice"];
   if (facts.hasLie) return [5, "a lie"];
   const isLieInView = ({ key, slot, view }) => slot === 0 && view <= facts.lastView && log.factsOf(key).hasLie && log.factsOf(key).begun >= facts.begun;
   if (facts.spansViews) return [[...log.topics.values()].some(isLieInView) ? 5 : 4, `more than one ${viewWord}`];
   if (facts.hasRule) return [3, "a rule fired"];
   if (facts.isPlanned && facts.isComplete) return [-1, "a planned hand-over"];
-  if (topic.slot === 0) return [facts.isComplete && (!needsLeader || topic.view > 1) ? 2 : -1, facts.isComplete ? "" : "not completed"];
+  if (topic.slot === 0) return [facts.isComplete && (!electsLeader || topic.view > 1) ? 2 : -1, facts.isComplete ? "" : "not completed"];
   return facts.hasLoss ? [1, "lost messages"] : [facts.isComplete ? 0 : -1, ""];
 }
 
 function choicesOf(context) {
-  const { log, group, witnesses } = context, { viewWord, needsLeader } = engineOf(group);
+  const { log, group, witnesses } = context, { viewWord, electsLeader } = engineOf(group);
   return [...log.topics.values()].map((topic) => ({ topic, facts: log.factsOf(topic.key) }))
     .filter(({ facts }) => facts.reporters >= witnesses).sort((a, b) => a.facts.begun - b.facts.begun)
     .map(({ topic, facts }) => {
       const [rank, words] = interestOf(topic, facts, context);
-      const name = topic.slot > 0 ? `Slot ${number(topic.slot)}` : `${needsLeader ? "Election for" : "Change to"} ${viewWord} ${topic.view}`;
+      const name = topic.slot > 0 ? `Slot ${number(topic.slot)}` : `${electsLeader ? "Election for" : "Change to"} ${viewWord} ${topic.view}`;
       const since = facts.liedAt < Infinity && !facts.spansViews ? facts.liedAt : facts.begun;  // a later view may lie about an old slot
       return { topic, rank, since, label: words ? `${name}: ${words}` : name };
     });

@@ -48,7 +48,7 @@ export class Model {
   get leader() {
     const { quorum } = this.group, view = this.believed("view");
     const working = this.up.filter((member) => member.status.view === view && WORKING.includes(member.status.role));
-    if (this.engine.needsLeader) return working.find((member) => member.status.role === this.engine.leaderWord)?.id ?? null;
+    if (this.engine.electsLeader) return working.find((member) => member.status.role === this.engine.leaderWord)?.id ?? null;
     return working.length >= quorum ? primaryOf(this.group, view) : null;
   }
   roleOf({ status, isDown }) { return isDown ? "down" : shortened(status?.role ?? "no report", 30); }

@@ -30,7 +30,7 @@ FaultyIngress::FaultyIngress(Node& node, const NodeParts& parts, bool is_control
   parts_.host.faults()->leadership = [this, quorums = Quorums{}]() mutable -> adversary::Leadership {
     const EngineStatus now = replica_.status();
     quorums = parts_.host.latest().quorums();
-    return {now.view, now.redirect, parts_.host.latest().descriptor().needs_a_leader ? nullptr : &quorums};
+    return {now.view, now.redirect, parts_.host.latest().descriptor().elects_leader ? nullptr : &quorums};
   };
   const std::filesystem::path steps = parts_.data_dir() / events::kStepsFileName;
   if (std::error_code missing; !std::filesystem::exists(steps, missing)) return;
@@ -50,7 +50,7 @@ std::expected<int, ConfigError> FaultyIngress::run() {
 // As in the simulator, the election timer of a new group's first member ends at once. So a scenario knows who leads.
 void FaultyIngress::campaign_if_first() {
   const Configuration& first = parts_.host.latest();
-  if (!first.descriptor().needs_a_leader || parts_.self != first.first) return;
+  if (!first.descriptor().elects_leader || parts_.self != first.first) return;
   for (std::uint64_t left = 2 * first.protocol.ticks(first.protocol.election_timeout_ms);
        left > 0 && replica_.status().role == first.descriptor().following_role; --left) {
     parts_.reconfigurator.tick(parts_.clocks.wall_time());

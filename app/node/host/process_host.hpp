@@ -19,7 +19,7 @@ class ProcessHost final : public ReplicaHost {
   struct Options {
     ReplicaId self;
     std::optional<std::string> byzantine;  // a strategy; it is played in each configuration whose engine knows it
-    std::uint32_t latest_protocol;
+    std::uint32_t latest_protocol_version;
     std::filesystem::path data_dir;
     Clocks clocks;
     bool is_controlled = false;  // see ReplicaOptions
@@ -28,7 +28,7 @@ class ProcessHost final : public ReplicaHost {
   ProcessHost(const ClusterConfig& cluster, Options options, spdlog::logger& log);
 
   std::expected<EngineParts, std::string> make_parts(const Assignment& assignment) override;
-  std::uint32_t latest_protocol() const override { return options_.latest_protocol; }
+  std::uint32_t latest_protocol_version() const override { return options_.latest_protocol_version; }
   std::string refusal_to_host(const Member& self, const Configuration& next) const override;
 
   // Admits the clients and newcomers that the state names. A newcomer learns its own address here. Cheap if nothing

@@ -27,7 +27,7 @@ UnixAddress health_address(const std::filesystem::path& data_dir) {
 }
 
 // Anybody can take an abstract name, so this checks who listens there.
-std::optional<ucred> connect_to_replica(const Descriptor& socket, const std::filesystem::path& data_dir) {
+std::optional<ucred> connect_to_replica(const FileDescriptor& socket, const std::filesystem::path& data_dir) {
   const UnixAddress address = health_address(data_dir);
   ucred peer{};
   socklen_t size = sizeof peer;
@@ -68,7 +68,7 @@ void HealthListener::listen() {
 void HealthListener::answer(const StatusReport& report) {
   spare_.reset();
   for (int i = 0; i < kMaxPendingQueries; ++i) {
-    const Descriptor asker(::accept4(listener_.get(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC));
+    const FileDescriptor asker(::accept4(listener_.get(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC));
     if (!asker.is_open()) break;
     const Bytes packet = encode_frame(report);
     ::send(asker.get(), packet.data(), packet.size(), MSG_NOSIGNAL);
@@ -77,13 +77,13 @@ void HealthListener::answer(const StatusReport& report) {
 }
 
 std::optional<pid_t> health_listener_pid(const std::filesystem::path& data_dir) {
-  const Descriptor socket(::socket(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+  const FileDescriptor socket(::socket(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
   const std::optional<ucred> peer = connect_to_replica(socket, data_dir);
   return peer && peer->pid > 0 ? std::optional(peer->pid) : std::nullopt;
 }
 
 std::optional<StatusReport> ask_health(const std::filesystem::path& data_dir, std::chrono::milliseconds timeout) {
-  const Descriptor socket(::socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0));
+  const FileDescriptor socket(::socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0));
   const timeval socket_timeout{timeout.count() / 1000, timeout.count() % 1000 * 1000};
   for (const int option : {SO_SNDTIMEO, SO_RCVTIMEO})
     ::setsockopt(socket.get(), SOL_SOCKET, option, &socket_timeout, sizeof socket_timeout);

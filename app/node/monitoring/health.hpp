@@ -8,7 +8,7 @@
 
 #include "app/node/os/unix_address.hpp"
 #include "net/codec/client.hpp"
-#include "store/files/descriptor.hpp"
+#include "store/files/file_descriptor.hpp"
 
 namespace breakwater {
 
@@ -27,8 +27,8 @@ class HealthListener {
   void listen();
 
   const UnixAddress address_;
-  const Descriptor listener_;
-  std::optional<Descriptor> spare_;
+  const FileDescriptor listener_;
+  std::optional<FileDescriptor> spare_;
   bool is_listening_ = false;
 };
 

@@ -64,7 +64,7 @@ StatusReport make_brief_report(const NodeParts& parts) {
   report.stable_checkpoint = status.stable_checkpoint;
   report.suspects = {status.suspects.begin(), status.suspects.end()};
   report.settled = parts.metrics.settled();
-  if (!Descriptor(::fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0)).is_open() && errno == EMFILE)
+  if (!FileDescriptor(::fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0)).is_open() && errno == EMFILE)
     status.wait_for(WaitCause::descriptors,
                     fmt::format("its host: it can open no connection; {}", fix_for_errno(EMFILE)));
   else if (const auto& error = parts.host.transport_error())

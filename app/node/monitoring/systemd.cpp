@@ -6,14 +6,14 @@
 #include <cstdlib>
 
 #include "app/node/os/unix_address.hpp"
-#include "store/files/descriptor.hpp"
+#include "store/files/file_descriptor.hpp"
 
 namespace breakwater {
 
 void notify_systemd(const std::string& lines) {
   const char* const name = std::getenv("NOTIFY_SOCKET");
   if (name == nullptr) return;
-  const Descriptor socket(::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  const FileDescriptor socket(::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0));
   if (!socket.is_open()) return;
   const UnixAddress address(name);
   ::sendto(socket.get(), lines.data(), lines.size(), MSG_DONTWAIT | MSG_NOSIGNAL, address.get(), address.size());

@@ -3,7 +3,7 @@
 #include <arpa/inet.h>
 
 #include "net/transport/tcp_connection.hpp"
-#include "store/files/descriptor.hpp"
+#include "store/files/file_descriptor.hpp"
 
 namespace breakwater {
 
@@ -19,7 +19,7 @@ bool try_socket(int (*call)(int, const sockaddr*, socklen_t), const std::string&
   v6.sin6_port = htons(port);
   const bool is_v6 = ::inet_pton(AF_INET6, host.c_str(), &v6.sin6_addr) == 1;
   ::inet_pton(AF_INET, host.c_str(), &v4.sin_addr);
-  const Descriptor socket(::socket(is_v6 ? AF_INET6 : AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  const FileDescriptor socket(::socket(is_v6 ? AF_INET6 : AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
   if (!socket.is_open()) return false;
   const int reuses = host.empty() ? 0 : 1;  // as a replica does
   ::setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &reuses, sizeof reuses);

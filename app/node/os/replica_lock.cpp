@@ -46,12 +46,12 @@ void ReplicaLock::remove_pid_file() const {
 }
 
 bool is_locked(const std::filesystem::path& data_dir) {
-  const Descriptor directory(open_data_dir(data_dir));
+  const FileDescriptor directory(open_data_dir(data_dir));
   return directory.is_open() && ::flock(directory.get(), LOCK_SH | LOCK_NB) != 0;
 }
 
 std::optional<pid_t> lock_holder(const std::filesystem::path& data_dir) {
-  const Descriptor file(::open((data_dir / "pid").c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+  const FileDescriptor file(::open((data_dir / "pid").c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
   struct flock lock = whole_file_lock();
   if (::fcntl(file.get(), F_GETLK, &lock) != 0 || lock.l_type == F_UNLCK || lock.l_pid <= 0) return std::nullopt;
   return lock.l_pid;

@@ -6,7 +6,7 @@
 #include <filesystem>
 #include <optional>
 
-#include "store/files/descriptor.hpp"
+#include "store/files/file_descriptor.hpp"
 
 namespace breakwater {
 
@@ -25,8 +25,8 @@ class ReplicaLock {
   void remove_pid_file() const;
 
  private:
-  const Descriptor directory_;
-  std::optional<Descriptor> pid_file_;  // set once the lock is held
+  const FileDescriptor directory_;
+  std::optional<FileDescriptor> pid_file_;  // set once the lock is held
 };
 
 // False also if this user may not read the directory.

@@ -90,9 +90,7 @@ sim::PlanOptions plan_options(const SimArguments& a, const Program& program) {
   }
   const bool has_schedules = lab_of(a.engine).messages.proposed_batch != nullptr;
   if (options.profile == sim::Profile::reconfig && (!has_schedules || !a.byzantine.empty() || options.replicas != 4)) {
-    throw UserError(fmt::format(
-        "--profile reconfig has four {} replicas and its own liar; leave out --engine, --replicas and --byzantine",
-        default_engine().title));
+    throw UserError("--profile reconfig has its own group and liar; leave out --engine, --replicas and --byzantine");
   }
   for (const std::string& item : a.byzantine) add_byzantine(options, item);
   return options;

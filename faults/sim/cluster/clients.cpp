@@ -139,7 +139,7 @@ std::size_t Clients::hold_back(std::uint32_t client, const std::vector<Bytes>& c
 ReplicaId Clients::believed_primary(ClientId client) {
   const ChainEntry& chain_entry = client_of(client).chain.latest();
   const LeaderHint& hint = leader_hints_[chain_entry.name];
-  if (chain_entry.configuration.descriptor().needs_a_leader)
+  if (chain_entry.configuration.descriptor().elects_leader)
     return hint.leader.value_or(chain_entry.configuration.first);
   const Quorums& quorums = group_.engine_of(chain_entry).quorums;
   std::vector<ViewNumber> claims(quorums.n, ViewNumber(0));

@@ -68,7 +68,7 @@ GroupReport Reconfigurator::answer(const GroupQuery& question) {
   GroupReport report;
   report.latest = chain_.latest().name;
   report.votes = member_role_ == MemberRole::votes;
-  report.latest_protocol = parts_.host.latest_protocol();
+  report.latest_protocol_version = parts_.host.latest_protocol_version();
   report.executed = replica_->executed();
   report.pending_changes = group.pending_changes();
   if (question.with_clients) report.clients = group.clients();
@@ -125,8 +125,9 @@ void Reconfigurator::report_readiness(GroupReport& report) {
   const auto keys = std::ranges::find(spares, self->keys(), &SecretKeys::public_keys);
   if (keys == spares.end()) {
     report.why_not_ready = "it does not have the keys that the plan names";
-  } else if (plan->next.protocol_version > report.latest_protocol && !mutant(Mutant::ready_for_any_rules)) {
-    report.why_not_ready = fmt::format("its program knows only protocol versions up to {}", report.latest_protocol);
+  } else if (plan->next.protocol_version > report.latest_protocol_version && !mutant(Mutant::ready_for_any_rules)) {
+    report.why_not_ready =
+        fmt::format("its program knows only protocol versions up to {}", report.latest_protocol_version);
   } else if (replica_->status().quarantined) {
     report.why_not_ready = "its state is wrong";
   } else {

@@ -115,11 +115,11 @@ std::expected<Reconfigurator::Transition, StoreError> Reconfigurator::choose(Mem
   const bool leaves = spare == spares.end() && of_current != nullptr && of_current->name != latest.name;
   const MembershipRecord without_vote{membership.chain_entry, false, membership.votes_from};
 
-  if (!leaves && latest.configuration.protocol_version > parts_.host.latest_protocol()) {
+  if (!leaves && latest.configuration.protocol_version > parts_.host.latest_protocol_version()) {
     return fatal_error(fmt::format(
         "{} runs protocol version {}, and this program knows only versions up to {}; install the newer program, "
         "and start {} again",
-        name_of(latest), latest.configuration.protocol_version, parts_.host.latest_protocol(), who));
+        name_of(latest), latest.configuration.protocol_version, parts_.host.latest_protocol_version(), who));
   }
   if (current && is_members(*current)) {
     if (has_voted) return Transition{membership, MemberRole::votes, *current};

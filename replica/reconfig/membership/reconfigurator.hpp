@@ -44,7 +44,7 @@ class ReplicaHost {
   // on, the host must deliver only what was sent to the assignment's keys, by the keys of the latest configuration.
   virtual std::expected<EngineParts, std::string> make_parts(const Assignment& assignment) = 0;
   // The highest protocol version that this program can run.
-  virtual std::uint32_t latest_protocol() const = 0;
+  virtual std::uint32_t latest_protocol_version() const = 0;
   // Returns why this host cannot be `self` in that configuration, such as a port in use. Empty if it can.
   virtual std::string refusal_to_host(const Member& /*self*/, const Configuration&) const { return {}; }
 };
@@ -77,7 +77,7 @@ class Reconfigurator {
   const Chain& chain() const { return chain_; }
   // Whether it has learned of a configuration that this program is too old to run.
   bool lacks_protocol_version() const {
-    return learned_chain_.latest().configuration.protocol_version > parts_.host.latest_protocol();
+    return learned_chain_.latest().configuration.protocol_version > parts_.host.latest_protocol_version();
   }
   MemberRole member_role() const { return member_role_; }
   const Learner* learner() const { return learner_; }  // null while it votes

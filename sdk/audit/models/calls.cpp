@@ -24,7 +24,7 @@ Digest digest_of_parts(const auto& parts) {
 
 void CallModel::at_slot(SequenceNumber sequence, AgreedTime now, const ServiceSettings& settings,
                         std::uint32_t version) {
-  keeps_deadlines_ = version >= kProtocolOfRelease2;
+  keeps_deadlines_ = version >= kProtocolVersionOfRelease2;
   sequence_ = sequence;
   now_ = now;
   window_us_ = settings.get(kIdempotencyWindow) * 1'000'000;

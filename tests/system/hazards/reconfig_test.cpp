@@ -407,14 +407,14 @@ BOOST_AUTO_TEST_CASE(a_protocol_version_begins_only_when_the_programs_know_it) {
   for (std::uint32_t host = 0; host < 4; ++host) {
     if (host == 2) BOOST_TEST(!world.changes({.protocol_version = kLatestProtocolVersion + 1}));
     world.host(host).crash();
-    world.host(host).condition().latest_protocol = kLatestProtocolVersion + 1;
+    world.host(host).condition().latest_protocol_version = kLatestProtocolVersion + 1;
     world.host(host).restart();
     world.check_safe_and_live();
     BOOST_TEST(world.group().history().latest().configuration.protocol_version == kLatestProtocolVersion);
   }
   BOOST_TEST(world.changes({.protocol_version = kLatestProtocolVersion + 1}));
   world.host(3).crash();
-  world.host(3).condition().latest_protocol = kLatestProtocolVersion;
+  world.host(3).condition().latest_protocol_version = kLatestProtocolVersion;
   BOOST_TEST(!world.host(3).try_restart());
   world.check_safe_and_live();
 }

@@ -19,8 +19,11 @@ Bytes invented_slot(const ChainEntry& chain_entry, SequenceNumber n, const FakeC
     if (crypto != nullptr) entry.signature = crypto->sign(commits.signed_by(entry).statement);
   }
   // If the engine's slots have no certificates, the learner gets a record of another engine, which it must refuse.
-  const auto encode_slot = lab_of(chain_entry.configuration.engine).encode_slot;
-  return (encode_slot != nullptr ? encode_slot : labs().front()->encode_slot)(commits, batch);
+  auto encode_slot = lab_of(chain_entry.configuration.engine).encode_slot;
+  for (const LabDescriptor* other : labs()) {
+    if (encode_slot == nullptr) encode_slot = other->encode_slot;
+  }
+  return encode_slot != nullptr ? encode_slot(commits, batch) : batch->encoded;
 }
 
 }  // namespace

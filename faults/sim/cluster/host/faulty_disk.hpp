@@ -29,7 +29,7 @@ struct HostCondition {
   bool was_rolled_back = false;
   std::int64_t clock_skew_us = 0;
   std::optional<std::uint64_t> frozen_at_us;
-  std::uint32_t latest_protocol = kLatestProtocolVersion;  // of the installed program
+  std::uint32_t latest_protocol_version = kLatestProtocolVersion;  // of the installed program
 };
 
 // The disk of a replica that may crash. Transactions after the crash are discarded.

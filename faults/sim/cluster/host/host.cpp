@@ -70,7 +70,7 @@ Host::Host(ReplicaId id, Context& context, Group& group, Network& network, Clien
       }) {
   endpoint_.faults.leadership = [this]() -> adversary::Leadership {
     const EngineStatus now = is_up() ? status() : EngineStatus{};
-    return {now.view, now.redirect, endpoint_.engine->descriptor.needs_a_leader ? nullptr : &endpoint_.engine->quorums};
+    return {now.view, now.redirect, endpoint_.engine->descriptor.elects_leader ? nullptr : &endpoint_.engine->quorums};
   };
   network.attach(endpoint_);
 }

@@ -83,7 +83,7 @@ class Host final : private MessageSender, private ReplicaHost {
   };
 
   std::expected<EngineParts, std::string> make_parts(const Assignment& assignment) override;
-  std::uint32_t latest_protocol() const override { return condition_.latest_protocol; }
+  std::uint32_t latest_protocol_version() const override { return condition_.latest_protocol_version; }
   std::expected<Store, StoreError> open_checked();
   void report_start();
   void stop(const std::string& why);
