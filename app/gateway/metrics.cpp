@@ -70,7 +70,7 @@ class MetricsWriter : PrometheusWriter {
     begin("faults_left", "gauge", "How many more replicas may fail. -1 if no working quorum is seen, or after a fork.");
     put("", diagnosis_.faults_left ? std::to_string(*diagnosis_.faults_left) : "-1");
     begin("faults_tolerated", "gauge", "How many replicas of a whole group may fail.");
-    put("", quorums_.n - quorums_.quorum);
+    put("", quorums_.n - quorums_.live_quorum());
     begin("configuration", "gauge", "The number of the group's latest configuration.");
     put(label("engine", configuration_.engine), configuration_.number);
   }

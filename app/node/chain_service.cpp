@@ -102,7 +102,7 @@ void ChainService::run_discovery(Clock::time_point now) {
   // A liar may have given its end vote to only one member, which has used it to reconfigure.
   const bool waits_at_reconfiguration =
       reconfigurator.member_role() == MemberRole::votes && reconfigurator.replica().group().end();
-  if (reached >= parts_.host.latest().quorums().quorum && !waits_at_reconfiguration) reset_discovery();
+  if (reached >= parts_.host.latest().quorums().live_quorum() && !waits_at_reconfiguration) reset_discovery();
   if (!any_discovery_ && now - reached_quorum_at_ >= Discovery::kAfter) {
     any_discovery_.emplace(reconfigurator.chain(), Discovery::Asks::anybody, parts_.cluster.limits);
   }

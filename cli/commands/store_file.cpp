@@ -50,7 +50,7 @@ std::string described(const ExportFile& file, const Chain& chain) {
   const std::string text = fmt::format(
       "checkpoint {} of cluster {}, {}, root {}", file.sequence.value, to_hex(file.cluster.view()).substr(0, 16),
       plural(file.leaves.size(), "leaf", "leaves"), to_hex(file.root.view()).substr(0, 16));
-  std::string signers = "replicas";
+  std::string signers = signers_of(file).size() == 1 ? "replica" : "replicas";
   for (const std::uint32_t id : signers_of(file)) signers += fmt::format(" {}", id);
   if (const Reconfiguration* const reconfiguration = file.reconfiguration()) {  // every engine signs that
     return fmt::format("{}, the first state of configuration {}; {} signed that change", text,

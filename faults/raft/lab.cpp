@@ -66,7 +66,7 @@ constexpr StrategyEntry kRaftStrategies[] = {
     {.name = "leave-out",
      .refused_because = "a leader that leaves out one request starves its client, as 'censor' does"},
     {.name = "favour", .refused_because = "nobody would replace its leader, as with 'censor'"},
-    {.name = "relayed-only", .refused_because = "its followers pass no requests on"},
+    {.name = "relayed-only", .refused_because = "its followers do not time the requests that they relay"},
     {.name = "bad-checkpoint", .refused_because = "its replicas sign no state"},
     {.name = "collude", .refused_because = "one liar is enough to break Raft, and needs no accomplice"},
     {.name = "bad-votes", .refused_because = "its replicas sign nothing"},

@@ -64,7 +64,7 @@ class Diagnoser {
                    : conclude(Verdict::compromised, summary + "; the group does not answer");
     }
     if (works) {
-      if (findings_.empty() && spare != quorums_.n - quorums_.quorum)
+      if (findings_.empty() && spare != quorums_.n - quorums_.live_quorum())
         find("changing", {}, "the replicas were not all in one view just now", "run this command again");
       const std::uint32_t left = spare.value_or(0) - std::min(spare.value_or(0), slow);
       const std::string faults = left == 0 ? "no further fault" : plural(left, "more fault");
@@ -402,7 +402,7 @@ class Diagnoser {
   // The group is stuck, although a quorum shows no fault.
   void check_agreement() {
     const auto sound = count([&](const StatusReport& report) { return !has_finding(report.replica); });
-    if (sound < quorums_.quorum) return;
+    if (sound < quorums_.live_quorum()) return;
     const bool is_cut =
         cluster_.config.fault_injection && count([](const StatusReport& r) { return !r.cut_off.empty(); }) > 0;
     find("no_agreement", {}, "enough replicas run, but their votes do not reach each other in time",

@@ -263,7 +263,7 @@ std::optional<std::uint32_t> GroupStatus::spare(const Quorums& quorums, const st
   std::set<ReplicaId> sound = voting();
   std::erase_if(sound, [&](ReplicaId id) { return distrusted.contains(id) || skewed_clocks.contains(id); });
   const auto reliable = static_cast<std::uint32_t>(largest_connected_subset(sound, quorums).size());
-  return reliable > quorums.quorum ? reliable - quorums.quorum : 0;
+  return reliable - std::min(reliable, quorums.live_quorum());
 }
 
 std::map<ReplicaId, StatusReport> poll_reports(ClusterClient& client, std::chrono::milliseconds timeout) {

@@ -7,7 +7,7 @@ const SAVED_WIDTH = 960, SAVED_LANE = 140;
 
 // Returns a rank and a few words. The first topic of the highest rank opens.
 function interestOf(topic, facts, { log, group, isBroken }) {
-  const { viewWord, electsLeader } = engineOf(group);  // an engine that needs a leader begins with an election, which is no news
+  const { viewWord, electsLeader } = engineOf(group);  // the first election is no news
   if (facts.hasConflict && isBroken) return [6, "decided twice"];
   if (facts.hasLie) return [5, "a lie"];
   const isLieInView = ({ key, slot, view }) => slot === 0 && view <= facts.lastView && log.factsOf(key).hasLie && log.factsOf(key).begun >= facts.begun;

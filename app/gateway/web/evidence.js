@@ -70,7 +70,8 @@ function withoutProof(model, strategies) {
     return paragraph(html("b", {}, `Replica ${id} was told to play “${shortened(strategy, 80)}”. `), known && `It ${known.summary}.`);
   });
   const hint = told.length > 0 ? model.engine.signs && "Not every fault leaves a proof, and some strategies act only while their replica leads."
-    : strategies && model.convicted.length === 0 && "Press “Make it lie” below. With the strategy “equivocate”, two buyers ask for one suite, and the liar tells each side that another buyer came first.";
+    : strategies?.some((one) => one.name === "equivocate" && one.engines.includes(model.engine.name)) && model.convicted.length === 0 &&
+      "Press “Make it lie” below. With the strategy “equivocate”, two buyers ask for one suite, and the liar tells each side that another buyer came first.";
   return [html("p", { class: "said" }, title), paragraph(text), ...told, hint && paragraph(hint)];
 }
 

@@ -54,7 +54,7 @@ export function makeFaultControls({ strategies, token }, say) {
   };
   const explainStrategy = () => {
     const chosen = strategies.find(({ name }) => name === strategy.value);
-    strategy.disabled = byId("do-lie").disabled = !chosen;
+    strategy.hidden = byId("do-lie").hidden = !chosen;
     option.hidden = !chosen?.option;
     if (!chosen) return show(byId("strategy-line"), "This engine has no strategies.");
     if (option.placeholder !== chosen.option) option.value = "";

@@ -92,6 +92,9 @@ sim::PlanOptions plan_options(const SimArguments& a, const Program& program) {
   if (options.profile == sim::Profile::reconfig && (!has_schedules || !a.byzantine.empty() || options.replicas != 4)) {
     throw UserError("--profile reconfig has its own group and liar; leave out --engine, --replicas and --byzantine");
   }
+  const bool needs_lies = options.profile == sim::Profile::colluders || options.profile == sim::Profile::intermittent;
+  if (needs_lies && lab_of(a.engine).strategies.empty())
+    throw UserError(fmt::format("--profile {} needs strategies, and {} has none; choose another", a.profile, a.engine));
   for (const std::string& item : a.byzantine) add_byzantine(options, item);
   return options;
 }

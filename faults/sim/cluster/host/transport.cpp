@@ -70,7 +70,7 @@ void Host::poll_for_chain() {
   const auto reached = std::ranges::count_if(network_.endpoints(), [&](const HostEndpoint* peer) {
     return peer->is_up && peer->channel.is_member && peer->channel.latest == endpoint_.channel.latest;
   });
-  const bool reaches_quorum = reached >= group_.engine_named(endpoint_.channel.latest).quorums.quorum;
+  const bool reaches_quorum = reached >= group_.engine_named(endpoint_.channel.latest).quorums.live_quorum();
   if (!endpoint_.channel.leaves && !replica().group().end() && reaches_quorum) return;
   const auto question = std::make_shared<ChainMessage>(id(), ChainRequest{endpoint_.channel.latest});
   const std::uint32_t host = questions_++ % context_.options.hosts();
