@@ -159,9 +159,11 @@ std::expected<Store, StoreError> Store::open(Disk& disk, const StoreIdentity& id
                                disk.where(), printable(kept.service), identity.service)});
   }
   if (!kept.settings.empty() && kept.settings != identity.settings) {
+    const std::string differing = difference(kept.settings, identity.settings);
+    const bool is_other_program = kept.settings.contains("engines") != identity.settings.contains("engines");
     return std::unexpected(StoreError{fmt::format(
-        "{} was made under other settings, by which its slots must be executed again; set back in cluster.toml: {}",
-        disk.where(), difference(kept.settings, identity.settings))});
+        "{} was made under other settings, by which its slots must be executed again; set back {}: {}", disk.where(),
+        is_other_program ? "by using the program that made it" : "in cluster.toml", differing)});
   }
   return store;
 }

@@ -12,17 +12,12 @@ std::string GroupMonitor::metrics() {
 
 void GroupMonitor::refresh() {
   const std::lock_guard lock(refresh_mutex_);
-  if (std::chrono::steady_clock::now() < fresh_until_.load()) return;
+  if (std::chrono::steady_clock::now() < fresh_until_) return;
   ClusterDir cluster = open_again(known_);
   GroupStatus group = ask_group(cluster, std::chrono::seconds(2), true, std::chrono::milliseconds(100));
   if (group.later) cluster.config.move_to(*group.later);
-  take_poll(cluster, std::move(group));
-}
-
-HealthCheck GroupMonitor::take_poll(const ClusterDir& cluster, GroupStatus group) {
-  HealthCheck health_check = check(cluster, std::move(group));
+  check(cluster, std::move(group));
   fresh_until_ = std::chrono::steady_clock::now() + std::chrono::seconds(1);
-  return health_check;
 }
 
 HealthCheck GroupMonitor::check(const ClusterDir& cluster, GroupStatus group) {

@@ -17,18 +17,16 @@ class GroupMonitor {
 
   // Polls the group, and returns the text for Prometheus.
   std::string metrics();
-  // Polls the group, unless a poll has ended within the last second. It does not wait long for a minority.
+  // Polls the group, unless it has done so within the last second. It does not wait long for a minority.
   void refresh();
-  // Checks the reports of a poll that has just ended. So while the dashboard polls the group, refresh() does not.
-  HealthCheck take_poll(const ClusterDir& cluster, GroupStatus group);
+  // Checks the reports of a poll. Another caller's poll does not replace refresh(), because its key may be revoked.
+  HealthCheck check(const ClusterDir& cluster, GroupStatus group);
   // True if a poll has seen a fork in the latest configuration.
   bool is_forked() const { return is_forked_; }
   // The slot that a weak quorum had executed, at the last poll that it answered.
   std::uint64_t executed() const { return executed_; }
 
  private:
-  HealthCheck check(const ClusterDir& cluster, GroupStatus group);
-
   const ClusterDir known_;
   const std::chrono::milliseconds timeout_;
   std::atomic<bool> is_forked_ = false;
@@ -37,7 +35,7 @@ class GroupMonitor {
   HealthChecker checker_;
   std::optional<std::uint32_t> forked_in_;  // a configuration
   std::mutex refresh_mutex_;                // so that callers share one poll
-  std::atomic<std::chrono::steady_clock::time_point> fresh_until_;
+  std::chrono::steady_clock::time_point fresh_until_;
 };
 
 }  // namespace breakwater::gateway

@@ -319,7 +319,7 @@ std::optional<ConfigError> Node::check_peer_settings() {
   if (is_isolated) {
     return ConfigError{
         fmt::format("cluster.toml has other settings than that of replicas {}; copy theirs: the values under 'Settings "
-                    "that stay' in docs/operations.md must be the same everywhere",
+                    "that stay' in docs/operations.md must be the same everywhere, and so must the programs' engines",
                     names)};
   }
   parts_.log.warn("replica {} uses other settings: its cluster.toml differs from this one", names);

@@ -174,7 +174,7 @@ class StatusPoller {
       if (!group.reports.contains(id) && may_answer(cluster_, member)) group.late.insert(id);
     }
     group.evaluate(cluster_.config);
-    const HealthCheck health_check = monitor_.take_poll(cluster_, std::move(group));
+    const HealthCheck health_check = monitor_.check(cluster_, std::move(group));
     const Diagnosis diagnosis = diagnose(health_check);
     const std::set<ReplicaId> convicted = health_check.group.convicted(cluster_.config);
     events::Texts findings;

@@ -1,4 +1,4 @@
-"""Upgrades a running group to a program with one rule more."""
+"""Upgrades a running group to a program with a later protocol version."""
 import pathlib
 
 from rig import PROGRAM, ClusterTest, wait_until
@@ -32,3 +32,9 @@ class Upgrade(ClusterTest):
         self.load.expect_bookings()
         self.assertIn("install the newer program", self.cluster.run("audit", expect=2).stderr)
         self.load.expect_sound(program=NEXT)
+
+    def test_a_program_with_another_engine_cannot_join(self):
+        """It would accept a change to that engine, while the others refuse it, and the group would fork."""
+        self.cluster.launch()
+        self.cluster.kill(3)
+        self.assertRegex(self.cluster.run("replica", "--id", 3, program=NEXT.with_name("fixed_leader"), expect=2).stderr, "engines")
