@@ -83,10 +83,10 @@ BOOST_AUTO_TEST_CASE(an_unsigned_replica_makes_no_signature) {
   const Statement statement{StatementKind::commit, {}, {SignerRole::replica, 1}, ViewNumber(0), SequenceNumber(1), {}};
   const Bench honest("pbft");
   honest.hosted->reply_signer()->sign(statement);
-  BOOST_TEST(honest.hosted->signatures().made == 1u);
+  BOOST_TEST(honest.hosted->signatures_made() == 1u);
   const Bench unsigned_one("pbft", {.insecure_unsigned_votes = true});
   unsigned_one.hosted->reply_signer()->sign(statement);
-  BOOST_TEST(unsigned_one.hosted->signatures().made == 0u);
+  BOOST_TEST(unsigned_one.hosted->signatures_made() == 0u);
 }
 
 BOOST_AUTO_TEST_CASE(the_channel_alone_says_who_sends_in_raft) {
