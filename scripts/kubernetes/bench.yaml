@@ -1,0 +1,29 @@
+# Measures the running group. "group bench" starts this Job with the group's image, and shows its output.
+apiVersion: batch/v1
+kind: Job
+metadata: {name: bench}
+spec:
+  backoffLimit: 0
+  template:
+    metadata: {labels: {app: bench}}
+    spec:
+      restartPolicy: Never
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      securityContext: {runAsNonRoot: true, fsGroup: 10001, seccompProfile: {type: RuntimeDefault}}
+      affinity:
+        podAffinity:  # it opens voyages, so it needs the operator's volume, which only one node can mount
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: operator}}}
+      containers:
+        - name: bench
+          image: breakwater
+          imagePullPolicy: IfNotPresent
+          securityContext: {readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
+          args: [bench, --dir, /var/lib/breakwater]
+          resources: {requests: {cpu: 100m, memory: 256Mi}}
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/breakwater}
+      volumes:
+        - name: data
+          persistentVolumeClaim: {claimName: data-operator-0}

@@ -1,0 +1,190 @@
+"""Runs the commands of docs/containers.md as they are written. run.py starts these cases in the sandbox."""
+import json
+import re
+import sys
+import time
+import unittest
+import urllib.request
+
+from rig import NO_PROXY, ROOT, get, wait_until
+from system.containers.customers import Customers
+from system.containers.engines import BASE, IMAGE, build_image, start_kubernetes, start_podman, wait_for
+from system.containers.sandbox import ADDRESS, attempt, scratch, shell
+
+PAGE = (ROOT / "docs/containers.md").read_text()
+IN_GATEWAY = "docker compose exec gateway"
+KUBECTL = "kubectl -n breakwater"
+GROUP = "scripts/kubernetes/group"
+
+
+def say(what):
+    print(f"\n  {time.strftime('%T')} {what} ", end="", file=sys.stderr, flush=True)
+
+
+def follow(heading, cwd=ROOT):
+    """Runs the commands under that heading, and returns their output."""
+    say(heading)
+    commands = re.findall(r"(?m)^    (.*)", PAGE.split(f"# {heading}\n")[1].split("\n#")[0])
+    assert commands, heading
+    return "".join(shell(command, cwd=cwd) for command in commands)
+
+
+def find_primary(program):
+    def primaries():
+        return [replica["id"] for replica in json.loads(shell(f"{program} status --json"))["replicas"] if replica["role"] == "primary"]
+    return wait_until(primaries, "a replica leads")[0]
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        build_image()
+
+    def assert_confined(self, enter):
+        seen = shell(f"{enter} cat /proc/1/status /proc/1/mounts")
+        for line in r"Uid:\s10001\s", r"CapBnd:\s0+$", r"NoNewPrivs:\s1", r"\S+ / \S+ ro,":
+            self.assertRegex(seen, "(?m)^" + line)
+
+    def assert_only_own_key(self, enter, replica):
+        found = attempt(f"{enter} find /var/lib/breakwater /exchange /group -name key").stdout
+        self.assertEqual(found.split(), [f"/var/lib/breakwater/replica-{replica}/key"])
+
+
+class Image(Case):
+    def test_it_adds_at_most_50_mb_to_its_base(self):
+        image, base = json.loads(shell(f"podman image inspect {IMAGE} {BASE}"))
+        self.assertLessEqual(image["Size"] - base["Size"], 50e6)
+
+    def test_its_build_sees_all_sources_but_no_cluster(self):
+        lines = (ROOT / ".dockerignore").read_text().splitlines()
+        self.assertIn("*", lines)
+        for folder in {file.parent.name for file in ROOT.glob("*/README.md")} - {"findings"}:
+            self.assertIn("!" + folder, lines)
+
+
+class Compose(Case):
+    def test_the_page(self):
+        start_podman()
+        self.addCleanup(shell, "docker compose down --volumes")
+        try:
+            follow("Compose")
+            self.check_containers()
+            printed = follow("Book, lie and measure")
+            for line in "accepted  booking 8841", "safe: .* 4 stores", "convicts replica 0", "pardoned replica 0":
+                self.assertRegex(printed, "(?m)^" + line)
+            self.press_the_red_button()
+            self.start_again_without_one_volume()
+        except Exception:
+            say(attempt("docker compose logs --tail 15").stdout)
+            raise
+
+    def check_containers(self):
+        self.assert_confined(IN_GATEWAY)
+        for replica in range(4):
+            self.assert_confined(f"docker compose exec replica-{replica}")
+            self.assert_only_own_key(f"docker compose exec replica-{replica}", replica)
+            wait_for(f"podman healthcheck run breakwater-replica-{replica}-1")
+
+    def press_the_red_button(self):
+        url, token = re.search(r"(http://127.0.0.1:8080/)#token=(\w+)", shell("docker compose logs gateway")).groups()
+        self.assertEqual(get(url)[0], 200)
+        self.assertRaises(OSError, get, f"http://{ADDRESS}:8080/")
+        primary = find_primary(f"{IN_GATEWAY} breakwater")
+        action = json.dumps({"action": "lie", "replica": primary, "strategy": "equivocate"}).encode()
+        NO_PROXY.open(urllib.request.Request(url + "dashboard/play", action, {"Authorization": f"Bearer {token}"})).close()
+        wait_until(lambda: json.loads(attempt(f"{IN_GATEWAY} breakwater status --json").stdout)["convicted"], "it is convicted")
+        shell(f"{IN_GATEWAY} breakwater fault reset")
+
+    def start_again_without_one_volume(self):
+        shell("docker compose down; podman volume rm breakwater_replica-2; docker compose up --detach")
+        wait_for("docker compose logs replica-2 | grep /exchange/2.request")
+        follow("Lose a volume")
+        follow("Compose")
+        second = f"{IN_GATEWAY} breakwater book --as desk-2 reserve --voyage V1 --suite S-12 --booking 8849"
+        self.assertIn("suite_taken", shell(second, expect=1))
+        self.assertRegex(shell("docker compose run --rm audit"), "(?m)^safe: .* 4 stores")
+
+
+class Kubernetes(Case):
+    def test_the_page_under_load(self):
+        shell("cp -r --parents scripts/kubernetes ~")  # the user edits kustomization.yaml
+        try:
+            start_kubernetes()
+            self.form()
+            customers = self.start_load()
+            for step in self.delete_the_primary, self.update, self.lose_a_volume, self.grow:
+                customers.wait_for_more()
+                step()
+                shell(f"{GROUP} run status --wait")
+            customers.wait_for_more()
+            customers.stop()
+            say(f"Read {len(customers.confirmed)} confirmed bookings")
+            self.assertEqual(customers.lost(), [])
+            self.assertRegex(follow("Audit"), "^safe: .* 7 stores")
+        except Exception:
+            say(attempt(f"tail -n 5 ~/*.log; {KUBECTL} get events,pods | tail -n 40; {KUBECTL} logs -l app --prefix").stdout)
+            raise
+
+    def edit(self, old, new):
+        file = scratch() / "scripts/kubernetes/kustomization.yaml"
+        self.assertIn(old, file.read_text())
+        file.write_text(file.read_text().replace(old, new))
+
+    def status(self):
+        return json.loads(shell(f"{GROUP} run status --json"))
+
+    def wait_for_budget(self, ready, may_leave):
+        query = f"{KUBECTL} get pdb replica -o 'jsonpath={{.status.currentHealthy}} {{.status.disruptionsAllowed}}'"
+        wait_until(lambda: shell(query) == f"{ready} {may_leave}", f"{ready} replicas are ready, and {may_leave} may leave")
+        restarts = shell(f"{KUBECTL} get pods -o 'jsonpath={{..restartCount}}'")
+        self.assertEqual(set(restarts.split()), {"0"})
+
+    def form(self):
+        shell(f"{GROUP} form", expect=2)
+        follow("Kubernetes")
+        self.wait_for_budget(4, 1)
+        for pod in "replica-0", "operator-0", "deployment/gateway":
+            self.assert_confined(f"{KUBECTL} exec {pod} --")
+        for replica in range(4):
+            self.assert_only_own_key(f"{KUBECTL} exec replica-{replica} --", replica)
+        self.assertNotIn("replica-", shell(f"{KUBECTL} exec operator-0 -- ls"))
+
+    def start_load(self):
+        token = follow("Use the group").split()[-1]
+        follow("Kubernetes")  # a second time; the token must stay valid
+        shell(f"{GROUP} run book --as operator open --voyage load --class C --suites 20000")
+        url = "http://" + shell(f"{KUBECTL} get service gateway -o 'jsonpath={{.spec.clusterIP}}'") + ":8080"
+        self.assertEqual(get(url + "/metrics", Host="gateway.breakwater.svc:8080")[0], 200)
+        customers = Customers(url, token)
+        self.addCleanup(customers.stop)
+        return customers
+
+    def delete_the_primary(self):
+        say("Delete the primary's pod")
+        primary = find_primary(f"{GROUP} run")
+        shell(f"{KUBECTL} delete pod replica-{primary}")
+        self.wait_for_budget(4, 1)
+
+    def update(self):
+        shell(f"ctr -n k8s.io images tag {IMAGE}:latest {IMAGE}:next")
+        self.edit("newTag: latest", "newTag: next")
+        follow("Update", scratch())
+        self.assertEqual(shell(f"{KUBECTL} get pods -l app=replica -o 'jsonpath={{..spec..image}}'").split(), [f"{IMAGE}:next"] * 4)
+        shell(f"{KUBECTL} rollout status deployment/gateway")
+        self.wait_for_budget(4, 1)
+
+    def lose_a_volume(self):
+        follow("Discard a volume")
+        wait_for(f"{KUBECTL} logs replica-2 | grep replica-2.request")
+        self.wait_for_budget(3, 0)
+        self.assertFalse(self.status()["replicas"][2]["votes"])
+        for _ in range(2):
+            follow("Replace a replica")
+            self.wait_for_budget(4, 1)
+        self.assertRegex(follow("Audit"), "^safe: .* 4 stores")
+
+    def grow(self):
+        shell(f"{GROUP} admit 4", expect=2)
+        self.edit("count: 4", "count: 7")
+        follow("Grow", scratch())
+        self.wait_for_budget(7, 2)
+        self.assertEqual(len(self.status()["replicas"]), 7)

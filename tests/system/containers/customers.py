@@ -1,0 +1,45 @@
+"""Steady bookings through a gateway, repeated as docs/booking-site.md says."""
+import concurrent.futures
+import http.client
+import json
+import threading
+import urllib.error
+import urllib.request
+
+from rig import NO_PROXY, get, wait_until
+
+
+class Customers:
+    """Books suites of the class C on the voyage "load", until stop(). `confirmed` has each booking's answer."""
+
+    def __init__(self, url, token):
+        self.url, self.token, self.confirmed = url, token, {}
+        self.stopping = threading.Event()
+        self.work = concurrent.futures.ThreadPoolExecutor().submit(self.run)
+
+    def run(self):
+        while not self.stopping.wait(0.05):
+            booking = f"guest-{len(self.confirmed)}"
+            request = urllib.request.Request(f"{self.url}/v1/bookings/{booking}", b'{"voyage":"load","class":"C"}',
+                                             {"Authorization": f"Bearer {self.token}", "Idempotency-Key": booking}, method="PUT")
+            try:
+                with NO_PROXY.open(request, timeout=15) as response:
+                    self.confirmed[booking] = json.load(response)
+            except urllib.error.HTTPError as refusal:
+                assert refusal.code in (503, 504), refusal.read()
+            except (OSError, http.client.HTTPException):
+                pass
+
+    def wait_for_more(self):
+        enough = len(self.confirmed) + 20
+        wait_until(lambda: self.work.result() if self.work.done() else len(self.confirmed) >= enough, "more bookings are confirmed")
+
+    def stop(self):
+        self.stopping.set()
+        self.work.result()
+
+    def lost(self):
+        """Returns the confirmed bookings that no longer have their suites."""
+        last = max(answer["slot"] for answer in self.confirmed.values())
+        return [booking for booking, answer in self.confirmed.items()
+                if json.loads(get(f"{self.url}/v1/bookings/{booking}?after={last}")[1]).get("suite") != answer["suite"]]
