@@ -1,6 +1,8 @@
 #include "app/admin/init.hpp"
 
+#include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/file.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -10,15 +12,16 @@
 #include <random>
 
 #include "app/admin/interrupts.hpp"
+#include "app/admin/reconfig/change_options.hpp"
 #include "app/admin/stores/supported_lmdb.hpp"
 #include "app/admin/temporary_directory.hpp"
 #include "app/node/os/ports.hpp"
 #include "app/node/program.hpp"
 #include "core/text/plural.hpp"
 #include "crypto/hash/digest.hpp"
-#include "sdk/config/host_name.hpp"
 #include "sdk/engines.hpp"
 #include "store/files/durable_file.hpp"
+#include "store/files/file_descriptor.hpp"
 #include "store/lmdb/blank_store.hpp"
 
 namespace breakwater {
@@ -31,22 +34,33 @@ void write_keys(const std::filesystem::path& directory, const SecretKeys& keys) 
   or_throw(write_secret_keys(directory / "key", keys));
 }
 
-std::string host_of(const InitArguments& a, std::size_t id) {
-  return a.hosts.empty() ? "127.0.0.1" : a.hosts.size() == 1 ? a.hosts[0] : a.hosts.at(id);
+// The replicas of one host take one pair of ports after the other. The ports are 0 if the arguments give none.
+Member address_in(const InitArguments& a, std::uint32_t id, const std::vector<std::uint16_t>& free = {}) {
+  const auto given = [&](std::uint32_t i) {
+    return parse_address(ReplicaId(i), a.hosts.empty() ? "127.0.0.1" : a.hosts[i % a.hosts.size()], "--hosts");
+  };
+  const auto host = [](const Member& m) { return m.host == "localhost" ? "127.0.0.1" : m.host; };
+  Member member = given(id);
+  std::uint32_t offset = 0;
+  for (std::uint32_t i = 0; i < id; ++i)
+    offset += host(given(i)) == host(member) && given(i).replica_port == member.replica_port ? 2 : 0;
+  const std::uint32_t first = member.replica_port != 0 ? member.replica_port : a.base_port;
+  if (first + offset >= UINT16_MAX)
+    throw UserError(fmt::format("too few ports follow {}; choose a lower one in --base-port or --hosts", first));
+  if (first == 0 && free.empty()) return member;
+  member.replica_port = first == 0 ? free[offset] : static_cast<std::uint16_t>(first + offset);
+  member.client_port = static_cast<std::uint16_t>(member.replica_port + 1);
+  return member;
 }
 
 std::map<ReplicaId, Member> make_members(const InitArguments& a, const std::filesystem::path& dir) {
   std::map<ReplicaId, Member> members;
-  const std::uint32_t replicas = *a.replicas;
-  std::vector<std::uint16_t> ports(std::size_t{2} * replicas);
-  if (a.base_port == 0) ports = free_ports(ports.size());
-  else std::iota(ports.begin(), ports.end(), static_cast<std::uint16_t>(a.base_port));
-  for (std::uint32_t id = 0; id < replicas; ++id) {
-    const NewKeys keys = new_keys();
-    const std::size_t port = std::size_t{2} * id;
-    members[ReplicaId(id)] = {ReplicaId(id),   host_of(a, id), ports[port],
-                              ports[port + 1], keys.key,       keys.transport_key};
-    make_founder_dir({dir, {}}, ReplicaId(id), keys.secret);
+  const auto free = a.base_port == 0 ? free_ports(std::size_t{2} * *a.replicas) : std::vector<std::uint16_t>();
+  for (ReplicaId id; id.value < *a.replicas; id = id.next()) {
+    const SecretKeys keys = SecretKeys::random();
+    members[id] = address_in(a, id.value, free);
+    members[id].set_keys(keys.public_keys());
+    make_founder_dir({dir, {}}, id, keys);
   }
   return members;
 }
@@ -60,18 +74,18 @@ ClusterConfig make_config(const InitArguments& a, const std::filesystem::path& d
   config.protocol_version = this_program().latest_protocol_version;
   config.fault_injection = a.fault_injection;
   config.replicas = a.members.empty() ? make_members(a, dir) : a.members;
-  if (const auto error = a.members.empty() ? std::nullopt : validation_error(config))
-    throw UserError("--request: " + *error);
+  if (const auto error = validation_error(config))
+    throw UserError((a.members.empty() ? "--hosts: " : "--request: ") + *error);
   fit_log_window(config, config.limits);
   for (std::uint32_t id = 0; id <= a.desks.value_or(kDefaultDesks); ++id) {
-    const NewKeys keys = new_keys();
+    const SecretKeys keys = SecretKeys::random();
     const std::string name = id == 0 ? "operator" : fmt::format("desk-{}", id);
     // `book` uses the first desk by default, so that desk may also lead background jobs.
     const ClientRole role = id == 0   ? ClientRole::operator_role
                             : id == 1 ? ClientRole::coordinator
                                       : ClientRole::writer;
-    config.clients[ClientId(id)] = {keys.key, role, name, keys.transport_key};
-    write_keys(dir / "clients" / name, keys.secret);
+    config.clients[ClientId(id)] = {keys.public_keys().key, role, name, keys.public_keys().transport_key};
+    write_keys(dir / "clients" / name, keys);
   }
   return config;
 }
@@ -86,14 +100,28 @@ void check(const InitArguments& a, const EngineDescriptor& engine) {
     throw UserError(fmt::format("--hosts names {} hosts for {}; name one for all, or one for each", a.hosts.size(),
                                 plural(replicas, "replica")));
   }
-  for (const std::string& host : a.hosts) {
-    if (!is_host(host))
-      throw UserError(fmt::format("--hosts: '{}' is not a host; give its name or address, without a port", host));
+}
+
+// `dir` may be a volume, which cannot be renamed. So the cluster is built in a directory inside it, and then moved up.
+ClusterConfig fill_directory(const std::filesystem::path& dir, const InitArguments& a) {
+  const FileDescriptor lock(::open(dir.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  ::flock(lock.get(), LOCK_EX);
+  expect_cluster_file_of(dir);
+  const TemporaryDirectory fresh(dir / ".unfinished-init");
+  remove_all(fresh.path());
+  for (const std::filesystem::path& entry : std::filesystem::directory_iterator(dir)) {
+    if (entry.filename() != "lost+found")
+      throw UserError(dir.string() + " exists and is not empty; name another --dir, or remove it");
   }
-  if (a.base_port != 0 && a.base_port + 2 * replicas > 65536) {
-    throw UserError(fmt::format("--base-port {}: the group needs {} ports from there on; choose a lower one",
-                                a.base_port, 2 * replicas));
+  create_directory(fresh.path());
+  ClusterConfig config = make_config(a, fresh.path());
+  or_throw(save_cluster_config(fresh.path() / "cluster.toml", config));
+  for (const std::filesystem::path& entry : std::filesystem::directory_iterator(fresh.path())) {
+    if (is_directory(entry)) rename(entry, dir / entry.filename());
   }
+  rename(fresh.path() / "cluster.toml", dir / "cluster.toml");
+  for (const auto& changed : {dir, dir / ".."}) static_cast<void>(sync_directory(changed));
+  return config;
 }
 
 }  // namespace
@@ -134,12 +162,6 @@ void make_founder_dir(const ClusterDir& cluster, ReplicaId id, const SecretKeys&
   write_keys(data_dir, keys);
 }
 
-NewKeys new_keys() {
-  const TransportKeyPair transport = new_transport_key_pair();
-  const auto seed = SigningKey::random_seed();
-  return {{seed, transport.secret_key}, SigningKey::from_seed(seed).public_key(), transport.public_key};
-}
-
 std::string conflicting_options(const InitArguments& a, const ClusterConfig& made) {
   std::string options;
   const auto expect = [&](const char* option, bool as_made) {
@@ -151,13 +173,13 @@ std::string conflicting_options(const InitArguments& a, const ClusterConfig& mad
   expect("--base-port",
          a.base_port == 0 ||
              a.base_port == made.chain().entries().front().configuration.replicas.begin()->second.replica_port);
+  const auto is_as_given = [&](const auto& replica) {
+    const Member given = address_in(a, made.quorums().index_of(replica.first)), &member = replica.second;
+    return given.host == member.host && (given.replica_port == 0 || given.replica_port == member.replica_port);
+  };
   expect("--hosts", a.hosts.empty() || ((a.hosts.size() == 1 || a.hosts.size() == replicas) &&
-                                        std::ranges::all_of(made.replicas, [&](const auto& replica) {
-                                          return replica.second.host ==
-                                                 host_of(a, made.quorums().index_of(replica.first));
-                                        })));
-  expect("--desks",
-         !a.desks || initial_clients_of(made.clients).size() == std::size_t{*a.desks} + 1);  // and the operator
+                                        std::ranges::all_of(made.replicas, is_as_given)));
+  expect("--desks", !a.desks || initial_clients_of(made.clients).size() - 1 == *a.desks);  // without the operator
   expect("--fault-injection", !a.fault_injection || made.fault_injection);
   return options;
 }
@@ -169,37 +191,20 @@ ClusterConfig init_cluster(const std::filesystem::path& wanted, InitArguments a)
   if (engine == nullptr) throw UserError(fmt::format("--engine {}: it must be {}", a.engine, engine_names()));
   if (!a.replicas) a.replicas = engine->min_replicas;
   check(a, *engine);
-  expect_cluster_file_of(wanted);
-  if (std::filesystem::exists(std::filesystem::symlink_status(wanted)) && !std::filesystem::is_directory(wanted)) {
+  if (exists(symlink_status(wanted)) && !is_directory(wanted))
     throw UserError(wanted.string() + " exists and is not a directory; name another --dir, or remove it");
-  }
-  if (std::filesystem::exists(wanted) && !std::filesystem::is_empty(wanted)) {
-    throw UserError(wanted.string() + " exists and is not empty; name another --dir, or remove it");
-  }
-  std::filesystem::path dir = std::filesystem::weakly_canonical(std::filesystem::absolute(wanted));  // d/, or a link
-  if (!dir.has_filename()) dir = dir.parent_path();
-  if (dir == std::filesystem::current_path()) {
-    throw UserError(fmt::format("--dir {} is the current directory; leave it, or name another one", wanted.string()));
-  }
-  // Build the cluster next to its destination, then rename it. A failure leaves no half-made cluster and no keys.
   catch_interrupts();
-  const std::filesystem::path fresh = fmt::format("{}.new-{}", dir.string(), ::getpid());
-  if (!std::filesystem::create_directories(fresh)) throw UserError(fresh.string() + " exists; run this again");
-  const TemporaryDirectory unless_moved(fresh);
-  std::filesystem::permissions(fresh, std::filesystem::perms::owner_all);
-  ClusterConfig config = make_config(a, fresh);
-  or_throw(save_cluster_config(fresh / "cluster.toml", config));
-  std::error_code taken;
-  std::filesystem::rename(fresh, dir, taken);
-  if (taken == std::errc::directory_not_empty || taken == std::errc::file_exists) {
-    throw UserError(wanted.string() + " was just created by another process; name another --dir, or remove it");
+  std::error_code error;
+  const bool is_new = create_directories(wanted, error);
+  if (error || ::access(wanted.c_str(), W_OK) != 0)
+    throw UserError(wanted.string() + " cannot be written; name a --dir that this user may write");
+  if (is_new) permissions(wanted, std::filesystem::perms::owner_all);
+  try {
+    return fill_directory(wanted, a);
+  } catch (const std::exception&) {
+    if (is_new) remove(wanted, error);  // only if it is empty
+    throw;
   }
-  if (taken == std::errc::device_or_resource_busy) {
-    throw UserError(wanted.string() + " is a mount point; name a directory inside it");
-  }
-  if (taken) throw std::filesystem::filesystem_error("cannot rename", fresh, dir, taken);
-  static_cast<void>(sync_directory(dir.parent_path()));
-  return config;
 }
 
 }  // namespace breakwater

@@ -5,27 +5,20 @@
 
 namespace breakwater {
 
-inline constexpr std::uint32_t kDefaultDesks = 64;
+inline constexpr std::uint32_t kDefaultDesks = 8;
 
 struct InitArguments {
   std::string engine;                     // empty: default_engine()
   std::optional<std::uint32_t> replicas;  // absent: as many as the engine needs to survive one fault
   std::uint32_t base_port = 0;            // 0: free ports
-  std::vector<std::string> hosts;
-  std::optional<std::uint32_t> desks;  // absent: 64
+  std::vector<std::string> hosts;         // HOST or HOST:PORT
+  std::optional<std::uint32_t> desks;     // absent: kDefaultDesks
   bool fault_injection = false;
   std::string_view service = kBookingService;
   // Replicas whose hosts have made their own keys. They replace `replicas`, `base_port` and `hosts`.
   std::map<ReplicaId, Member> members = {};
 };
 
-// The keys of a replica or a client.
-struct NewKeys {
-  SecretKeys secret;
-  PublicKey key;
-  TransportPublicKey transport_key;
-};
-NewKeys new_keys();
 // Makes the directory of a first member: its keys, which must be new, and its blank store. Throws UserError.
 void make_founder_dir(const ClusterDir& cluster, ReplicaId id, const SecretKeys& keys);
 
@@ -34,7 +27,7 @@ std::vector<std::uint16_t> free_ports(std::size_t count);
 
 // Returns the options that contradict the existing cluster, such as "--desks, --hosts".
 std::string conflicting_options(const InitArguments& arguments, const ClusterConfig& made);
-// Creates the keys, the stores and cluster.toml atomically, and returns the configuration. Refuses to overwrite a
+// Creates the keys, the stores and last of all cluster.toml, and returns the configuration. Refuses to overwrite a
 // cluster. Throws UserError.
 ClusterConfig init_cluster(const std::filesystem::path& dir, InitArguments arguments);
 

@@ -117,13 +117,15 @@ void route(const std::vector<Route>& routes, const HttpRequest& request, const H
 
 HttpServer::Handler make_routes(const HttpServer& server, const RouteContext& site) {
   return [&server, site, routes = routes_of(site)](const HttpRequest& request, const HttpServer::Respond& respond) {
-    const bool is_certified =
-        server.certificate() != nullptr && server.certificate()->is_valid_for(name_in(request.host));
-    if (!is_certified && may_be_dns_rebinding(request, site)) {
-      return respond(problem(403, "foreign_host",
-                             fmt::format("the gateway does not know this host; send its token, or start it with "
-                                         "--name {}",
-                                         name_in(request.host))));
+    const std::string name = name_in(request.host);
+    const bool is_certified = server.certificate() != nullptr && server.certificate()->is_valid_for(name);
+    // Nobody can register the name of a Kubernetes Service in the public DNS.
+    const bool is_service =
+        !server.is_on_loopback() && (name.ends_with(".svc") || name.ends_with(".svc.cluster.local"));
+    if (!is_certified && !is_service && may_be_dns_rebinding(request, site)) {
+      return respond(problem(
+          403, "foreign_host",
+          fmt::format("the gateway does not know this host; send its token, or start it with --name {}", name)));
     }
     if (is_foreign(request)) {
       return respond(

@@ -264,7 +264,8 @@ int run_replica(const ReplicaOptions& options) {
   queue_log(options.id, settings);
   const std::shared_ptr<spdlog::logger> log = make_log(options.id, settings);
   auto code = run_locked(in, *log);
-  if (code || settings.format != "json") return or_throw(std::move(code));
+  if (code) return *code;
+  if (settings.format != "json") throw UserError(code.error().message);
   log->critical("{}", code.error().message);  // the caller's line would not be JSON
   return 2;
 }

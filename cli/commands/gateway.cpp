@@ -30,7 +30,7 @@ struct GatewayArguments {
   std::string listen = "127.0.0.1:8080";
   std::vector<std::string> names;
   std::string play, page;
-  std::string as, reader, operator_client, token_file;
+  std::string as, reader, operator_client, token_file, cluster_file;
   std::string tls_cert, tls_key;
   bool no_auth = false;
   std::optional<gateway::CertificateMonitor> certificate;  // from those two files
@@ -44,7 +44,9 @@ int serve_site(const GlobalOptions& options, GatewayArguments& a, gateway::HttpS
     server.use_tls(a.certificate->certificate());
     a.certificate->tick();
   }
-  const std::string url = (a.certificate ? "https://" : "http://") + server.address();
+  std::string address = server.address();
+  if (address.starts_with("0.0.0.0:")) address.replace(0, 7, "127.0.0.1");  // browsers refuse the former
+  const std::string url = (a.certificate ? "https://" : "http://") + address;
   const std::string dashboard = url + (site.fault_injector != nullptr ? "/#token=" + site.fault_token : "/");
   if (options.json) {
     print_json({{"url", url},
@@ -111,6 +113,10 @@ std::string token_file_of(const GatewayArguments& a, const ClusterDir& cluster, 
 
 int serve_group(const GlobalOptions& options, GatewayArguments& a) {
   prefer_throughput();  // each write passes through several threads
+  if (const auto own = options.cluster() / "cluster.toml"; !a.cluster_file.empty() && !exists(own)) {
+    if (!std::filesystem::exists(a.cluster_file)) throw UserError(a.cluster_file + " is missing").passing_if(true);
+    if (!exists(own)) or_throw(save_cluster_config(own, or_throw(load_cluster_config(a.cluster_file))));
+  }
   const ClusterDir cluster = open_cluster(options.cluster());
   keys_of_client(cluster, asking_client(cluster));  // report a missing key now, and not to each caller
   expect_files_for(cluster);
@@ -201,6 +207,7 @@ void add_gateway_command(Subcommand app, const GlobalOptions& options) {
       .excludes(name)
       .excludes(tls_cert)
       .excludes(no_auth);
+  command.add_option("--cluster-file", a->cluster_file, "a cluster.toml to wait for, if DIR has none").excludes(play);
   const auto add_for_bookings = [&](const char* option, std::string& value, const char* help) {
     if (options.program.books()) command.add_option(option, value, help).excludes(play);
   };

@@ -139,10 +139,12 @@ int request(const GlobalOptions& options, const GroupArguments& a) {
       return print_request(options, a, made);
     }
     const ClusterLock lock(options.cluster());
-    or_throw(can_write_new_file(a.file));
     const ClusterDir cluster = open_cluster(options.cluster());
+    const auto of_first_start = weakly_canonical(cluster.replica_dir(ReplicaId(a.id)) += ".request");
+    const bool is_of_first_start = weakly_canonical(std::filesystem::absolute(a.file)) == of_first_start;
+    if (!is_of_first_start) or_throw(can_write_new_file(a.file));
     const Member made = prepare_request(cluster, ReplicaId(a.id), a.host, a.is_lost);
-    write_request(a.file, cluster.id(), made);
+    write_request(a.file, cluster.id(), made, is_of_first_start);
     print_request(options, a, made);
   });
 }
@@ -173,7 +175,7 @@ void add_group_commands(Subcommand app, const GlobalOptions& options) {
   command.add_option("--add", changes.add, "HOST[:PORT]: add a replica there").one_value_each_time();
   command.add_option("--remove", changes.remove, "remove the replica with this id").one_value_each_time();
   command.add_option("--move", changes.move, "ID=HOST[:PORT]: give this replica another address").one_value_each_time();
-  command.add_option("--request", changes.requests, "a host's file from 'group request': adds or replaces that replica")
+  command.add_option("--request", changes.requests, "a host's request file: adds or replaces that replica")
       .one_value_each_time();
   command.add_option("--set", changes.set, "NAME=VALUE: change a setting under [protocol] in cluster.toml")
       .one_value_each_time();

@@ -11,16 +11,17 @@
 #include "cli/output/output.hpp"
 #include "core/text/printable.hpp"
 #include "sdk/config/cluster_dir.hpp"
+#include "sdk/config/key_files.hpp"
 
 namespace breakwater::cli {
 
 namespace {
 
-// A directory without a process counts only for a member. Others have left the group, or wait to be started.
+// A directory without a process counts only for a member, or for a probe. Others have left, or wait to be started.
 std::set<ReplicaId> replicas_here(const ClusterDir& cluster) {
   std::set<ReplicaId> ids = cluster.data_dir_ids();
   std::erase_if(ids, [&](ReplicaId id) {
-    return !is_running(cluster, id) &&
+    return !is_running(cluster, id) && !cluster.config.replicas.empty() &&
            (cluster.config.member(id) == nullptr || !std::filesystem::exists(cluster.replica_dir(id)));
   });
   if (ids.empty())
@@ -45,8 +46,20 @@ Diagnosis diagnose_from_here(const ClusterDir& cluster, GroupStatus group, std::
   return diagnose(health_check);
 }
 
-int check_health(const GlobalOptions& options, std::optional<std::uint32_t> only) {
-  const ClusterDir cluster = open_cluster(options.cluster());
+// A busy replica always lacks the latest slots. It is behind if it still lacks them in its next report.
+std::optional<std::string> why_not_ready(const StatusReport& report, const std::filesystem::path& data_dir,
+                                         std::chrono::milliseconds timeout) {
+  const bool learns = report.role == ReplicaRole::learner;
+  if (learns && !KeyFiles(data_dir).spares().empty()) return "it waits to be admitted; its log names its request file";
+  const bool takes_part = votes(report) || report.role == ReplicaRole::candidate || (learns && !report.fetches_state());
+  if (!takes_part || report.has_host_problem()) return "it waits for " + report.waiting_for;
+  const auto next = report.executed < report.chosen ? ask_health(data_dir, timeout) : report;
+  return next && next->executed >= report.chosen ? std::nullopt : std::optional("it is behind its peers");
+}
+
+// A probe judges a replica by its own report alone. It needs no cluster.toml, because a first start has none.
+int check_health(const GlobalOptions& options, std::optional<std::uint32_t> only, const std::string& probe) {
+  const ClusterDir cluster = probe.empty() ? open_cluster(options.cluster()) : ClusterDir{options.cluster(), {}};
   const std::set<ReplicaId> ids = only ? std::set{ReplicaId(*only)} : replicas_here(cluster);
   GroupStatus group;
   for (const ReplicaId id : ids) {
@@ -59,7 +72,7 @@ int check_health(const GlobalOptions& options, std::optional<std::uint32_t> only
     group.add(*report);
     group.reports.at(id).waiting_for = printable(report->waiting_for);  // whole, because it may end with a fix
   }
-  const Diagnosis diagnosis = diagnose_from_here(cluster, group, options.timeout_or(1));
+  const Diagnosis diagnosis = !probe.empty() ? Diagnosis() : diagnose_from_here(cluster, group, options.timeout_or(1));
   Json replicas = Json::array();
   bool are_healthy = true;
   for (const ReplicaId id : ids) {
@@ -70,7 +83,8 @@ int check_health(const GlobalOptions& options, std::optional<std::uint32_t> only
             : "it does not run";
     if (const auto error = last_error_of(cluster.replica_dir(id))) line += ": " + *error;
     if (const auto report = group.reports.find(id); report != group.reports.end()) {
-      const std::optional<std::string> problem = problem_of(report->second, diagnosis, cluster.quorums());
+      auto problem = probe.empty() ? problem_of(report->second, diagnosis, cluster.quorums()) : std::nullopt;
+      if (probe == "ready") problem = why_not_ready(report->second, cluster.replica_dir(id), options.timeout_or(3));
       is_healthy = !problem;
       line = describe_replica(report->second) + (problem ? "; " + *problem : "");
     }
@@ -89,7 +103,10 @@ void add_health_command(Subcommand app, const GlobalOptions& options) {
   Subcommand command = app.add_subcommand("health", "check the replicas of this host, without a client's key");
   const auto id = std::make_shared<std::optional<std::uint32_t>>();
   command.add_option("--id", *id, "check only this replica");
-  command.runs([&options, id] { return check_health(options, *id); });
+  const auto probe = std::make_shared<std::string>();
+  command.add_option("--probe", *probe, "needs no quorum; live: its loop runs; ready: it has a store and is not behind")
+      .one_of({"live", "ready"});
+  command.runs([&options, id, probe] { return check_health(options, *id, *probe); });
 }
 
 }  // namespace breakwater::cli

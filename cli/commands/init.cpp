@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <iostream>
 #include <memory>
+#include <thread>
 
 #include "app/admin/init.hpp"
+#include "app/admin/interrupts.hpp"
 #include "app/admin/process/hosts.hpp"
 #include "app/admin/reconfig/key_request.hpp"
 #include "cli/commands/commands.hpp"
@@ -17,7 +19,7 @@ namespace breakwater::cli {
 
 namespace {
 
-// The steps of "Installing a group" in docs/operations.md, with this cluster's names and ports.
+// The keys were made here, so each host needs its directory.
 void print_steps_for_hosts(const ClusterDir& cluster) {
   const std::string install = "    install -o breakwater -g breakwater ";
   std::cout << "\nInstall the package on every host. Then, as root:\n";
@@ -40,9 +42,28 @@ void print_steps_after_requests(const ClusterDir& cluster) {
     std::cout << fmt::format("  replica {} on {}, ports {} and {}, has the keys of fingerprint {}\n", id.value,
                              member.host, member.replica_port, member.client_port, fingerprint(member.keys()));
   }
-  std::cout << "Compare the fingerprints with the hosts' owners. Then copy cluster.toml to each host, and start its "
-               "replica.\nnext: "
+  std::cout << "Compare the fingerprints with the hosts' owners. Then copy cluster.toml to each host.\nnext: "
             << command_for(cluster.dir, "status --wait") << "\n";
+}
+
+struct InitOptions : InitArguments {
+  std::vector<std::string> requests;
+  std::string publish;
+  bool if_missing = false;
+};
+
+ClusterConfig form_group(const std::filesystem::path& dir, InitOptions& a) {
+  if (std::filesystem::exists(a.publish))
+    throw UserError(a.publish + " belongs to a group already; give that group's --dir, and --if-missing");
+  for (const std::string& file : a.requests) {
+    if (!a.if_missing || std::filesystem::exists(file)) continue;
+    std::cerr << "breakwater: waiting for " << file << "\n";
+    catch_interrupts();
+    while (!std::filesystem::exists(file) && !was_interrupted())
+      std::this_thread::sleep_for(std::chrono::milliseconds(100));
+  }
+  a.members = read_founding_requests(a.requests);
+  return init_cluster(dir, a);
 }
 
 }  // namespace
@@ -58,7 +79,7 @@ std::vector<Option> add_init_options(Subcommand command, InitArguments& a) {
   const Option base_port =
       command.add_option("--base-port", a.base_port, "the first port (default: any free ports)").range(1, 65535);
   const Option hosts =
-      command.add_option("--hosts", a.hosts, "one host for all replicas, or one for each").comma_separated();
+      command.add_option("--hosts", a.hosts, "HOST[:PORT]: one for all replicas, or one for each").comma_separated();
   command.add_option("--desks", a.desks, "how many booking clients to create, named desk-1 to desk-N")
       .range(1, 10000)
       .show_default(std::to_string(kDefaultDesks));
@@ -68,25 +89,27 @@ std::vector<Option> add_init_options(Subcommand command, InitArguments& a) {
 
 void add_init_command(Subcommand app, const GlobalOptions& options) {
   Subcommand command = app.add_subcommand("init", "create a cluster directory, with keys and cluster.toml");
-  const auto a = std::make_shared<InitArguments>();
+  const auto a = std::make_shared<InitOptions>();
   a->service = options.program.service;
   const std::vector<Option> placement = add_init_options(command, *a);
-  const auto requests = std::make_shared<std::vector<std::string>>();
-  const Option request = command.add_option(
-      "--request", *requests,
-      "a host's file from 'group request --new'; give one for each replica, and no replica's key is made here");
+  const Option request = command.add_option("--request", a->requests, "each replica's request file");
   for (const Option other : placement) request.excludes(other);
-  command.runs([&options, a, requests] {
-    a->members = read_founding_requests(*requests);
-    const ClusterConfig made = init_cluster(options.cluster(), *a);
+  command.add_flag("--if-missing", a->if_missing, "keep a cluster that exists; otherwise wait for the request files");
+  command.add_option("--publish", a->publish, "also write cluster.toml to this file, for 'replica --cluster-file'");
+  command.runs([&options, a] {
+    const bool keeps = a->if_missing && exists(options.cluster() / "cluster.toml");
+    const ClusterConfig made = keeps ? open_cluster(options.cluster()).config : form_group(options.cluster(), *a);
+    if (!a->publish.empty()) or_throw(save_cluster_config(a->publish, made));
     const std::size_t replicas = made.replicas.size(), desks = made.clients.size() - 1;  // without the operator
     if (options.json) {
       print_json({{"dir", options.cluster().string()}, {"replicas", replicas}, {"desks", desks}});
+    } else if (keeps) {
+      std::cout << "kept the cluster in " << options.cluster().string() << "\n";
     } else {
       std::cout << "made " << options.cluster().string() << ": " << made.engine << ", " << plural(replicas, "replica")
                 << ", operator and " << plural(desks, "desk") << "\n";
       const auto is_here = [](const auto& member) { return is_known_to_be_local(member.second.host); };
-      if (!requests->empty()) print_steps_after_requests({options.cluster(), made});
+      if (!a->requests.empty()) print_steps_after_requests({options.cluster(), made});
       else if (std::ranges::all_of(made.replicas, is_here))
         std::cout << "next: " << command_for(options.cluster(), "start --detach") << "\n";
       else print_steps_for_hosts({options.cluster(), made});

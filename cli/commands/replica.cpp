@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "app/admin/reconfig/client_change.hpp"
+#include "app/admin/reconfig/first_start.hpp"
 #include "app/admin/stores/supported_lmdb.hpp"
 #include "app/node/os/signals.hpp"
 #include "app/node/replica_process.hpp"
@@ -20,7 +21,8 @@ struct ReplicaArguments {
   std::optional<std::uint32_t> id;
   std::string byzantine, as;
   std::optional<std::string> listen;
-  bool learn = false, controlled = false;
+  bool learn = false, controlled = false, is_first_start = false;
+  FirstStartOptions first_start;
 };
 
 // A learner outside the group connects as a reader. On a machine with an operator's key, that reader is added first.
@@ -83,6 +85,8 @@ int run_one(const GlobalOptions& options, const ReplicaArguments& a) {
     if (files.spares().empty()) replica.reader = reader_keys(options, a.as);  // a newcomer learns under its own keys
     std::filesystem::create_directories(cluster.replica_dir(replica.id));
   }
+  if (a.is_first_start) prepare_first_start(replica, a.first_start);
+  options.cluster();  // checks the service of a cluster.toml that has come meanwhile
   return run_replica(replica);
 }
 
@@ -96,7 +100,15 @@ void add_replica_command(Subcommand app, const GlobalOptions& options) {
   command.add_option("--listen", a->listen,
                      "HOST: listen here, whatever address the others use; '*' for all interfaces (default: "
                      "$BREAKWATER_LISTEN, or its address in cluster.toml)");
-  command.add_flag("--learn", a->learn, "run as a learner: follow and verify the log, but do not vote");
+  const Option learn = command.add_flag("--learn", a->learn, "as a learner, verify the log but do not vote");
+  const Option first =
+      command.add_flag("--first-start", a->is_first_start, "make a key and a store if there are none, and ask to join");
+  first.excludes(learn);
+  auto& [host, cluster_file, request_file] = a->first_start;
+  if (const char* const variable = std::getenv("BREAKWATER_HOST")) host = variable;
+  command.add_option("--host", host, "HOST:PORT for the request (default: $BREAKWATER_HOST)").needs(first);
+  command.add_option("--cluster-file", cluster_file, "a cluster.toml to wait for, if DIR has none").needs(first);
+  command.add_option("--request-file", request_file, "where to write it (default: DIR/replica-N.request)").needs(first);
   command.add_option("--as", a->as, "the reader whose key a learner uses (default: one whose key is here)");
   command.add_option("--byzantine", a->byzantine, "STRATEGY[:key=value,...]: make this replica lie");
   command.add_flag("--controlled", a->controlled, "wait for the faults of 'scenario run --live'").hidden();

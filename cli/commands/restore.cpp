@@ -131,7 +131,7 @@ void add_restore_commands(Subcommand group, const GlobalOptions& options) {
       });
   ChangeOptions& changes = a->change_options;
   const Option request = step.add_option("--request", changes.requests,
-                                         "a host's file from 'group request --new'; give one for each replica")
+                                         "a host's file from 'replica --first-start'; give one for each replica")
                              .one_value_each_time();
   request.excludes(step.add_option("--into", a->into, "without requests: make all keys in this new cluster directory"));
   request.excludes(step.add_option("--add", changes.add, "HOST[:PORT]: add a replica there").one_value_each_time());

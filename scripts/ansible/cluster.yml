@@ -59,27 +59,69 @@
         path: "{{ cluster_dir }}/cluster.toml"
       register: cluster_file
 
+    - name: Refuse to replace a group
+      when: is_new | bool
+      ansible.builtin.assert:
+        that: not cluster_file.stat.exists
+        fail_msg: >-
+          This host belongs to a group, but {{ operator }} has no cluster directory. Restore that directory from
+          a backup, or name it with breakwater_operator_dir.
+        quiet: true
+
+    - name: Look for each replica's directory
+      when: is_replica | bool
+      become: true
+      ansible.builtin.stat:
+        path: "{{ cluster_dir }}/replica-{{ id }}"
+      register: replica_dir
+
+    - name: Refuse a host that is not a member
+      when: is_replica | bool and not is_new | bool
+      ansible.builtin.assert:
+        that: replica_dir.stat.exists
+        fail_msg: >-
+          The group exists, but this host has no keys of replica {{ id }}. Check breakwater_id, or see 'Adding a replica'
+          and 'A lost disk' in docs/operations.md.
+        quiet: true
+
+    - name: Start the replicas
+      when: is_replica | bool
+      become: true
+      block:
+        # A running replica takes a changed setting at its next start.
+        - name: Say where each replica listens
+          ansible.builtin.lineinfile:
+            path: /etc/default/breakwater-replica
+            regexp: ^BREAKWATER_LISTEN=
+            line: BREAKWATER_LISTEN={{ breakwater_listen | default('') }}
+            state: "{{ 'present' if breakwater_listen is defined else 'absent' }}"
+            create: true
+            mode: "0644"
+
+        - name: Say where the others reach each replica
+          when: is_new | bool
+          ansible.builtin.lineinfile:
+            path: /etc/default/breakwater-replica
+            regexp: ^BREAKWATER_HOST=
+            line: BREAKWATER_HOST=[{{ address }}]:{{ replica_port }}
+            create: true
+            mode: "0644"
+
+        # A new replica has written its request when this returns. An interrupted run may have given it another address.
+        - name: Start each replica, now and at boot
+          ansible.builtin.systemd:
+            name: breakwater-replica@{{ id }}
+            enabled: true
+            state: "{{ 'restarted' if is_new | bool else 'started' }}"
+
     - name: Form the group
       when: is_new | bool
       block:
-        - name: Refuse to replace a group
-          ansible.builtin.assert:
-            that: not cluster_file.stat.exists
-            fail_msg: >-
-              This host belongs to a group, but {{ operator }} has no cluster directory. Restore that directory from
-              a backup, or name it with breakwater_operator_dir.
-            quiet: true
-
-        - name: Make each replica's keys and store on its own host
+        - name: Read each replica's request
           when: is_replica | bool
           become: true
-          ansible.builtin.shell: |
-            set -e
-            cd /var/lib/breakwater
-            rm -f replica.request
-            breakwater group request replica.request --dir . --new --id {{ id | quote }} \
-              --host {{ ("[%s]:%s" % (address, replica_port)) | quote }} >&2
-            cat replica.request
+          ansible.builtin.slurp:
+            src: "{{ cluster_dir }}/replica-{{ id }}.request"
           register: request
 
         - name: Make the cluster directory
@@ -92,7 +134,7 @@
 
             - name: Collect the public keys
               ansible.builtin.copy:
-                content: "{{ hostvars[item].request.stdout }}\n"
+                content: "{{ hostvars[item].request.content | b64decode }}"
                 dest: "{{ requests.path }}/{{ item }}"
                 mode: "0644"
               loop: "{{ groups.replicas }}"
@@ -108,57 +150,23 @@
                 path: "{{ requests.path }}"
                 state: absent
 
-    - name: Look for each replica's directory
-      when: is_replica | bool
-      become: true
-      ansible.builtin.stat:
-        path: "{{ cluster_dir }}/replica-{{ id }}"
-      register: replica_dir
-
-    - name: Refuse a host that is not a member
-      when: is_replica | bool
-      ansible.builtin.assert:
-        that: replica_dir.stat.exists
-        fail_msg: >-
-          The group exists, but this host has no keys of replica {{ id }}. Check breakwater_id, or see 'Adding a replica'
-          and 'A lost disk' in docs/operations.md.
-        quiet: true
-
     - name: Read cluster.toml
       when: not is_replica | bool
       ansible.builtin.slurp:
         src: "{{ cluster_dir }}/cluster.toml"
       register: roster
 
-    - name: Start the replicas
+    # A replica rewrites its copy at each change of the group, so an existing copy stays.
+    - name: Give each replica cluster.toml
       when: is_replica | bool
       become: true
-      block:
-        # A replica rewrites its copy at each change of the group, so an existing copy stays.
-        - name: Give each replica cluster.toml
-          ansible.builtin.copy:
-            content: "{{ hostvars[operator].roster.content | b64decode }}"
-            dest: "{{ cluster_dir }}/cluster.toml"
-            force: false
-            owner: breakwater
-            group: breakwater
-            mode: "0640"
-
-        # A running replica takes a changed setting at its next start.
-        - name: Say where each replica listens
-          ansible.builtin.lineinfile:
-            path: /etc/default/breakwater-replica
-            regexp: ^BREAKWATER_LISTEN=
-            line: BREAKWATER_LISTEN={{ breakwater_listen | default('') }}
-            state: "{{ 'present' if breakwater_listen is defined else 'absent' }}"
-            create: true
-            mode: "0644"
-
-        - name: Start each replica, now and at boot
-          ansible.builtin.systemd:
-            name: breakwater-replica@{{ id }}
-            enabled: true
-            state: started
+      ansible.builtin.copy:
+        content: "{{ hostvars[operator].roster.content | b64decode }}"
+        dest: "{{ cluster_dir }}/cluster.toml"
+        force: false
+        owner: breakwater
+        group: breakwater
+        mode: "0640"
 
     - name: Wait until all replicas vote
       when: not is_replica | bool

@@ -459,7 +459,11 @@ std::expected<SecretKeys, ConfigError> load_secret_keys(const std::filesystem::p
   // Containers get their secrets on a read-only mount, by default with a mode that lets all their users read.
   struct statvfs mount{};
   const bool is_read_only = ::statvfs(file.c_str(), &mount) == 0 && (mount.f_flag & ST_RDONLY) != 0;
-  if ((info.st_mode & (S_IWGRP | S_IRWXO)) != 0 && !is_read_only)
+  // For `fsGroup`, Kubernetes opens all files of a volume to a group of this process. The owner takes that back.
+  const bool is_of_fs_group =
+      (info.st_mode & 0777) == 0660 && (info.st_gid == ::getegid() || ::group_member(info.st_gid) != 0);
+  if (is_of_fs_group && info.st_uid == ::geteuid()) ::chmod(file.c_str(), 0600);
+  if ((info.st_mode & (S_IWGRP | S_IRWXO)) != 0 && !is_of_fs_group && !is_read_only)
     return error_in(file, "the key is open to others; run: chmod 600 " + file.string());
   std::ifstream in(file);
   if (!in) return error_in(file, "the key cannot be read by this user; run this as its owner");

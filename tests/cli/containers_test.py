@@ -34,6 +34,14 @@ class Containers(ProcessTest):
         said = self.cli("doctor", "--timeout", 0.2, expect=None, dir=cluster, prefix=("unshare", "--net"))
         self.assertIn("the name c.invalid of replica 2 has no address", said)
 
+    def test_init_fills_a_volume_also_after_a_crash(self):
+        (volume := self.tmp / "empty").mkdir()
+        self.mount("-t tmpfs none", volume)
+        (volume / ".unfinished-init/clients").mkdir(parents=True)
+        self.cli("init", "--desks", 1, dir=volume)
+        self.assertEqual(sorted(path.name for path in volume.glob("[!r]*")), ["clients", "cluster.toml"])
+        self.assertIn("is not empty", self.cli("init", dir=volume, expect=2))
+
     def test_commands_work_across_containers(self):
         self.cli("group", "change", "--rotate", 2)  # it makes a checkpoint
         for number, prefix in enumerate((CONTAINER, (*CONTAINER, "timeout", "600"))):  # as pid 1, and as a reader's child

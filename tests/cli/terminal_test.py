@@ -40,8 +40,9 @@ class InTerminal(ClusterTest):
         Terminal(self, PROGRAM, "sim", "--seeds", "1..1000000", "--commands", 5, "--jobs", 1).shows(r"of 1000000 seeds, .*(a second|each), \d+ \w+ left")
 
     def test_init_tells_each_host_what_to_do(self):
-        said = self.cluster.run("init", "--hosts", "192.0.2.1,192.0.2.2,192.0.2.3,192.0.2.4", "--base-port", 7400).stdout
-        self.assertIn("on 192.0.2.3: open TCP port 7404", said)
+        said = self.cluster.run("init", "--hosts", "192.0.2.1,192.0.2.2,192.0.2.3,192.0.2.4:7500", "--base-port", 7400).stdout
+        self.assertIn("on 192.0.2.3: open TCP port 7400", said)
+        self.assertIn("on 192.0.2.4: open TCP port 7500 to the other replicas, and 7501", said)
         self.assertIn("systemctl enable --now breakwater-replica@2", said)
         self.assertNotIn("start --detach", said)
 

@@ -63,9 +63,10 @@ class Plain(Place):
         super().__init__(cluster, files, prefix=network.prefix(files.name))
         self.name, self.address, self.process, self.output = files.name, address, None, files.with_suffix(".log")
 
-    def start(self, number, learn=False):
+    def start(self, number, learn=False, is_new=False):
+        words = ["--learn" if learn else "--first-start", *["--host", f"{self.address}:7400"] * is_new]
         with open(self.output, "ab") as log:
-            self.process = self.begin("replica", "--id", number, *["--learn"] * learn, stdout=log, stderr=log)
+            self.process = self.begin("replica", "--id", number, *words, stdout=log, stderr=log)
 
     def stop(self):
         self.process.terminate()
@@ -129,8 +130,10 @@ class Booted(Place):
     def unit(self):
         return f"breakwater-replica@{self.id}.service"
 
-    def start(self, number, learn=False):
+    def start(self, number, learn=False, is_new=False):
         self.id = number
+        if is_new:
+            (self.root / "etc/default/breakwater-replica").write_text(f"BREAKWATER_HOST={self.address}:7400\n")
         if learn:
             directory = self.root / "etc/systemd/system" / f"{self.unit}.d"
             directory.mkdir(exist_ok=True)

@@ -48,17 +48,14 @@ class Site:
         self.operator, self.counter = machines.new("operator"), machines.new("desk")
         self.hosts = {number: machines.new("host") for number in range(GROUP_SIZE[self.engine])}
         self.unused_id, self.second_operator_machine = len(self.hosts), None
-        self.operator.below("new").run("init", "--engine", self.engine, "--base-port", 7400, "--desks", 2,
-                                       "--hosts", ",".join(host.address for host in self.hosts.values()))
+        requests = [word for number, host in self.hosts.items() for word in self.first_start(host, number)]
+        self.operator.below("new").run("init", "--engine", self.engine, "--desks", 2, *requests)
         for path in list((self.operator.files / "new").iterdir()):
             path.rename(self.operator.files / path.name)
-        for number, host in self.hosts.items():
+        for host in self.hosts.values():
             host.take(self.operator, CLUSTER)
-            host.take(self.operator, f"replica-{number}", move=True)
         self.counter.take(self.operator, CLUSTER)
         self.counter.take(self.operator, "clients/desk-1", move=True)
-        for number, host in self.hosts.items():
-            host.start(number)
         self.all_vote()
         self.operator.do("book", "--as", "operator", "open", "--voyage", "V", "--class", "A", "--suites", SUITES)
         self.desk = Desk(self.counter, 1)
@@ -76,11 +73,18 @@ class Site:
             return status["quorum_healthy"] and voting == set(self.hosts) and status
         return wait_until(report, f"replicas {sorted(self.hosts)} vote")
 
+    def first_start(self, host, number):
+        """Returns the options that hand the replica's request to the operator's command."""
+        name = f"replica-{number}.request"
+        host.start(number, is_new=True)
+        wait_until((host.files / name).exists, f"replica {number} has written its request")
+        return ["--request", self.operator.take(host, name, move=True)]
+
     def request(self, host, number, *words):
-        """The host makes keys. Returns the options that hand its request to the operator's command."""
+        """The same for a replica that does not run yet."""
         name = f"replica-{number}.request"
         host.do("group", "request", host.dir / name, "--id", number, *words)
-        return ["--request", self.operator.take(host, name, move=True)]
+        return ["--request", self.operator.take(host, name)]
 
     def newcomer(self, number=None, start=True):
         """A new host requests a replica's id, by default a new one."""
@@ -88,10 +92,7 @@ class Site:
             number, self.unused_id = self.unused_id, self.unused_id + 1
         host = self.hosts[number] = self.machines.new("host")
         host.take(self.operator, CLUSTER)
-        request = self.request(host, number, "--host", f"{host.address}:7400")
-        if start:
-            host.start(number)
-        return number, request
+        return number, self.first_start(host, number) if start else self.request(host, number, "--host", f"{host.address}:7400")
 
     def new_client(self, machine, name, role):
         machine.take(self.operator, CLUSTER)

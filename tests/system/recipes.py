@@ -25,8 +25,8 @@ def lost_disk(site):
     host.stop()
     shutil.rmtree(host.files / "replica-2/store")
     host.start(2)
-    has_ended(host, 2)
-    assert "must not vote again" in host.log()
+    wait_until(lambda: "must not vote again" in host.log(), "it says that its store is lost")
+    host.stop()
     request = site.request(host, 2, "--lost")
     host.start(2)
     assert "is replaced" in site.change(*request)
@@ -255,8 +255,7 @@ def restore(site):
     def step(machine, name, *words):
         return old[machine].do("group", "restore", name, machine.dir / "backup.bwc", machine.dir / "manifest", *words)
 
-    requests = [word for number, host in site.hosts.items()
-                for word in site.request(host, number, "--new", "--host", f"{host.address}:7400")]
+    requests = [word for number, host in site.hosts.items() for word in site.first_start(host, number)]
     step(site.operator, "plan", *requests)
     step(site.operator, "sign")
     for name in ("backup.bwc", "manifest"):
@@ -266,8 +265,6 @@ def restore(site):
         for name in ("backup.bwc", "manifest") if machine is not second else ():
             machine.take(second, name)
         step(machine, "apply", "--into", machine.dir)
-    for number, host in site.hosts.items():
-        host.start(number)
     site.counter.take(site.operator, CLUSTER)
     site.all_vote()
     assert kept <= site.bookings()

@@ -223,10 +223,9 @@ RestorePlan plan_restore(const ClusterDir& old, const RestoreInput& input, const
   std::vector<SecretKeys> made;
   const auto drafted = std::exchange(chosen.replicas, requested_members(options.requests, known.chain()));
   for (const auto& [old_id, member] : options.requests.empty() ? drafted : decltype(drafted)()) {
-    const NewKeys keys = new_keys();
     const ReplicaId id(static_cast<std::uint32_t>(made.size()));  // a new group has no gaps in its ids
-    chosen.replicas[id] = {id, member.host, member.replica_port, member.client_port, keys.key, keys.transport_key};
-    made.push_back(keys.secret);
+    chosen.replicas[id] = {id, member.host, member.replica_port, member.client_port, {}, {}};
+    chosen.replicas[id].set_keys(made.emplace_back(SecretKeys::random()).public_keys());
   }
   fit_log_window(chosen, known.limits);
   Manifest manifest{old.config.cluster, {survivors.history.last, survivors.history.root}, {}, {}};

@@ -80,12 +80,16 @@ PublicKeys newcomer_keys(const ClusterDir& cluster, ReplicaId id) {
   return next_keys_in(cluster, data_dir);
 }
 
-void expect_blank_store(const ClusterDir& cluster, ReplicaId id) {
+bool has_blank_store(const ClusterDir& cluster, ReplicaId id) {
   const std::filesystem::path directory = cluster.replica_dir(id) / "store";
-  if (has_store_file(directory)) {
-    const auto disk = or_throw(WalDisk::open(directory, OpenMode::read_only));
-    if (const auto store = Store::open(*disk, {{}, id}); store && store->was_blank()) return;
-  }
+  if (!has_store_file(directory)) return false;
+  const auto disk = or_throw(WalDisk::open(directory, OpenMode::read_only));
+  const auto store = Store::open(*disk, {{}, id});
+  return store && store->was_blank();
+}
+
+void expect_blank_store(const ClusterDir& cluster, ReplicaId id) {
+  if (has_blank_store(cluster, id)) return;
   throw UserError(
       fmt::format("{} has lost its store, or has been in a group; move it away, and make a new request with "
                   "'breakwater group request --new'",
@@ -153,7 +157,7 @@ Member prepare_founding_request(const std::filesystem::path& dir, ReplicaId id, 
   act_as_owner_of(dir);
   std::optional<SecretKeys> keys = KeyFiles(cluster.replica_dir(id)).current();
   if (keys || cluster.has_store(id)) expect_blank_store(cluster, id);
-  if (!keys) make_founder_dir(cluster, id, keys.emplace(new_keys().secret));
+  if (!keys) make_founder_dir(cluster, id, keys.emplace(SecretKeys::random()));
   member.set_keys(keys->public_keys());
   return member;
 }

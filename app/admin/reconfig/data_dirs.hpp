@@ -18,7 +18,8 @@ PublicKeys newcomer_keys(const ClusterDir& cluster, ReplicaId id);
 // Stops the replica, erases its keys and puts its store aside. Returns where the store is.
 std::optional<std::filesystem::path> clear_data_dir(const ClusterDir& cluster, ReplicaId id);
 
-// Throws unless the replica's store is blank: it was made with a key, and no replica has run on it.
+// A store is blank if it was made with a key, and no replica has run on it.
+bool has_blank_store(const ClusterDir& cluster, ReplicaId id);
 void expect_blank_store(const ClusterDir& cluster, ReplicaId id);
 
 // On a host: makes the keys that a request names. `address` is HOST[:PORT], or empty for the replica's present one.

@@ -7,16 +7,21 @@
 #include "app/admin/stores/proof_file.hpp"
 #include "core/text/whole_number.hpp"
 #include "crypto/hash/digest.hpp"
+#include "store/files/durable_file.hpp"
 
 namespace breakwater {
 
 namespace {
 
+constexpr std::size_t kLongestRequestFile = 1024;
+
 void write_lines(const std::filesystem::path& file, const std::string& cluster, const std::string& who,
-                 const PublicKeys& keys) {
+                 const PublicKeys& keys, bool replaces = false) {
   const std::string text = fmt::format("breakwater-request 1\ncluster {}\n{}\nkey {}\ntransport_key {}\n", cluster, who,
                                        to_hex(keys.key.view()), to_hex(keys.transport_key.view()));
-  or_throw(write_new_file(file, to_bytes(text)));
+  if (!replaces) return or_throw(write_new_file(file, to_bytes(text)));
+  if (!write_durably(file, as_bytes(text), {.replaces = true, .mode = 0644, .ignores_umask = true}))
+    throw UserError(file.string() + " cannot be written; check the directory's permissions and free space");
 }
 
 // The file comes from a host that may lie. So it must be exactly what write_lines() makes.
@@ -24,14 +29,13 @@ class RequestLines {
  public:
   RequestLines(const std::filesystem::path& file, const std::string& cluster, std::string maker)
       : file_(file.string()), maker_(std::move(maker)) {
-    constexpr std::size_t kLongest = 1024;
-    const auto bytes = read_proof_file(file, kLongest);
+    const auto bytes = read_proof_file(file, kLongestRequestFile);
     if (!bytes) throw UserError(fmt::format("{}: {}", file_, bytes.error()));
     in_.str(std::string(bytes->begin(), bytes->end()));
     if (text("breakwater-request") != "1") fail();
     if (text("cluster") == cluster) return;
     if (cluster == kNewCluster)
-      throw UserError(file_ + " is a request to an existing group; make one with 'breakwater group request --new'");
+      throw UserError(file_ + " is a request to an existing group; start its replica in an empty directory");
     throw UserError(file_ + " is a request to another group; give its host this group's cluster.toml");
   }
 
@@ -73,11 +77,16 @@ class RequestLines {
 
 }  // namespace
 
-void write_request(const std::filesystem::path& file, const std::string& cluster, const Member& member) {
+void write_request(const std::filesystem::path& file, const std::string& cluster, const Member& member, bool replaces) {
   write_lines(file, cluster,
               fmt::format("replica {}\nhost {}\nreplica_port {}\nclient_port {}", member.id.value, member.host,
                           member.replica_port, member.client_port),
-              member.keys());
+              member.keys(), replaces);
+}
+
+bool is_request_for(const std::filesystem::path& file, const PublicKeys& keys) {
+  const Bytes text = read_proof_file(file, kLongestRequestFile).value_or(Bytes());
+  return std::string(text.begin(), text.end()).contains(to_hex(keys.key.view()));
 }
 
 Member read_member_request(const std::filesystem::path& file, const std::string& cluster) {

@@ -8,9 +8,11 @@ namespace breakwater {
 inline constexpr const char* kNewCluster = "new";  // in place of the id of a group that does not exist yet
 
 // Lines of the form "NAME VALUE", for people to read. `cluster` is ClusterDir::id(). All functions throw UserError.
-void write_request(const std::filesystem::path& file, const std::string& cluster, const Member& member);
+void write_request(const std::filesystem::path& file, const std::string& cluster, const Member& member,
+                   bool replaces = false);
 void write_request(const std::filesystem::path& file, const std::string& cluster, const std::string& client,
                    const PublicKeys& keys);
+bool is_request_for(const std::filesystem::path& file, const PublicKeys& keys);
 Member read_member_request(const std::filesystem::path& file, const std::string& cluster);
 // The files must have the ids 0, 1, 2 and so on, in any order.
 std::map<ReplicaId, Member> read_founding_requests(const std::vector<std::string>& files);

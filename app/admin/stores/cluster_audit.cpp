@@ -151,7 +151,8 @@ std::optional<audit::Report> audit_once(const ClusterDir& cluster, Chain& chain,
     }
   }
   if (present.empty()) {
-    throw UserError(fmt::format("no replica of {} has a store yet; start the group first", cluster.dir.string()));
+    throw UserError(fmt::format("no replica of {} has a store yet; start the group first, or use 'store copy'",
+                                cluster.dir.string()));
   }
   audit::Report report = audit::run_audit(group, present, progress, former, unread);
   chain = latest_chain(std::move(chain), locations);

@@ -151,7 +151,6 @@ class Http(OneGateway):
             self.gateway.stop()
         for words in (["--listen", "0.0.0.0:0"], ["--token-file", self.cluster.tmp / "other-token"]):
             self.start_gateway(*words, env={"BREAKWATER_NO_AUTH": "1"})
-            self.gateway.url = self.url.replace("0.0.0.0", "127.0.0.1")
             self.assertEqual(self.book(), 401)
             self.gateway.stop()
             self.assertIn("BREAKWATER_NO_AUTH", self.gateway.process.stderr.read())

@@ -15,7 +15,7 @@ COMMON = {"Type": "notify", "Restart": "on-failure", "RestartPreventExitStatus":
 UNITS = {
     "usr/lib/systemd/system/breakwater-replica@.service": {
         **COMMON, "User": "breakwater", "StateDirectory": "breakwater",
-        "ExecStart": "/usr/bin/breakwater replica --dir /var/lib/breakwater --id %i"},
+        "ExecStart": "/usr/bin/breakwater replica --dir /var/lib/breakwater --id %i --first-start"},
     "usr/lib/systemd/system/breakwater-gateway.service": {
         **COMMON, "User": "breakwater-gateway", "StateDirectory": "breakwater-gateway",
         "ExecStart": "/usr/bin/breakwater gateway --dir /var/lib/breakwater-gateway $GATEWAY_OPTIONS"}}
@@ -79,7 +79,7 @@ class Package(unittest.TestCase):
             words[words.index("--dir") + 1] = str(cluster.parent / "nothing")
             refused = subprocess.run([program, *words], capture_output=True, text=True)
             self.assertEqual(refused.returncode, 2)
-            self.assertIn({"replica": "cluster.toml", "gateway": "no cluster at"}[words[0]], refused.stderr)
+            self.assertIn({"replica": "BREAKWATER_HOST", "gateway": "no cluster at"}[words[0]], refused.stderr)
 
     def test_the_units(self):
         for unit, wanted in UNITS.items():

@@ -1,0 +1,123 @@
+#include "app/admin/reconfig/first_start.hpp"
+
+#include <fmt/format.h>
+
+#include "app/admin/init.hpp"
+#include "app/admin/ownership.hpp"
+#include "app/admin/reconfig/change_options.hpp"
+#include "app/admin/reconfig/data_dirs.hpp"
+#include "app/admin/reconfig/discovery.hpp"
+#include "app/admin/reconfig/key_request.hpp"
+#include "app/node/host_waiter.hpp"
+#include "app/node/monitoring/log.hpp"
+#include "sdk/config/key_files.hpp"
+#include "store/lmdb/blank_store.hpp"
+
+namespace breakwater {
+
+namespace {
+
+// It does not lock the replica's directory, so that `group request --lost` and a restore work while it waits.
+struct FirstStart {
+  const FirstStartOptions& options;
+  const ReplicaId id;
+  ClusterDir cluster;
+  const std::filesystem::path data_dir = cluster.replica_dir(id), store = data_dir / "store";
+  const std::filesystem::path own_file = cluster.cluster_file();
+  KeyFiles keys{data_dir};
+  std::optional<PublicKeys> requested = {};
+  bool has_lacked_store = false;
+
+  // Returns what the replica waits for, or nothing if it can run.
+  std::optional<std::string> step(spdlog::logger& log) {
+    const std::string file = exists(own_file) || options.cluster_file.empty() ? own_file.c_str() : options.cluster_file;
+    const bool has_group = std::filesystem::exists(file);
+    const auto config = has_group ? load_cluster_config(file) : ClusterConfig();
+    if (!config && !has_blank_store(cluster, id)) throw UserError(config.error().message);
+    if (!config) return config.error().message;  // somebody may be copying it just now
+    cluster.config = *config;
+    if (has_key_file() && !has_store_file(store)) {
+      has_lacked_store = true;
+      const auto fix = exists(own_file) ? "run: " + command_for(cluster.dir, lost_store_request(id)) : "erase the key";
+      return store.string() + " is missing or empty, so its key must not vote again; mount its disk, or " + fix;
+    }
+    if (needs_keys(has_group) || has_lacked_store) {  // that command holds the lock until it has written its request
+      // A file that was left here by mistake must not cost a founder its key.
+      if (has_key_file() && needs_keys(has_group) && !answers_anonymous_query(cluster, std::chrono::milliseconds(500)))
+        return file + " does not admit this replica, and its group is silent; start the group, or replace the file";
+      FileLock lock(cluster.dir / kKeysLock);
+      if (!lock.take() || is_locked(data_dir)) return "another process is using " + cluster.dir.string();
+      if (needs_keys(has_group)) make_keys(has_group);
+    }
+    write_own_request(has_group, log);
+    if (!has_group) return file + " is missing; copy it there from the operator's machine";
+    if (!exists(own_file)) or_throw(save_cluster_config(own_file, cluster.config));
+    return std::nullopt;
+  }
+
+  // A key that cannot be read counts too.
+  bool has_key_file() const {
+    const auto is_spare = [](const auto& entry) { return entry.path().filename().string().starts_with("key.next-"); };
+    return exists(symlink_status(data_dir / "key")) ||
+           std::ranges::any_of(std::filesystem::directory_iterator(data_dir), is_spare);
+  }
+
+  bool needs_keys(bool has_group) const {
+    if (const auto current = keys.current()) {  // made for a new group, but the group exists without it
+      return has_group && cluster.config.chain().entry_with_key(current->public_keys().transport_key) == nullptr &&
+             has_blank_store(cluster, id);
+    }
+    const Member* const member = cluster.config.member(id);
+    const bool has_left = has_group && (member == nullptr || member->is_vacant());
+    return !has_key_file() && (has_left || !has_store_file(store) || has_blank_store(cluster, id));
+  }
+
+  void make_keys(bool has_group) {
+    address();  // without one, the keys would get no request
+    if (!has_group) return make_founder_dir(cluster, id, SecretKeys::random());
+    if (!exists(own_file)) or_throw(save_cluster_config(own_file, cluster.config));
+    or_throw(keys.erase_current());
+    if (has_blank_store(cluster, id)) remove(cluster.store_file(id));
+    newcomer_keys(cluster, id);
+  }
+
+  Member address() const {
+    if (options.host.empty() && cluster.config.member(id) != nullptr) return *cluster.config.member(id);
+    Member member = options.host.empty() ? Member() : parse_address(id, options.host, "--host");
+    if (member.replica_port != 0) return member;
+    throw UserError("a new replica needs its address; give HOST:PORT with --host or BREAKWATER_HOST");
+  }
+
+  void write_own_request(bool has_group, spdlog::logger& log) {
+    const auto own = has_group ? keys.next(cluster.config.chain()) : keys.current();
+    if (!own || std::exchange(requested, own->public_keys()) == own->public_keys()) return;
+    if (has_group ? exists(data_dir / "key") : !has_blank_store(cluster, id)) return;  // it is a member
+    const std::string file = options.request_file.empty() ? data_dir.string() + ".request" : options.request_file;
+    if (!options.host.empty() || !is_request_for(file, *requested)) {
+      if (options.host.empty() && cluster.config.member(id) == nullptr) return;  // another command made these keys
+      Member member = address();
+      member.set_keys(*requested);
+      write_request(file, has_group ? cluster.id() : kNewCluster, member, true);
+    }
+    log.warn("it asks to join with the keys of fingerprint {}; give {} to an operator, for 'breakwater {} --request'",
+             fingerprint(*requested), file, has_group ? "group change" : "init");
+  }
+};
+
+}  // namespace
+
+void prepare_first_start(const ReplicaOptions& replica, const FirstStartOptions& options) {
+  if (replica.id.value >= kMaxReplicas) throw UserError(fmt::format("--id must be below {}", kMaxReplicas));
+  FirstStart start{options, replica.id, {replica.cluster, {}}};
+  start.cluster.config = load_cluster_config(start.cluster.cluster_file()).value_or(ClusterConfig());
+  if (!exists(start.data_dir) && options.cluster_file.empty()) start.address();  // so that a mistake leaves no files
+  create_directories(replica.cluster);
+  act_as_owner_of(replica.cluster);
+  if (create_directory(start.data_dir)) permissions(start.data_dir, std::filesystem::perms::owner_all);
+  const auto log = make_log(replica.id, {replica.logs_json ? "json" : start.cluster.config.log.format, "info"});
+  HostWaiter waiter(*log);
+  HealthListener health(start.data_dir);
+  while (const auto cause = start.step(*log)) waiter.pause(*cause, health);
+}
+
+}  // namespace breakwater
