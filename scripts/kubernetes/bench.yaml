@@ -24,6 +24,9 @@ spec:
           resources: {requests: {cpu: 100m, memory: 256Mi}}
           volumeMounts:
             - {name: data, mountPath: /var/lib/breakwater}
+            - {name: scratch, mountPath: /tmp}
       volumes:
+        - name: scratch
+          emptyDir: {}
         - name: data
           persistentVolumeClaim: {claimName: data-operator-0}

@@ -64,6 +64,7 @@ spec:
             exec: {command: [breakwater, health, --probe, live]}
             timeoutSeconds: 5
             periodSeconds: 20
+            failureThreshold: 6  # a restart does not help on a node that is only busy
           readinessProbe:
             exec: {command: [breakwater, health, --probe, ready]}
             timeoutSeconds: 5

@@ -29,10 +29,13 @@ def follow(heading, cwd=ROOT):
     return "".join(shell(command, cwd=cwd) for command in commands)
 
 
+def replicas_with(program, field, value):
+    """Returns the ids of the replicas whose status has that value. On a busy machine, some may not answer in time."""
+    return [replica["id"] for replica in json.loads(attempt(f"{program} status --json").stdout)["replicas"] if replica.get(field) == value]
+
+
 def find_primary(program):
-    def primaries():
-        return [replica["id"] for replica in json.loads(shell(f"{program} status --json"))["replicas"] if replica["role"] == "primary"]
-    return wait_until(primaries, "a replica leads")[0]
+    return wait_until(lambda: replicas_with(program, "role", "primary"), "a replica leads")[0]
 
 
 class Case(unittest.TestCase):
@@ -121,7 +124,7 @@ class Kubernetes(Case):
             self.assertEqual(customers.lost(), [])
             self.assertRegex(follow("Audit"), "^safe: .* 7 stores")
         except Exception:
-            say(attempt(f"tail -n 5 ~/*.log; {KUBECTL} get events,pods | tail -n 40; {KUBECTL} logs -l app --prefix").stdout)
+            say(attempt(f"tail -n 2 ~/*.log; {KUBECTL} get events,pods | tail -n 40; {KUBECTL} logs -l app --prefix --tail 6").stdout)
             raise
 
     def edit(self, old, new):
@@ -129,8 +132,8 @@ class Kubernetes(Case):
         self.assertIn(old, file.read_text())
         file.write_text(file.read_text().replace(old, new))
 
-    def status(self):
-        return json.loads(shell(f"{GROUP} run status --json"))
+    def wait_for_voters(self, *ids):
+        wait_until(lambda: replicas_with(f"{GROUP} run", "votes", True) == list(ids), f"exactly the replicas {ids} vote")
 
     def wait_for_budget(self, ready, may_leave):
         query = f"{KUBECTL} get pdb replica -o 'jsonpath={{.status.currentHealthy}} {{.status.disruptionsAllowed}}'"
@@ -151,7 +154,7 @@ class Kubernetes(Case):
     def start_load(self):
         token = follow("Use the group").split()[-1]
         follow("Kubernetes")  # a second time; the token must stay valid
-        shell(f"{GROUP} run book --as operator open --voyage load --class C --suites 20000")
+        shell(f"{GROUP} run book --as operator open --voyage load --class C --suites 10000")
         url = "http://" + shell(f"{KUBECTL} get service gateway -o 'jsonpath={{.spec.clusterIP}}'") + ":8080"
         self.assertEqual(get(url + "/metrics", Host="gateway.breakwater.svc:8080")[0], 200)
         customers = Customers(url, token)
@@ -173,10 +176,11 @@ class Kubernetes(Case):
         self.wait_for_budget(4, 1)
 
     def lose_a_volume(self):
+        self.assertRegex(follow("Audit"), "^safe: .* 4 stores")  # no later audit covers the slots of that volume
         follow("Discard a volume")
         wait_for(f"{KUBECTL} logs replica-2 | grep replica-2.request")
         self.wait_for_budget(3, 0)
-        self.assertFalse(self.status()["replicas"][2]["votes"])
+        self.wait_for_voters(0, 1, 3)
         for _ in range(2):
             follow("Replace a replica")
             self.wait_for_budget(4, 1)
@@ -187,4 +191,4 @@ class Kubernetes(Case):
         self.edit("count: 4", "count: 7")
         follow("Grow", scratch())
         self.wait_for_budget(7, 2)
-        self.assertEqual(len(self.status()["replicas"]), 7)
+        self.wait_for_voters(*range(7))

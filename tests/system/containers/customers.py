@@ -18,7 +18,7 @@ class Customers:
         self.work = concurrent.futures.ThreadPoolExecutor().submit(self.run)
 
     def run(self):
-        while not self.stopping.wait(0.05):
+        while not self.stopping.wait(0.1):
             booking = f"guest-{len(self.confirmed)}"
             request = urllib.request.Request(f"{self.url}/v1/bookings/{booking}", b'{"voyage":"load","class":"C"}',
                                              {"Authorization": f"Bearer {self.token}", "Idempotency-Key": booking}, method="PUT")

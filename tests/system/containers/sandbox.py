@@ -83,7 +83,7 @@ def run_inside(*words):
 def prepare():
     """Makes the sandbox look like a machine on which the unpacked packages are installed."""
     assert os.getppid() == 1, "only run_inside() may start this"
-    lines = ["mount -t tmpfs none /run", "mount -t sysfs none /sys", f"mount -t tmpfs none {CGROUPS}"]
+    lines = ["mount -t sysfs none /sys", *(f"mount -t tmpfs none {path}" for path in ("/run", "/dev/shm", CGROUPS))]
     for names, top, _ in own_cgroups():
         lines += [f"mount --mkdir -t cgroup -o {names} none {top}"]
     for top in "usr", "etc", "var", "opt":
