@@ -1,4 +1,4 @@
-"""The program reads the stores, the receipt and the evidence of version 1.0.0. write_fixtures.py has saved them.
+"""The program reads the stores and proofs of each release. write_fixtures.py has saved them.
 
 Those groups have signed their ports. So where it may, the suite runs in a network namespace of its own.
 """
@@ -16,9 +16,11 @@ HAS_OWN_NETWORK = shutil.which("ip") and enter_namespaces("--map-root-user", "--
 
 @needs("mdb_load")
 class BothEngines:
+    release = "1.0.0"
+
     def setUp(self):
         super().setUp()
-        shutil.copytree(HERE / "1.0.0" / self.engine, self.cluster.dir)
+        shutil.copytree(HERE / self.release / self.engine, self.cluster.dir)
         for key in self.cluster.dir.rglob("key"):
             key.chmod(0o600)
         for dump in self.cluster.dir.glob("*/store.dump"):
@@ -44,8 +46,9 @@ class BothEngines:
         for voyage in ("N1", "N2"):
             self.book("--as", "operator", "open", "--voyage", voyage, "--class", "A", "--names", f"only-{voyage}")
         stay = "reserve", "--voyage", "N1,N2", "--class", "A", "--booking", "stay"
-        self.assertIn("sold_out", self.book(*stay, expect=1))
-        self.cluster.change("--protocol-version", "latest")
+        if self.release == "1.0.0":
+            self.assertIn("sold_out", self.book(*stay, expect=1))
+            self.cluster.change("--protocol-version", "latest")
         self.assertIn("no_single_suite", self.book(*stay, expect=1))
         self.cluster.stop()
         self.assertEqual(self.cluster.ask("audit")["verdict"], "safe")
@@ -69,3 +72,28 @@ class Pbft(BothEngines, ClusterTest):
 
     def test_the_evidence_still_convicts(self):
         self.assertIn("convicts replica 0", self.verify("evidence"))
+
+
+class Release2:
+    release = "2.0.0"
+
+    def setUp(self):
+        super().setUp()
+        with open(self.cluster.replica_dir(1) / "store/wal", "wb") as log:
+            log.truncate(8 << 20)
+            for offset, sector in map(str.split, (self.cluster.replica_dir(1) / "wal.hex").read_text().splitlines()):
+                log.seek(int(offset))
+                log.write(bytes.fromhex(sector))
+
+    def test_the_store_with_a_log_gives_the_saved_export(self):
+        export = self.cluster.export(1)
+        self.assertEqual(export.read_bytes(), bytes.fromhex((self.cluster.dir / "export.hex").read_text()))
+        self.cluster.run("store", "verify", export)
+
+
+class Raft2(Release2, Raft):
+    pass
+
+
+class Pbft2(Release2, Pbft):
+    pass

@@ -3,7 +3,8 @@
 
     tests/formats/write_fixtures.py DIRECTORY
 
-For each engine, DIRECTORY gets a stopped group with its keys; PBFT also has a receipt and evidence.
+For each engine, DIRECTORY gets a stopped group with its keys and an export; PBFT also has a receipt and evidence.
+Replica 1 was killed, so it has a write-ahead log.
 The keys are for this test only.
 """
 import pathlib
@@ -54,7 +55,16 @@ def fill(cluster):
     if cluster.engine == "pbft":
         cluster.run("book", "--receipt", cluster.dir / "receipt", "confirm", "--booking", "long")
     cluster.run("status", "--wait")
+    cluster.wait_for_agreement()
+    cluster.kill(1)
     cluster.stop()
+
+
+def used_sectors(log):
+    """Yields a line "OFFSET HEX" for each sector that holds a record, and for the block after the last of each half."""
+    for start in (0, len(log) // 2):
+        end = next(at for at in range(start, len(log), 4096) if not any(log[at + 20:at + 24])) + 4096
+        yield from (f"{at} {log[at:at + 512].rstrip(bytes(1)).hex()}\n" for at in range(start, end, 512))
 
 
 def save(cluster, out):
@@ -64,6 +74,8 @@ def save(cluster, out):
         shutil.copy(file, copy)
     for store in cluster.dir.glob("replica-*/store"):
         subprocess.run(["mdb_dump", "-a", "-f", out / store.parent.name / "store.dump", store], check=True)
+    (out / "replica-1/wal.hex").write_text("".join(used_sectors((cluster.replica_dir(1) / "store/wal").read_bytes())))
+    (out / "export.hex").write_text(cluster.export(1).read_bytes().hex("\n", -50) + "\n")
     if cluster.engine == "pbft":
         (out / "receipt.hex").write_text((cluster.dir / "receipt").read_bytes().hex("\n", -50) + "\n")
         (out / "evidence.hex").write_text(min(cluster.dir.glob("evidence/*.bwe")).read_bytes().hex("\n", -50) + "\n")
