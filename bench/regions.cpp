@@ -73,8 +73,8 @@ double arrival_of(std::uint32_t count, std::vector<double> times) {
 std::vector<double> after_votes(const Delays& delays, const std::vector<double>& sent, std::uint32_t count) {
   std::vector<double> done;
   for (std::size_t to = 0; to < sent.size(); ++to) {
-    std::vector<double> votes;
-    for (std::size_t from = 0; from < sent.size(); ++from) votes.push_back(sent[from] + delays.between[from][to]);
+    std::vector<double> votes = sent;
+    for (std::size_t from = 0; from < sent.size(); ++from) votes[from] += delays.between[from][to];
     done.push_back(std::max(delays.between[0][to], arrival_of(count, std::move(votes))));
   }
   return done;

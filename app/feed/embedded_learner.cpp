@@ -68,7 +68,7 @@ class EmbeddedLearner::Inner final : public ReplicaObserver {
     booking_state_.listen(
         [this](booking::Event event) { events_.push_back({{}, booking_state_.now(), std::move(event)}); });
   }
-  ~Inner() {
+  ~Inner() override {
     is_stopping_ = true;
     if (thread_.joinable()) thread_.join();
   }

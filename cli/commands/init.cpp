@@ -63,7 +63,7 @@ ClusterConfig form_group(const std::filesystem::path& dir, InitOptions& a) {
       std::this_thread::sleep_for(std::chrono::milliseconds(100));
   }
   a.members = read_founding_requests(a.requests);
-  return init_cluster(dir, a);
+  return init_cluster(dir, static_cast<const InitArguments&>(a));
 }
 
 }  // namespace

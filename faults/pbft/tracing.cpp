@@ -66,7 +66,7 @@ std::string certificate_fields(const PreparedCertificate& prepared) {
 
 std::string json_list(const auto& items, const auto& json_of) {
   std::vector<std::string> texts;
-  for (const auto& item : items) texts.push_back(json_of(item));
+  std::ranges::transform(items, std::back_inserter(texts), json_of);
   return fmt::format("[{}]", fmt::join(texts, ","));
 }
 

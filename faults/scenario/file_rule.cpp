@@ -119,8 +119,8 @@ void check_message(const FileValue& message, const MessageType& type, const Rule
 std::vector<MessageType> read_messages(const std::optional<FileValue>& value, const Scenario& scenario, Rule& rule) {
   const std::vector<MessageType>& all = lab_of(scenario.options.engine).messages.types;
   if (!value) return all;
-  std::vector<std::string> names;
-  for (const MessageType& type : all) names.emplace_back(type.name);
+  std::vector<std::string> names(all.size());
+  std::ranges::transform(all, names.begin(), &MessageType::name);
   names.insert(names.end(), kClientMessages.begin(), kClientMessages.end());
   std::vector<MessageType> types;
   for (const FileValue& item : value->items()) {
