@@ -59,7 +59,7 @@ spec:
         - name: data
           emptyDir: {}
         - name: group
-          configMap: {name: group}
+          configMap: {name: gateway}
         - name: keys
           secret:
             secretName: gateway
