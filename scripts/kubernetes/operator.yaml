@@ -18,7 +18,7 @@ spec:
           imagePullPolicy: IfNotPresent
           securityContext: {readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
           command: [sleep, infinity]
-          resources: {requests: {cpu: 10m, memory: 64Mi}}
+          resources: {requests: {cpu: 250m, memory: 64Mi}}  # with less, an audit crawls on a busy node
           volumeMounts:
             - {name: data, mountPath: /var/lib/breakwater}
             - {name: scratch, mountPath: /tmp}
