@@ -37,7 +37,7 @@ class Gateway:
 
     def stop(self):
         self.process.terminate()
-        assert self.process.wait(TIMEOUT_S) == 0, f"{self.process.args}: exit {self.process.returncode}"
+        assert self.process.wait(TIMEOUT_S) == 0, f"exit {self.process.returncode}: {self.process.communicate()[1]}"
 
     def kill(self):
         self.process.kill()

@@ -99,7 +99,8 @@ struct HttpServer::Inner {
   Handler handler;
   Observer observer;
   asio::io_context io{1};
-  std::list<Tcp::acceptor> acceptors;  // one for each address of the host
+  std::list<Tcp::acceptor> acceptors;    // one for each address of the host
+  std::vector<Tcp::endpoint> endpoints;  // theirs; a stopping server has closed them, and cannot ask
 
   void accept(Tcp::acceptor& acceptor);
   void admit(Tcp::socket socket);
@@ -461,7 +462,7 @@ HttpServer::HttpServer(const std::string& listen, std::size_t own_files)
         continue;
       }
       Tcp::acceptor& acceptor = inner_->acceptors.back();
-      port = acceptor.local_endpoint().port();
+      port = inner_->endpoints.emplace_back(acceptor.local_endpoint()).port();
       // Connections inherit these.
       acceptor.set_option(Tcp::socket::send_buffer_size(kKernelBufferBytes));
       acceptor.set_option(Tcp::socket::receive_buffer_size(kKernelBufferBytes));
@@ -479,15 +480,14 @@ HttpServer::HttpServer(const std::string& listen, std::size_t own_files)
 HttpServer::~HttpServer() = default;
 
 std::string HttpServer::address() const {
-  const Tcp::endpoint endpoint = inner_->acceptors.front().local_endpoint();
+  const Tcp::endpoint& endpoint = inner_->endpoints.front();
   const std::string host = endpoint.address().to_string();
   return endpoint.address().is_v6() ? fmt::format("[{}]:{}", host, endpoint.port())
                                     : fmt::format("{}:{}", host, endpoint.port());
 }
 
 bool HttpServer::is_on_loopback() const {
-  return std::ranges::all_of(inner_->acceptors,
-                             [](const auto& one) { return one.local_endpoint().address().is_loopback(); });
+  return std::ranges::all_of(inner_->endpoints, [](const auto& one) { return one.address().is_loopback(); });
 }
 
 void HttpServer::run(Handler handler, const std::function<bool()>& should_stop,
