@@ -29,8 +29,7 @@ std::unique_ptr<ClusterClient> make_poller(const ClusterDir& cluster) {
 }
 
 ClusterDir saved(ClusterDir cluster) {
-  if (const auto done = save_cluster_config(cluster.cluster_file(), cluster.config); !done)
-    throw UserError(done.error().message);
+  or_throw(save_cluster_config(cluster.cluster_file(), cluster.config));
   return cluster;
 }
 
@@ -217,15 +216,15 @@ void ControlledGroup::start(const std::set<ProcessId>& process_ids) {
   waiting_.insert(process_ids.begin(), process_ids.end());
 }
 
-// Replica 0 comes last, because it speaks first.
+// Replica 0 speaks first, so it comes last. But a campaign must begin before the others' election timers run.
 void ControlledGroup::release() {
   const auto rules_for = [this](ProcessId process_id) {
     return encode_frame(SetFaults{strategies_[process_id.replica], rules_});
   };
-  std::set<ProcessId> others = std::exchange(waiting_, {});
-  const bool has_first = others.erase(ProcessId{}) > 0;
-  send_and_confirm(others, rules_for);
-  if (has_first) send_and_confirm({ProcessId{}}, rules_for);
+  std::set<ProcessId> earlier = std::exchange(waiting_, {}), later;
+  later.insert(earlier.extract(ProcessId{}));
+  if (cluster().config.descriptor().elects_leader) std::swap(earlier, later);
+  for (const auto& process_ids : {earlier, later}) send_and_confirm(process_ids, rules_for);
 }
 
 // A message is lost if its link is not open yet. The protocol would repair that, but the scenario did not ask for it.

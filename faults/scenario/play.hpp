@@ -18,8 +18,7 @@ inline constexpr std::string_view kEndedAtViolation = "the run ended after the v
 // A running group that has the scenario's rules, and has executed no request yet. It has the checkpoint interval and
 // the log window of the scenario's options. One thread.
 //
-// Replica 0 leads first, also under Raft, unless a rule prevents it. In the simulator its first election timer ends at
-// once. Real processes can get the same by dropping the request-votes of all others until replica 0 leads.
+// Replica 0 leads first, also under Raft, unless a rule prevents it. Its first election timer ends at once.
 class Testbed {
  public:
   virtual ~Testbed() = default;

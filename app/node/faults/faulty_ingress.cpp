@@ -9,6 +9,8 @@ namespace breakwater {
 
 namespace {
 
+constexpr std::size_t kMaxEarlyFrames = 16;
+
 // Returns null for any other frame.
 RequestPtr request_in(ByteView frame) {
   const auto decoded = decode_client_frame(frame);
@@ -44,6 +46,7 @@ std::expected<int, ConfigError> FaultyIngress::run() {
     if (parts_.stop_signal()) return 0;
   }
   if (is_controlled && parts_.store.was_blank()) campaign_if_first();
+  for (const Bytes& frame : std::exchange(early_frames_, {})) receive(parts_.host.latest().first, frame);
   return node_.run();
 }
 
@@ -58,7 +61,13 @@ void FaultyIngress::campaign_if_first() {
 }
 
 void FaultyIngress::receive(ReplicaId from, ByteView frame) {
-  if (awaits_rules_) return;
+  if (awaits_rules_) {
+    const Configuration& group = parts_.host.latest();
+    const bool may_ask_for_vote = group.descriptor().elects_leader && from == group.first && parts_.store.was_blank();
+    if (may_ask_for_vote && !decode_hint_frame(frame) && early_frames_.size() < kMaxEarlyFrames)
+      early_frames_.emplace_back(frame.begin(), frame.end());
+    return;
+  }
   if (links_.is_cut(from)) {
     if (!decode_hint_frame(frame)) replica_.count_rejected(RejectReason::partitioned);
     return;

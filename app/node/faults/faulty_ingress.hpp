@@ -27,7 +27,8 @@ class FaultyIngress final : private Ingress {
   const NodeParts& parts_;
   Replica& replica_ = parts_.reconfigurator.replica();
   LinkFaults& links_ = parts_.host.links();
-  bool awaits_rules_;  // until they come, the node gets no request and no frame of a peer
+  bool awaits_rules_;                // until they come, the node gets no request and no frame of a peer
+  std::vector<Bytes> early_frames_;  // of the first member's campaign, which begins before the rules come here
   std::unique_ptr<ReplicaObserver> step_recorder_;
 };
 
