@@ -264,6 +264,9 @@ void Node::report_health() {
   // Without broadcasts, only a leader hears everybody. A new one has not heard the others for a long time.
   if (parts_.host.latest().descriptor().broadcasts_votes) report.silent_peers = silent_peers();
   states_.report(report);
+  report.chosen = std::max(report.chosen, states_.reached_by(quorums_.weak));
+  if (votes() && last_heard_.empty() && report.cause <= WaitCause::leader)  // the later causes are its own faults
+    std::tie(report.cause, report.waiting_for) = std::pair(WaitCause::members, "a first message from another member");
   events_.observe_silence(report.silent_peers);
   events_.observe_host(report.has_host_problem() ? report.waiting_for : "");
   if (parts_.health != nullptr) parts_.health->answer(report);

@@ -7,7 +7,6 @@
 #include <fmt/format.h>
 
 #include "breakwater/state_machine.hpp"
-#include "core/bytes.hpp"
 
 namespace breakwater {
 

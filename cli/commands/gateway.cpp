@@ -115,7 +115,12 @@ int serve_group(const GlobalOptions& options, GatewayArguments& a) {
   prefer_throughput();  // each write passes through several threads
   if (const auto own = options.cluster() / "cluster.toml"; !a.cluster_file.empty() && !exists(own)) {
     if (!std::filesystem::exists(a.cluster_file)) throw UserError(a.cluster_file + " is missing").passing_if(true);
-    if (!exists(own)) or_throw(save_cluster_config(own, or_throw(load_cluster_config(a.cluster_file))));
+    const ClusterConfig published = or_throw(load_cluster_config(a.cluster_file));
+    for (const std::string& name : {a.as, a.reader, a.operator_client}) {
+      if (!name.empty() && published.client_named(name) == nullptr)
+        throw UserError(fmt::format("{} has no client '{}' yet", a.cluster_file, name)).passing_if(true);
+    }
+    if (!exists(own)) or_throw(save_cluster_config(own, published));  // both may be one file
   }
   const ClusterDir cluster = open_cluster(options.cluster());
   keys_of_client(cluster, asking_client(cluster));  // report a missing key now, and not to each caller

@@ -18,10 +18,10 @@ namespace breakwater::cli {
 namespace {
 
 // A directory without a process counts only for a member, or for a probe. Others have left, or wait to be started.
-std::set<ReplicaId> replicas_here(const ClusterDir& cluster) {
+std::set<ReplicaId> replicas_here(const ClusterDir& cluster, bool is_probe) {
   std::set<ReplicaId> ids = cluster.data_dir_ids();
   std::erase_if(ids, [&](ReplicaId id) {
-    return !is_running(cluster, id) && !cluster.config.replicas.empty() &&
+    return !is_running(cluster, id) && !is_probe &&
            (cluster.config.member(id) == nullptr || !std::filesystem::exists(cluster.replica_dir(id)));
   });
   if (ids.empty())
@@ -58,9 +58,10 @@ std::optional<std::string> why_not_ready(const StatusReport& report, const std::
 }
 
 // A probe judges a replica by its own report alone. It needs no cluster.toml, because a first start has none.
-int check_health(const GlobalOptions& options, std::optional<std::uint32_t> only, const std::string& probe) {
+int check_health(const GlobalOptions& options, std::optional<std::uint32_t> only, const std::string& probe,
+                 bool needs_peer) {
   const ClusterDir cluster = probe.empty() ? open_cluster(options.cluster()) : ClusterDir{options.cluster(), {}};
-  const std::set<ReplicaId> ids = only ? std::set{ReplicaId(*only)} : replicas_here(cluster);
+  const std::set<ReplicaId> ids = only ? std::set{ReplicaId(*only)} : replicas_here(cluster, !probe.empty());
   GroupStatus group;
   for (const ReplicaId id : ids) {
     std::optional<StatusReport> report = ask_health(cluster.replica_dir(id), options.timeout_or(3));
@@ -85,6 +86,7 @@ int check_health(const GlobalOptions& options, std::optional<std::uint32_t> only
     if (const auto report = group.reports.find(id); report != group.reports.end()) {
       auto problem = probe.empty() ? problem_of(report->second, diagnosis, cluster.quorums()) : std::nullopt;
       if (probe == "ready") problem = why_not_ready(report->second, cluster.replica_dir(id), options.timeout_or(3));
+      if (needs_peer && !problem && report->second.cause == WaitCause::members) problem = "it has heard no peer yet";
       is_healthy = !problem;
       line = describe_replica(report->second) + (problem ? "; " + *problem : "");
     }
@@ -102,11 +104,13 @@ int check_health(const GlobalOptions& options, std::optional<std::uint32_t> only
 void add_health_command(Subcommand app, const GlobalOptions& options) {
   Subcommand command = app.add_subcommand("health", "check the replicas of this host, without a client's key");
   const auto id = std::make_shared<std::optional<std::uint32_t>>();
-  command.add_option("--id", *id, "check only this replica");
   const auto probe = std::make_shared<std::string>();
+  const auto needs_peer = std::make_shared<bool>();
+  command.add_option("--id", *id, "check only this replica");
   command.add_option("--probe", *probe, "needs no quorum; live: its loop runs; ready: it has a store and is not behind")
       .one_of({"live", "ready"});
-  command.runs([&options, id, probe] { return check_health(options, *id, *probe); });
+  command.add_flag("--needs-peer", *needs_peer, "also fail until it has heard another member, as for a rollout");
+  command.runs([=, &options] { return check_health(options, *id, *probe, *needs_peer); });
 }
 
 }  // namespace breakwater::cli

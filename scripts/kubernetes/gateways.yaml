@@ -59,7 +59,7 @@ spec:
         - name: data
           emptyDir: {}
         - name: group
-          configMap: {name: gateway}
+          configMap: {name: group}
         - name: keys
           secret:
             secretName: gateway

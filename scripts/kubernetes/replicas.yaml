@@ -56,17 +56,17 @@ spec:
             - {name: replicas, containerPort: 7400}
             - {name: clients, containerPort: 7401}
           startupProbe:  # a replica first checks its whole store; this allows an hour
-            exec: {command: [breakwater, health, --probe, live]}
+            exec: {command: [sh, -c, exec breakwater health --id $ID --probe live]}
             timeoutSeconds: 5
             periodSeconds: 3
             failureThreshold: 1200
           livenessProbe:
-            exec: {command: [breakwater, health, --probe, live]}
+            exec: {command: [sh, -c, exec breakwater health --id $ID --probe live]}
             timeoutSeconds: 5
             periodSeconds: 20
             failureThreshold: 6  # a restart does not help on a node that is only busy
           readinessProbe:
-            exec: {command: [breakwater, health, --probe, ready]}
+            exec: {command: [sh, -c, exec breakwater health --id $ID --probe ready --needs-peer]}
             timeoutSeconds: 5
             periodSeconds: 5
           resources: {requests: {cpu: 100m, memory: 256Mi}}

@@ -75,6 +75,13 @@ void StateComparison::heard(ReplicaId peer, const StateRoot& theirs, SequenceNum
   if (StateRoot& awaited = awaited_[peer]; awaited.slot <= executed) awaited = theirs;
 }
 
+SequenceNumber StateComparison::reached_by(std::size_t peers) const {
+  std::vector<SequenceNumber> slots(peers);
+  for (const auto& [peer, theirs] : awaited_) slots.push_back(theirs.slot);
+  std::ranges::sort(slots, std::greater());
+  return slots[peers - 1];
+}
+
 void StateComparison::compare(ReplicaId peer, const StateRoot& theirs) {
   const auto own = roots_.find(theirs.slot);
   if (own != roots_.end() && are_in_conflict(own->second, theirs.root)) add_mismatch(peer, theirs.slot);

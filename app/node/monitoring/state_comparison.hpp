@@ -33,6 +33,8 @@ class StateComparison {
   std::optional<StateRoot> next_root(SequenceNumber executed);
   std::optional<StateRoot> latest_root() const;
   void heard(ReplicaId peer, const StateRoot& theirs, SequenceNumber executed);
+  // The highest slot that at least so many peers say they have executed. They may be further by now.
+  SequenceNumber reached_by(std::size_t peers) const;
   void add_mismatch(ReplicaId with, SequenceNumber slot);
 
   // Writes new mismatches. On a full disk, it leaves them for a later call. An error means fail-stop.

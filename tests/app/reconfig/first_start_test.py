@@ -154,6 +154,7 @@ class OnVolumes(ClusterTest):
         (pods[1].home / "key").chmod(0o660)  # as fsGroup does
         pods[1].start()
         pods[1].gets_ready()  # without a quorum
+        self.assertIn("heard no peer", self.cluster.run("health", "--probe", "ready", "--needs-peer", dir=pods[1].dir, expect=1).stdout)
         self.assertEqual((pods[1].home / "key").stat().st_mode & 0o777, 0o600)
         self.cluster.run("health", "--probe", "live", dir=pods[0].dir, expect=1)
         (pods[0].home / "key").chmod(0o664)
@@ -184,11 +185,28 @@ class OnVolumes(ClusterTest):
         pod.start()
         self.admit(pod)
 
+    def test_a_replica_is_not_ready_while_it_is_behind_the_peers_that_it_hears(self):
+        def probe():
+            return self.cluster.run("health", "--id", 3, "--probe", "ready", "--needs-peer", expect=None).stdout
+        self.cluster.init("--fault-injection")
+        for number in range(3):
+            self.cluster.run("start", "--detach", "--id", number)
+        self.cluster.open("V", "C", 9)
+        self.cluster.run("stop")  # this drops the messages that wait for replica 3
+        for number in range(4):  # a silent replica still sends echoes
+            self.cluster.begin("replica", "--id", number, *["--byzantine", "silent"] * (number < 3))
+        wait_until(lambda: "behind its peers" in probe(), "it is behind")
+        self.cluster.run("fault", "clear", "--timeout", TIMEOUT_S)
+        wait_until(lambda: "is healthy" in probe(), "it has caught up")
+
     def test_a_gateway_waits_for_its_file(self):
         self.cluster.init()
         aside = (self.cluster.dir / "cluster.toml").rename(self.cluster.tmp / "aside")
-        gateway = self.cluster.begin("gateway", "--listen", "127.0.0.1:0", "--cluster-file", self.cluster.tmp / "published")
+        gateway = self.cluster.begin("gateway", "--listen", "127.0.0.1:0", "--as", "desk-1", "--cluster-file", self.cluster.tmp / "published")
         self.assertIn("published is missing", gateway.stderr.readline())
+        (earlier := self.cluster.tmp / "earlier").write_text(aside.read_text().replace('"desk-1"', '"other"'))
+        earlier.rename(self.cluster.tmp / "published")
+        self.assertIn("has no client 'desk-1' yet", gateway.stderr.readline())
         aside.rename(self.cluster.tmp / "published")
         self.assertIn("the dashboard is at", gateway.stdout.readline())
 

@@ -123,9 +123,30 @@ class Kubernetes(Case):
             say(f"Read {len(customers.confirmed)} confirmed bookings")
             self.assertEqual(customers.lost(), [])
             self.assertRegex(follow("Audit"), "^safe: .* 7 stores")
+            follow("Back up", scratch())
+            shell(f"{KUBECTL} cp ~/backup.bwc operator-0:/tmp/backup.bwc && {GROUP} run store verify /tmp/backup.bwc")
+            self.rotate_the_gateways_key()
         except Exception:
             say(attempt(f"tail -n 2 ~/*.log; {KUBECTL} get events,pods | tail -n 40; {KUBECTL} logs -l app --prefix --tail 6").stdout)
             raise
+
+    def rotate_the_gateways_key(self):
+        shell(f"{GROUP} run --json client rotate site")
+        published = shell(f"{KUBECTL} get secret gateway -o 'jsonpath={{.data.site}}'")
+        self.assertEqual(published, shell(f"{KUBECTL} exec operator-0 -- base64 -w0 clients/site/key"))
+
+    def with_false_answer(self, question, answer, words):
+        """Runs the script with a kubectl that runs `answer` in place of each call that contains `question`."""
+        kubectl = f'kubectl() {{ if [[ "$*" = *"{question}"* ]]; then {answer}; else command kubectl "$@"; fi; }}'
+        return attempt(f"bash -c '{kubectl}; export -f kubectl; {GROUP} {words}'")
+
+    def let_a_pod_lie(self):
+        other_id = self.with_false_answer("cat replica-2", 'command kubectl "$@" | sed "s/^replica 2/replica 1/"', "admit 2")
+        self.assertIn("lacks the line 'replica 2'", other_id.stderr)
+        shell("mkdir -p ~/lie/replica-{0,3}/store && touch ~/lie/replica-0/store/planted && ln -s x ~/lie/replica-3/store/planted")
+        audit = self.with_false_answer("copy --replica 3", "tar -cC ~/lie replica-0 replica-3", "audit")
+        self.assertIn("may lack the store of replica 3", audit.stderr)
+        self.assertEqual(shell(f"{KUBECTL} exec operator-0 -- find /tmp . -name planted"), "")
 
     def edit(self, old, new):
         file = scratch() / "scripts/kubernetes/kustomization.yaml"
@@ -181,6 +202,7 @@ class Kubernetes(Case):
         wait_for(f"{KUBECTL} logs replica-2 | grep replica-2.request")
         self.wait_for_budget(3, 0)
         self.wait_for_voters(0, 1, 3)
+        self.let_a_pod_lie()
         for _ in range(2):
             follow("Replace a replica")
             self.wait_for_budget(4, 1)
