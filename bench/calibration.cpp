@@ -10,7 +10,6 @@
 #include "app/admin/temporary_directory.hpp"
 #include "bench/window.hpp"
 #include "core/assert.hpp"
-#include "crypto/hash/digest.hpp"
 #include "crypto/keys.hpp"
 #include "crypto/statement.hpp"
 #include "sdk/config/user_error.hpp"

@@ -8,7 +8,6 @@
 #include "app/admin/interrupts.hpp"
 #include "app/events/event.hpp"
 #include "booking/command_kind.hpp"
-#include "booking/limits.hpp"
 #include "booking/results.hpp"
 #include "cli/output/output.hpp"
 #include "cli/receipt_writer.hpp"
@@ -61,9 +60,9 @@ std::string why_not_sent(const ClusterDir& cluster, const std::string& as, std::
   const std::string status = command_for(cluster.dir, "status");
   if (is_stopped(cluster)) return "no replica runs; start them with: " + start_command(cluster);
   if (answering == 0) return "no replica answered in time (after a restore, take the new cluster.toml); see " + status;
-  if (answering < quorums.quorum) {
+  if (answering < quorums.live_quorum()) {
     return fmt::format("only {} of {} replicas answered in time, and a quorum needs {}; see {}", answering, quorums.n,
-                       quorums.quorum, status);
+                       quorums.live_quorum(), status);
   }
   return fmt::format(
       "time ran out; if another process books as {} and waits for an answer, book as another client (--as)", as);

@@ -103,10 +103,12 @@ void check(const InitArguments& a, const EngineDescriptor& engine) {
 }
 
 // `dir` may be a volume, which cannot be renamed. So the cluster is built in a directory inside it, and then moved up.
-ClusterConfig fill_directory(const std::filesystem::path& dir, const InitArguments& a) {
+ClusterConfig create_cluster_in(const std::filesystem::path& dir, const InitArguments& a) {
   const FileDescriptor lock(::open(dir.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   ::flock(lock.get(), LOCK_EX);
   expect_cluster_file_of(dir);
+  if (exists(dir / "cluster.toml"))
+    throw UserError(dir.string() + " is not empty: it has a group and its keys; use that group, or name another --dir");
   const TemporaryDirectory fresh(dir / ".unfinished-init");
   remove_all(fresh.path());
   for (const std::filesystem::path& entry : std::filesystem::directory_iterator(dir)) {
@@ -200,7 +202,7 @@ ClusterConfig init_cluster(const std::filesystem::path& wanted, InitArguments a)
     throw UserError(wanted.string() + " cannot be written; name a --dir that this user may write");
   if (is_new) permissions(wanted, std::filesystem::perms::owner_all);
   try {
-    return fill_directory(wanted, a);
+    return create_cluster_in(wanted, a);
   } catch (const std::exception&) {
     if (is_new) remove(wanted, error);  // only if it is empty
     throw;

@@ -1,7 +1,7 @@
 #include "app/feed/event_text.hpp"
 #include "core/text/whole_number.hpp"
 
-#include <fmt/format.h>
+#include <fmt/chrono.h>
 
 #include <array>
 #include <ctime>
@@ -45,11 +45,7 @@ std::string iso_time(std::uint64_t us) {
   thread_local std::pair<std::optional<std::uint64_t>, std::string> last;
   if (std::exchange(last.first, us) == us) return last.second;
   const auto seconds = static_cast<std::time_t>(us / 1'000'000);
-  std::tm parts{};
-  ::gmtime_r(&seconds, &parts);
-  std::array<char, 64> text{};
-  const std::size_t size = std::strftime(text.data(), text.size(), "%FT%T.", &parts);
-  return last.second = fmt::format("{}{:06}Z", std::string_view(text.data(), size), us % 1'000'000);
+  return last.second = fmt::format("{:%FT%T}.{:06}Z", fmt::gmtime(seconds), us % 1'000'000);
 }
 
 std::string EventId::text() const { return std::to_string(slot) + '/' + std::to_string(index); }

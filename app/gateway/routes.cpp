@@ -19,13 +19,16 @@ std::string name_in(const std::string& host) {
 
 // A foreign page in the user's browser can reach loopback, too, under a name that its owner points here (DNS
 // rebinding). So a request that such a page could send must name an address, "localhost" or one of our names.
-bool may_be_dns_rebinding(const HttpRequest& request, const RouteContext& site) {
+bool may_be_dns_rebinding(const HttpRequest& request, const HttpServer& server, const RouteContext& site) {
   if (request.path == "/healthz" || request.path == "/readyz" || request.method == "OPTIONS")
     return false;  // no secret
   const std::string name = name_in(request.host);
   // No browser speaks HTTP/1.0. Health checks do, and so does nginx, which gives the name of its upstream group.
   if (request.is_http_1_0 && !name.contains('.')) return false;
   if (name == "localhost" || (!name.contains('%') && !address_of(name).empty())) return false;
+  if (server.certificate() != nullptr && server.certificate()->is_valid_for(name)) return false;
+  // Nobody can register the name of a Kubernetes Service in the public DNS.
+  if (!server.is_on_loopback() && (name.ends_with(".svc") || name.ends_with(".svc.cluster.local"))) return false;
   return std::ranges::none_of(site.names, [&](const std::string& ours) { return to_lower(name_in(ours)) == name; }) &&
          !carries_token(request, site.auth.token);
 }
@@ -117,12 +120,7 @@ void route(const std::vector<Route>& routes, const HttpRequest& request, const H
 
 HttpServer::Handler make_routes(const HttpServer& server, const RouteContext& site) {
   return [&server, site, routes = routes_of(site)](const HttpRequest& request, const HttpServer::Respond& respond) {
-    const std::string name = name_in(request.host);
-    const bool is_certified = server.certificate() != nullptr && server.certificate()->is_valid_for(name);
-    // Nobody can register the name of a Kubernetes Service in the public DNS.
-    const bool is_service =
-        !server.is_on_loopback() && (name.ends_with(".svc") || name.ends_with(".svc.cluster.local"));
-    if (!is_certified && !is_service && may_be_dns_rebinding(request, site)) {
+    if (const std::string name = name_in(request.host); may_be_dns_rebinding(request, server, site)) {
       return respond(problem(
           403, "foreign_host",
           fmt::format("the gateway does not know this host; send its token, or start it with --name {}", name)));

@@ -4,7 +4,6 @@
 #include <fstream>
 #include <nlohmann/json.hpp>
 
-#include "app/events/tracer.hpp"
 #include "app/gateway/dashboard/page.hpp"
 #include "app/node/monitoring/trace_buffer.hpp"
 #include "faults/scenario/mutants.hpp"

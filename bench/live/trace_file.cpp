@@ -2,12 +2,13 @@
 
 #include <fmt/format.h>
 
-#include <charconv>
 #include <chrono>
 #include <expected>
 #include <fstream>
+#include <ranges>
 
 #include "booking/names.hpp"
+#include "core/text/whole_number.hpp"
 #include "sdk/config/user_error.hpp"
 
 namespace breakwater {
@@ -20,21 +21,6 @@ constexpr std::string_view kStaysHeader = "booked,arrival,nights,class";
 using CsvFields = std::vector<std::string>;
 using ParsedLine = std::expected<TraceEvent, std::string>;
 
-CsvFields csv_fields(std::string_view line) {
-  CsvFields fields(1);
-  for (const char c : line) {
-    if (c == ',') fields.emplace_back();
-    else fields.back() += c;
-  }
-  return fields;
-}
-
-std::optional<unsigned> parse_count(std::string_view text) {
-  unsigned value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  return error == std::errc{} && end == text.data() + text.size() ? std::optional(value) : std::nullopt;
-}
-
 std::string iso_date(std::chrono::year_month_day date) {
   return fmt::format("{:04}-{:02}-{:02}", int{date.year()}, unsigned{date.month()}, unsigned{date.day()});
 }
@@ -42,7 +28,7 @@ std::string iso_date(std::chrono::year_month_day date) {
 std::optional<std::chrono::sys_days> parse_iso_date(std::string_view text) {
   using namespace std::chrono;
   if (text.size() != 10) return std::nullopt;
-  const auto part = [&](std::size_t at, std::size_t size) { return parse_count(text.substr(at, size)).value_or(0); };
+  const auto part = [&](unsigned at, unsigned n) { return unsigned(whole_number(text.substr(at, n)).value_or(0)); };
   const year_month_day date(year(static_cast<int>(part(0, 4))), month(part(5, 2)), day(part(8, 2)));
   return date.ok() && iso_date(date) == text ? std::optional(sys_days(date)) : std::nullopt;
 }
@@ -64,7 +50,7 @@ ParsedLine parse_event(const CsvFields& field) {
 ParsedLine parse_stay(const CsvFields& field, const booking::BookingId& id) {
   if (field.size() != 4) return std::unexpected(fmt::format("a line must have the four fields {}", kStaysHeader));
   const auto arrival = parse_iso_date(field[1]);
-  const auto nights = parse_count(field[2]);
+  const auto nights = whole_number(field[2]);
   const std::string& suite_class = field[3];
   if (!parse_iso_date(field[0])) return std::unexpected("booked must be a date such as 2030-01-31");
   if (!arrival) return std::unexpected("arrival must be a date such as 2030-01-31");
@@ -107,7 +93,8 @@ std::vector<TraceEvent> read_trace(std::istream& in, const std::string& name) {
       continue;
     }
     if (unfinished) throw fault("the file ends within this line; it is truncated, or lacks its last newline");
-    const CsvFields fields = csv_fields(line);
+    CsvFields fields;
+    for (const auto& field : std::views::split(line, ',')) fields.emplace_back(field.begin(), field.end());
     ParsedLine event = has_stays ? parse_stay(fields, std::to_string(number - 1)) : parse_event(fields);
     if (!event) throw fault(event.error());
     events.push_back(std::move(*event));

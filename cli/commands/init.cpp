@@ -54,7 +54,7 @@ struct InitOptions : InitArguments {
 
 ClusterConfig form_group(const std::filesystem::path& dir, InitOptions& a) {
   if (std::filesystem::exists(a.publish))
-    throw UserError(a.publish + " belongs to a group already; give that group's --dir, and --if-missing");
+    throw UserError(a.publish + " belongs to a group already; give or restore its --dir, and add --if-missing");
   for (const std::string& file : a.requests) {
     if (!a.if_missing || std::filesystem::exists(file)) continue;
     std::cerr << "breakwater: waiting for " << file << "\n";

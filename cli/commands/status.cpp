@@ -22,8 +22,8 @@ struct StatusArguments {
 };
 
 int exit_code_of(const HealthCheck& snapshot, const Diagnosis& diagnosis) {
-  if (diagnosis.verdict == Diagnosis::Verdict::forked) return kUnknown;
-  if (!diagnosis.faults_left && snapshot.group.reports.size() < snapshot.cluster.quorums().quorum) return kUnknown;
+  const bool hears_too_few = snapshot.group.reports.size() < snapshot.cluster.quorums().live_quorum();
+  if (diagnosis.verdict == Diagnosis::Verdict::forked || (!diagnosis.faults_left && hears_too_few)) return kUnknown;
   return diagnosis.verdict == Diagnosis::Verdict::compromised ? kRefused : kDone;
 }
 

@@ -1,6 +1,6 @@
 #include "cli/output/output.hpp"
 
-#include <fmt/format.h>
+#include <fmt/chrono.h>
 #include <fmt/ranges.h>
 #include <algorithm>
 #include <cmath>
@@ -174,13 +174,7 @@ std::string call_text(const Json& call) {
 }
 
 std::string utc_text(std::uint64_t us) {
-  const auto seconds = static_cast<std::time_t>(us / 1'000'000);
-  std::tm parts{};
-  char text[64];
-  if (::gmtime_r(&seconds, &parts) == nullptr || std::strftime(text, sizeof text, "%F %T UTC", &parts) == 0) {
-    return fmt::format("{} us", us);
-  }
-  return text;
+  return fmt::format("{:%F %T} UTC", fmt::gmtime(static_cast<std::time_t>(us / 1'000'000)));
 }
 
 std::string request_name(RequestNumber number) {

@@ -177,7 +177,7 @@ void print_status(std::ostream& out, const HealthCheck& health_check, const Diag
       << verdict_line(diagnosis)
       << (group.can_decide && group.reports.size() < q.quorum
               ? fmt::format("; only {} of {} can be reached from here\n", group.reports.size(), q.n)
-              : fmt::format("; {} of {} vote, and a quorum needs {}\n", group.voting().size(), q.n, q.quorum));
+              : fmt::format("; {} of {} vote, and a quorum needs {}\n", group.voting().size(), q.n, q.live_quorum()));
   if (const std::string warning = cluster.config.bench.warning(); !warning.empty()) {
     out << "*** " << warning << " ***\n";
   }

@@ -33,7 +33,7 @@ void expect_cluster_file_of(const std::filesystem::path& dir) {
     if (!entry.path().filename().string().starts_with("replica-")) continue;
     throw config_error(
         fmt::format("{} is missing, but {} is in that directory; copy the file from another host, or from a backup; "
-                    "during a restore, run 'group restore apply'",
+                    "a new group gets it from 'init --request', and a restored one from 'group restore apply'",
                     (dir / "cluster.toml").string(), entry.path().filename().string()));
   }
 }

@@ -21,6 +21,7 @@ class FixedLeader(ClusterTest):
         for victim in (1, 0):
             suites.add(self.cluster.reserve(f"before-{victim}")["result"]["suite"])
             self.cluster.kill(victim)
+            self.cluster.run("status", expect=3 if victim == 0 else None)
             self.cluster.start()
         self.cluster.wait_for_agreement()
         self.assertEqual(Gateway(self.cluster).metrics()["faults_tolerated"], 0)

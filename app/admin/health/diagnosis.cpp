@@ -242,7 +242,8 @@ class Diagnoser {
            fmt::format("check that port {} is open; {}", member.client_port, log_of(member)));
     } else if (is_missed(id)) {
       find("down", id, named(id) + " does not answer, and the others do not hear it",
-           fmt::format("{}; systemctl start breakwater-replica@{}", log_of(member), id.value));
+           fmt::format("{}; admit a request in it, or: systemctl start breakwater-replica@{}", log_of(member),
+                       id.value));
     } else {
       find("no_answer", id, named(id) + " does not answer this machine",
            fmt::format("check that {} port {} is open from here; there, run: breakwater health", member.host,

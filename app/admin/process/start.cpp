@@ -182,7 +182,7 @@ bool wait_for_answers(const ClusterDir& cluster, StartedReplicas& started, std::
   const auto begun = ClientProxy::Clock::now();
   while (ClientProxy::Clock::now() < begun + timeout && !was_interrupted()) {
     const GroupStatus group = poll_starting_group(cluster, started, begun, exit_messages);
-    if (exit_messages.size() > quorums.n - quorums.quorum) {
+    if (exit_messages.size() > quorums.n - quorums.live_quorum()) {
       started.stop();
       throw UserError(exit_messages[0]);
     }

@@ -170,10 +170,9 @@ Digest ChangeOptions::digest() const {
     for (const std::string& text : *texts) out.text(text);
   }
   // By content: a host's next request may come under the same name, and another operator may keep it under another.
-  constexpr std::size_t kLongestRequest = 1024;
   out.u64(requests.size());
   for (const std::string& file : requests)
-    out.fixed(hash("request", read_proof_file(file, kLongestRequest).value_or(Bytes())));
+    out.fixed(hash("request", read_proof_file(file, kLongestRequestFile).value_or(Bytes())));
   for (const auto* ids : {&remove, &replace, &rotate, &pardon}) {
     out.u64(ids->size());
     for (const std::uint32_t id : *ids) out.u32(id);

@@ -25,7 +25,7 @@ struct FirstStart {
   const std::filesystem::path data_dir = cluster.replica_dir(id), store = data_dir / "store";
   const std::filesystem::path own_file = cluster.cluster_file();
   KeyFiles keys{data_dir};
-  std::optional<PublicKeys> requested = {};
+  std::optional<PublicKeys> announced = {};
   bool has_lacked_store = false;
 
   // Returns what the replica waits for, or nothing if it can run.
@@ -41,7 +41,7 @@ struct FirstStart {
       const auto fix = exists(own_file) ? "run: " + command_for(cluster.dir, lost_store_request(id)) : "erase the key";
       return store.string() + " is missing or empty, so its key must not vote again; mount its disk, or " + fix;
     }
-    if (needs_keys(has_group) || has_lacked_store) {  // that command holds the lock until it has written its request
+    if (needs_keys(has_group) || has_lacked_store) {  // `group request --lost` holds the lock until it is done
       // A file that was left here by mistake must not cost a founder its key.
       if (has_key_file() && needs_keys(has_group) && !answers_anonymous_query(cluster, std::chrono::milliseconds(500)))
         return file + " does not admit this replica, and its group is silent; start the group, or replace the file";
@@ -90,17 +90,17 @@ struct FirstStart {
 
   void write_own_request(bool has_group, spdlog::logger& log) {
     const auto own = has_group ? keys.next(cluster.config.chain()) : keys.current();
-    if (!own || std::exchange(requested, own->public_keys()) == own->public_keys()) return;
+    if (!own || std::exchange(announced, own->public_keys()) == own->public_keys()) return;
     if (has_group ? exists(data_dir / "key") : !has_blank_store(cluster, id)) return;  // it is a member
     const std::string file = options.request_file.empty() ? data_dir.string() + ".request" : options.request_file;
-    if (!options.host.empty() || !is_request_for(file, *requested)) {
+    if (!options.host.empty() || !is_request_for(file, *announced)) {
       if (options.host.empty() && cluster.config.member(id) == nullptr) return;  // another command made these keys
       Member member = address();
-      member.set_keys(*requested);
+      member.set_keys(*announced);
       write_request(file, has_group ? cluster.id() : kNewCluster, member, true);
     }
     log.warn("it asks to join with the keys of fingerprint {}; give {} to an operator, for 'breakwater {} --request'",
-             fingerprint(*requested), file, has_group ? "group change" : "init");
+             fingerprint(*announced), file, has_group ? "group change" : "init");
   }
 };
 

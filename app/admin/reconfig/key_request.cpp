@@ -13,8 +13,6 @@ namespace breakwater {
 
 namespace {
 
-constexpr std::size_t kLongestRequestFile = 1024;
-
 void write_lines(const std::filesystem::path& file, const std::string& cluster, const std::string& who,
                  const PublicKeys& keys, bool replaces = false) {
   const std::string text = fmt::format("breakwater-request 1\ncluster {}\n{}\nkey {}\ntransport_key {}\n", cluster, who,
@@ -33,10 +31,12 @@ class RequestLines {
     if (!bytes) throw UserError(fmt::format("{}: {}", file_, bytes.error()));
     in_.str(std::string(bytes->begin(), bytes->end()));
     if (text("breakwater-request") != "1") fail();
-    if (text("cluster") == cluster) return;
+    const std::string asked = text("cluster");
+    if (asked == cluster) return;
+    if (asked == kNewCluster) throw UserError(file_ + " asks to found a group; wait until its replica logs a new one");
     if (cluster == kNewCluster)
       throw UserError(file_ + " is a request to an existing group; start its replica in an empty directory");
-    throw UserError(file_ + " is a request to another group; give its host this group's cluster.toml");
+    throw UserError(file_ + " is a request to another group; make it in a new directory, with this cluster.toml");
   }
 
   std::string text(const std::string& name) {
@@ -52,12 +52,10 @@ class RequestLines {
     return value;
   }
   PublicKeys last_lines() {
-    const std::optional<Bytes> key = from_hex(text("key")), transport_key = from_hex(text("transport_key"));
-    if (!key || !transport_key || key->size() != transport_key->size() || in_.peek() != EOF) fail();
-    const Bytes both = Writer().raw(*key).raw(*transport_key).take();
-    Reader in(both);
-    const PublicKeys keys = decode_public_keys(in);
-    if (!in.finished()) fail();
+    const auto key = PublicKey::from(from_hex(text("key")).value_or(Bytes()));
+    const auto transport_key = TransportPublicKey::from(from_hex(text("transport_key")).value_or(Bytes()));
+    if (!key || !transport_key || in_.peek() != EOF) fail();
+    const PublicKeys keys{*key, *transport_key};
     if (!are_valid(keys)) {
       throw UserError(fmt::format(
           "{} has a key that is not a valid Ed25519 public key; make the file again with 'breakwater {} request'",
@@ -86,7 +84,7 @@ void write_request(const std::filesystem::path& file, const std::string& cluster
 
 bool is_request_for(const std::filesystem::path& file, const PublicKeys& keys) {
   const Bytes text = read_proof_file(file, kLongestRequestFile).value_or(Bytes());
-  return std::string(text.begin(), text.end()).contains(to_hex(keys.key.view()));
+  return as_text(text).contains(to_hex(keys.key.view()));
 }
 
 Member read_member_request(const std::filesystem::path& file, const std::string& cluster) {

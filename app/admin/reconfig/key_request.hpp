@@ -6,6 +6,7 @@
 namespace breakwater {
 
 inline constexpr const char* kNewCluster = "new";  // in place of the id of a group that does not exist yet
+inline constexpr std::size_t kLongestRequestFile = 1024;
 
 // Lines of the form "NAME VALUE", for people to read. `cluster` is ClusterDir::id(). All functions throw UserError.
 void write_request(const std::filesystem::path& file, const std::string& cluster, const Member& member,

@@ -17,7 +17,7 @@ std::string reason_text(GroupReason reason) {
     case GroupReason::not_permitted: return "only an operator may do that; name one with --as";
     case GroupReason::superseded: return kSupersededMessage;
     case GroupReason::cannot_start: return "that configuration cannot start";
-    case GroupReason::key_taken: return "a replica or a client has these keys already; make new ones";
+    case GroupReason::key_taken: return "these keys were admitted before; for another admission, make new ones";
     case GroupReason::name_taken: return "a client has or had this name; choose another";
     case GroupReason::unknown_client: return "no client of this name is in use";
     case GroupReason::too_many_clients: return "the group has as many clients or keys as it can hold";

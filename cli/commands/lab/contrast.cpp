@@ -15,7 +15,6 @@
 #include "cli/commands/commands.hpp"
 #include "cli/output/output.hpp"
 #include "faults/adversary/strategies.hpp"
-#include "sdk/config/cluster_dir.hpp"
 
 namespace breakwater::cli {
 
