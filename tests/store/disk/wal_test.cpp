@@ -78,6 +78,36 @@ BOOST_AUTO_TEST_CASE(damage_in_a_synced_record_stops_the_start_and_other_damage_
   }
 }
 
+// The audit reads the logs of liars, who can give any bytes a valid checksum.
+BOOST_AUTO_TEST_CASE(a_forged_transaction_is_replayed_or_called_damage) {
+  on_disk_call = nullptr;
+  std::filesystem::create_directories(copy.store());
+  Wal log = Wal::create(copy.store(), 1).value();
+  const Bytes manifest = *log.next_manifest({}).value, batch = random_value(random, 130);
+  log.begin_generation({});
+  const Record records[] = {{Table::journal, {1}, batch}, {Table::archive, {1}, batch}, {Table::journal, {2}, {}}};
+  BOOST_REQUIRE(log.append({records, 1}) && log.append({records + 1, 2}));  // the second refers to the first
+  const auto key = Reader(unseal_value(Table::meta, as_bytes(kWalManifestKey), manifest).value()).fixed<ShortHashKey>();
+  WalFile forger = WalFile::open(copy.store(), key, OpenMode::read_write).value();
+  const WalPosition second{2, 1};
+  const Bytes sound = forger.read(second).value().value();
+  const auto is_replayed = [&](ByteView forged) {
+    BOOST_REQUIRE(forger.write(second, forged).has_value());
+    const auto replayed = Wal::replay(copy.store(), manifest, OpenMode::read_only);
+    BOOST_TEST((replayed || replayed.error().message.contains("does not decode")));
+    return replayed.has_value();
+  };
+  std::size_t whole_prefixes = 0, harmless_flips = 0;
+  for (std::size_t at = 0; at < sound.size(); ++at) {
+    whole_prefixes += is_replayed(ByteView(sound).first(at + 1));
+    Bytes forged = sound;
+    forged[at] ^= 0x40;
+    harmless_flips += is_replayed(forged);
+  }
+  BOOST_TEST(whole_prefixes == 2u);
+  BOOST_TEST(harmless_flips == 2u);  // in the two keys
+}
+
 BOOST_AUTO_TEST_CASE(only_the_last_record_may_be_torn) {
   const Digest before = content_of(*running.disk);
   commit({Table::journal, Bytes{9}, random_value(random, 9000)});
