@@ -36,8 +36,8 @@ Estimate paired_ratio(std::vector<double> dividends, const std::vector<double>& 
   return estimate_of(dividends);
 }
 
-const CaseResult& result_of(const std::vector<CaseResult>& cases, const BenchCase& wanted) {
-  const auto found = std::ranges::find(cases, wanted, &CaseResult::bench_case);
+const CaseResult& result_of(const std::vector<CaseResult>& cases, const HeadlineLoad& load, const Kind& kind) {
+  const auto found = std::ranges::find(cases, load.on(kind), &CaseResult::bench_case);
   BW_ASSERT(found != cases.end());
   return *found;
 }
@@ -60,7 +60,7 @@ void invalidate_whole_rounds(std::vector<Measurement>& cases) {
 
 Cost cost_under(const HeadlineLoad& load, const std::vector<CaseResult>& cases) {
   const auto samples = [&](std::size_t kind) {
-    const CaseResult& measured = result_of(cases, load.on(kHeadlineKinds[kind]));
+    const CaseResult& measured = result_of(cases, load, kHeadlineKinds[kind]);
     return load.compares_latency() ? latencies_of(measured) : rates_of(measured);
   };
   const auto ratio = [&](std::size_t from, std::size_t to) {
@@ -74,7 +74,7 @@ Cost cost_under(const HeadlineLoad& load, const std::vector<CaseResult>& cases) 
 }
 
 std::optional<std::string> noise_in(const Headline& headline, const std::vector<CaseResult>& cases) {
-  const CaseResult& any = result_of(cases, kBusyLoad.on(kProduct));
+  const CaseResult& any = result_of(cases, kBusyLoad, kProduct);
   if (const auto reason = any.invalid_reason()) {
     return fmt::format("{} of {} had an invalid window ({})", any.windows.size() - any.valid_windows(),
                        plural(any.windows.size(), "round"), *reason);
