@@ -80,8 +80,12 @@ class StepsTest(unittest.TestCase):
             with tempfile.TemporaryDirectory() as folder:
                 self.run_program("sim", "--seeds", f"{part[0]}..{part[-1]}", "--replicas", "mixed", "--steps", folder)
                 done = self.check_steps(folder)
+                # If every replica lies at some time, the file has only the line that names them.
+                only_liars = [file.read_text() for file in pathlib.Path(folder).iterdir() if file.read_text().count("\n") == 1]
+            for line in only_liars:
+                self.assertGreaterEqual(len(json.loads(line)["byzantine"]), 4)
             self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-            self.assertIn(f" {len(part)} accepted", done.stdout)
+            self.assertIn(f" {len(part) - len(only_liars)} accepted", done.stdout)
             said += done.stdout
         self.assertEqual([action for action in ACTIONS if f" {action} " not in said], [])
 
