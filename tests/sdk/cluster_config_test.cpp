@@ -12,6 +12,7 @@
 #include <fstream>
 
 #include "pbft/limits.hpp"
+#include "tests/support/scratch.hpp"
 
 namespace breakwater::cluster_config_test {
 namespace {
@@ -86,22 +87,6 @@ std::string sample_with(const std::string& from, const std::string& to, const Cl
 }
 
 bool mentions(const std::string& text, const std::string& part) { return text.find(part) != std::string::npos; }
-
-class Scratch {
- public:
-  Scratch() {
-    std::string name = (fs::temp_directory_path() / "breakwater-config-XXXXXX").string();
-    BOOST_REQUIRE(::mkdtemp(name.data()) != nullptr);
-    path_ = name;
-  }
-  ~Scratch() { fs::remove_all(path_); }
-  Scratch(const Scratch&) = delete;
-  Scratch& operator=(const Scratch&) = delete;
-  fs::path operator/(const char* name) const { return path_ / name; }
-
- private:
-  fs::path path_;
-};
 
 BOOST_AUTO_TEST_SUITE(cluster_config)
 
@@ -413,16 +398,16 @@ BOOST_AUTO_TEST_CASE(the_largest_new_view_must_fit_a_message) {
 }
 
 BOOST_AUTO_TEST_CASE(the_file_is_named_when_it_cannot_be_read) {
-  const Scratch scratch;
-  const auto missing = load_cluster_config(scratch / "cluster.toml");
+  const testing::Scratch scratch;
+  const auto missing = load_cluster_config(scratch.path() / "cluster.toml");
   BOOST_REQUIRE(!missing.has_value());
-  BOOST_TEST(mentions(missing.error().message, (scratch / "cluster.toml").string() + ": cannot be read"));
-  std::ofstream(scratch / "cluster.toml") << sample_with("tick_ms = 20", "tick_ms = 0");
-  const auto bad = load_cluster_config(scratch / "cluster.toml");
+  BOOST_TEST(mentions(missing.error().message, (scratch.path() / "cluster.toml").string() + ": cannot be read"));
+  std::ofstream(scratch.path() / "cluster.toml") << sample_with("tick_ms = 20", "tick_ms = 0");
+  const auto bad = load_cluster_config(scratch.path() / "cluster.toml");
   BOOST_REQUIRE(!bad.has_value());
-  BOOST_TEST(mentions(bad.error().message, (scratch / "cluster.toml").string() + ": protocol.tick_ms"));
-  std::ofstream(scratch / "cluster.toml") << to_toml(sample());
-  BOOST_TEST(load_cluster_config(scratch / "cluster.toml").has_value());
+  BOOST_TEST(mentions(bad.error().message, (scratch.path() / "cluster.toml").string() + ": protocol.tick_ms"));
+  std::ofstream(scratch.path() / "cluster.toml") << to_toml(sample());
+  BOOST_TEST(load_cluster_config(scratch.path() / "cluster.toml").has_value());
 }
 
 const SecretKeys kSecret{filled<decltype(SecretKeys::seed)>(0xa1), filled<TransportSecretKey>(0xb2)};
@@ -434,32 +419,32 @@ mode_t mode_of(const fs::path& file) {
 }
 
 BOOST_AUTO_TEST_CASE(secret_keys_are_written_for_their_owner_alone) {
-  const Scratch scratch;
+  const testing::Scratch scratch;
   const mode_t before = ::umask(0);  // the mode must not depend on it
-  const bool written = write_secret_keys(scratch / "key", kSecret).has_value();
+  const bool written = write_secret_keys(scratch.path() / "key", kSecret).has_value();
   ::umask(before);
   BOOST_REQUIRE(written);
-  BOOST_TEST(mode_of(scratch / "key") == 0600u);
-  const auto loaded = load_secret_keys(scratch / "key");
+  BOOST_TEST(mode_of(scratch.path() / "key") == 0600u);
+  const auto loaded = load_secret_keys(scratch.path() / "key");
   BOOST_REQUIRE(loaded.has_value());
   BOOST_TEST((loaded->seed == kSecret.seed && loaded->transport == kSecret.transport));
   // A key that exists is never overwritten: it may be the only one.
-  const auto again = write_secret_keys(scratch / "key", {});
+  const auto again = write_secret_keys(scratch.path() / "key", {});
   BOOST_REQUIRE(!again.has_value());
-  BOOST_TEST(mentions(again.error().message, (scratch / "key").string()));
-  BOOST_TEST((load_secret_keys(scratch / "key")->seed == kSecret.seed));
+  BOOST_TEST(mentions(again.error().message, (scratch.path() / "key").string()));
+  BOOST_TEST((load_secret_keys(scratch.path() / "key")->seed == kSecret.seed));
 }
 
 BOOST_AUTO_TEST_CASE(a_missing_key_is_named) {
-  const Scratch scratch;
-  const auto loaded = load_secret_keys(scratch / "key");
+  const testing::Scratch scratch;
+  const auto loaded = load_secret_keys(scratch.path() / "key");
   BOOST_REQUIRE(!loaded.has_value());
-  BOOST_TEST(mentions(loaded.error().message, (scratch / "key").string() + ": the key is missing"));
+  BOOST_TEST(mentions(loaded.error().message, (scratch.path() / "key").string() + ": the key is missing"));
 }
 
 BOOST_DATA_TEST_CASE(a_key_open_to_others_is_refused, boost::unit_test::data::make({020, 4, 2, 1}), bit) {
-  const Scratch scratch;
-  const fs::path file = scratch / "key";
+  const testing::Scratch scratch;
+  const fs::path file = scratch.path() / "key";
   BOOST_REQUIRE(write_secret_keys(file, kSecret).has_value());
   BOOST_REQUIRE(::chmod(file.c_str(), 0600 | static_cast<mode_t>(bit)) == 0);
   const auto loaded = load_secret_keys(file);
@@ -486,12 +471,12 @@ const std::string kKeyFiles[] = {
 };
 
 BOOST_DATA_TEST_CASE(a_malformed_key_is_refused, kKeyFiles, text) {
-  const Scratch scratch;
-  std::ofstream(scratch / "key") << text;
-  BOOST_REQUIRE(::chmod((scratch / "key").c_str(), 0600) == 0);
-  const auto loaded = load_secret_keys(scratch / "key");
+  const testing::Scratch scratch;
+  std::ofstream(scratch.path() / "key") << text;
+  BOOST_REQUIRE(::chmod((scratch.path() / "key").c_str(), 0600) == 0);
+  const auto loaded = load_secret_keys(scratch.path() / "key");
   BOOST_REQUIRE(!loaded.has_value());
-  BOOST_TEST(mentions(loaded.error().message, (scratch / "key").string() + ": is not a key file"));
+  BOOST_TEST(mentions(loaded.error().message, (scratch.path() / "key").string() + ": is not a key file"));
   BOOST_TEST(!mentions(loaded.error().message, hex_of(1).substr(0, 8)));  // no secret in a message
 }
 

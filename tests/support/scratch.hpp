@@ -2,22 +2,32 @@
 #pragma once
 
 #include <stdlib.h>
-#include <sstream>
+#include <unistd.h>
 
 #include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <sstream>
 
 #include "core/assert.hpp"
 #include "core/bytes.hpp"
 
 namespace breakwater::testing {
 
+// A directory in memory if the machine allows that, so that syncs cost nothing.
+inline std::filesystem::path fast_temp_directory() {
+  std::error_code none;
+  const std::filesystem::path memory = "/dev/shm";
+  const bool fits = ::access(memory.c_str(), W_OK) == 0 && std::filesystem::space(memory, none).available > (256 << 20);
+  return fits ? memory : std::filesystem::temp_directory_path();
+}
+
 // The destructor removes the directory and everything in it.
 class Scratch {
  public:
-  Scratch() {
-    std::string name = (std::filesystem::temp_directory_path() / "breakwater-store-XXXXXX").string();
+  Scratch() : Scratch(std::filesystem::temp_directory_path()) {}
+  explicit Scratch(const std::filesystem::path& parent) {
+    std::string name = (parent / "breakwater-store-XXXXXX").string();
     BW_ASSERT(::mkdtemp(name.data()) != nullptr);
     path_ = name;
   }

@@ -25,21 +25,6 @@ std::string variable(const char* name) {
   return value;
 }
 
-// A directory in memory, if the machine has one, so that syncs cost nothing.
-class FastScratch {
- public:
-  FastScratch() {
-    const bool in_memory = std::filesystem::exists("/dev/shm");
-    std::string name = std::string(in_memory ? "/dev/shm" : "/tmp") + "/breakwater-flips-XXXXXX";
-    BOOST_REQUIRE(::mkdtemp(name.data()) != nullptr);
-    path = name;
-  }
-  ~FastScratch() { std::filesystem::remove_all(path); }
-  FastScratch(const FastScratch&) = delete;
-  FastScratch& operator=(const FastScratch&) = delete;
-  std::filesystem::path path;
-};
-
 // Cuts off the bytes after LMDB's last page: they are zeros that nobody reads.
 Bytes pages_of(const std::filesystem::path& file) {
   Bytes content = testing::content_of_file(file);
@@ -104,9 +89,9 @@ BOOST_AUTO_TEST_CASE(a_flipped_byte_is_without_effect_or_repaired_or_a_clean_sto
   const std::uint32_t jobs = std::clamp(std::thread::hardware_concurrency(), 1u, kMaxJobs);
   std::printf("a store of %zu bytes; %zu flips, seed %lu\n", file.size(), offsets.size(), seed);
   std::fflush(stdout);
-  const FastScratch scratch;
+  const testing::Scratch scratch(testing::fast_temp_directory());
   const auto from = std::chrono::steady_clock::now();
-  const Flips flips = flip_each(cluster, ReplicaId(1), scratch.path, file, offsets, seed, jobs);
+  const Flips flips = flip_each(cluster, ReplicaId(1), scratch.path(), file, offsets, seed, jobs);
   Tally table{};
   for (std::size_t i = 0; i < offsets.size(); ++i) {
     ++table[static_cast<std::size_t>(areas[offsets[i]])][static_cast<std::size_t>(flips.verdicts[i])];

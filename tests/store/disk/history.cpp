@@ -1,7 +1,5 @@
 #include "tests/store/disk/history.hpp"
 
-#include <stdlib.h>
-
 #include <algorithm>
 #include <boost/test/unit_test.hpp>
 #include <stdexcept>
@@ -100,18 +98,9 @@ Digest content_of(const Disk& disk) {
   return hash("the content of a disk", all.bytes());
 }
 
-Scratch::Scratch() {
-  std::error_code none;
-  const std::filesystem::path memory = "/dev/shm";
-  const bool fast = ::access(memory.c_str(), W_OK) == 0 && std::filesystem::space(memory, none).available > (256 << 20);
-  std::string name = ((fast ? memory : std::filesystem::temp_directory_path()) / "breakwater-disk-XXXXXX").string();
-  BOOST_REQUIRE(::mkdtemp(name.data()) != nullptr);
-  path_ = name;
-}
-
 void Scratch::clear() {
-  remove();
-  std::filesystem::create_directory(path_);
+  std::filesystem::remove_all(dir_.path());
+  std::filesystem::create_directory(dir_.path());
 }
 
 }  // namespace breakwater::disk_tests

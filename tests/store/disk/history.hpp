@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "store/wal/store_guard.hpp"
+#include "tests/support/scratch.hpp"
 
 namespace breakwater::disk_tests {
 
@@ -29,17 +30,12 @@ Digest content_of(const Disk& disk);
 // A temporary directory. It is in memory if the machine allows that, so that syncs cost nothing.
 class Scratch {
  public:
-  Scratch();
-  ~Scratch() { remove(); }
-  Scratch(const Scratch&) = delete;
-  Scratch& operator=(const Scratch&) = delete;
-  std::filesystem::path store() const { return path_ / "store"; }
+  std::filesystem::path store() const { return dir_.path() / "store"; }
   // Removes the content.
   void clear();
 
  private:
-  void remove() { std::filesystem::remove_all(path_); }
-  std::filesystem::path path_;
+  testing::Scratch dir_{testing::fast_temp_directory()};
 };
 
 }  // namespace breakwater::disk_tests
