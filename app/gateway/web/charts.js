@@ -8,7 +8,7 @@ function drawChart(id, rows, model) {
   const time = (ms) => (model.isLive ? clock(ms) : `${((ms - model.begun) / 1000).toFixed(1)} s`);
   const options = {
     file: rows, labels: ["time", id], colors: [colour("--r1")], axisLineColor: colour("--line"), gridLineColor: colour("--line"),
-    strokeWidth: 2, fillGraph: true, includeZero: true, legend: "never", interactionModel: {}, highlightCircleSize: 0, xRangePad: 24,
+    strokeWidth: 2, fillGraph: true, includeZero: true, legend: "never", interactionModel: {}, highlightCircleSize: 0, rightGap: 24,
     axes: {
       x: { axisLabelFormatter: time, drawGrid: false, pixelsPerLabel: 110, axisLabelWidth: 80, axisLabelFontSize: 12 },
       y: { labelsKMB: true, axisLabelWidth: 40, axisLabelFontSize: 12 },

@@ -61,6 +61,7 @@ class Metrics(ClusterTest):
         self.assertEqual((named("alerts.yml") | named("dashboard.json")) - served, set())
 
     @needs("prometheus")
+    @needs("promtool")
     def test_prometheus_accepts_the_metrics_the_rules_and_the_dashboards_queries(self):
         promtool = tool("promtool")
         self.cluster.launch()
