@@ -25,7 +25,7 @@ def build_image():
     write("/etc/containers/containers.conf", '[containers]\ndefault_ulimits = ["nofile=4096:4096", "nproc=4096:4096"]\n'
           '[network]\nnetwork_backend = "netavark"\n[engine]\ncgroup_manager = "cgroupfs"\nevents_logger = "file"\n')
     write("sources.list", "deb [trusted=yes] file:/mnt ./\n")
-    shell(f"""mkdir ~/built
+    shell(f"""rm -rf ~/built && mkdir ~/built
               dpkg-deb --raw-extract {make_package(scratch())} ~/built/package
               podman import build/tools/image/base.tar {BASE}
               podman build -t {IMAGE} --build-arg BASE={BASE} --build-context build=$HOME/built --layers=false \
