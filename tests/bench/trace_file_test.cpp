@@ -1,14 +1,13 @@
 // Booking traces: what is read, and that each fault is named by file and line.
 #include "bench/live/trace_file.hpp"
 
-#include <unistd.h>
-
 #include <boost/test/data/monomorphic.hpp>
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
 #include <fstream>
 
 #include "sdk/config/user_error.hpp"
+#include "tests/support/scratch.hpp"
 
 namespace breakwater::trace_file_test {
 namespace {
@@ -22,21 +21,11 @@ const std::string kStays = "booked,arrival,nights,class\n";
 // A temporary trace file.
 class Trace {
  public:
-  explicit Trace(const std::string& text) {
-    std::string name = (fs::temp_directory_path() / "breakwater-trace-XXXXXX").string();
-    const int fd = ::mkstemp(name.data());
-    BOOST_REQUIRE(fd >= 0);
-    ::close(fd);
-    path_ = name;
-    std::ofstream(path_, std::ios::binary) << text;
-  }
-  ~Trace() { fs::remove(path_); }
-  Trace(const Trace&) = delete;
-  Trace& operator=(const Trace&) = delete;
-  const fs::path& path() const { return path_; }
+  explicit Trace(const std::string& text) { std::ofstream(path(), std::ios::binary) << text; }
+  fs::path path() const { return dir_.path() / "trace.csv"; }
 
  private:
-  fs::path path_;
+  testing::Scratch dir_;
 };
 
 // Returns the error without the file's name. The error must contain that name.
