@@ -104,6 +104,7 @@ Ready PbftEngine::finish_round() {
   process_early_proposals();
   adopt_late_proposals();
   resign_if_due();
+  consider_view_changes();  // it may begin a view, so no handler may be running
   propose_batches();
   if (executed_ == last_) persist_deferred();
   if (outbox_.has_records()) {

@@ -69,7 +69,6 @@ void PbftEngine::ask_for_view() {
   send_after_persist(own);
   // This replica ignored the bodies of view-changes that came before its own. As the view's primary, it needs them now.
   if (is_primary() && asked_.size() > 1) send_status(std::nullopt);
-  consider_view_changes();
 }
 
 // Returns false if the sender contradicts itself.
