@@ -8,6 +8,8 @@ namespace breakwater::pbft {
 
 namespace {
 
+constexpr ViewNumber kMaxView{UINT64_MAX / 2};  // the views after it must not overflow
+
 bool names_kind(const StatementMessage& m, StatementKind kind) { return m.header.statement.kind == kind; }
 
 bool reads_bodies_only_when_needed() { return !mutant(Mutant::bodies_unasked); }
@@ -227,7 +229,7 @@ void PbftEngine::tick_deferred_verification() {
 // Handles a view-change with or without its body.
 std::optional<RejectReason> PbftEngine::admit_view_change(const StatementMessage& m) const {
   if (!names_kind(m, StatementKind::view_change)) return RejectReason::wrong_kind;
-  if (m.view() == ViewNumber(0)) return RejectReason::bad_structure;
+  if (m.view() == ViewNumber(0) || m.view() > kMaxView) return RejectReason::bad_structure;
   const bool has_body = m.kind() == MessageKind::view_change;
   const auto asked = asked_.find(m.sender());
   if (asked == asked_.end()) return std::nullopt;
@@ -246,7 +248,7 @@ std::optional<RejectReason> PbftEngine::admit_view_change(const StatementMessage
 
 std::optional<RejectReason> PbftEngine::admit_new_view(const NewView& m) const {
   if (!names_kind(m, StatementKind::new_view)) return RejectReason::wrong_kind;
-  if (m.view() == ViewNumber(0)) return RejectReason::bad_structure;
+  if (m.view() == ViewNumber(0) || m.view() > kMaxView) return RejectReason::bad_structure;
   if (m.sender() != config_.primary_of(m.view())) return RejectReason::not_primary;
   if (m.view() < view_) return RejectReason::stale_view;
   // Even a known liar's new-view may be valid. If it is, other replicas have entered its view.

@@ -264,22 +264,12 @@ void add_checkpoint_files(std::vector<Seed>& out) {
   add("certified");
 }
 
-// Scripts for a replica (replica_target.cpp): honest slots, then what each kind of input does to it.
-void add_scripts(std::vector<Seed>& out) {
-  constexpr std::uint8_t kDecide = 16, kTick = 12, kRestart = 14;
-  Bytes slots{kTick, 0};
-  for (std::uint8_t i = 0; i < 9; ++i) slots.insert(slots.end(), {kDecide, i});
-  out.push_back({"replica_inputs", "nine_slots", slots});
-  Bytes restarts;
-  for (std::uint8_t i = 0; i < 9; ++i) restarts.insert(restarts.end(), {kDecide, i, kRestart});
-  out.push_back({"replica_inputs", "restarts", restarts});
-  for (std::uint8_t input = 0; input < 17; ++input) {
-    Bytes script{kTick, 0, kDecide, 3, kDecide, 4};
-    for (std::uint8_t i = 0; i < 24; ++i) script.insert(script.end(), {input, i, 1, static_cast<std::uint8_t>(2 * i)});
-    out.push_back({"replica_inputs", "input_" + std::to_string(input), script});
+// The adversary starts from random moves, so its corpus holds no attack that somebody has thought of.
+void add_moves(std::vector<Seed>& out) {
+  for (std::uint64_t seed = 1; seed <= 4; ++seed) {
+    for (const char* target : {"pbft_group", "raft_group"})
+      out.push_back({target, "random_" + std::to_string(seed), random_moves(seed)});
   }
-  out.push_back(
-      {"replica_inputs", "timeout", Bytes{kTick, 0, kDecide, 3, 11, 4, kTick, 249, kDecide, 5, kTick, 249, kRestart}});
 }
 
 }  // namespace
@@ -293,7 +283,7 @@ std::vector<Seed> seeds() {
   add_receipts(out);
   add_store_files(out);
   add_checkpoint_files(out);
-  add_scripts(out);
+  add_moves(out);
   return out;
 }
 

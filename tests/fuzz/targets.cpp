@@ -34,7 +34,8 @@ constexpr Target kTargets[] = {
     {"trace_csv", trace_csv},
     {"store_file", store_file},
     {"checkpoint_file", checkpoint_file},
-    {"replica_inputs", replica_inputs},
+    {"pbft_group", pbft_group, true},
+    {"raft_group", raft_group, true},
 };
 
 }  // namespace

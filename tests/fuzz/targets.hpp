@@ -1,5 +1,5 @@
-// What is fuzzed: every decoder of hostile or damaged bytes, and a replica fed with them. The same functions run under
-// libFuzzer (preset `sanitize`) and over the committed corpus in every build (the suite `corpus`).
+// What is fuzzed: every decoder of hostile or damaged bytes, and a group under an adversary. The same functions run
+// under libFuzzer (preset `sanitize`) and over the committed corpus in every build (the suite `corpus`).
 #pragma once
 
 #include <span>
@@ -16,6 +16,7 @@ struct Target {
   std::string_view name;  // also the name of its folder in tests/fuzz/corpus/
   // True if the target accepted the bytes. False if it refused them: then the code behind the first checks did not run.
   bool (*run)(ByteView bytes);
+  bool takes_moves = false;  // its input is a list of moves (adversary/adversary.hpp)
 };
 std::span<const Target> targets();
 const Target* find_target(std::string_view name);
@@ -57,6 +58,11 @@ bool scenario_toml(ByteView bytes);
 bool trace_csv(ByteView bytes);
 bool store_file(ByteView bytes);
 bool checkpoint_file(ByteView bytes);
-bool replica_inputs(ByteView bytes);
+bool pbft_group(ByteView bytes);
+bool raft_group(ByteView bytes);
+
+// These make full-length inputs for the last two. The second keeps the first moves of `input`, or none of them.
+Bytes random_moves(std::uint64_t seed);
+Bytes continue_differently(ByteView input, std::uint64_t seed);
 
 }  // namespace breakwater::fuzz

@@ -1,0 +1,20 @@
+// Plays the network, the clocks, the hosts, the clients and the liars against the correct replicas of a World.
+#pragma once
+
+#include "tests/fuzz/adversary/liars.hpp"
+
+namespace breakwater::fuzz {
+
+// An input is a list of words. The first chooses the group and the mix of moves, and each other one seeds one move. So
+// a fuzzer that changes, repeats or removes a word does the same to one move.
+inline constexpr std::size_t kWordBytes = 4;
+inline constexpr std::size_t kMaxMoves = 128;
+
+// Returns the dice of the first word.
+Dice dice_of_setup(ByteView input);
+
+// Makes the moves, and checks the world after each. Then the faults end, the liars fall silent, and the group must
+// decide again. `liars` is null if there are none. A broken property aborts the process.
+void play(World& world, Liars* liars, Dice& setup, ByteView input);
+
+}  // namespace breakwater::fuzz
