@@ -36,7 +36,6 @@
   X(gaps_not_filled, "a new view leaves gaps instead of null requests")                 \
   X(votes_after_asking, "still votes in v after asking for v+1")                        \
   X(no_join, "f+1 view-changes move nobody")                                            \
-  X(left_while_silent, "a replica forgets who left while it was silent")                \
   X(no_back_off, "the view-change timeout never grows")                                 \
   X(bodies_unasked, "the certificates in every view-change are checked")                \
   X(timer_reset_by_any, "any execution resets every request's timer")                   \

@@ -1,5 +1,6 @@
 #include "pbft/factory.hpp"
 
+#include "pbft/engine.hpp"
 #include "pbft/slot_assembler.hpp"
 #include "pbft/validation.hpp"
 
@@ -10,14 +11,14 @@ std::expected<std::unique_ptr<Engine>, std::string> PbftFactory::create(const Re
 }
 
 std::optional<Committed> PbftFactory::read_archived(ByteView record) const {
-  std::optional<ArchivedSlot> slot = decode_archived(record);
+  std::optional<Decision> slot = decode_archived(record);
   if (!slot) return std::nullopt;
   const Statement& commit = slot->commits.statement;
   return Committed{commit.sequence, commit.view, std::move(slot->batch), config_.is_checkpoint(commit.sequence)};
 }
 
 MessagePtr PbftFactory::slot_message(ByteView record) const {
-  std::optional<ArchivedSlot> slot = decode_archived(record);
+  std::optional<Decision> slot = decode_archived(record);
   if (!slot) return nullptr;
   return std::make_shared<DecidedSlot>(config_.self, std::move(slot->commits), std::move(slot->batch));
 }

@@ -1,7 +1,11 @@
 // Makes PBFT engines and reads their archive.
 #pragma once
 
-#include "pbft/engine.hpp"
+#include "core/engine/engine.hpp"
+#include "crypto/signer.hpp"
+#include "pbft/config.hpp"
+#include "pbft/evidence/evidence.hpp"
+#include "pbft/messages.hpp"
 
 namespace breakwater::pbft {
 

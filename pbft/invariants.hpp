@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "pbft/config.hpp"
-#include "pbft/slot.hpp"
+#include "pbft/state/slot.hpp"
 
 namespace breakwater::pbft {
 

@@ -23,7 +23,7 @@ struct View {
   ViewNumber view;
   bool is_changing;
   ViewChangePtr own_view_change;            // its latest, or null
-  std::shared_ptr<const NewView> new_view;  // null in view 0, and while it changes
+  NewViewPtr new_view;  // null in view 0, and while it changes
 };
 struct Stable {
   Certificate votes;

@@ -179,9 +179,9 @@ Bytes encode_archived(const Certificate& commits, const BatchPtr& batch) {
   return out.take();
 }
 
-std::optional<ArchivedSlot> decode_archived(ByteView bytes) {
+std::optional<Decision> decode_archived(ByteView bytes) {
   Reader in(bytes);
-  ArchivedSlot slot;
+  Decision slot;
   slot.commits = decode_certificate(in);
   const ByteView encoded = in.blob(kMaxBatchBytes);
   if (!in.finished()) return std::nullopt;

@@ -129,6 +129,7 @@ class NewView final : public StatementMessage {
   void list_carried(std::vector<CarriedSignature>& out, const Digest& cluster) const override;  // covered
   bool digests_match() const override;
 };
+using NewViewPtr = std::shared_ptr<const NewView>;
 Bytes encode_body(const NewView::Body& body);
 std::optional<NewView::Body> decode_new_view_body(ByteView bytes);
 Digest new_view_body_digest(ByteView encoded_body);
@@ -210,11 +211,11 @@ class DecidedSlot final : public ChannelMessage {
 };
 // The archive's record of a decided slot: certificate, then the batch as a blob (empty for a null request).
 Bytes encode_archived(const Certificate& commits, const BatchPtr& batch);
-struct ArchivedSlot {
+struct Decision {
   Certificate commits;
   BatchPtr batch;
 };
-std::optional<ArchivedSlot> decode_archived(ByteView bytes);
+std::optional<Decision> decode_archived(ByteView bytes);
 
 // The certificate of the sender's stable checkpoint. It is checked as a whole: single votes could be shut out by other
 // votes of the same signers.

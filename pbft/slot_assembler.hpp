@@ -2,7 +2,7 @@
 #pragma once
 
 #include "core/engine/slot_assembler.hpp"
-#include "pbft/slot.hpp"
+#include "pbft/state/slot.hpp"
 
 namespace breakwater::pbft {
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "core/admission/request_queue.hpp"
 #include "core/mutant.hpp"
 #include "pbft/limits.hpp"
 
@@ -25,6 +26,16 @@ bool checks_v_set() { return !mutant(Mutant::new_view_skips_certificates); }
 bool checks_o_set() { return !mutant(Mutant::o_unchecked); }
 
 }  // namespace
+
+std::optional<RejectReason> fault_of_batch(const Batch& batch, const Config& config) {
+  if (batch.requests.empty()) return RejectReason::empty_batch;
+  if (batch.requests.size() > config.max_batch_requests) return RejectReason::oversized;
+  std::size_t largest = kMaxProposedBytes;
+  for (const RequestPtr& request : batch.requests) largest = std::max(largest, request->body.size());
+  if (batch.encoded.size() > kMaxProposedBytes + largest + kMaxProposalFraming) return RejectReason::oversized;
+  if (std::ranges::adjacent_find(batch.keys) != batch.keys.end()) return RejectReason::duplicate_request;
+  return std::nullopt;
+}
 
 bool is_valid(const PreparedCertificate& certificate, const Config& config) {
   const Statement& proposal = certificate.pre_prepare.statement;
@@ -136,12 +147,16 @@ bool is_valid(const NewView& new_view, const Config& config) {
   return std::ranges::equal(expected, new_view.body.pre_prepares, {}, {}, &SignedStatement::statement);
 }
 
+SequenceNumber last_settled_by(const NewView& new_view) {
+  const std::vector<SignedStatement>& repeated = new_view.body.pre_prepares;
+  return repeated.empty() ? new_view.sequence() : repeated.back().statement.sequence;
+}
+
 bool is_free_to_propose(const NewView& new_view, const Statement& proposal) {
   const Statement& header = new_view.header.statement;
-  const auto& repeated = new_view.body.pre_prepares;
-  const SequenceNumber last = repeated.empty() ? header.sequence : repeated.back().statement.sequence;
   return header.kind == StatementKind::new_view && header.cluster == proposal.cluster &&
-         header.signer == proposal.signer && header.view == proposal.view && proposal.sequence > last;
+         header.signer == proposal.signer && header.view == proposal.view &&
+         proposal.sequence > last_settled_by(new_view);
 }
 
 bool is_sound(const Message& message, const Config& config) {

@@ -2,10 +2,14 @@
 // and what follows from a set of view-changes. OSDI '99, sections 4.2 to 4.4.
 #pragma once
 
+#include "core/reject_reason.hpp"
 #include "pbft/config.hpp"
 #include "pbft/messages.hpp"
 
 namespace breakwater::pbft {
+
+// Returns what is wrong with a proposed batch, whoever sent it, or nothing. The authenticator checks its signatures.
+std::optional<RejectReason> fault_of_batch(const Batch& batch, const Config& config);
 
 // A pre-prepare of the view's primary and quorum-1 matching prepares of distinct backups. Deviation: the paper's 2f
 // prepares, generalised to n != 3f+1. The authenticator checks the signatures.
@@ -38,6 +42,9 @@ std::vector<Statement> pre_prepares_of(const NewViewPlan& plan, ViewNumber view,
 // A valid new-view comes from the view's primary. V is a quorum of distinct valid view-changes for that view, and O and
 // min-s follow from V.
 bool is_valid(const NewView& new_view, const Config& config);
+
+// max-s: the last slot of the O set, or min-s if that is empty.
+SequenceNumber last_settled_by(const NewView& new_view);
 
 // Whether `proposal` is the own choice of the signer of `new_view`, in a slot that the new-view does not repeat.
 bool is_free_to_propose(const NewView& new_view, const Statement& proposal);

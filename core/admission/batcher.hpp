@@ -21,7 +21,9 @@ class Batcher {
       : max_batch_requests_(max_batch_requests), pipeline_(pipeline), tick_us_(tick_us) {}
 
   // How many slots may be proposed and not decided. A client's turn comes only after these, so they are few.
-  std::uint64_t max_open(const Timing& timing) const { return pipeline_ * (1 + timing.round_trip_ticks(tick_us_)); }
+  static std::uint64_t max_open(std::uint64_t pipeline, std::uint64_t round_trip_ticks) {
+    return pipeline * (1 + round_trip_ticks);
+  }
   // Returns the requests for the next slot, or none if it should not open yet. `open` slots are not decided.
   std::vector<RequestPtr> next_requests(RequestQueue& requests, std::uint64_t open, const Timing& timing);
   // When to ask again; 0 if only an input can change the answer.
@@ -33,6 +35,7 @@ class Batcher {
     std::uint64_t opened_at_us;
     std::multiset<ClientId> clients;  // one for each request; none if the batch had no room for more
   };
+  std::uint64_t max_open(const Timing& timing) const { return max_open(pipeline_, timing.round_trip_ticks(tick_us_)); }
   std::optional<std::uint64_t> quantum_for(const RequestQueue& requests) const;
   void end_slots(const RequestQueue& requests, std::uint64_t open, std::uint64_t now_us);
   std::optional<std::uint64_t> linger_time_us(const RequestQueue& requests, std::uint64_t open,

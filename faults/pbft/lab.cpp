@@ -2,6 +2,7 @@
 #include "faults/adversary/rule_engine.hpp"
 #include "faults/pbft/byzantine_signer.hpp"
 #include "faults/pbft/oracles.hpp"
+#include "pbft/engine.hpp"
 #include "pbft/evidence/evidence.hpp"
 #include "pbft/evidence/proofs.hpp"
 

@@ -88,7 +88,7 @@ std::string new_view_json(const std::shared_ptr<const NewView>& m) {
 
 std::string record_fields(const Record& record) {
   if (record.table == Table::archive && record.value) {
-    const std::optional<ArchivedSlot> slot = decode_archived(*record.value);
+    const std::optional<Decision> slot = decode_archived(*record.value);
     return slot ? R"("record":"decided",)" + certificate_fields(slot->commits) : "";
   }
   if (record.table != Table::journal || !record.value) return "";

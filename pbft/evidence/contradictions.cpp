@@ -161,7 +161,7 @@ class StatementCollector final : public ContradictionFinder {
   std::map<Subject, std::vector<SignedStatement>> statements_;
   std::map<Statement, Signature> first_commits_;  // from the certificates that begin a conflict
   std::map<Statement, ViewChangePtr> view_changes_;
-  std::map<Statement, std::shared_ptr<const NewView>> new_views_;
+  std::map<Statement, NewViewPtr> new_views_;
 };
 
 }  // namespace

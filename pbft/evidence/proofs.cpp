@@ -16,7 +16,7 @@ namespace {
 static_assert(kMaxProofBodyBytes + 4096 <= kMaxEvidenceBytes);
 
 std::optional<StoredSlot> decode_slot(ByteView record) {
-  std::optional<ArchivedSlot> slot = decode_archived(record);
+  std::optional<Decision> slot = decode_archived(record);
   if (!slot) return std::nullopt;
   const Statement& commit = slot->commits.statement;
   return StoredSlot{commit.sequence, commit.view, commit.digest, std::move(slot->batch), std::move(slot->commits)};

@@ -1,50 +1,56 @@
-// A replica that lacks decided slots, batches or a new-view asks one donor at a time for them (core/engine/pull.hpp).
-// The request is a status with a window. The donor's next status ends the answer.
+#include "pbft/liveness/catch_up.hpp"
+
 #include <algorithm>
 #include <ranges>
 #include <set>
 
 #include "core/mutant.hpp"
-#include "pbft/engine.hpp"
 #include "pbft/limits.hpp"
+#include "pbft/validation.hpp"
 
 namespace breakwater::pbft {
 
+// --- asking
+
 // Some peer is nearly always a little ahead. So a replica asks only when votes decide nothing, or too little.
-void PbftEngine::tick_catch_up() {
+std::optional<ReplicaId> CatchUp::tick() {
   constexpr std::uint64_t kFarBehindSlots = 32;
   pull_.tick();
+  const SequenceNumber delivered = decisions_.delivered();
   const auto is_far_ahead = [&](ReplicaId id) {
-    return peers_.contains(id) && peers_.at(id).decided > delivered_.plus(kFarBehindSlots + max_open());
+    const Peers::Peer* const peer = peers_.find(id);
+    return peer != nullptr && peer->decided > delivered.plus(kFarBehindSlots + clock_.max_open_slots());
   };
-  const bool has_votes = std::exchange(pulled_, delivered_) < delivered_;
+  const bool has_votes = std::exchange(accounted_for_, delivered) < delivered;
+
   // Finding candidates takes a pass over the log. A replica that keeps up needs none.
-  const bool keeps_up = has_votes && std::ranges::none_of(peers_ | std::views::keys, is_far_ahead);
+  const bool keeps_up = has_votes && std::ranges::none_of(peers_.all() | std::views::keys, is_far_ahead);
   const std::vector<ReplicaId> candidates = keeps_up ? std::vector<ReplicaId>() : donor_candidates();
-  const std::uint64_t later = ticks_ + kProposalTicks + round_trip_ticks();
-  if (candidates.empty() || (has_votes && std::ranges::none_of(candidates, is_far_ahead))) next_pull_tick_ = later;
-  const std::optional<ReplicaId> donor = ticks_ >= next_pull_tick_ ? pull_.choose(candidates) : std::nullopt;
-  if (!donor) return;
-  send_status(donor, true);
-  next_pull_tick_ = later;
+  const std::uint64_t later = clock_.ticks() + kProposalTicks + clock_.round_trip_ticks();
+  if (candidates.empty() || (has_votes && std::ranges::none_of(candidates, is_far_ahead))) next_pull_at_ = later;
+
+  const std::optional<ReplicaId> donor = clock_.ticks() >= next_pull_at_ ? pull_.choose(candidates) : std::nullopt;
+  if (donor) next_pull_at_ = later;
+  return donor;
 }
 
 // Returns the peers that may have something that this replica lacks.
-std::vector<ReplicaId> PbftEngine::donor_candidates() const {
+std::vector<ReplicaId> CatchUp::donor_candidates() const {
   std::set<ReplicaId> ids;
   bool lacks_repeated_body = false;
-  for (const auto& [n, slot] : log_) {
+  for (const auto& [n, slot] : log_.slots()) {
     if (slot.without_body() == nullptr) continue;
     lacks_repeated_body |= slot.pre_prepare.has_value();
     if (!is_withheld(n, slot)) continue;
     for (const auto& [voter, vote] : slot.prepares) ids.insert(voter);
   }
-  // Slots would slow a fetch. But if one has failed, they may be the only way.
-  const bool wants_slots = delivered_ < last_ && (!fetching_ || without_donor_ > delivered_);
-  for (const auto& [id, peer] : peers_) {
-    const bool has_new_view = !quarantined_ && (peer.entered > view_ || (peer.entered == view_ && view_changing_));
-    const bool has_more = (wants_slots && peer.decided > delivered_) || has_new_view || lacks_repeated_body;
-    if (has_more && ticks_ - peer.heard <= 3 * config_.idle_status_interval_ticks) ids.insert(id);
+
+  const SequenceNumber delivered = decisions_.delivered();
+  const bool wants_slots = delivered < decisions_.last() && state_fetch_.wants_slots();
+  for (const auto& [id, peer] : peers_.all()) {
+    const bool has_new_view = !mode_.needs_repair() && peer.entered && view_.has_yet_to_enter(*peer.entered);
+    const bool has_more = (wants_slots && peer.decided > delivered) || has_new_view || lacks_repeated_body;
+    if (has_more && peers_.is_recent(peer, 3)) ids.insert(id);
   }
   ids.erase(config_.self);
   return {ids.begin(), ids.end()};
@@ -53,59 +59,67 @@ std::vector<ReplicaId> PbftEngine::donor_candidates() const {
 // Whether others vote on a proposal that has not arrived here. A lying primary may send a proposal to only some
 // backups. Then neither set of backups can decide anything alone, or be sure that the primary lies. So backups share
 // what they have.
-bool PbftEngine::is_withheld(SequenceNumber n, const Slot& slot) const {
-  return active() && !is_primary() && slot.claimed && !slot.pre_prepare && !slot.decided && n > delivered_ &&
-         n <= delivered_.plus(max_open()) && !mutant(Mutant::proposal_not_forwarded);
+bool CatchUp::is_withheld(SequenceNumber n, const Slot& slot) const {
+  if (view_.is_primary() || mode_.needs_repair() || mutant(Mutant::proposal_not_forwarded)) return false;
+  const SequenceNumber delivered = decisions_.delivered();
+  const bool is_due = n > delivered && n <= delivered.plus(clock_.max_open_slots());
+  return is_due && slot.claimed && !slot.pre_prepare && !slot.decided;
 }
 
-// Answers a status with a window.
-void PbftEngine::donate(const Status& m) {
-  const bool lacks_view = m.view < view_ || (m.view == view_ && m.view_changing);
-  if (lacks_view && new_view_ != nullptr) send_now(new_view_, m.sender());
-  const std::uint32_t window = std::min(m.window, kMaxWindowBytes);
-  const bool has_slots = m.decided >= config_.base && m.decided < executed_ && m.decided.next() >= archived_from_;
-  if (has_slots) {
-    outbox_.ready().serve.push_back({m.sender(), m.decided.next(), executed_, window});
-    quota_.charge(m.sender(), std::size_t{2} * window);  // a slot is checked and decoded before it is sent
+std::vector<Digest> CatchUp::wanted_batches() const {
+  std::vector<Digest> wanted;
+  for (const auto& [n, slot] : log_.slots()) {
+    const SignedStatement* const lacking = slot.without_body();
+    if (lacking != nullptr && (slot.pre_prepare || is_withheld(n, slot))) wanted.push_back(lacking->statement.digest);
   }
-  std::set<Digest> wanted(m.wanted_batches.begin(), m.wanted_batches.end());
-  std::size_t bytes = 0;
-  for (auto it = log_.begin(); it != log_.end() && !wanted.empty() && bytes < window; ++it) {
-    if (has_slots && it->first > m.decided && it->first <= executed_) continue;  // the slot brings its batch
-    for (const BatchPtr& body : it->second.all_bodies()) {
-      if (body == nullptr || wanted.erase(body->digest) == 0) continue;
-      send_now(std::make_shared<BatchBody>(config_.self, body), m.sender());
-      bytes += body->encoded.size();
-    }
+  return wanted;
+}
+
+// --- answers
+
+// Only a proposal of the O set is accepted without its body.
+bool CatchUp::repeats_without_body(const Slot& slot, const BatchPtr& batch) {
+  return batch != nullptr && slot.pre_prepare && !slot.has_body() && slot.pre_prepare->statement.digest == batch->digest;
+}
+
+std::optional<RejectReason> CatchUp::refusal(const BatchBody& m) const {
+  const auto wants_it = [&](const auto& entry) { return repeats_without_body(entry.second, m.batch); };
+  return std::ranges::any_of(log_.slots(), wants_it) ? std::nullopt : std::optional(RejectReason::unwanted_batch);
+}
+
+// Such a proposal gets its body only when its turn has come. Otherwise two liars could use votes to bypass the limit on
+// the bytes of early proposals.
+MessagePtr CatchUp::as_proposal(const BatchBody& m) const {
+  if (m.batch == nullptr || !refusal(m)) return nullptr;
+  for (const auto& [n, slot] : log_.slots()) {
+    const SignedStatement* const lacking = slot.without_body();
+    if (lacking != nullptr && lacking->statement.digest == m.batch->digest && early_.may_vote_on(n))
+      return std::make_shared<PrePrepare>(*lacking, m.batch);
   }
+  return nullptr;
 }
 
-// A proposal that is known only from a vote gets its body when its turn has come. Otherwise two liars could use votes
-// to bypass the limit on the bytes of early proposals.
-bool PbftEngine::wants_body(SequenceNumber n, const Slot& slot, const Batch& batch) const {
-  const SignedStatement* const lacking = slot.without_body();
-  return lacking != nullptr && lacking->statement.digest == batch.digest && (slot.pre_prepare || may_vote_on(n));
-}
-
-void PbftEngine::on_batch_body(const BatchBody& m) {
+void CatchUp::on_batch_body(const BatchBody& m) {
   pull_.received(m.sender(), m.batch->encoded.size());
-  for (auto& [n, slot] : log_) {
-    if (!slot.pre_prepare || !wants_body(n, slot, *m.batch)) continue;
-    const SignedStatement pre_prepare = *slot.pre_prepare;
-    // Accept the adopted proposal again, now with its body.
-    slot.pre_prepare.reset();
-    accept_pre_prepare(slot, pre_prepare, m.batch);
-    check_decided(slot);
+  for (const auto& [n, slot] : log_.slots()) {
+    if (repeats_without_body(slot, m.batch)) normal_case_.add_body(n, m.batch);
   }
 }
 
-// A commit certificate of any view decides its slot, even during a view change. A signed view-change stays as it is.
-void PbftEngine::on_decided_slot(const DecidedSlot& m) {
+std::optional<RejectReason> CatchUp::refusal(const DecidedSlot& m) const {
+  if (decisions_.has(m.sequence())) return RejectReason::already_decided;
+  if (m.sequence() > decisions_.delivered().plus(kMaxCatchUpSlots)) return RejectReason::unwanted_slot;
+  if (!is_commit_certificate(m.commits, config_)) return RejectReason::bad_certificate;
+  return std::nullopt;
+}
+
+void CatchUp::on_decided_slot(const DecidedSlot& m) {
   const std::size_t batch_bytes = m.batch == nullptr ? 0 : m.batch->encoded.size();
   pull_.received(m.sender(), batch_bytes + m.commits.entries.size() * Signature::kSize);
-  decide(m.commits, m.batch);
-  pulled_ = delivered_;
-  next_pull_tick_ = ticks_;  // the donors may have more
+  normal_case_.decide({m.commits, m.batch});
+
+  while (decisions_.has(accounted_for_.next())) accounted_for_ = std::max(accounted_for_.next(), decisions_.delivered());
+  next_pull_at_ = clock_.ticks();  // the donors may have more
 }
 
 }  // namespace breakwater::pbft

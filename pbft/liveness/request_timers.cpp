@@ -26,7 +26,7 @@ void RequestTimers::leave_view(bool has_failed) {
 
 std::uint64_t RequestTimers::timeout() const {
   constexpr std::uint64_t kRoundTripsPerTimeout = 8;  // a request needs up to three, and so does a view change
-  return std::max(backed_off_, std::min(kRoundTripsPerTimeout * round_trip_, longest_));
+  return std::max(backed_off_, std::min(kRoundTripsPerTimeout * clock_.round_trip_ticks(), longest_));
 }
 
 std::uint64_t RequestTimers::waited(ClientId client) const {

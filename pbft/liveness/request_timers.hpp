@@ -5,7 +5,7 @@
 #include <map>
 #include <span>
 
-#include "pbft/config.hpp"
+#include "pbft/state/clock.hpp"
 
 namespace breakwater::pbft {
 
@@ -17,15 +17,14 @@ namespace breakwater::pbft {
 // Time is in ticks, and passes only in tick(). One thread. Bounded by the number of waiting clients.
 class RequestTimers {
  public:
-  explicit RequestTimers(const Config& config)
-      : shortest_(config.view_change_timeout_ticks), longest_(config.view_change_timeout_cap_ticks) {}
+  RequestTimers(const Config& config, const Clock& clock)
+      : clock_(clock), shortest_(config.view_change_timeout_ticks), longest_(config.view_change_timeout_cap_ticks) {}
 
   // `waiting`: the clients that have an undecided request, ascending.
   void tick(std::span<const ClientId> waiting);
   void served(ClientId client) { waited_.erase(client); }
   // Stops all timers. A view has also failed if some client waited through all of it.
   void leave_view(bool has_failed);
-  void set_round_trip(std::uint64_t ticks) { round_trip_ = ticks; }
 
   std::uint64_t timeout() const;
   std::uint64_t waited(ClientId client) const;
@@ -34,11 +33,12 @@ class RequestTimers {
  private:
   std::uint64_t longest_wait() const;
 
-  const std::uint64_t shortest_, longest_;
-  std::uint64_t backed_off_ = shortest_, round_trip_ = 0;
-  std::uint64_t in_view_ = 0;
-  std::uint64_t without_long_wait_ = 0;
-  std::map<ClientId, std::uint64_t> waited_;
+  const Clock& clock_;
+  const std::uint64_t shortest_, longest_;    // timeouts
+  std::uint64_t backed_off_ = shortest_;      // between those two
+  std::uint64_t in_view_ = 0;                 // ticks since the last leave_view()
+  std::uint64_t without_long_wait_ = 0;       // ticks since a timer was last at a quarter of the timeout
+  std::map<ClientId, std::uint64_t> waited_;  // for the waiting clients; at most in_view_
 };
 
 }  // namespace breakwater::pbft

@@ -2,7 +2,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "crypto/batch.hpp"
-#include "pbft/deferred_verification.hpp"
+#include "pbft/evidence/deferred_verification.hpp"
 #include "tests/mutants/fixture.hpp"
 #include "tests/support/engine_rig.hpp"
 

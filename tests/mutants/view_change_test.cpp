@@ -189,25 +189,6 @@ BOOST_AUTO_TEST_CASE(no_join) {
   fixture.check_safe_and_live();
 }
 
-// The primary is gone for good, so that the others need each other. Replica 3 was down while two left the view, and
-// hears of it before it speaks again. It has no request that would make it suspect the primary.
-BOOST_AUTO_TEST_CASE(left_while_silent) {
-  ClusterOptions options;
-  options.rollback_detection_ticks = 30;
-  Fixture fixture(options);
-  fixture.open_voyage();
-  fixture.settles();
-  fixture.cluster.host(3).crash();
-  fixture.cluster.host(0).crash();
-  for (const std::uint32_t id : {1u, 2u})
-    fixture.cluster.clients().send_request(fixture.batch(1, 8841)->requests[0], ReplicaId(id));
-  BOOST_REQUIRE(fixture.cluster.run_until(
-      [&] { return fixture.last_sent<ViewChange>(1, 1) && fixture.last_sent<ViewChange>(2, 1); }, 60'000));
-  fixture.cluster.host(3).restart();
-  if (!fixture.cluster.run_until([&] { return fixture.last_sent<ViewChange>(3, 1) != nullptr; }, 1000))
-    BOOST_ERROR("violated: liveness: a replica stays in a view that the others have left");
-}
-
 // Of seven replicas, two get no proposals and one is gone. The rest are too few to decide, and the two are too few to
 // change the view.
 BOOST_AUTO_TEST_CASE(proposal_not_forwarded) {

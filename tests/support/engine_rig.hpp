@@ -13,6 +13,7 @@
 #include "crypto/authenticator.hpp"
 #include "faults/sim/crypto/fake_crypto.hpp"
 #include "pbft/engine.hpp"
+#include "pbft/validation.hpp"
 
 namespace breakwater::testing {
 

@@ -244,7 +244,7 @@ BOOST_AUTO_TEST_CASE(a_replica_that_goes_back_signs_no_checkpoint_twice) {
   BOOST_REQUIRE(fixture.run_until([&] { return fixture.host(3).status().stable_checkpoint.value == 24; }, 10'000));
   state_arrives = true;
   BOOST_REQUIRE(fixture.run_until([&] { return fixture.host(3).status().executed.value == 8; }, 20'000));
-  for (const pbft::ArchivedSlot& slot : fixture.archive(2)) {
+  for (const pbft::Decision& slot : fixture.archive(2)) {
     fixture.send_as(0, 3, std::make_shared<pbft::DecidedSlot>(ReplicaId(0), slot.commits, slot.batch));
     fixture.run_for(2);
   }

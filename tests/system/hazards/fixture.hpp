@@ -58,7 +58,7 @@ class Fixture : public sim::Cluster {
   BatchPtr batch(std::vector<RequestPtr> requests);
 
   // --- inspection
-  std::vector<pbft::ArchivedSlot> archive(std::uint32_t id);
+  std::vector<pbft::Decision> archive(std::uint32_t id);
   bool has_executed(std::uint32_t id, ClientId client, std::uint64_t number);
   Ids correct() const;
   std::uint64_t highest_view() const;

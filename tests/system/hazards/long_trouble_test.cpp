@@ -2,7 +2,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "pbft/limits.hpp"
-#include "pbft/slot.hpp"
+#include "pbft/state/slot.hpp"
 #include "raft/engine.hpp"
 #include "tests/system/hazards/fixture.hpp"
 
@@ -54,11 +54,11 @@ class Collector {
     const std::uint64_t next = view + (view % 4 == 3 ? 2 : 1);  // the others skip the liar's views
     if (shown.contains(next)) return;
     std::erase_if(proposals_, [](const auto& entry) { return entry.second.prepares.size() < 2; });
-    const auto& [old_view, old] = *std::next(proposals_.begin(), shown.size() % proposals_.size());
+    const auto& old = std::next(proposals_.begin(), shown.size() % proposals_.size())->second;
     shown[next] = old.batch;
     pbft::ViewChange::Body body{std::nullopt, of_slot_one_};
     const Statement vote = without_signer(old.prepares.begin()->second.statement);
-    body.prepared.push_back({old.header, {vote, pbft::matching(old.prepares, old_view, old.batch->digest)}});
+    body.prepared.push_back({old.header, pbft::collect(old.prepares, vote, 2).value()});
     const Bytes encoded = encode_body(body);
     const auto header = fixture_.sign(StatementKind::view_change, 0, next, 0, pbft::view_change_body_digest(encoded));
     const auto falsified = std::make_shared<pbft::ViewChange>(header, body, encoded);

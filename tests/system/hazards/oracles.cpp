@@ -11,8 +11,8 @@ namespace breakwater::hazards {
 
 using namespace pbft;
 
-std::vector<ArchivedSlot> Fixture::archive(std::uint32_t id) {
-  std::vector<ArchivedSlot> slots;
+std::vector<Decision> Fixture::archive(std::uint32_t id) {
+  std::vector<Decision> slots;
   if (!host(id).is_up()) return slots;
   (void)host(id).store().scan(Table::archive, {}, [&](ByteView, ByteView value) {
     slots.push_back(decode_archived(value).value());
@@ -22,7 +22,7 @@ std::vector<ArchivedSlot> Fixture::archive(std::uint32_t id) {
 }
 
 bool Fixture::has_executed(std::uint32_t id, ClientId client, std::uint64_t number) {
-  return std::ranges::any_of(archive(id), [&](const ArchivedSlot& slot) {
+  return std::ranges::any_of(archive(id), [&](const Decision& slot) {
     return slot.batch != nullptr && std::ranges::any_of(slot.batch->requests, [&](const RequestPtr& request) {
              return request->client == client && request->number == RequestNumber(number);
            });
@@ -86,7 +86,7 @@ std::string Fixture::double_sale() {
     booking::BookingMachine machine;
     AgreedTime now(0);
     std::set<std::pair<ClientId, RequestNumber>> applied;  // a replayed request executes once
-    for (const ArchivedSlot& slot : archive(id)) {
+    for (const Decision& slot : archive(id)) {
       if (slot.batch == nullptr) continue;
       for (const RequestPtr& request : slot.batch->requests) {
         if (!applied.emplace(request->client, request->number).second) continue;
@@ -104,7 +104,7 @@ std::string Fixture::double_sale() {
 
 std::string Fixture::forged_execution() {
   for (const std::uint32_t id : correct()) {
-    for (const ArchivedSlot& slot : archive(id)) {
+    for (const Decision& slot : archive(id)) {
       if (slot.batch == nullptr) continue;
       for (const RequestPtr& request : slot.batch->requests) {
         if (!group().crypto().verifies({request_statement(group().roster().cluster(), *request), request->signature})) {
@@ -119,7 +119,7 @@ std::string Fixture::forged_execution() {
 std::string Fixture::time_running_back() {
   for (const std::uint32_t id : correct()) {
     AgreedTime last(0);
-    for (const ArchivedSlot& slot : archive(id)) {
+    for (const Decision& slot : archive(id)) {
       if (slot.batch == nullptr) continue;
       if (slot.batch->time < last) return fmt::format("replica {} decided a batch from the past", id);
       last = slot.batch->time;

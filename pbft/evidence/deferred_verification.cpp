@@ -1,8 +1,9 @@
-#include "pbft/deferred_verification.hpp"
+#include "pbft/evidence/deferred_verification.hpp"
 
 #include <algorithm>
 
 #include "core/mutant.hpp"
+#include "pbft/limits.hpp"
 
 namespace breakwater::pbft {
 
@@ -38,7 +39,7 @@ bool RequestAuthTable::covers(const Request& request) const {
          (received.fingerprint == request_auth_of(request).fingerprint || mutant(Mutant::auth_for_any_body));
 }
 
-void DeferredVerificationQueue::add(const PrePrepare& proposal, std::shared_ptr<const NewView> new_view) {
+void DeferredVerificationQueue::add(const PrePrepare& proposal, NewViewPtr new_view) {
   if (proposal.deferred_signatures.empty() || mutant(Mutant::never_checked_later)) return;
   if (contains(proposal.header)) return;
   entries_.insert(position_of(proposal.header), std::make_unique<Entry>(Entry{proposal, std::move(new_view)}));
@@ -86,11 +87,85 @@ std::shared_ptr<const PrePrepare> DeferredVerificationQueue::take(std::size_t li
   return part;
 }
 
-std::optional<std::shared_ptr<const NewView>> DeferredVerificationQueue::new_view_of(
+std::optional<NewViewPtr> DeferredVerificationQueue::new_view_of(
     const SignedStatement& proposal) const {
   if (taken_ && taken_->proposal.header.statement == proposal.statement) return taken_->new_view;
   const auto entry = find(proposal);
   return entry == entries_.end() ? std::nullopt : std::optional((*entry)->new_view);
+}
+
+void DeferredVerification::note_execution(const Execution& execution) {
+  for (const auto& [client, number] : execution.fresh) request_auths_.executed(client);
+}
+
+MessagePtr DeferredVerification::defer(const PrePrepare& m) const {
+  if (m.batch == nullptr) return nullptr;
+  std::vector<bool> can_wait;
+  for (const RequestPtr& request : m.batch->requests) can_wait.push_back(request_auths_.covers(*request));
+  if (std::ranges::count(can_wait, true) == 0) return nullptr;
+
+  auto lighter = std::make_shared<PrePrepare>(m.header, m.batch);
+  lighter->deferred_signatures = std::move(can_wait);
+  return lighter;
+}
+
+void DeferredVerification::note_held(const PrePrepare& m) {
+  last_proposal_at_ = clock_.ticks();
+  unchecked_.erase(unchecked_.begin(), unchecked_.upper_bound(log_.low_watermark()));
+  if (!m.deferred_signatures.empty()) unchecked_[m.sequence()] = m.header.statement;
+}
+
+void DeferredVerification::note_accepted(const PrePrepare& m) {
+  note_held(m);
+  queue_.add(m, view_.new_view());
+}
+
+void DeferredVerification::restore() {
+  for (const auto& [n, slot] : log_.slots()) {
+    if (slot.own_prepare != nullptr && !view_.repeats(slot.pre_prepare->statement))
+      unchecked_[n] = slot.pre_prepare->statement;
+  }
+}
+
+// A busy replica checks one request every f ticks, so the correct backups together check at least two in each tick. An
+// idle one catches up.
+void DeferredVerification::tick() {
+  const bool is_idle = clock_.ticks() - last_proposal_at_ >= kIdleTicks + 3 * clock_.round_trip_ticks();
+  if (!is_idle && clock_.ticks() % std::max<std::uint64_t>(1, config_.quorums.f) != 0) return;
+  outbox_.ready().verify = queue_.take(is_idle ? config_.max_batch_requests : 1);
+}
+
+bool DeferredVerification::is_recheck(const PrePrepare& m) const {
+  return m.batch != nullptr && m.deferred_signatures.empty() &&
+         (queue_.contains(m.header) || is_unchecked(m.header.statement));
+}
+
+void DeferredVerification::note_checked(const PrePrepare& m) {
+  last_recheck_ = m.header.statement;
+  forget(m.header);
+}
+
+void DeferredVerification::forget(const SignedStatement& proposal) {
+  queue_.forget(proposal);
+  if (is_unchecked(proposal.statement)) unchecked_.erase(proposal.statement.sequence);
+}
+
+bool DeferredVerification::is_unchecked(const Statement& proposal) const {
+  const auto found = unchecked_.find(proposal.sequence);
+  return found != unchecked_.end() && found->second == proposal;
+}
+
+bool DeferredVerification::was_accepted_unchecked(const SignedStatement& proposal) const {
+  return queue_.new_view_of(proposal) || is_unchecked(proposal.statement);
+}
+
+NewViewPtr DeferredVerification::new_view_of(const SignedStatement& proposal) const {
+  return queue_.new_view_of(proposal).value_or(view_.new_view());
+}
+
+std::vector<ResourceUsage> DeferredVerification::held() const {
+  return {{"unchecked proposals", unchecked_.size(), config_.log_window + config_.checkpoint_interval},
+          {"bytes of unchecked proposals", queue_.bytes(), DeferredVerificationQueue::kMaxBytes}};
 }
 
 }  // namespace breakwater::pbft

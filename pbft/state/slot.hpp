@@ -13,26 +13,24 @@
 namespace breakwater::pbft {
 
 // One slot of the log window. It keeps one vote per signer, from that signer's latest view. An old vote stays until it
-// is replaced, because a contradiction may show later. `matching` counts only the votes of one view and digest.
+// is replaced, because a contradiction may show later. collect() counts only the votes of one view and digest.
 struct Slot {
   using Votes = std::map<ReplicaId, SignedStatement>;
 
-  std::optional<SignedStatement> pre_prepare;  // accepted in the current view
-  std::optional<SignedStatement> claimed;      // first proposal seen signed by the current view's primary
-  // The number of the first status that followed this replica's proposal or prepare, and its commit.
-  std::uint64_t status_after_prepare = UINT64_MAX, status_after_commit = UINT64_MAX;
-  bool is_unchecked = false;  // some of its client signatures may be deferred
-  bool is_untimely = false;   // its time was refused here: this replica does not vote for it
-  BatchPtr batch;             // body of `pre_prepare`; null for a null request or while it is fetched
-  Votes prepares;
-  Votes commits;
-  std::shared_ptr<const Prepare> own_prepare;   // sent in the current view
-  std::shared_ptr<const Commit> own_commit;     // sent in the current view
-  std::optional<PreparedCertificate> prepared;  // of the highest view; survives view changes
-  BatchPtr prepared_batch;
-  std::optional<Digest> decided;
-  ViewNumber decided_in;  // the view of the commits
-  BatchPtr decided_batch;
+  // Of the current view.
+  std::optional<SignedStatement> claimed;      // the first proposal of its primary that was seen, perhaps in a prepare
+  std::optional<SignedStatement> pre_prepare;  // the accepted proposal; equal to `claimed` if present
+  BatchPtr batch;                              // the body of `pre_prepare`; null for a null request, or while missing
+  std::shared_ptr<const Prepare> own_prepare;  // for `pre_prepare`, or null
+  std::shared_ptr<const Commit> own_commit;    // for `prepared`, or null
+
+  // Of any view.
+  Votes prepares, commits;                      // the own ones too
+  std::optional<PreparedCertificate> prepared;  // of the highest view in which this replica has committed
+  BatchPtr prepared_batch;                      // its body; null only for a null request
+  std::optional<Digest> decided;                // it never changes once it is set
+  ViewNumber decided_in;                        // the view of those commits
+  BatchPtr decided_batch;                       // its body; null only for a null request
   // Every body in the journal, oldest first. Another replica may build a certificate from this replica's vote, and name
   // a body long after its view ended. At most kMaxBodiesPerSlot bodies stay that nothing in this slot refers to.
   std::vector<BatchPtr> bodies;
@@ -68,31 +66,30 @@ struct Slot {
   void leave_view() {
     pre_prepare.reset();
     claimed.reset();
-    is_untimely = is_unchecked = false;
     batch = nullptr;
     own_prepare = nullptr;
     own_commit = nullptr;
-    status_after_prepare = status_after_commit = UINT64_MAX;
   }
 };
 
 // Replaces the signer's earlier vote.
 void keep_vote(Slot::Votes& votes, const SignedStatement& vote);
 
-// The votes of `votes` for (view, digest), as certificate entries.
-std::vector<Certificate::Entry> matching(const Slot::Votes& votes, ViewNumber view, const Digest& digest);
+// Returns a certificate of `signers` votes for the view and digest of `subject`, if there are that many.
+std::optional<Certificate> collect(const Slot::Votes& votes, const Statement& subject, std::size_t signers);
 
 // The primary's pre-prepare stands for its prepare.
 std::size_t prepares_needed(const Config& config);
 bool may_prepare(ReplicaId replica, ViewNumber view, const Config& config);
 
-std::size_t commits_needed(const Config& config);
+// The predicate prepared(m, v, n) of OSDI '99, section 4.2: returns its proof if enough backups match the pre-prepare.
+std::optional<PreparedCertificate> prepared_certificate(const Slot::Votes& prepares, const SignedStatement& pre_prepare,
+                                                        const Config& config);
+
 // Returns the certificate of the commits that match the view and digest of `subject`, if they are enough.
 std::optional<Certificate> commit_certificate(const Slot::Votes& commits, Statement subject, const Config& config);
 std::size_t checkpoints_needed(const Config& config);
 // Each replica has one vote in a view.
 bool has_voted(const Slot::Votes& votes, const StatementMessage& vote);
-// Slots execute without gaps.
-bool follows_in_order(SequenceNumber n, SequenceNumber last);
 
 }  // namespace breakwater::pbft

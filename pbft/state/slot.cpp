@@ -1,6 +1,7 @@
-#include "pbft/slot.hpp"
+#include "pbft/state/slot.hpp"
 
 #include "core/mutant.hpp"
+
 namespace breakwater::pbft {
 
 namespace {
@@ -17,14 +18,16 @@ void keep_vote(Slot::Votes& votes, const SignedStatement& vote) {
   votes[voter] = vote;
 }
 
-std::vector<Certificate::Entry> matching(const Slot::Votes& votes, ViewNumber view, const Digest& digest) {
+std::optional<Certificate> collect(const Slot::Votes& votes, const Statement& subject, std::size_t signers) {
+  if (votes.size() < signers) return std::nullopt;
   std::vector<Certificate::Entry> entries;
   for (const auto& [voter, vote] : votes) {
-    if (vote.statement.view != view && votes_must_match_view()) continue;
-    if (vote.statement.digest != digest && votes_must_match_digest()) continue;
-    entries.push_back({ReplicaId(vote.statement.signer.id), vote.signature});
+    if (vote.statement.view != subject.view && votes_must_match_view()) continue;
+    if (vote.statement.digest != subject.digest && votes_must_match_digest()) continue;
+    if (entries.size() < signers) entries.push_back({ReplicaId(vote.statement.signer.id), vote.signature});
   }
-  return entries;
+  if (entries.size() < signers) return std::nullopt;
+  return Certificate{without_signer(subject), std::move(entries)};
 }
 
 std::size_t prepares_needed(const Config& config) {
@@ -35,16 +38,19 @@ bool may_prepare(ReplicaId replica, ViewNumber view, const Config& config) {
   return replica != config.primary_of(view) || mutant(Mutant::primary_prepare_counted);
 }
 
-std::size_t commits_needed(const Config& config) {
-  return config.quorums.quorum - (mutant(Mutant::commit_at_2f) ? 1 : 0);
+// No slot holds a prepare of its view's primary, because admission refuses those.
+std::optional<PreparedCertificate> prepared_certificate(const Slot::Votes& prepares, const SignedStatement& pre_prepare,
+                                                        const Config& config) {
+  Statement subject = pre_prepare.statement;
+  subject.kind = StatementKind::prepare;
+  std::optional<Certificate> votes = collect(prepares, subject, prepares_needed(config));
+  if (!votes) return std::nullopt;
+  return PreparedCertificate{pre_prepare, std::move(*votes)};
 }
 
 std::optional<Certificate> commit_certificate(const Slot::Votes& commits, Statement subject, const Config& config) {
-  std::vector<Certificate::Entry> votes = matching(commits, subject.view, subject.digest);
-  if (votes.size() < commits_needed(config)) return std::nullopt;
-  votes.resize(commits_needed(config));
   subject.kind = StatementKind::commit;
-  return Certificate{without_signer(subject), std::move(votes)};
+  return collect(commits, subject, config.quorums.quorum - (mutant(Mutant::commit_at_2f) ? 1 : 0));
 }
 
 std::size_t checkpoints_needed(const Config& config) {
@@ -54,10 +60,6 @@ std::size_t checkpoints_needed(const Config& config) {
 bool has_voted(const Slot::Votes& votes, const StatementMessage& vote) {
   const auto held = votes.find(vote.sender());
   return held != votes.end() && held->second.statement.view == vote.view() && counts_each_voter_once();
-}
-
-bool follows_in_order(SequenceNumber n, SequenceNumber last) {
-  return n == last.next() || mutant(Mutant::out_of_order);
 }
 
 }  // namespace breakwater::pbft

@@ -1,0 +1,71 @@
+// Checkpoints and garbage collection. OSDI '99, section 4.3.
+#pragma once
+
+#include <map>
+
+#include "pbft/evidence/fault_detector.hpp"
+#include "pbft/state/archive.hpp"
+#include "pbft/voter.hpp"
+
+namespace breakwater::pbft {
+
+// Its handlers get messages that have passed refusal(), and whose signatures hold. Every method that is not const may
+// move the watermarks, so its caller must hold no Slot&.
+class Checkpoints {
+ public:
+  Checkpoints(const Config& config, Mode& mode, const Decisions& decisions, SlotLog& log, Archive& archive,
+              OwnCheckpoints& own, FaultDetector& faults, Voter& voter, Outbox& outbox)
+      : config_(config),
+        mode_(mode),
+        decisions_(decisions),
+        log_(log),
+        archive_(archive),
+        own_(own),
+        faults_(faults),
+        voter_(voter),
+        outbox_(outbox) {}
+
+  // These return why a message is not worth a signature check, or nothing.
+  std::optional<RejectReason> refusal(const Checkpoint& m) const;
+  std::optional<RejectReason> refusal(const StableCheckpoint& m) const;
+
+  // This replica's state after slot `n` has this root.
+  void take_checkpoint(SequenceNumber n, const Digest& root);
+  void on_checkpoint(const Checkpoint& m);
+  void on_stable_checkpoint(const StableCheckpoint& m);
+  // The caller guarantees a valid certificate of a checkpoint above the low watermark.
+  void make_stable(const Certificate& certificate);
+  // Quarantines this replica if its root differs from that of the stable checkpoint.
+  void compare_with_stable();
+  // Signs the roots that this replica kept while it might not sign.
+  void resume_voting();
+
+  // Returns a checkpoint above `n` and between the watermarks whose root f+1 replicas have signed, the lowest first.
+  std::optional<Statement> weakly_certified_above(SequenceNumber n) const;
+  // Returns the votes of one peer on checkpoints above `n`.
+  std::vector<SignedStatement> votes_of(ReplicaId peer, SequenceNumber above) const;
+  std::vector<ResourceUsage> held() const;
+
+ private:
+  bool is_near(SequenceNumber n) const { return n == log_.low_watermark() || log_.is_between_watermarks(n); }
+  Slot::Votes votes_on(SequenceNumber n) const;
+  std::optional<Certificate> certificate_of(SequenceNumber n, std::size_t signers) const;
+  void make_stable_if_certified(SequenceNumber n);
+
+  const Config& config_;
+  Mode& mode_;
+  const Decisions& decisions_;
+  SlotLog& log_;
+  Archive& archive_;
+  OwnCheckpoints& own_;
+  FaultDetector& faults_;
+  Voter& voter_;
+  Outbox& outbox_;
+  // The peers' votes between the watermarks. Those on the stable checkpoint stay, because a late vote that contradicts
+  // one still convicts its signer.
+  std::map<SequenceNumber, Slot::Votes> near_votes_;
+  // Each peer's highest vote above the high watermark. That is enough to see a quorum far ahead.
+  Slot::Votes far_votes_;
+};
+
+}  // namespace breakwater::pbft

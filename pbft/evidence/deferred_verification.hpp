@@ -1,0 +1,128 @@
+// Deferred verification: a backup postpones the signature check of a request whose client sent it a request
+// authenticator (docs/protocol.md).
+#pragma once
+
+#include <deque>
+#include <map>
+#include <memory>
+#include <vector>
+
+#include "core/random.hpp"
+#include "core/sessions/sessions.hpp"
+#include "core/engine/engine_status.hpp"
+#include "pbft/state/clock.hpp"
+#include "pbft/state/slot_log.hpp"
+
+namespace breakwater::pbft {
+
+// The latest request authenticators of each client. An authenticator starts no timer and is never relayed. One thread.
+class RequestAuthTable {
+ public:
+  // `key` is the version of the key whose channel the authenticator came over. Returns false if the client sends far
+  // more authenticators than it has requests executed.
+  bool add(ClientId client, KeyVersion key, const RequestAuth& request_auth);
+  void executed(ClientId client);
+  // Whether its client named exactly this request, signature included, over the channel of the key that it names.
+  bool covers(const Request& request) const;
+
+ private:
+  struct Received {
+    Digest fingerprint;  // zero: nothing
+    RequestNumber number;
+    KeyVersion key;
+  };
+  struct ClientState {
+    std::vector<Received> ring = std::vector<Received>(kSessionWindow);  // by number
+    std::uint64_t unanswered = 0;
+  };
+  std::map<ClientId, ClientState> clients_;
+};
+
+// Proposals with signatures that nobody has checked here. When there are too many, the oldest go. One thread.
+class DeferredVerificationQueue {
+ public:
+  static constexpr std::size_t kMaxBytes = 4 * 1024 * 1024;
+
+  explicit DeferredVerificationQueue(std::uint64_t secret) : random_(secret) {}
+
+  // `new_view` began the proposal's view; evidence needs it. Does nothing if the proposal has no such signatures.
+  void add(const PrePrepare& proposal, NewViewPtr new_view);
+  bool contains(const SignedStatement& proposal) const { return find(proposal) != entries_.end(); }
+  void forget(const SignedStatement& proposal);
+  // Returns a proposal, or null. At most `limit` of its deferred signatures are no longer marked as deferred in the
+  // result. Those count as checked from now on. The secret chooses the proposal and the signatures.
+  std::shared_ptr<const PrePrepare> take(std::size_t limit);
+  // For a proposal that is here, or that take() returned last. Returns nothing for any other.
+  std::optional<NewViewPtr> new_view_of(const SignedStatement& proposal) const;
+  std::size_t bytes() const { return bytes_; }
+
+ private:
+  struct Entry {
+    PrePrepare proposal;
+    NewViewPtr new_view;
+  };
+  using Entries = std::deque<std::unique_ptr<Entry>>;
+  Entries::const_iterator position_of(const SignedStatement& proposal) const;
+  Entries::const_iterator find(const SignedStatement& proposal) const;
+  void erase(const Entries::const_iterator& entry);
+
+  Random random_;
+  Entries entries_;  // by view and slot
+  std::optional<Entry> taken_;
+  std::size_t bytes_ = 0;
+};
+
+// Knows which proposals this replica holds without having checked all their signatures, and has them checked later.
+class DeferredVerification {
+ public:
+  DeferredVerification(const Config& config, const Clock& clock, const ViewState& view, const SlotLog& log,
+                       Outbox& outbox)
+      : config_(config), clock_(clock), view_(view), log_(log), outbox_(outbox), queue_(config.secret) {}
+
+  // See Engine::add_request_auth().
+  bool add_request_auth(ClientId client, KeyVersion key, const RequestAuth& request_auth) {
+    return request_auths_.add(client, key, request_auth);
+  }
+  void note_execution(const Execution& execution);
+  // For a proposal that came over its primary's channel. Returns a copy that marks the signatures which can wait, or
+  // null if none can.
+  MessagePtr defer(const PrePrepare& m) const;
+
+  // The proposal waits for its turn, or is in the log now.
+  void note_held(const PrePrepare& m);
+  void note_accepted(const PrePrepare& m);
+  // After a restart, any fresh proposal that this replica has prepared may be unchecked.
+  void restore();
+  // Asks the caller to check some signatures.
+  void tick();
+
+  // A backup that finds a bad signature passes the proposal on. The receiver then checks it again, in full.
+  bool is_recheck(const PrePrepare& m) const;
+  // The caller guarantees that all its signatures hold.
+  void note_checked(const PrePrepare& m);
+  bool was_last_recheck(const PrePrepare& m) const { return m.header.statement == last_recheck_; }
+  void forget(const SignedStatement& proposal);
+
+  bool was_accepted_unchecked(const SignedStatement& proposal) const;
+  // The new-view that began the proposal's view, if it was kept, and otherwise the current one. It may be null.
+  NewViewPtr new_view_of(const SignedStatement& proposal) const;
+  std::vector<ResourceUsage> held() const;
+
+ private:
+  bool is_unchecked(const Statement& proposal) const;
+
+  const Config& config_;
+  const Clock& clock_;
+  const ViewState& view_;
+  const SlotLog& log_;
+  Outbox& outbox_;
+  RequestAuthTable request_auths_;
+  DeferredVerificationQueue queue_;  // it outlasts views and checkpoints
+  // For each slot, the last proposal that came with deferred signatures, until it is checked in full. None is more than
+  // a checkpoint interval above the high watermark.
+  std::map<SequenceNumber, Statement> unchecked_;
+  std::optional<Statement> last_recheck_;  // given to note_checked()
+  std::uint64_t last_proposal_at_ = 0;     // a tick
+};
+
+}  // namespace breakwater::pbft

@@ -1,0 +1,89 @@
+#include "pbft/evidence/rollback_detector.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace breakwater::pbft {
+
+// A copy of the whole directory from before a reconfiguration has an empty journal, and keys that have voted since.
+RollbackDetector::RollbackDetector(const Config& config, const Recovered& recovered, const Clock& clock, Mode& mode,
+                                   const ViewState& view, const Decisions& decisions, const SlotLog& log,
+                                   const OwnCheckpoints& own, const ViewChanges& view_changes,
+                                   const Checkpoints& checkpoints, const Peers& peers)
+    : config_(config),
+      clock_(clock),
+      mode_(mode),
+      view_(view),
+      decisions_(decisions),
+      log_(log),
+      own_(own),
+      view_changes_(view_changes),
+      checkpoints_(checkpoints),
+      peers_(peers),
+      may_have_voted_(!recovered.journal.empty() || (config.base.value > 0 && !recovered.keys_are_new)) {}
+
+// The replica waits until it has heard all peers, but not for ever, because a peer may be down permanently.
+bool RollbackDetector::is_over() const {
+  constexpr std::uint64_t kShortestTicks = 30;  // time for this replica's status to reach the peers that it heard
+  if (!is_on() || !may_have_voted_) return true;
+  const bool has_heard_all = peers_.all().size() + 1 == config_.quorums.n && clock_.ticks() > kShortestTicks;
+  return has_heard_all || clock_.ticks() > config_.rollback_detection_ticks;
+}
+
+std::optional<RejectReason> RollbackDetector::refusal(const PbftMessage& m) const {
+  const auto* const own = dynamic_cast<const StatementMessage*>(&m);
+  if (own == nullptr || !is_on() || mode_.needs_repair()) return RejectReason::from_self;
+  if (own->header.statement.cluster != config_.cluster) return RejectReason::wrong_cluster;
+  return is_missing_from_store(own->header.statement) ? std::nullopt : std::optional(RejectReason::from_self);
+}
+
+// Each kind of statement below was durable before it was sent. The store does not remember single votes of earlier
+// views, or anything below the stable checkpoint.
+bool RollbackDetector::is_missing_from_store(const Statement& s) const {
+  switch (s.kind) {
+    case StatementKind::checkpoint:  // the repair of a wrong state takes execution back, but keeps later votes
+      return s.sequence > decisions_.executed() && own_.find(s.sequence) == nullptr &&
+             !own_.may_have_dropped(s.sequence);
+    case StatementKind::view_change:
+    case StatementKind::new_view:
+    case StatementKind::pre_prepare:
+    case StatementKind::prepare: return s.view > view_.number();
+    case StatementKind::commit: {
+      if (view_.refusal(s.view) || s.sequence <= log_.low_watermark()) return s.view > view_.number();
+      const Slot* const slot = log_.find(s.sequence);
+      return slot == nullptr || !slot->commits.contains(config_.self);
+    }
+    default: return false;
+  }
+}
+
+void RollbackDetector::on_own_statement(const StatementMessage& m) {
+  mode_.stop_as_old_copy(
+      fmt::format("a peer holds its {} for view {}, slot {}, which its store lacks: the store is an old copy", m.name(),
+                  m.view().value, m.sequence().value));
+}
+
+// This happens on every status, not only after a restart.
+std::vector<MessagePtr> RollbackDetector::statements_to_return(const Status& m) const {
+  constexpr std::size_t kMaxCommits = 4;  // one commit that the peer has forgotten is enough
+  std::vector<MessagePtr> returned;
+  if (!is_on()) return returned;
+  const ReplicaId peer = m.sender();
+
+  if (view_changes_.has_left(peer, m.view))
+    returned.push_back(std::make_shared<ViewChangeHeader>(*view_changes_.highest_of(peer)));
+  for (const SignedStatement& vote : checkpoints_.votes_of(peer, m.decided))
+    returned.push_back(std::make_shared<Checkpoint>(vote));
+
+  const std::size_t limit = returned.size() + kMaxCommits;
+  const SlotLog::Slots& slots = log_.slots();
+  for (auto it = slots.rbegin(); it != slots.rend() && it->first > m.decided && returned.size() < limit; ++it) {
+    const auto vote = it->second.commits.find(peer);
+    if (vote != it->second.commits.end() && std::ranges::count(m.slots, it->first, &Status::Slot::sequence) == 0)
+      returned.push_back(std::make_shared<Commit>(vote->second));
+  }
+  return returned;
+}
+
+}  // namespace breakwater::pbft

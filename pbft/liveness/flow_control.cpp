@@ -1,0 +1,68 @@
+#include "pbft/liveness/flow_control.hpp"
+
+#include "core/mutant.hpp"
+#include "pbft/limits.hpp"
+#include "pbft/validation.hpp"
+
+namespace breakwater::pbft {
+
+// --- the primary
+
+void Proposer::propose_batches() {
+  if (!voter_.may_propose() || !clock_.has_time()) return;
+  while (const std::optional<SequenceNumber> n = next_slot()) {
+    const std::uint64_t open = n->value - decisions_.delivered().next().value;
+    std::vector<RequestPtr> requests = batcher_.next_requests(requests_.queue(), open, clock_.timing());
+    if (requests.empty()) return;
+    // Propose the clock's reading even if it is below an earlier proposal. Agreed time takes the larger value when the
+    // slot is applied, and a clock that was once ahead must not spoil every later proposal.
+    normal_case_.propose(*n, make_batch(clock_.now(), std::move(requests)));
+  }
+}
+
+// A primary does not use the whole window, because a checkpoint may become stable later at its backups.
+std::optional<SequenceNumber> Proposer::next_slot() const {
+  SequenceNumber n = std::max({voter_.first_unused(), log_.low_watermark().next(), decisions_.delivered().next()});
+  while (log_.find(n) != nullptr && log_.find(n)->pre_prepare) n = n.next();  // only a liar leads on after a restart
+
+  const SequenceNumber last = log_.low_watermark().plus(config_.log_window - config_.checkpoint_interval);
+  return n <= std::min(last, decisions_.last()) && log_.in_window(n) ? std::optional(n) : std::nullopt;
+}
+
+// --- a backup
+
+bool EarlyProposals::may_vote_on(SequenceNumber n) const {
+  const bool is_near = n <= decisions_.delivered().plus(clock_.max_open_slots());
+  return log_.in_window(n) && (is_near || mutant(Mutant::votes_far_ahead));
+}
+
+// A lying primary must not fill the backups' memory. A backup asks again for a proposal that it had no room for.
+std::optional<RejectReason> EarlyProposals::refusal(const PrePrepare& m) const {
+  if (m.sequence() > log_.high_watermark().plus(config_.checkpoint_interval)) return RejectReason::outside_watermarks;
+  if (held_.contains(m.sequence())) return RejectReason::duplicate;
+  if (may_vote_on(m.sequence())) return std::nullopt;
+  if (bytes_ahead() + m.batch->encoded.size() > kMaxBytesAhead) return RejectReason::throttled;
+  return fault_of_batch(*m.batch, config_);
+}
+
+std::size_t EarlyProposals::bytes_ahead() const {
+  std::size_t bytes = 0;
+  for (auto it = log_.slots().upper_bound(decisions_.delivered()); it != log_.slots().end(); ++it) {
+    if (it->second.batch != nullptr) bytes += it->second.batch->encoded.size();
+  }
+  for (const auto& [n, proposal] : held_) bytes += proposal->batch->encoded.size();
+  return bytes;
+}
+
+std::shared_ptr<const PrePrepare> EarlyProposals::take_due() {
+  held_.erase(held_.begin(), held_.upper_bound(log_.low_watermark()));
+  if (held_.empty() || !may_vote_on(held_.begin()->first)) return nullptr;
+  return held_.extract(held_.begin()).mapped();
+}
+
+ResourceUsage EarlyProposals::held() const {
+  const auto count = std::distance(held_.upper_bound(log_.low_watermark()), held_.end());
+  return {"early proposals", static_cast<std::size_t>(count), config_.log_window + config_.checkpoint_interval};
+}
+
+}  // namespace breakwater::pbft

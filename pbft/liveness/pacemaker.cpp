@@ -1,0 +1,215 @@
+#include "pbft/liveness/pacemaker.hpp"
+
+#include <algorithm>
+
+#include "core/mutant.hpp"
+
+namespace breakwater::pbft {
+
+// --- timers
+
+// The tenure counts the ticks that a busy replica has missed, because a liar can keep its backups busy. The request
+// timers do not.
+void Pacemaker::tick(std::uint64_t passed_ticks) {
+  stable_at_last_tick_ = log_.low_watermark();
+  if (view_.is_changing()) return;
+  const std::uint64_t quarter_timeout = timers_.timeout() / 4 + 1;
+  if (has_work()) tenure_.working_ticks += std::min(passed_ticks, quarter_timeout);
+  if (!mode_.may_sign() || is_behind_by(config_.pipeline + clock_.max_open_slots())) return;
+
+  // A relay may be lost or refused. So it is repeated three times before the client's timer expires, and so on.
+  std::vector<ClientId> clients = requests_.queue().waiting_clients();
+  timers_.tick(clients);
+  std::erase_if(clients, [&](ClientId client) { return timers_.waited(client) % quarter_timeout != 0; });
+  requests_.relay_all_of(clients);
+}
+
+void Pacemaker::note_execution(const Execution& execution) {
+  if (mutant(Mutant::timer_reset_by_any)) timers_.tick({});
+  if (mutant(Mutant::timer_not_restarted)) return;
+  for (const auto& [client, number] : execution.fresh) timers_.served(client);
+}
+
+// A peer that has entered the view counts too: it may never have asked for it.
+void Pacemaker::await_new_view() {
+  if (tenure_.new_view_deadline || mode_.needs_repair()) return;
+  const auto is_there = [&](ReplicaId id) {
+    const SignedStatement* const asked = view_changes_.highest_of(id);
+    const Peers::Peer* const peer = peers_.find(id);
+    return (asked != nullptr && asked->statement.view >= view_.number()) ||
+           (peer != nullptr && peer->entered >= view_.number());
+  };
+  if (std::ranges::count_if(config_.quorums.ids(), is_there) >= config_.quorums.quorum)
+    tenure_.new_view_deadline = clock_.ticks() + timers_.timeout();
+}
+
+bool Pacemaker::is_new_view_late() const {
+  const std::optional<std::uint64_t>& deadline = tenure_.new_view_deadline;
+  return view_.is_changing() && deadline && *deadline <= clock_.ticks() + timers_.timeout() * 3 / 4;
+}
+
+void Pacemaker::close_view(ViewChangeReason reason) {
+  timers_.leave_view(is_new_view_late() || timers_.has_expired());
+  tenure_ = {};
+  tenure_.asked_at = clock_.ticks();
+  last_reason_ = reason;
+}
+
+bool Pacemaker::is_interrupted() const {
+  const bool is_handing_over = last_reason_ == ViewChangeReason::planned_hand_over &&
+                               clock_.ticks() - tenure_.asked_at < timers_.timeout() / 2;
+  return view_.is_changing() && !is_handing_over;
+}
+
+// --- whether to leave
+
+std::optional<Departure> Pacemaker::departure() const {
+  using enum ViewChangeReason;
+  if (!mode_.may_sign()) return std::nullopt;
+  if (voter_.has_resigned()) return Departure{restarted_as_primary, next_eligible_view()};
+
+  if (const std::optional<ViewNumber> joined = view_changes_.view_to_join(view_.number()))
+    return Departure{is_hand_over_planned() ? planned_hand_over : others_left, std::max(*joined, next_eligible_view())};
+
+  // A view without its primary decides nothing. A liar could resign to one backup only, so each backup tells the
+  // others. The view that the primary names does not matter, so it cannot choose its successor.
+  const bool is_alone = view_.is_changing() && !tenure_.new_view_deadline;
+  if (view_changes_.has_left(view_.primary(), view_.number()) && !is_alone) {
+    return Departure{is_hand_over_planned() ? planned_hand_over : primary_left, next_eligible_view(),
+                     *view_changes_.highest_of(view_.primary())};
+  }
+
+  const ViewChangeReason reason = own_reason_to_leave();
+  return reason == none ? std::nullopt : std::optional(Departure{reason, next_eligible_view()});
+}
+
+ViewChangeReason Pacemaker::own_reason_to_leave() const {
+  using enum ViewChangeReason;
+  switch (faults_.primary_fault()) {  // a proof ends the view without a timer, because all replicas get it
+    case PrimaryFault::unusable_new_view: return unusable_new_view;
+    case PrimaryFault::proved: return primary_lies;
+    case PrimaryFault::suspected:
+    case PrimaryFault::none: break;
+  }
+  if (view_.is_changing()) return clock_.ticks() >= tenure_.new_view_deadline.value_or(UINT64_MAX) ? new_view_timeout : none;
+  if (view_.is_primary()) return is_tenure_over() ? planned_hand_over : none;
+  return do_others_complain() ? complaint() : none;
+}
+
+// Returns why this backup wants another primary, or `none`.
+ViewChangeReason Pacemaker::complaint() const {
+  using enum ViewChangeReason;
+  if (view_.is_changing() || view_.is_primary()) return none;
+  if (faults_.primary_fault() != PrimaryFault::none || is_barred_from_leading(view_.primary())) return primary_lies;
+  if (timers_.has_expired()) return request_timeout;
+  const bool overstays = tenure_.working_ticks >= leading_ticks() + timers_.timeout() / 2;
+  return overstays && !mutant(Mutant::term_unenforced) ? primary_overstays : none;
+}
+
+// Clients or its own machine sometimes mislead a single backup. If that backup left alone, the group would lack its
+// votes for the rest of the tenure. A backup that has left the view counts as complaining.
+bool Pacemaker::do_others_complain() const {
+  std::set<ReplicaId> others;
+  for (const auto& [id, record] : view_changes_.records()) {
+    if (record.highest.statement.view > view_.number()) others.insert(id);
+  }
+  for (const auto& [id, peer] : peers_.all()) {
+    if (peer.suspected == view_.number() || peer.entered > view_.number()) others.insert(id);
+  }
+  others.erase(view_.primary());
+  return others.size() >= config_.quorums.f || mutant(Mutant::leaves_alone);
+}
+
+// --- the tenure
+
+// The best moment to resign is when a checkpoint has just become stable: the next view then repeats only the slots in
+// flight. Under full load, checkpoints are up to three seconds apart.
+bool Pacemaker::is_tenure_over() const {
+  const std::uint64_t due = is_unfit_to_lead() ? std::min(leading_ticks(), timers_.timeout() / 2) : leading_ticks();
+  const bool is_best_moment = log_.low_watermark() > stable_at_last_tick_;
+  return !overstays_ && tenure_.working_ticks >= (is_best_moment ? due - due / 5 : due);
+}
+
+// Returns how long a primary leads before it must resign. The last timeout of a tenure is for the hand-over, so that
+// even a primary that does not resign is replaced in time. But a short tenure keeps up to one timeout for leading. The
+// back-off lengthens the tenure too. Otherwise, on a slow network, each could end before anybody is served.
+std::uint64_t Pacemaker::leading_ticks() const {
+  const std::uint64_t tenure = config_.primary_term_ticks, timeout = config_.view_change_timeout_ticks;
+  return std::min(tenure, std::max(tenure, 2 * timeout) - timeout) + timers_.timeout() - timeout;
+}
+
+// A backup does not see a request that waits only at the primary, so work lasts for a while after each decision. A
+// replica that waits in a later view comes back only when the group gets there, so that is work too. But a view must
+// have decided something first, or one liar could keep an idle group rotating.
+bool Pacemaker::has_work() const {
+  if (requests_.queue().size() > 0) return true;
+  if (!tenure_.decided_at) return false;
+  const auto waits_ahead = [&](const auto& entry) {
+    const Statement& asked = entry.second.highest.statement;
+    return asked.view > view_.number() && !faults_.evidence().convicts(asked.signer);
+  };
+  return clock_.ticks() - *tenure_.decided_at < config_.view_change_timeout_ticks ||
+         std::ranges::any_of(view_changes_.records(), waits_ahead);
+}
+
+// A primary also leaves its view when it has restarted, and when f+1 backups have left. Both show in earlier statuses.
+// The messages of others may overtake a resignation. Then only the time tells.
+bool Pacemaker::is_hand_over_planned() const {
+  if (view_.is_changing() || faults_.primary_fault() != PrimaryFault::none || timers_.has_expired()) return false;
+  const auto complains = [&](const Peers::Peer& peer) { return peer.suspected == view_.number(); };
+  const std::size_t complaints = peers_.count(complains);
+  if (!view_changes_.has_left(view_.primary(), view_.number())) {
+    const bool is_nearly_over = tenure_.working_ticks >= leading_ticks() * 3 / 4;
+    return complaints == 0 && complaint() == ViewChangeReason::none && is_nearly_over;
+  }
+  const Peers::Peer* const primary = peers_.find(view_.primary());
+  return complaints < config_.quorums.weak && (primary == nullptr || !complains(*primary));
+}
+
+// --- who leads next
+
+// Returns the next view whose primary can lead, as far as this replica knows. A replica that hears no quorum may be the
+// one that was cut off, so it skips nobody. If replicas disagree, the lower view times out or succeeds, and the others
+// wait in theirs. Neither does harm.
+ViewNumber Pacemaker::next_eligible_view() const {
+  const auto can_lead = [&](ViewNumber view) {
+    const ReplicaId id = config_.primary_of(view);
+    if (is_barred_from_leading(id)) return false;
+    if (id == config_.self) return !is_unfit_to_lead();
+    const Peers::Peer* const peer = peers_.find(id);
+    return peers_.is_heard(id) && (peer == nullptr || !peer->declines_lead) && !view_changes_.has_left(id, view);
+  };
+  const ViewNumber current = view_.number();
+  if (!peers_.hears_quorum()) return current.next();
+  for (ViewNumber view = current.next(); view < current.plus(config_.quorums.n); view = view.next()) {
+    if (can_lead(view) || mutant(Mutant::nobody_skipped)) return view;
+  }
+  return current.next();
+}
+
+// With more than f convicted or unheard members, every quorum needs a convicted one. Replicas may then know of
+// different convictions, and would never meet in one view.
+bool Pacemaker::is_barred_from_leading(ReplicaId id) const {
+  const auto is_convicted = [&](ReplicaId member) {
+    return config_.convicted.contains(member) || faults_.evidence().convicts(config_.signatory(member));
+  };
+  const auto is_faulty = [&](ReplicaId member) { return is_convicted(member) || !peers_.is_heard(member); };
+  return is_convicted(id) && std::ranges::count_if(config_.quorums.ids(), is_faulty) <= config_.quorums.f;
+}
+
+// If f+1 others have another time, too few backups would accept this replica's proposals.
+bool Pacemaker::is_unfit_to_lead() const {
+  const auto has_other_clock = [](const Peers::Peer& peer) { return peer.has_other_clock; };
+  return clock_.timing().has_slow_disk || mode_.needs_repair() || state_fetch_.is_fetching() ||
+         is_behind_by(config_.log_window) || peers_.count(has_other_clock) >= config_.quorums.weak;
+}
+
+// One of f+1 replicas that report being ahead is correct. A stable checkpoint proves the same.
+bool Pacemaker::is_behind_by(std::uint64_t slots) const {
+  const SequenceNumber limit = decisions_.delivered().plus(slots);
+  const auto is_ahead = [&](const Peers::Peer& peer) { return peer.decided > limit; };
+  const bool is_behind = log_.low_watermark() > limit || peers_.count(is_ahead) >= config_.quorums.weak;
+  return is_behind && !mutant(Mutant::laggard_complains);
+}
+
+}  // namespace breakwater::pbft

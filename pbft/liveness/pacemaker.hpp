@@ -1,0 +1,107 @@
+// When a view ends, and who leads next (docs/protocol.md, "Judging the primary"). Deviations from OSDI '99, sections
+// 4.4 and 4.5.2: a backup leaves only if f others complain too, and a primary leads for one tenure, as in SmartBFT
+// (Barger et al., 2021).
+#pragma once
+
+#include "pbft/liveness/request_timers.hpp"
+#include "pbft/liveness/requests.hpp"
+#include "pbft/liveness/state_fetch.hpp"
+#include "pbft/state/view_changes.hpp"
+
+namespace breakwater::pbft {
+
+// A wish to leave the current view.
+struct Departure {
+  ViewChangeReason reason;
+  ViewNumber next;                                  // above the current view
+  std::optional<SignedStatement> resignation = {};  // of the primary, if the replica follows it, and must pass it on
+};
+
+// It only returns wishes, and never changes the view. Safety does not depend on it: a replica may leave at any time.
+class Pacemaker {
+ public:
+  Pacemaker(const Config& config, const Clock& clock, const Mode& mode, const ViewState& view,
+            const Decisions& decisions, const SlotLog& log, const ViewChanges& view_changes,
+            const FaultDetector& faults, const Voter& voter, const Peers& peers, Requests& requests,
+            const StateFetch& state_fetch)
+      : config_(config),
+        clock_(clock),
+        mode_(mode),
+        view_(view),
+        decisions_(decisions),
+        log_(log),
+        view_changes_(view_changes),
+        faults_(faults),
+        voter_(voter),
+        peers_(peers),
+        requests_(requests),
+        state_fetch_(state_fetch),
+        timers_(config, clock) {}
+
+  // --- what happens
+
+  // `passed_ticks` is what Clock::tick() has returned.
+  void tick(std::uint64_t passed_ticks);
+  void note_execution(const Execution& execution);
+  // The current view has decided a slot.
+  void note_progress() { tenure_.decided_at = clock_.ticks(); }
+  // Starts the timer for the new-view, once a quorum asks for the view that this replica is changing to.
+  void await_new_view();
+  // The replica is about to move to another view.
+  void close_view(ViewChangeReason reason);
+  // Fault injection only: a liar need not resign at the end of its tenure.
+  void set_overstays(bool overstays) { overstays_ = overstays; }
+
+  // --- what it wants
+
+  std::optional<Departure> departure() const;
+  // Whether the view ends as planned, as far as this replica can tell.
+  bool is_hand_over_planned() const;
+  // Whether a quarter of the time for the new-view has passed.
+  bool is_new_view_late() const;
+  // These two go into the status. The others cannot tell by themselves that their messages do not arrive here.
+  bool complains() const { return voter_.has_resigned() || complaint() != ViewChangeReason::none; }
+  bool declines_lead() const { return is_unfit_to_lead() || !peers_.hears_quorum(); }
+
+  ViewChangeReason last_reason() const { return last_reason_; }
+  // A planned hand-over is normal operation, unless it takes long.
+  bool is_interrupted() const;
+
+ private:
+  ViewChangeReason own_reason_to_leave() const;
+  ViewChangeReason complaint() const;
+  bool do_others_complain() const;
+  bool is_tenure_over() const;
+  std::uint64_t leading_ticks() const;
+  bool has_work() const;
+  bool is_behind_by(std::uint64_t slots) const;
+  ViewNumber next_eligible_view() const;
+  bool is_barred_from_leading(ReplicaId id) const;
+  bool is_unfit_to_lead() const;
+
+  const Config& config_;
+  const Clock& clock_;
+  const Mode& mode_;
+  const ViewState& view_;
+  const Decisions& decisions_;
+  const SlotLog& log_;
+  const ViewChanges& view_changes_;
+  const FaultDetector& faults_;
+  const Voter& voter_;
+  const Peers& peers_;
+  Requests& requests_;
+  const StateFetch& state_fetch_;
+  RequestTimers timers_;  // they run only while this replica votes in a view, and keeps up
+  // Since the view number last changed. Times are ticks.
+  struct Tenure {
+    std::uint64_t asked_at = 0;                      // when it changed
+    std::optional<std::uint64_t> new_view_deadline;  // set once a quorum has asked for this view or a later one
+    std::uint64_t working_ticks = 0;                 // in which the view had begun, and had work
+    std::optional<std::uint64_t> decided_at;         // when the view last decided a slot
+  } tenure_;
+  SequenceNumber stable_at_last_tick_;                               // at most the low watermark
+  ViewChangeReason last_reason_ = ViewChangeReason::before_restart;  // why the view number last changed
+  bool overstays_ = false;                                           // false in a correct replica
+};
+
+}  // namespace breakwater::pbft

@@ -1,0 +1,52 @@
+// What each peer has said in its last status. A liar may say anything, so safety never depends on it.
+#pragma once
+
+#include <algorithm>
+#include <map>
+
+#include "pbft/messages.hpp"
+#include "pbft/state/clock.hpp"
+
+namespace breakwater::pbft {
+
+class Peers {
+ public:
+  struct Peer {
+    std::uint64_t number = 0;             // of that status
+    std::uint64_t heard_at = 0;           // the tick at which it came
+    SequenceNumber decided;               // the peer has every slot up to here
+    std::optional<ViewNumber> entered;    // the view that it works in; absent during its view change
+    std::optional<ViewNumber> suspected;  // the view whose primary it complains about
+    bool declines_lead = false;
+    bool has_other_clock = false;  // its clock was beyond the allowed skew from this replica's
+  };
+
+  Peers(const Config& config, const Clock& clock) : config_(config), clock_(clock) {}
+
+  // Returns whether the peer has come back: it was not heard for a while, or one of the two has restarted.
+  bool record(const Status& m);
+
+  const std::map<ReplicaId, Peer>& all() const { return peers_; }
+  // Returns null if the peer has sent no status.
+  const Peer* find(ReplicaId id) const;
+  std::size_t count(const auto& predicate) const {
+    return std::ranges::count_if(peers_, [&](const auto& entry) { return predicate(entry.second); });
+  }
+  // Whether its last status is at most so many idle status intervals old.
+  bool is_recent(const Peer& peer, std::uint64_t intervals) const {
+    return clock_.ticks() - peer.heard_at <= intervals * config_.idle_status_interval_ticks;
+  }
+  // A peer that has never been heard counts as heard when this replica started.
+  bool is_heard(ReplicaId id) const;
+  bool hears_quorum() const;
+  // Whether a backup of `view` has entered that view or a later one. One is enough: a lying primary may give its
+  // new-view to a single correct replica, which must then be able to bring in all the others.
+  bool has_any_entered(ViewNumber view) const;
+
+ private:
+  const Config& config_;
+  const Clock& clock_;
+  std::map<ReplicaId, Peer> peers_;  // the other members that have sent a status since the start
+};
+
+}  // namespace breakwater::pbft

@@ -1,0 +1,46 @@
+// The requests that wait. Every replica queues them, and a backup relays them to the primary. OSDI '99, section 4.1.
+#pragma once
+
+#include <span>
+
+#include "core/admission/request_queue.hpp"
+#include "pbft/state/slot_log.hpp"
+
+namespace breakwater::pbft {
+
+class Requests {
+ public:
+  Requests(const Config& config, const ViewState& view, const Decisions& decisions, const SlotLog& log, Outbox& outbox)
+      : config_(config), view_(view), decisions_(decisions), log_(log), outbox_(outbox) {}
+
+  // For a request that comes from its client. During a view change, it goes on to the next primary.
+  void submit(RequestPtr request);
+  // For a relayed request that the queue does not refuse. Any replica takes it, because it may be the next primary
+  // without knowing it yet.
+  void enqueue(RequestPtr request);
+  // Relays the undecided requests of `clients`, which are ascending.
+  void relay_all_of(std::span<const ClientId> clients);
+
+  // Marks the requests of the proposals that the log has gained.
+  void note_proposals();
+  void note_decided(const BatchPtr& batch);
+  // A view has begun, and nothing is proposed in it yet.
+  void forget_proposals();
+
+  RequestQueue& queue() { return queue_; }
+  const RequestQueue& queue() const { return queue_; }
+
+ private:
+  bool is_proposed(const RequestKey& key) const;
+  void relay(RequestPtr request);
+
+  const Config& config_;
+  const ViewState& view_;
+  const Decisions& decisions_;
+  const SlotLog& log_;
+  Outbox& outbox_;
+  RequestQueue queue_;       // a request stays until it executes
+  SequenceNumber proposed_;  // every slot up to here is proposed in this view, or decided
+};
+
+}  // namespace breakwater::pbft

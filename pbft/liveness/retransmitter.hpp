@@ -1,0 +1,70 @@
+// Answers a peer's status with what the peer lacks, because the transport may drop anything. Each replica sends its own
+// votes again. Large things come only from the donor that the peer has chosen (pbft/liveness/catch_up.hpp).
+#pragma once
+
+#include "pbft/evidence/rollback_detector.hpp"
+#include "pbft/liveness/status_exchange.hpp"
+
+namespace breakwater::pbft {
+
+// It only sends what other parts hold, and makes no promise.
+class Retransmitter {
+ public:
+  Retransmitter(const Config& config, const Clock& clock, const Mode& mode, const ViewState& view,
+                const Decisions& decisions, const SlotLog& log, const Archive& archive, const OwnCheckpoints& own,
+                const ViewChanges& view_changes, const FaultDetector& faults, const RollbackDetector& rollback,
+                const Pacemaker& pacemaker, StatusExchange& statuses, Outbox& outbox)
+      : config_(config),
+        clock_(clock),
+        mode_(mode),
+        view_(view),
+        decisions_(decisions),
+        log_(log),
+        archive_(archive),
+        own_(own),
+        view_changes_(view_changes),
+        faults_(faults),
+        rollback_(rollback),
+        pacemaker_(pacemaker),
+        statuses_(statuses),
+        outbox_(outbox) {}
+
+  void tick() { quota_.tick(); }
+  // `has_come_back` is what Peers::record() has returned.
+  void on_status(const Status& m, bool has_come_back);
+
+ private:
+  // What was sent to one peer. The first two are numbers of this replica's statuses.
+  struct Sent {
+    std::uint64_t before_retransmission = 0;     // the last one before it sent something again
+    std::optional<std::uint64_t> before_return;  // the last one before the peer came back, until it gets the evidence
+    ViewNumber view_change_repeated;             // the last view whose view-change the peer got as the new primary
+  };
+
+  void resend_view_changes(const Status& m, Sent& sent);
+  void resend_checkpoints(const Status& m);
+  void resend_slots(const Status& m);
+  void resend_evidence(const Status& m, Sent& sent);
+  void donate(const Status& m);
+  void forward(MessagePtr message, ReplicaId to);
+  void send(MessagePtr message, ReplicaId to);
+
+  const Config& config_;
+  const Clock& clock_;
+  const Mode& mode_;
+  const ViewState& view_;
+  const Decisions& decisions_;
+  const SlotLog& log_;
+  const Archive& archive_;
+  const OwnCheckpoints& own_;
+  const ViewChanges& view_changes_;
+  const FaultDetector& faults_;
+  const RollbackDetector& rollback_;
+  const Pacemaker& pacemaker_;
+  StatusExchange& statuses_;
+  Outbox& outbox_;
+  std::map<ReplicaId, Sent> sent_;  // for the other members
+  DonorQuota quota_;                // every message that this part sends is charged to its receiver
+};
+
+}  // namespace breakwater::pbft

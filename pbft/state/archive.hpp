@@ -1,0 +1,59 @@
+// Writes delivered slots to Table::archive, for lagging peers and for audits.
+#pragma once
+
+#include <vector>
+
+#include "core/engine/engine.hpp"
+#include "core/engine/outbox.hpp"
+#include "pbft/state/slot_log.hpp"
+
+namespace breakwater::pbft {
+
+// Nothing waits for these records, because the journal holds what decided their slots. So they are written in groups,
+// with a transaction that happens anyway.
+class Archive {
+ public:
+  Archive(const Config& config, const Recovered& recovered, const Decisions& decisions, const SlotLog& log,
+          Outbox& outbox)
+      : config_(config),
+        decisions_(decisions),
+        log_(log),
+        outbox_(outbox),
+        first_served_(recovered.archived_from),
+        oldest_(recovered.oldest_archived) {}
+
+  // Takes the slot that was just delivered. Drops the oldest slots, including those from before a state transfer.
+  void add(const Decision& decision);
+  // The next transaction holds a checkpoint, or erases slots from the journal. So it must hold those slots too.
+  void join_next_transaction() { is_due_ = true; }
+  // Records that have waited for a whole tick get a transaction of their own.
+  void tick();
+  void finish_round();
+  // The store has dropped the slots below `first`, because it ran out of space.
+  void note_dropped_below(SequenceNumber first) { first_served_ = std::max(first_served_, first); }
+
+  // Returns the installation of a fetched checkpoint, with the slots that must outlive it.
+  Install prepare_install(const Statement& checkpoint);
+  void restart_after(SequenceNumber installed);
+
+  SequenceNumber first_served() const { return first_served_; }
+
+ private:
+  struct Unwritten {
+    SequenceNumber slot;  // whose delivery caused the record
+    Record record;
+  };
+  void write();
+  SequenceNumber first_to_keep(SequenceNumber last) const;
+
+  const Config& config_;
+  const Decisions& decisions_;
+  const SlotLog& log_;
+  Outbox& outbox_;
+  std::vector<Unwritten> unwritten_;  // in the order of their slots
+  bool is_due_ = false;               // they go with the next transaction
+  SequenceNumber first_served_;       // the archive has every delivered slot from here on; 0 if it has none
+  SequenceNumber oldest_;             // no older slot is on the disk
+};
+
+}  // namespace breakwater::pbft

@@ -1,0 +1,44 @@
+// The view-changes that a replica holds: one bounded record for each signer, itself included.
+#pragma once
+
+#include <map>
+#include <vector>
+
+#include "pbft/config.hpp"
+#include "pbft/messages.hpp"
+
+namespace breakwater::pbft {
+
+class ViewChanges {
+ public:
+  struct Record {
+    SignedStatement highest;  // the header for the highest view that the signer has asked for; that view never falls
+    ViewChangePtr checked;    // the last one whose body was checked, or null; valid, and for no view above `highest`
+  };
+  using Records = std::map<ReplicaId, Record>;
+
+  explicit ViewChanges(const Config& config) : config_(config) {}
+
+  void add_header(const SignedStatement& header);
+  // The caller guarantees a valid body.
+  void add(ViewChangePtr view_change);
+
+  const Records& records() const { return records_; }
+  // These three return null if there is none.
+  const SignedStatement* highest_of(ReplicaId signer) const;
+  const SignedStatement* header_for(ReplicaId signer, ViewNumber view) const;
+  ViewChangePtr checked_for(ReplicaId signer, ViewNumber view) const;
+  // By signer.
+  std::vector<ViewChangePtr> all_checked_for(ViewNumber view) const;
+  bool has_left(ReplicaId signer, ViewNumber view) const;
+
+  // Returns the highest view above `current` that f+1 others ask for or exceed (OSDI '99, section 4.5.2). So one
+  // replica's huge number moves nobody, and one low number drags nobody down.
+  std::optional<ViewNumber> view_to_join(ViewNumber current) const;
+
+ private:
+  const Config& config_;
+  Records records_;  // of members only
+};
+
+}  // namespace breakwater::pbft

@@ -1,0 +1,52 @@
+// The view that a replica is in, or is changing to.
+#pragma once
+
+#include "core/reject_reason.hpp"
+#include "pbft/config.hpp"
+#include "pbft/messages.hpp"
+
+namespace breakwater::pbft {
+
+// The transitions, with w > v:
+//
+//   from                       to              when
+//   (start)                    normal(0)       or whatever the journal says
+//   normal(v), view_change(v)  view_change(w)  leave_for(w): it asks for view w
+//   normal(v), view_change(v)  normal(w)       enter(): it has a valid new-view for w
+//   view_change(v)             normal(v)       enter(): the same for the view that it asked for
+//
+// Only the Voter changes it, and writes each change to the journal.
+class ViewState {
+ public:
+  enum class Phase : std::uint8_t { normal, view_change };
+
+  explicit ViewState(const Config& config) : config_(config), primary_(config.primary_of(number_)) {}
+
+  void leave_for(ViewNumber view);
+  void enter(NewViewPtr new_view);
+
+  ViewNumber number() const { return number_; }
+  bool is_changing() const { return phase_ == Phase::view_change; }
+  // Whether a new-view for `view` would still be news.
+  bool has_yet_to_enter(ViewNumber view) const { return view > number_ || (view == number_ && is_changing()); }
+  ReplicaId primary() const { return primary_; }
+  bool is_primary() const { return primary_ == config_.self; }
+  const NewViewPtr& new_view() const { return new_view_; }
+
+  // Returns why the replica does not work in `view`, or nothing if it does.
+  std::optional<RejectReason> refusal(ViewNumber view) const;
+  // Returns the pre-prepare for slot `n` in the O set of this view, or null.
+  const SignedStatement* repeated_at(SequenceNumber n) const;
+  bool repeats(const Statement& proposal) const;
+  // Whether the new-view leaves the proposal's slot to the primary's choice.
+  bool is_free(const Statement& proposal) const;
+
+ private:
+  const Config& config_;
+  ViewNumber number_;  // it only grows
+  Phase phase_ = Phase::normal;
+  ReplicaId primary_;    // of number_
+  NewViewPtr new_view_;  // valid, and for number_; null exactly in view 0 and during a view change
+};
+
+}  // namespace breakwater::pbft

@@ -1,0 +1,78 @@
+// The view change. OSDI '99, section 4.4, with certificates instead of the MAC variant's Q set and acknowledgements.
+#pragma once
+
+#include <map>
+
+#include "pbft/checkpoints.hpp"
+#include "pbft/normal_case.hpp"
+#include "pbft/state/view_changes.hpp"
+
+namespace breakwater::pbft {
+
+// It says how a replica leaves and enters views. The Pacemaker says when.
+class ViewChanger {
+ public:
+  ViewChanger(const Config& config, Mode& mode, const ViewState& view, const SlotLog& log,
+              ViewChanges& view_changes, FaultDetector& faults, Voter& voter, NormalCase& normal_case,
+              Checkpoints& checkpoints, Outbox& outbox)
+      : config_(config),
+        mode_(mode),
+        view_(view),
+        log_(log),
+        view_changes_(view_changes),
+        faults_(faults),
+        voter_(voter),
+        normal_case_(normal_case),
+        checkpoints_(checkpoints),
+        outbox_(outbox) {}
+
+  // --- Handlers. They get messages that have passed their refusal, and whose signatures hold. They change no view.
+
+  // These return why a message is not worth a signature check, or nothing. The first takes a ViewChange or its header.
+  std::optional<RejectReason> refusal_of_view_change(const StatementMessage& m) const;
+  std::optional<RejectReason> refusal(const NewView& m) const;
+  void on_view_change_header(const ViewChangeHeader& m);
+  void on_view_change(ViewChangePtr m);
+  // Keeps a valid new-view for take_new_view().
+  void on_new_view(NewViewPtr m);
+
+  // --- Changes of the view. They end the proposals of all slots, so the caller must hold no Slot&.
+
+  // Returns the new-view that has arrived since the last call, if this replica may enter it, or null.
+  NewViewPtr take_new_view() { return std::exchange(received_, nullptr); }
+  void leave_view(ViewNumber next);
+  void enter_view(NewViewPtr new_view);
+  // Begins the current view if this replica is its primary, and has a quorum of view-changes. Returns whether it did.
+  // Until `is_late`, it may wait for better ones.
+  bool lead_view(bool is_late);
+
+  // --- The O set
+
+  // Adopts its proposals above slot `n` that are in the window, and not adopted yet.
+  void adopt_proposals_above(SequenceNumber n);
+  // The current view has decided a slot, so no missing body holds it up.
+  void note_progress() { owed_body_in_.clear(); }
+
+ private:
+  bool contradicts_earlier(const StatementMessage& view_change);
+  std::vector<ViewChangePtr> choose_quorum(bool is_late) const;
+  void begin_view();
+  void adopt(const SignedStatement& pre_prepare);
+  void note_missing_bodies();
+
+  const Config& config_;
+  Mode& mode_;
+  const ViewState& view_;
+  const SlotLog& log_;
+  ViewChanges& view_changes_;
+  FaultDetector& faults_;
+  Voter& voter_;
+  NormalCase& normal_case_;
+  Checkpoints& checkpoints_;
+  Outbox& outbox_;
+  NewViewPtr received_;  // valid; null between two inputs
+  // For each peer, the last view that began without the body of a batch which the peer had shown as prepared.
+  std::map<ReplicaId, ViewNumber> owed_body_in_;
+};
+
+}  // namespace breakwater::pbft

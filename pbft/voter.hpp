@@ -1,0 +1,91 @@
+// The only part that signs. Its methods are the actions of docs/spec/pbft.py, under the same names. Each checks the
+// guards of its action, and does nothing if one is false. Otherwise it signs, writes its promise to the journal, and
+// sends the message after the sync.
+#pragma once
+
+#include "crypto/signer.hpp"
+#include "pbft/state/mode.hpp"
+#include "pbft/state/own_checkpoints.hpp"
+
+namespace breakwater::pbft {
+
+// The other parts choose when to act, and safety does not depend on their choice. `signer` must outlive it.
+class Voter {
+ public:
+  Voter(const Config& config, Signer& signer, const Mode& mode, ViewState& view, SlotLog& log,
+        OwnCheckpoints& own_checkpoints, Outbox& outbox)
+      : config_(config),
+        signer_(signer),
+        mode_(mode),
+        view_(view),
+        log_(log),
+        own_checkpoints_(own_checkpoints),
+        outbox_(outbox) {}
+
+  // --- the normal case (OSDI '99, section 4.2)
+
+  // Returns the proposal for the caller to log, or null.
+  std::shared_ptr<const PrePrepare> propose(SequenceNumber n, BatchPtr batch);
+  // These two vote for the slot's accepted proposal. They return whether they did.
+  bool prepare(Slot& slot);
+  bool commit(Slot& slot, PreparedCertificate certificate);
+
+  // --- checkpoints (section 4.3)
+
+  // A replica that may not sign keeps the root, and signs it at a later call.
+  void checkpoint(SequenceNumber n, const Digest& root);
+
+  // --- the view change (section 4.4)
+
+  // Returns the view-change, or null.
+  ViewChangePtr ask_for_view(ViewNumber view);
+  // The caller guarantees a valid new-view. Returns whether it has entered the view.
+  bool enter_view(NewViewPtr new_view);
+  // The same with its own new-view. The caller guarantees valid view-changes for the current view, by signer.
+  bool send_new_view(std::vector<ViewChangePtr> view_changes);
+
+  // --- the journal
+
+  // Takes the view from the journal. A primary no longer knows what it has proposed, so it has resigned.
+  void restart(const journal::View& entry);
+  // All records so far are on disk.
+  void note_persisted();
+  // Fault injection only, before the first input: a liar need not resign after a restart.
+  void skip_resignation();
+
+  // --- queries
+
+  bool may_propose() const;
+  bool may_enter(ViewNumber view) const { return !mode_.needs_repair() && view_.has_yet_to_enter(view); }
+  // The first slot that this replica, as the primary, has not used in this view.
+  SequenceNumber first_unused() const { return last_used_.next(); }
+  bool has_resigned() const { return lead_ == Lead::resigned; }
+
+ private:
+  // What the store says about this replica as the primary of the current view. A proposal is not durable when it
+  // leaves, so the store must first say who leads (docs/protocol.md, "A proposal leaves before its transaction").
+  //
+  //   unrecorded -> recording   at its first proposal in view 0
+  //   any        -> recording   when the view changes
+  //   recording  -> recorded    when that transaction is on disk
+  //   (restart)  -> resigned    if it was the primary; otherwise recorded
+  enum class Lead : std::uint8_t { unrecorded, recording, recorded, resigned };
+
+  void lead();
+  bool may_vote_in(ViewNumber view) const;
+  SignedStatement sign(StatementKind kind, ViewNumber view, SequenceNumber n, const Digest& digest);
+  void send_after_persist(MessagePtr message);
+
+  const Config& config_;
+  Signer& signer_;
+  const Mode& mode_;
+  ViewState& view_;
+  SlotLog& log_;
+  OwnCheckpoints& own_checkpoints_;
+  Outbox& outbox_;
+  Lead lead_ = Lead::unrecorded;
+  SequenceNumber last_used_;       // no pre-prepare of this view that it has signed, or that is in O, is above it
+  ViewChangePtr own_view_change_;  // its latest, or null; for no view above the current one
+};
+
+}  // namespace breakwater::pbft
