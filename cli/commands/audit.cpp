@@ -52,9 +52,23 @@ Json conflicts_json(const audit::Report& report) {
   return conflicts;
 }
 
+// "Cannot tell" has the exit code of an unknown outcome, for scripts that check only the exit code.
+int exit_code_of(audit::Verdict verdict) {
+  switch (verdict) {
+    case audit::Verdict::safe: return kDone;
+    case audit::Verdict::violated: return kRefused;
+    case audit::Verdict::indeterminate: break;
+  }
+  return kUnknown;
+}
+
 Json accountability_json(const audit::Report& report) {
-  if (report.accountability == audit::Accountability::no_conflict) return nullptr;
-  return report.accountability == audit::Accountability::complete ? "complete" : "indeterminate";
+  switch (report.accountability) {
+    case audit::Accountability::complete: return "complete";
+    case audit::Accountability::indeterminate: return "indeterminate";
+    case audit::Accountability::no_conflict: break;
+  }
+  return nullptr;
 }
 
 void print_accountability(const audit::Report& report) {
@@ -311,9 +325,7 @@ int audit_cluster(const GlobalOptions& options) {
   }
   if (options.json) print_json(report_json(report, evidence));
   else print_report(report, evidence, cluster);
-  // "Cannot tell" has the exit code of an unknown outcome, for scripts that check only the exit code.
-  if (report.verdict == audit::Verdict::indeterminate) return kUnknown;
-  return report.violated() ? kRefused : kDone;
+  return exit_code_of(report.verdict);
 }
 
 }  // namespace

@@ -238,8 +238,12 @@ Json outcome_json(const booking::Result& result, const Clients& clients) {
 }
 
 std::string_view verdict_name(const audit::Report& report) {
-  if (report.violated()) return "violated";
-  return report.verdict == audit::Verdict::safe ? "safe" : "indeterminate";
+  switch (report.verdict) {
+    case audit::Verdict::safe: return "safe";
+    case audit::Verdict::violated: return "violated";
+    case audit::Verdict::indeterminate: break;
+  }
+  return "indeterminate";
 }
 
 Json sales_json(const std::vector<audit::DoubleSale>& double_sold) {
