@@ -17,6 +17,28 @@ namespace breakwater {
 
 namespace {
 
+// What the replica's directory holds. docs/protocol.md, "Restarts and lost stores", has these cases as a table.
+enum class DirectoryState {
+  unused,                // no key, and no store or a blank one
+  key_without_store,     // the store is lost, and the key may have voted
+  former_member,         // a store without a key, and the group has no member with this id
+  member_without_key,    // any other used store without a key; the replica reports that when it starts
+  founder_not_in_group,  // a key that was made for a new group, and its blank store; the group exists without that key
+  key_and_store,         // any other key with a store
+};
+
+bool needs_new_keys(DirectoryState state) {
+  switch (state) {
+    case DirectoryState::unused:
+    case DirectoryState::former_member:
+    case DirectoryState::founder_not_in_group: return true;
+    case DirectoryState::key_without_store:
+    case DirectoryState::member_without_key:
+    case DirectoryState::key_and_store: break;
+  }
+  return false;
+}
+
 // It does not lock the replica's directory, so that `group request --lost` and a restore work while it waits.
 struct FirstStart {
   const FirstStartOptions& options;
@@ -36,23 +58,60 @@ struct FirstStart {
     if (!config && !has_blank_store(cluster, id)) throw UserError(config.error().message);
     if (!config) return config.error().message;  // somebody may be copying it just now
     cluster.config = *config;
-    if (has_key_file() && !has_store_file(store)) {
-      has_lacked_store = true;
-      const auto fix = exists(own_file) ? "run: " + command_for(cluster.dir, lost_store_request(id)) : "erase the key";
-      return store.string() + " is missing or empty, so its key must not vote again; mount its disk, or " + fix;
-    }
-    if (needs_keys(has_group) || has_lacked_store) {  // `group request --lost` holds the lock until it is done
-      // A file that was left here by mistake must not cost a founder its key.
-      if (has_key_file() && needs_keys(has_group) && !answers_anonymous_query(cluster, std::chrono::milliseconds(500)))
-        return file + " does not admit this replica, and its group is silent; start the group, or replace the file";
-      FileLock lock(cluster.dir / kKeysLock);
-      if (!lock.take() || is_locked(data_dir)) return "another process is using " + cluster.dir.string();
-      if (needs_keys(has_group)) make_keys(has_group);
-    }
+
+    if (auto cause = prepare_directory(file, has_group)) return cause;
+
     write_own_request(has_group, log);
     if (!has_group) return file + " is missing; copy it there from the operator's machine";
     if (!exists(own_file)) or_throw(save_cluster_config(own_file, cluster.config));
     return std::nullopt;
+  }
+
+  // Makes the key and the store if the directory needs them. Returns what the replica waits for, or nothing.
+  std::optional<std::string> prepare_directory(const std::string& group_file, bool has_group) {
+    switch (classify(has_group)) {
+      case DirectoryState::key_without_store:
+        has_lacked_store = true;  // the operator may now run `group request --lost`
+        return lost_store_advice();
+      case DirectoryState::founder_not_in_group:
+        // A file that was left here by mistake must not cost a founder its key.
+        if (answers_anonymous_query(cluster, std::chrono::milliseconds(500))) break;
+        return group_file +
+               " does not admit this replica, and its group is silent; start the group, or replace the file";
+      case DirectoryState::unused:
+      case DirectoryState::former_member: break;
+      case DirectoryState::member_without_key:
+      case DirectoryState::key_and_store:
+        if (has_lacked_store) break;  // that command holds the lock until it is done
+        return std::nullopt;
+    }
+
+    FileLock lock(cluster.dir / kKeysLock);
+    if (!lock.take() || is_locked(data_dir)) return "another process is using " + cluster.dir.string();
+    if (needs_new_keys(classify(has_group))) make_keys(has_group);  // another process may have changed the directory
+    return std::nullopt;
+  }
+
+  DirectoryState classify(bool has_group) const {
+    if (has_key_file()) {
+      if (!has_store_file(store)) return DirectoryState::key_without_store;
+      const auto current = keys.current();
+      const bool is_unknown_to_group =
+          has_group && current &&
+          cluster.config.chain().entry_with_key(current->public_keys().transport_key) == nullptr;
+      return is_unknown_to_group && has_blank_store(cluster, id) ? DirectoryState::founder_not_in_group
+                                                                 : DirectoryState::key_and_store;
+    }
+
+    if (!has_store_file(store)) return DirectoryState::unused;
+    const Member* const member = cluster.config.member(id);
+    if (has_group && (member == nullptr || member->is_vacant())) return DirectoryState::former_member;
+    return has_blank_store(cluster, id) ? DirectoryState::unused : DirectoryState::member_without_key;
+  }
+
+  std::string lost_store_advice() const {
+    const auto fix = exists(own_file) ? "run: " + command_for(cluster.dir, lost_store_request(id)) : "erase the key";
+    return store.string() + " is missing or empty, so its key must not vote again; mount its disk, or " + fix;
   }
 
   // A key that cannot be read counts too.
@@ -62,16 +121,7 @@ struct FirstStart {
            std::ranges::any_of(std::filesystem::directory_iterator(data_dir), is_spare);
   }
 
-  bool needs_keys(bool has_group) const {
-    if (const auto current = keys.current()) {  // made for a new group, but the group exists without it
-      return has_group && cluster.config.chain().entry_with_key(current->public_keys().transport_key) == nullptr &&
-             has_blank_store(cluster, id);
-    }
-    const Member* const member = cluster.config.member(id);
-    const bool has_left = has_group && (member == nullptr || member->is_vacant());
-    return !has_key_file() && (has_left || !has_store_file(store) || has_blank_store(cluster, id));
-  }
-
+  // Erases the current key, if there is one. The caller holds the lock of the keys.
   void make_keys(bool has_group) {
     address();  // without one, the keys would get no request
     if (!has_group) return make_founder_dir(cluster, id, SecretKeys::random());
