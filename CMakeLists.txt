@@ -1,6 +1,6 @@
 cmake_minimum_required(VERSION 3.25)
-project(breakwater VERSION 2.0.0 LANGUAGES CXX)
-set(version ${PROJECT_VERSION})  # between releases, append -dev
+project(breakwater VERSION 2.1.0 LANGUAGES CXX)
+set(version ${PROJECT_VERSION}-dev)  # a release drops -dev
 
 option(BUILD_TESTING "Build the tests and the micro-benchmarks; needs Boost.Test and Google Benchmark" ON)
 option(BREAKWATER_LIBPQ "Let `changes --to` write to PostgreSQL, if libpq is there" ON)
