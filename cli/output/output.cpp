@@ -54,13 +54,13 @@ Json group_command_json(const GroupCommand& command) {
   return std::visit(
       booking::Overloaded{
           [](const Approve& approve) { return Json{{"kind", "approve"}, {"proposal", describe(approve.proposal)}}; },
-          [](const ReadinessCheck&) { return Json{{"kind", "roll-call"}}; },
+          [](const ReadinessCheck&) { return Json{{"kind", "readiness-check"}}; },
           [](const Reconfigure& request) {
             Json ready = Json::array();
             for (const auto& [id, signature] : request.ready) ready.push_back(id);
             return Json{{"kind", "reconfigure"},
                         {"plan", to_hex(request.plan.view().first(8))},
-                        {"roll_call", request.readiness_check.value},
+                        {"readiness_check", request.readiness_check.value},
                         {"ready", std::move(ready)}};
           },
       },

@@ -79,8 +79,8 @@ constexpr std::string_view name_of(MessageKind kind) {
     case MessageKind::end_vote: return "end-vote";
     case MessageKind::chain_request: return "chain-question";
     case MessageKind::chain_response: return "chain-answer";
-    case MessageKind::catch_up_request: return "follow";
-    case MessageKind::catch_up_response: return "followed";
+    case MessageKind::catch_up_request: return "catch-up-request";
+    case MessageKind::catch_up_response: return "catch-up-response";
     case MessageKind::group_query: return "group-question";
     case MessageKind::group_report: return "group-report";
   }
