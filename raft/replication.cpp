@@ -308,6 +308,7 @@ void RaftEngine::commit_up_to(SequenceNumber n) {
 }
 
 void RaftEngine::deliver() {
+  if (installing_) return;  // the next slot would execute on the installed state
   while (delivered_ < commit_ && executed_ >= may_end_ && !last_) {
     delivered_ = delivered_.next();
     BW_ASSERT(log_.holds(delivered_));

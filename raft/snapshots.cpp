@@ -93,7 +93,7 @@ void RaftEngine::installed(bool ok) {
   installing_.reset();
   if (!ok) {
     outbox_.reject(RejectReason::bad_snapshot);
-    return;
+    return deliver();
   }
   if (log_.term_at(done.sequence) == done.term) {
     log_.compact(done.sequence);

@@ -53,6 +53,7 @@ struct Member {
       if (ready.fetch) fetches.push_back(*ready.fetch);
       for (const Rejected& rejected : ready.rejected) last_refusal = rejected.reason;
       installs += ready.install ? 1 : 0;
+      if (ready.install) engine->installed(can_install);
       reads += ready.answer.size();
     }
   }
@@ -74,6 +75,7 @@ struct Member {
   std::vector<ArchiveRead> served;
   std::vector<Fetch> fetches;
   int installs = 0;
+  bool can_install = true;
   std::size_t reads = 0;
   std::optional<RejectReason> last_refusal;
 };
@@ -228,6 +230,32 @@ BOOST_AUTO_TEST_CASE(a_snapshot_is_called_off_when_slots_arrive) {
     follower.engine->fetched(checkpoint, true);
     follower.perform();
     BOOST_TEST(follower.installs == (slots_arrive ? 0 : 1));
+  }
+}
+
+// Slot 2 waits behind a slot that may end the configuration. That slot executes in the round that installs a snapshot.
+BOOST_AUTO_TEST_CASE(no_slot_is_handed_out_while_a_snapshot_is_installed) {
+  const ViewNumber term(1);
+  const SequenceNumber none(0), checkpoint(16);
+  const Entry nothing{term, nullptr};
+  const Request reconfigure = make_request(ClientId(1), RequestNumber(1), encode_commands({{kReconfigureCommand}}), {});
+  const Entry may_end{term, make_batch(AgreedTime(kNow), {std::make_shared<const Request>(reconfigure)})};
+  const std::vector<MessagePtr> one_round = {
+      std::make_shared<AppendEntries>(ReplicaId(0), term, none, ViewNumber(0), SequenceNumber(2), 0, AgreedTime(kNow),
+                                      std::vector{may_end, nothing}),
+      std::make_shared<InstallSnapshot>(ReplicaId(0), term, checkpoint, encode_archived({checkpoint, nothing}),
+                                        kNullDigest)};
+
+  for (const bool can_install : {true, false}) {
+    Member follower(1);
+    follower.can_install = can_install;
+    for (const MessagePtr& message : one_round)
+      follower.engine->step(std::move(*kChannel.authenticate(message, message->sender()).good));
+    follower.engine->fetched(checkpoint, true);  // it began after an earlier offer
+    follower.perform();
+
+    BOOST_TEST(follower.installs == 1);
+    BOOST_TEST(follower.engine->status().executed.value == (can_install ? 16u : 2u));
   }
 }
 
