@@ -489,6 +489,9 @@ std::expected<void, StoreError> Replica::supersede_history(const Install& instal
 }
 
 std::expected<bool, PersistError> Replica::install(const Install& install) {
+  // The records of close() describe the present state, and must reach the disk. The next engine can fetch again.
+  if (is_closed_) return false;
+
   const Snapshot& snapshot = install.snapshot;
   auto leaves = transfer_.installation(snapshot.root);
   if (!leaves) return fail(leaves.error());

@@ -207,6 +207,7 @@ class Replica final : private EffectHandler {
   std::optional<UnsavedCheckpoint> unsaved_checkpoint_;
   std::map<SequenceNumber, SlotProof> proofs_;  // of the last kProofsKept slots
   bool must_commit_ = false;                    // those records must not wait for the engine's next transaction
+  bool is_closed_ = false;                      // between close() and enter()
   std::optional<Fetch> at_readiness_check_;
   std::optional<ArchiveQuota> archive_quota_;
   SequenceNumber archive_start_;  // the quota has dropped the slots below this one

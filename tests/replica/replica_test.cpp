@@ -45,6 +45,24 @@ struct ServerFactory final : EngineFactory {
   std::vector<Committed> decided;
 };
 
+// An engine that executes one slot, and then fetches and installs the same state as checkpoint 8. The replica has all
+// parts of that state, so the fetch completes at once.
+class Installer final : public testing::IdleEngine {
+ public:
+  Installer() { ready_.execute = {{SequenceNumber(1), ViewNumber(0), nullptr, true}}; }
+  void executed(const Committed&, const Execution& execution) override {
+    root_ = *execution.state;
+    ready_.persist = {{Table::journal, to_bytes("vote"), Bytes{1}}};  // this transaction saves the checkpoint
+    ready_.fetch = Fetch{SequenceNumber(8), root_};
+  }
+  void fetched(SequenceNumber sequence, bool) override { ready_.install = Install{{sequence, {}, root_}, {}}; }
+  Ready finish_round() override { return std::exchange(ready_, {}); }
+
+ private:
+  Ready ready_;
+  Digest root_;
+};
+
 struct CountingSender final : MessageSender {
   void send(std::optional<ReplicaId>, const MessagePtr&) override { ++sent; }
   void reply(const Reply&) override { ++replied; }
@@ -178,6 +196,28 @@ BOOST_AUTO_TEST_CASE(an_answer_that_reaches_nobody_is_not_made) {
   BOOST_REQUIRE((*replica)->run().has_value());
   BOOST_TEST((*replica)->counters().replies == 2u);
   BOOST_TEST(message_sender.replied == 1u);
+}
+
+// A fetch may complete at the end of run(), just before the owner closes the replica to change its engine.
+BOOST_AUTO_TEST_CASE(a_closed_replica_installs_no_state) {
+  for (const bool closes : {false, true}) {
+    MemoryDisk disk;
+    Store store = Store::open(disk, {Digest{{1}}, ReplicaId(1)}).value();
+    const Roster roster(Digest{{1}});
+    booking::BookingMachine machine;
+    CountingSender message_sender;
+    ServerFactory factory;
+    ReplicaParts parts{ReplicaId(1), store, machine, nullptr, roster, message_sender, factory, {}};
+    parts.decorate = [](std::unique_ptr<Engine>) { return std::make_unique<Installer>(); };
+    const std::unique_ptr<Replica> replica = Replica::recover(parts).value();
+    BOOST_REQUIRE(replica->run().has_value());
+
+    if (closes) replica->close({{Table::journal, to_bytes("closed"), Bytes{1}}});
+    BOOST_REQUIRE(replica->run().has_value());
+
+    BOOST_TEST(replica->executed().value == (closes ? 1u : 8u));
+    BOOST_TEST(store.get(Table::journal, to_bytes("closed")).value().has_value() == closes);
+  }
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -18,6 +18,7 @@ void Replica::record_group_changes(bool has_checkpoint) {
 
 void Replica::close(std::vector<Record> records) {
   BW_ASSERT(!is_paused());
+  is_closed_ = true;
   engine_->end_at(executed_);
   std::ranges::transform(records, std::back_inserter(with_next_transaction_), sealed);
   must_commit_ = true;
@@ -25,6 +26,7 @@ void Replica::close(std::vector<Record> records) {
 
 std::expected<void, StoreError> Replica::enter(const ReplicaParts& parts) {
   BW_ASSERT(engine_ == nullptr && !is_paused() && parts.chain_entry != nullptr && parts.donors);
+  is_closed_ = false;
   parts_.emplace(parts);
   application_.enter(*parts.chain_entry);
   transfer_.change_donors(*parts.donors);
