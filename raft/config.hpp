@@ -23,7 +23,7 @@ struct Config {
   std::uint64_t tick_us = 10'000;
   std::uint64_t election_timeout_ticks = 100;
   std::uint64_t heartbeat_ticks = 10;
-  std::uint64_t max_clock_skew_us = 5'000'000;  // between a leader's clock and those of a majority: clocks.cpp
+  std::uint64_t max_clock_skew_us = 5'000'000;  // between a leader's clock and those of a majority: clocks.hpp
   bool detects_rollback = true;  // off only in simulations with liars or twins, which look like old copies
   bool checks_all_invariants = kIsDebugBuild;  // if false, only the cheap ones
 

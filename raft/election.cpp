@@ -1,6 +1,7 @@
 // Leader election: pre-votes, votes, check-quorum.
 #include <algorithm>
 
+#include "core/assert.hpp"
 #include "core/mutant.hpp"
 #include "core/random.hpp"
 #include "raft/engine.hpp"
@@ -13,6 +14,24 @@ bool keeps_vote_within_term() { return !mutant(Mutant::raft_vote_cleared); }
 bool leader_needs_agreeing_clocks() { return !mutant(Mutant::raft_any_clock_leads); }
 
 }  // namespace
+
+// Only this function writes `role_`. Dissertation, figure 3.3, with the pre-vote of 9.6 and the transfer of 3.10.
+void RaftEngine::change_role(Role next) {
+  switch (next) {
+    case Role::follower: break;  // from any role: it has met a leader or a higher term, or has lost its majority
+    case Role::pre_candidate:    // its election deadline has passed
+      BW_ASSERT(role_ != Role::leader);
+      break;
+    case Role::candidate:  // it has won the pre-vote, or its leader hands over
+      BW_ASSERT(role_ == Role::pre_candidate || role_ == Role::follower);
+      break;
+    case Role::leader:  // it has won the vote
+      BW_ASSERT(role_ == Role::candidate);
+      break;
+  }
+  BW_ASSERT(next == Role::follower || !incoming_.is_installing());
+  role_ = next;
+}
 
 // The deadline is one to two timeouts away. It differs for each election and replica, so that votes do not stay split.
 void RaftEngine::set_election_deadline() {
@@ -56,8 +75,8 @@ void RaftEngine::become_follower(ViewNumber term, std::optional<ReplicaId> leade
     append_is_due_ = false;
     set_election_deadline();
   }
-  role_ = Role::follower;
-  if (leader) clock_offsets_.clear();
+  change_role(Role::follower);
+  if (leader) clocks_.forget_others();
   set_leader(leader);
   votes_.clear();
 }
@@ -72,10 +91,10 @@ void RaftEngine::follow(ReplicaId leader) {
 void RaftEngine::campaign(bool pre_vote) {
   ++elections_;
   cancel_install();
-  role_ = pre_vote ? Role::pre_candidate : Role::candidate;
+  change_role(pre_vote ? Role::pre_candidate : Role::candidate);
   set_leader(std::nullopt);
   votes_ = {config_.self};
-  if (pre_vote) clock_offsets_.clear();
+  if (pre_vote) clocks_.forget_others();
   if (!pre_vote) {
     term_ = term_.next();
     voted_for_ = config_.self;
@@ -91,7 +110,7 @@ void RaftEngine::campaign(bool pre_vote) {
 }
 
 void RaftEngine::count_votes() {
-  if (votes_.size() < config_.quorums.quorum || !agrees_with_majority()) return;
+  if (votes_.size() < config_.quorums.quorum || !clocks_.agrees_with_majority()) return;
   if (role_ == Role::pre_candidate) return campaign(false);
   become_leader();
 }
@@ -115,12 +134,12 @@ void RaftEngine::on_request_vote(const RequestVote& m) {
   }
   if (refusal) reject(*refusal, m);
   const ViewNumber term = m.pre_vote && !refusal ? m.term : term_;
-  outbox_.send_after_persist(std::make_shared<RequestVoteResult>(config_.self, term, m.pre_vote, !refusal, wall_clock_),
-                             m.sender());
+  outbox_.send_after_persist(
+      std::make_shared<RequestVoteResult>(config_.self, term, m.pre_vote, !refusal, clocks_.now()), m.sender());
 }
 
 void RaftEngine::on_request_vote_result(const RequestVoteResult& m) {
-  if (role_ == Role::pre_candidate || role_ == Role::candidate) note_clock(m.sender(), m.clock);
+  if (role_ == Role::pre_candidate || role_ == Role::candidate) clocks_.note_reading(m.sender(), m.clock);
   const bool granted_pre_vote = m.pre_vote && m.granted;
   if (m.term > term_ && !granted_pre_vote) return become_follower(m.term, std::nullopt);
   const bool matches_election =
@@ -131,7 +150,7 @@ void RaftEngine::on_request_vote_result(const RequestVoteResult& m) {
 }
 
 void RaftEngine::become_leader() {
-  role_ = Role::leader;
+  change_role(Role::leader);
   set_leader(config_.self);
   votes_.clear();
   progress_.clear();
@@ -153,7 +172,7 @@ void RaftEngine::check_quorum() {
   std::size_t heard = 1;
   for (const auto& [peer, progress] : progress_) {
     const bool is_heard = ticks_ - progress.heard_tick < election_timeout();
-    heard += is_heard && (agrees_with(peer) || !leader_needs_agreeing_clocks()) ? 1 : 0;
+    heard += is_heard && (clocks_.agrees_with(peer) || !leader_needs_agreeing_clocks()) ? 1 : 0;
   }
   if (heard < config_.quorums.quorum) become_follower(term_, std::nullopt);
 }

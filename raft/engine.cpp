@@ -15,10 +15,16 @@ std::expected<std::unique_ptr<RaftEngine>, std::string> RaftEngine::create(const
   BW_ASSERT(config.checkpoint_interval > 0 && config.log_window >= config.checkpoint_interval);
   BW_ASSERT(config.pipeline > 0 && config.max_batch_requests > 0 && config.max_batch_requests <= kMaxRequestsPerBatch);
   BW_ASSERT(config.heartbeat_ticks > 0 && config.election_timeout_ticks > 2 * config.heartbeat_ticks);
-  std::unique_ptr<RaftEngine> engine(new RaftEngine(config));
+  std::unique_ptr<RaftEngine> engine(new RaftEngine(config, recovered));
   if (std::optional<std::string> damage = engine->recover(recovered)) return std::unexpected(*damage);
   return engine;
 }
+
+RaftEngine::RaftEngine(const Config& config, const Recovered& recovered)
+    : config_(config),
+      clocks_(config),
+      archive_(config.archive_retention, recovered),
+      batcher_(config.max_batch_requests, config.pipeline, config.tick_us) {}
 
 std::expected<MessagePtr, RejectReason> RaftEngine::admit(MessagePtr message, std::optional<ReplicaId>) const {
   if (const std::optional<RejectReason> reason = refusal_of(*message)) return std::unexpected(*reason);
@@ -52,7 +58,7 @@ void RaftEngine::dispatch(const MessagePtr& verified) {
   // The next effects install a snapshot. Until then, messages about the log would apply to the wrong log.
   const bool is_of_the_log = m.kind() == MessageKind::append_entries || m.kind() == MessageKind::committed_slot ||
                              m.kind() == MessageKind::install_snapshot;
-  if (installing_ && is_of_the_log) return reject(RejectReason::throttled, m);
+  if (incoming_.is_installing() && is_of_the_log) return reject(RejectReason::throttled, m);
   if (m.kind() == MessageKind::committed_slot) return on_committed_slot(static_cast<const CommittedSlot&>(m));
   if (m.kind() == MessageKind::relayed_request) return on_relayed_request(static_cast<const RelayedRequest&>(m));
   if (const auto* request = dynamic_cast<const RequestVote*>(&m)) return on_request_vote(*request);
@@ -92,7 +98,7 @@ void RaftEngine::dispatch(const MessagePtr& verified) {
 
 void RaftEngine::tick(AgreedTime wall_clock) {
   ++ticks_;
-  read_own_clock(wall_clock);
+  clocks_.set_now(wall_clock);
   if (role_ == Role::leader) check_quorum();
   else expire_relayed_requests();
   if (role_ == Role::leader) {
@@ -100,14 +106,11 @@ void RaftEngine::tick(AgreedTime wall_clock) {
   } else if (!lost_entry_ && ticks_ >= election_deadline_) {
     campaign(true);
   }
-  // Committed slots go to the archive with the next transaction. If there was none since the last tick, they get their
-  // own.
-  if (archive_is_due_) persist_deferred();
-  archive_is_due_ = !deferred_.empty();
+  archive_.tick(outbox_);
 }
 
 void RaftEngine::persisted(const Persisted& transaction) {
-  archived_from_ = std::max(archived_from_, transaction.archive_start);
+  archive_.note_dropped_before(transaction.archive_start);
   durable_ = pending_durable_;
   if (role_ == Role::leader) advance_commit();
 }
@@ -120,7 +123,7 @@ void RaftEngine::executed(const Committed& slot, const Execution& execution) {
   requests_.executed(slot.batch, execution);
   if (execution.state) {
     checkpoint_ = sequence;
-    archive_is_due_ = true;  // the checkpoint's transaction holds every slot up to it
+    archive_.make_due();  // the checkpoint's transaction holds every slot up to it
     compact();
   }
   deliver();
@@ -142,20 +145,13 @@ Ready RaftEngine::finish_round() {
   }
   if (catch_up_answer_is_due_ && leader_) send_append_result(*leader_, true, commit_, commit_, 0);
   catch_up_answer_is_due_ = false;
-  if (executed_ == last_) persist_deferred();
-  if (outbox_.has_records()) {
-    if (archive_is_due_ || deferred_.size() >= kMaxDeferredRecords) persist_deferred();
-    pending_durable_ = log_.last();
-  }
+
+  if (executed_ == last_) archive_.write(outbox_);
+  archive_.join_transaction(outbox_);
+  if (outbox_.has_records()) pending_durable_ = log_.last();
+
   check_invariants();
   return outbox_.take();
-}
-
-void RaftEngine::persist_deferred() {
-  for (Record& record : deferred_) outbox_.persist(std::move(record));
-  deferred_.clear();
-  archived_ = delivered_;
-  archive_is_due_ = false;
 }
 
 void RaftEngine::check_invariants() {
@@ -193,7 +189,7 @@ EngineStatus RaftEngine::status(Detail detail) const {
     status.wait_for(WaitCause::repair,
                     fmt::format("a repair, because it told the leader that it holds entry {}, which its store lacks",
                                 lost_entry_->value));
-  } else if (std::string complaint = clock_skew_warning(); role_ != Role::leader && !complaint.empty()) {
+  } else if (std::string complaint = clocks_.skew_warning(); role_ != Role::leader && !complaint.empty()) {
     status.wait_for(WaitCause::clock, std::move(complaint));
   } else if (role_ == Role::candidate || role_ == Role::pre_candidate) {
     const std::size_t quorum = config_.quorums.quorum;
@@ -219,9 +215,9 @@ std::optional<OpenSlot> RaftEngine::open_slot() const {
 std::vector<ResourceUsage> RaftEngine::held() const {
   return {{"entries", log_.size(), config_.log_window + config_.checkpoint_interval + max_uncommitted_entries(term_)},
           {"work of requests", requests_.work(), kMaxWaitingWork},
-          {"reads", reads_.size() + new_reads_.size() + relayed_reads_.size(), kMaxWaitingReads},
+          {"reads", reads_.size() + relayed_reads_.size(), kMaxWaitingReads},
           {"followers", progress_.size(), config_.quorums.n},
-          {"clocks", clock_offsets_.size(), config_.quorums.n}};
+          {"clocks", clocks_.others_known(), config_.quorums.n}};
 }
 
 std::vector<ReplicaId> RaftEngine::peers() const {

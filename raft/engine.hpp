@@ -3,7 +3,6 @@
 #pragma once
 
 #include <algorithm>
-#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
@@ -14,10 +13,14 @@
 #include "core/admission/batcher.hpp"
 #include "core/engine/engine.hpp"
 #include "core/engine/outbox.hpp"
+#include "raft/archive.hpp"
+#include "raft/clocks.hpp"
 #include "raft/config.hpp"
+#include "raft/incoming_snapshot.hpp"
 #include "raft/invariants.hpp"
 #include "raft/log.hpp"
 #include "raft/messages.hpp"
+#include "raft/pending_reads.hpp"
 
 namespace breakwater::raft {
 
@@ -26,13 +29,8 @@ namespace breakwater::raft {
 constexpr std::uint64_t max_uncommitted_entries(ViewNumber term) {
   return 4096 + std::min<std::uint64_t>(term.value, UINT32_MAX);
 }
-inline constexpr std::size_t kMaxWaitingReads = 4096;
-// Clients do not take turns for reads. So a client's reads beyond this limit go through the log, where they do.
-// The limit applies to each replica that the client asks.
-inline constexpr std::size_t kMaxReadsOfClient = 8;
 
-// One thread. Parts: engine.cpp (dispatch, effects), election.cpp (dissertation 3.4, 6.2, 9.6), clocks.cpp,
-// replication.cpp (3.5, 3.6), reads.cpp (6.4), relay.cpp (6.2), snapshots.cpp (5), recovery.cpp (3.8).
+// One thread. raft/README.md lists its source files, and the parts that own some of its state.
 class RaftEngine final : public Engine {
  public:
   // The error names the journal record that does not decode.
@@ -58,28 +56,41 @@ class RaftEngine final : public Engine {
   bool has_relayed(const RequestKey& request) const override;
 
  private:
-  enum class Role { follower, pre_candidate, candidate, leader };
+  enum class Role { follower, pre_candidate, candidate, leader };  // change_role() lists the transitions
+
   // What a leader knows of one follower.
   struct Progress {
-    enum class State { probe, replicate, archive, snapshot };
+    enum class State {
+      probe,      // the leader looks for the last entry that both logs share, one append at a time
+      replicate,  // the logs match, and the leader sends entries without waiting for answers
+      archive,    // the follower lacks entries that have left the leader's memory, and gets committed slots
+      snapshot,   // the archive lacks those slots or would take too long, so the follower gets a snapshot
+    };
     State state = State::probe;
     SequenceNumber match;  // its log equals the leader's up to here
     SequenceNumber next;   // the next slot to send, from log or archive; those between match and next are in flight
     std::optional<SequenceNumber> committed;  // as it reported; absent until it answers in this term
     std::uint64_t heard_tick = 0;             // when it last answered
     std::uint64_t round = 0;                  // the last round that it answered
-    std::uint64_t next_probe_tick = 0;
-    std::uint64_t relays_until_tick = 0;  // until then, clients may wait for its answers
-    std::uint64_t awaited_round = 0;      // its answer to this round shows that no slots or snapshot are under way
-    bool is_fetching = false;             // as it reported
+    std::uint64_t next_probe_tick = 0;        // one heartbeat interval after the last probe
+    std::uint64_t relays_until_tick = 0;      // until then, clients may wait for its answers
+    std::uint64_t awaited_round = 0;          // its answer to this round shows that no slots or snapshot are under way
+    bool is_fetching = false;                 // as it reported
 
     bool is_far_behind() const { return state == State::archive || state == State::snapshot; }
   };
 
-  explicit RaftEngine(const Config& config)
-      : config_(config), batcher_(config.max_batch_requests, config.pipeline, config.tick_us) {}
+  // A leader's attempt to hand over to a follower.
+  struct HandOver {
+    SequenceNumber began_after;  // the last entry at that time
+    std::uint64_t deadline;      // in ticks; the leader proposes nothing until then
+    bool has_asked = false;      // it has sent its one TimeoutNow
+  };
+
+  RaftEngine(const Config& config, const Recovered& recovered);
 
   // --- election.cpp
+  void change_role(Role next);
   void on_request_vote(const RequestVote& m);
   void on_request_vote_result(const RequestVoteResult& m);
   void become_follower(ViewNumber term, std::optional<ReplicaId> leader);
@@ -96,16 +107,6 @@ class RaftEngine final : public Engine {
   // --- leadership_transfer.cpp
   bool hand_over_if_slow();  // returns whether the leader must not propose now
   void on_timeout_now(const TimeoutNow& m);
-
-  // --- clocks.cpp
-  void note_clock(ReplicaId whose, AgreedTime reading);
-  void note_round();
-  void note_answer(const AppendEntriesResult& m);
-  bool agrees_with(ReplicaId other) const;
-  void read_own_clock(AgreedTime reading);
-  bool exceeds_max_skew(std::int64_t us) const;
-  bool agrees_with_majority() const;
-  std::string clock_skew_warning() const;
 
   // --- replication.cpp
   void on_append_entries(const AppendEntries& m);
@@ -171,94 +172,69 @@ class RaftEngine final : public Engine {
   std::vector<ResourceUsage> held() const;
   void dispatch(const MessagePtr& verified);
   void check_invariants();
-  void persist_deferred();
   std::vector<ReplicaId> peers() const;
 
-  Config config_;
+  const Config config_;
   Outbox outbox_;
   Invariants invariants_;
-  std::vector<Record> deferred_;  // archive records; the journal holds the same entries
-  bool archive_is_due_ = false;
 
-  // Durable.
-  ViewNumber term_;
-  std::optional<ReplicaId> voted_for_;
-  Log log_;
+  // Durable: each change goes to the journal in the same round.
+  ViewNumber term_;                     // never decreases; no entry of `log_` has a higher term
+  std::optional<ReplicaId> voted_for_;  // in `term_`; once set, it stays until the term changes
+  Log log_;                             // an entry up to `commit_` never changes
 
-  // State of the current term.
+  // Elections.
   Role role_ = Role::follower;
-  std::optional<ReplicaId> leader_;
-  RequestQueue requests_;  // the leader proposes them; a follower has relayed them to `leader_`
-  std::set<ReplicaId> votes_;
-  std::uint64_t elections_ = 0;             // begun by this replica since it started
+  std::optional<ReplicaId> leader_;  // of `term_`; this replica exactly if it leads, and absent while it campaigns
+  std::set<ReplicaId> votes_;        // of the current campaign, with its own; empty for a follower or a leader
+  std::uint64_t elections_ = 0;      // the pre-votes and votes that this replica has begun since it started
   std::optional<ViewNumber> planned_term_;  // the last one that a leadership transfer began
 
-  // Time.
-  AgreedTime wall_clock_;
-  // How far ahead the others' clocks were when they last answered this replica. A follower tracks only the leader.
-  std::map<ReplicaId, std::int64_t> clock_offsets_;  // in microseconds
-  std::uint64_t ticks_ = 0;
-  std::uint64_t election_deadline_ = 0;
-  std::optional<std::uint64_t> leader_heard_tick_;
-  std::uint64_t next_heartbeat_tick_ = 0;
+  // Requests. The leader proposes them; a follower has relayed them to `leader_`. Empty while there is no leader.
+  RequestQueue requests_;
 
-  // Commitment and execution.
-  SequenceNumber commit_;
-  SequenceNumber delivered_;
-  SequenceNumber executed_;
-  SequenceNumber may_end_;              // nothing more is delivered until this slot has executed
-  std::optional<SequenceNumber> last_;  // of the configuration, once that is known
-  SequenceNumber checkpoint_;
-  SequenceNumber archived_from_;
-  SequenceNumber oldest_archived_;  // may be earlier: a learner keeps the slots before a state that it installs
-  SequenceNumber archived_;         // every slot up to here is in the archive, or in a transaction under way
+  // Time.
+  WallClocks clocks_;                               // a follower keeps only its leader's clock up to date
+  Timing timing_;                                   // the host's latest measurements
+  std::uint64_t ticks_ = 0;                         // since the start; every deadline counts in these
+  std::uint64_t election_deadline_ = 0;             // a replica that does not lead campaigns at this tick
+  std::optional<std::uint64_t> leader_heard_tick_;  // when it last heard a leader; cleared when it adopts a term
+
+  // Commitment and execution. None of these decreases, and
+  // log_.base() <= checkpoint_ <= executed_ <= delivered_ <= commit_ <= log_.last().
+  SequenceNumber commit_;               // the entries up to here are known to be committed
+  SequenceNumber delivered_;            // the slots up to here were handed out, and given to `archive_`
+  SequenceNumber executed_;             // the slots up to here were applied
+  SequenceNumber checkpoint_;           // the last checkpoint; the log is compacted no further
+  SequenceNumber may_end_;              // at most `delivered_`; nothing more is delivered until this slot has executed
+  std::optional<SequenceNumber> last_;  // of the configuration; once it is set, nothing is proposed or delivered
+  Archive archive_;
 
   // Leader state.
   Batcher batcher_;
-  Timing timing_;
-  std::map<ReplicaId, Progress> progress_;
-  SequenceNumber durable_;           // its own log is on disk up to here
-  SequenceNumber pending_durable_;   // the same, once the current transaction is synced
-  SequenceNumber term_start_index_;  // its first entry of this term
-  SequenceNumber sent_commit_;       // the commit index in the last heartbeats
-  bool append_is_due_ = false;       // entries to send
-  struct HandOver {
-    SequenceNumber began_after;
-    std::uint64_t deadline;  // in ticks
-    bool has_asked = false;
-  };
-  std::optional<HandOver> hand_over_;  // the last attempt in this term
-  std::uint64_t hand_overs_ = 0;
-  struct PendingRead {
-    RequestPtr request;
-    ReplicaId asked;  // the replica that the client asked, and that answers
-    SequenceNumber index = {};
-    std::uint64_t round = 0;
-  };
-  std::deque<PendingRead> reads_;  // by round
-  std::vector<PendingRead> new_reads_;
-  std::multiset<std::pair<ClientId, ReplicaId>> readers_;  // who asked whom, in reads_ and new_reads_
-  std::uint64_t round_ = 0;
-  // The first round of each recent tick, and this replica's clock at that time (clocks.cpp).
-  std::map<std::uint64_t, AgreedTime> rounds_begun_;
+  std::map<ReplicaId, Progress> progress_;  // of every other member while this replica leads, and empty otherwise
+  SequenceNumber durable_;                  // its own log is on disk up to here; only that part counts towards a commit
+  SequenceNumber pending_durable_;          // the same, once the current transaction is synced
+  SequenceNumber term_start_index_;         // its first entry of this term; it takes no read before that has executed
+  SequenceNumber sent_commit_;              // the commit index in the last heartbeats; at most `commit_`
+  std::uint64_t next_heartbeat_tick_ = 0;   // at most one heartbeat interval away
+  std::uint64_t round_ = 0;                 // of heartbeats; it grows across terms, and no Progress::round is higher
+  bool append_is_due_ = false;              // it has appended entries in this round; false unless it leads
+  PendingReads reads_;                      // empty unless it leads, and after the end of the configuration
+  std::optional<HandOver> hand_over_;       // the last attempt since it began to lead
+  std::uint64_t hand_overs_ = 0;            // the TimeoutNow messages that it has sent, so that followers take turns
 
   // Follower state.
-  std::multimap<SequenceNumber, std::weak_ptr<const Request>> relayed_reads_;  // by their read index
+  // The reads that `leader_` has confirmed, by their read index. At most kMaxWaitingReads.
+  std::multimap<SequenceNumber, std::weak_ptr<const Request>> relayed_reads_;
   std::vector<std::weak_ptr<const Request>> expiring_;  // these leave `requests_` at `next_expiry_tick_`
-  std::uint64_t next_expiry_tick_ = 0;
-  bool catch_up_answer_is_due_ = false;
-  std::optional<std::pair<ViewNumber, ReplicaId>> last_leader_;  // a pre-vote does not clear it
-  std::optional<SequenceNumber> lost_entry_;                     // it acknowledged this one, and the store lacks it
-  struct Fetching {
-    Snapshot snapshot;
-    ViewNumber term;  // of its slot
-  };
-  std::optional<Fetching> fetching_;
-  struct Installing {
-    SequenceNumber sequence;
-    ViewNumber term;
-  };
-  std::optional<Installing> installing_;
+  std::uint64_t next_expiry_tick_ = 0;                  // one election timeout after `expiring_` was filled
+  bool catch_up_answer_is_due_ = false;                 // it has taken a committed slot in this round
+  // The last leader that it followed, and in which term. Unlike `leader_`, it outlasts a pre-vote.
+  std::optional<std::pair<ViewNumber, ReplicaId>> last_leader_;
+  // It acknowledged this entry, and its store lacks it. From then on it refuses all messages, and never campaigns.
+  std::optional<SequenceNumber> lost_entry_;
+  IncomingSnapshot incoming_;  // while it installs, the replica follows, and neither `log_` nor `delivered_` changes
 };
 
 }  // namespace breakwater::raft

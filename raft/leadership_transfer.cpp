@@ -25,7 +25,7 @@ bool RaftEngine::hand_over_if_slow() {
 void RaftEngine::on_timeout_now(const TimeoutNow& m) {
   if (role_ != Role::follower || leader_ != m.sender()) return reject(RejectReason::unexpected_message, m);
   if (timing_.has_slow_disk) return;
-  clock_offsets_.clear();
+  clocks_.forget_others();
   planned_term_ = term_.next();
   campaign(false);
 }

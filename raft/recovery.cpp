@@ -53,9 +53,7 @@ std::optional<std::string> RaftEngine::recover(const Recovered& recovered) {
       if (!recover_record(key, value)) return fmt::format("the journal's record '{}' does not decode", to_hex(key));
     }
   }
-  commit_ = delivered_ = executed_ = archived_ = recovered.delivered;
-  archived_from_ = recovered.archived_from;
-  oldest_archived_ = recovered.oldest_archived;
+  commit_ = delivered_ = executed_ = recovered.delivered;
   if (log_.base() > delivered_ || log_.last() < delivered_) {
     return fmt::format("the journal holds entries {} to {}, but slot {} was executed", log_.base().value + 1,
                        log_.last().value, delivered_.value);

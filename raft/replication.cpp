@@ -3,7 +3,6 @@
 
 #include "core/assert.hpp"
 #include "core/engine/pull.hpp"
-#include "core/engine/retention.hpp"
 #include "core/mutant.hpp"
 #include "raft/engine.hpp"
 
@@ -13,7 +12,6 @@ namespace {
 // Of entries for one follower: under way, and in one append. Short appends also serve as heartbeats on a thin link.
 constexpr std::size_t kAppendWindowBytes = std::size_t{4} * kMaxWindowBytes, kUsualAppendBytes = 32 * 1024;
 
-Bytes archive_key(SequenceNumber n) { return Writer().ordered_u64(n.value).take(); }
 bool asks_before_offering_snapshot() { return !mutant(Mutant::raft_needless_snapshot); }
 std::size_t copies_needed(const Quorums& quorums) {
   return quorums.quorum - (mutant(Mutant::raft_commits_in_minority) ? 1 : 0);
@@ -30,7 +28,7 @@ void RaftEngine::on_append_entries(const AppendEntries& m) {
   // Two leaders in one term means that one of them lies, and this replica knows that it is not the liar.
   if (role_ == Role::leader) return reject(RejectReason::unexpected_message, m);
   follow(m.sender());
-  note_clock(m.sender(), m.clock);
+  clocks_.note_reading(m.sender(), m.clock);
   // The acknowledged entries were durable before this message left, and only a leader of a later term could remove
   // them. So no delay or repetition of messages explains their absence.
   const bool differs =
@@ -51,9 +49,9 @@ void RaftEngine::on_append_entries(const AppendEntries& m) {
 
 void RaftEngine::send_append_result(ReplicaId to, bool success, SequenceNumber index, SequenceNumber previous,
                                     std::uint64_t round) {
-  auto result =
-      std::make_shared<AppendEntriesResult>(config_.self, term_, success, index, commit_, previous, round, wall_clock_);
-  result->is_fetching = fetching_.has_value();
+  auto result = std::make_shared<AppendEntriesResult>(config_.self, term_, success, index, commit_, previous, round,
+                                                      clocks_.now());
+  result->is_fetching = incoming_.is_fetching();
   outbox_.send_after_persist(std::move(result), to);
 }
 
@@ -120,13 +118,13 @@ void RaftEngine::on_committed_slot(const CommittedSlot& m) {
 // --- the leader
 
 void RaftEngine::propose_batches() {
-  if (wall_clock_.value == 0 || last_) return;  // no tick has supplied the time yet, or the configuration has ended
+  if (clocks_.now().value == 0 || last_) return;  // no tick has supplied the time yet, or the configuration has ended
   for (;;) {
     const std::uint64_t open = log_.last().value - commit_.value;
     if (open >= max_uncommitted_entries(ViewNumber(0)) / 2) return;  // whatever the settings and the distance
     std::vector<RequestPtr> requests = batcher_.next_requests(requests_, open, timing_);
     if (requests.empty()) return;
-    append_own({term_, make_batch(wall_clock_, std::move(requests))});
+    append_own({term_, make_batch(clocks_.now(), std::move(requests))});
   }
 }
 
@@ -173,7 +171,7 @@ void RaftEngine::send_append(ReplicaId to, const Progress& progress, std::vector
   const SequenceNumber previous(is_bare ? 0 : progress.next.value - 1);
   auto append =
       std::make_shared<AppendEntries>(config_.self, term_, previous, is_bare ? ViewNumber(0) : *log_.term_at(previous),
-                                      commit_, round_, wall_clock_, std::move(entries));
+                                      commit_, round_, clocks_.now(), std::move(entries));
   append->acknowledged = progress.match;
   outbox_.send_now(std::move(append), to);
 }
@@ -188,8 +186,7 @@ void RaftEngine::tick_replication() {
 
 // Sends each follower a heartbeat. It shows that there is a leader, carries the commit index, and reveals lost appends.
 void RaftEngine::send_heartbeats() {
-  ++round_;
-  note_round();
+  clocks_.note_round(++round_);
   next_heartbeat_tick_ = ticks_ + config_.heartbeat_ticks;
   sent_commit_ = commit_;
   for (auto& [peer, progress] : progress_) {
@@ -219,7 +216,7 @@ void RaftEngine::on_append_entries_result(const AppendEntriesResult& m) {
   if (!has_committed_another) progress.heard_tick = ticks_;
   if (m.round > progress.round && m.round <= round_) {
     progress.round = m.round;
-    note_answer(m);
+    clocks_.note_answer(m.sender(), m.round, m.clock);
     confirm_reads();
   }
   progress.committed = m.committed;  // a restart may have set it back
@@ -248,7 +245,7 @@ void RaftEngine::on_append_entries_result(const AppendEntriesResult& m) {
 // has answered this heartbeat or a later one. Its commit index then shows what it lacks.
 void RaftEngine::await_answer(ReplicaId to, Progress& progress) {
   progress.awaited_round = ++round_;
-  note_round();
+  clocks_.note_round(round_);
   send_probe(to, progress);
 }
 
@@ -264,10 +261,9 @@ void RaftEngine::catch_up(ReplicaId to, Progress& progress) {
   if (progress.round < progress.awaited_round) return;
   // The follower may hold later entries, but it cannot know that they are committed.
   const SequenceNumber from = progress.committed.value_or(SequenceNumber(0)).next();
-  const bool is_archived = archived_from_.value != 0 && from >= archived_from_;
-  if (is_archived && log_.last() < from.plus(config_.snapshot_lag)) {
+  if (archive_.reaches_back_to(from) && log_.last() < from.plus(config_.snapshot_lag)) {
     progress.state = State::archive;
-    outbox_.ready().serve.push_back({to, from, archived_, kMaxWindowBytes});
+    outbox_.ready().serve.push_back({to, from, archive_.last_written(), kMaxWindowBytes});
     return await_answer(to, progress);
   }
   progress.state = State::snapshot;
@@ -303,23 +299,19 @@ void RaftEngine::commit_up_to(SequenceNumber n) {
   if (n <= commit_) return;
   commit_ = n;
   // Slots are arriving, so no snapshot is needed. If they are not enough, the next offer restarts the fetch.
-  fetching_.reset();
+  if (incoming_.is_fetching()) incoming_.end_fetch();
   deliver();
 }
 
 void RaftEngine::deliver() {
-  if (installing_) return;  // the next slot would execute on the installed state
+  if (incoming_.is_installing()) return;  // the next slot would execute on the installed state
   while (delivered_ < commit_ && executed_ >= may_end_ && !last_) {
     delivered_ = delivered_.next();
     BW_ASSERT(log_.holds(delivered_));
     const Entry& entry = log_.at(delivered_);
     if (may_end_configuration(entry.batch)) may_end_ = delivered_;
     outbox_.ready().execute.push_back({delivered_, entry.term, entry.batch, config_.is_checkpoint(delivered_)});
-    deferred_.push_back({Table::archive, archive_key(delivered_), encode_archived({delivered_, entry})});
-    if (archived_from_.value == 0) archived_from_ = delivered_;
-    expire_slots(oldest_archived_, delivered_, first_kept(delivered_, config_.archive_retention),
-                 [&](SequenceNumber n) { deferred_.push_back({Table::archive, archive_key(n), std::nullopt}); });
-    archived_from_ = std::max(archived_from_, oldest_archived_);
+    archive_.add(delivered_, entry);
   }
 }
 

@@ -8,7 +8,7 @@ namespace breakwater::raft {
 // Keeps one window of entries behind the checkpoint, so that a slightly late follower needs nothing from the disk.
 // Keeps fewer if the entries are large.
 void RaftEngine::compact() {
-  if (installing_) return;  // the base is about to move anyway, and must not move back
+  if (incoming_.is_installing()) return;  // the base is about to move anyway, and must not move back
   constexpr std::size_t kMaxBytesInMemory = std::size_t{16} << 20;
   SequenceNumber base = log_.base();
   for (std::size_t bytes = log_.bytes(); base < checkpoint_; base = base.next()) {
@@ -61,8 +61,8 @@ void RaftEngine::on_install_snapshot(const InstallSnapshot& m) {
   const std::optional<ArchivedEntry> slot = decode_archived(m.slot);
   const bool is_sound = slot && slot->sequence == m.sequence && slot->entry.term <= m.term;
   if (!is_sound) return reject(RejectReason::bad_snapshot, m);
-  if (fetching_) return;  // the checkpoint being fetched is good enough while a peer holds it
-  fetching_ = Fetching{{m.sequence, m.slot, m.root}, slot->entry.term};
+  if (incoming_.is_fetching()) return;  // the checkpoint being fetched is good enough while a peer holds it
+  incoming_.begin_fetch({m.sequence, m.slot, m.root}, slot->entry.term);
   outbox_.ready().fetch = Fetch{m.sequence, m.root};
 }
 
@@ -73,43 +73,46 @@ void RaftEngine::report_installed(SequenceNumber sequence) {
 
 // A replica that wants to lead must not lose entries to a snapshot, so it waits for the next offer.
 void RaftEngine::fetched(SequenceNumber sequence, bool whole) {
-  if (!fetching_ || fetching_->snapshot.sequence != sequence) return;
-  const Fetching done = *std::exchange(fetching_, std::nullopt);
-  if (!whole || role_ != Role::follower || sequence <= commit_) return;
-  Install install{done.snapshot, {}};
+  if (!incoming_.is_fetching() || incoming_.snapshot().sequence != sequence) return;
+  if (!whole || role_ != Role::follower || sequence <= commit_) return incoming_.end_fetch();
+
+  Install install{incoming_.snapshot(), {}};
   // Entries beyond the snapshot stay when they follow from it: this replica has promised them (dissertation, 5.1).
-  const bool keeps = log_.term_at(sequence) == done.term;
+  const bool keeps = log_.term_at(sequence) == incoming_.term();
   const SequenceNumber last_dropped = keeps ? sequence : log_.last();
   for (SequenceNumber n = log_.base().next(); n <= last_dropped; n = n.next()) {
     install.records.push_back({Table::journal, entry_key(n), std::nullopt});
   }
-  install.records.push_back(base_record(sequence, done.term));
-  installing_ = Installing{sequence, done.term};
+  install.records.push_back(base_record(sequence, incoming_.term()));
+
+  incoming_.begin_install();
   outbox_.ready().install = std::move(install);
 }
 
 void RaftEngine::installed(bool ok) {
-  const Installing done = *installing_;
-  installing_.reset();
+  const SequenceNumber sequence = incoming_.snapshot().sequence;
+  const ViewNumber term = incoming_.term();
+  incoming_.end_install();
   if (!ok) {
     outbox_.reject(RejectReason::bad_snapshot);
     return deliver();
   }
-  if (log_.term_at(done.sequence) == done.term) {
-    log_.compact(done.sequence);
+
+  if (log_.term_at(sequence) == term) {
+    log_.compact(sequence);
   } else {
-    log_ = Log(done.sequence, done.term);
+    log_ = Log(sequence, term);
   }
-  deferred_.clear();  // the snapshot covers these slots
+  archive_.restart_at(sequence);
   durable_ = log_.last();
-  commit_ = delivered_ = executed_ = checkpoint_ = archived_ = archived_from_ = oldest_archived_ = done.sequence;
-  report_installed(done.sequence);
+  commit_ = delivered_ = executed_ = checkpoint_ = sequence;
+  report_installed(sequence);
 }
 
 // Cancels an installation that has not been performed yet.
 void RaftEngine::cancel_install() {
-  if (!installing_) return;
-  installing_.reset();
+  if (!incoming_.is_installing()) return;
+  incoming_.end_install();
   outbox_.ready().install.reset();
 }
 
