@@ -22,14 +22,14 @@ namespace breakwater::pbft::journal {
 struct View {
   ViewNumber view;
   bool is_changing;
-  ViewChangePtr own_view_change;            // its latest, or null
-  NewViewPtr new_view;  // null in view 0, and while it changes
+  ViewChangePtr own_view_change;  // its latest, or null
+  NewViewPtr new_view;            // null in view 0, and while it changes
 };
 struct Stable {
   Certificate votes;
 };
 struct OwnCheckpoint {
-  SignedStatement vote;  // a silent replica keeps it unsigned
+  SignedStatement vote;  // unsigned if the replica was not allowed to sign
 };
 struct Accepted {
   SignedStatement pre_prepare;

@@ -189,7 +189,7 @@ class RelayedRequest final : public ChannelMessage {
 };
 
 // A batch body asked for by digest. Its client signatures are checked only if no prepared certificate vouches for it:
-// see PbftEngine::part_to_verify().
+// see CatchUp::as_proposal().
 class BatchBody final : public ChannelMessage {
  public:
   BatchBody(ReplicaId f, BatchPtr b) : ChannelMessage(f), batch(std::move(b)) {}
@@ -209,12 +209,14 @@ class DecidedSlot final : public ChannelMessage {
   void list_carried(std::vector<CarriedSignature>& out, const Digest& cluster) const override;  // commits: beside
   bool digests_match() const override;
 };
-// The archive's record of a decided slot: certificate, then the batch as a blob (empty for a null request).
-Bytes encode_archived(const Certificate& commits, const BatchPtr& batch);
+
+// A slot's commit certificate, and its batch, which is null for a null request.
 struct Decision {
   Certificate commits;
   BatchPtr batch;
 };
+// The archive's record of a decided slot: certificate, then the batch as a blob (empty for a null request).
+Bytes encode_archived(const Certificate& commits, const BatchPtr& batch);
 std::optional<Decision> decode_archived(ByteView bytes);
 
 // The certificate of the sender's stable checkpoint. It is checked as a whole: single votes could be shut out by other

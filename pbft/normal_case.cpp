@@ -106,7 +106,8 @@ std::optional<RejectReason> NormalCase::refusal_of_vote(const StatementMessage& 
   if (slot->decided == m.digest()) return RejectReason::already_decided;
   if (!has_voted(slot->*votes, m)) return std::nullopt;
   if ((slot->*votes).at(m.sender()).statement.digest == m.digest()) return RejectReason::duplicate;
-  const auto conflict = votes == &Slot::prepares ? EvidenceKind::conflicting_prepares : EvidenceKind::conflicting_commits;
+  const auto conflict =
+      votes == &Slot::prepares ? EvidenceKind::conflicting_prepares : EvidenceKind::conflicting_commits;
   if (faults_.is_known(conflict, m.header)) return RejectReason::known_evidence;
   return std::nullopt;
 }

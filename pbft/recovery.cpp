@@ -30,7 +30,8 @@ std::optional<std::string> PbftEngine::recover(const Recovered& recovered) {
       voter_.restart(*view);
       if (view->own_view_change != nullptr) view_changes_.add(view->own_view_change);
     }
-    if (const auto* checkpoint = std::get_if<journal::OwnCheckpoint>(&entry)) own_checkpoints_.restore(checkpoint->vote);
+    if (const auto* checkpoint = std::get_if<journal::OwnCheckpoint>(&entry))
+      own_checkpoints_.restore(checkpoint->vote);
     log_.restore(entry, view_);
   }
   for (const auto& [n, slot] : log_.slots()) {

@@ -14,7 +14,7 @@ EngineStatus PbftEngine::status(Detail detail) const {
     status.held = held();
   }
   status.role = role();
-  status.silent = mode_.state() == Mode::State::rollback_check;
+  status.withholds_replies = mode_.state() == Mode::State::rollback_check;
   status.old_copy = mode_.state() == Mode::State::old_copy;
   status.quarantined = mode_.needs_repair();
   status.view = view_.number();
@@ -26,7 +26,7 @@ EngineStatus PbftEngine::status(Detail detail) const {
 
   if (status.quarantined) {
     status.wait_for(WaitCause::repair, fmt::format("a repair, because {}", mode_.reason()));
-  } else if (status.silent) {
+  } else if (status.role == ReplicaRole::rollback_check) {
     status.wait_for(WaitCause::rollback_check, "the other replicas to confirm that this store is not an old copy");
   } else if (view_.is_changing()) {
     status.wait_for(WaitCause::leader,
@@ -43,7 +43,7 @@ ReplicaRole PbftEngine::role() const {
   switch (mode_.state()) {
     case Mode::State::quarantined:
     case Mode::State::old_copy: return ReplicaRole::quarantined;
-    case Mode::State::rollback_check: return ReplicaRole::silent;
+    case Mode::State::rollback_check: return ReplicaRole::rollback_check;
     case Mode::State::voting: break;
   }
   if (pacemaker_.is_interrupted()) return ReplicaRole::view_changing;

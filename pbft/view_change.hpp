@@ -12,9 +12,8 @@ namespace breakwater::pbft {
 // It says how a replica leaves and enters views. The Pacemaker says when.
 class ViewChanger {
  public:
-  ViewChanger(const Config& config, Mode& mode, const ViewState& view, const SlotLog& log,
-              ViewChanges& view_changes, FaultDetector& faults, Voter& voter, NormalCase& normal_case,
-              Checkpoints& checkpoints, Outbox& outbox)
+  ViewChanger(const Config& config, Mode& mode, const ViewState& view, const SlotLog& log, ViewChanges& view_changes,
+              FaultDetector& faults, Voter& voter, NormalCase& normal_case, Checkpoints& checkpoints, Outbox& outbox)
       : config_(config),
         mode_(mode),
         view_(view),

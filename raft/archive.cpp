@@ -35,7 +35,7 @@ void Archive::write(Outbox& outbox) {
 }
 
 void Archive::join_transaction(Outbox& outbox) {
-  if (outbox.has_records() && (is_due_ || unwritten_.size() >= kMaxDeferredRecords)) write(outbox);
+  if (outbox.has_records() && (is_due_ || unwritten_.size() >= kMaxUnwrittenRecords)) write(outbox);
 }
 
 void Archive::tick(Outbox& outbox) {

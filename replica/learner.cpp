@@ -308,7 +308,7 @@ EngineStatus Learner::status(Detail detail) const {
     if (assembler_ != nullptr) std::ranges::copy(assembler_->held(), std::back_inserter(status.held));
   }
   status.role = sources_.empty() ? ReplicaRole::left : ReplicaRole::learner;
-  status.silent = true;
+  status.withholds_replies = true;
   status.answers = false;
   status.executed = executed_;
   status.chosen = std::max(executed_, group_executed());

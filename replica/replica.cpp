@@ -164,7 +164,7 @@ bool Replica::request(Verified<RequestPtr> request) {
 
 void Replica::resend_reply(const RequestPtr& request) {
   const EngineStatus status = engine_->status();
-  if (status.quarantined || status.silent) return count_rejected(RejectReason::quarantined);
+  if (status.quarantined || status.withholds_replies) return count_rejected(RejectReason::quarantined);
   // A long answer takes a while to copy. Skip that for a client that does not read its answers.
   const std::optional<std::size_t> bytes = application_.cached_result_bytes(*request);
   if (!bytes || !parts_->message_sender.reaches(request->client, request->number, *bytes)) return;
@@ -362,7 +362,7 @@ Digest Replica::checkpoint(SequenceNumber sequence) {
 // Signs once per slot. The signature covers the Merkle root of the slot's results.
 void Replica::reply_to(const std::vector<Application::Answer>& answers, SequenceNumber sequence) {
   const EngineStatus status = engine_->status();
-  if (status.quarantined || status.silent) return;
+  if (status.quarantined || status.withholds_replies) return;
   if (parts_->signer != nullptr && status.answers) sign_results(answers, sequence);
   for (const Application::Answer& a : answers) {
     if (!status.answers && !engine_->has_relayed({a.request->client, a.request->number})) continue;

@@ -33,13 +33,13 @@ struct ResourceUsage {
 
 // Use it for status pages and tests, never for decisions.
 struct EngineStatus {
-  ReplicaRole role = ReplicaRole::silent;
-  bool quarantined = false;  // its state is known to be wrong: it must not sign that state or answer from it
-  bool old_copy = false;     // the store was restored from a copy: it lacks signed statements that peers hold
-  bool silent = false;       // it waits to hear that its store is not an old copy: nothing is signed or answered
-  ViewNumber view;           // the view or term that it is in, or is changing to
-  SequenceNumber chosen;     // highest sequence number known decided by a quorum
-  SequenceNumber executed;   // every slot up to here is applied
+  ReplicaRole role = ReplicaRole::rollback_check;
+  bool quarantined = false;          // its state is known to be wrong: it must not sign that state or answer from it
+  bool old_copy = false;             // the store was restored from a copy: it lacks signed statements that peers hold
+  bool withholds_replies = false;    // it answers no client: it learns, or its store may still be an old copy
+  ViewNumber view;                   // the view or term that it is in, or is changing to
+  SequenceNumber chosen;             // highest sequence number known decided by a quorum
+  SequenceNumber executed;           // every slot up to here is applied
   SequenceNumber stable_checkpoint;  // PBFT: the low watermark. Raft: its last checkpoint.
   std::vector<ReplicaId> suspects;   // proved or believed faulty
   bool answers = true;               // this replica sends results to clients; if false, another replica does

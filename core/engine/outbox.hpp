@@ -7,7 +7,7 @@
 
 namespace breakwater {
 
-inline constexpr std::size_t kMaxDeferredRecords = 64;  // archive records that wait for a transaction
+inline constexpr std::size_t kMaxUnwrittenRecords = 64;  // archive records that wait for a transaction
 
 // It numbers the transactions, so that a message can wait for the one that holds its promise. One thread.
 class Outbox {

@@ -12,8 +12,8 @@ enum class ReplicaRole : std::uint8_t {
   primary,
   backup,
   view_changing,
-  quarantined,  // its state is known to be wrong
-  silent,       // it waits to hear that its store is not an old copy
+  quarantined,     // its state is known to be wrong
+  rollback_check,  // it waits to hear that its store is not an old copy; it is printed as "silent"
   leader,
   follower,
   candidate,

@@ -88,13 +88,13 @@ def all_checkpointed(signers, n, root):
 # --- The normal case (section 4.2)
 
 
-@action("PbftEngine::journal_view")
+@action("Voter::lead")
 def lead(r: Replica, v: View):
     """The store says that this replica leads v."""
     leads.add(r, v)
 
 
-@action("PbftEngine::propose_batches")
+@action("Voter::propose")
 def propose(r: Replica, v: View, n: Slot, d: Digest):
     """Unlike in the paper, the proposal leaves before it is on disk."""
     require("it is the primary", primary(v) == r, "no_conflicting_votes")
@@ -106,7 +106,7 @@ def propose(r: Replica, v: View, n: Slot, d: Digest):
     pre_prepares.add(r, v, n, d)
 
 
-@action("PbftEngine::recover")
+@action("Voter::restart")
 def restart(r: Replica):
     """It no longer knows what it has proposed."""
     proposed.forget(r)
@@ -114,7 +114,7 @@ def restart(r: Replica):
         resigned.add(r, v)
 
 
-@action("PbftEngine::accept_pre_prepare")
+@action("Voter::prepare")
 def prepare(r: Replica, v: View, n: Slot, d: Digest):
     """It accepts a pre-prepare. The model counts that as a prepare, also where the code sends none."""
     require("the primary has signed it", is_byzantine(primary(v)) or pre_prepares(primary(v), v, n, d), "no_conflicting_votes")
@@ -123,7 +123,7 @@ def prepare(r: Replica, v: View, n: Slot, d: Digest):
     prepares.add(r, v, n, d)
 
 
-@action("PbftEngine::check_prepared")
+@action("Voter::commit")
 def commit(r: Replica, v: View, n: Slot, d: Digest, signers: Signers):
     """prepared(m, v, n) has become true."""
     require("it has accepted the batch", prepares(r, v, n, d), "no_conflicting_votes")
@@ -134,7 +134,7 @@ def commit(r: Replica, v: View, n: Slot, d: Digest, signers: Signers):
     commits.add(r, v, n, d)
 
 
-@action("PbftEngine::decide")
+@action("NormalCase::decide")
 def decide(r: Replica, v: View, n: Slot, d: Digest, signers: Signers):
     """Unlike in the paper, a commit certificate of any view is enough. A learner decides in the same way."""
     require("the voters are a quorum", is_quorum(signers))
@@ -145,13 +145,13 @@ def decide(r: Replica, v: View, n: Slot, d: Digest, signers: Signers):
 # --- Checkpoints (section 4.3). The model does not execute, so it does not say which root is right.
 
 
-@action("PbftEngine::journal_own_checkpoint")
+@action("Voter::checkpoint")
 def checkpoint(r: Replica, n: Slot, root: Digest):
     require("it has signed no other root", all(other == root for other in checkpoints[r, n]), "no_conflicting_bodies")
     checkpoints.add(r, n, root)
 
 
-@action("PbftEngine::make_stable")
+@action("Checkpoints::make_stable")
 def make_stable(r: Replica, n: Slot, root: Digest, signers: Signers):
     require("the voters are a quorum", is_quorum(signers), "checkpoint_agreement")
     require("all of them signed that root", all_checkpointed(signers, n, root), "checkpoint_agreement")
@@ -182,7 +182,7 @@ def hides(body, v, n):
     return n > low_watermark(body) and not any(carried >= v for carried, d in carries[body, n])
 
 
-@action("PbftEngine::ask_for_view")
+@action("Voter::ask_for_view")
 def ask_for_view(r: Replica, v: View, body: ViewChange):
     require("the view is not the first", v > FIRST_VIEW, "no_bad_view_change")
     require("it has signed no other view-change", all(other == body for other in view_changes[r, v]), "no_conflicting_bodies")
@@ -243,7 +243,7 @@ def repeats_highest(m):
                for n, d in repeats[m])
 
 
-@action("PbftEngine::enter_view")
+@action("Voter::enter_view")
 def enter_view(r: Replica, v: View, m: NewView):
     """It checks a new-view, its own or the primary's. A lying primary may give each backup another one."""
     require("V has a quorum", is_quorum(senders(m)))
@@ -260,7 +260,7 @@ def enter_view(r: Replica, v: View, m: NewView):
     entered.add(r, v, m)
 
 
-@action("PbftEngine::send_new_view")
+@action("Voter::send_new_view")
 def send_new_view(r: Replica, v: View, m: NewView):
     require("it is the primary", primary(v) == r, "no_conflicting_votes")
     require("it has checked the new-view", entered(r, v, m), "no_bad_new_view")

@@ -96,9 +96,9 @@ active [5] proctype replica() {
   byte r = _pid;
 end:
   do
-  /* PbftEngine::check_prepared */
+  /* Voter::commit */
   :: d_step { WAS_MEMBER(r) && IS_IN_C(r) && committed[r] < (IS_ACCEPTED -> END + 1 : END - 1) -> committed[r]++ }
-  /* PbftEngine::deliver, Learner::deliver */
+  /* Decisions::deliver_next, Learner::deliver */
   :: d_step { WANTS_SLOT(r) && ((WAS_MEMBER(r) && IS_IN_C(r) && OLD_WITH(REPEATS_COMMIT) == 3) || ANY_WITH(SERVES_SLOT)) -> execute_next(r) }
   /* Replica::persist; a slot may be answered before it is archived */
   :: d_step { saved[r] < executed[r] -> saved[r] = executed[r] }

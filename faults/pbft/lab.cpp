@@ -35,10 +35,14 @@ std::unique_ptr<Engine> make_pbft_corrupter(AdversaryParts& parts) {
   return make_corrupter(parts, {{"signature"}, {"digest", "signature"}, {"slot", "signature"}, {"time", "signature"}});
 }
 
-// Each view-change is well formed: it begins at the start of the log and has nothing prepared.
+// Each view-change is well formed: it begins at the start of the log and has nothing prepared. A flooder asks only for
+// its own turns. So no view gets two such view-changes, and any number of flooders cannot fork the log.
 std::unique_ptr<Engine> make_pbft_flooder(AdversaryParts& parts) {
   const ByzantineSigner signer(parts.factory);
-  return make_view_flooder(parts, [signer](ViewNumber view) { return signer.view_change(view, {}, {}); });
+  return make_view_flooder(parts, [signer, quorums = parts.quorums, self = parts.self](ViewNumber view) {
+    while (quorums.in_turn(view.value) != self) view = view.next();
+    return signer.view_change(view, {}, {});
+  });
 }
 
 // Seeds pick strategies by their position in this table.

@@ -24,7 +24,7 @@ struct StatusReport {
   ReplicaId replica;
   std::string engine, version;
   std::uint32_t configuration = 0;  // the number of the latest one that it knows
-  ReplicaRole role = ReplicaRole::silent;
+  ReplicaRole role = ReplicaRole::rollback_check;
   ViewNumber view;
   SequenceNumber chosen, executed, stable_checkpoint;
   SequenceNumber settled;  // what `chosen` was some seconds ago

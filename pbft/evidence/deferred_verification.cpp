@@ -87,8 +87,7 @@ std::shared_ptr<const PrePrepare> DeferredVerificationQueue::take(std::size_t li
   return part;
 }
 
-std::optional<NewViewPtr> DeferredVerificationQueue::new_view_of(
-    const SignedStatement& proposal) const {
+std::optional<NewViewPtr> DeferredVerificationQueue::new_view_of(const SignedStatement& proposal) const {
   if (taken_ && taken_->proposal.header.statement == proposal.statement) return taken_->new_view;
   const auto entry = find(proposal);
   return entry == entries_.end() ? std::nullopt : std::optional((*entry)->new_view);

@@ -7,9 +7,9 @@
 #include <memory>
 #include <vector>
 
+#include "core/engine/engine_status.hpp"
 #include "core/random.hpp"
 #include "core/sessions/sessions.hpp"
-#include "core/engine/engine_status.hpp"
 #include "pbft/state/clock.hpp"
 #include "pbft/state/slot_log.hpp"
 

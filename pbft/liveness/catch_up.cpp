@@ -79,7 +79,8 @@ std::vector<Digest> CatchUp::wanted_batches() const {
 
 // Only a proposal of the O set is accepted without its body.
 bool CatchUp::repeats_without_body(const Slot& slot, const BatchPtr& batch) {
-  return batch != nullptr && slot.pre_prepare && !slot.has_body() && slot.pre_prepare->statement.digest == batch->digest;
+  return batch != nullptr && slot.pre_prepare && !slot.has_body() &&
+         slot.pre_prepare->statement.digest == batch->digest;
 }
 
 std::optional<RejectReason> CatchUp::refusal(const BatchBody& m) const {
@@ -118,7 +119,8 @@ void CatchUp::on_decided_slot(const DecidedSlot& m) {
   pull_.received(m.sender(), batch_bytes + m.commits.entries.size() * Signature::kSize);
   normal_case_.decide({m.commits, m.batch});
 
-  while (decisions_.has(accounted_for_.next())) accounted_for_ = std::max(accounted_for_.next(), decisions_.delivered());
+  while (decisions_.has(accounted_for_.next()))
+    accounted_for_ = std::max(accounted_for_.next(), decisions_.delivered());
   next_pull_at_ = clock_.ticks();  // the donors may have more
 }
 

@@ -56,8 +56,8 @@ void Pacemaker::close_view(ViewChangeReason reason) {
 }
 
 bool Pacemaker::is_interrupted() const {
-  const bool is_handing_over = last_reason_ == ViewChangeReason::planned_hand_over &&
-                               clock_.ticks() - tenure_.asked_at < timers_.timeout() / 2;
+  const bool is_handing_over =
+      last_reason_ == ViewChangeReason::planned_hand_over && clock_.ticks() - tenure_.asked_at < timers_.timeout() / 2;
   return view_.is_changing() && !is_handing_over;
 }
 
@@ -91,7 +91,8 @@ ViewChangeReason Pacemaker::own_reason_to_leave() const {
     case PrimaryFault::suspected:
     case PrimaryFault::none: break;
   }
-  if (view_.is_changing()) return clock_.ticks() >= tenure_.new_view_deadline.value_or(UINT64_MAX) ? new_view_timeout : none;
+  if (view_.is_changing())
+    return clock_.ticks() >= tenure_.new_view_deadline.value_or(UINT64_MAX) ? new_view_timeout : none;
   if (view_.is_primary()) return is_tenure_over() ? planned_hand_over : none;
   return do_others_complain() ? complaint() : none;
 }

@@ -95,7 +95,8 @@ void Retransmitter::resend_slots(const Status& m) {
   const ReplicaId peer = m.sender();
   const SequenceNumber its_high_watermark = m.stable_checkpoint.plus(config_.log_window);
 
-  for (auto it = log_.slots().upper_bound(m.decided); it != log_.slots().end() && it->first <= its_high_watermark; ++it) {
+  for (auto it = log_.slots().upper_bound(m.decided); it != log_.slots().end() && it->first <= its_high_watermark;
+       ++it) {
     const auto& [n, slot] = *it;
     const auto entry = std::ranges::lower_bound(m.slots, n, {}, &Status::Slot::sequence);
     const std::uint8_t has = entry != m.slots.end() && entry->sequence == n ? entry->has : std::uint8_t{0};
@@ -115,7 +116,8 @@ void Retransmitter::resend_slots(const Status& m) {
     const auto& [proposal, prepares] = *slot.prepared;
     for (const Certificate::Entry& vote : prepares.entries) {
       if (lacks_prepares)
-        forward(std::make_shared<Prepare>(prepares.signed_by(vote), proposal.statement.signer, proposal.signature), peer);
+        forward(std::make_shared<Prepare>(prepares.signed_by(vote), proposal.statement.signer, proposal.signature),
+                peer);
     }
     send(slot.own_commit, peer);
   }
@@ -138,7 +140,8 @@ void Retransmitter::donate(const Status& m) {
 
   const std::uint32_t window = std::min(m.window, kMaxWindowBytes);
   const SequenceNumber executed = decisions_.executed();
-  const bool has_slots = m.decided >= config_.base && m.decided < executed && m.decided.next() >= archive_.first_served();
+  const bool has_slots =
+      m.decided >= config_.base && m.decided < executed && m.decided.next() >= archive_.first_served();
   if (has_slots) {
     outbox_.ready().serve.push_back({m.sender(), m.decided.next(), executed, window});
     quota_.charge(m.sender(), std::size_t{2} * window);  // a slot is checked and decoded before it is sent

@@ -2,7 +2,7 @@
 // votes again. Large things come only from the donor that the peer has chosen (pbft/liveness/catch_up.hpp).
 #pragma once
 
-#include "pbft/evidence/rollback_detector.hpp"
+#include "pbft/liveness/rollback_detector.hpp"
 #include "pbft/liveness/status_exchange.hpp"
 
 namespace breakwater::pbft {

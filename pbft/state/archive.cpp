@@ -24,7 +24,7 @@ void Archive::tick() {
 
 void Archive::finish_round() {
   const bool has_ended = decisions_.executed() == decisions_.last();
-  const bool can_join = outbox_.has_records() && (is_due_ || unwritten_.size() >= kMaxDeferredRecords);
+  const bool can_join = outbox_.has_records() && (is_due_ || unwritten_.size() >= kMaxUnwrittenRecords);
   if (has_ended || can_join) write();
 }
 

@@ -16,7 +16,7 @@ struct Target {
   std::string_view name;  // also the name of its folder in tests/fuzz/corpus/
   // True if the target accepted the bytes. False if it refused them: then the code behind the first checks did not run.
   bool (*run)(ByteView bytes);
-  bool takes_moves = false;  // its input is a list of moves (adversary/adversary.hpp)
+  bool takes_moves = false;  // its input is a list of moves (tests/fuzz/adversary/adversary.hpp)
 };
 std::span<const Target> targets();
 const Target* find_target(std::string_view name);

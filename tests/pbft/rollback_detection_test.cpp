@@ -1,4 +1,4 @@
-// The old-copy check: after a restart a replica is silent until its peers have returned what it signed
+// The old-copy check: after a restart a replica signs nothing until its peers have returned what it signed
 // (docs/protocol.md).
 #include <boost/test/unit_test.hpp>
 
@@ -51,7 +51,7 @@ BOOST_AUTO_TEST_CASE(what_it_signed_and_forgot_comes_back_and_stops_it) {
   BOOST_TEST(rig.was_rejected(RejectReason::from_self));  // it remembers
   rig.disk = copy;
   rig.restart();
-  BOOST_TEST(rig.engine->status().silent);  // until the others had their chance
+  BOOST_TEST(rig.engine->status().withholds_replies);  // until the others had their chance
   rig.step(forgotten);
   BOOST_TEST(rig.engine->status().old_copy);
   BOOST_TEST(rig.engine->status().quarantined);
@@ -116,7 +116,7 @@ BOOST_AUTO_TEST_CASE(after_a_restart_it_leads_the_view_that_waits_for_it) {
 }
 
 // Otherwise a group that was killed during a view change would never have a quorum for that checkpoint.
-BOOST_AUTO_TEST_CASE(in_a_view_change_it_signs_the_checkpoint_that_it_reached_in_silence) {
+BOOST_AUTO_TEST_CASE(in_a_view_change_it_signs_the_checkpoint_that_it_reached_during_the_check) {
   EngineRig rig(1);
   listen(rig);
   for (std::uint64_t n = 1; n < 8; ++n) rig.decide(0, n, rig.batch(n));
@@ -150,35 +150,35 @@ BOOST_AUTO_TEST_CASE(after_a_restart_it_votes_once_all_were_heard_or_time_is_up)
     BOOST_TEST(votes() == (heard ? 1 : 0));
     rig.tick(20);
     BOOST_TEST(votes() == 1);
-    BOOST_TEST(!rig.engine->status().silent);
+    BOOST_TEST(!rig.engine->status().withholds_replies);
   }
 }
 
 // Restarts the replica with a history, so that it listens for `ticks`.
-void fall_silent(EngineRig& rig, std::uint64_t ticks) {
+void restart_with_check(EngineRig& rig, std::uint64_t ticks) {
   rig.decide(0, 1, rig.batch(1));
   rig.tick(3);  // what was decided is archived
   rig.config.rollback_detection_ticks = ticks;
   rig.restart();
-  BOOST_REQUIRE(rig.engine->status().silent);
+  BOOST_REQUIRE(rig.engine->status().withholds_replies);
 }
 
-BOOST_AUTO_TEST_CASE(while_it_is_silent_it_follows_and_signs_nothing) {
+BOOST_AUTO_TEST_CASE(during_the_check_it_follows_and_signs_nothing) {
   EngineRig rig(2);
-  fall_silent(rig, 2000);
+  restart_with_check(rig, 2000);
   rig.clear();
   rig.step(rig.pre_prepare(0, 2, rig.batch(2)));
   follow(rig, 39);
   rig.tick(1000);
   for (const std::uint32_t id : {0u, 1u, 3u}) rig.step(rig.view_change(id, 1, 32, from_checkpoint(rig, 32)));
   BOOST_TEST(statements_sent(rig) == 0u);
-  BOOST_TEST(rig.engine->status().silent);
+  BOOST_TEST(rig.engine->status().withholds_replies);
   BOOST_TEST(rig.engine->status().executed.value == 39u);
 }
 
-BOOST_AUTO_TEST_CASE(what_it_heard_while_silent_it_votes_on_afterwards) {
+BOOST_AUTO_TEST_CASE(what_it_heard_during_the_check_it_votes_on_afterwards) {
   EngineRig rig(2);
-  fall_silent(rig, 50);
+  restart_with_check(rig, 50);
   follow(rig, 39);
   rig.clear();
   rig.step(rig.pre_prepare(0, 41, rig.batch(41)));
@@ -188,17 +188,17 @@ BOOST_AUTO_TEST_CASE(what_it_heard_while_silent_it_votes_on_afterwards) {
   BOOST_TEST(rig.sent_of<Prepare>().size() == 1u);
 }
 
-// Found by the test of several hosts: a request that had come while it was silent made a replica leave the view, alone,
+// Found by the test of several hosts: a request that had come during the check made a replica leave the view, alone,
 // in the moment in which it counted again.
-BOOST_AUTO_TEST_CASE(what_waited_while_it_was_silent_gets_a_whole_timeout) {
+BOOST_AUTO_TEST_CASE(what_waited_during_the_check_gets_a_whole_timeout) {
   EngineRig rig(2);
   const std::uint64_t timeout = rig.config.view_change_timeout_ticks;
-  fall_silent(rig, 2 * timeout + 10);
+  restart_with_check(rig, 2 * timeout + 10);
   rig.submit(rig.request(7, 1));
   rig.tick(2 * timeout);
-  BOOST_TEST(rig.engine->status().silent);
+  BOOST_TEST(rig.engine->status().withholds_replies);
   rig.tick(20);
-  BOOST_TEST(!rig.engine->status().silent);
+  BOOST_TEST(!rig.engine->status().withholds_replies);
   BOOST_TEST(rig.engine->status().role == ReplicaRole::backup);
   BOOST_TEST(rig.sent_of<ViewChange>().empty());
   rig.tick(2 * timeout);
@@ -207,11 +207,11 @@ BOOST_AUTO_TEST_CASE(what_waited_while_it_was_silent_gets_a_whole_timeout) {
 
 BOOST_AUTO_TEST_CASE(a_restart_does_not_make_it_speak_earlier) {
   EngineRig rig(2);
-  fall_silent(rig, 50);
+  restart_with_check(rig, 50);
   follow(rig, 16);
   rig.tick(3);  // what was decided is archived
   rig.restart();
-  BOOST_TEST(rig.engine->status().silent);
+  BOOST_TEST(rig.engine->status().withholds_replies);
   BOOST_TEST(rig.engine->status().executed.value == 16u);
   rig.step(rig.pre_prepare(0, 17, rig.batch(17)));
   BOOST_TEST(statements_sent(rig) == 0u);

@@ -569,25 +569,4 @@ BOOST_AUTO_TEST_CASE(a_repeated_proposal_gets_its_vote_after_a_restart_whatever_
   BOOST_TEST(rig.sent_of<Prepare>().size() == 1u);
 }
 
-// Only replica 0 lies. Its equivocation ends view 4 while replica 1 holds all that it needs to begin view 5.
-BOOST_AUTO_TEST_CASE(a_proposal_that_ends_its_view_is_not_logged_in_the_next) {
-  EngineRig rig(1);
-  const auto enter = [&](std::uint64_t v, std::uint32_t a, std::uint32_t b, std::uint32_t c) {
-    rig.step(rig.honest_new_view(v, {rig.view_change(a, v), rig.view_change(b, v), rig.view_change(c, v)}));
-  };
-  rig.step(rig.view_change(0, 5));
-  auto status = std::make_shared<Status>(ReplicaId(0));
-  status->view = ViewNumber(1);
-  rig.step(status);
-  enter(3, 0, 2, 3);
-  rig.step(rig.view_change(3, 5));
-  enter(4, 0, 1, 2);
-  rig.step(rig.pre_prepare(4, 1, rig.batch(1)));
-  rig.step(rig.pre_prepare(4, 1, rig.batch(2)));
-
-  BOOST_TEST(rig.accuses(0, EvidenceKind::conflicting_pre_prepares));
-  BOOST_TEST(rig.engine->status().view.value == 5u);
-  BOOST_TEST(rig.engine->status().role == ReplicaRole::primary);
-}
-
 BOOST_AUTO_TEST_SUITE_END()

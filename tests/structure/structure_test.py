@@ -74,7 +74,13 @@ class Documents(unittest.TestCase):
         models = "".join((ROOT / "docs/spec" / name).read_text(encoding="utf-8") for name in ("pbft.py", "reconfiguration.pml"))
         code = "".join(file.read_text(encoding="utf-8") for top in ("pbft", "replica", "app") for file in ROOT.glob(f"{top}/**/*.cpp"))
         names = re.findall(r"\w+::\w+", models)
-        self.assertIn("PbftEngine::decide", names)
+        self.assertIn("Voter::commit", names)
+        self.assertEqual([name for name in names if f" {name}(" not in code], [])
+
+    def test_the_guide_to_the_paper_names_functions_that_exist(self):
+        code = "".join(file.read_text(encoding="utf-8") for file in ROOT.glob("pbft/**/*.cpp"))
+        names = re.findall(r"`([\w:]+)\(\)`", (ROOT / "pbft/README.md").read_text(encoding="utf-8"))
+        self.assertIn("NormalCase::on_pre_prepare", names)
         self.assertEqual([name for name in names if f" {name}(" not in code], [])
 
     def test_it_objects(self):
@@ -124,6 +130,12 @@ class Sources(unittest.TestCase):
         interface = (ROOT / "include/breakwater/state_machine.hpp").read_text().partition("class TextStateMachine")[0]
         wrapper = (ROOT / "app/feed/locked_machine.hpp").read_text()
         self.assertEqual([name for name in re.findall(r"virtual .*? (\w+)\(", interface) if f".{name}(" not in wrapper], [])
+
+    def test_one_part_of_pbft_signs_and_none_knows_the_engine(self):
+        code = {str(f.relative_to(ROOT / "pbft")): f.read_text(encoding="utf-8") for f in ROOT.glob("pbft/**/*.[ch]pp")}
+        self.assertEqual([name for name, text in code.items() if re.search(r"[.>]sign\(", text)], ["voter.cpp"])
+        self.assertEqual(sorted(name for name, text in code.items() if "PbftEngine" in text),
+                         ["admission.cpp", "engine.cpp", "engine.hpp", "factory.cpp", "recovery.cpp", "status.cpp"])
 
     def test_no_todo_without_a_reference(self):
         bare = [f"{f.relative_to(ROOT)}" for f in self.files()

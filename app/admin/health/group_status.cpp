@@ -91,8 +91,8 @@ std::string on_one_line(std::string text) {
 }  // namespace
 
 bool votes(const StatusReport& report) {
-  constexpr ReplicaRole kWithoutVote[] = {ReplicaRole::silent,    ReplicaRole::quarantined, ReplicaRole::paused,
-                                          ReplicaRole::candidate, ReplicaRole::learner,     ReplicaRole::left};
+  constexpr ReplicaRole kWithoutVote[] = {ReplicaRole::rollback_check, ReplicaRole::quarantined, ReplicaRole::paused,
+                                          ReplicaRole::candidate,      ReplicaRole::learner,     ReplicaRole::left};
   return std::ranges::find(kWithoutVote, report.role) == std::end(kWithoutVote) && !report.fetches_state();
 }
 

@@ -58,7 +58,7 @@ void Metrics::observe(const EngineStatus& status) {
   if (view_ && status.view > *view_) ++view_changes_[status.view_change_reason];
   view_ = status.view;
   // A replica that catches up has not seen the votes on those slots.
-  if (!status.answers || status.silent || status.fetches_state) counted_ = due_ = status.chosen;
+  if (!status.answers || status.withholds_replies || status.fetches_state) counted_ = due_ = status.chosen;
   const Clock::time_point now = clocks_.steady();
   const bool waits = status.cause == WaitCause::requests || status.cause == WaitCause::decided_slot ||
                      status.cause == WaitCause::leader || status.role == ReplicaRole::candidate;

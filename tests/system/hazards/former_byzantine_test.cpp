@@ -1,4 +1,4 @@
-// What a lie leaves behind must not block the liar for good (docs/protocol.md, "When the lying ends").
+// A lab goes on when the lies have ended (docs/fault-models.md, "Inject a fault yourself").
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
 

@@ -1,4 +1,4 @@
-#include "pbft/evidence/rollback_detector.hpp"
+#include "pbft/liveness/rollback_detector.hpp"
 
 #include <fmt/format.h>
 
