@@ -14,6 +14,15 @@ bool survives_restart(const journal::Entry& entry) {
   return !std::holds_alternative<journal::Accepted>(entry) || !mutant(Mutant::forget_votes);
 }
 
+// A view after the first is either being asked for, or has its new-view.
+bool is_consistent(const journal::Entry& entry) {
+  const auto* const view = std::get_if<journal::View>(&entry);
+  if (view == nullptr) return true;
+  const bool is_first = view->view == ViewNumber(0);
+  if (view->new_view == nullptr) return view->is_changing != is_first;
+  return !view->is_changing && !is_first && view->new_view->view() == view->view;
+}
+
 }  // namespace
 
 std::optional<std::string> PbftEngine::recover(const Recovered& recovered) {
@@ -21,7 +30,7 @@ std::optional<std::string> PbftEngine::recover(const Recovered& recovered) {
   std::multimap<std::size_t, journal::Entry> entries;
   for (const auto& [key, value] : recovered.journal) {
     std::optional<journal::Entry> entry = journal::read(key, value);
-    if (!entry) return fmt::format("the journal's record '{}' does not decode", to_hex(key));
+    if (!entry || !is_consistent(*entry)) return fmt::format("the journal's record '{}' does not decode", to_hex(key));
     if (survives_restart(*entry)) entries.emplace(entry->index(), std::move(*entry));
   }
 

@@ -1,23 +1,28 @@
 // Runs the adversary without libFuzzer, in any build. It shortens a failing input, and prints its moves and messages.
-//   test_adversary TARGET FIRST_SEED LAST_SEED   plays random inputs, and stops at the first that fails
-//   test_adversary TARGET FILE                   plays one input, such as a finding of scripts/fuzz
+//   test_adversary TARGET FIRST_SEED LAST_SEED     plays random inputs, and stops at the first that fails
+//   test_adversary TARGET FIRST_SEED --seconds N   the same, for this long
+//   test_adversary TARGET FILE                     plays one input, such as a finding of scripts/fuzz
 // TARGET is pbft_group or raft_group. BW_MUTANT switches a mutant on.
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include <cstdlib>
+#include <chrono>
+#include <filesystem>
 #include <fstream>
 #include <iterator>
 
 #include "core/mutant.hpp"
+#include "core/text/whole_number.hpp"
 #include "tests/fuzz/adversary/adversary.hpp"
 #include "tests/fuzz/targets.hpp"
 
 namespace {
 
 using namespace breakwater;  // NOLINT: a stand-alone program
+
+using Clock = std::chrono::steady_clock;
 
 // A failure aborts, so each input runs in a process of its own.
 bool passes(const fuzz::Target& target, ByteView input, bool traces = false) {
@@ -54,19 +59,20 @@ int explain(const fuzz::Target& target, const Bytes& input) {
   return 1;
 }
 
-int play_seeds(const fuzz::Target& target, std::uint64_t first, std::uint64_t last) {
+int play_seeds(const fuzz::Target& target, std::uint64_t first, std::uint64_t last, Clock::time_point end) {
   constexpr std::uint64_t kSeedsPerLine = 1000;
   const StateNodes empty_tree;  // computed once, and not in each child
-  for (std::uint64_t seed = first; seed <= last; ++seed) {
+  for (std::uint64_t seed = first;; ++seed) {
     if (const Bytes input = fuzz::random_moves(seed); !passes(target, input)) {
       explain(target, input);
       fmt::print("seed {0} fails; to repeat it, run: test_adversary {1} {0} {0}\n", seed, target.name);
       return 1;
     }
-    if (seed == last || (seed - first + 1) % kSeedsPerLine == 0)
-      fmt::print("{}: seeds {} to {} pass\n", target.name, first, seed);
+    const bool is_last = seed == last || Clock::now() >= end;
+    if (is_last || (seed - first + 1) % kSeedsPerLine == 0)
+      fmt::print("{}: {} seeds from {} pass\n", target.name, seed - first + 1, first);
+    if (is_last) return 0;
   }
-  return 0;
 }
 
 int refuse(std::string_view line) {
@@ -77,18 +83,25 @@ int refuse(std::string_view line) {
 }  // namespace
 
 int main(int argc, char** argv) {
-  constexpr std::string_view kUsage = "give pbft_group or raft_group, and then a file, or the first and the last seed";
-  const fuzz::Target* const target = argc == 3 || argc == 4 ? fuzz::find_target(argv[1]) : nullptr;
+  constexpr std::string_view kUsage =
+      "give pbft_group or raft_group, and then FILE, or FIRST_SEED LAST_SEED, or FIRST_SEED --seconds N";
+  const std::vector<std::string> arguments(argv + 1, argv + argc);
+  const fuzz::Target* const target = arguments.size() < 2 ? nullptr : fuzz::find_target(arguments[0]);
   if (target == nullptr || !target->takes_moves || crypto_init()) return refuse(kUsage);
   if (const auto activated = activate_mutant(requested_mutant()); !activated) return refuse(activated.error());
 
-  if (argc == 4) {
-    const std::uint64_t first = std::strtoull(argv[2], nullptr, 10), last = std::strtoull(argv[3], nullptr, 10);
-    return first == 0 || last < first ? refuse("seeds begin at 1; give the lower one first")
-                                      : play_seeds(*target, first, last);
+  if (arguments.size() == 2) {
+    std::ifstream file(arguments[1], std::ios::binary);
+    if (!is_regular_file(std::filesystem::path(arguments[1])) || !file)
+      return refuse(fmt::format("{} cannot be read; {}", arguments[1], kUsage));
+    const Bytes input(std::istreambuf_iterator<char>(file), {});
+    return passes(*target, input) ? !passes(*target, input, true) : explain(*target, input);
   }
-  std::ifstream file(argv[2], std::ios::binary);
-  if (!file) return refuse(fmt::format("{} cannot be read; {}", argv[2], kUsage));
-  const Bytes input(std::istreambuf_iterator<char>(file), {});
-  return passes(*target, input) ? !passes(*target, input, true) : explain(*target, input);
+
+  const auto first = whole_number(arguments[1]), limit = whole_number(arguments.back());
+  if (first && limit && arguments.size() == 3 && *first <= *limit)
+    return play_seeds(*target, *first, *limit, Clock::time_point::max());
+  if (first && limit && arguments.size() == 4 && arguments[2] == "--seconds" && *limit <= UINT32_MAX)
+    return play_seeds(*target, *first, UINT64_MAX, Clock::now() + std::chrono::seconds(*limit));
+  return refuse(kUsage);
 }
