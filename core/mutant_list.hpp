@@ -106,7 +106,7 @@
   X(votes_far_ahead, "backups vote on a whole window behind a gap")                     \
   X(laggard_complains, "a backup that is far behind blames the primary")                \
   X(timer_not_restarted, "a timer runs on though its client was served")                \
-  X(term_unenforced, "backups let a primary lead beyond its term")                      \
+  X(term_unenforced, "backups let a primary lead beyond its tenure")                    \
   X(nobody_skipped, "dead and convicted replicas get their turns to lead")              \
   X(leaves_alone, "one backup leaves a view by itself")                                 \
   /* booking */                                                                         \

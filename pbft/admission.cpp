@@ -49,7 +49,7 @@ std::expected<MessagePtr, RejectReason> PbftEngine::admit(MessagePtr message, st
   message = part_to_verify(std::move(message));
   if (const std::optional<RejectReason> reason = refusal_of(*message)) return std::unexpected(*reason);
 
-  const bool may_defer = is_direct && from == message->sender();
+  const bool may_defer = is_direct && from == message->sender();  // part_to_verify() may have changed the sender
   const auto* const proposal = may_defer ? as<PrePrepare>(*message, MessageKind::pre_prepare) : nullptr;
   const MessagePtr lighter = proposal != nullptr ? deferred_.defer(*proposal) : nullptr;
   return lighter != nullptr ? lighter : message;

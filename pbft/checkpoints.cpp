@@ -11,18 +11,18 @@ namespace breakwater::pbft {
 // When a replica produces a checkpoint, it sends the root of its state to all.
 void Checkpoints::take_checkpoint(SequenceNumber n, const Digest& root) {
   archive_.join_next_transaction();
-  const SignedStatement* const earlier = own_.find(n);
+  const SignedStatement* const earlier = own_checkpoints_.find(n);
   if (earlier != nullptr && is_signed(*earlier) && earlier->statement.digest != root)
     return mode_.quarantine(fmt::format("executing slot {} again gave another state", n.value), n);
 
   voter_.checkpoint(n, root);
-  if (n == log_.low_watermark()) compare_with_stable();
+  if (n == log_.low_watermark()) reconcile_with_stable();
   else make_stable_if_certified(n);
 }
 
 void Checkpoints::resume_voting() {
   // A root above the executed slot belongs to a state that has been replaced.
-  for (const auto& [n, vote] : OwnCheckpoints::Votes(own_.votes())) {
+  for (const auto& [n, vote] : OwnCheckpoints::Votes(own_checkpoints_.votes())) {
     if (mode_.may_sign() && !is_signed(vote) && n <= decisions_.executed()) take_checkpoint(n, vote.statement.digest);
   }
 }
@@ -59,7 +59,8 @@ Slot::Votes Checkpoints::votes_on(SequenceNumber n) const {
   for (const auto& [signer, vote] : far_votes_) {
     if (vote.statement.sequence == n) votes.emplace(signer, vote);
   }
-  if (const SignedStatement* own = own_.find(n); own != nullptr && is_signed(*own)) votes.emplace(config_.self, *own);
+  if (const SignedStatement* own = own_checkpoints_.find(n); own != nullptr && is_signed(*own))
+    votes.emplace(config_.self, *own);
   return votes;
 }
 
@@ -107,18 +108,18 @@ void Checkpoints::make_stable(const Certificate& certificate) {
     if (is_near(voted_on)) near_votes_[voted_on].insert(far);
     return voted_on <= log_.high_watermark();
   });
-  compare_with_stable();
+  reconcile_with_stable();
 }
 
 // Nobody may trust a state whose root differs from a certified one. The replica stops voting, and fetches that state.
-void Checkpoints::compare_with_stable() {
+void Checkpoints::reconcile_with_stable() {
   const SequenceNumber n = log_.low_watermark();
-  const SignedStatement* const own = own_.find(n);
+  const SignedStatement* const own = own_checkpoints_.find(n);
   if (own == nullptr || !log_.stable_certificate()) return;
 
   if (own->statement.digest != log_.stable_certificate()->statement.digest)
     mode_.quarantine(fmt::format("its state at checkpoint {} differs from the certified one", n.value), n);
-  own_.forget_below(n);
+  own_checkpoints_.forget_below(n);
 }
 
 // --- for other parts
@@ -141,10 +142,10 @@ std::vector<SignedStatement> Checkpoints::votes_of(ReplicaId peer, SequenceNumbe
   return found;
 }
 
-std::vector<ResourceUsage> Checkpoints::held() const {
-  return {{"checkpoints voted on", near_votes_.size(), own_.capacity()},
+std::vector<ResourceUsage> Checkpoints::resource_usage() const {
+  return {{"checkpoints voted on", near_votes_.size(), own_checkpoints_.capacity()},
           {"checkpoints far ahead", far_votes_.size(), config_.quorums.n},
-          {"own checkpoints", own_.votes().size(), own_.capacity()}};
+          {"own checkpoints", own_checkpoints_.votes().size(), own_checkpoints_.capacity()}};
 }
 
 }  // namespace breakwater::pbft

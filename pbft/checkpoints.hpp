@@ -14,13 +14,13 @@ namespace breakwater::pbft {
 class Checkpoints {
  public:
   Checkpoints(const Config& config, Mode& mode, const Decisions& decisions, SlotLog& log, Archive& archive,
-              OwnCheckpoints& own, FaultDetector& faults, Voter& voter, Outbox& outbox)
+              OwnCheckpoints& own_checkpoints, FaultDetector& faults, Voter& voter, Outbox& outbox)
       : config_(config),
         mode_(mode),
         decisions_(decisions),
         log_(log),
         archive_(archive),
-        own_(own),
+        own_checkpoints_(own_checkpoints),
         faults_(faults),
         voter_(voter),
         outbox_(outbox) {}
@@ -36,7 +36,7 @@ class Checkpoints {
   // The caller guarantees a valid certificate of a checkpoint above the low watermark.
   void make_stable(const Certificate& certificate);
   // Quarantines this replica if its root differs from that of the stable checkpoint.
-  void compare_with_stable();
+  void reconcile_with_stable();
   // Signs the roots that this replica kept while it might not sign.
   void resume_voting();
 
@@ -44,7 +44,7 @@ class Checkpoints {
   std::optional<Statement> weakly_certified_above(SequenceNumber n) const;
   // Returns the votes of one peer on checkpoints above `n`.
   std::vector<SignedStatement> votes_of(ReplicaId peer, SequenceNumber above) const;
-  std::vector<ResourceUsage> held() const;
+  std::vector<ResourceUsage> resource_usage() const;
 
  private:
   bool is_near(SequenceNumber n) const { return n == log_.low_watermark() || log_.is_between_watermarks(n); }
@@ -57,7 +57,7 @@ class Checkpoints {
   const Decisions& decisions_;
   SlotLog& log_;
   Archive& archive_;
-  OwnCheckpoints& own_;
+  OwnCheckpoints& own_checkpoints_;
   FaultDetector& faults_;
   Voter& voter_;
   Outbox& outbox_;

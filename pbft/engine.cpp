@@ -91,9 +91,9 @@ void PbftEngine::dispatch(const MessagePtr& message) {
 
 void PbftEngine::on_pre_prepare(const PrePrepare& m) {
   if (deferred_.is_recheck(m)) return deferred_.note_checked(m);
-  if (view_.is_free(m.header.statement) && !early_.may_vote_on(m.sequence())) {
+  if (view_.is_above_max_s(m.header.statement) && !early_.may_vote_on(m.sequence())) {
     early_.hold(m);
-    return deferred_.note_held(m);
+    return deferred_.note_received(m);
   }
   if (normal_case_.on_pre_prepare(m)) deferred_.note_accepted(m);
 }
@@ -114,7 +114,7 @@ void PbftEngine::on_fault(Verified<Fault> fault) {
 
 void PbftEngine::tick(AgreedTime wall_clock) {
   const std::uint64_t passed_ticks = clock_.tick(wall_clock);
-  resume_voting();
+  end_rollback_check_if_over();
   pacemaker_.tick(passed_ticks);
   advance_view();
   deliver();
@@ -136,22 +136,22 @@ void PbftEngine::advance_view() {
     if (is_unasked)
       close_view(pacemaker_.is_hand_over_planned() ? ViewChangeReason::planned_hand_over : ViewChangeReason::none);
     view_changer_.enter_view(std::move(received));
-    begin_view();
-    if (is_unasked) requests_.relay_all_of(requests_.queue().waiting_clients());
+    on_view_entered();
+    if (is_unasked) requests_.relay_all();
   }
 
   if (const std::optional<Departure> departure = pacemaker_.departure()) {
     if (departure->resignation) outbox_.send_now(std::make_shared<ViewChangeHeader>(*departure->resignation), {});
     close_view(departure->reason);
-    view_changer_.leave_view(departure->next);
+    view_changer_.ask_for_view(departure->next);
     // This replica ignored the bodies of view-changes that came before its own. As the primary, it needs them now.
     if (view_.is_primary() && view_changes_.records().size() > 1) statuses_.send();
-    requests_.relay_all_of(requests_.queue().waiting_clients());
+    requests_.relay_all();
   }
 
   if (!view_.is_changing()) return;
   pacemaker_.await_new_view();
-  if (view_changer_.lead_view(pacemaker_.is_new_view_late())) begin_view();
+  if (view_changer_.lead_view(pacemaker_.is_new_view_late())) on_view_entered();
 }
 
 // The view number is about to change.
@@ -163,7 +163,7 @@ void PbftEngine::close_view(ViewChangeReason reason) {
 }
 
 // The replica has entered a view.
-void PbftEngine::begin_view() {
+void PbftEngine::on_view_entered() {
   requests_.forget_proposals();
   proposer_.forget_proposals();
   statuses_.send_at_next_tick();  // the others learn at once what is missing here
@@ -171,7 +171,7 @@ void PbftEngine::begin_view() {
 
 // Hands out the decided slots that are next in order. During an installation, the new state says which slot is next.
 void PbftEngine::deliver() {
-  while (state_fetch_.stage() != StateFetch::Stage::installing) {
+  while (!state_fetch_.is_installing()) {
     const std::optional<Decision> decision = decisions_.deliver_next();
     if (!decision) break;
     const Statement& commit = decision->commits.statement;
@@ -180,7 +180,8 @@ void PbftEngine::deliver() {
     archive_.add(*decision);
     requests_.note_decided(decision->batch);
     state_fetch_.note_delivery();
-    if (decision->batch == nullptr || view_.refusal(commit.view)) continue;
+    const bool is_progress_of_this_view = decision->batch != nullptr && !view_.refusal(commit.view);
+    if (!is_progress_of_this_view) continue;
     pacemaker_.note_progress();
     view_changer_.note_progress();
   }
@@ -188,7 +189,7 @@ void PbftEngine::deliver() {
 }
 
 // Ends the rollback check when it is over. The replica then votes on what it has received meanwhile.
-void PbftEngine::resume_voting() {
+void PbftEngine::end_rollback_check_if_over() {
   if (mode_.state() != Mode::State::rollback_check || !rollback_.is_over()) return;
   mode_.begin_voting();
   checkpoints_.resume_voting();
@@ -222,7 +223,7 @@ void PbftEngine::persisted(const Persisted& transaction) {
 void PbftEngine::executed(const Committed& slot, const Execution& execution) {
   BW_ASSERT(execution.state.has_value() == config_.is_checkpoint(slot.sequence));
   decisions_.note_executed(slot.sequence);
-  requests_.queue().executed(slot.batch, execution);
+  requests_.note_executed(slot.batch, execution);
   deferred_.note_execution(execution);
   pacemaker_.note_execution(execution);
   deliver();
@@ -237,9 +238,9 @@ void PbftEngine::installed(bool ok) {
   state_fetch_.installed(ok);
   if (!ok) return deliver();  // what was decided meanwhile
 
-  requests_.queue().clear();  // only the state knows which requests executed; clients will ask again
-  resume_voting();
-  checkpoints_.resume_voting();
+  requests_.clear();
+  end_rollback_check_if_over();
+  checkpoints_.resume_voting();  // signs the installed root, also if the replica was voting all along
   deliver();
   statuses_.send();
 }

@@ -8,8 +8,8 @@
 
 namespace breakwater::pbft {
 
-// One replica's engine. It has no state but its parts (pbft/README.md), and hands each input to one of them. Handlers
-// only record what they have learned. When a handler has returned, advance_view() and deliver() act on it.
+// One replica's engine. It has no state but its parts (pbft/README.md), and hands each input to one of them. A handler
+// never changes the view. When it has returned, advance_view() and deliver() act on what it has found.
 // One thread; `signer` must outlive it.
 class PbftEngine final : public Engine {
  public:
@@ -55,9 +55,9 @@ class PbftEngine final : public Engine {
   void on_status(const Status& m);
   void advance_view();
   void close_view(ViewChangeReason reason);
-  void begin_view();
+  void on_view_entered();
   void deliver();
-  void resume_voting();
+  void end_rollback_check_if_over();
   void check_invariants();
 
   // recovery.cpp
@@ -66,9 +66,9 @@ class PbftEngine final : public Engine {
   // status.cpp
   ReplicaRole role() const;
   std::optional<OpenSlot> open_slot() const;
-  std::vector<ResourceUsage> held() const;
+  std::vector<ResourceUsage> resource_usage() const;
 
-  // Each part refers only to parts above it.
+  // Each part refers only to parts that are listed before it.
   const Config config_;
   Outbox outbox_;
 

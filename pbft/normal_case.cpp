@@ -19,7 +19,7 @@ std::optional<RejectReason> NormalCase::refusal(const PrePrepare& m) const {
   if (m.sender() != view_.primary()) return RejectReason::not_primary;
   if (m.batch == nullptr) return RejectReason::empty_batch;  // null requests come only with a new-view
   if (m.sequence() <= log_.low_watermark()) return RejectReason::outside_watermarks;
-  if (view_.repeats(m.header.statement)) return RejectReason::duplicate;
+  if (view_.is_in_o_set(m.header.statement)) return RejectReason::duplicate;
 
   const Slot* const slot = log_.find(m.sequence());
   if (slot == nullptr || !slot->pre_prepare) return std::nullopt;
@@ -35,13 +35,13 @@ bool NormalCase::on_pre_prepare(const PrePrepare& m) {
     return false;
   };
   // The new-view has settled every slot up to the last one of its O set, also those that are not adopted here yet.
-  if (!view_.is_free(m.header.statement)) {
+  if (!view_.is_above_max_s(m.header.statement)) {
     if (const SignedStatement* repeated = view_.repeated_at(m.sequence())) faults_.report(*repeated, m.header);
     return reject(RejectReason::equivocation);
   }
   if (!log_.in_window(m.sequence())) return reject(RejectReason::outside_watermarks);
 
-  Slot& slot = log_.at(m.sequence());
+  Slot& slot = log_.find_or_add(m.sequence());
   if (slot.claimed && slot.claimed->statement != m.header.statement) {
     faults_.report(*slot.claimed, m.header);
     return reject(RejectReason::equivocation);
@@ -55,7 +55,7 @@ bool NormalCase::on_pre_prepare(const PrePrepare& m) {
 }
 
 void NormalCase::accept(const SignedStatement& pre_prepare, BatchPtr batch) {
-  Slot& slot = log_.at(pre_prepare.statement.sequence);
+  Slot& slot = log_.find_or_add(pre_prepare.statement.sequence);
   BW_ASSERT(!slot.pre_prepare && !view_.refusal(pre_prepare.statement.view));
   slot.pre_prepare = slot.claimed = pre_prepare;
   slot.batch = std::move(batch);
@@ -63,7 +63,7 @@ void NormalCase::accept(const SignedStatement& pre_prepare, BatchPtr batch) {
 }
 
 void NormalCase::add_body(SequenceNumber n, BatchPtr batch) {
-  Slot& slot = log_.at(n);
+  Slot& slot = log_.find_or_add(n);
   slot.batch = std::move(batch);
   vote(slot);
 }
@@ -72,14 +72,11 @@ void NormalCase::add_body(SequenceNumber n, BatchPtr batch) {
 
 // A backup that has accepted a proposal sends its prepare. The votes of the others may be here already.
 void NormalCase::vote(Slot& slot) {
-  const bool is_own_choice = view_.is_primary() && !view_.repeats(slot.pre_prepare->statement);
+  const bool is_own_choice = view_.is_primary() && !view_.is_in_o_set(slot.pre_prepare->statement);
   if (!is_own_choice) {  // otherwise it reaches the journal with the primary's commit
     const bool is_in_time = is_timely(slot);
     if (!is_in_time) outbox_.reject(RejectReason::time_skew, PrePrepare(*slot.pre_prepare, nullptr));
-    if (!is_in_time || !voter_.prepare(slot)) {
-      log_.journal_body(slot);
-      log_.journal_proposal(slot);
-    }
+    if (!is_in_time || !voter_.prepare(slot)) log_.journal_accepted(slot);
   }
   commit_if_prepared(slot);
   decide_if_committed(slot);
@@ -89,7 +86,7 @@ void NormalCase::vote(Slot& slot) {
 // votes. The proposals of the O set may have any time: a quorum prepared them, so a correct replica has checked it.
 bool NormalCase::is_timely(const Slot& slot) const {
   if (slot.batch == nullptr || mutant(Mutant::any_time)) return true;
-  return clock_.is_within_skew(slot.batch->time) || view_.repeats(slot.pre_prepare->statement);
+  return clock_.is_within_skew(slot.batch->time) || view_.is_in_o_set(slot.pre_prepare->statement);
 }
 
 // A replica accepts a vote if it is in that view, and the slot lies between the watermarks. It also refuses what would
@@ -125,7 +122,7 @@ std::optional<RejectReason> NormalCase::refusal(const Prepare& m) const {
 // Deviation: a prepare carries the primary's signature on the proposal. If two backups got different proposals, the two
 // signatures convict the primary.
 void NormalCase::on_prepare(const Prepare& m) {
-  Slot& slot = log_.at(m.sequence());
+  Slot& slot = log_.find_or_add(m.sequence());
   faults_.report_against_votes(slot, m);
   if (slot.claimed) faults_.report(*slot.claimed, m.answered());
   else slot.claimed = m.answered();
@@ -147,7 +144,7 @@ void NormalCase::commit_if_prepared(Slot& slot) {
 std::optional<RejectReason> NormalCase::refusal(const Commit& m) const { return refusal_of_vote(m, &Slot::commits); }
 
 void NormalCase::on_commit(const Commit& m) {
-  Slot& slot = log_.at(m.sequence());
+  Slot& slot = log_.find_or_add(m.sequence());
   faults_.report_against_votes(slot, m);
   if (has_voted(slot.commits, m)) return outbox_.reject(RejectReason::contradicts_vote, m);
 
@@ -166,7 +163,7 @@ void NormalCase::decide_if_committed(const Slot& slot) {
 void NormalCase::decide(Decision decision) {
   const Statement& commit = decision.commits.statement;
   if (log_.in_window(commit.sequence)) {
-    Slot& slot = log_.at(commit.sequence);
+    Slot& slot = log_.find_or_add(commit.sequence);
     if (slot.decided && *slot.decided != commit.digest) {
       return mode_.quarantine(
           fmt::format("slot {} has two certified decisions: more than f replicas lie", commit.sequence.value));
@@ -181,7 +178,7 @@ void NormalCase::decide(Decision decision) {
 void NormalCase::resume_voting() {
   for (const auto& [n, held] : log_.slots()) {
     if (!held.has_body()) continue;
-    Slot& slot = log_.at(n);
+    Slot& slot = log_.find_or_add(n);
     if (is_timely(slot)) voter_.prepare(slot);
     commit_if_prepared(slot);
   }

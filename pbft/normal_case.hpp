@@ -7,7 +7,7 @@
 
 namespace breakwater::pbft {
 
-// Its handlers get messages that have passed refusal(), and whose signatures hold. They never change the view or the
+// Its handlers get messages that have passed refusal(), and the authenticator. They never change the view or the
 // watermarks. Deviation: a batch of requests stands where the paper has one request (TOCS 2002, section 5.1.2).
 class NormalCase {
  public:

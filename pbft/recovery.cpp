@@ -50,8 +50,8 @@ std::optional<std::string> PbftEngine::recover(const Recovered& recovered) {
   for (const Bytes& record : recovered.evidence) faults_.restore(record);
   deferred_.restore();
 
-  checkpoints_.compare_with_stable();  // a state that was wrong before the restart is wrong after it
-  resume_voting();
+  checkpoints_.reconcile_with_stable();  // a state that was wrong before the restart is wrong after it
+  end_rollback_check_if_over();
   // The group may still need this replica's vote on the checkpoint at which it joins.
   if (const SnapshotPtr& joined = recovered.checkpoint; joined && config_.is_checkpoint(joined->sequence))
     checkpoints_.take_checkpoint(joined->sequence, joined->root);

@@ -11,7 +11,7 @@ EngineStatus PbftEngine::status(Detail detail) const {
   EngineStatus status;
   if (detail == Detail::full) {
     status.open_slot = open_slot();
-    status.held = held();
+    status.held = resource_usage();
   }
   status.role = role();
   status.withholds_replies = mode_.state() == Mode::State::rollback_check;
@@ -75,7 +75,7 @@ std::optional<OpenSlot> PbftEngine::open_slot() const {
   return open;
 }
 
-std::vector<ResourceUsage> PbftEngine::held() const {
+std::vector<ResourceUsage> PbftEngine::resource_usage() const {
   std::size_t bodies = 0;
   for (const auto& [n, slot] : log_.slots()) bodies = std::max(bodies, slot.bodies.size());
   std::vector<ResourceUsage> held = {{"slots", log_.slots().size(), config_.log_window},
@@ -84,10 +84,11 @@ std::vector<ResourceUsage> PbftEngine::held() const {
                                      {"decided slots ahead", decisions_.waiting(), kMaxCatchUpSlots},
                                      {"work of requests", requests_.queue().work(), kMaxWaitingWork},
                                      {"peers", peers_.all().size(), config_.quorums.n},
-                                     early_.held(),
+                                     early_.resource_usage(),
                                      faults_.evidence().held_count(),
                                      faults_.evidence().max_bytes()};
-  for (const auto& more : {checkpoints_.held(), deferred_.held()}) held.insert(held.end(), more.begin(), more.end());
+  for (const auto& more : {checkpoints_.resource_usage(), deferred_.resource_usage()})
+    held.insert(held.end(), more.begin(), more.end());
   return held;
 }
 

@@ -147,7 +147,7 @@ bool is_valid(const NewView& new_view, const Config& config) {
   return std::ranges::equal(expected, new_view.body.pre_prepares, {}, {}, &SignedStatement::statement);
 }
 
-SequenceNumber last_settled_by(const NewView& new_view) {
+SequenceNumber max_s_of(const NewView& new_view) {
   const std::vector<SignedStatement>& repeated = new_view.body.pre_prepares;
   return repeated.empty() ? new_view.sequence() : repeated.back().statement.sequence;
 }
@@ -155,8 +155,7 @@ SequenceNumber last_settled_by(const NewView& new_view) {
 bool is_free_to_propose(const NewView& new_view, const Statement& proposal) {
   const Statement& header = new_view.header.statement;
   return header.kind == StatementKind::new_view && header.cluster == proposal.cluster &&
-         header.signer == proposal.signer && header.view == proposal.view &&
-         proposal.sequence > last_settled_by(new_view);
+         header.signer == proposal.signer && header.view == proposal.view && proposal.sequence > max_s_of(new_view);
 }
 
 bool is_sound(const Message& message, const Config& config) {

@@ -44,7 +44,7 @@ std::vector<Statement> pre_prepares_of(const NewViewPlan& plan, ViewNumber view,
 bool is_valid(const NewView& new_view, const Config& config);
 
 // max-s: the last slot of the O set, or min-s if that is empty.
-SequenceNumber last_settled_by(const NewView& new_view);
+SequenceNumber max_s_of(const NewView& new_view);
 
 // Whether `proposal` is the own choice of the signer of `new_view`, in a slot that the new-view does not repeat.
 bool is_free_to_propose(const NewView& new_view, const Statement& proposal);

@@ -16,7 +16,7 @@ bool can_be_asked_for(ViewNumber view) { return view > ViewNumber(0) && view <= 
 // --- view-change
 
 // The replica stops accepting the messages of the normal case, and sends its view-change to all.
-void ViewChanger::leave_view(ViewNumber next) {
+void ViewChanger::ask_for_view(ViewNumber next) {
   if (ViewChangePtr own = voter_.ask_for_view(next)) view_changes_.add(std::move(own));
 }
 
@@ -39,12 +39,12 @@ std::optional<RejectReason> ViewChanger::refusal_of_view_change(const StatementM
 }
 
 void ViewChanger::on_view_change_header(const ViewChangeHeader& m) {
-  if (contradicts_earlier(m)) return outbox_.reject(RejectReason::contradicts_vote, m);
+  if (report_if_contradicting(m)) return outbox_.reject(RejectReason::contradicts_vote, m);
   view_changes_.add_header(m.header);
 }
 
 void ViewChanger::on_view_change(ViewChangePtr m) {
-  if (contradicts_earlier(*m)) return outbox_.reject(RejectReason::contradicts_vote, *m);
+  if (report_if_contradicting(*m)) return outbox_.reject(RejectReason::contradicts_vote, *m);
   view_changes_.add_header(m->header);
   if (!is_valid(*m, config_)) return faults_.report_invalid(m);
 
@@ -52,8 +52,8 @@ void ViewChanger::on_view_change(ViewChangePtr m) {
   view_changes_.add(std::move(m));
 }
 
-// Reports the signer if it does.
-bool ViewChanger::contradicts_earlier(const StatementMessage& view_change) {
+// Returns whether the signer has signed another view-change for that view.
+bool ViewChanger::report_if_contradicting(const StatementMessage& view_change) {
   const SignedStatement* const held = view_changes_.header_for(view_change.sender(), view_change.view());
   if (held == nullptr || held->statement == view_change.header.statement) return false;
   faults_.report(*held, view_change.header);
@@ -65,7 +65,7 @@ bool ViewChanger::contradicts_earlier(const StatementMessage& view_change) {
 // When the primary of the new view has a quorum of view-changes for it, it sends a new-view to all.
 bool ViewChanger::lead_view(bool is_late) {
   if (!view_.is_primary() || !voter_.send_new_view(choose_quorum(is_late))) return false;
-  begin_view();
+  adopt_new_view();
   return true;
 }
 
@@ -110,20 +110,20 @@ void ViewChanger::on_new_view(NewViewPtr m) {
 
   // A liar may have sent different view-changes to the new primary and to this replica, or one that hides its votes.
   for (const ViewChangePtr& included : m->body.view_changes) {
-    contradicts_earlier(*included);
+    report_if_contradicting(*included);
     faults_.report_hidden_certificates(*included);
   }
   if (voter_.may_enter(m->view())) received_ = std::move(m);
 }
 
 void ViewChanger::enter_view(NewViewPtr new_view) {
-  if (voter_.enter_view(std::move(new_view))) begin_view();
+  if (voter_.enter_view(std::move(new_view))) adopt_new_view();
 }
 
 // --- the O set
 
 // The replica takes min-s as its stable checkpoint if its own is lower, logs the pre-prepares of O, and votes on them.
-void ViewChanger::begin_view() {
+void ViewChanger::adopt_new_view() {
   const NewViewPlan plan = plan_new_view(view_.new_view()->body.view_changes);
   if (plan.min_s > log_.low_watermark()) checkpoints_.make_stable(*plan.stable_checkpoint);
   adopt_proposals_above(log_.low_watermark());
@@ -132,7 +132,7 @@ void ViewChanger::begin_view() {
 
 // A replica that is behind adopts some of them only later, when its window has reached them.
 void ViewChanger::adopt_proposals_above(SequenceNumber n) {
-  if (view_.new_view() == nullptr || last_settled_by(*view_.new_view()) <= n) return;
+  if (view_.new_view() == nullptr || max_s_of(*view_.new_view()) <= n) return;
   for (const SignedStatement& pre_prepare : view_.new_view()->body.pre_prepares) {
     const SequenceNumber slot = pre_prepare.statement.sequence;
     if (slot > n && log_.in_window(slot) && !mode_.needs_repair()) adopt(pre_prepare);

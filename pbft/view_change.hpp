@@ -39,7 +39,7 @@ class ViewChanger {
 
   // Returns the new-view that has arrived since the last call, if this replica may enter it, or null.
   NewViewPtr take_new_view() { return std::exchange(received_, nullptr); }
-  void leave_view(ViewNumber next);
+  void ask_for_view(ViewNumber next);
   void enter_view(NewViewPtr new_view);
   // Begins the current view if this replica is its primary, and has a quorum of view-changes. Returns whether it did.
   // Until `is_late`, it may wait for better ones.
@@ -53,9 +53,9 @@ class ViewChanger {
   void note_progress() { owed_body_in_.clear(); }
 
  private:
-  bool contradicts_earlier(const StatementMessage& view_change);
+  bool report_if_contradicting(const StatementMessage& view_change);
   std::vector<ViewChangePtr> choose_quorum(bool is_late) const;
-  void begin_view();
+  void adopt_new_view();
   void adopt(const SignedStatement& pre_prepare);
   void note_missing_bodies();
 

@@ -13,7 +13,7 @@ bool belongs_in_p(const Slot& slot) { return slot.prepared && !mutant(Mutant::dr
 // --- the normal case
 
 bool Voter::may_propose() const {
-  return mode_.may_sign() && view_.is_primary() && !view_.is_changing() && !has_resigned();
+  return mode_.may_sign() && view_.is_primary() && !view_.is_changing() && !must_resign();
 }
 
 // Deviation: the proposal is not on disk when it leaves. That is safe, because its primary resigns after a restart.
@@ -32,13 +32,12 @@ std::shared_ptr<const PrePrepare> Voter::propose(SequenceNumber n, BatchPtr batc
 bool Voter::prepare(Slot& slot) {
   if (!slot.has_body() || slot.own_prepare != nullptr || view_.is_primary()) return false;
   const Statement& proposal = slot.pre_prepare->statement;
-  if (!may_vote_in(proposal.view) || !(view_.is_free(proposal) || view_.repeats(proposal))) return false;
+  if (!may_vote_in(proposal.view) || !(view_.is_above_max_s(proposal) || view_.is_in_o_set(proposal))) return false;
 
   const SignedStatement vote = sign(StatementKind::prepare, proposal.view, proposal.sequence, proposal.digest);
   slot.own_prepare = std::make_shared<Prepare>(vote, proposal.signer, slot.pre_prepare->signature);
   slot.prepares[config_.self] = vote;
-  log_.journal_body(slot);
-  log_.journal_proposal(slot);
+  log_.journal_accepted(slot);
   send_after_persist(slot.own_prepare);
   return true;
 }
@@ -54,10 +53,7 @@ bool Voter::commit(Slot& slot, PreparedCertificate certificate) {
   slot.prepared_batch = slot.batch;
   slot.own_commit = std::make_shared<Commit>(vote);
   slot.commits[config_.self] = vote;
-  if (view_.is_primary()) {  // a backup has written these when it accepted the proposal
-    log_.journal_body(slot);
-    log_.journal_proposal(slot);
-  }
+  if (view_.is_primary()) log_.journal_accepted(slot);  // a backup did that when it accepted the proposal
   outbox_.persist(journal::record_of(journal::Prepared{*slot.prepared, vote}));
   send_after_persist(slot.own_commit);
   return true;
@@ -97,7 +93,7 @@ ViewChangePtr Voter::ask_for_view(ViewNumber view) {
   own_view_change_ = std::make_shared<ViewChange>(header, std::move(body), std::move(encoded));
 
   view_.leave_for(view);
-  if (!mutant(Mutant::votes_after_asking)) log_.leave_view();
+  if (!mutant(Mutant::votes_after_asking)) log_.forget_proposals();
   lead();
   send_after_persist(own_view_change_);
   return own_view_change_;
@@ -106,9 +102,9 @@ ViewChangePtr Voter::ask_for_view(ViewNumber view) {
 bool Voter::enter_view(NewViewPtr new_view) {
   if (!may_enter(new_view->view())) return false;
 
-  last_used_ = last_settled_by(*new_view);
+  last_used_ = max_s_of(*new_view);
   view_.enter(std::move(new_view));
-  log_.leave_view();
+  log_.forget_proposals();
   lead();
   // The transcript holds what a quorum said when it left the earlier views, for audits after more than f replicas lied.
   // The keys form a ring by view number, which bounds the table without tracking its contents.
@@ -137,7 +133,7 @@ bool Voter::send_new_view(std::vector<ViewChangePtr> view_changes) {
 
 // --- the journal
 
-// Writes the view, which tells who leads.
+// Writes the view, which tells who leads. Every replica does that at each change of the view.
 void Voter::lead() {
   const journal::View entry{view_.number(), view_.is_changing(), own_view_change_, view_.new_view()};
   outbox_.persist(journal::record_of(entry));
@@ -153,14 +149,14 @@ void Voter::restart(const journal::View& entry) {
   if (entry.is_changing) view_.leave_for(entry.view);
   if (entry.new_view != nullptr) {
     view_.enter(entry.new_view);
-    last_used_ = last_settled_by(*entry.new_view);
+    last_used_ = max_s_of(*entry.new_view);
   }
   const bool was_leading = view_.is_primary() && !view_.is_changing();
   lead_ = was_leading && !mutant(Mutant::leads_again) ? Lead::resigned : Lead::recorded;
 }
 
 void Voter::skip_resignation() {
-  if (has_resigned()) lead_ = Lead::recorded;
+  if (must_resign()) lead_ = Lead::recorded;
 }
 
 SignedStatement Voter::sign(StatementKind kind, ViewNumber view, SequenceNumber n, const Digest& digest) {

@@ -1,6 +1,6 @@
 // The only part that signs. Its methods are the actions of docs/spec/pbft.py, under the same names. Each checks the
-// guards of its action, and does nothing if one is false. Otherwise it signs, writes its promise to the journal, and
-// sends the message after the sync.
+// guards on this replica's own state, and does nothing if one is false. Otherwise it signs, writes its promise to the
+// journal, and sends the message after the sync. Only a proposal leaves earlier.
 #pragma once
 
 #include "crypto/signer.hpp"
@@ -9,7 +9,8 @@
 
 namespace breakwater::pbft {
 
-// The other parts choose when to act, and safety does not depend on their choice. `signer` must outlive it.
+// The other parts choose when to act. They guarantee that certificates and new-views are valid, and that a slot
+// accepts one proposal in each view. `signer` must outlive it.
 class Voter {
  public:
   Voter(const Config& config, Signer& signer, const Mode& mode, ViewState& view, SlotLog& log,
@@ -59,7 +60,7 @@ class Voter {
   bool may_enter(ViewNumber view) const { return !mode_.needs_repair() && view_.has_yet_to_enter(view); }
   // The first slot that this replica, as the primary, has not used in this view.
   SequenceNumber first_unused() const { return last_used_.next(); }
-  bool has_resigned() const { return lead_ == Lead::resigned; }
+  bool must_resign() const { return lead_ == Lead::resigned; }
 
  private:
   // What the store says about this replica as the primary of the current view. A proposal is not durable when it

@@ -208,10 +208,10 @@ class RaftEngine final : public Engine {
   SequenceNumber checkpoint_;           // the last checkpoint; the log is compacted no further
   SequenceNumber may_end_;              // at most `delivered_`; nothing more is delivered until this slot has executed
   std::optional<SequenceNumber> last_;  // of the configuration; once it is set, nothing is proposed or delivered
-  Archive archive_;
+  Archive archive_;                     // it holds no slot above delivered_
 
   // Leader state.
-  Batcher batcher_;
+  Batcher batcher_;                         // its open slots are those of the current term
   std::map<ReplicaId, Progress> progress_;  // of every other member while this replica leads, and empty otherwise
   SequenceNumber durable_;                  // its own log is on disk up to here; only that part counts towards a commit
   SequenceNumber pending_durable_;          // the same, once the current transaction is synced

@@ -9,7 +9,7 @@ namespace breakwater {
 
 enum class ViewChangeReason : std::uint8_t {
   none,               // the replica only followed a new-view, or has not left a view
-  planned_hand_over,  // no failure: the primary has led for its term, or another can do it better
+  planned_hand_over,  // no failure: the primary has led for its tenure, or another can do it better
   before_restart,
   restarted_as_primary,
   request_timeout,

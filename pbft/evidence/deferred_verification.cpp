@@ -108,20 +108,20 @@ MessagePtr DeferredVerification::defer(const PrePrepare& m) const {
   return lighter;
 }
 
-void DeferredVerification::note_held(const PrePrepare& m) {
+void DeferredVerification::note_received(const PrePrepare& m) {
   last_proposal_at_ = clock_.ticks();
   unchecked_.erase(unchecked_.begin(), unchecked_.upper_bound(log_.low_watermark()));
   if (!m.deferred_signatures.empty()) unchecked_[m.sequence()] = m.header.statement;
 }
 
 void DeferredVerification::note_accepted(const PrePrepare& m) {
-  note_held(m);
+  note_received(m);
   queue_.add(m, view_.new_view());
 }
 
 void DeferredVerification::restore() {
   for (const auto& [n, slot] : log_.slots()) {
-    if (slot.own_prepare != nullptr && !view_.repeats(slot.pre_prepare->statement))
+    if (slot.own_prepare != nullptr && !view_.is_in_o_set(slot.pre_prepare->statement))
       unchecked_[n] = slot.pre_prepare->statement;
   }
 }
@@ -162,7 +162,7 @@ NewViewPtr DeferredVerification::new_view_of(const SignedStatement& proposal) co
   return queue_.new_view_of(proposal).value_or(view_.new_view());
 }
 
-std::vector<ResourceUsage> DeferredVerification::held() const {
+std::vector<ResourceUsage> DeferredVerification::resource_usage() const {
   return {{"unchecked proposals", unchecked_.size(), config_.log_window + config_.checkpoint_interval},
           {"bytes of unchecked proposals", queue_.bytes(), DeferredVerificationQueue::kMaxBytes}};
 }

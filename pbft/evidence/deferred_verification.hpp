@@ -33,9 +33,9 @@ class RequestAuthTable {
   };
   struct ClientState {
     std::vector<Received> ring = std::vector<Received>(kSessionWindow);  // by number
-    std::uint64_t unanswered = 0;
+    std::uint64_t unanswered = 0;  // authenticators less executions; at most twice the ring
   };
-  std::map<ClientId, ClientState> clients_;
+  std::map<ClientId, ClientState> clients_;  // only clients of the group
 };
 
 // Proposals with signatures that nobody has checked here. When there are too many, the oldest go. One thread.
@@ -66,10 +66,10 @@ class DeferredVerificationQueue {
   Entries::const_iterator find(const SignedStatement& proposal) const;
   void erase(const Entries::const_iterator& entry);
 
-  Random random_;
-  Entries entries_;  // by view and slot
-  std::optional<Entry> taken_;
-  std::size_t bytes_ = 0;
+  Random random_;               // from the secret
+  Entries entries_;             // by view and slot; each has a deferred signature
+  std::optional<Entry> taken_;  // the entry that take() chose last
+  std::size_t bytes_ = 0;       // of all entries; at most kMaxBytes
 };
 
 // Knows which proposals this replica holds without having checked all their signatures, and has them checked later.
@@ -89,7 +89,7 @@ class DeferredVerification {
   MessagePtr defer(const PrePrepare& m) const;
 
   // The proposal waits for its turn, or is in the log now.
-  void note_held(const PrePrepare& m);
+  void note_received(const PrePrepare& m);
   void note_accepted(const PrePrepare& m);
   // After a restart, any fresh proposal that this replica has prepared may be unchecked.
   void restore();
@@ -106,7 +106,7 @@ class DeferredVerification {
   bool was_accepted_unchecked(const SignedStatement& proposal) const;
   // The new-view that began the proposal's view, if it was kept, and otherwise the current one. It may be null.
   NewViewPtr new_view_of(const SignedStatement& proposal) const;
-  std::vector<ResourceUsage> held() const;
+  std::vector<ResourceUsage> resource_usage() const;
 
  private:
   bool is_unchecked(const Statement& proposal) const;
@@ -116,13 +116,13 @@ class DeferredVerification {
   const ViewState& view_;
   const SlotLog& log_;
   Outbox& outbox_;
-  RequestAuthTable request_auths_;
+  RequestAuthTable request_auths_;   // each came over its client's own channel
   DeferredVerificationQueue queue_;  // it outlasts views and checkpoints
   // For each slot, the last proposal that came with deferred signatures, until it is checked in full. None is more than
   // a checkpoint interval above the high watermark.
   std::map<SequenceNumber, Statement> unchecked_;
   std::optional<Statement> last_recheck_;  // given to note_checked()
-  std::uint64_t last_proposal_at_ = 0;     // a tick
+  std::uint64_t last_proposal_at_ = 0;     // the tick at which a proposal was last received
 };
 
 }  // namespace breakwater::pbft

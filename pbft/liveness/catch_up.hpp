@@ -61,7 +61,7 @@ class CatchUp {
   const Peers& peers_;
   const EarlyProposals& early_;
   const StateFetch& state_fetch_;
-  Pull pull_;
+  Pull pull_;                       // its request numbers are those of this replica's statuses
   std::uint64_t next_pull_at_ = 0;  // no donor is asked before this tick
   SequenceNumber accounted_for_;    // slots up to here were delivered at the last tick, or thanks to a donor
 };

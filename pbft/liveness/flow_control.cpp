@@ -12,7 +12,7 @@ void Proposer::propose_batches() {
   if (!voter_.may_propose() || !clock_.has_time()) return;
   while (const std::optional<SequenceNumber> n = next_slot()) {
     const std::uint64_t open = n->value - decisions_.delivered().next().value;
-    std::vector<RequestPtr> requests = batcher_.next_requests(requests_.queue(), open, clock_.timing());
+    std::vector<RequestPtr> requests = requests_.take_batch(batcher_, open, clock_.timing());
     if (requests.empty()) return;
     // Propose the clock's reading even if it is below an earlier proposal. Agreed time takes the larger value when the
     // slot is applied, and a clock that was once ahead must not spoil every later proposal.
@@ -60,7 +60,7 @@ std::shared_ptr<const PrePrepare> EarlyProposals::take_due() {
   return held_.extract(held_.begin()).mapped();
 }
 
-ResourceUsage EarlyProposals::held() const {
+ResourceUsage EarlyProposals::resource_usage() const {
   const auto count = std::distance(held_.upper_bound(log_.low_watermark()), held_.end());
   return {"early proposals", static_cast<std::size_t>(count), config_.log_window + config_.checkpoint_interval};
 }

@@ -58,7 +58,7 @@ class EarlyProposals {
   // Returns the lowest proposal whose turn has come, or null.
   std::shared_ptr<const PrePrepare> take_due();
   void clear() { held_.clear(); }
-  ResourceUsage held() const;
+  ResourceUsage resource_usage() const;
 
  private:
   std::size_t bytes_ahead() const;

@@ -49,7 +49,7 @@ bool Pacemaker::is_new_view_late() const {
 }
 
 void Pacemaker::close_view(ViewChangeReason reason) {
-  timers_.leave_view(is_new_view_late() || timers_.has_expired());
+  timers_.close_view(is_new_view_late() || timers_.has_expired());
   tenure_ = {};
   tenure_.asked_at = clock_.ticks();
   last_reason_ = reason;
@@ -66,15 +66,15 @@ bool Pacemaker::is_interrupted() const {
 std::optional<Departure> Pacemaker::departure() const {
   using enum ViewChangeReason;
   if (!mode_.may_sign()) return std::nullopt;
-  if (voter_.has_resigned()) return Departure{restarted_as_primary, next_eligible_view()};
+  if (voter_.must_resign()) return Departure{restarted_as_primary, next_eligible_view()};
 
   if (const std::optional<ViewNumber> joined = view_changes_.view_to_join(view_.number()))
     return Departure{is_hand_over_planned() ? planned_hand_over : others_left, std::max(*joined, next_eligible_view())};
 
   // A view without its primary decides nothing. A liar could resign to one backup only, so each backup tells the
   // others. The view that the primary names does not matter, so it cannot choose its successor.
-  const bool is_alone = view_.is_changing() && !tenure_.new_view_deadline;
-  if (view_changes_.has_left(view_.primary(), view_.number()) && !is_alone) {
+  const bool lacks_quorum_for_view = view_.is_changing() && !tenure_.new_view_deadline;
+  if (view_changes_.has_left(view_.primary(), view_.number()) && !lacks_quorum_for_view) {
     return Departure{is_hand_over_planned() ? planned_hand_over : primary_left, next_eligible_view(),
                      *view_changes_.highest_of(view_.primary())};
   }
@@ -153,8 +153,8 @@ bool Pacemaker::has_work() const {
          std::ranges::any_of(view_changes_.records(), waits_ahead);
 }
 
-// A primary also leaves its view when it has restarted, and when f+1 backups have left. Both show in earlier statuses.
-// The messages of others may overtake a resignation. Then only the time tells.
+// A primary also leaves after a restart, or when f+1 backups have left; earlier statuses show both as complaints. If
+// its resignation has not arrived yet, the hand-over counts as planned when the tenure is nearly over.
 bool Pacemaker::is_hand_over_planned() const {
   if (view_.is_changing() || faults_.primary_fault() != PrimaryFault::none || timers_.has_expired()) return false;
   const auto complains = [&](const Peers::Peer& peer) { return peer.suspected == view_.number(); };

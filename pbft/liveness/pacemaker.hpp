@@ -10,14 +10,15 @@
 
 namespace breakwater::pbft {
 
-// A wish to leave the current view.
+// Why the replica should leave its view now, and for which.
 struct Departure {
   ViewChangeReason reason;
   ViewNumber next;                                  // above the current view
   std::optional<SignedStatement> resignation = {};  // of the primary, if the replica follows it, and must pass it on
 };
 
-// It only returns wishes, and never changes the view. Safety does not depend on it: a replica may leave at any time.
+// It repeats relays, and says when to leave a view; it never changes the view. Safety does not depend on it, because a
+// replica may leave at any time.
 class Pacemaker {
  public:
   Pacemaker(const Config& config, const Clock& clock, const Mode& mode, const ViewState& view,
@@ -52,7 +53,7 @@ class Pacemaker {
   // Fault injection only: a liar need not resign at the end of its tenure.
   void set_overstays(bool overstays) { overstays_ = overstays; }
 
-  // --- what it wants
+  // --- what should happen
 
   std::optional<Departure> departure() const;
   // Whether the view ends as planned, as far as this replica can tell.
@@ -60,7 +61,7 @@ class Pacemaker {
   // Whether a quarter of the time for the new-view has passed.
   bool is_new_view_late() const;
   // These two go into the status. The others cannot tell by themselves that their messages do not arrive here.
-  bool complains() const { return voter_.has_resigned() || complaint() != ViewChangeReason::none; }
+  bool complains() const { return voter_.must_resign() || complaint() != ViewChangeReason::none; }
   bool declines_lead() const { return is_unfit_to_lead() || !peers_.hears_quorum(); }
 
   ViewChangeReason last_reason() const { return last_reason_; }

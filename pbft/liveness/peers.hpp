@@ -17,8 +17,8 @@ class Peers {
     SequenceNumber decided;               // the peer has every slot up to here
     std::optional<ViewNumber> entered;    // the view that it works in; absent during its view change
     std::optional<ViewNumber> suspected;  // the view whose primary it complains about
-    bool declines_lead = false;
-    bool has_other_clock = false;  // its clock was beyond the allowed skew from this replica's
+    bool declines_lead = false;           // it wants to be skipped as a primary
+    bool has_other_clock = false;         // its clock was beyond the allowed skew from this replica's
   };
 
   Peers(const Config& config, const Clock& clock) : config_(config), clock_(clock) {}

@@ -16,7 +16,7 @@ void RequestTimers::tick(std::span<const ClientId> waiting) {
   backed_off_ = std::max(backed_off_ / 2, shortest_);
 }
 
-void RequestTimers::leave_view(bool has_failed) {
+void RequestTimers::close_view(bool has_failed) {
   const bool has_starved_a_client = in_view_ > 0 && longest_wait() == in_view_;
   if ((has_failed || has_starved_a_client) && !mutant(Mutant::no_back_off))
     backed_off_ = std::min(2 * timeout(), longest_);

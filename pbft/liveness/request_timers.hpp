@@ -24,7 +24,7 @@ class RequestTimers {
   void tick(std::span<const ClientId> waiting);
   void served(ClientId client) { waited_.erase(client); }
   // Stops all timers. A view has also failed if some client waited through all of it.
-  void leave_view(bool has_failed);
+  void close_view(bool has_failed);
 
   std::uint64_t timeout() const;
   std::uint64_t waited(ClientId client) const;
@@ -36,7 +36,7 @@ class RequestTimers {
   const Clock& clock_;
   const std::uint64_t shortest_, longest_;    // timeouts
   std::uint64_t backed_off_ = shortest_;      // between those two
-  std::uint64_t in_view_ = 0;                 // ticks since the last leave_view()
+  std::uint64_t in_view_ = 0;                 // ticks since the last close_view()
   std::uint64_t without_long_wait_ = 0;       // ticks since a timer was last at a quarter of the timeout
   std::map<ClientId, std::uint64_t> waited_;  // for the waiting clients; at most in_view_
 };

@@ -3,7 +3,7 @@
 
 #include <span>
 
-#include "core/admission/request_queue.hpp"
+#include "core/admission/batcher.hpp"
 #include "pbft/state/slot_log.hpp"
 
 namespace breakwater::pbft {
@@ -20,14 +20,22 @@ class Requests {
   void enqueue(RequestPtr request);
   // Relays the undecided requests of `clients`, which are ascending.
   void relay_all_of(std::span<const ClientId> clients);
+  void relay_all() { relay_all_of(queue_.waiting_clients()); }
 
   // Marks the requests of the proposals that the log has gained.
   void note_proposals();
   void note_decided(const BatchPtr& batch);
+  void note_executed(const BatchPtr& batch, const Execution& execution) { queue_.executed(batch, execution); }
+  // A state was installed. Only that state knows which requests have executed, and their clients will ask again.
+  void clear() { queue_.clear(); }
   // A view has begun, and nothing is proposed in it yet.
   void forget_proposals();
 
-  RequestQueue& queue() { return queue_; }
+  // Returns the requests that `batcher` chooses for the next slot, and marks them as proposed.
+  std::vector<RequestPtr> take_batch(Batcher& batcher, std::uint64_t open_slots, const Timing& timing) {
+    return batcher.next_requests(queue_, open_slots, timing);
+  }
+
   const RequestQueue& queue() const { return queue_; }
 
  private:

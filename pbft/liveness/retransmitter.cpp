@@ -84,7 +84,7 @@ void Retransmitter::resend_checkpoints(const Status& m) {
     send(std::make_shared<StableCheckpoint>(config_.self, *log_.stable_certificate()), m.sender());
 
   if (mode_.needs_repair()) return;
-  for (const auto& [n, vote] : own_.votes()) {
+  for (const auto& [n, vote] : own_checkpoints_.votes()) {
     if (n > m.stable_checkpoint && is_signed(vote)) send(std::make_shared<Checkpoint>(vote), m.sender());
   }
 }

@@ -11,9 +11,9 @@ namespace breakwater::pbft {
 class Retransmitter {
  public:
   Retransmitter(const Config& config, const Clock& clock, const Mode& mode, const ViewState& view,
-                const Decisions& decisions, const SlotLog& log, const Archive& archive, const OwnCheckpoints& own,
-                const ViewChanges& view_changes, const FaultDetector& faults, const RollbackDetector& rollback,
-                const Pacemaker& pacemaker, StatusExchange& statuses, Outbox& outbox)
+                const Decisions& decisions, const SlotLog& log, const Archive& archive,
+                const OwnCheckpoints& own_checkpoints, const ViewChanges& view_changes, const FaultDetector& faults,
+                const RollbackDetector& rollback, const Pacemaker& pacemaker, StatusExchange& statuses, Outbox& outbox)
       : config_(config),
         clock_(clock),
         mode_(mode),
@@ -21,7 +21,7 @@ class Retransmitter {
         decisions_(decisions),
         log_(log),
         archive_(archive),
-        own_(own),
+        own_checkpoints_(own_checkpoints),
         view_changes_(view_changes),
         faults_(faults),
         rollback_(rollback),
@@ -56,7 +56,7 @@ class Retransmitter {
   const Decisions& decisions_;
   const SlotLog& log_;
   const Archive& archive_;
-  const OwnCheckpoints& own_;
+  const OwnCheckpoints& own_checkpoints_;
   const ViewChanges& view_changes_;
   const FaultDetector& faults_;
   const RollbackDetector& rollback_;

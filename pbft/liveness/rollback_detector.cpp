@@ -9,7 +9,7 @@ namespace breakwater::pbft {
 // A copy of the whole directory from before a reconfiguration has an empty journal, and keys that have voted since.
 RollbackDetector::RollbackDetector(const Config& config, const Recovered& recovered, const Clock& clock, Mode& mode,
                                    const ViewState& view, const Decisions& decisions, const SlotLog& log,
-                                   const OwnCheckpoints& own, const ViewChanges& view_changes,
+                                   const OwnCheckpoints& own_checkpoints, const ViewChanges& view_changes,
                                    const Checkpoints& checkpoints, const Peers& peers)
     : config_(config),
       clock_(clock),
@@ -17,7 +17,7 @@ RollbackDetector::RollbackDetector(const Config& config, const Recovered& recove
       view_(view),
       decisions_(decisions),
       log_(log),
-      own_(own),
+      own_checkpoints_(own_checkpoints),
       view_changes_(view_changes),
       checkpoints_(checkpoints),
       peers_(peers),
@@ -43,8 +43,8 @@ std::optional<RejectReason> RollbackDetector::refusal(const PbftMessage& m) cons
 bool RollbackDetector::is_missing_from_store(const Statement& s) const {
   switch (s.kind) {
     case StatementKind::checkpoint:  // the repair of a wrong state takes execution back, but keeps later votes
-      return s.sequence > decisions_.executed() && own_.find(s.sequence) == nullptr &&
-             !own_.may_have_dropped(s.sequence);
+      return s.sequence > decisions_.executed() && own_checkpoints_.find(s.sequence) == nullptr &&
+             !own_checkpoints_.may_have_dropped(s.sequence);
     case StatementKind::view_change:
     case StatementKind::new_view:
     case StatementKind::pre_prepare:

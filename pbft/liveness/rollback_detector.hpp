@@ -12,8 +12,9 @@ namespace breakwater::pbft {
 class RollbackDetector {
  public:
   RollbackDetector(const Config& config, const Recovered& recovered, const Clock& clock, Mode& mode,
-                   const ViewState& view, const Decisions& decisions, const SlotLog& log, const OwnCheckpoints& own,
-                   const ViewChanges& view_changes, const Checkpoints& checkpoints, const Peers& peers);
+                   const ViewState& view, const Decisions& decisions, const SlotLog& log,
+                   const OwnCheckpoints& own_checkpoints, const ViewChanges& view_changes,
+                   const Checkpoints& checkpoints, const Peers& peers);
 
   // Whether the peers have had their chance since the start. Once true, it stays true.
   bool is_over() const;
@@ -34,7 +35,7 @@ class RollbackDetector {
   const ViewState& view_;
   const Decisions& decisions_;
   const SlotLog& log_;
-  const OwnCheckpoints& own_;
+  const OwnCheckpoints& own_checkpoints_;
   const ViewChanges& view_changes_;
   const Checkpoints& checkpoints_;
   const Peers& peers_;

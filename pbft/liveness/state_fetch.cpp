@@ -65,14 +65,14 @@ void StateFetch::fetched(SequenceNumber sequence, bool whole) {
 
   // This replica's votes up to the checkpoint no longer bind it: the checkpoint is stable without them.
   Install install = archive_.prepare_install(checkpoint_);
-  for (const auto& [n, vote] : own_.votes()) {
+  for (const auto& [n, vote] : own_checkpoints_.votes()) {
     if (n <= sequence) install.records.push_back({Table::journal, journal::checkpoint_key(n), std::nullopt});
   }
   // This slot is never executed here, and the group may need the vote, so its root goes into the same transaction. But
   // a replica that went back from a wrong state may have signed another root for this slot.
-  const bool has_not_voted = own_.votes().lower_bound(sequence) == own_.votes().end();
+  const bool has_not_voted = own_checkpoints_.votes().lower_bound(sequence) == own_checkpoints_.votes().end();
   if (sequence >= log_.low_watermark() && !mode_.needs_repair() && has_not_voted) {
-    own_vote_ = own_.unsigned_vote(sequence, checkpoint_.digest);
+    own_vote_ = own_checkpoints_.unsigned_vote(sequence, checkpoint_.digest);
     install.records.push_back(journal::record_of(journal::OwnCheckpoint{*own_vote_}));
   }
   stage_ = Stage::installing;
@@ -87,8 +87,8 @@ void StateFetch::installed(bool ok) {
 
   decisions_.skip_to(checkpoint_.sequence);
   archive_.restart_after(checkpoint_.sequence);
-  own_.forget_below(checkpoint_.sequence.next());  // one of them may have been signed since fetched()
-  if (own_vote) own_.restore(*own_vote);
+  own_checkpoints_.forget_below(checkpoint_.sequence.next());  // one of them may have been signed since fetched()
+  if (own_vote) own_checkpoints_.restore(*own_vote);
   if (mode_.state() == Mode::State::quarantined) mode_.end_quarantine();
 }
 

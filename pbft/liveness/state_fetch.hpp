@@ -16,10 +16,8 @@ namespace breakwater::pbft {
 //   installing -> idle         installed()
 class StateFetch {
  public:
-  enum class Stage : std::uint8_t { idle, fetching, installing };
-
   StateFetch(const Config& config, const Recovered& recovered, const Clock& clock, Mode& mode, Decisions& decisions,
-             const SlotLog& log, Archive& archive, OwnCheckpoints& own, const Checkpoints& checkpoints,
+             const SlotLog& log, Archive& archive, OwnCheckpoints& own_checkpoints, const Checkpoints& checkpoints,
              const Peers& peers, Outbox& outbox)
       : config_(config),
         clock_(clock),
@@ -27,7 +25,7 @@ class StateFetch {
         decisions_(decisions),
         log_(log),
         archive_(archive),
-        own_(own),
+        own_checkpoints_(own_checkpoints),
         checkpoints_(checkpoints),
         peers_(peers),
         outbox_(outbox),
@@ -42,12 +40,14 @@ class StateFetch {
   void fetched(SequenceNumber sequence, bool whole);
   void installed(bool ok);
 
-  Stage stage() const { return stage_; }
+  bool is_installing() const { return stage_ == Stage::installing; }
   bool is_fetching() const { return stage_ == Stage::fetching; }
   // Slots would slow a fetch. But if one has failed, they may be the only way.
   bool wants_slots() const { return !is_fetching() || without_donor_ > decisions_.delivered(); }
 
  private:
+  enum class Stage : std::uint8_t { idle, fetching, installing };
+
   bool needs_state() const;
   Statement checkpoint_to_fetch() const;
 
@@ -57,7 +57,7 @@ class StateFetch {
   Decisions& decisions_;
   const SlotLog& log_;
   Archive& archive_;
-  OwnCheckpoints& own_;
+  OwnCheckpoints& own_checkpoints_;
   const Checkpoints& checkpoints_;
   const Peers& peers_;
   Outbox& outbox_;

@@ -76,7 +76,7 @@ class StatusExchange {
   };
   std::map<ReplicaId, Sent> sent_;  // for the other members
   struct InView {
-    std::uint64_t first = UINT64_MAX;
+    std::uint64_t first = UINT64_MAX;           // see first_in_view()
     std::map<SequenceNumber, SlotMarks> slots;  // at most those that the log held at the last status
     bool has_complained = false;                // at the last tick
   } in_view_;                                   // since the view number last changed

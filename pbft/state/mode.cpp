@@ -25,7 +25,7 @@ void Mode::become(State next, std::string reason, std::optional<SequenceNumber> 
   state_ = next;
   reason_ = std::move(reason);
   wrong_at_ = wrong_at;
-  if (needs_repair()) outbox_.reject(RejectReason::quarantined);
+  if (needs_repair()) outbox_.reject(RejectReason::quarantined);  // so that metrics and traces show it
 }
 
 }  // namespace breakwater::pbft

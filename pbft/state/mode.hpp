@@ -17,7 +17,7 @@ namespace breakwater::pbft {
 //   all but old_copy        quarantined     the state or a decision differs from a certified one
 //   quarantined             rollback_check  a certified state is installed; a check that was over ends at once
 //
-// In every mode, the replica follows the log and serves its peers.
+// In every mode, the replica executes decided slots, and serves them to its peers.
 class Mode {
  public:
   enum class State : std::uint8_t { rollback_check, voting, quarantined, old_copy };

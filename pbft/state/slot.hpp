@@ -17,6 +17,9 @@ namespace breakwater::pbft {
 struct Slot {
   using Votes = std::map<ReplicaId, SignedStatement>;
 
+  // NormalCase writes the proposal, the votes of peers and the decision. The Voter writes the own votes and the
+  // prepared certificate, and the SlotLog writes `bodies`.
+
   // Of the current view.
   std::optional<SignedStatement> claimed;      // the first proposal of its primary that was seen, perhaps in a prepare
   std::optional<SignedStatement> pre_prepare;  // the accepted proposal; equal to `claimed` if present
@@ -63,7 +66,7 @@ struct Slot {
            (decided && *decided == digest);
   }
   // Forgets what belongs to the view that is left; certificates, decisions and evidence stay.
-  void leave_view() {
+  void forget_proposals() {
     pre_prepare.reset();
     claimed.reset();
     batch = nullptr;

@@ -30,13 +30,14 @@ void SlotLog::journal_body(Slot& slot) {
   slot.bodies.erase(oldest);
 }
 
-void SlotLog::journal_proposal(const Slot& slot) {
+void SlotLog::journal_accepted(Slot& slot) {
+  journal_body(slot);
   const auto own_prepare = slot.own_prepare ? std::optional(slot.own_prepare->header) : std::nullopt;
   outbox_.persist(journal::record_of(journal::Accepted{*slot.pre_prepare, own_prepare}));
 }
 
-void SlotLog::leave_view() {
-  for (auto& [n, slot] : slots_) slot.leave_view();
+void SlotLog::forget_proposals() {
+  for (auto& [n, slot] : slots_) slot.forget_proposals();
 }
 
 void SlotLog::discard_up_to(const Certificate& stable) {

@@ -11,7 +11,7 @@
 
 namespace breakwater::pbft {
 
-// It also keeps the journal's records of its slots. A Slot& is valid until the next leave_view() or discard_up_to().
+// It also keeps the journal's records of its slots. Only discard_up_to() invalidates a Slot&.
 class SlotLog {
  public:
   using Slots = std::map<SequenceNumber, Slot>;
@@ -32,14 +32,13 @@ class SlotLog {
   const Slots& slots() const { return slots_; }
   // Returns null if nothing is known about the slot.
   const Slot* find(SequenceNumber n) const;
-  // Makes the slot if need be. The caller guarantees that it is in the window, or exists.
-  Slot& at(SequenceNumber n) { return slots_[n]; }
+  // The caller guarantees that the slot is in the window, or exists.
+  Slot& find_or_add(SequenceNumber n) { return slots_[n]; }
 
-  // These two write the slot's accepted proposal to the journal: its body, and its statement with the own prepare.
-  void journal_body(Slot& slot);
-  void journal_proposal(const Slot& slot);
+  // Writes the slot's accepted proposal to the journal, with its body and the own prepare.
+  void journal_accepted(Slot& slot);
   // Forgets the proposals of the current view. Certificates, decisions and votes stay.
-  void leave_view();
+  void forget_proposals();
   // Garbage collection. The caller guarantees a valid certificate of a checkpoint above the low watermark.
   void discard_up_to(const Certificate& stable);
 
@@ -48,6 +47,7 @@ class SlotLog {
   void restore(const journal::Entry& entry, const ViewState& view);
 
  private:
+  void journal_body(Slot& slot);
   void restore(const journal::Accepted& entry, const ViewState& view);
   void restore(const journal::Body& entry);
   void restore(const journal::Prepared& entry, const ViewState& view);

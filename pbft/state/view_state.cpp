@@ -38,12 +38,12 @@ const SignedStatement* ViewState::repeated_at(SequenceNumber n) const {
   return found == set.end() ? nullptr : &*found;
 }
 
-bool ViewState::repeats(const Statement& proposal) const {
+bool ViewState::is_in_o_set(const Statement& proposal) const {
   const SignedStatement* const repeated = repeated_at(proposal.sequence);
   return repeated != nullptr && repeated->statement == proposal;
 }
 
-bool ViewState::is_free(const Statement& proposal) const {
+bool ViewState::is_above_max_s(const Statement& proposal) const {
   return new_view_ == nullptr || is_free_to_propose(*new_view_, proposal) || mutant(Mutant::fresh_in_new_view);
 }
 

@@ -37,9 +37,9 @@ class ViewState {
   std::optional<RejectReason> refusal(ViewNumber view) const;
   // Returns the pre-prepare for slot `n` in the O set of this view, or null.
   const SignedStatement* repeated_at(SequenceNumber n) const;
-  bool repeats(const Statement& proposal) const;
+  bool is_in_o_set(const Statement& proposal) const;
   // Whether the new-view leaves the proposal's slot to the primary's choice.
-  bool is_free(const Statement& proposal) const;
+  bool is_above_max_s(const Statement& proposal) const;
 
  private:
   const Config& config_;

@@ -14,7 +14,8 @@ void enter(EngineRig& rig, std::uint64_t view, const std::vector<std::uint32_t>&
 BOOST_AUTO_TEST_SUITE(far_views)
 
 // Only replica 0 lies. It tries to hide a view-change for view 5 at replica 1, so that its equivocation in view 4 makes
-// that replica begin view 5 in the middle of a handler.
+// that replica begin view 5 in the middle of a handler. No replica can hold such a quorum without joining it now, so
+// the two proposals come too late. The next case has them in time.
 BOOST_AUTO_TEST_CASE(a_status_does_not_take_a_view_change_back) {
   EngineRig rig(1);
   rig.step(rig.view_change(0, 5));

@@ -1,4 +1,4 @@
-// The old-copy check: after a restart a replica signs nothing until its peers have returned what it signed
+// The rollback check: after a restart a replica signs nothing until its peers have returned what it signed
 // (docs/protocol.md).
 #include <boost/test/unit_test.hpp>
 

@@ -30,7 +30,7 @@ std::uint64_t lead(EngineRig& rig, std::uint64_t pause) {
 
 BOOST_AUTO_TEST_SUITE(rotation)
 
-BOOST_AUTO_TEST_CASE(a_busy_primary_resigns_at_a_stable_checkpoint_near_the_end_of_its_term) {
+BOOST_AUTO_TEST_CASE(a_busy_primary_resigns_at_a_stable_checkpoint_near_the_end_of_its_tenure) {
   EngineRig rig(0);
   const std::uint64_t due = rig.config.primary_term_ticks - rig.config.view_change_timeout_ticks, ticks = lead(rig, 9);
   BOOST_TEST((ticks >= due - due / 5 && ticks < due), ticks);
@@ -38,7 +38,7 @@ BOOST_AUTO_TEST_CASE(a_busy_primary_resigns_at_a_stable_checkpoint_near_the_end_
   BOOST_TEST(rig.sent_of<ViewChange>().at(0)->body.prepared.empty());
 }
 
-BOOST_AUTO_TEST_CASE(without_a_checkpoint_it_resigns_one_timeout_before_the_term_ends) {
+BOOST_AUTO_TEST_CASE(without_a_checkpoint_it_resigns_one_timeout_before_the_tenure_ends) {
   EngineRig rig(0);
   BOOST_TEST(lead(rig, 190) == rig.config.primary_term_ticks - rig.config.view_change_timeout_ticks);
 }

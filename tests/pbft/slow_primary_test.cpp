@@ -1,4 +1,4 @@
-// Primaries that are slow or unfair, and never miss a timeout. Whatever they do, they lose the lead after one term.
+// Primaries that are slow or unfair, and never miss a timeout. Whatever they do, they lose the lead after one tenure.
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
 

@@ -17,7 +17,7 @@ namespace breakwater {
 
 namespace {
 
-// What the replica's directory holds. docs/protocol.md, "Restarts and lost stores", has these cases as a table.
+// What the replica's directory holds. docs/protocol.md, "Restarts and lost stores", summarizes these cases.
 enum class DirectoryState {
   unused,                // no key, and no store or a blank one
   key_without_store,     // the store is lost, and the key may have voted
@@ -82,7 +82,7 @@ struct FirstStart {
       case DirectoryState::former_member: break;
       case DirectoryState::member_without_key:
       case DirectoryState::key_and_store:
-        if (has_lacked_store) break;  // that command holds the lock until it is done
+        if (has_lacked_store) break;  // `group request --lost` holds the lock until it is done
         return std::nullopt;
     }
 

@@ -12,7 +12,7 @@ export const VIEW_CHANGE_REASONS = new Map([
   ["its new-view did not come in time", "The new primary did not begin its view in time."],
   ["nobody can follow its new-view", "The new primary sent a new-view that nobody can follow."],
   ["its primary lies", "It has proof that the primary lied."],
-  ["its primary did not hand over", "The primary did not hand over at the end of its term."],
+  ["its primary did not hand over", "The primary did not hand over at the end of its tenure."],
   ["its primary has left it", "The primary has left the view."],
   ["others left it", "It joins the view change that other replicas have begun."],
   ["an election", "An election has begun."],

@@ -88,7 +88,7 @@ BOOST_AUTO_TEST_CASE(proofs_are_true_when_agreement_breaks) {
 BOOST_AUTO_TEST_CASE(seeds_that_once_failed) {
   Sums sums;
   for (const std::uint64_t seed : {3888u}) expect_clean(seed, make_plan(seed, mixed()), "--replicas mixed", sums);
-  PlanOptions flooded;  // retracted view-changes circulated as resignations, or outlived a thin link
+  PlanOptions flooded;  // former flooders of views kept ending the views of others
   flooded.profile = Profile::intermittent;
   for (const std::uint64_t seed : {3191u, 4448u})
     expect_clean(seed, make_plan(seed, flooded), "--profile intermittent", sums);

@@ -8,7 +8,7 @@ namespace {
 
 class Adversary {
  public:
-  Adversary(World& world, Liars* liars) : world_(world), liars_(liars) {}
+  Adversary(World& world, ByzantineReplicas* byzantine) : world_(world), byzantine_(byzantine) {}
 
   // --- time
 
@@ -27,7 +27,7 @@ class Adversary {
     const std::uint32_t reached_percent = dice.one_of({30, 100, 100});
     for (auto left = dice.one_of({1, 1, 2, 5}); left > 0; --left) {
       const RequestPtr request = world_.new_request(ClientId(std::uint32_t(dice.between(1, World::kClients - 1))));
-      if (liars_ != nullptr) liars_->knowledge().requests.push_back(request);
+      if (byzantine_ != nullptr) byzantine_->knowledge().requests.push_back(request);
       for (const ReplicaId id : world_.correct()) {
         if (dice.percent(reached_percent)) world_.submit(id, request);
         else world_.send_request_auth(id, *request);
@@ -119,20 +119,21 @@ class Adversary {
   // --- liars
 
   void lie(Dice& dice) {
-    if (liars_ != nullptr) liars_->move(dice);
+    if (byzantine_ != nullptr) byzantine_->move(dice);
   }
 
-  void change_pose(Dice& dice) {
-    if (liars_ != nullptr) liars_->change_pose(dice);
+  void change_claim(Dice& dice) {
+    if (byzantine_ != nullptr) byzantine_->change_claim(dice);
   }
 
   // The liars repeat this move at every tick, each time for the state that they find. So they can wait for their turn.
   void lie_from_now_on(Dice& dice) {
-    constexpr std::size_t kMaxHabits = 4;
-    if (liars_ == nullptr) return;
-    if (habits_.size() == kMaxHabits) habits_.erase(habits_.begin() + std::ptrdiff_t(dice.below(kMaxHabits)));
-    habits_.push_back(dice);
-    liars_->move(dice);
+    constexpr std::size_t kMaxRepeated = 4;
+    if (byzantine_ == nullptr) return;
+    if (repeated_moves_.size() == kMaxRepeated)
+      repeated_moves_.erase(repeated_moves_.begin() + std::ptrdiff_t(dice.below(kMaxRepeated)));
+    repeated_moves_.push_back(dice);
+    byzantine_->move(dice);
   }
 
  private:
@@ -141,13 +142,13 @@ class Adversary {
 
   void pass(const std::vector<ReplicaId>& ids, std::uint64_t ticks, Dice& dice) {
     for (; ticks > 0; --ticks) {
-      if (liars_ != nullptr && ++ticks_ % 3 == 0) liars_->keep_in_touch();
+      if (byzantine_ != nullptr && ++ticks_ % 3 == 0) byzantine_->send_statuses();
       world_.tick(ids);
       world_.settle();
       world_.check();
-      if (liars_ == nullptr) continue;
-      for (const Dice& habit : habits_) liars_->move(habit);
-      liars_->use_turn(dice);
+      if (byzantine_ == nullptr) continue;
+      for (const Dice& repeated : repeated_moves_) byzantine_->move(repeated);
+      byzantine_->use_turn(dice);
     }
   }
 
@@ -174,8 +175,8 @@ class Adversary {
   }
 
   World& world_;
-  Liars* const liars_;
-  std::vector<Dice> habits_;
+  ByzantineReplicas* const byzantine_;
+  std::vector<Dice> repeated_moves_;
   std::uint64_t ticks_ = 0;
 };
 
@@ -193,7 +194,7 @@ constexpr MoveKind kMoves[] = {
     {&Adversary::repair_hosts, "repair hosts", 4},
     {&Adversary::send_requests, "send requests", 8},
     {&Adversary::restart, "restart", 4},
-    {&Adversary::change_pose, "change a pose", 4},
+    {&Adversary::change_claim, "change a status claim", 4},
     {&Adversary::lie_from_now_on, "lie from now on", 2},
     {&Adversary::wait_a_timeout, "wait a timeout", 3},
     {&Adversary::hurry_one_clock, "hurry one clock", 2},
@@ -212,10 +213,10 @@ constexpr std::size_t kBasicMoves = 6;  // the first rows; every run has them, s
 
 Dice dice_of_setup(ByteView input) { return Dice(Reader(input).u32()); }
 
-void play(World& world, Liars* liars, Dice& setup, ByteView input) {
+void play(World& world, ByzantineReplicas* byzantine, Dice& setup, ByteView input) {
   const Mix mix(kMoves, setup);
   const std::uint32_t settle_percent = setup.one_of({60, 100, 100});
-  Adversary adversary(world, liars);
+  Adversary adversary(world, byzantine);
   world.tick(world.correct());
   world.settle();
   world.check();
@@ -225,7 +226,7 @@ void play(World& world, Liars* liars, Dice& setup, ByteView input) {
     const MoveKind& move = kMoves[dice.percent(25) ? dice.below(kBasicMoves) : mix.draw(dice)];
     const bool settles = dice.percent(settle_percent);
     if (is_tracing) trace(fmt::format("move {}: {}", word, move.name));
-    if (liars != nullptr) liars->use_turn(dice);
+    if (byzantine != nullptr) byzantine->use_turn(dice);
     (adversary.*move.make)(dice);
     if (settles) world.settle();
     world.check();
@@ -235,7 +236,7 @@ void play(World& world, Liars* liars, Dice& setup, ByteView input) {
   world.heal();
   world.settle();
   world.check();
-  if (!world.setup().has_too_many_liars()) world.check_progress();
+  if (!world.setup().has_too_many_senders()) world.check_progress();
 }
 
 }  // namespace breakwater::fuzz

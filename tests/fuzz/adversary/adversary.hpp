@@ -1,7 +1,7 @@
 // Plays the network, the clocks, the hosts, the clients and the liars against the correct replicas of a World.
 #pragma once
 
-#include "tests/fuzz/adversary/liars.hpp"
+#include "tests/fuzz/adversary/byzantine_replicas.hpp"
 
 namespace breakwater::fuzz {
 
@@ -14,7 +14,7 @@ inline constexpr std::size_t kMaxMoves = 128;
 Dice dice_of_setup(ByteView input);
 
 // Makes the moves, and checks the world after each. Then the faults end, the liars fall silent, and the group must
-// decide again. `liars` is null if there are none. A broken property aborts the process.
-void play(World& world, Liars* liars, Dice& setup, ByteView input);
+// decide again. `byzantine` is null if there are none. A broken property aborts the process.
+void play(World& world, ByzantineReplicas* byzantine, Dice& setup, ByteView input);
 
 }  // namespace breakwater::fuzz

@@ -48,12 +48,12 @@ Setup draw_shared_settings(auto& config, Dice& dice) {
 }
 
 // Mostly f. With more, a correct replica must still keep its promises, its bounds and its store.
-std::set<ReplicaId> draw_liars(const Quorums& quorums, Dice& dice) {
+std::set<ReplicaId> draw_byzantine(const Quorums& quorums, Dice& dice) {
   const std::size_t count = dice.percent(85) ? quorums.f : dice.between(quorums.f + 1, quorums.n - 1);
-  std::set<ReplicaId> liars;
-  if (dice.percent(50)) liars.insert(quorums.first);
-  while (liars.size() < count) liars.insert(dice.one_of(quorums.ids()));
-  return liars;
+  std::set<ReplicaId> byzantine;
+  if (dice.percent(50)) byzantine.insert(quorums.first);
+  while (byzantine.size() < count) byzantine.insert(dice.one_of(quorums.ids()));
+  return byzantine;
 }
 
 }  // namespace
@@ -71,7 +71,7 @@ bool pbft_group(ByteView input) {
   config.rollback_detection_ticks = dice.one_of({0, 3});
 
   Setup setup = draw_shared_settings(config, dice);
-  setup.liars = draw_liars(config.quorums, dice);
+  setup.byzantine = draw_byzantine(config.quorums, dice);
   setup.signs = true;
   setup.timeout_ticks = config.view_change_timeout_ticks;
   setup.make_factory = [&config](ReplicaId id, Signer& signer) {
@@ -81,16 +81,16 @@ bool pbft_group(ByteView input) {
   };
   setup.through_wire = through_pbft_wire;
   setup.describe = describe_pbft;
-  for (const ReplicaId id : setup.liars) trace(fmt::format("replica {} of {} lies", id.value, config.quorums.n));
+  for (const ReplicaId id : setup.byzantine) trace(fmt::format("replica {} of {} lies", id.value, config.quorums.n));
 
   World world(std::move(setup));
-  Liars liars(world, config, dice);
+  ByzantineReplicas byzantine(world, config, dice);
   world.on_send = [&](const MessagePtr& message) {
     const bool is_signed = message->kind() != MessageKind::status && dynamic_cast<const SignedMessage*>(message.get());
     if (is_signed && through_pbft_wire(*message) == nullptr) fail("a correct replica sends what nobody can decode");
-    liars.knowledge().learn(message);
+    byzantine.knowledge().learn(message);
   };
-  play(world, &liars, dice, input);
+  play(world, &byzantine, dice, input);
   return input.size() > kWordBytes;
 }
 

@@ -25,7 +25,7 @@ ByteView view_change_body(const Message& m) {
 void Knowledge::learn(const MessagePtr& message) {
   const pbft::StatementMessage* const m = as_promise(*message);
   if (m == nullptr || !headers_.insert(m->header.statement).second) return;
-  if (const auto offence = world_.setup().liars.contains(m->sender()) ? std::nullopt : offence_in(*m))
+  if (const auto offence = world_.setup().byzantine.contains(m->sender()) ? std::nullopt : offence_in(*m))
     fail(fmt::format("correct replica {} signs {}", m->sender().value, *offence));
 
   signed_messages.push_back(message);
@@ -66,7 +66,7 @@ Statement Knowledge::statement(StatementKind kind, ReplicaId signer, ViewNumber 
 }
 
 bool Knowledge::can_show(const Statement& s) const {
-  return world_.setup().liars.contains(ReplicaId(s.signer.id)) || statements_.contains(s);
+  return world_.setup().byzantine.contains(ReplicaId(s.signer.id)) || statements_.contains(s);
 }
 
 SignedStatement Knowledge::show(const Statement& s) const {

@@ -98,7 +98,7 @@ const Digest& World::id() {
 
 World::World(Setup setup) : setup_(std::move(setup)) {
   for (const ReplicaId id : setup_.quorums.ids()) {
-    if (setup_.liars.contains(id)) continue;
+    if (setup_.byzantine.contains(id)) continue;
     correct_.push_back(id);
     hosts_.emplace(id, std::make_unique<Host>(*this, id));
     start(id);
@@ -223,7 +223,7 @@ void World::heal() {
 void World::check_agreement(ReplicaId id, const Committed& slot) {
   const Digest digest = slot.batch == nullptr ? kNullDigest : slot.batch->digest;
   if (is_tracing) trace(fmt::format("    {} executes slot {}", id.value, slot.sequence.value));
-  if (executed_.emplace(slot.sequence, digest).first->second != digest && !setup_.has_too_many_liars())
+  if (executed_.emplace(slot.sequence, digest).first->second != digest && !setup_.has_too_many_senders())
     fail(fmt::format("agreement: replica {} executes another batch in slot {}", id.value, slot.sequence.value));
 }
 
@@ -240,9 +240,9 @@ void World::check() {
       if (count > bound) fail(fmt::format("bounded memory: replica {} holds {} {}", id.value, count, what));
     }
     for (const ReplicaId suspect : now.suspects) {
-      if (!setup_.liars.contains(suspect)) fail(fmt::format("correct replica {} is convicted", suspect.value));
+      if (!setup_.byzantine.contains(suspect)) fail(fmt::format("correct replica {} is convicted", suspect.value));
     }
-    if (now.quarantined && !setup_.has_too_many_liars())
+    if (now.quarantined && !setup_.has_too_many_senders())
       fail(fmt::format("correct replica {} waits for {}", id.value, now.waiting_for));
   }
 }

@@ -21,7 +21,7 @@ void trace(std::string_view line);
 
 struct Setup {
   Quorums quorums;
-  std::set<ReplicaId> liars = {};  // the world does not run them
+  std::set<ReplicaId> byzantine = {};  // the world does not run them
   bool signs = false;
   bool whole_rounds = false;  // a replica takes all waiting messages before it performs any effect
   std::uint64_t checkpoint_interval = 0, log_window = 0;
@@ -31,7 +31,7 @@ struct Setup {
   MessagePtr (*through_wire)(const Message&) = nullptr;
   std::string (*describe)(const Message&) = nullptr;
 
-  bool has_too_many_liars() const { return liars.size() > quorums.f; }
+  bool has_too_many_senders() const { return byzantine.size() > quorums.f; }
 };
 
 // The way from one correct replica to another.

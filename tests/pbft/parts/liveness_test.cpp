@@ -104,7 +104,7 @@ BOOST_AUTO_TEST_CASE(a_body_that_is_known_from_a_vote_is_checked_as_its_proposal
   BOOST_TEST(!catch_up.as_proposal(BatchBody(ReplicaId(2), batch(2))));
 }
 
-BOOST_AUTO_TEST_CASE(the_pacemaker_only_wishes_to_leave_and_only_in_company) {
+BOOST_AUTO_TEST_CASE(the_pacemaker_needs_another_complaint_and_changes_no_view) {
   requests.submit(request(1, 1));
   wait(config.view_change_timeout_ticks);
   BOOST_TEST(pacemaker.complains());
@@ -151,7 +151,7 @@ BOOST_AUTO_TEST_CASE(a_vote_is_sent_again_only_when_an_echo_shows_that_it_is_los
 
 BOOST_AUTO_TEST_CASE(only_an_own_statement_that_the_store_lacks_shows_an_old_copy) {
   config.rollback_detection_ticks = 50;
-  view_changer.leave_view(ViewNumber(2));
+  view_changer.ask_for_view(ViewNumber(2));
   BOOST_TEST(text_of(rollback.refusal(*view_change(1, 2))) == "from_self");
   BOOST_TEST(text_of(rollback.refusal(*view_change(1, 3))) == "admitted");
   rollback.on_own_statement(*view_change(1, 3));

@@ -95,7 +95,7 @@ BOOST_AUTO_TEST_CASE(a_new_view_waits_until_its_handler_has_returned) {
 }
 
 BOOST_AUTO_TEST_CASE(a_quorum_of_view_changes_begins_no_view_by_itself) {
-  view_changer.leave_view(ViewNumber(1));
+  view_changer.ask_for_view(ViewNumber(1));
   view_changer.on_view_change(view_change(2, 1));
   BOOST_TEST(!view_changer.lead_view(false));
   view_changer.on_view_change(view_change(3, 1));

@@ -46,9 +46,9 @@ BOOST_AUTO_TEST_CASE(a_view_takes_messages_only_once_it_has_begun) {
   view.enter(new_view_with(2, {prepared(0, 2, batch(2)->digest, {2, 3})}));
   BOOST_TEST(text_of(view.refusal(ViewNumber(2))) == "admitted");
   BOOST_TEST(view.primary().value == 2u);
-  BOOST_TEST(view.repeats(proposal(2, 1, kNullDigest).statement));
-  BOOST_TEST(!view.is_free(proposal(2, 2, batch(9)->digest).statement));
-  BOOST_TEST(view.is_free(proposal(2, 3, batch(9)->digest).statement));
+  BOOST_TEST(view.is_in_o_set(proposal(2, 1, kNullDigest).statement));
+  BOOST_TEST(!view.is_above_max_s(proposal(2, 2, batch(9)->digest).statement));
+  BOOST_TEST(view.is_above_max_s(proposal(2, 3, batch(9)->digest).statement));
 }
 
 BOOST_AUTO_TEST_CASE(decisions_leave_in_order_and_not_beyond_the_configuration) {
@@ -66,8 +66,8 @@ BOOST_AUTO_TEST_CASE(decisions_leave_in_order_and_not_beyond_the_configuration) 
 }
 
 BOOST_AUTO_TEST_CASE(the_window_follows_the_stable_checkpoint_and_execution) {
-  log.at(slot(8)).pre_prepare = proposal(0, 8, kNullDigest);
-  log.at(slot(9)).pre_prepare = proposal(0, 9, kNullDigest);
+  log.find_or_add(slot(8)).pre_prepare = proposal(0, 8, kNullDigest);
+  log.find_or_add(slot(9)).pre_prepare = proposal(0, 9, kNullDigest);
   log.discard_up_to(stable_at(8));
   BOOST_TEST(log.slots().size() == 1u);
   BOOST_TEST(!log.in_window(slot(8)));
@@ -80,12 +80,12 @@ BOOST_AUTO_TEST_CASE(the_window_follows_the_stable_checkpoint_and_execution) {
 }
 
 BOOST_AUTO_TEST_CASE(a_slot_keeps_a_bounded_number_of_old_bodies) {
-  Slot& first = log.at(slot(1));
+  Slot& first = log.find_or_add(slot(1));
   for (std::uint64_t v = 0; v < 3 * kMaxBodiesPerSlot; ++v) {
-    log.leave_view();
+    log.forget_proposals();
     first.batch = batch(v + 1);
     first.pre_prepare = proposal(v, 1, first.batch->digest);
-    log.journal_body(first);
+    log.journal_accepted(first);
   }
   BOOST_TEST(first.bodies.size() == kMaxBodiesPerSlot + 1);
 }

@@ -8,7 +8,7 @@ struct Backup : PaperParts {
 
   // Logs a proposal without any check.
   Slot& logged(std::uint64_t v, std::uint64_t n) {
-    Slot& made = log.at(slot(n));
+    Slot& made = log.find_or_add(slot(n));
     made.batch = batch(n);
     made.pre_prepare = proposal(v, n, made.batch->digest);
     return made;
@@ -40,7 +40,7 @@ BOOST_FIXTURE_TEST_CASE(a_proposal_waits_only_until_the_store_says_who_leads, Pr
 
 BOOST_FIXTURE_TEST_CASE(a_primary_that_has_restarted_proposes_no_more, Primary) {
   voter.restart({.view = ViewNumber(0), .is_changing = false, .own_view_change = nullptr, .new_view = nullptr});
-  BOOST_TEST(voter.has_resigned());
+  BOOST_TEST(voter.must_resign());
   BOOST_TEST(!voter.propose(slot(1), batch(1)));
 }
 

@@ -9,10 +9,10 @@ namespace breakwater::fuzz {
 
 struct LieKind;
 
-class Liars {
+class ByzantineReplicas {
  public:
-  // `dice` gives them their habits for this run. `world` and `config` must outlive them.
-  Liars(World& world, const pbft::Config& config, Dice& dice);
+  // `dice` chooses their mix of messages for this run. `world` and `config` must outlive them.
+  ByzantineReplicas(World& world, const pbft::Config& config, Dice& dice);
 
   Knowledge& knowledge() { return knowledge_; }
   // One liar sends one or two messages of one kind. The same dice mean the same relative to the present: "a status
@@ -20,15 +20,15 @@ class Liars {
   void move(Dice dice);
   // A liar can do most as the primary. So it gets further moves while a correct replica is in one of its views.
   void use_turn(Dice& dice);
-  // Nobody waits for a silent member. So a liar keeps sending statuses, with a pose for each correct replica.
-  void keep_in_touch();
-  void change_pose(Dice& dice);
+  // Nobody waits for a silent member. So a liar keeps sending statuses, with its own claim for each correct replica.
+  void send_statuses();
+  void change_claim(Dice& dice);
 
  private:
-  enum class Pose : std::uint8_t { plain, silent, declines_lead, complains };
+  enum class StatusClaim : std::uint8_t { plain, silent, declines_lead, complains };
 
-  ReplicaId any_liar(Dice& dice) const;
-  void tell(const LieKind& kind, ReplicaId liar, ReplicaId victim, Dice& dice);
+  ReplicaId any_sender(Dice& dice) const;
+  void tell(const LieKind& kind, ReplicaId sender, ReplicaId victim, Dice& dice);
 
   World& world_;
   const pbft::Config& config_;
@@ -39,7 +39,7 @@ class Liars {
   // A convicted liar never leads again. So they prepare the ground first: below this view, they send nothing that would
   // convict them.
   const ViewNumber careful_until_;
-  std::map<std::pair<ReplicaId, ReplicaId>, Pose> poses_;  // of a liar towards a correct replica
+  std::map<std::pair<ReplicaId, ReplicaId>, StatusClaim> claims_;  // of a liar towards a correct replica
 };
 
 }  // namespace breakwater::fuzz

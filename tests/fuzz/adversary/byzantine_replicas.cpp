@@ -1,4 +1,4 @@
-#include "tests/fuzz/adversary/liars.hpp"
+#include "tests/fuzz/adversary/byzantine_replicas.hpp"
 
 #include <algorithm>
 
@@ -14,13 +14,13 @@ using Messages = std::vector<MessagePtr>;
 // Makes the messages of one move. A maker returns none if the liar knows too little.
 class Lie {
  public:
-  Lie(World& world, const Config& config, Knowledge& known, Dice& dice, ReplicaId liar, ReplicaId victim)
-      : world_(world), config_(config), known_(known), dice_(dice), liar_(liar), victim_(victim) {}
+  Lie(World& world, const Config& config, Knowledge& known, Dice& dice, ReplicaId sender, ReplicaId victim)
+      : world_(world), config_(config), known_(known), dice_(dice), sender_(sender), victim_(victim) {}
 
   bool blunders = false;  // the message may be invalid
 
   Messages pre_prepare() {
-    const ViewNumber view = turn_of(liar_, view_);
+    const ViewNumber view = turn_of(sender_, view_);
     const BatchPtr proposed = dice_.percent(20) ? known_.batch(digest()) : batch();
     if (proposed == nullptr) return {};
     return {std::make_shared<PrePrepare>(sign(StatementKind::pre_prepare, view, slot_, proposed->digest), proposed)};
@@ -52,19 +52,19 @@ class Lie {
   Messages stable_checkpoint() {
     const std::optional<Certificate> votes = stable_certificate();
     if (!votes) return {};
-    return {std::make_shared<StableCheckpoint>(liar_, *votes)};
+    return {std::make_shared<StableCheckpoint>(sender_, *votes)};
   }
 
-  Messages view_change() { return {view_change_of(liar_, later_view())}; }
+  Messages view_change() { return {view_change_of(sender_, later_view())}; }
 
   Messages view_change_header() {
     const bool is_own = known_.view_changes.empty() || dice_.percent(50);
-    const ViewChangePtr whole = is_own ? view_change_of(liar_, later_view()) : dice_.recent(known_.view_changes);
+    const ViewChangePtr whole = is_own ? view_change_of(sender_, later_view()) : dice_.recent(known_.view_changes);
     return {std::make_shared<ViewChangeHeader>(whole->header)};
   }
 
   Messages new_view() {
-    const ViewNumber view = turn_of(liar_, view_);
+    const ViewNumber view = turn_of(sender_, view_);
     NewView::Body body{view_changes_for(view), {}};
     if (body.view_changes.size() < config_.quorums.quorum && !blunders) return {};
 
@@ -81,7 +81,7 @@ class Lie {
   }
 
   Messages status() {
-    auto s = std::make_shared<Status>(liar_);
+    auto s = std::make_shared<Status>(sender_);
     s->view = view_;
     s->view_changing = dice_.percent(30);
     s->fetching = dice_.percent(10);
@@ -101,15 +101,15 @@ class Lie {
   Messages decided_slot() {
     const Statement subject = proposal();
     const Certificate commits = known_.certificate(StatementKind::commit, subject, config_.quorums.quorum);
-    return {std::make_shared<DecidedSlot>(liar_, commits, known_.batch(subject.digest))};
+    return {std::make_shared<DecidedSlot>(sender_, commits, known_.batch(subject.digest))};
   }
 
   Messages batch_body() {
     const BatchPtr body = known_.batch(digest());
-    return {std::make_shared<BatchBody>(liar_, body != nullptr ? body : batch())};
+    return {std::make_shared<BatchBody>(sender_, body != nullptr ? body : batch())};
   }
 
-  Messages relayed_request() { return {std::make_shared<RelayedRequest>(liar_, request())}; }
+  Messages relayed_request() { return {std::make_shared<RelayedRequest>(sender_, request())}; }
 
   // Any two statements of one signer, who may be correct, or two that the liar signs now.
   Messages proof() {
@@ -125,7 +125,7 @@ class Lie {
       second = asked->header;
       body = asked->encoded_body;
     }
-    return {std::make_shared<Proof>(liar_, first, second, std::move(body))};
+    return {std::make_shared<Proof>(sender_, first, second, std::move(body))};
   }
 
   // Anybody's message, also to its own signer.
@@ -160,7 +160,7 @@ class Lie {
     if (dice_.percent(2)) return dice_.one_of({present_.view.plus(1'000'000), ViewNumber(UINT64_MAX - rotation)});
     if (dice_.percent(25)) return present_.view.plus(dice_.below(2));
     if (dice_.percent(30)) return present_.view.plus(dice_.between(1, 2 * rotation));
-    const ReplicaId leader = dice_.percent(70) ? victim_ : liar_;
+    const ReplicaId leader = dice_.percent(70) ? victim_ : sender_;
     return turn_of(leader, present_.view.next()).plus(dice_.below(2) * rotation);
   }
 
@@ -237,11 +237,12 @@ class Lie {
   }
 
   // A second view-change for one view convicts a liar, so it mostly keeps to its first.
-  ViewChangePtr view_change_of(ReplicaId liar, ViewNumber view) {
-    if (ViewChangePtr earlier = known_view_change(liar, view); earlier != nullptr && dice_.percent(80)) return earlier;
+  ViewChangePtr view_change_of(ReplicaId sender, ViewNumber view) {
+    if (ViewChangePtr earlier = known_view_change(sender, view); earlier != nullptr && dice_.percent(80))
+      return earlier;
     ViewChange::Body body = view_change_body(view);
     Bytes encoded = encode_body(body);
-    const Statement header = known_.statement(StatementKind::view_change, liar, view, low_watermark_of(body),
+    const Statement header = known_.statement(StatementKind::view_change, sender, view, low_watermark_of(body),
                                               view_change_body_digest(encoded));
     return std::make_shared<ViewChange>(known_.show(header), std::move(body), std::move(encoded));
   }
@@ -250,7 +251,7 @@ class Lie {
   std::vector<ViewChangePtr> view_changes_for(ViewNumber view) {
     std::vector<ViewChangePtr> all;
     for (const ReplicaId id : config_.quorums.ids()) {
-      const bool lies = world_.setup().liars.contains(id);
+      const bool lies = world_.setup().byzantine.contains(id);
       if (ViewChangePtr m = lies ? view_change_of(id, view) : known_view_change(id, view)) all.push_back(std::move(m));
     }
     while (all.size() > config_.quorums.quorum) all.erase(all.begin() + std::ptrdiff_t(dice_.below(all.size())));
@@ -258,7 +259,7 @@ class Lie {
   }
 
   SignedStatement sign(StatementKind kind, ViewNumber view, SequenceNumber n, const Digest& digest) const {
-    return known_.show(known_.statement(kind, liar_, view, n, digest));
+    return known_.show(known_.statement(kind, sender_, view, n, digest));
   }
 
   MessagePtr prepare_for(const Statement& s) const {
@@ -274,7 +275,7 @@ class Lie {
   const Config& config_;
   Knowledge& known_;
   Dice& dice_;
-  const ReplicaId liar_, victim_;
+  const ReplicaId sender_, victim_;
   const EngineStatus& present_ = world_.status(victim_);
   // All messages of the move are about these, so a second one contradicts the first.
   const ViewNumber view_ = view();
@@ -319,7 +320,7 @@ std::vector<ReplicaId> receivers_with(ReplicaId victim, const World& world, Dice
 
 }  // namespace
 
-Liars::Liars(World& world, const pbft::Config& config, Dice& dice)
+ByzantineReplicas::ByzantineReplicas(World& world, const pbft::Config& config, Dice& dice)
     : world_(world),
       config_(config),
       knowledge_(world, config),
@@ -327,63 +328,64 @@ Liars::Liars(World& world, const pbft::Config& config, Dice& dice)
       blunder_percent_(dice.one_of({0, 0, 3, 20})),
       eager_percent_(dice.one_of({0, 30, 80, 80})),
       careful_until_(dice.one_of({0, 1, 1, 1, 2, 2}) * config.quorums.n) {
-  change_pose(dice);
+  change_claim(dice);
 }
 
-ReplicaId Liars::any_liar(Dice& dice) const {
-  const std::set<ReplicaId>& liars = world_.setup().liars;
-  return *std::next(liars.begin(), std::ptrdiff_t(dice.below(liars.size())));
+ReplicaId ByzantineReplicas::any_sender(Dice& dice) const {
+  const std::set<ReplicaId>& byzantine = world_.setup().byzantine;
+  return *std::next(byzantine.begin(), std::ptrdiff_t(dice.below(byzantine.size())));
 }
 
-void Liars::change_pose(Dice& dice) {
-  using enum Pose;
-  const ReplicaId liar = any_liar(dice), victim = dice.one_of(world_.correct());
-  if (dice.percent(70)) poses_.clear();  // replicas disagree most when one of them is singled out
-  poses_[{liar, victim}] = dice.one_of({silent, declines_lead, complains});
+void ByzantineReplicas::change_claim(Dice& dice) {
+  using enum StatusClaim;
+  const ReplicaId sender = any_sender(dice), victim = dice.one_of(world_.correct());
+  if (dice.percent(70)) claims_.clear();  // replicas disagree most when one of them is singled out
+  claims_[{sender, victim}] = dice.one_of({silent, declines_lead, complains});
 }
 
-void Liars::keep_in_touch() {
-  for (const ReplicaId liar : world_.setup().liars) {
+void ByzantineReplicas::send_statuses() {
+  for (const ReplicaId sender : world_.setup().byzantine) {
     for (const ReplicaId id : world_.correct()) {
-      const Pose pose = poses_[{liar, id}];
-      if (pose == Pose::silent) continue;
+      const StatusClaim claim = claims_[{sender, id}];
+      if (claim == StatusClaim::silent) continue;
       const EngineStatus& its = world_.status(id);
-      auto status = std::make_shared<Status>(liar);
+      auto status = std::make_shared<Status>(sender);
       status->view = its.view;
       status->view_changing = its.cause == WaitCause::leader;
       status->stable_checkpoint = its.stable_checkpoint;
       status->decided = its.executed;
-      status->declines_lead = pose == Pose::declines_lead;
-      status->suspects_primary = pose == Pose::complains;
+      status->declines_lead = claim == StatusClaim::declines_lead;
+      status->suspects_primary = claim == StatusClaim::complains;
       status->echo = 0;  // so it gets no retransmissions, which would only take time
-      world_.deliver(liar, id, status);
+      world_.deliver(sender, id, status);
     }
   }
 }
 
 // The next primary is the preferred victim, because it has most to do when the view ends.
-void Liars::use_turn(Dice& dice) {
+void ByzantineReplicas::use_turn(Dice& dice) {
   const ViewNumber view = world_.status(dice.one_of(world_.correct())).view;
   const ReplicaId primary = config_.primary_of(view), successor = config_.primary_of(view.next());
-  const std::set<ReplicaId>& liars = world_.setup().liars;
-  if (!liars.contains(primary) || !dice.percent(eager_percent_)) return;
-  const ReplicaId victim = dice.percent(60) && !liars.contains(successor) ? successor : dice.one_of(world_.correct());
+  const std::set<ReplicaId>& byzantine = world_.setup().byzantine;
+  if (!byzantine.contains(primary) || !dice.percent(eager_percent_)) return;
+  const ReplicaId victim =
+      dice.percent(60) && !byzantine.contains(successor) ? successor : dice.one_of(world_.correct());
 
   if (world_.status(victim).cause == WaitCause::leader) tell({&Lie::new_view}, primary, victim, dice);
   const bool resigns = dice.percent(view < careful_until_ ? 50 : 10);
   tell({resigns ? &Lie::view_change : &Lie::pre_prepare}, primary, victim, dice);
 }
 
-void Liars::move(Dice dice) {
-  const ReplicaId liar = any_liar(dice), victim = dice.one_of(world_.correct());
-  tell(kLies[mix_.draw(dice)], liar, victim, dice);
+void ByzantineReplicas::move(Dice dice) {
+  const ReplicaId sender = any_sender(dice), victim = dice.one_of(world_.correct());
+  tell(kLies[mix_.draw(dice)], sender, victim, dice);
 }
 
-void Liars::tell(const LieKind& kind, ReplicaId liar, ReplicaId victim, Dice& dice) {
+void ByzantineReplicas::tell(const LieKind& kind, ReplicaId sender, ReplicaId victim, Dice& dice) {
   std::vector<ReplicaId> receivers = receivers_with(victim, world_, dice);
   const int times = dice.percent(50) ? 2 : 1;
 
-  Lie lie(world_, config_, knowledge_, dice, liar, victim);
+  Lie lie(world_, config_, knowledge_, dice, sender, victim);
   for (int i = 0; i < times; ++i) {
     const bool is_careful = world_.status(victim).view < careful_until_;
     lie.blunders = !is_careful && dice.percent(blunder_percent_);
@@ -392,7 +394,7 @@ void Liars::tell(const LieKind& kind, ReplicaId liar, ReplicaId victim, Dice& di
       if (message == nullptr) continue;
       if (is_careful && (message->kind() == MessageKind::proof || knowledge_.offence_in(*message))) continue;
       if (kind.make != &Lie::bad_signature) knowledge_.learn(message);
-      for (const ReplicaId id : receivers) world_.deliver(liar, id, message);
+      for (const ReplicaId id : receivers) world_.deliver(sender, id, message);
     }
     if (dice.percent(50)) receivers = receivers_with(dice.one_of(world_.correct()), world_, dice);
   }
