@@ -27,7 +27,7 @@ PbftEngine::PbftEngine(Config config, Signer& signer, const Recovered& recovered
                 checkpoints_, peers_),
       requests_(config_, view_, decisions_, log_, outbox_),
       proposer_(config_, clock_, decisions_, log_, voter_, normal_case_, requests_),
-      early_(config_, clock_, decisions_, log_),
+      early_(config_, clock_, decisions_, log_, faults_, outbox_),
       state_fetch_(config_, recovered, clock_, mode_, decisions_, log_, archive_, own_checkpoints_, checkpoints_,
                    peers_, outbox_),
       catch_up_(config_, clock_, mode_, view_, decisions_, log_, normal_case_, peers_, early_, state_fetch_),
@@ -92,10 +92,10 @@ void PbftEngine::dispatch(const MessagePtr& message) {
 void PbftEngine::on_pre_prepare(const PrePrepare& m) {
   if (deferred_.is_recheck(m)) return deferred_.note_checked(m);
   if (view_.is_above_max_s(m.header.statement) && !early_.may_vote_on(m.sequence())) {
-    early_.hold(m);
-    return deferred_.note_received(m);
+    if (early_.hold(m)) deferred_.note_received(m);
+  } else if (normal_case_.on_pre_prepare(m)) {
+    deferred_.note_accepted(m);
   }
-  if (normal_case_.on_pre_prepare(m)) deferred_.note_accepted(m);
 }
 
 void PbftEngine::on_status(const Status& m) {

@@ -4,12 +4,10 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "core/ids.hpp"
-
 namespace breakwater::pbft {
 
-// Only more than f liars can take a replica this far. The views after it must not overflow.
-inline constexpr ViewNumber kMaxView{UINT64_MAX / 2};
+// A message for a view this far ahead is refused. Otherwise f+1 liars could use up all view numbers in one step.
+inline constexpr std::uint64_t kMaxViewsAhead = std::uint64_t{1} << 40;
 inline constexpr std::size_t kMaxLogWindow = 1024;  // slots; bounds the configured window and the lists in a status
 inline constexpr std::size_t kMaxViewChangeBodyBytes = 4 * 1024 * 1024;
 // Nearly the largest frame (net/codec/frame.hpp): what arrives can be kept as evidence, read back and passed on.

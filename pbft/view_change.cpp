@@ -10,7 +10,13 @@
 namespace breakwater::pbft {
 
 namespace {
-bool can_be_asked_for(ViewNumber view) { return view > ViewNumber(0) && view <= kMaxView; }
+
+std::optional<RejectReason> refusal_of_view(ViewNumber asked, ViewNumber current) {
+  if (asked == ViewNumber(0)) return RejectReason::bad_structure;
+  if (asked > current.plus(kMaxViewsAhead)) return RejectReason::future_view;
+  return std::nullopt;
+}
+
 }  // namespace
 
 // --- view-change
@@ -22,7 +28,7 @@ void ViewChanger::ask_for_view(ViewNumber next) {
 
 // Of each signer, a replica keeps the highest view that it asks for, and its view-change for the current view.
 std::optional<RejectReason> ViewChanger::refusal_of_view_change(const StatementMessage& m) const {
-  if (!can_be_asked_for(m.view())) return RejectReason::bad_structure;
+  if (const auto reason = refusal_of_view(m.view(), view_.number())) return reason;
   const bool has_body = m.kind() == MessageKind::view_change;
 
   const SignedStatement* const held = view_changes_.header_for(m.sender(), m.view());
@@ -88,7 +94,7 @@ std::vector<ViewChangePtr> ViewChanger::choose_quorum(bool is_late) const {
 }
 
 std::optional<RejectReason> ViewChanger::refusal(const NewView& m) const {
-  if (!can_be_asked_for(m.view())) return RejectReason::bad_structure;
+  if (const auto reason = refusal_of_view(m.view(), view_.number())) return reason;
   if (m.sender() != config_.primary_of(m.view())) return RejectReason::not_primary;
   if (m.view() < view_.number()) return RejectReason::stale_view;
   if (view_.has_yet_to_enter(m.view())) return std::nullopt;

@@ -116,17 +116,20 @@ std::string silent_replica_text(const ClusterDir& cluster, const Member& replica
   return "no answer from " + replica.host;
 }
 
-std::size_t slot_column_width(const GroupStatus& group) {
-  std::size_t width = 10;
+// At least `narrowest`, and wide enough for the field of every report with two spaces before it.
+std::size_t column_width(const GroupStatus& group, auto StatusReport::* field, std::size_t narrowest) {
   for (const auto& [id, report] : group.reports)
-    width = std::max(width, std::to_string(report.chosen.value).size() + 2);
-  return width;
+    narrowest = std::max(narrowest, std::to_string((report.*field).value).size() + 2);
+  return narrowest;
 }
+std::size_t view_column_width(const GroupStatus& group) { return column_width(group, &StatusReport::view, 6); }
+std::size_t slot_column_width(const GroupStatus& group) { return column_width(group, &StatusReport::chosen, 10); }
 
 void print_replica(std::ostream& out, const ClusterDir& cluster, const StatusReport& r, const GroupStatus& group) {
-  out << fmt::format("{0:<13}{1:>6}{2:>{7}}{3:>{7}}{4:>{7}}  {5}  {6}\n", name_of(r.role), r.view.value, r.chosen.value,
-                     r.executed.value, r.stable_checkpoint.value, to_hex(r.state_digest.view()).substr(0, 8),
-                     r.version.empty() ? "older" : r.version, slot_column_width(group));
+  out << fmt::format("{0:<13}{1:>{8}}{2:>{7}}{3:>{7}}{4:>{7}}  {5}  {6}\n", name_of(r.role), r.view.value,
+                     r.chosen.value, r.executed.value, r.stable_checkpoint.value,
+                     to_hex(r.state_digest.view()).substr(0, 8), r.version.empty() ? "older" : r.version,
+                     slot_column_width(group), view_column_width(group));
   const auto note = [&](const std::string& text) { out << "      " << text << "\n"; };
   if (!group.voting().contains(r.replica))
     note(group.behind.contains(r.replica) ? "does not vote, because it has fallen behind the others" : "does not vote");
@@ -181,8 +184,8 @@ void print_status(std::ostream& out, const HealthCheck& health_check, const Diag
   if (const std::string warning = cluster.config.bench.warning(); !warning.empty()) {
     out << "*** " << warning << " ***\n";
   }
-  out << fmt::format("  id  role           view{0:>{3}}{1:>{3}}{2:>{3}}  state     version\n", "decided", "executed",
-                     "stable", slot_column_width(group));
+  out << fmt::format("  id  role         {4:>{5}}{0:>{3}}{1:>{3}}{2:>{3}}  state     version\n", "decided", "executed",
+                     "stable", slot_column_width(group), "view", view_column_width(group));
   for (const auto& [id, replica] : cluster.config.replicas) {
     out << fmt::format("{:>4}  ", id.value);
     const auto it = group.reports.find(id);

@@ -154,10 +154,6 @@ bool DeferredVerification::is_unchecked(const Statement& proposal) const {
   return found != unchecked_.end() && found->second == proposal;
 }
 
-bool DeferredVerification::was_accepted_unchecked(const SignedStatement& proposal) const {
-  return queue_.new_view_of(proposal) || is_unchecked(proposal.statement);
-}
-
 NewViewPtr DeferredVerification::new_view_of(const SignedStatement& proposal) const {
   return queue_.new_view_of(proposal).value_or(view_.new_view());
 }

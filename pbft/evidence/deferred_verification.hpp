@@ -103,7 +103,6 @@ class DeferredVerification {
   bool was_last_recheck(const PrePrepare& m) const { return m.header.statement == last_recheck_; }
   void forget(const SignedStatement& proposal);
 
-  bool was_accepted_unchecked(const SignedStatement& proposal) const;
   // The new-view that began the proposal's view, if it was kept, and otherwise the current one. It may be null.
   NewViewPtr new_view_of(const SignedStatement& proposal) const;
   std::vector<ResourceUsage> resource_usage() const;

@@ -68,21 +68,17 @@ void FaultDetector::report_invalid(const MessagePtr& message) {
 
 // After view 0, the evidence needs the new-view, to show that the primary chose this batch itself.
 void FaultDetector::report_forged_request(const PrePrepare& m) {
-  const bool was_accepted = deferred_.was_accepted_unchecked(m.header);
+  // The others may refuse the proposal before they check it, so this replica must not leave the view alone.
+  blame(m.sender(), m.view(), PrimaryFault::suspected);
   const NewViewPtr new_view = deferred_.new_view_of(m.header);
   deferred_.forget(m.header);
 
   Evidence evidence{EvidenceKind::forged_request, m.header, std::nullopt, m.batch->encoded};
   if (m.view() > ViewNumber(0)) {
-    if (new_view == nullptr || !is_free_to_propose(*new_view, m.header.statement))
-      return blame(m.sender(), m.view(), PrimaryFault::suspected);
+    if (new_view == nullptr || !is_free_to_propose(*new_view, m.header.statement)) return;
     evidence.new_view = encode_transcript(*new_view);
   }
-
-  const bool is_new = keep(evidence);
-  if (is_new) outbox_.send_now(std::make_shared<PrePrepare>(m.header, m.batch), {});
-  // The others may have forgotten a proposal that was accepted, and would then refuse it as a duplicate.
-  blame(m.sender(), m.view(), is_new && !was_accepted ? PrimaryFault::proved : PrimaryFault::suspected);
+  if (keep(evidence)) outbox_.send_now(std::make_shared<PrePrepare>(m.header, m.batch), {});
 }
 
 void FaultDetector::report_bad_body(EvidenceKind kind, const std::shared_ptr<const StatementMessage>& m,

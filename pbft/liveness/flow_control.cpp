@@ -39,10 +39,23 @@ bool EarlyProposals::may_vote_on(SequenceNumber n) const {
 // A lying primary must not fill the backups' memory. A backup asks again for a proposal that it had no room for.
 std::optional<RejectReason> EarlyProposals::refusal(const PrePrepare& m) const {
   if (m.sequence() > log_.high_watermark().plus(config_.checkpoint_interval)) return RejectReason::outside_watermarks;
-  if (held_.contains(m.sequence())) return RejectReason::duplicate;
+  if (const auto held = held_.find(m.sequence()); held != held_.end()) {
+    if (held->second->digest() == m.digest()) return RejectReason::duplicate;
+    const SignedStatement& first = std::min(held->second->header, m.header);
+    if (faults_.is_known(EvidenceKind::conflicting_pre_prepares, first)) return RejectReason::known_evidence;
+    return std::nullopt;
+  }
   if (may_vote_on(m.sequence())) return std::nullopt;
   if (bytes_ahead() + m.batch->encoded.size() > kMaxBytesAhead) return RejectReason::throttled;
   return fault_of_batch(*m.batch, config_);
+}
+
+bool EarlyProposals::hold(const PrePrepare& m) {
+  const auto [held, is_first] = held_.emplace(m.sequence(), std::make_shared<PrePrepare>(m));
+  if (is_first) return true;
+  faults_.report(held->second->header, m.header);
+  outbox_.reject(RejectReason::equivocation, m);
+  return false;
 }
 
 std::size_t EarlyProposals::bytes_ahead() const {

@@ -48,13 +48,15 @@ class Proposer {
 // hold. The next primary would have to get them all executed, and the group would stall for minutes.
 class EarlyProposals {
  public:
-  EarlyProposals(const Config& config, const Clock& clock, const Decisions& decisions, const SlotLog& log)
-      : config_(config), clock_(clock), decisions_(decisions), log_(log) {}
+  EarlyProposals(const Config& config, const Clock& clock, const Decisions& decisions, const SlotLog& log,
+                 FaultDetector& faults, Outbox& outbox)
+      : config_(config), clock_(clock), decisions_(decisions), log_(log), faults_(faults), outbox_(outbox) {}
 
   bool may_vote_on(SequenceNumber n) const;
   // For a proposal that NormalCase does not refuse. Returns why there is no room for it, or nothing.
   std::optional<RejectReason> refusal(const PrePrepare& m) const;
-  void hold(const PrePrepare& m) { held_.emplace(m.sequence(), std::make_shared<PrePrepare>(m)); }
+  // Returns false, and reports the primary, if another proposal is held for that slot.
+  bool hold(const PrePrepare& m);
   // Returns the lowest proposal whose turn has come, or null.
   std::shared_ptr<const PrePrepare> take_due();
   void clear() { held_.clear(); }
@@ -67,6 +69,8 @@ class EarlyProposals {
   const Clock& clock_;
   const Decisions& decisions_;
   const SlotLog& log_;
+  FaultDetector& faults_;
+  Outbox& outbox_;
   // Of the current view, and at most a checkpoint interval above the high watermark. Bounded by kMaxBytesAhead.
   std::map<SequenceNumber, std::shared_ptr<const PrePrepare>> held_;
 };

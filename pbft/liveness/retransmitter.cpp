@@ -63,9 +63,11 @@ void Retransmitter::resend_view_changes(const Status& m, Sent& sent) {
   const ViewChangePtr own = view_changes_.checked_for(config_.self, view);
   if (own != nullptr && lacks(config_.self)) send(own, m.sender());
 
-  const ReplicaId its_primary = config_.primary_of(m.view);
-  if (m.view < view && !m.view_changing && view_changes_.has_left(its_primary, m.view))
-    forward(std::make_shared<ViewChangeHeader>(*view_changes_.highest_of(its_primary)), m.sender());
+  // A peer in an earlier view gets what may have moved this replica: a resignation, or the headers of f+1 others.
+  for (const auto& [signer, record] : view_changes_.records()) {
+    if (m.view < view && record.highest.statement.view > m.view)
+      forward(std::make_shared<ViewChangeHeader>(record.highest), m.sender());
+  }
 
   // Other replicas' view-changes are long, and are usually already on their way to the new primary.
   if (!is_new_primary || !pacemaker_.is_new_view_late()) return;

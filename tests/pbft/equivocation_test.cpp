@@ -196,4 +196,23 @@ BOOST_AUTO_TEST_CASE(a_second_view_change_is_not_checked_again_once_it_has_convi
   BOOST_TEST((rig.refusal(second) == RejectReason::known_evidence));
 }
 
+BOOST_AUTO_TEST_CASE(two_proposals_convict_before_their_turn_too) {
+  EngineRig rig(1);
+  for (const std::uint64_t number : {1, 2}) rig.step(rig.pre_prepare(0, 30, rig.batch(number)));
+  BOOST_TEST(rig.accuses(0, EvidenceKind::conflicting_pre_prepares));
+}
+
+// The others may refuse the proposal that it passes on, for example because it lies beyond their window.
+BOOST_AUTO_TEST_CASE(a_forged_request_convicts_but_moves_no_backup_alone) {
+  EngineRig rig(1);
+  rig.others_suspect = false;
+  Request forged = *rig.request(1, 1);
+  forged.signature.bytes[0] ^= 1;
+  rig.step(rig.pre_prepare(0, 30, make_batch(AgreedTime(rig.now_us), {std::make_shared<const Request>(forged)})));
+  rig.tick();
+  BOOST_TEST(rig.accuses(0, EvidenceKind::forged_request));
+  BOOST_TEST(rig.sent_of<Status>().back()->suspects_primary);
+  BOOST_TEST(rig.engine->status().view.value == 0u);
+}
+
 BOOST_AUTO_TEST_SUITE_END()

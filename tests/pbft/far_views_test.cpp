@@ -69,12 +69,24 @@ BOOST_AUTO_TEST_CASE(a_view_change_counts_although_its_signer_has_asked_for_a_la
   BOOST_TEST(rig.sent_of<NewView>().size() == 1u);
 }
 
+// Two liars have shown their far views to this replica only. It cannot come back, so the others must follow.
+BOOST_AUTO_TEST_CASE(a_replica_that_has_joined_a_view_passes_on_why) {
+  EngineRig moved(3), other(2);
+  for (const std::uint32_t id : {0, 1}) moved.step(moved.view_change(id, 1'000'000));
+  moved.tick(moved.config.idle_status_interval_ticks);
+  moved.clear();
+  moved.step(std::make_shared<Status>(ReplicaId(2)));
+
+  for (const Outbound& sent : moved.sent) other.step(sent.message);
+  BOOST_TEST(other.engine->status().view.value == 1'000'000u);
+}
+
 // More than f liars could otherwise take a replica to the last view, and its next view would be view 0.
 BOOST_AUTO_TEST_CASE(views_do_not_overflow) {
   EngineRig rig(1);
   rig.step_all({rig.view_change(2, UINT64_MAX), rig.view_change(3, UINT64_MAX)});
   enter(rig, UINT64_MAX, {0, 2, 3});
-  BOOST_TEST(rig.was_rejected(RejectReason::bad_structure));
+  BOOST_TEST(rig.was_rejected(RejectReason::future_view));
   BOOST_TEST(rig.engine->status().view.value == 0u);
 }
 

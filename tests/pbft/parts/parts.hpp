@@ -81,7 +81,7 @@ struct LivenessParts : PaperParts {
                             log,    own_checkpoints, view_changes, checkpoints, peers};
   Requests requests{config, view, decisions, log, outbox};
   Proposer proposer{config, clock, decisions, log, voter, normal_case, requests};
-  EarlyProposals early{config, clock, decisions, log};
+  EarlyProposals early{config, clock, decisions, log, faults, outbox};
   StateFetch state_fetch{config,  recovered,       clock,       mode,  decisions, log,
                          archive, own_checkpoints, checkpoints, peers, outbox};
   CatchUp catch_up{config, clock, mode, view, decisions, log, normal_case, peers, early, state_fetch};
