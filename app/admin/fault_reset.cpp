@@ -75,7 +75,7 @@ void retry_until(OperatorSession& session, std::string_view what, const std::fun
   }
 }
 
-// Waits until the group decides, and all members vote. Returns the convicted ones.
+// Waits until the group decides, and all members vote that can do so before a change. Returns the convicted ones.
 std::set<ReplicaId> wait_for_all_votes(OperatorSession& session, std::string_view what) {
   std::set<ReplicaId> convicted;
   retry_until(session, what, [&] {
@@ -83,7 +83,9 @@ std::set<ReplicaId> wait_for_all_votes(OperatorSession& session, std::string_vie
     if (diagnose(check).verdict == Diagnosis::Verdict::forked) throw fork_error(check.cluster);
     convicted = check.group.convicted(check.cluster.config);
     const auto takes_part = [&](const auto& entry) {
-      return must_be_replaced(check.cluster, entry.second) || check.group.voting().contains(entry.first);
+      const auto& [id, member] = entry;
+      return check.group.voting().contains(id) || check.group.far_ahead.contains(id) ||
+             must_be_replaced(check.cluster, member);
     };
     return check.probe == ProbeResult::answered && std::ranges::all_of(check.cluster.config.replicas, takes_part);
   });

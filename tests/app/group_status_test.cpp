@@ -29,6 +29,18 @@ BOOST_AUTO_TEST_CASE(a_replica_with_a_skewed_clock_does_not_vote) {
   BOOST_TEST(group.spare(Quorums::byzantine(4)).value() == 0u);
 }
 
+BOOST_AUTO_TEST_CASE(a_replica_that_waits_in_a_far_view_does_not_vote) {
+  for (const std::uint64_t view : {7, 1'000'001}) {
+    GroupStatus group;
+    for (std::uint32_t id = 0; id < 4; ++id) {
+      group.reports[ReplicaId(id)].role = id == 3 ? ReplicaRole::view_changing : ReplicaRole::backup;
+      group.reports[ReplicaId(id)].view = ViewNumber(id == 3 ? view : 5);
+    }
+    group.find_far_ahead(Quorums::byzantine(4));
+    BOOST_TEST(group.voting().size() == (view == 7 ? 4u : 3u));
+  }
+}
+
 // Two clocks each agree with the clock in the middle, but not with each other.
 BOOST_AUTO_TEST_CASE(one_in_the_middle_vouches_for_no_two_others) {
   GroupStatus group;

@@ -47,6 +47,23 @@ class FormerlyByzantine(Lab):
         self.cluster.kill(0)
         self.book()
 
+    def test_a_reset_brings_back_a_replica_that_two_flooders_have_left_in_a_far_view(self):
+        cluster = self.cluster
+        self.book()
+        cluster.run("links", "--loss", 1, "--between", "0:1,2,3")
+        cluster.run("links", "--loss", 1, "--between", "1:2")
+        cluster.run("fault", "set", 1, "view-flood")
+        wait_until(lambda: "rejected_superseded" in cluster.replicas()[3]["counters"], "replica 3 has the farthest view")
+        cluster.kill(1)
+        cluster.run("fault", "set", 2, "view-flood")
+        wait_until(lambda: cluster.replicas()[3]["view"] > 1000, "replica 3 follows the two")
+        cluster.stop()  # so it forgets why, and cannot tell the others
+        cluster.start()
+
+        wait_until(lambda: "far ahead of the others" in cluster.run("doctor", expect=None).stdout, "doctor names it")
+        cluster.run("fault", "reset")
+        self.expect_as_good_as_new()
+
 
 class Convictions(Lab):
     def test_it_outlives_changes_until_a_pardon_or_a_replacement(self):

@@ -283,6 +283,13 @@ class Diagnoser {
     } else if (!votes(report) && report.role != ReplicaRole::candidate) {  // an election is not a fault
       find("not_voting", id, fmt::format("{} does not vote ({}){}", named(id), name_of(report.role), waits),
            "if that lasts, " + log_of(member));
+    } else if (group_.far_ahead.contains(id)) {
+      const std::string change =
+          cluster_.config.fault_injection ? "fault reset" : fmt::format("group change --rotate {}", id.value);
+      find("not_voting", id,
+           fmt::format("{} does not vote, because it waits in view {}, far ahead of the others", named(id),
+                       report.view.value),
+           "a new configuration begins in view 0: " + command_for(cluster_.dir, change));
     } else if (group_.behind.contains(id) && !is_missed(id)) {  // a broken link is the cause, and is named below
       find("behind", id,
            fmt::format("{} has fallen behind the others by {}{}", named(id),

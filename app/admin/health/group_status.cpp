@@ -175,6 +175,7 @@ void GroupStatus::evaluate(const Configuration& configuration) {
     if (std::max(report.settled, reached(quorums, &StatusReport::settled)) > report.executed) behind.insert(id);
     if (report.stalled_ms > kStallTimeouts * std::max(timeout_ms, kShortestTimeoutMs)) stalled.insert(id);
   }
+  find_far_ahead(quorums);
   if (engine.broadcasts_votes) find_disconnected(quorums);
   else if (const StatusReport* leader = in_latest_term(*this, engine.leading_role)) silent_peers = leader->silent_peers;
   const std::set<ReplicaId> deciding = deciding_replicas(configuration, *this);
@@ -232,12 +233,21 @@ std::set<ReplicaId> GroupStatus::largest_connected_subset(const std::set<Replica
   return ids;
 }
 
+// A replica that is only a few views ahead counts: the group gets there with a few view changes if it needs that vote.
+void GroupStatus::find_far_ahead(const Quorums& quorums) {
+  if (reports.size() < quorums.quorum) return;  // the group's view is not known
+  const ViewNumber groups_view = reached(quorums, &StatusReport::view);
+  for (const auto& [id, report] : reports) {
+    if (report.role == ReplicaRole::view_changing && report.view > groups_view.plus(quorums.n)) far_ahead.insert(id);
+  }
+}
+
 std::set<ReplicaId> GroupStatus::voting() const {
   std::set<ReplicaId> ids;
   for (const auto& [id, report] : reports) {
     const bool refuses_time = skewed_clocks.contains(id) && !follows_any_clock;
     if (votes(report) && !silent_peers.contains(id) && !not_receiving.contains(id) && !behind.contains(id) &&
-        !refuses_time)
+        !far_ahead.contains(id) && !refuses_time)
       ids.insert(id);
   }
   return ids;

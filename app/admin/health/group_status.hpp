@@ -72,6 +72,8 @@ struct GroupStatus {
   bool follows_any_clock = false;                                // a skewed replica votes, but does not lead
   // They lack a slot that they or a weak quorum knew to be decided some seconds ago, so they cannot take the next one.
   std::set<ReplicaId> behind;
+  // They wait in a view that is more than a rotation ahead of the group. Only more than f liars can cause that.
+  std::set<ReplicaId> far_ahead;
   std::optional<ProvenConflict> conflict;
 
   // Takes a report that has just arrived, and makes its texts safe to print.
@@ -82,13 +84,16 @@ struct GroupStatus {
   // Fills `skewed_clocks` from `clocks_ahead`. Two clocks may differ by up to `max_skew`.
   void find_skewed_clocks(const Quorums& quorums, std::chrono::milliseconds max_skew);
 
+  // Fills `far_ahead`.
+  void find_far_ahead(const Quorums& quorums);
+
   // Fills `silent_peers`, `not_receiving` and `disconnected_peers`.
   void find_disconnected(const Quorums& quorums);
   // Returns the largest subset of `ids` in which all hear each other, or less than a quorum if no such quorum exists.
   std::set<ReplicaId> largest_connected_subset(const std::set<ReplicaId>& ids, const Quorums& quorums) const;
 
   // Returns the replicas that answered and vote. This excludes those that are quarantined, silent, cut off,
-  // not receiving, behind or out of disk space, and those with a skewed clock.
+  // not receiving, behind, far ahead or out of disk space, and those with a skewed clock.
   std::set<ReplicaId> voting() const;
   // How many of the group do not vote.
   std::uint32_t absent(const Quorums& quorums) const { return quorums.n - static_cast<std::uint32_t>(voting().size()); }

@@ -97,8 +97,8 @@ int change_strategy(const GlobalOptions& options, const FaultArguments& a) {
                              command_for(cluster.dir, fmt::format("fault clear {}", *a.id)));
   } else if (!ids.empty()) {
     std::cout << named_replicas(ids) << (ids.size() == 1 ? " follows" : " follow")
-              << " the protocol; any conviction stays until you run: " << command_for(cluster.dir, "fault reset")
-              << "\n";
+              << " the protocol; a former liar counts as faulty, and keeps any conviction, until you run: "
+              << command_for(cluster.dir, "fault reset") << "\n";
   }
   if (unconfirmed.empty()) return kDone;
   std::cerr << fmt::format("breakwater: {} did not confirm the change in time; to see if it was made, run: {}\n",

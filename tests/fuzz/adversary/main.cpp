@@ -14,6 +14,7 @@
 #include <iterator>
 
 #include "core/mutant.hpp"
+#include "core/text/plural.hpp"
 #include "core/text/whole_number.hpp"
 #include "tests/fuzz/adversary/adversary.hpp"
 #include "tests/fuzz/targets.hpp"
@@ -65,12 +66,13 @@ int play_seeds(const fuzz::Target& target, std::uint64_t first, std::uint64_t la
   for (std::uint64_t seed = first;; ++seed) {
     if (const Bytes input = fuzz::random_moves(seed); !passes(target, input)) {
       explain(target, input);
-      fmt::print("seed {0} fails; to repeat it, run: test_adversary {1} {0} {0}\n", seed, target.name);
+      const std::string prefix = requested_mutant().empty() ? "" : fmt::format("BW_MUTANT={} ", requested_mutant());
+      fmt::print("seed {0} fails; to repeat it, run: {1}test_adversary {2} {0} {0}\n", seed, prefix, target.name);
       return 1;
     }
     const bool is_last = seed == last || Clock::now() >= end;
     if (is_last || (seed - first + 1) % kSeedsPerLine == 0)
-      fmt::print("{}: {} seeds from {} pass\n", target.name, seed - first + 1, first);
+      fmt::print("{}: no failure in {} from {}\n", target.name, plural(seed - first + 1, "seed"), first);
     if (is_last) return 0;
   }
 }
@@ -95,12 +97,16 @@ int main(int argc, char** argv) {
     if (!is_regular_file(std::filesystem::path(arguments[1])) || !file)
       return refuse(fmt::format("{} cannot be read; {}", arguments[1], kUsage));
     const Bytes input(std::istreambuf_iterator<char>(file), {});
-    return passes(*target, input) ? !passes(*target, input, true) : explain(*target, input);
+    if (!passes(*target, input)) return explain(*target, input);
+    fmt::print("{} passes in this build\n", arguments[1]);
+    return 0;
   }
 
   const auto first = whole_number(arguments[1]), limit = whole_number(arguments.back());
-  if (first && limit && arguments.size() == 3 && *first <= *limit)
+  if (first && limit && arguments.size() == 3) {
+    if (*first > *limit) return refuse("give the lower seed first");
     return play_seeds(*target, *first, *limit, Clock::time_point::max());
+  }
   if (first && limit && arguments.size() == 4 && arguments[2] == "--seconds" && *limit <= UINT32_MAX)
     return play_seeds(*target, *first, UINT64_MAX, Clock::now() + std::chrono::seconds(*limit));
   return refuse(kUsage);

@@ -232,8 +232,9 @@ void World::check() {
     if (host->replica == nullptr || !std::exchange(host->has_changed, false)) continue;
     const EngineStatus& now = host->status = host->replica->status(Detail::full);
     if (is_tracing) {
-      trace(fmt::format("  {}: {}, view {}, executed {}, stable {}; {}", id.value, name_of(now.role), now.view.value,
-                        now.executed.value, now.stable_checkpoint.value, now.waiting_for));
+      trace(fmt::format("  {}: {}, view {}, executed {}, stable {}{}{}", id.value, name_of(now.role), now.view.value,
+                        now.executed.value, now.stable_checkpoint.value, now.waiting_for.empty() ? "" : "; waits for ",
+                        now.waiting_for));
     }
 
     for (const auto& [what, count, bound] : now.held) {
@@ -256,6 +257,7 @@ void World::check_progress() {
     };
     for (std::uint64_t ticks = 0; !std::ranges::all_of(correct_, has_executed); ++ticks) {
       if (ticks == kPatienceTicks) fail("progress: the faults have ended, but a request does not execute everywhere");
+      if (ticks == 4 * setup_.timeout_ticks && std::exchange(is_tracing, false)) fmt::print(stderr, "...\n");
       if (ticks > 0) tick(correct_);
       for (const ReplicaId id : correct_) submit(id, request);
       settle();
