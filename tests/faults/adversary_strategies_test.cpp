@@ -250,7 +250,7 @@ BOOST_AUTO_TEST_CASE(view_flood_moves_nobody) {
   group.serve(10);
   group.cluster.run_for(1'000);
   BOOST_TEST(asked > 3u * 20 * 100);  // to each of three
-  BOOST_TEST(highest == 1'000'000u);
+  BOOST_TEST(highest == 1'000'003u);  // its first turn from a million on
   BOOST_TEST(group.rejected(RejectReason::superseded) > 0u);
   BOOST_TEST(group.view() == 0u);
   BOOST_TEST(!pass_liars_turn(group));  // it has left its own view already

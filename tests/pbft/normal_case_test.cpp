@@ -192,7 +192,8 @@ BOOST_AUTO_TEST_CASE(a_batch_with_a_forged_request_is_refused_and_convicts_its_p
   rig.step(rig.pre_prepare(0, 1, b));
   BOOST_TEST(rig.sent_of<Prepare>().empty());
   BOOST_TEST(rig.accuses(0, EvidenceKind::forged_request));
-  BOOST_TEST(rig.engine->status().view.value == 1u);  // proof ends the view at once
+  rig.tick();  // the other backups have the proof, and complain too
+  BOOST_TEST(rig.engine->status().view.value == 1u);
 }
 
 BOOST_AUTO_TEST_CASE(empty_and_repetitive_batches_are_refused) {

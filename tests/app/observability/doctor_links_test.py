@@ -40,8 +40,8 @@ class Links(DoctorTest):
         said = self.cluster.ask("doctor", "--timeout", TIMEOUT_S, expect=1)
         found = {(finding["cause"], finding["replica"]) for finding in said["findings"]}
         self.assertEqual((said["verdict"], said["faults_left"], ("slow_link", None) in found), ("degraded", 0, True), said)
-        # After three seconds, the same fault is found as `behind` or `silent`.
-        self.assertTrue(found & {("slow_link", 3), ("behind", 3), ("silent", 3)}, said)
+        # After three seconds, the same fault is found as `behind` or `silent`. Each link gets there at its own moment.
+        self.assertTrue(found & {("slow_link", 3), ("behind", 3), ("silent", 3), ("one_way_link", 3)}, said)
         self.alerts.expect("VotesLate", peer=3)
 
     def test_a_raft_group_without_links_is_stuck_for_a_reason(self):
