@@ -23,7 +23,7 @@ MUTANTS = {
     "primary-prepare-counted": ("commit", "the voters are a quorum"),
     "quorum-2f-plus-1": ("commit", "the voters are a quorum"),
     "duplicate-signers": ("commit", "the voters are a quorum"),
-    "match-ignores-view": ("commit", "all of them voted for it"),
+    "match-ignores-view": ("commit", "the voters are a quorum"),  # it counts an old prepare of the new primary
     "match-ignores-digest": ("decide", "the voters are a quorum"),
     "pre-prepare-unsigned": ("prepare", "the primary has signed it"),
     "view-change-unsigned": ("enter_view", "all of V asked for this view"),
@@ -33,7 +33,7 @@ MUTANTS = {
     "o-unchecked": ("enter_view", "O repeats the certificate of the highest view"),
     "lowest-view-wins": ("enter_view", "O repeats the certificate of the highest view"),
     "drop-p": ("ask_for_view", "it hides no commit"),
-    "min-s-unproven": ("make_stable", "the voters are a quorum"),
+    "min-s-unproven": ("enter_view", "the low watermarks in V are stable"),
     "gaps-not-filled": ("enter_view", "O has no gap"),
     "votes-after-asking": ("commit", "it has not left the view"),
     "stable-at-f-plus-1": ("make_stable", "the voters are a quorum"),
