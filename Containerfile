@@ -7,7 +7,8 @@ FROM ${BASE} AS build
 WORKDIR /source
 # The tools come first, so that a change of the sources does not install them again.
 COPY scripts/setup scripts/
-RUN scripts/setup
+COPY scripts/cmake scripts/cmake
+RUN scripts/setup --package-tools
 COPY . .
 RUN package=$(scripts/package) && dpkg-deb --raw-extract "$package" /package
 

@@ -2,7 +2,7 @@
 # Selects the conda-forge environment if scripts/setup has made one, and otherwise changes nothing. The scripts source this
 # file after scripts/setup. To run cmake, ctest or a Python script by hand, do the same in the top folder:
 #   . scripts/env.sh
-# BREAKWATER_TOOLCHAIN is empty for Debian's packages. For the environment it is a checksum that changes with it.
+# BREAKWATER_TOOLCHAIN is empty for the system's own packages. For the environment it is a checksum that changes with it.
 BREAKWATER_TOOLCHAIN=""
 if [ "${BREAKWATER_PACKAGES:-}" != apt ] && [ -f build/conda/complete ]; then
   BREAKWATER_TOOLCHAIN=$(cat build/conda/complete)

@@ -1,5 +1,3 @@
-find_package(Boost CONFIG REQUIRED COMPONENTS unit_test_framework)
-find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
 if(CMAKE_UNITY_BUILD_BATCH_SIZE EQUAL 0)
   set(CMAKE_UNITY_BUILD_BATCH_SIZE 36)  # more would not fit the memory that scripts/jobs allows
 endif()
@@ -66,6 +64,8 @@ endforeach()
 # What those modules run or preload, besides the program.
 add_executable(next_program app/reconfig/next_program.cpp)
 target_link_libraries(next_program PRIVATE bw_internal breakwater::server)
+add_executable(client_threads sdk/client_threads.cpp)
+target_link_libraries(client_threads PRIVATE breakwater::client)
 add_executable(fixed_leader own_engine/main.cpp)  # docs/own-engine.md
 target_link_libraries(fixed_leader PRIVATE bw_internal breakwater::server ${allocator})
 foreach(source store/disk/preload/failing_sync store/disk/preload/dying_reader store/disk/preload/other_lmdb

@@ -22,6 +22,7 @@
 #include "sdk/engines.hpp"
 #include "store/files/durable_file.hpp"
 #include "store/files/file_descriptor.hpp"
+#include "store/files/file_modes.hpp"
 #include "store/lmdb/blank_store.hpp"
 
 namespace breakwater {
@@ -115,6 +116,7 @@ ClusterConfig create_cluster_in(const std::filesystem::path& dir, const InitArgu
     if (entry.filename() != "lost+found")
       throw UserError(dir.string() + " exists and is not empty; name another --dir, or remove it");
   }
+  if (ignores_file_modes(dir)) throw UserError(fmt::format("{}: {}", dir.string(), kIgnoresFileModes));
   create_directory(fresh.path());
   ClusterConfig config = make_config(a, fresh.path());
   or_throw(save_cluster_config(fresh.path() / "cluster.toml", config));

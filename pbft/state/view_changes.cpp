@@ -7,8 +7,8 @@
 namespace breakwater::pbft {
 
 void ViewChanges::add_header(const SignedStatement& header) {
-  const auto [record, is_first] = records_.try_emplace(ReplicaId(header.statement.signer.id), header, nullptr);
-  if (header.statement.view > record->second.highest.statement.view) record->second.highest = header;
+  Record& record = records_.try_emplace(ReplicaId(header.statement.signer.id), header, nullptr).first->second;
+  if (header.statement.view > record.highest.statement.view) record.highest = header;
 }
 
 void ViewChanges::add(ViewChangePtr view_change) {

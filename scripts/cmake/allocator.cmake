@@ -1,12 +1,13 @@
 # Sets `allocator` to what links jemalloc, which takes a tenth less CPU per command than glibc's allocator.
 # It stays empty if there is no usable jemalloc, and under sanitizers, which bring their own allocator.
-find_library(JEMALLOC jemalloc)
-if(JEMALLOC AND NOT sanitized)
+set(allocator "")
+find_library(BREAKWATER_JEMALLOC jemalloc)
+if(BREAKWATER_JEMALLOC AND NOT sanitized)
   # An allocator must replace every function that we allocate with (findings/conda-jemalloc-aligned-alloc.sh).
-  execute_process(COMMAND ${CMAKE_NM} --dynamic --defined-only ${JEMALLOC} OUTPUT_VARIABLE symbols ERROR_QUIET)
+  execute_process(COMMAND ${CMAKE_NM} --dynamic --defined-only ${BREAKWATER_JEMALLOC} OUTPUT_VARIABLE symbols ERROR_QUIET)
   if(symbols MATCHES " aligned_alloc\n")
-    set(allocator -Wl,--no-as-needed ${JEMALLOC} -Wl,--as-needed)
+    set(allocator -Wl,--no-as-needed ${BREAKWATER_JEMALLOC} -Wl,--as-needed)
   else()
-    message(STATUS "Building without jemalloc: ${JEMALLOC} does not replace aligned_alloc")
+    message(STATUS "Building without jemalloc: ${BREAKWATER_JEMALLOC} does not replace aligned_alloc")
   endif()
 endif()

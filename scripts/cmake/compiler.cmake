@@ -1,27 +1,43 @@
-# How every source file is compiled.
-set(CMAKE_CXX_STANDARD 23)
+# How every source file is compiled. Nothing here reaches the targets or the cache of a project that includes ours.
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
-set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
-
-if(NOT CMAKE_BUILD_TYPE)
-  set(CMAKE_BUILD_TYPE RelWithDebInfo CACHE STRING "" FORCE)
-endif()
-# Line numbers are enough for a backtrace, and save a quarter of the time. The preset `debug` has the variables, too.
-set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2 -g1 -DNDEBUG")
 
 if(CMAKE_CXX_FLAGS MATCHES "-fsanitize")
   set(sanitized TRUE)
+else()
+  set(sanitized FALSE)
 endif()
 
-find_program(CCACHE ccache)
-if(CCACHE)
-  # These settings let it cache precompiled headers.
-  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1
-      CCACHE_DEPEND=1 CCACHE_SLOPPINESS=pch_defines,time_macros ${CCACHE})
-  add_compile_options("$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")
+# A project that includes ours makes these choices for its whole build.
+if(PROJECT_IS_TOP_LEVEL)
+  if(NOT CMAKE_BUILD_TYPE)
+    set(CMAKE_BUILD_TYPE RelWithDebInfo CACHE STRING "" FORCE)
+  endif()
+  # Line numbers are enough for a backtrace, and save a quarter of the time. The preset `debug` has the variables, too.
+  set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O2 -g1 -DNDEBUG")
+  if(CMAKE_BUILD_TYPE MATCHES Rel AND NOT sanitized)
+    include(hardening)
+  endif()
+
+  find_program(CCACHE ccache)
+  if(CCACHE)
+    # These settings let it cache precompiled headers.
+    set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1
+        CCACHE_DEPEND=1 CCACHE_SLOPPINESS=pch_defines,time_macros ${CCACHE})
+    add_compile_options("$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")
+  endif()
+
+  include(CheckLinkerFlag)
+  check_linker_flag(CXX -fuse-ld=mold BREAKWATER_HAS_MOLD)
+  if(BREAKWATER_HAS_MOLD)  # it links a program in a tenth of the time
+    add_link_options(-fuse-ld=mold)
+  endif()
 endif()
+
+# So the libraries can become part of a shared object. Programs get the same option, because they share the precompiled
+# headers. Without the second option, the compiler would not inline a function that another library might replace.
+add_compile_options(-fPIC -fno-semantic-interposition)
 add_compile_options(-fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=)  # or assertions would name the checkout
 
 add_compile_options(-Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wno-sign-conversion -Wnon-virtual-dtor
@@ -35,8 +51,12 @@ endif()
 
 # A unity build compiles all files of a part as one, so that headers are read and templates are compiled only once.
 # Two files of one part must therefore not define the same name, even in unnamed namespaces.
-option(CMAKE_UNITY_BUILD "Compile the files of each part together" ON)
-set(CMAKE_UNITY_BUILD_BATCH_SIZE 0 CACHE STRING "The most files in one unit; 0 means a whole part")
+if(NOT DEFINED CMAKE_UNITY_BUILD)
+  set(CMAKE_UNITY_BUILD ON)
+endif()
+if(NOT DEFINED CMAKE_UNITY_BUILD_BATCH_SIZE)
+  set(CMAKE_UNITY_BUILD_BATCH_SIZE 0)  # a whole part
+endif()
 if(CMAKE_UNITY_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   add_compile_options(-Wno-subobject-linkage)  # it mistakes the grouped files for headers
 endif()
@@ -44,12 +64,6 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # The compiler collects its garbage less often. That saves a tenth of its time, and fits the memory that scripts/jobs
   # allows for a job.
   add_compile_options(--param=ggc-min-heapsize=524288)
-endif()
-
-include(CheckLinkerFlag)
-check_linker_flag(CXX -fuse-ld=mold BREAKWATER_HAS_MOLD)
-if(BREAKWATER_HAS_MOLD)  # it links a program in a tenth of the time
-  add_link_options(-fuse-ld=mold)
 endif()
 
 # Makes a target whose precompiled header others can reuse. It has the standard headers that most files need, and ARGN.

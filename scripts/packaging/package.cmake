@@ -1,4 +1,5 @@
-# Defines the installed files and the Debian package that CPack builds from them (scripts/package).
+# Defines the component `program`, and the Debian package that CPack builds from it (scripts/package).
+set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME program)
 install(TARGETS breakwater RUNTIME DESTINATION bin)
 install(FILES scripts/packaging/breakwater-replica@.service scripts/packaging/breakwater-gateway.service
         DESTINATION lib/systemd/system)
@@ -22,6 +23,7 @@ install(DIRECTORY docs DESTINATION share/doc/breakwater)
 install(DIRECTORY faults/scenario/attacks DESTINATION share/doc/breakwater)
 
 set(CPACK_GENERATOR DEB)
+set(CPACK_INSTALL_CMAKE_PROJECTS ${PROJECT_BINARY_DIR} breakwater program /)
 string(REPLACE - ~ CPACK_DEBIAN_PACKAGE_VERSION ${version})  # Debian sorts this before the release
 set(CPACK_PACKAGE_CONTACT "Breakwater <root@localhost>")
 set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "Byzantine-fault-tolerant booking authority")

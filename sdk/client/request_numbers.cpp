@@ -10,6 +10,7 @@
 #include <charconv>
 #include <cstring>
 #include <thread>
+#include <tuple>
 
 #include "core/sessions/sessions.hpp"
 #include "store/files/durable_file.hpp"
@@ -60,7 +61,7 @@ bool overwrite_durably(const std::filesystem::path& file, const std::string& tex
 void give_to_owner(const std::filesystem::path& directory, int fd) {
   struct stat owner{};
   if (fd < 0 || ::geteuid() != 0 || ::stat(directory.c_str(), &owner) != 0) return;
-  static_cast<void>(::fchown(fd, owner.st_uid, owner.st_gid));
+  std::ignore = ::fchown(fd, owner.st_uid, owner.st_gid);  // root may lack the right to change an owner
 }
 
 // The error is an errno.

@@ -19,6 +19,7 @@
 #include "sdk/config/toml_section.hpp"
 #include "store/files/durable_file.hpp"
 #include "store/files/file_descriptor.hpp"
+#include "store/files/file_modes.hpp"
 
 namespace breakwater {
 
@@ -463,8 +464,10 @@ std::expected<SecretKeys, ConfigError> load_secret_keys(const std::filesystem::p
   const bool is_of_fs_group =
       (info.st_mode & 0777) == 0660 && (info.st_gid == ::getegid() || ::group_member(info.st_gid) != 0);
   if (is_of_fs_group && info.st_uid == ::geteuid()) ::chmod(file.c_str(), 0600);
-  if ((info.st_mode & (S_IWGRP | S_IRWXO)) != 0 && !is_of_fs_group && !is_read_only)
+  if ((info.st_mode & (S_IWGRP | S_IRWXO)) != 0 && !is_of_fs_group && !is_read_only) {
+    if (ignores_file_modes(file.parent_path())) return error_in(file, std::string(kIgnoresFileModes));
     return error_in(file, "the key is open to others; run: chmod 600 " + file.string());
+  }
   std::ifstream in(file);
   if (!in) return error_in(file, "the key cannot be read by this user; run this as its owner");
   std::string word1, seed_hex, word2, transport_hex, rest;

@@ -11,6 +11,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <cstdlib>
 #include <fstream>
 
 #include "app/node/monitoring/health.hpp"
@@ -44,6 +45,18 @@ namespace {
   argv.push_back(nullptr);
   ::execv(words[0].c_str(), argv.data());
   ::_exit(127);
+}
+
+// Returns the file that starts this program. If a script starts it through a dynamic loader, as in the release archive,
+// /proc names that loader. Such a script therefore names itself in BREAKWATER_LAUNCHER.
+std::string own_executable() {
+  if (const char* const launcher = std::getenv("BREAKWATER_LAUNCHER"); launcher != nullptr && *launcher != '\0')
+    return launcher;
+
+  constexpr std::string_view kReplaced = " (deleted)";  // by an upgrade, while this process runs
+  std::string program = std::filesystem::read_symlink("/proc/self/exe").string();
+  if (program.ends_with(kReplaced)) program.resize(program.size() - kReplaced.size());
+  return program;
 }
 
 // Returns the letter that proc(5) gives for its state, or 'X' if the process is gone.
@@ -91,10 +104,7 @@ std::optional<std::string> host_problem_of(const ClusterDir& cluster, ReplicaId 
 }
 
 pid_t spawn_program(std::vector<std::string> words, const std::filesystem::path& log, Lifetime lifetime) {
-  constexpr std::string_view kReplaced = " (deleted)";  // by an upgrade, while this process runs
-  std::string program = std::filesystem::read_symlink("/proc/self/exe").string();
-  if (program.ends_with(kReplaced)) program.resize(program.size() - kReplaced.size());
-  words.insert(words.begin(), std::move(program));
+  words.insert(words.begin(), own_executable());
   // Until exec, the child has our signal handlers, which would swallow a request to stop. So block signals for now.
   sigset_t all, before;
   sigfillset(&all);

@@ -76,7 +76,8 @@ int list_attacks(const GlobalOptions& options) {
   if (options.json) print_json({{"scenarios", rows}});
   else
     std::cout << "\nplay one: breakwater scenario run NAME --report attack.html\n"
-                 "to edit one, copy it from faults/scenario/attacks/, or from /usr/share/doc/breakwater/attacks/\n";
+                 "to edit one, copy it from faults/scenario/attacks/ in the sources, or from\n"
+                 "share/doc/breakwater/attacks/ in the unpacked archive or under /usr\n";
   return kDone;
 }
 

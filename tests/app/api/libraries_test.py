@@ -3,16 +3,33 @@ import os
 import pathlib
 import re
 import subprocess
+import sys
 import tempfile
 import unittest
 
 from rig import DEFAULT_TIMERS, PROGRAM, ROOT, ClusterTest, full_tier, wait_until
+from system.package.debian import installing
 
 BUILD = pathlib.Path(PROGRAM).parent
 CMAKE = os.environ.get("BREAKWATER_CMAKE", "cmake")
 # What only breakwater::server may bring into a program.
 SERVER_LIBRARIES = ["lmdb", "sqlite3", "spdlog", "breakwater_server", "libpq|-lpq"]
 SERVER_SYMBOLS = [" mdb_", " sqlite3_", " CLI::", " spdlog::", "breakwater::adversary::", " PQconnect"]
+PLUGIN_PROJECT = """
+cmake_minimum_required(VERSION 3.25)
+project(plugin LANGUAGES CXX)
+find_package(breakwater REQUIRED COMPONENTS client)
+add_library(plugin SHARED plugin.cpp)
+target_link_libraries(plugin PRIVATE breakwater::client)
+target_link_options(plugin PRIVATE -Wl,--no-undefined)
+"""
+PLUGIN = """
+#include <breakwater/client.hpp>
+extern "C" int reserve(const char* dir) {
+  breakwater::Client client({.dir = dir, .client = "desk-1"});
+  return client.execute(breakwater::booking::Reserve{{.voyages = {"V"}, .suite_class = "C"}, "1"}).result()->accepted;
+}
+"""
 
 
 def run(*words, expect=0):
@@ -29,7 +46,8 @@ class Libraries(ClusterTest):
         """Installs the package, and compiles each example once."""
         place = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="breakwater-library-")))
         cls.prefix, cls.client, cls.server = place / "usr", place / "client", place / "server"
-        run(CMAKE, "--install", BUILD, "--component", "library", "--prefix", cls.prefix)
+        with installing():
+            run(CMAKE, "--install", BUILD, "--prefix", cls.prefix)
         cache = (BUILD / "CMakeCache.txt").read_text()
         cls.compiler = re.search(r"^CMAKE_CXX_COMPILER:\w+=(.*)", cache, re.MULTILINE)[1]
         for build, targets in ((cls.client, ["verify", "reserve"]), (cls.server, ["counter"])):
@@ -70,6 +88,16 @@ class Libraries(ClusterTest):
             source = self.cluster.tmp / "alone.cpp"
             source.write_text(f"#include <breakwater/{header.name}>\n")
             run(self.compiler, "-std=c++23", "-Wall", "-Wextra", "-Werror", "-fsyntax-only", "-I", include, source)
+
+    def test_the_client_links_into_a_shared_object(self):
+        place = self.cluster.tmp
+        (place / "CMakeLists.txt").write_text(PLUGIN_PROJECT)
+        (place / "plugin.cpp").write_text(PLUGIN)
+        run(CMAKE, "-S", place, "-B", place / "build", f"-DCMAKE_PREFIX_PATH={self.prefix}", f"-DCMAKE_CXX_COMPILER={self.compiler}")
+        run(CMAKE, "--build", place / "build")
+        self.cluster.launch()
+        call = "import ctypes, sys; print(ctypes.CDLL(sys.argv[1]).reserve(sys.argv[2].encode()))"
+        self.assertEqual(run(sys.executable, "-c", call, place / "build/libplugin.so", self.cluster.dir), "1\n")
 
     def test_the_smaller_libraries_link_nothing_of_the_server(self):
         def found(program, libraries, symbols):

@@ -76,9 +76,9 @@ BOOST_AUTO_TEST_CASE(too_much_is_refused) {
     const std::string_view expected = more == 0 ? "decoded" : name_of(RejectReason::malformed);
     BOOST_TEST(outcome(encode_chain_frame(
                    ChainResponse{std::vector(kMaxReconfigurationsPerAnswer + more, reconfiguration)})) == expected);
-    CatchUpResponse followed{};
-    followed.slots.emplace(kMaxSlotsPerAnswer + more);
-    BOOST_TEST(outcome(encode_chain_frame(followed)) == expected);
+    CatchUpResponse response{};
+    response.slots.emplace(kMaxSlotsPerAnswer + more);
+    BOOST_TEST(outcome(encode_chain_frame(response)) == expected);
   }
 }
 

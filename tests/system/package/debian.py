@@ -1,4 +1,5 @@
 """Makes the Debian package of the build that is tested. Nothing is compiled or installed."""
+import contextlib
 import fcntl
 import os
 import pathlib
@@ -10,6 +11,7 @@ import unittest
 from rig import PROGRAM
 
 TOOLS = {"dpkg-deb": "dpkg", "dpkg-shlibdeps": "dpkg-dev", "file": "file"}
+CPACK_CONFIG = pathlib.Path(PROGRAM).resolve().with_name("CPackConfig.cmake")
 
 
 def run(*words):
@@ -18,16 +20,28 @@ def run(*words):
     return done.stdout
 
 
-def make_package(directory):
-    """Returns the file. Raises SkipTest if this machine or this build cannot have a package."""
+def expect_debian_build():
+    """Raises SkipTest if this machine or this build cannot have a package or an archive."""
     for tool, package in TOOLS.items():
         if shutil.which(tool) is None:
             raise unittest.SkipTest(f"there is no '{tool}' (Debian: {package})")
     if re.search(r"=> /(?!lib|usr/lib)", run("ldd", PROGRAM)) or not pathlib.Path("/etc/debian_version").exists():
-        raise unittest.SkipTest("the package needs a build with Debian's libraries")
+        raise unittest.SkipTest("it needs a build with apt's libraries")
+
+
+@contextlib.contextmanager
+def installing():
+    """Keeps other tests from installing the build, because that rewrites the manual pages in the build directory."""
+    with open(CPACK_CONFIG) as config:
+        fcntl.flock(config, fcntl.LOCK_EX)
+        yield
+
+
+def make_package(directory):
+    """Returns the file. Raises SkipTest as expect_debian_build() does."""
+    expect_debian_build()
     cpack = pathlib.Path(os.environ.get("BREAKWATER_CMAKE", "cmake")).with_name("cpack")
-    with open(pathlib.Path(PROGRAM).resolve().with_name("CPackConfig.cmake")) as config:
-        fcntl.flock(config, fcntl.LOCK_EX)  # cpack rewrites the manual pages in the build directory
-        run(cpack, "-G", "DEB", "-B", directory, "--config", config.name)
-    file, = directory.glob("breakwater_*.deb")
+    with installing():
+        run(cpack, "-G", "DEB", "-B", directory, "--config", CPACK_CONFIG)
+    (file,) = directory.glob("breakwater_*.deb")
     return file

@@ -1,4 +1,4 @@
-# The compiler, tools and libraries for a machine without Debian's packages (x86-64 Linux, glibc 2.34 or later).
+# The compiler, tools and libraries for a machine that lacks them (Linux on x86-64 or Arm, with glibc 2.34 or later).
 # scripts/setup installs them in build/conda, and does so again when this file changes.
 # Write each package as NAME==VERSION: the script reads only such lines.
 channels:
@@ -6,7 +6,7 @@ channels:
 dependencies:
   - gxx==14.4.0
   - binutils==2.46.1
-  - sysroot_linux-64==2.34
+  - sysroot_linux-64==2.34  # on Arm, the script asks for sysroot_linux-aarch64
   - cmake==4.4.4
   - ninja==1.13.2
   - ccache==4.14

@@ -1,0 +1,23 @@
+# Runs .ci/run for each change, on Debian 12.
+name: test
+on:
+  push:
+    branches: [main]
+  pull_request:
+  workflow_call:
+permissions:
+  contents: read
+
+jobs:
+  test:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    container:
+      image: debian:12
+      options: --init # it reaps the replicas that the tests detach
+    steps:
+      - run: apt-get update && apt-get install -y --no-install-recommends git ca-certificates curl bzip2
+      - uses: actions/checkout@v4
+      - run: git config --global --add safe.directory "$PWD"
+      - uses: mamba-org/setup-micromamba@v2 # it installs the linters
+      - run: .ci/run

@@ -1,0 +1,49 @@
+"""The program for 64-bit Arm, under qemu-user, beside the one for this machine. `scripts/test --full arm` runs it.
+
+The emulator runs Arm's instructions, but with this machine's stronger order of memory accesses.
+"""
+
+import shlex
+import subprocess
+
+from rig import FREQUENT_CHECKPOINTS, LONG_TIMERS, PROGRAM, ROOT, ClusterTest, for_each_engine, wait_until
+
+
+def emulated_program(directory, page_bytes=4096):
+    """Returns a script that starts the program for Arm."""
+    qemu = ["qemu-aarch64", "-L", ROOT / "build/tools/arm64", "-p", page_bytes, ROOT / "build/arm64/breakwater"]
+    script = directory / f"arm-{page_bytes}"
+    script.write_text(f'#!/bin/sh\nBREAKWATER_LAUNCHER="$0" exec {shlex.join(map(str, qemu))} "$@"\n')
+    script.chmod(0o755)
+    return script
+
+
+class Simulator(ClusterTest):
+    def test_a_seed_gives_the_same_run(self):
+        arm = emulated_program(self.cluster.tmp)
+        subprocess.run([ROOT / "tests/faults/sim/determinism.py", PROGRAM, arm], check=True)
+
+
+@for_each_engine
+class MixedGroup(ClusterTest):
+    def start(self, arm, on_arm):
+        for number in self.cluster.replicas():
+            self.cluster.begin_replica(number, program=arm if number in on_arm else PROGRAM)
+        self.cluster.wait_for_votes(*self.cluster.replicas())
+
+    def test_it_agrees_and_each_processor_reads_the_stores_of_the_other(self):
+        arm = emulated_program(self.cluster.tmp)
+        self.cluster.init(timers=LONG_TIMERS, settings=FREQUENT_CHECKPOINTS)
+        self.start(arm, on_arm=(0, 2))
+        self.cluster.open("V", "C", 5000)
+        self.load.start()
+        wait_until(lambda: all(r["stable"] > 0 for r in self.cluster.replicas().values()), "a checkpoint is stable")
+        self.load.stop()
+        self.cluster.wait_for_agreement()
+        self.cluster.stop()
+
+        self.start(arm, on_arm=(1, 3))
+        self.assertEqual(self.cluster.reserve("from-arm", program=arm)["result"]["booking"], "from-arm")
+        self.load.start()
+        self.load.expect_sound()
+        self.cluster.expect_safe(program=arm)
