@@ -50,7 +50,7 @@ void add_imports(std::string_view importer, Json& modules) {
   }
 }
 
-// For web/engines.js and web/receipt.html. `sizes` has an entry for each possible number of replicas.
+// For web/engines.js and web/receipt.js. `sizes` has an entry for each possible number of replicas.
 Json engines_json() {
   Json all = Json::array();
   for (const EngineDescriptor* engine : engines()) {
@@ -82,6 +82,7 @@ std::string page_with_events(std::string_view html, const std::string& settings,
       {"dygraphs", std::string(files.at("dygraph.min.js"))},
       {"modules", serialize(Json::object({{"imports", modules}}))},
       {"own_style", std::string(files.at("dashboard.css"))},
+      {"report_style", std::string(files.at("report.css"))},
       {"engines", for_script(serialize(engines_json()))},
       {"settings", for_script(settings)},
       {"events", for_script(events)}};
@@ -118,9 +119,12 @@ std::string receipt_page(const ClusterConfig& cluster) {
   }
   const std::string trust =
       serialize({{"settings", all_settings().size()}, {"configurations", configurations}, {"desks", desks}});
-  return fill_template(dashboard_files().at("receipt.html"), {{"nonce", to_hex(random_bytes(16))},
-                                                              {"trust", for_script(trust)},
-                                                              {"engines", for_script(serialize(engines_json()))}});
+  const auto files = dashboard_files();
+  return fill_template(files.at("receipt.html"), {{"nonce", to_hex(random_bytes(16))},
+                                                  {"style", std::string(files.at("receipt.css"))},
+                                                  {"script", std::string(files.at("receipt.js"))},
+                                                  {"trust", for_script(trust)},
+                                                  {"engines", for_script(serialize(engines_json()))}});
 }
 
 }  // namespace breakwater::gateway

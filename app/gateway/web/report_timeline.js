@@ -1,5 +1,5 @@
 // The timeline of one run of a scenario: decisions, latency, who leads, and when each rule fired and each step happened.
-// Its styles are in report.html.
+// Its styles are in report.css.
 import { capital, colourOf, counted, html, number, show, svg } from "dashboard/dom.js";
 import { engineOf } from "dashboard/engines.js";
 
