@@ -28,4 +28,7 @@ END
 list() { g++ -I "$1/include" list.cpp -o list && ./list; }
 seen="$(list old/usr); $(list new)"
 echo "$seen"
-[ "$seen" = "2.1.2: --help --own; 2.7.2: --help --own --global" ] || { echo "the behaviour has changed" >&2; exit 1; }
+[ "$seen" = "2.1.2: --help --own; 2.7.2: --help --own --global" ] || {
+  echo "the behaviour has changed" >&2
+  exit 1
+}

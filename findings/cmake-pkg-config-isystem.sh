@@ -26,4 +26,7 @@ seen=$(for run in first second; do
 done)
 echo "$seen"
 [ "$seen" = "first: includes=[/opt/example] other=[]
-second: includes=[] other=[-isystem;/opt/example]" ] || { echo "the behaviour has changed" >&2; exit 1; }
+second: includes=[] other=[-isystem;/opt/example]" ] || {
+  echo "the behaviour has changed" >&2
+  exit 1
+}

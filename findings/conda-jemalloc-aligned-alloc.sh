@@ -14,4 +14,7 @@ micromamba create --quiet --yes --prefix "$work/env" --override-channels --chann
 seen=$(nm --dynamic --defined-only --just-symbols "$work/env/lib/libjemalloc.so.2" |
   grep -xE '_*aligned_alloc|free|malloc|posix_memalign' | LC_ALL=C sort | xargs)
 echo "$seen"
-[ "$seen" = "__aligned_alloc free malloc posix_memalign" ] || { echo "the behaviour has changed" >&2; exit 1; }
+[ "$seen" = "__aligned_alloc free malloc posix_memalign" ] || {
+  echo "the behaviour has changed" >&2
+  exit 1
+}

@@ -29,4 +29,7 @@ seen=$(chromium --headless --no-sandbox --user-data-dir="$work/profile" --dump-d
   sed -n 's|.*<title>\(.*\)</title>.*|\1|p')
 echo "$seen"
 [ "$seen" = "xRangePad: visible -5 to 105, hidden 39 to 61; rightGap: visible 0 to 100, hidden 0 to 100" ] ||
-  { echo "the behaviour has changed" >&2; exit 1; }
+  {
+    echo "the behaviour has changed" >&2
+    exit 1
+  }

@@ -26,4 +26,7 @@ count() { echo "$* $("$work/env/bin/g++" "$@" -S -o - "$work/index.cpp" | grep -
 seen="prefetch instructions: $(count -O2), $(count -O2 -fno-ipa-modref), $(count -O3)"
 echo "$seen"
 [ "$seen" = "prefetch instructions: -O2 0, -O2 -fno-ipa-modref 2, -O3 2" ] ||
-  { echo "the behaviour has changed" >&2; exit 1; }
+  {
+    echo "the behaviour has changed" >&2
+    exit 1
+  }

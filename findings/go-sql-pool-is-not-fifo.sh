@@ -53,4 +53,7 @@ func main() {
 GO
 seen=$(GOROOT="$work/usr/lib/go-1.19" GOCACHE="$work/cache" usr/lib/go-1.19/bin/go run main.go)
 echo "$seen"
-[ "${seen##* }" = false ] || { echo "the behaviour has changed" >&2; exit 1; }
+[ "${seen##* }" = false ] || {
+  echo "the behaviour has changed" >&2
+  exit 1
+}

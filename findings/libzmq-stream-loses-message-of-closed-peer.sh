@@ -12,7 +12,8 @@ trap 'rm -rf "$work"' EXIT
 micromamba create --quiet --yes --prefix "$work/env" --override-channels --channel conda-forge \
   python=3.12 pyzmq=27.2.0 zeromq=4.3.5 >/dev/null
 
-seen=$("$work/env/bin/python" - <<'PY'
+seen=$(
+  "$work/env/bin/python" - <<'PY'
 import socket, time, zmq
 
 def close(peer):
@@ -44,4 +45,7 @@ PY
 )
 echo "$seen"
 [ "$seen" = "closed before the route: released; closed after the route: never released" ] ||
-  { echo "the behaviour has changed" >&2; exit 1; }
+  {
+    echo "the behaviour has changed" >&2
+    exit 1
+  }

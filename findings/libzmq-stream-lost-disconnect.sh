@@ -12,7 +12,8 @@ trap 'rm -rf "$work"' EXIT
 micromamba create --quiet --yes --prefix "$work/env" --override-channels --channel conda-forge \
   python=3.12 pyzmq=27.2.0 zeromq=4.3.5 >/dev/null
 
-seen=$("$work/env/bin/python" - <<'PY'
+seen=$(
+  "$work/env/bin/python" - <<'PY'
 import socket, time, zmq
 
 def received(writes):
@@ -31,4 +32,7 @@ print("; ".join(f"{writes} writes: " + " ".join(received(writes)) for writes in 
 PY
 )
 echo "$seen"
-[ "$seen" = "2 writes: '' 'x' 'x' ''; 3 writes: '' 'x' 'x' 'x'" ] || { echo "the behaviour has changed" >&2; exit 1; }
+[ "$seen" = "2 writes: '' 'x' 'x' ''; 3 writes: '' 'x' 'x' 'x'" ] || {
+  echo "the behaviour has changed" >&2
+  exit 1
+}

@@ -22,4 +22,7 @@ mdb_copy -c original compacted
 id() { mdb_stat -e "$1" | sed -n 's/ *Last transaction ID: //p'; }
 seen="original $(id original), copy $(id copy), compacted copy $(id compacted)"
 echo "$seen"
-[ "$seen" = "original 3, copy 3, compacted copy 1" ] || { echo "the behaviour has changed" >&2; exit 1; }
+[ "$seen" = "original 3, copy 3, compacted copy 1" ] || {
+  echo "the behaviour has changed" >&2
+  exit 1
+}

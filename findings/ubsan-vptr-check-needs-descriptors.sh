@@ -31,4 +31,7 @@ report() { "$work/call" "$@" 2>&1 | grep -o -m 1 'object has invalid vptr' || ec
 seen="with descriptors: $(report); without: $(report limited)"
 echo "$seen"
 [ "$seen" = "with descriptors: no report; without: object has invalid vptr" ] ||
-  { echo "the behaviour has changed" >&2; exit 1; }
+  {
+    echo "the behaviour has changed" >&2
+    exit 1
+  }

@@ -29,7 +29,7 @@ class Relation:
     def __getitem__(self, prefix):
         prefix = prefix if isinstance(prefix, tuple) else (prefix,)
         level = [((), self._subtree(prefix) or {})]
-        for _ in self.columns[len(prefix):]:
+        for _ in self.columns[len(prefix) :]:
             level = [(row + (value,), below) for row, node in level for value, below in node.items()]
         return [row if len(row) > 1 else row[0] for row, _ in level]
 
@@ -84,7 +84,9 @@ def between(low, high):
 
 def action(code):
     """Marks one atomic step. `code` names the function that implements it. Guards come first, and then the changes."""
+
     def mark(function):
         function.code = code
         return function
+
     return mark

@@ -8,6 +8,7 @@ Two choices keep the model small. A message that was ever signed stays available
 lose, repeat, reorder and forward anything. And a Byzantine replica has signed every message that exists, so it needs no actions.
 It cannot sign for a correct replica, and no two things have the same digest.
 """
+
 from language import Function, Relation, Sort, State, action, below, between, require
 
 Replica = Sort("Replica")
@@ -101,7 +102,11 @@ def propose(r: Replica, v: View, n: Slot, d: Digest):
     require("its store says that it leads", leads(r, v), "no_conflicting_votes")
     require("it has not restarted since", not resigned(r, v), "no_conflicting_votes")
     require("it has not proposed for this slot", not proposed(r, v, n), "no_conflicting_votes")
-    require("the slot is above its new-view", v == FIRST_VIEW or any(n > max_s(m) for m in new_views[r, v]), "no_conflicting_votes")
+    require(
+        "the slot is above its new-view",
+        v == FIRST_VIEW or any(n > max_s(m) for m in new_views[r, v]),
+        "no_conflicting_votes",
+    )
     proposed.add(r, v, n)
     pre_prepares.add(r, v, n, d)
 
@@ -117,9 +122,15 @@ def restart(r: Replica):
 @action("Voter::prepare")
 def prepare(r: Replica, v: View, n: Slot, d: Digest):
     """It accepts a pre-prepare. The model counts that as a prepare, also where the code sends none."""
-    require("the primary has signed it", is_byzantine(primary(v)) or pre_prepares(primary(v), v, n, d), "no_conflicting_votes")
+    require(
+        "the primary has signed it",
+        is_byzantine(primary(v)) or pre_prepares(primary(v), v, n, d),
+        "no_conflicting_votes",
+    )
     require("it has accepted no other batch", all(other == d for other in prepares[r, v, n]))
-    require("its new-view allows the batch", v == FIRST_VIEW or any(repeats(m, n, d) or n > max_s(m) for m in entered[r, v]))
+    require(
+        "its new-view allows the batch", v == FIRST_VIEW or any(repeats(m, n, d) or n > max_s(m) for m in entered[r, v])
+    )
     prepares.add(r, v, n, d)
 
 
@@ -163,18 +174,27 @@ def make_stable(r: Replica, n: Slot, root: Digest, signers: Signers):
 
 def proves_low_watermark(body):
     return low_watermark(body) == BASE or (
-        is_quorum(stable_signers(body)) and all_checkpointed(stable_signers(body), low_watermark(body), stable_root(body)))
+        is_quorum(stable_signers(body))
+        and all_checkpointed(stable_signers(body), low_watermark(body), stable_root(body))
+    )
 
 
 def proves_certificates(body):
-    return all(is_quorum(prepared_signers(body, n)) and all_voted(prepared_signers(body, n), v, n, d)
-               for n, v, d in carries[body])
+    return all(
+        is_quorum(prepared_signers(body, n)) and all_voted(prepared_signers(body, n), v, n, d)
+        for n, v, d in carries[body]
+    )
 
 
 def is_well_formed(body, v):
     """P has at most one certificate for each slot. It is from an earlier view, and lies between the watermarks."""
-    return all(earlier < v and n > low_watermark(body) and is_in_window(low_watermark(body), n)
-               and all(other == earlier and batch == d for other, batch in carries[body, n]) for n, earlier, d in carries[body])
+    return all(
+        earlier < v
+        and n > low_watermark(body)
+        and is_in_window(low_watermark(body), n)
+        and all(other == earlier and batch == d for other, batch in carries[body, n])
+        for n, earlier, d in carries[body]
+    )
 
 
 def hides(body, v, n):
@@ -185,10 +205,17 @@ def hides(body, v, n):
 @action("Voter::ask_for_view")
 def ask_for_view(r: Replica, v: View, body: ViewChange):
     require("the view is not the first", v > FIRST_VIEW, "no_bad_view_change")
-    require("it has signed no other view-change", all(other == body for other in view_changes[r, v]), "no_conflicting_bodies")
+    require(
+        "it has signed no other view-change",
+        all(other == body for other in view_changes[r, v]),
+        "no_conflicting_bodies",
+    )
     require("its low watermark is stable", proves_low_watermark(body), "no_bad_view_change")
-    require("it carries only its own certificates",
-            all(certificates(r, earlier, n, d, prepared_signers(body, n)) for n, earlier, d in carries[body]), "no_bad_view_change")
+    require(
+        "it carries only its own certificates",
+        all(certificates(r, earlier, n, d, prepared_signers(body, n)) for n, earlier, d in carries[body]),
+        "no_bad_view_change",
+    )
     require("it is well formed", is_well_formed(body, v), "no_bad_view_change")
     require("it hides no commit", not any(earlier < v and hides(body, earlier, n) for earlier, n, d in commits[r]))
     view_changes.add(r, v, body)
@@ -217,12 +244,17 @@ def begins_at_a_checkpoint(m):
 
 
 def ends_at_a_certificate(m):
-    return max_s(m) == min_s(m) or any(True for r in members[senders(m)] for v, d in carries[view_change_of(m, r), max_s(m)])
+    return max_s(m) == min_s(m) or any(
+        True for r in members[senders(m)] for v, d in carries[view_change_of(m, r), max_s(m)]
+    )
 
 
 def begins_above_checkpoints(m):
-    return (all(low_watermark(view_change_of(m, r)) <= min_s(m) for r in members[senders(m)])
-            and min_s(m) <= max_s(m) and all(min_s(m) < n and n <= max_s(m) for n, d in repeats[m]))
+    return (
+        all(low_watermark(view_change_of(m, r)) <= min_s(m) for r in members[senders(m)])
+        and min_s(m) <= max_s(m)
+        and all(min_s(m) < n and n <= max_s(m) for n, d in repeats[m])
+    )
 
 
 def covers_certificates(m):
@@ -238,9 +270,18 @@ def is_highest(m, n, v):
 
 
 def repeats_highest(m):
-    return all(any(carried == d and is_highest(m, n, v) for r in members[senders(m)] for v, carried in carries[view_change_of(m, r), n])
-               or (d == null_request() and not any(True for r in members[senders(m)] for v, carried in carries[view_change_of(m, r), n]))
-               for n, d in repeats[m])
+    return all(
+        any(
+            carried == d and is_highest(m, n, v)
+            for r in members[senders(m)]
+            for v, carried in carries[view_change_of(m, r), n]
+        )
+        or (
+            d == null_request()
+            and not any(True for r in members[senders(m)] for v, carried in carries[view_change_of(m, r), n])
+        )
+        for n, d in repeats[m]
+    )
 
 
 @action("Voter::enter_view")

@@ -2,6 +2,7 @@
 
 These tests check that the figures exist, not how good they are.
 """
+
 import json
 import math
 import os
@@ -63,7 +64,9 @@ class OwnGroups(ClusterTest):
         output = self.ask(*SHORT_WINDOWS, "--report", page)
         for text in ("version", "commit", "date"):
             self.assertIsInstance(output[text], str)
-        self.expect_positive(output["machine"], "cores", "ed25519_verify_us", "ed25519_sign_us", "commit_us", "commit_us_all_writing")
+        self.expect_positive(
+            output["machine"], "cores", "ed25519_verify_us", "ed25519_sign_us", "commit_us", "commit_us_all_writing"
+        )
         headline = output["headline"]
         self.assertEqual(headline["pairs"] + headline["rounds_left_out"], 2)
         for load in ("", "independent_"):
@@ -77,8 +80,18 @@ class OwnGroups(ClusterTest):
         last = output["cases"][-1]
         for same in (last["throughput_per_s"], output["curve"][-1]["throughput_per_s"]["value"]):
             self.assertAlmostEqual(same, headline["pbft_per_s"], delta=0.01)
-        expected = {"name": "pbft-4 durable b1 o256 16B", "engine": "pbft", "n": 4, "f": 1, "signed_requests": True,
-                    "signed_votes": True, "durable": True, "bundle": 1, "outstanding": 256, "payload_bytes": 16}
+        expected = {
+            "name": "pbft-4 durable b1 o256 16B",
+            "engine": "pbft",
+            "n": 4,
+            "f": 1,
+            "signed_requests": True,
+            "signed_votes": True,
+            "durable": True,
+            "bundle": 1,
+            "outstanding": 256,
+            "payload_bytes": 16,
+        }
         self.assertEqual({name: last[name] for name in expected}, expected)
         self.assertRegex(page.read_text(), r"(?s)Many independent clients.*</html>\n\Z")
         page.unlink()
@@ -86,17 +99,25 @@ class OwnGroups(ClusterTest):
 
     def test_the_other_kinds_of_case_answer(self):
         """What the headline leaves out: Raft with signed requests, stores in memory, bundles and large commands."""
-        output = self.ask("--only", "signed memory b16 o64 1024B", "--windows", 2, "--window-ms", 200, "--warm-up-ms", 100)
+        output = self.ask(
+            "--only", "signed memory b16 o64 1024B", "--windows", 2, "--window-ms", 200, "--warm-up-ms", 100
+        )
         self.assertEqual((output["headline"], len(output["cases"])), (None, 2))
         for case in output["cases"]:
             self.expect_shape(case)
         self.expect_nothing_left()
 
     def test_an_interruption_leaves_nothing(self):
-        for words, number, replicas in (([], signal.SIGINT, 0), ([], signal.SIGTERM, 2), (["--suite"], signal.SIGINT, 2)):
+        for words, number, replicas in (
+            ([], signal.SIGINT, 0),
+            ([], signal.SIGTERM, 2),
+            (["--suite"], signal.SIGINT, 2),
+        ):
             bench = self.begin(*words, *SHORT_WINDOWS)
             # The bench creates its directory once it handles signals. Its replicas name that directory.
-            wait_until(lambda: os.listdir(self.cluster.tmp) and len(self.cluster.processes()) >= replicas, "it has begun")
+            wait_until(
+                lambda: os.listdir(self.cluster.tmp) and len(self.cluster.processes()) >= replicas, "it has begun"
+            )
             bench.send_signal(number)
             self.assertIn("interrupted", self.cluster.finish(bench, expect=3).stderr)
             self.expect_nothing_left()
@@ -122,7 +143,9 @@ class RunningGroup(ClusterTest):
         cluster.ask("book", "reserve", "--voyage", "V1", "--class", "C", "--booking", 1)
 
         measured = cluster.ask("bench", "--outstanding", "1,8", "--windows", 2, "--window-ms", 50, "--warm-up-ms", 0)
-        self.assertEqual((len(measured["cases"]), len(measured["curve"]), measured["cases"][1]["engine"]), (2, 2, "pbft"))
+        self.assertEqual(
+            (len(measured["cases"]), len(measured["curve"]), measured["cases"][1]["engine"]), (2, 2, "pbft")
+        )
         self.assertGreater(measured["cases"][1]["throughput_per_s"], 0)
         self.expect_closed(measured)
         open_loop = cluster.ask("bench", "--open-loop", 100, "--windows", 1, "--window-ms", 50, "--warm-up-ms", 0)
@@ -157,7 +180,10 @@ class InsecureCluster(ClusterTest):
         for text in (self.cluster.run("status", expect=None).stdout, self.cluster.log(0)):
             self.assertIn("INSECURE, for measurement only", text)
         file = self.cluster.tmp / "receipt"
-        for words in (["audit"], ["book", "--receipt", file, "reserve", "--voyage", "V", "--class", "C", "--booking", 2]):
+        for words in (
+            ["audit"],
+            ["book", "--receipt", file, "reserve", "--voyage", "V", "--class", "C", "--booking", 2],
+        ):
             self.assertIn("INSECURE", self.cluster.run(*words, expect=2).stderr)
         self.assertFalse(file.exists())
 

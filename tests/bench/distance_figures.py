@@ -5,6 +5,7 @@
 
 The same desks book over both. Needs root. Exits with code 1 if a median latency differs by more than a tenth.
 """
+
 import pathlib
 import sys
 import unittest
@@ -20,7 +21,9 @@ TURNS = 24  # how often each place in flight is used
 
 
 def median_ms(cluster, desks, outstanding, **how):
-    _, summary = reserve_many(cluster, TURNS * desks * outstanding, "--desks", desks, "--outstanding", outstanding, **how)
+    _, summary = reserve_many(
+        cluster, TURNS * desks * outstanding, "--desks", desks, "--outstanding", outstanding, **how
+    )
     return summary["latency_us"]["p50"] / 1000
 
 
@@ -37,7 +40,10 @@ def compare(machines, near, round_trips):
         for desks, outstanding in LOADS:
             far = median_ms(machines.cluster, desks, outstanding, dir=client.dir, prefix=client.prefix)
             imitated = median_ms(near, desks, outstanding)
-            print(f"{ms:7} ms  {desks * outstanding:9}  {far:16.1f} ms  {imitated:11.1f} ms  {imitated / far:5.2f}", flush=True)
+            print(
+                f"{ms:7} ms  {desks * outstanding:9}  {far:16.1f} ms  {imitated:11.1f} ms  {imitated / far:5.2f}",
+                flush=True,
+            )
             agree &= abs(imitated / far - 1) <= 0.1
     return agree
 

@@ -1,4 +1,5 @@
 """`replay` with a bad trace, without a group, and when it is interrupted."""
+
 import json
 import signal
 
@@ -36,7 +37,9 @@ class Replays(ClusterTest):
         for name, (content, place) in BAD_TRACES.items():
             with self.subTest(name):
                 self.trace.write_text(content)
-                expect_refusal(self.cluster.run("replay", self.trace, "--desks", 1, expect=None), f"{self.trace}{place}")
+                expect_refusal(
+                    self.cluster.run("replay", self.trace, "--desks", 1, expect=None), f"{self.trace}{place}"
+                )
 
     def test_without_a_group_it_ends_after_one_timeout(self):
         """If it waited a second for each request, the rig would give up first."""
@@ -57,6 +60,7 @@ class Replays(ClusterTest):
 
     def test_an_interrupted_replay_counts_what_is_under_way(self):
         """It reports every command that it sent, because unanswered commands may have run."""
+
         def count_unknown(number):
             with Cluster() as cluster:
                 cluster.init()

@@ -1,4 +1,5 @@
 """The results of `bench`: CSV, the report and `bench compare`, from results that are made up here; and regions."""
+
 import copy
 import csv
 import json
@@ -18,9 +19,16 @@ PLACES = "north,east,south,west"
 
 def case(engine, outstanding, per_s, scatter=(0.98, 1, 1.02)):
     n, p50 = {"raft": 3, "pbft": 4}[engine], outstanding * 1e6 / per_s
-    return {"name": f"{engine}-{n} durable b1 o{outstanding} 16B", "engine": engine, "n": n, "outstanding": outstanding,
-            "valid": True, "throughput_per_s": per_s, "latency_us": {"p50": p50, "p99": 2 * p50},
-            "windows": [{"throughput_per_s": per_s * by, "p50_us": p50 / by} for by in scatter]}
+    return {
+        "name": f"{engine}-{n} durable b1 o{outstanding} 16B",
+        "engine": engine,
+        "n": n,
+        "outstanding": outstanding,
+        "valid": True,
+        "throughput_per_s": per_s,
+        "latency_us": {"p50": p50, "p99": 2 * p50},
+        "windows": [{"throughput_per_s": per_s * by, "p50_us": p50 / by} for by in scatter],
+    }
 
 
 def result(pbft_per_s=4000):
@@ -29,16 +37,33 @@ def result(pbft_per_s=4000):
 
     cases = [case("raft", 1, 500), case("raft", 256, 12000), case("pbft", 1, 200), case("pbft", 256, pbft_per_s)]
     ratio = 12000 / pbft_per_s
-    return {"version": "1.2.3", "commit": "abc123", "date": "2030-01-31T12:00:00Z",
-            "machine": {"host": "lab", "processor": 'Chip "X", <fast>', "cores": 8},
-            "headline": {"raft_per_s": 12000, "pbft_per_s": pbft_per_s, "ratio": ratio, "ratio_low": ratio / 1.1,
-                         "ratio_high": ratio * 1.1, "pairs": 8, "sentence": "It costs this & that.",
-                         "raft_independent_per_s": 5000, "pbft_independent_per_s": 1000, "independent_ratio": 5},
-            "costs": [{"what": "signed votes", "ratio": 1.25, "independent_ratio": 2},
-                      {"what": "signed requests", "ratio": ratio / 1.25, "independent_ratio": 2.5}],
-            "curve": [{**c, "throughput_per_s": estimate(c["throughput_per_s"]), "p50_us": estimate(c["latency_us"]["p50"])}
-                      for c in cases],
-            "cases": cases}
+    return {
+        "version": "1.2.3",
+        "commit": "abc123",
+        "date": "2030-01-31T12:00:00Z",
+        "machine": {"host": "lab", "processor": 'Chip "X", <fast>', "cores": 8},
+        "headline": {
+            "raft_per_s": 12000,
+            "pbft_per_s": pbft_per_s,
+            "ratio": ratio,
+            "ratio_low": ratio / 1.1,
+            "ratio_high": ratio * 1.1,
+            "pairs": 8,
+            "sentence": "It costs this & that.",
+            "raft_independent_per_s": 5000,
+            "pbft_independent_per_s": 1000,
+            "independent_ratio": 5,
+        },
+        "costs": [
+            {"what": "signed votes", "ratio": 1.25, "independent_ratio": 2},
+            {"what": "signed requests", "ratio": ratio / 1.25, "independent_ratio": 2.5},
+        ],
+        "curve": [
+            {**c, "throughput_per_s": estimate(c["throughput_per_s"]), "p50_us": estimate(c["latency_us"]["p50"])}
+            for c in cases
+        ],
+        "cases": cases,
+    }
 
 
 class Results(ClusterTest):
@@ -57,7 +82,9 @@ class Results(ClusterTest):
             self.assertIn(part, done.stderr)
 
     def save(self, name, content):
-        (self.cluster.tmp / name).write_text(content if isinstance(content, str) else json.dumps(content), encoding="utf-8")
+        (self.cluster.tmp / name).write_text(
+            content if isinstance(content, str) else json.dumps(content), encoding="utf-8"
+        )
         return name
 
     def read(self, name):
@@ -71,13 +98,26 @@ class Results(ClusterTest):
         return self.read("a.html")
 
     def compare(self, old, new):
-        found = json.loads(self.output("bench", "compare", self.save("a.json", old), self.save("b.json", new), "--json"))
+        found = json.loads(
+            self.output("bench", "compare", self.save("a.json", old), self.save("b.json", new), "--json")
+        )
         return {(d["name"], d["figure"]): d for d in found["differences"]}, "\n".join(found["warnings"])
 
     def test_the_page_begins_with_the_answer_and_needs_nothing_else(self):
         page = self.page_of(result())
-        places = [page.index(part) for part in ["<strong>÷ 3.00", "<strong>÷ 5.00", "It costs this &amp; that.", "<svg", "÷ 1.25",
-                                                "PBFT, 4 replicas, 256 in flight: 4,000", "pbft-4 durable b1 o256 16B", "<dt>machine"]]
+        places = [
+            page.index(part)
+            for part in [
+                "<strong>÷ 3.00",
+                "<strong>÷ 5.00",
+                "It costs this &amp; that.",
+                "<svg",
+                "÷ 1.25",
+                "PBFT, 4 replicas, 256 in flight: 4,000",
+                "pbft-4 durable b1 o256 16B",
+                "<dt>machine",
+            ]
+        ]
         self.assertEqual(places, sorted(places))
         for part in ["abc123", "2030-01-31", "&quot;X&quot;, &lt;fast&gt;", "prefers-color-scheme: dark"]:
             self.assertIn(part, page)
@@ -86,8 +126,10 @@ class Results(ClusterTest):
     def test_each_step_begins_where_the_bar_above_it_ends(self):
         self.output("bench", "export", self.save("a.json", result(pbft_per_s=6000)), "--report", "a.svg")
         bars = ElementTree.fromstring(self.read("a.svg")).findall("{*}svg/{*}rect")
-        self.assertEqual([(float(bar.get("x")[:-1]), float(bar.get("width")[:-1])) for bar in bars],
-                         [(0, 100), (80, 20), (50, 30), (0, 50), (0, 100), (50, 50), (20, 30), (0, 20)])
+        self.assertEqual(
+            [(float(bar.get("x")[:-1]), float(bar.get("width")[:-1])) for bar in bars],
+            [(0, 100), (80, 20), (50, 30), (0, 50), (0, 100), (50, 50), (20, 30), (0, 20)],
+        )
 
     def test_the_curve_has_error_bars(self):
         self.output("bench", "export", self.save("a.json", {**result(), "headline": None}), "--report", "a.svg")
@@ -98,16 +140,21 @@ class Results(ClusterTest):
         for x, y in [(point.get("cx"), point.get("cy")) for point in points]:
             bars = [line for line in lines if line["class"] != "grid"]
             self.assertTrue(any(b["x1"] == b["x2"] == x and float(b["y2"]) < float(y) < float(b["y1"]) for b in bars))
-            self.assertTrue(any(b["y1"] == b["y2"] == y and float(b["x1"][:-1]) < float(x[:-1]) < float(b["x2"][:-1])
-                                for b in bars))
+            self.assertTrue(
+                any(b["y1"] == b["y2"] == y and float(b["x1"][:-1]) < float(x[:-1]) < float(b["x2"][:-1]) for b in bars)
+            )
 
     def test_each_row_of_the_csv_says_where_it_comes_from(self):
         self.page_of(result())
         rows = self.rows("a.csv")
-        self.assertEqual([(r["engine"], float(r["throughput_per_s"]), float(r["p50_us"])) for r in rows],
-                         [(c["engine"], c["throughput_per_s"], c["latency_us"]["p50"]) for c in result()["cases"]])
-        self.assertEqual({(r["version"], r["commit"], r["date"], r["machine"], r["processor"], r["headline_ratio"]) for r in rows},
-                         {("1.2.3", "abc123", "2030-01-31T12:00:00Z", "lab", 'Chip "X", <fast>', "3.0")})
+        self.assertEqual(
+            [(r["engine"], float(r["throughput_per_s"]), float(r["p50_us"])) for r in rows],
+            [(c["engine"], c["throughput_per_s"], c["latency_us"]["p50"]) for c in result()["cases"]],
+        )
+        self.assertEqual(
+            {(r["version"], r["commit"], r["date"], r["machine"], r["processor"], r["headline_ratio"]) for r in rows},
+            {("1.2.3", "abc123", "2030-01-31T12:00:00Z", "lab", 'Chip "X", <fast>', "3.0")},
+        )
 
     def test_a_failure_is_shown(self):
         page = self.page_of({"cases": [{"name": "raft-3", "invalid_reason": "<no group>", "throughput_per_s": None}]})
@@ -117,7 +164,11 @@ class Results(ClusterTest):
     def test_fields_of_another_type_do_no_harm(self):
         for wrong in [None, "text", -1, [[]], {"a": 1}]:
             odd = {key: wrong for key in ["machine", "costs", "curve", "headline"]}
-            odd["cases"] = [wrong, dict.fromkeys([*case("raft", 1, 1), "leader_region", "place"], wrong), case("raft", 1, 500)]
+            odd["cases"] = [
+                wrong,
+                dict.fromkeys([*case("raft", 1, 1), "leader_region", "place"], wrong),
+                case("raft", 1, 500),
+            ]
             self.assertTrue(self.page_of(odd).endswith("</html>\n"))
             self.assertEqual(len(self.compare(odd, result())[0]), 2)
 
@@ -128,8 +179,12 @@ class Results(ClusterTest):
         new["cases"][2] = case("pbft", 1, 100, scatter=(1,))
         found, warnings = self.compare(result(), new)
         self.assertEqual(warnings, "")
-        self.assertEqual([found[c["name"], "throughput_per_s"]["exceeds_noise"] for c in new["cases"]], [False, False, None, True])
-        self.assertEqual([found["headline", "ratio"][key] for key in ["old", "new", "ratio", "exceeds_noise"]], [3, 6, 2, True])
+        self.assertEqual(
+            [found[c["name"], "throughput_per_s"]["exceeds_noise"] for c in new["cases"]], [False, False, None, True]
+        )
+        self.assertEqual(
+            [found["headline", "ratio"][key] for key in ["old", "new", "ratio", "exceeds_noise"]], [3, 6, 2, True]
+        )
         text = self.output("bench", "compare", "a.json", "b.json")
         self.assertRegex(text, r"throughput_per_s +4000 +2000 +0.50 +WORSE")
         self.assertRegex(self.output("bench", "compare", "b.json", "a.json"), r"ratio +6.00 +3.00 +0.50 +BETTER")
@@ -140,13 +195,22 @@ class Results(ClusterTest):
         new["cases"][1] = case("raft", 64, 9000)
         new["cases"][0]["machine_others_share"] = 0.8
         warnings = self.compare(result(), new)[1]
-        for part in ["the machines differ", "only the new result has 'raft-3 durable b1 o64 16B'", "new result comes from a busy"]:
+        for part in [
+            "the machines differ",
+            "only the new result has 'raft-3 durable b1 o64 16B'",
+            "new result comes from a busy",
+        ]:
             self.assertIn(part, warnings)
 
     def test_a_bad_file_or_option_gets_one_line(self):
         self.save("a.json", result())
-        for content, what in [("", "not valid JSON"), ('{"cases": [', "not valid JSON"), ("[1]", "not a result"),
-                              ("[" * 40 + "]" * 40, "nested"), ('{"cases": []}', "no measured case in common")]:
+        for content, what in [
+            ("", "not valid JSON"),
+            ('{"cases": [', "not valid JSON"),
+            ("[1]", "not a result"),
+            ("[" * 40 + "]" * 40, "nested"),
+            ('{"cases": []}', "no measured case in common"),
+        ]:
             self.expect_refusal(["bench", "compare", "a.json", self.save("b.json", content)], "b.json", what)
         self.expect_refusal(["bench", "compare", "a.json", "none.json"], "none.json: cannot be read")
         self.expect_refusal(["bench", "compare", "a.json", "a.json", "--csv", "c.csv"], "--csv", "leave it out")
@@ -154,17 +218,32 @@ class Results(ClusterTest):
         self.expect_refusal(["bench", "--csv", "none/a.csv"], "--csv none/a.csv")
 
     def test_a_bad_matrix_or_placement_gets_one_line(self):
-        for old, new, where in [(",24\n", "\n", "m.csv:3: the row of east"), (",24\n", ",24,1\n", "m.csv:3: the row of east"),
-                                ("20,16", "20,far", "m.csv:4: the round trip from south to east is 'far'"),
-                                ("20,16", "20,-1", "m.csv:4:"), ("20,16", "20,nan", "m.csv:4:"), ("20,16", "20,", "m.csv:4:"),
-                                ("\nwest", "\nwset", "m.csv:5: 'wset'"), ("\nwest", "\neast", "m.csv:5: east has a row"),
-                                ("west,30,24,13,2\n", "", "m.csv:4: the file ends without a row for west"),
-                                (",", ";", "m.csv:1:"), (",west\n", ",east\n", "m.csv:1: 'east'"), (MATRIX, "", "m.csv:1:")]:
-            self.expect_refusal(["bench", "--regions", self.save("m.csv", MATRIX.replace(old, new)), "--place", PLACES], where)
+        for old, new, where in [
+            (",24\n", "\n", "m.csv:3: the row of east"),
+            (",24\n", ",24,1\n", "m.csv:3: the row of east"),
+            ("20,16", "20,far", "m.csv:4: the round trip from south to east is 'far'"),
+            ("20,16", "20,-1", "m.csv:4:"),
+            ("20,16", "20,nan", "m.csv:4:"),
+            ("20,16", "20,", "m.csv:4:"),
+            ("\nwest", "\nwset", "m.csv:5: 'wset'"),
+            ("\nwest", "\neast", "m.csv:5: east has a row"),
+            ("west,30,24,13,2\n", "", "m.csv:4: the file ends without a row for west"),
+            (",", ";", "m.csv:1:"),
+            (",west\n", ",east\n", "m.csv:1: 'east'"),
+            (MATRIX, "", "m.csv:1:"),
+        ]:
+            self.expect_refusal(
+                ["bench", "--regions", self.save("m.csv", MATRIX.replace(old, new)), "--place", PLACES], where
+            )
         self.save("m.csv", MATRIX)
-        for line, what in [("--place north,east,south,wets", "m.csv:1 names no region 'wets'; did you mean west?"),
-                           ("--client-region moon", "choose from north, east"), ("--place north,east", "names 2 regions"),
-                           ("--engine raft", "--place is missing"), ("--suite", "--suite"), ("--bundle 4", "--bundle")]:
+        for line, what in [
+            ("--place north,east,south,wets", "m.csv:1 names no region 'wets'; did you mean west?"),
+            ("--client-region moon", "choose from north, east"),
+            ("--place north,east", "names 2 regions"),
+            ("--engine raft", "--place is missing"),
+            ("--suite", "--suite"),
+            ("--bundle 4", "--bundle"),
+        ]:
             self.expect_refusal(["bench", "--regions", "m.csv", *line.split()], what)
         self.expect_refusal(["bench", "--place", PLACES], "add --regions")
         self.expect_refusal(["links", "--regions", "m.csv", "--delay-ms", 0], "leave out --delay-ms")
@@ -178,31 +257,54 @@ class Results(ClusterTest):
                     self.assertGreaterEqual(window["p50_us"], measured["lower_bound_us"], measured)
 
     def bench_regions(self, *words):
-        done = self.program("bench", "--regions", "m.csv", "--windows", 1, "--window-ms", 50, "--warm-up-ms", 0, "--json", *words)
+        done = self.program(
+            "bench", "--regions", "m.csv", "--windows", 1, "--window-ms", 50, "--warm-up-ms", 0, "--json", *words
+        )
         self.assertIn(done.returncode, (0, 3), done)  # 3: the machine stalled for a whole window
         found = json.loads(done.stdout)
         self.assertIsNone(found["ended_early"])
         return found
 
     def test_bench_puts_the_leader_into_each_region(self):
-        self.save("m.csv", "\ufeff" + MATRIX.replace("\n", "\r\n").replace("east", ' "east"') + "\r\n")  # as from a spreadsheet
-        found = self.bench_regions("--place", "north,north,west,west", "--client-region", "west", "--csv", "a.csv",
-                                   "--report", "a.svg")
+        self.save(
+            "m.csv", "\ufeff" + MATRIX.replace("\n", "\r\n").replace("east", ' "east"') + "\r\n"
+        )  # as from a spreadsheet
+        found = self.bench_regions(
+            "--place", "north,north,west,west", "--client-region", "west", "--csv", "a.csv", "--report", "a.svg"
+        )
         # A message takes 1 ms within a region, and 15 between these two.
         # PBFT decides after 31 ms in the primary's region, and after 45 in the other one.
-        self.expect_at_least_the_bounds(found["cases"], [("raft", "north", 15 + 2 + 15), ("raft", "west", 1 + 30 + 1),
-                                                         ("pbft", "north", 15 + 45 + 1), ("pbft", "west", 1 + 31 + 1)])
-        self.assertEqual([(r["leader_region"], r["client_region"]) for r in self.rows("a.csv")], [("north", "west"), ("west", "west")] * 2)
+        self.expect_at_least_the_bounds(
+            found["cases"],
+            [
+                ("raft", "north", 15 + 2 + 15),
+                ("raft", "west", 1 + 30 + 1),
+                ("pbft", "north", 15 + 45 + 1),
+                ("pbft", "west", 1 + 31 + 1),
+            ],
+        )
+        self.assertEqual(
+            [(r["leader_region"], r["client_region"]) for r in self.rows("a.csv")],
+            [("north", "west"), ("west", "west")] * 2,
+        )
         self.assertEqual(len(re.findall(r"\(bound \d", self.read("a.svg"))), 4)
 
     def test_a_running_group_gets_the_delays_of_its_regions(self):
         self.save("m.csv", MATRIX)
         self.cluster.init("--desks", 1, "--engine", "raft", "--fault-injection")
         self.cluster.start()
-        self.expect_refusal(["links", "--dir", self.cluster.dir, "--regions", "m.csv", "--place", PLACES], "the group has 3 replicas")
-        links = self.cluster.ask("links", "--regions", self.cluster.tmp / "m.csv", "--place", "north,east,west", "--client-region", "south")
-        self.assertEqual([(r["region"], r["delay_ms"], r["client_delay_ms"]) for r in links["replicas"]],
-                         [("north", {"1": 5, "2": 15}, 10), ("east", {"0": 7, "2": 12}, 8), ("west", {"0": 15, "1": 12}, 7)])
+        self.expect_refusal(
+            ["links", "--dir", self.cluster.dir, "--regions", "m.csv", "--place", PLACES], "the group has 3 replicas"
+        )
+        links = self.cluster.ask(
+            "links", "--regions", self.cluster.tmp / "m.csv", "--place", "north,east,west", "--client-region", "south"
+        )
+        self.assertEqual(
+            [(r["region"], r["delay_ms"], r["client_delay_ms"]) for r in links["replicas"]],
+            [("north", {"1": 5, "2": 15}, 10), ("east", {"0": 7, "2": 12}, 8), ("west", {"0": 15, "1": 12}, 7)],
+        )
         found = self.bench_regions("--dir", self.cluster.dir, "--place", "north,east,west")
-        self.expect_at_least_the_bounds(found["cases"], [("raft", "north", 2 + 12), ("raft", "east", 12 + 12), ("raft", "west", 30 + 24)])
+        self.expect_at_least_the_bounds(
+            found["cases"], [("raft", "north", 2 + 12), ("raft", "east", 12 + 12), ("raft", "west", 30 + 24)]
+        )
         self.assertIn("All links are normal again", found["cleanup"])

@@ -1,4 +1,5 @@
 """A writer that lost its lease: whatever it believes, it sells nothing."""
+
 from rig import FREQUENT_CHECKPOINTS, ClusterTest, wait_until
 from rig.replay import expect_certified, slots_of
 
@@ -21,7 +22,9 @@ class Fencing(ClusterTest):
     def expect_refused(self, reason, *commands):
         for command in commands:
             answer = self.cluster.ask("book", *command.split(), expect=1)
-            self.assertEqual((answer["outcome"], answer["reason"], answer["result"]), ("refused", reason, None), command)
+            self.assertEqual(
+                (answer["outcome"], answer["reason"], answer["result"]), ("refused", reason, None), command
+            )
 
     def test_a_deposed_writer_sells_nothing_and_a_desk_changes_nothing_of_others(self):
         first = self.accepted(f"{ACQUIRE} A")
@@ -32,8 +35,14 @@ class Fencing(ClusterTest):
         self.assertIsNone(self.accepted("release --job nightly --token 1")["candidate"])
 
         self.assertEqual(self.accepted(f"{ACQUIRE} B")["token"], 2)
-        self.expect_refused("stale_token", f"{RESERVE} --booking 2 --fence nightly:1", "confirm --booking 1 --fence nightly:1",
-                            "cancel --booking 1 --fence nightly:1", "renew --job nightly --token 1", "check-fence --job nightly --token 1")
+        self.expect_refused(
+            "stale_token",
+            f"{RESERVE} --booking 2 --fence nightly:1",
+            "confirm --booking 1 --fence nightly:1",
+            "cancel --booking 1 --fence nightly:1",
+            "renew --job nightly --token 1",
+            "check-fence --job nightly --token 1",
+        )
         self.assertEqual(self.accepted("check-fence --job nightly --token 2")["candidate"], "B")
         self.assertEqual(self.accepted(f"{RESERVE} --booking 2 --fence nightly:2")["suite"], "C-2")
 
@@ -44,7 +53,9 @@ class Fencing(ClusterTest):
         self.assertEqual(self.accepted("acquire --job nightly --ttl 1 --candidate A")["token"], 1)
         check = "book check-fence --job nightly --token 1".split()
         wait_until(lambda: self.cluster.ask(*check, expect=None)["reason"] == "stale_token", "the lease ends")
-        self.expect_refused("stale_token", f"{RESERVE} --booking 1 --fence nightly:1", "renew --job nightly --token 1 --ttl 60")
+        self.expect_refused(
+            "stale_token", f"{RESERVE} --booking 1 --fence nightly:1", "renew --job nightly --token 1 --ttl 60"
+        )
         shown = self.accepted("show --job nightly")
         self.assertEqual((shown["token"], shown["candidate"]), (1, None))
         self.assertEqual(self.accepted(f"{ACQUIRE} B")["token"], 2)
@@ -55,7 +66,9 @@ class Fencing(ClusterTest):
         self.expect_refused("stale_epoch", assign)
         self.assertEqual(self.accepted("bump-epoch --expect 0"), {"epoch": 1})
         self.assertEqual(self.accepted(f"{ACQUIRE} A")["token"], 1)
-        for _ in range(FREQUENT_CHECKPOINTS["checkpoint_interval"]):  # so that part of the state is restored from leaves
+        for _ in range(
+            FREQUENT_CHECKPOINTS["checkpoint_interval"]
+        ):  # so that part of the state is restored from leaves
             self.accepted("show --epoch")
         self.cluster.stop()
         self.cluster.start()
@@ -68,8 +81,21 @@ class Fencing(ClusterTest):
         expect_certified(self.cluster)
 
         logged = [command["command"] for slot in slots_of(self.cluster, 0) for command in slot["commands"]]
-        for command in ({"kind": "assign-shard", "shard": "H", "owner": "A", "expect_epoch": 0}, {"kind": "bump-epoch", "expect": 0},
-                        {"kind": "acquire", "job": "nightly", "candidate": "A", "ttl": 3600}):
+        for command in (
+            {"kind": "assign-shard", "shard": "H", "owner": "A", "expect_epoch": 0},
+            {"kind": "bump-epoch", "expect": 0},
+            {"kind": "acquire", "job": "nightly", "candidate": "A", "ttl": 3600},
+        ):
             self.assertIn(command, logged)
-        self.assertEqual(logged[-1], {"kind": "reserve", "voyage": "V", "voyages": ["V"], "class": "C", "booking": "1",
-                                      "fence": "nightly:1", "epoch": 1})
+        self.assertEqual(
+            logged[-1],
+            {
+                "kind": "reserve",
+                "voyage": "V",
+                "voyages": ["V"],
+                "class": "C",
+                "booking": "1",
+                "fence": "nightly:1",
+                "epoch": 1,
+            },
+        )

@@ -1,4 +1,5 @@
 """Every outcome must match the independent oracle (tests/booking/oracle), in order. One desk sends one request at a time."""
+
 import sys
 
 from booking.oracle import booking_oracle
@@ -13,7 +14,9 @@ class Oracle(ClusterTest):
         self.cluster.start()
 
     def script(self, name, *words, expect=0):
-        return self.cluster.finish(self.cluster.spawn(sys.executable, "-B", ROOT / "tests/booking/oracle" / name, *words), expect).stdout
+        return self.cluster.finish(
+            self.cluster.spawn(sys.executable, "-B", ROOT / "tests/booking/oracle" / name, *words), expect
+        ).stdout
 
     def compare(self, *words, expect=0):
         return self.script("compare.py", PROGRAM, self.cluster.dir, *words, expect=expect)
@@ -35,6 +38,8 @@ class Oracle(ClusterTest):
     def test_a_wrong_expectation_is_noticed(self):
         """The group has three suites in each class, and keeps them whatever capacity the comparison gives to the replay."""
         trace = make_trace(self.cluster, 1, 60)
-        for voyage, suite_class in {(voyages[0], suite_class) for _, voyages, suite_class, _ in booking_oracle.read(trace)}:
+        for voyage, suite_class in {
+            (voyages[0], suite_class) for _, voyages, suite_class, _ in booking_oracle.read(trace)
+        }:
             self.cluster.open(voyage, suite_class, 3)
         self.assertIn("they differ", self.compare(trace, "default=2", expect=1))

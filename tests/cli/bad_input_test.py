@@ -1,4 +1,5 @@
 """Wrong usage, configuration or environment gives exit code 2 and one line that names the problem. Nothing keeps running."""
+
 import os
 import pathlib
 import re
@@ -95,41 +96,66 @@ class BadInput(ClusterTest):
 
         self.cluster.init()
         file = self.cluster.dir / "cluster.toml"
-        self.expect_refusals_after([
-            (appending("[[replica\n"), dict.fromkeys(["status", "start --detach", "replica --id 0", "stop"], "cluster.toml:")),
-            (appending("[weather]\nwind = 3\n"), {"status": "weather"}),
-            (appending("[[client]]\nid = 99\n"), {"book show --voyage V": "client[5].name"}),
-            (lambda: self.cluster.set(log_window=17), {"start --detach": "log_window"}),
-            (lambda: self.cluster.set(tick_ms='"ten"'), {"audit": "tick_ms"}),
-            (lambda: self.cluster.set(host='"127.0.0.1:7000"'), {"status": "replica[0].host"}),
-            (lambda: (file.unlink(), os.mkfifo(file)), {"audit": "cluster.toml is not a file"})])
+        self.expect_refusals_after(
+            [
+                (
+                    appending("[[replica\n"),
+                    dict.fromkeys(["status", "start --detach", "replica --id 0", "stop"], "cluster.toml:"),
+                ),
+                (appending("[weather]\nwind = 3\n"), {"status": "weather"}),
+                (appending("[[client]]\nid = 99\n"), {"book show --voyage V": "client[5].name"}),
+                (lambda: self.cluster.set(log_window=17), {"start --detach": "log_window"}),
+                (lambda: self.cluster.set(tick_ms='"ten"'), {"audit": "tick_ms"}),
+                (lambda: self.cluster.set(host='"127.0.0.1:7000"'), {"status": "replica[0].host"}),
+                (lambda: (file.unlink(), os.mkfifo(file)), {"audit": "cluster.toml is not a file"}),
+            ]
+        )
 
     def test_a_bad_key(self):
         self.cluster.init()
         key, desk_key = self.cluster.replica_dir(2) / "key", self.cluster.dir / "clients/desk-3/key"
-        names_key, names_desk_key = {"replica --id 2": "replica-2/key"}, {"book --as desk-3 show --voyage V": "clients/desk-3/key"}
-        self.expect_refusals_after([
-            (key.unlink, names_key),
-            (lambda: key.chmod(0o644), {"replica --id 2": "chmod 600"}),
-            (lambda: os.truncate(key, 40), names_key),
-            (lambda: swap(key, self.cluster.replica_dir(1) / "key"), names_key),
-            (desk_key.unlink, names_desk_key),
-            (lambda: desk_key.chmod(0o604), names_desk_key)])
+        names_key, names_desk_key = (
+            {"replica --id 2": "replica-2/key"},
+            {"book --as desk-3 show --voyage V": "clients/desk-3/key"},
+        )
+        self.expect_refusals_after(
+            [
+                (key.unlink, names_key),
+                (lambda: key.chmod(0o644), {"replica --id 2": "chmod 600"}),
+                (lambda: os.truncate(key, 40), names_key),
+                (lambda: swap(key, self.cluster.replica_dir(1) / "key"), names_key),
+                (desk_key.unlink, names_desk_key),
+                (lambda: desk_key.chmod(0o604), names_desk_key),
+            ]
+        )
 
     def test_a_bad_store(self):
         self.cluster.init()
         self.cluster.start()
         self.cluster.stop()
         store = self.cluster.replica_dir(2) / "store"
-        self.expect_refusals_after([
-            (lambda: swap(store, self.cluster.replica_dir(3) / "store"), dict.fromkeys(["replica --id 2", "start --detach"], "replica-2/store")),
-            (lambda: (store / "data.mdb").write_text("x" * 65536),
-             {"replica --id 2": "replica-2/store is damaged", "log --replica 2": "replica-2/store is damaged"})])
+        self.expect_refusals_after(
+            [
+                (
+                    lambda: swap(store, self.cluster.replica_dir(3) / "store"),
+                    dict.fromkeys(["replica --id 2", "start --detach"], "replica-2/store"),
+                ),
+                (
+                    lambda: (store / "data.mdb").write_text("x" * 65536),
+                    {"replica --id 2": "replica-2/store is damaged", "log --replica 2": "replica-2/store is damaged"},
+                ),
+            ]
+        )
 
     def test_an_unknown_strategy_where_lies_are_allowed(self):
         self.cluster.init("--fault-injection")
-        self.expect_refusals({"start --detach --byzantine 0=mumble": "mumble", "replica --id 0 --byzantine mumble": "mumble",
-                              "start --detach --byzantine 0=silent:volume=3": "volume=3"})
+        self.expect_refusals(
+            {
+                "start --detach --byzantine 0=mumble": "mumble",
+                "replica --id 0 --byzantine mumble": "mumble",
+                "start --detach --byzantine 0=silent:volume=3": "volume=3",
+            }
+        )
 
     def test_a_cluster_of_other_machines_is_not_started_here(self):
         self.cluster.init("--hosts", "192.0.2.7")  # reserved for documentation, so no machine has it

@@ -1,4 +1,5 @@
 """What `book` prints, and how it uses request numbers."""
+
 import pathlib
 import signal
 
@@ -20,6 +21,7 @@ class Desk(SharedClusterTest):
 
     def test_a_counter_from_a_copy_does_no_harm(self):
         """An old answer is not shown again, and nobody has to fix the counter."""
+
         def book(*words):
             return self.cluster.ask("book", "--as", "desk-3", *words, "--booking", "copied")
 
@@ -73,8 +75,19 @@ class Desk(SharedClusterTest):
         self.cluster.open("L", "C", 2)
         with open(self.cluster.tmp / "output", "a") as output:
             print(" " * 1024, file=output, flush=True)
-            booked = self.cluster.run("book", "reserve", "--voyage", "L", "--class", "C", "--booking", 7,
-                                      prefix=["prlimit", "--fsize=1024"], stdout=output, expect=3)
+            booked = self.cluster.run(
+                "book",
+                "reserve",
+                "--voyage",
+                "L",
+                "--class",
+                "C",
+                "--booking",
+                7,
+                prefix=["prlimit", "--fsize=1024"],
+                stdout=output,
+                expect=3,
+            )
         self.assertIn("the command succeeded, but its output could not be written", booked.stderr)
         self.cluster.run("book", "show", "--booking", 7)
 
@@ -83,15 +96,29 @@ class Desk(SharedClusterTest):
             self.cluster.open(voyage, "A", 2)
         self.cluster.run("book", "--as", "operator", "open", "--voyage", "P,Q", "--class", "A", "--suites", 2, expect=2)
         self.cluster.open("V", "D", 2)
-        self.expect_text(["reserve", "--voyage", "V", "--class", "C", "--booking", 1], 1, "refused: unknown_suite: voyage V has the classes A, D")
+        self.expect_text(
+            ["reserve", "--voyage", "V", "--class", "C", "--booking", 1],
+            1,
+            "refused: unknown_suite: voyage V has the classes A, D",
+        )
         self.expect_text(["reserve", "--voyage", "Oslo, May", "--class", "A", "--booking", 1], 1, r"write it as '\,'")
 
         big = "9007199254740993"  # a double cannot hold it
         hold = ["hold", "--voyage", r"W,V,X,Y,Oslo\, May", "--class", "A", "--booking", big, "--ttl", 600]
         held = self.book(*hold)["result"]
         expiry = held.pop("hold_expires_us")
-        self.assertEqual(held, {"booking": big, "voyage": "W", "voyages": ["W", "V", "X", "Y", "Oslo, May"], "suite": "A-1",
-                                "class": "A", "state": "held", "owner": "desk-2"})
+        self.assertEqual(
+            held,
+            {
+                "booking": big,
+                "voyage": "W",
+                "voyages": ["W", "V", "X", "Y", "Oslo, May"],
+                "suite": "A-1",
+                "class": "A",
+                "state": "held",
+                "owner": "desk-2",
+            },
+        )
         self.expect_text(hold, 1, "booking_exists: the id belongs to a different booking, or to another client")
         self.expect_text(["--as", "desk-2", *hold], 1, "booking_exists: it is already exactly that: booking " + big)
         repeated = self.book(*hold, expect=1)
@@ -102,8 +129,11 @@ class Desk(SharedClusterTest):
         self.expect_text(shorten, 1, "hold_is_longer: the hold already lasts longer")
         self.book("confirm", "--booking", big)
         self.expect_text(shorten, 1, "not_held: only a hold can be prolonged")
-        self.expect_text(["show", "--booking", big], 0,
-                         'voyages W,...,"Oslo, May" (5), suite A-1, confirmed, owner desk-2\n    W V X Y "Oslo, May"\n')
+        self.expect_text(
+            ["show", "--booking", big],
+            0,
+            'voyages W,...,"Oslo, May" (5), suite A-1, confirmed, owner desk-2\n    W V X Y "Oslo, May"\n',
+        )
         self.assertEqual(self.book("cancel", "--booking", big, "--tombstone")["result"]["state"], "free")
         self.assertEqual(self.book(*hold)["outcome"], "accepted")
 

@@ -1,4 +1,5 @@
 """Starting twice, stopping, and what `status` reports then."""
+
 import os
 import signal
 
@@ -6,8 +7,20 @@ from rig.signal_masks import is_in_mask
 from rig import PROGRAM, Cluster, ClusterTest, wait_until
 
 STATUS_FIELDS = {"engine", "n", "f", "quorum", "quorum_healthy", "cluster", "survives", "replicas"}
-REPLICA_FIELDS = {"id", "up", "role", "view", "chosen", "executed", "stable_checkpoint", "state_digest", "suspects", "byzantine",
-                  "uptime_s", "rss_bytes"}
+REPLICA_FIELDS = {
+    "id",
+    "up",
+    "role",
+    "view",
+    "chosen",
+    "executed",
+    "stable_checkpoint",
+    "state_digest",
+    "suspects",
+    "byzantine",
+    "uptime_s",
+    "rss_bytes",
+}
 
 
 class Init(ClusterTest):
@@ -67,8 +80,14 @@ class StartAndStop(ClusterTest):
         self.expect_nothing_runs()
 
     def test_stop_ends_what_was_started_by_hand_also_in_the_default_cluster_directory(self):
-        here = {"cwd": self.cluster.tmp, "env": {name: value for name, value in os.environ.items() if name != "BREAKWATER_DIR"}}
-        replicas = self.cluster.spawn(PROGRAM, "replica", "--id", "01", **here), self.cluster.begin("replica", "--id", 2)
+        here = {
+            "cwd": self.cluster.tmp,
+            "env": {name: value for name, value in os.environ.items() if name != "BREAKWATER_DIR"},
+        }
+        replicas = (
+            self.cluster.spawn(PROGRAM, "replica", "--id", "01", **here),
+            self.cluster.begin("replica", "--id", 2),
+        )
         wait_until(lambda: self.pid_file(1).exists() and self.pid_file(2).exists(), "both run")
         self.cluster.finish(self.cluster.spawn(PROGRAM, "stop", **here))
         for replica in replicas:
@@ -89,7 +108,9 @@ class StartAndStop(ClusterTest):
 
     def test_a_signal_to_start_stops_all_replicas(self):
         for number in (signal.SIGINT, signal.SIGQUIT, signal.SIGHUP):  # Ctrl-C, Ctrl-\, and a terminal that is closed
-            start = self.start_in_foreground(prefix=["env", "--default-signal"])  # the tests themselves may run under nohup
+            start = self.start_in_foreground(
+                prefix=["env", "--default-signal"]
+            )  # the tests themselves may run under nohup
             start.send_signal(number)
             self.assertEqual(start.stdout.read(), "")
             self.cluster.finish(start)
@@ -121,7 +142,9 @@ class StartAndStop(ClusterTest):
         self.cluster.kill(1)
         replica = self.cluster.begin("replica", "--id", 1, prefix=["sh", "-c", 'exec "$@" <&- >&- 2>&-', "sh"])
         self.cluster.wait_for_votes(1)
-        self.assertEqual([os.readlink(f"/proc/{replica.pid}/fd/{descriptor}") for descriptor in range(3)], ["/dev/null"] * 3)
+        self.assertEqual(
+            [os.readlink(f"/proc/{replica.pid}/fd/{descriptor}") for descriptor in range(3)], ["/dev/null"] * 3
+        )
 
     def test_status_has_every_field_while_replicas_run_and_after_they_stop(self):
         def status(expect):

@@ -1,4 +1,5 @@
 """What all commands have in common: the help, the global options, and messages about a wrong command line."""
+
 import json
 import pathlib
 import re
@@ -12,7 +13,9 @@ PARSER_NOISE = r"\b(?:FLOAT|UINT|TEXT|INT|BOOLEAN)\b|\de\+\d|At Most|not in rang
 def commands_under(*path):
     """The help has a heading line, and then its commands."""
     sections = re.findall(r"^(\w[^\n]*):\n((?:  .*\n)+)", run_program(*path, "--help").stdout, re.MULTILINE)
-    return {heading: re.findall(r"^  ([a-z-]+)", lines, re.MULTILINE) for heading, lines in sections if heading != "Options"}
+    return {
+        heading: re.findall(r"^  ([a-z-]+)", lines, re.MULTILINE) for heading, lines in sections if heading != "Options"
+    }
 
 
 class CommandLine(ClusterTest):
@@ -58,7 +61,9 @@ class CommandLine(ClusterTest):
         }.items():
             with self.subTest(line):
                 self.expect_refusal(run_program(*line.split()), named)
-        self.expect_refusal(run_program("init", "--dir", self.cluster.dir, "--engine", ""), "--engine: its value is empty")
+        self.expect_refusal(
+            run_program("init", "--dir", self.cluster.dir, "--engine", ""), "--engine: its value is empty"
+        )
 
     def test_a_command_without_a_cluster_says_that_it_does_not_use_dir(self):
         done = run_program("sim", "--seed", 1, "--commands", 1, "--dir", self.cluster.dir)
@@ -68,15 +73,28 @@ class CommandLine(ClusterTest):
         done = run_program("sim", "--seeds", "1..100000000", "--jobs", 1, "--timeout", 0.1)
         self.assertEqual(done.returncode, 3, done)
         self.assertIn("stopping after --timeout 0.1 s", done.stderr)
-        self.assertEqual(run_program("--timeout", 600, "--json", "--dir", self.cluster.dir, "init", "--desks", 1).returncode, 0)
+        self.assertEqual(
+            run_program("--timeout", 600, "--json", "--dir", self.cluster.dir, "init", "--desks", 1).returncode, 0
+        )
 
     def test_a_group_begins_from_keys_that_its_hosts_made(self):
         def request(number, port):
-            return self.cluster.ask("group", "request", self.cluster.tmp / f"{number}-{port}", "--new", "--id", number, "--host",
-                                    f"192.0.2.1:{port}", dir=self.cluster.tmp / f"host{number}")
+            return self.cluster.ask(
+                "group",
+                "request",
+                self.cluster.tmp / f"{number}-{port}",
+                "--new",
+                "--id",
+                number,
+                "--host",
+                f"192.0.2.1:{port}",
+                dir=self.cluster.tmp / f"host{number}",
+            )
 
         def init(*requests):
-            return run_program("init", "--dir", self.cluster.dir, "--engine", "raft", "--request", *(made["file"] for made in requests))
+            return run_program(
+                "init", "--dir", self.cluster.dir, "--engine", "raft", "--request", *(made["file"] for made in requests)
+            )
 
         made = [request(number, 7400 + 2 * number) for number in range(3)]
         clash = request(2, 7400)
@@ -88,7 +106,9 @@ class CommandLine(ClusterTest):
         self.assertEqual(sorted(path.name for path in self.cluster.dir.iterdir()), ["clients", "cluster.toml"], done)
         for one in made:
             self.assertIn(one["fingerprint"], done.stdout)
-        again = self.cluster.run("group", "request", self.cluster.tmp / "again", "--new", "--id", 0, "--host", "192.0.2.1:7400", expect=2)
+        again = self.cluster.run(
+            "group", "request", self.cluster.tmp / "again", "--new", "--id", 0, "--host", "192.0.2.1:7400", expect=2
+        )
         self.expect_refusal(again, "belongs to a group already")
         self.expect_refusal(self.cluster.run("start", "--id", 1, expect=2), "lives on 192.0.2.1")
         self.expect_refusal(self.cluster.run("stop", "--id", 1, expect=2), "lives on 192.0.2.1")
@@ -98,11 +118,16 @@ class CommandLine(ClusterTest):
             return [number for number in range(4) if (self.cluster.dir / f"replica-{number}/pid").exists()]
 
         self.cluster.launch("--fault-injection")
-        said = self.cluster.run("book", "--as", "operator", "open", "--voyage", "W", "--class", "C", "--suites", 1).stdout
+        said = self.cluster.run(
+            "book", "--as", "operator", "open", "--voyage", "W", "--class", "C", "--suites", 1
+        ).stdout
         self.assertIn("1 suite of", said)
-        for words, named in ((["stop", "--id", 4], "0 to 3"), (["start", "--id", 4], "0 to 3"),
-                             (["start", "--id", 1, "--byzantine", "2=silent"], "add --id 2"),
-                             (["start", "--id", 1, "--byzantine", "silent"], "running already")):
+        for words, named in (
+            (["stop", "--id", 4], "0 to 3"),
+            (["start", "--id", 4], "0 to 3"),
+            (["start", "--id", 1, "--byzantine", "2=silent"], "add --id 2"),
+            (["start", "--id", 1, "--byzantine", "silent"], "running already"),
+        ):
             self.expect_refusal(self.cluster.run(*words, expect=2), named)
         self.assertEqual(self.cluster.run("stop", "--id", 3).stdout, "stopped replica 3\n")
         self.assertEqual(self.cluster.run("stop", "--id", 3).stdout, "replica 3 was not running\n")

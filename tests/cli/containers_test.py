@@ -1,4 +1,5 @@
 """Processes in containers: other process ids, no network, read-only secrets, and volumes."""
+
 import json
 import re
 import subprocess
@@ -44,13 +45,17 @@ class Containers(ProcessTest):
 
     def test_commands_work_across_containers(self):
         self.cli("group", "change", "--rotate", 2)  # it makes a checkpoint
-        for number, prefix in enumerate((CONTAINER, (*CONTAINER, "timeout", "600"))):  # as pid 1, and as a reader's child
+        for number, prefix in enumerate(
+            (CONTAINER, (*CONTAINER, "timeout", "600"))
+        ):  # as pid 1, and as a reader's child
             container = self.run_by_hand(prefix=prefix)
             self.expect_to_work()
             self.cli("store", "export", "--replica", 2, self.tmp / f"{number}.bwc", prefix=CONTAINER)
             for words in (("log", "--replica", 2), ("audit",), ("health", "--id", 2)):
                 self.cli(*words, prefix=CONTAINER)
-            self.assertIn("replica 2 cannot be signaled from here", self.cli("stop", "--id", 2, prefix=CONTAINER, expect=2))
+            self.assertIn(
+                "replica 2 cannot be signaled from here", self.cli("stop", "--id", 2, prefix=CONTAINER, expect=2)
+            )
             self.assertIn("cannot be signaled", self.try_to_erase(prefix=CONTAINER))
             self.assertIn("stopped replica 2", self.cli("stop", "--id", 2))
             self.assertEqual(container.wait(TIMEOUT_S), 0)

@@ -1,4 +1,5 @@
 """What the tests of a process's life share."""
+
 import itertools
 
 from rig import TIMEOUT_S, SharedClusterTest, wait_until

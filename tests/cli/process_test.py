@@ -1,4 +1,5 @@
 """Ordinary life of a process: locks, signals, logs, deleted files, passing conditions and compaction."""
+
 import contextlib
 import http.client
 import os
@@ -50,8 +51,10 @@ class BothEngines:
         old.rename(data)
         self.assertEqual(replica.wait(TIMEOUT_S), 2)
         self.expect_log("run: breakwater group change --replace 2")
-        self.assertRegex(self.cli("doctor", expect=None),
-                         "replica 2 has stopped: .* was replaced .*\n.*fix: .*group change --replace 2")
+        self.assertRegex(
+            self.cli("doctor", expect=None),
+            "replica 2 has stopped: .* was replaced .*\n.*fix: .*group change --replace 2",
+        )
         self.cli("stop")  # no peer can expose the copy now
         self.assertEqual(self.begin("replica", "--id", 2).wait(TIMEOUT_S), 2)
         self.assertRegex(self.cli("health", "--id", 2, expect=1), "is an old copy.*group change --replace")
@@ -97,7 +100,10 @@ class Raft(BothEngines, ProcessTest):
         replica = self.run_by_hand()
         self.expect_log(port)
         self.assertIn(port, self.cli("health", "--id", 2, expect=1))
-        wait_until(lambda: re.search(f"replica 2 waits for its host: .*{port}", self.cli("doctor", expect=None)), "the doctor knows")
+        wait_until(
+            lambda: re.search(f"replica 2 waits for its host: .*{port}", self.cli("doctor", expect=None)),
+            "the doctor knows",
+        )
         self.stop(replica)
         self.assertFalse((self.home / "pid").exists())
         self.log.write_text("")
@@ -137,7 +143,9 @@ class Raft(BothEngines, ProcessTest):
         self.assertRegex(self.cli("replica", "--id", 2, expect=2), r"^breakwater: .*replica 2 runs already.*\n$")
         pid = self.cluster.pid(2)
         os.kill(pid, signal.SIGSTOP)
-        self.assertEqual(self.cluster.ask("status", "--timeout", 0.3, expect=None)["replicas"][2]["process"], "suspended")
+        self.assertEqual(
+            self.cluster.ask("status", "--timeout", 0.3, expect=None)["replicas"][2]["process"], "suspended"
+        )
         self.begin("replica", "--id", 2)
         self.expect_log("is in use by another process")
         os.kill(pid, signal.SIGKILL)
@@ -202,7 +210,10 @@ class Raft(BothEngines, ProcessTest):
         booking = self.book()
 
         def is_filled():
-            with contextlib.suppress(sqlite3.Error), contextlib.closing(sqlite3.connect(f"file:{file}?mode=ro", uri=True)) as sink:
+            with (
+                contextlib.suppress(sqlite3.Error),
+                contextlib.closing(sqlite3.connect(f"file:{file}?mode=ro", uri=True)) as sink,
+            ):
                 return sink.execute("SELECT 1 FROM bookings WHERE booking = ?", (booking,)).fetchall()
 
         changes = self.begin("changes", "--follow", "--to", f"sqlite:{file}")
@@ -228,7 +239,11 @@ class Pbft(BothEngines, ProcessTest):
         self.cli("stop", "--id", 2)
         sound = data.read_bytes()
         self.addCleanup(data.write_bytes, sound)
-        newest, at = max((int.from_bytes(sound[at:at + 8], "little"), at) for at in (144, resource.getpagesize() + 144))
-        data.write_bytes(sound[:at] + (newest - 2).to_bytes(8, "little") + sound[at + 8:])
-        self.assertRegex(self.cli("store", "check", "--replica", 2, expect=1), "it is not known which is the last|wal is missing")
+        newest, at = max(
+            (int.from_bytes(sound[at : at + 8], "little"), at) for at in (144, resource.getpagesize() + 144)
+        )
+        data.write_bytes(sound[:at] + (newest - 2).to_bytes(8, "little") + sound[at + 8 :])
+        self.assertRegex(
+            self.cli("store", "check", "--replica", 2, expect=1), "it is not known which is the last|wal is missing"
+        )
         self.assertIn("is damaged", self.cli("store", "compact", "--replica", 2, expect=2))

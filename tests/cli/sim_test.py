@@ -1,4 +1,5 @@
 """The simulator's command line. Its findings are tested in tests/faults/sim/."""
+
 import json
 import pathlib
 import tempfile
@@ -35,4 +36,7 @@ class Simulator(unittest.TestCase):
         self.assertTrue(file.read_text() == trace, "the traces differ")
 
     def test_a_trace_that_cannot_be_written_is_a_line(self):
-        expect_refusal(run_program("sim", "--seed", 3, "--trace", "/nonexistent/run.txt"), "--trace: /nonexistent/run.txt cannot be written")
+        expect_refusal(
+            run_program("sim", "--seed", 3, "--trace", "/nonexistent/run.txt"),
+            "--trace: /nonexistent/run.txt cannot be written",
+        )

@@ -1,4 +1,5 @@
 """What the program offers in a terminal."""
+
 import os
 import pathlib
 import pty
@@ -37,10 +38,14 @@ class InTerminal(ClusterTest):
         terminal.shows("DEGRADED")
 
     def test_long_work_shows_its_rate_and_the_time_left(self):
-        Terminal(self, PROGRAM, "sim", "--seeds", "1..1000000", "--commands", 5, "--jobs", 1).shows(r"of 1000000 seeds, .*(a second|each), \d+ \w+ left")
+        Terminal(self, PROGRAM, "sim", "--seeds", "1..1000000", "--commands", 5, "--jobs", 1).shows(
+            r"of 1000000 seeds, .*(a second|each), \d+ \w+ left"
+        )
 
     def test_init_tells_each_host_what_to_do(self):
-        said = self.cluster.run("init", "--hosts", "192.0.2.1,192.0.2.2,192.0.2.3,192.0.2.4:7500", "--base-port", 7400).stdout
+        said = self.cluster.run(
+            "init", "--hosts", "192.0.2.1,192.0.2.2,192.0.2.3,192.0.2.4:7500", "--base-port", 7400
+        ).stdout
         self.assertIn("on 192.0.2.3: open TCP port 7400", said)
         self.assertIn("on 192.0.2.4: open TCP port 7500 to the other replicas, and 7501", said)
         self.assertIn("systemctl enable --now breakwater-replica@2", said)
@@ -49,21 +54,35 @@ class InTerminal(ClusterTest):
     def test_the_manual_has_every_option_of_the_help(self):
         for page in map(pathlib.Path, self.cluster.ask("manual", self.cluster.tmp / "man")["pages"]):
             text = page.read_text().replace("\\-", "-")
-            for option in set(re.findall(r"^  (--[\w-]+)", self.cluster.run(*page.stem.split("-")[1:], "--help").stdout, re.MULTILINE)):
+            for option in set(
+                re.findall(r"^  (--[\w-]+)", self.cluster.run(*page.stem.split("-")[1:], "--help").stdout, re.MULTILINE)
+            ):
                 self.assertIn(option, text, page)
         groff = tool("groff") or self.skipTest("groff is not installed (Debian: scripts/setup --test-tools)")
-        self.assertEqual(subprocess.run([groff, "-man", "-ww", "-z", *(self.cluster.tmp / "man").iterdir()], capture_output=True).stderr, b"")
+        self.assertEqual(
+            subprocess.run(
+                [groff, "-man", "-ww", "-z", *(self.cluster.tmp / "man").iterdir()], capture_output=True
+            ).stderr,
+            b"",
+        )
 
     def completes_in(self, shell, *words):
-        environment = {"PATH": f"{pathlib.Path(PROGRAM).parent}:{os.environ['PATH']}", "HOME": str(self.cluster.tmp), "TERM": "xterm"}
+        environment = {
+            "PATH": f"{pathlib.Path(PROGRAM).parent}:{os.environ['PATH']}",
+            "HOME": str(self.cluster.tmp),
+            "TERM": "xterm",
+        }
         (self.cluster.tmp / "script").write_text(self.cluster.run("completion", shell).stdout)
         (self.cluster.tmp / "a-trace.csv").touch()
         terminal = Terminal(self, "setsid", "--ctty", tool(shell), *words, env=environment, cwd=self.cluster.tmp)
         start = "autoload -U compinit; compinit -u; " if shell == "zsh" else ""
         os.write(terminal.screen, f"{start}source ./script; echo is-''loaded\n".encode())
         terminal.shows("is-loaded")
-        for typed, meant in (("--dir h gro\tcha\t--dry\t", "--dir h group change --dry-run"),
-                             ("client add x --role op\t", "client add x --role operator"), ("replay a-t\t", "replay a-trace.csv")):
+        for typed, meant in (
+            ("--dir h gro\tcha\t--dry\t", "--dir h group change --dry-run"),
+            ("client add x --role op\t", "client add x --role operator"),
+            ("replay a-t\t", "replay a-trace.csv"),
+        ):
             os.write(terminal.screen, f"breakwater {typed}\x01echo \x05> line\n".encode())
             line = self.cluster.tmp / "line"
             wait_until(lambda: terminal.shows("") or line.exists() and line.read_text(), "the line has run")

@@ -1,4 +1,5 @@
 """The table of `contrast` must agree with the fault models, and with an audit of the clusters that it leaves."""
+
 import json
 import os
 import signal
@@ -19,7 +20,9 @@ class Contrast(ClusterTest):
         return self.cluster.spawn("env", "--default-signal", f"TMPDIR={self.cluster.tmp}", PROGRAM, "contrast", *words)
 
     def rows(self, *words):
-        return {row["fault"]: row for row in json.loads(self.cluster.finish(self.begin("--json", *words)).stdout)["rows"]}
+        return {
+            row["fault"]: row for row in json.loads(self.cluster.finish(self.begin("--json", *words)).stdout)["rows"]
+        }
 
     def expect(self, result, **expected):
         self.assertEqual({field: result[field] for field in expected}, expected, result)
@@ -88,7 +91,10 @@ class Contrast(ClusterTest):
         for replicas, number in enumerate([signal.SIGINT, signal.SIGHUP] * 2):
             kept = self.cluster.tmp / f"kept-{replicas}"  # created once it handles signals
             contrast = self.begin("--keep", kept)
-            wait_until(lambda: kept.exists() and len(set(self.cluster.processes()) - {contrast.pid}) >= replicas, "it has begun")
+            wait_until(
+                lambda: kept.exists() and len(set(self.cluster.processes()) - {contrast.pid}) >= replicas,
+                "it has begun",
+            )
             self.interrupt(contrast, number)
 
     def test_an_interruption_during_the_change_leaves_nothing_running(self):

@@ -1,4 +1,5 @@
 """The commands `fault` and `links`, which give faults to running replicas."""
+
 import time
 
 from rig.live_client import run_live_client

@@ -1,4 +1,5 @@
 """A cluster with fault injection survives its experiments, and a conviction belongs to its member."""
+
 import itertools
 import os
 import signal
@@ -53,7 +54,9 @@ class FormerlyByzantine(Lab):
         cluster.run("links", "--loss", 1, "--between", "0:1,2,3")
         cluster.run("links", "--loss", 1, "--between", "1:2")
         cluster.run("fault", "set", 1, "view-flood")
-        wait_until(lambda: "rejected_superseded" in cluster.replicas()[3]["counters"], "replica 3 has the farthest view")
+        wait_until(
+            lambda: "rejected_superseded" in cluster.replicas()[3]["counters"], "replica 3 has the farthest view"
+        )
         cluster.kill(1)
         cluster.run("fault", "set", 2, "view-flood")
         wait_until(lambda: cluster.replicas()[3]["view"] > 1000, "replica 3 follows the two")

@@ -1,4 +1,5 @@
 """A real process of a PBFT group lies in each possible way. All clients are answered, and no honest replica is accused."""
+
 import unittest
 
 from rig.groups import expect_liars, strategies_of
@@ -7,10 +8,31 @@ from rig.replay import Replay, executed, expect_certified
 
 # Replica 0 is the first primary. Signatures must convict the liars of the first list, and may convict the others.
 CONVICTED = ["0=equivocate", "0=forge", "0=double-vote", "1=double-vote", "0=bad-checkpoint"]
-SURVIVED = ["0=silent", "0=slow:delay_ms=50", "0=slow:delay_ms=4000", "0=censor:client=desk-2", "0=leave-out:every=7", "0=relayed-only",
-            "0=favour:client=desk-2", "1=bad-view-change", "1=bad-new-view", "2=view-flood", "0=replay", "1=replay",
-            "0=lie-to-clients", "1=bad-transfer", "0=collude", "0=corrupt", "0=random", "1=random:seed=2", "2=bad-votes",
-            "2=stuffed-view-changes", "2=far-behind", "2=false-requests", "2=accuse"]
+SURVIVED = [
+    "0=silent",
+    "0=slow:delay_ms=50",
+    "0=slow:delay_ms=4000",
+    "0=censor:client=desk-2",
+    "0=leave-out:every=7",
+    "0=relayed-only",
+    "0=favour:client=desk-2",
+    "1=bad-view-change",
+    "1=bad-new-view",
+    "2=view-flood",
+    "0=replay",
+    "1=replay",
+    "0=lie-to-clients",
+    "1=bad-transfer",
+    "0=collude",
+    "0=corrupt",
+    "0=random",
+    "1=random:seed=2",
+    "2=bad-votes",
+    "2=stuffed-view-changes",
+    "2=far-behind",
+    "2=false-requests",
+    "2=accuse",
+]
 
 
 class Coverage(unittest.TestCase):
@@ -27,7 +49,9 @@ class Strategies(ClusterTest):
         cluster.start(*(word for lie in lies for word in ("--byzantine", lie)))
         Replay(cluster, 3, 150, "--desks", 8).expect_all_answered()
         expect_liars(cluster, {int(lie[0]): lie[2:] for lie in lies})
-        if "0=silent" in lies:  # it cannot ask for what it missed, and with its empty log the audit could compare nothing
+        if (
+            "0=silent" in lies
+        ):  # it cannot ask for what it missed, and with its empty log the audit could compare nothing
             last = executed(cluster)
             cluster.kill(0)
             cluster.start()

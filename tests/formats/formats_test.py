@@ -2,6 +2,7 @@
 
 Those groups have signed their ports. So where it may, the suite runs in a network namespace of its own.
 """
+
 import pathlib
 import shutil
 import subprocess
@@ -38,7 +39,9 @@ class BothEngines:
         subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
         self.cluster.start()
         self.assertIn("suite A-1", self.book("show", "--booking", "long"))
-        self.assertIn("voyage_closed", self.book("reserve", "--voyage", "V3", "--class", "A", "--booking", "late", expect=1))
+        self.assertIn(
+            "voyage_closed", self.book("reserve", "--voyage", "V3", "--class", "A", "--booking", "late", expect=1)
+        )
         self.book("cancel", "--booking", "two")
         self.assertIn("suite A-3", self.book("show", "--booking", "waiting"))
         self.assertIn("worker", self.book("show", "--shard", "north"))

@@ -1,11 +1,26 @@
 """The program and a verifier that follows docs/proofs.md give the same verdicts, on saved proofs and on proofs of every kind."""
+
 import ctypes
 import re
 import struct
 import tomllib
 
-from formats.verifier import (CHECKPOINT, COMMIT, NEW_VIEW, PRE_PREPARE, PREPARE, REPLY, REQUEST, SODIUM, STATEMENT_KINDS, VIEW_CHANGE,
-                              H, Refused, Statement, Verifier)
+from formats.verifier import (
+    CHECKPOINT,
+    COMMIT,
+    NEW_VIEW,
+    PRE_PREPARE,
+    PREPARE,
+    REPLY,
+    REQUEST,
+    SODIUM,
+    STATEMENT_KINDS,
+    VIEW_CHANGE,
+    H,
+    Refused,
+    Statement,
+    Verifier,
+)
 from rig import IS_FULL_TIER, ROOT, ClusterTest
 
 SAVED = ROOT / "tests/formats/1.0.0/pbft"
@@ -40,13 +55,16 @@ def signed(kind, digest, view=2, slot=SLOT, by=LIAR):
 
 
 def certificate(signers, *fields):
-    return signed(*fields, by=0)[:102] + listed(*(struct.pack("<II", by, 0) + signed(*fields, by=by)[102:] for by in signers))
+    return signed(*fields, by=0)[:102] + listed(
+        *(struct.pack("<II", by, 0) + signed(*fields, by=by)[102:] for by in signers)
+    )
 
 
 def prepared(digest, view, voters=(1, 2)):
     """The voters are counted from the primary."""
-    return (signed(PRE_PREPARE, digest, view, by=CONFIG.primary(view))
-            + certificate(sorted(CONFIG.primary(view + n) for n in voters), PREPARE, digest, view))
+    return signed(PRE_PREPARE, digest, view, by=CONFIG.primary(view)) + certificate(
+        sorted(CONFIG.primary(view + n) for n in voters), PREPARE, digest, view
+    )
 
 
 def view_change(*slots, by=LIAR, stable_by=(0, 1, 2)):
@@ -56,7 +74,9 @@ def view_change(*slots, by=LIAR, stable_by=(0, 1, 2)):
 
 def new_view(*digests, senders=3):
     changes = view_change(prepared(A, 0), by=0), view_change(prepared(B, 1), by=1), view_change(by=2)
-    body = listed(*map(b"".join, changes[:senders])) + listed(*(signed(PRE_PREPARE, d, slot=n) for n, d in enumerate(digests, SLOT - 1)))
+    body = listed(*map(b"".join, changes[:senders])) + listed(
+        *(signed(PRE_PREPARE, d, slot=n) for n, d in enumerate(digests, SLOT - 1))
+    )
     return signed(NEW_VIEW, H("new-view", body), slot=SLOT - 2), blob(body)
 
 
@@ -65,15 +85,22 @@ def proposal(key_of, view=0, slot=SLOT, client=1, version=0):
     statement = Statement(REQUEST, GROUP.name, 2, client, version, 0, 7, H("request", request))
     entry = struct.pack("<IQ", client, 7) + sign(statement, f"clients/{key_of}")
     transcript = blob(b"".join(new_view(bytes(32), B))) if view else b""
-    return (signed(PRE_PREPARE, H("batch", bytes(8) + entry + statement.digest), view, slot),
-            blob(bytes(8) + listed(entry + blob(request))) + transcript)
+    return (
+        signed(PRE_PREPARE, H("batch", bytes(8) + entry + statement.digest), view, slot),
+        blob(bytes(8) + listed(entry + blob(request))) + transcript,
+    )
 
 
 def evidence_cases():
     """Yields whether it convicts, the kind, one or two statements, and the rest of the file."""
     for kind in 1, 2, 3, 4, 5, 7, 8, 13:
         first, second = STATEMENT_KINDS[kind]
-        for convicts, digest, other in (True, B, {}), (False, A, {}), (False, B, {"view": 3}), (kind in (7, 8), B, {"slot": SLOT + 1}):
+        for convicts, digest, other in (
+            (True, B, {}),
+            (False, A, {}),
+            (False, B, {"view": 3}),
+            (kind in (7, 8), B, {"slot": SLOT + 1}),
+        ):
             yield convicts, kind, signed(first, A), signed(second, digest, **other), blob(b"")
     yield False, 3, signed(COMMIT, A, by=0), signed(COMMIT, B), blob(b"")
     yield False, 3, signed(COMMIT, B), signed(COMMIT, A), blob(b"")
@@ -113,7 +140,10 @@ class Proofs(ClusterTest):
         said = self.cluster.ask(what, "verify", file, "--roster", SAVED / "cluster.toml", expect=0 if is_valid else 1)
         if not is_valid:
             return self.assertRaises(Refused, verify, data)
-        flips = (data[:at] + bytes([data[at] ^ 1 << at % 8]) + data[at + 1:] for at in range(0, len(data), 3 if IS_FULL_TIER else 197))
+        flips = (
+            data[:at] + bytes([data[at] ^ 1 << at % 8]) + data[at + 1 :]
+            for at in range(0, len(data), 3 if IS_FULL_TIER else 197)
+        )
         for changed in data[:-1], data + b"\0", *flips:
             self.assertRaises(Refused, verify, changed)
         return verify(data), said
@@ -125,14 +155,22 @@ class Proofs(ClusterTest):
 
     def test_a_receipt_needs_its_envelope_its_signers_and_a_slot_of_theirs(self):
         self.assertEqual(self.check("receipt", receipt())[0], (SLOT, [RESULT]))
-        for wrong in receipt([1]), receipt([1, 1]), receipt([0, 1, 2]), receipt(slot=CONFIG.base), receipt().removeprefix(ENVELOPE):
+        for wrong in (
+            receipt([1]),
+            receipt([1, 1]),
+            receipt([0, 1, 2]),
+            receipt(slot=CONFIG.base),
+            receipt().removeprefix(ENVELOPE),
+        ):
             self.check("receipt", wrong, False)
 
     def test_each_kind_of_evidence_convicts_a_liar_and_spares_a_correct_replica(self):
         names = {}
         for number, (convicts, kind, first, *second, rest) in enumerate(evidence_cases()):
             with self.subTest(number=number, kind=kind):
-                data = b"".join([ENVELOPE, b"breakwater-evidence/1\n", bytes([kind]), first, bytes([len(second)]), *second, rest])
+                data = b"".join(
+                    [ENVELOPE, b"breakwater-evidence/1\n", bytes([kind]), first, bytes([len(second)]), *second, rest]
+                )
                 if verdicts := self.check("evidence", data, convicts):
                     self.assertEqual((verdicts[0], verdicts[1]["accused"]), (LIAR, LIAR))
                     names[verdicts[1]["kind"]] = str(kind)

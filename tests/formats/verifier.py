@@ -1,4 +1,5 @@
 """Checks receipts and evidence as docs/proofs.md specifies, without any code of Breakwater. Only Ed25519 comes from libsodium."""
+
 import collections
 import ctypes.util
 import hashlib
@@ -9,7 +10,20 @@ import tomllib
 SODIUM = ctypes.CDLL(ctypes.util.find_library("sodium") or "libsodium.so")
 SODIUM.sodium_init()
 REQUEST, PRE_PREPARE, PREPARE, COMMIT, CHECKPOINT, VIEW_CHANGE, NEW_VIEW, REPLY, END_VOTE = range(1, 10)
-STATEMENT_KINDS = {1: [2, 2], 2: [3, 3], 3: [4, 4], 4: [3, 4], 5: [5, 5], 13: [2, 4], 7: [6, 6], 8: [7, 7], 9: [4, 6], 10: [2], 11: [6], 12: [7]}
+STATEMENT_KINDS = {
+    1: [2, 2],
+    2: [3, 3],
+    3: [4, 4],
+    4: [3, 4],
+    5: [5, 5],
+    13: [2, 4],
+    7: [6, 6],
+    8: [7, 7],
+    9: [4, 6],
+    10: [2],
+    11: [6],
+    12: [7],
+}
 
 
 class Refused(Exception):
@@ -30,15 +44,20 @@ def ascends(values):
     return all(a < b for a, b in itertools.pairwise(values))
 
 
-class Statement(collections.namedtuple("Statement", "kind scope role signer key_version view slot digest signature", defaults=[b""])):
+class Statement(
+    collections.namedtuple("Statement", "kind scope role signer key_version view slot digest signature", defaults=[b""])
+):
     LAYOUT = struct.Struct("<B32sBIIQQ32s")
 
     def text(self):
         return b"breakwater/1" + self.LAYOUT.pack(*self[:-1])
 
     def verifies(self, key):
-        return (key is not None and SODIUM.crypto_core_ed25519_is_valid_point(key) == 1
-                and SODIUM.crypto_sign_verify_detached(self.signature, self.text(), ctypes.c_ulonglong(102), key) == 0)
+        return (
+            key is not None
+            and SODIUM.crypto_core_ed25519_is_valid_point(key) == 1
+            and SODIUM.crypto_sign_verify_detached(self.signature, self.text(), ctypes.c_ulonglong(102), key) == 0
+        )
 
 
 class Reader:
@@ -48,7 +67,7 @@ class Reader:
     def raw(self, size):
         self.at += size
         need(self.at <= len(self.data))
-        return self.data[self.at - size:self.at]
+        return self.data[self.at - size : self.at]
 
     def number(self, size=4):
         return int.from_bytes(self.raw(size), "little")
@@ -122,29 +141,49 @@ class Configuration:
 
     def next(self, file):
         start, previous, slot, _, fields = file.at, file.raw(32), file.number(8), file.raw(32), file.configuration()
-        name = H("configuration", file.data[start:file.at])
+        name = H("configuration", file.data[start : file.at])
         votes = file.list(lambda: Statement(END_VOTE, previous, 1, file.number(), 0, 0, slot, name, file.raw(64)))
         need(slot > self.base and fields[0] == self.number + 1 and self.certifies(votes, self.quorum))
         return Configuration(name, slot, *fields)
 
     def is_valid_view_change(self, s, body):
         checkpoint, prepared = Reader(body).view_change()
-        is_proved = (checkpoint is None if s.slot == self.base
-                     else s.slot > self.base and self.certifies(checkpoint or [], self.quorum, kind=CHECKPOINT, view=0, slot=s.slot))
-        return (self.holds(s, kind=VIEW_CHANGE, digest=H("view-change", body)) and s.view > 0 and is_proved
-                and ascends([s.slot, *(p.slot for p, _ in prepared), s.slot + 1025])
-                and all(p.view < s.view and self.holds(p, kind=PRE_PREPARE, signer=self.primary(p.view))
-                        and self.certifies(votes, self.quorum - 1, kind=PREPARE, view=p.view, slot=p.slot, digest=p.digest)
-                        and all(vote.signer != p.signer for vote in votes) for p, votes in prepared))
+        is_proved = (
+            checkpoint is None
+            if s.slot == self.base
+            else s.slot > self.base
+            and self.certifies(checkpoint or [], self.quorum, kind=CHECKPOINT, view=0, slot=s.slot)
+        )
+        return (
+            self.holds(s, kind=VIEW_CHANGE, digest=H("view-change", body))
+            and s.view > 0
+            and is_proved
+            and ascends([s.slot, *(p.slot for p, _ in prepared), s.slot + 1025])
+            and all(
+                p.view < s.view
+                and self.holds(p, kind=PRE_PREPARE, signer=self.primary(p.view))
+                and self.certifies(votes, self.quorum - 1, kind=PREPARE, view=p.view, slot=p.slot, digest=p.digest)
+                and all(vote.signer != p.signer for vote in votes)
+                for p, votes in prepared
+            )
+        )
 
     def is_valid_new_view(self, s, body):
         changes, prepared, proposals = Reader(body).new_view()
         digests = {p.slot: p.digest for p in sorted(reversed(prepared), key=lambda p: p.view)}
-        return (s.signer == self.primary(s.view) and self.certifies([change for change, _ in changes], self.quorum, view=s.view)
-                and all(self.is_valid_view_change(*change) for change in changes) and s.slot == max(change.slot for change, _ in changes)
-                and s.slot + len(proposals) == max([s.slot, *digests])
-                and all(self.holds(p, kind=PRE_PREPARE, signer=s.signer, view=s.view, slot=slot, digest=digests.get(slot, bytes(32)))
-                        for slot, p in enumerate(proposals, s.slot + 1)))
+        return (
+            s.signer == self.primary(s.view)
+            and self.certifies([change for change, _ in changes], self.quorum, view=s.view)
+            and all(self.is_valid_view_change(*change) for change in changes)
+            and s.slot == max(change.slot for change, _ in changes)
+            and s.slot + len(proposals) == max([s.slot, *digests])
+            and all(
+                self.holds(
+                    p, kind=PRE_PREPARE, signer=s.signer, view=s.view, slot=slot, digest=digests.get(slot, bytes(32))
+                )
+                for slot, p in enumerate(proposals, s.slot + 1)
+            )
+        )
 
 
 class Verifier:
@@ -152,7 +191,10 @@ class Verifier:
 
     def __init__(self, text):
         toml = tomllib.loads(text)
-        cluster, links = toml["cluster"], [Reader(bytes.fromhex(link)) for link in toml.get("chain", {}).get("links", [])]
+        cluster, links = (
+            toml["cluster"],
+            [Reader(bytes.fromhex(link)) for link in toml.get("chain", {}).get("links", [])],
+        )
         keys = {replica["id"]: bytes.fromhex(replica["key"]) for replica in toml["replica"]}
         fields = links[0].configuration() if links else (1, cluster["engine"].encode(), 0, keys)
         first = Configuration(bytes.fromhex(cluster["id"]), cluster.get("first_slot", 1) - 1, *fields)
@@ -160,7 +202,9 @@ class Verifier:
         self.first_keys = {}
         for client in toml["client"]:
             own = [*client.get("earlier_keys", []), client["key"]]
-            self.first_keys[client["id"]] = bytes.fromhex(own[0])[:32] if client.get("key_version", 0) < len(own) else None
+            self.first_keys[client["id"]] = (
+                bytes.fromhex(own[0])[:32] if client.get("key_version", 0) < len(own) else None
+            )
 
     def open(self, data, tag):
         file, config = Reader(data), self.chain[0]
@@ -176,8 +220,13 @@ class Verifier:
         """Returns the slot and the results."""
         file, config = self.open(data, b"breakwater-receipt/1\n")
         caller, request, start, results = file.raw(12), file.blob(), file.at, file.list(file.blob)
-        leaf = H("result", caller + H("request", request) + data[start:file.at])
-        index, leaves, siblings, votes = file.number(), file.number(), Reader(file.raw(32 * file.number())), file.ends(file.certificate())
+        leaf = H("result", caller + H("request", request) + data[start : file.at])
+        index, leaves, siblings, votes = (
+            file.number(),
+            file.number(),
+            Reader(file.raw(32 * file.number())),
+            file.ends(file.certificate()),
+        )
         need(len(results) == len(Reader(request).request()[0]) and index < leaves)
         node, last = H("merkle-leaf", struct.pack("<II", index, leaves), leaf), leaves - 1
         while last:
@@ -187,7 +236,7 @@ class Verifier:
                 node = H("merkle-node", node, siblings.raw(32))
             index, last = index // 2, last // 2
         need(len(votes) == config.f + 1 and config.certifies(votes, 0, kind=REPLY, view=0, digest=siblings.ends(node)))
-        need(config.base < votes[0].slot and all(votes[0].slot <= later.base for later in self.chain[config.number:]))
+        need(config.base < votes[0].slot and all(votes[0].slot <= later.base for later in self.chain[config.number :]))
         return votes[0].slot, results
 
     def evidence(self, data):
@@ -215,9 +264,19 @@ class Verifier:
         return a.signer
 
     def has_forged_request(self, batch, digest):
-        entries, (is_unsigned, count), has_signature, is_forged = batch.raw(8), divmod(batch.number(), 2**31), False, False
+        entries, (is_unsigned, count), has_signature, is_forged = (
+            batch.raw(8),
+            divmod(batch.number(), 2**31),
+            False,
+            False,
+        )
         for _ in range(count):
-            client, number, signature, request = batch.number(), batch.number(8), bytes(64) if is_unsigned else batch.raw(64), batch.blob()
+            client, number, signature, request = (
+                batch.number(),
+                batch.number(8),
+                bytes(64) if is_unsigned else batch.raw(64),
+                batch.blob(),
+            )
             _, version, key = Reader(request).request()
             s = Statement(REQUEST, self.chain[0].name, 2, client, version, 0, number, H("request", request), signature)
             entries += struct.pack("<IQ", client, number) + signature + s.digest

@@ -7,6 +7,7 @@ For each engine, DIRECTORY gets a stopped group with its keys and an export; PBF
 Replica 1 was killed, so it has a write-ahead log.
 The keys are for this test only.
 """
+
 import pathlib
 import shutil
 import subprocess
@@ -35,14 +36,19 @@ CHECKPOINT_INTERVAL = 4
 def call_over_http(cluster):
     """Leaves an idempotency key and a tombstone in the state."""
     gateway = Gateway(cluster, "--no-auth")
-    url, headers = gateway.url + "/v1/bookings/cancelled", {"Content-Type": "application/json", "Idempotency-Key": "kept"}
+    url, headers = (
+        gateway.url + "/v1/bookings/cancelled",
+        {"Content-Type": "application/json", "Idempotency-Key": "kept"},
+    )
     NO_PROXY.open(urllib.request.Request(url, b'{"voyage": "V2", "class": "A"}', headers, method="PUT"))
     NO_PROXY.open(urllib.request.Request(url, method="DELETE"))
     gateway.stop()
 
 
 def fill(cluster):
-    cluster.init("--desks", 1, "--fault-injection", timers=DEFAULT_TIMERS, settings={"checkpoint_interval": CHECKPOINT_INTERVAL})
+    cluster.init(
+        "--desks", 1, "--fault-injection", timers=DEFAULT_TIMERS, settings={"checkpoint_interval": CHECKPOINT_INTERVAL}
+    )
     cluster.start(*["--byzantine", "0=equivocate:from=2"] * (cluster.engine == "pbft"))
     cluster.run("status", "--wait")
     for number, command in enumerate(COMMANDS):
@@ -63,8 +69,8 @@ def fill(cluster):
 def used_sectors(log):
     """Yields a line "OFFSET HEX" for each sector that holds a record, and for the block after the last of each half."""
     for start in (0, len(log) // 2):
-        end = next(at for at in range(start, len(log), 4096) if not any(log[at + 20:at + 24])) + 4096
-        yield from (f"{at} {log[at:at + 512].rstrip(bytes(1)).hex()}\n" for at in range(start, end, 512))
+        end = next(at for at in range(start, len(log), 4096) if not any(log[at + 20 : at + 24])) + 4096
+        yield from (f"{at} {log[at : at + 512].rstrip(bytes(1)).hex()}\n" for at in range(start, end, 512))
 
 
 def save(cluster, out):

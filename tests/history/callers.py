@@ -1,4 +1,5 @@
 """Callers that retry as docs/booking-site.md advises, behind a proxy that delays attempts and loses answers."""
+
 import collections
 import concurrent.futures
 import datetime
@@ -87,7 +88,10 @@ class Callers:
     def attempt(self, call, gateway, delay_s=0):
         """Sends the call once, and records that in it. Returns the answer, or None."""
         self.sleep(delay_s)
-        attempt, connection = Attempt(gateway.name, now()), http.client.HTTPConnection(gateway.address, timeout=TIMEOUT_S)
+        attempt, connection = (
+            Attempt(gateway.name, now()),
+            http.client.HTTPConnection(gateway.address, timeout=TIMEOUT_S),
+        )
         try:
             connection.connect()
             call.attempts.append(attempt)

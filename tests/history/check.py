@@ -3,6 +3,7 @@
 
 Exit code: 0 if the history is legal, 1 if it is illegal, 2 if the file cannot be read, 3 if the search gave up.
 """
+
 import argparse
 import pathlib
 import sys
@@ -24,8 +25,13 @@ class Report(typing.NamedTuple):
 
 def disagreeing_calls(history):
     """The writes whose attempts got different definite answers."""
-    return [call for call in history.calls if not call.is_read() and (attempts := call.definite_attempts())
-            and any(one.answer.content() != attempts[0].answer.content() for one in attempts)]
+    return [
+        call
+        for call in history.calls
+        if not call.is_read()
+        and (attempts := call.definite_attempts())
+        and any(one.answer.content() != attempts[0].answer.content() for one in attempts)
+    ]
 
 
 def check(history, max_configurations=MAX_CONFIGURATIONS):
@@ -36,8 +42,10 @@ def check(history, max_configurations=MAX_CONFIGURATIONS):
     if found.verdict == "illegal":
         lines += printer.dead_end(found)
     if disagreeing:
-        lines += [f"The attempts of a call got different answers (1 of {len(disagreeing)}):",
-                  *printer.call(disagreeing[0], disagreeing[0].definite_attempts())]
+        lines += [
+            f"The attempts of a call got different answers (1 of {len(disagreeing)}):",
+            *printer.call(disagreeing[0], disagreeing[0].definite_attempts()),
+        ]
     return Report("illegal" if disagreeing else found.verdict, "\n".join(lines))
 
 
@@ -68,33 +76,52 @@ class Printer:
         return describe_outcome(outcome) + (f" until {self.time(min(ends.values()))}" if ends else "")
 
     def call(self, call, attempts):
-        words = [f"{name}={'+'.join(map(str, value)) if isinstance(value, list) else value}"
-                 for name, value in (call.body or {}).items()]
+        words = [
+            f"{name}={'+'.join(map(str, value)) if isinstance(value, list) else value}"
+            for name, value in (call.body or {}).items()
+        ]
         words += [f"deadline={self.time(call.deadline)}"] if call.deadline else []
         span = f"{self.time(call.start)}..{self.time(call.answer.time) if call.answer else ''}"
-        return [f"  {span:15} {call.client}: {' '.join([call.method, call.path, *words])}",
-                f"  {'':15}   -> {self.answer(call.answer)}",
-                *(f"  {'':15}   attempt at {self.time(one.sent)} to {one.gateway} -> {self.answer(one.answer)}"
-                  for one in attempts)]
+        return [
+            f"  {span:15} {call.client}: {' '.join([call.method, call.path, *words])}",
+            f"  {'':15}   -> {self.answer(call.answer)}",
+            *(
+                f"  {'':15}   attempt at {self.time(one.sent)} to {one.gateway} -> {self.answer(one.answer)}"
+                for one in attempts
+            ),
+        ]
 
     def dead_end(self, found):
         blocked = found.blocked.call
         states = [State(), *(state for _, state in found.order)]
         writes = [one.call for (one, after), before in zip(found.order, states) if after[1:] != before[1:]]
         # A late attempt is the usual suspect, so show those that were sent last before the blocked call ended.
-        late = sorted(((one.sent, i) for i, (operation, _) in enumerate(found.order) if not operation.call.is_read()
-                       for one in operation.call.late_attempts() if one.sent < blocked.answer.time))
-        shown = writes[-CALLS_SHOWN:] + [found.order[i][0].call for _, i in late[-CALLS_SHOWN // 2:]]
+        late = sorted(
+            (
+                (one.sent, i)
+                for i, (operation, _) in enumerate(found.order)
+                if not operation.call.is_read()
+                for one in operation.call.late_attempts()
+                if one.sent < blocked.answer.time
+            )
+        )
+        shown = writes[-CALLS_SHOWN:] + [found.order[i][0].call for _, i in late[-CALLS_SHOWN // 2 :]]
         expected = dict.fromkeys(describe_outcome(outcome) for outcome, _ in found.blocked.outcomes(states[-1]))
-        return [f"The history is not linearizable. The longest legal order has {len(found.order)} calls. "
-                "Its last changes and late attempts:",
-                *(line for one, _ in found.order if one.call in shown
-                  for line in self.call(one.call, one.call.late_attempts())),
-                "The bookings are then:",
-                *map(self.booking, sorted(states[-1].bookings)),
-                "No order explains this answer:",
-                *self.call(blocked, []),
-                f"The model allows: {'; or '.join(expected) or 'no answer at that time'}"]
+        return [
+            f"The history is not linearizable. The longest legal order has {len(found.order)} calls. "
+            "Its last changes and late attempts:",
+            *(
+                line
+                for one, _ in found.order
+                if one.call in shown
+                for line in self.call(one.call, one.call.late_attempts())
+            ),
+            "The bookings are then:",
+            *map(self.booking, sorted(states[-1].bookings)),
+            "No order explains this answer:",
+            *self.call(blocked, []),
+            f"The model allows: {'; or '.join(expected) or 'no answer at that time'}",
+        ]
 
     def booking(self, booking):
         view = View(booking.id, booking.state, booking.suite, booking.suite_class, booking.voyages)
@@ -105,8 +132,13 @@ class Printer:
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("file", type=pathlib.Path)
-    parser.add_argument("--max-configurations", type=int, default=MAX_CONFIGURATIONS, metavar="N",
-                        help="give up after so many; each takes about 1 KiB (default: %(default)s)")
+    parser.add_argument(
+        "--max-configurations",
+        type=int,
+        default=MAX_CONFIGURATIONS,
+        metavar="N",
+        help="give up after so many; each takes about 1 KiB (default: %(default)s)",
+    )
     options = parser.parse_args()
     try:
         history = History.load(options.file)

@@ -1,4 +1,5 @@
 """The check must object to real groups that break their promise to callers."""
+
 from history.callers import Callers
 from history.check import check
 from history.history import Call
@@ -28,6 +29,7 @@ class StagedRound(Round):
         def is_answered():
             answer = self.callers.attempt(call, self.callers.service.gateways_of[call.client][0])
             return answer and answer.is_definite()
+
         wait_until(is_answered, "the late attempt gets an answer")
 
 

@@ -1,4 +1,5 @@
 """Loses a majority of the replicas with their disks, and restores the group from the others."""
+
 import shutil
 
 from rig import wait_until
@@ -12,13 +13,15 @@ def strike(service, random):
     """
     cluster, count = service.cluster, len(service.replicas)
     ids = sorted(random.sample(range(count), count), key=lambda number: number != service.byzantine_id)
-    lost_first = ids[:(count - 1) // (2 if cluster.engine == "raft" else 3)]
-    survivors = ids[-max(1, (count - 1) // 2):]
+    lost_first = ids[: (count - 1) // (2 if cluster.engine == "raft" else 3)]
+    survivors = ids[-max(1, (count - 1) // 2) :]
     for number in lost_first:
         service.replicas[number].end()
     slot = cluster.open("disaster", "A", 1)["sequence"]
-    wait_until(lambda: all(cluster.replicas()[number].get("executed", 0) >= slot for number in survivors),
-               "the survivors have what was decided without them")
+    wait_until(
+        lambda: all(cluster.replicas()[number].get("executed", 0) >= slot for number in survivors),
+        "the survivors have what was decided without them",
+    )
     running = [process for process in service.processes if process.is_up()]
     for process in running:
         process.pause()

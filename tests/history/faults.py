@@ -1,4 +1,5 @@
 """Injects faults into the processes and links of a service, chosen by a seed."""
+
 import collections
 import json
 import random
@@ -18,17 +19,22 @@ class FaultInjector:
         self.service, self.random, self.longest_fault_s = service, random.Random(seed), longest_fault_s
         replicas, gateways = service.replicas, service.gateways
         faults = {
-            "replicas": [*[("kill -9 of a replica", self.kill, replicas, 1)] * 3,
-                         *[("pause of a replica", self.pause, replicas, 1)] * 3,
-                         ("kill -9 of two replicas", self.kill, replicas, 2),
-                         ("kill -9 of all replicas", self.kill, replicas, len(replicas)),
-                         ("pause of two replicas", self.pause, replicas, 2),
-                         ("clean stop of a replica", self.stop, replicas, 1)],
-            "gateways": [*[("pause of a gateway", self.pause, gateways, 1)] * 3,
-                         *[("kill -9 of a gateway", self.kill, gateways, 1)] * 2,
-                         ("clean stop of a gateway", self.stop, gateways, 1)],
+            "replicas": [
+                *[("kill -9 of a replica", self.kill, replicas, 1)] * 3,
+                *[("pause of a replica", self.pause, replicas, 1)] * 3,
+                ("kill -9 of two replicas", self.kill, replicas, 2),
+                ("kill -9 of all replicas", self.kill, replicas, len(replicas)),
+                ("pause of two replicas", self.pause, replicas, 2),
+                ("clean stop of a replica", self.stop, replicas, 1),
+            ],
+            "gateways": [
+                *[("pause of a gateway", self.pause, gateways, 1)] * 3,
+                *[("kill -9 of a gateway", self.kill, gateways, 1)] * 2,
+                ("clean stop of a gateway", self.stop, gateways, 1),
+            ],
             "links": [("partition", self.partition)] * 2 + [("lossy links", self.degrade_links)],
-            "changes": [("group change asked for", self.change_group)]}
+            "changes": [("group change asked for", self.change_group)],
+        }
         self.faults, self.planned = [fault for kind in KINDS if kind in kinds for fault in faults[kind]], []
         self.counts, self.due = collections.Counter(), []  # `due` has pairs of a time and an action
         self.next_fault = time.monotonic() + 1
@@ -116,8 +122,14 @@ class FaultInjector:
             return False
         setting = "election_timeout_ms" if self.service.cluster.engine == "raft" else "view_change_timeout_ms"
         timeout_ms = TIMERS[setting] + self.random.randrange(1, 100)
-        self.change.words = ["group", "change", "--set", f"{setting}={timeout_ms}",
-                             "--rotate", self.random.randrange(len(self.service.replicas))]
+        self.change.words = [
+            "group",
+            "change",
+            "--set",
+            f"{setting}={timeout_ms}",
+            "--rotate",
+            self.random.randrange(len(self.service.replicas)),
+        ]
         self.change.start()
         return True
 

@@ -1,4 +1,5 @@
 """A fault that may fail beside other faults must work alone, or a torture run would pass without it."""
+
 from history.faults import FaultInjector
 from history.service import Service
 from rig import ClusterTest, for_each_engine

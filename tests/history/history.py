@@ -1,4 +1,5 @@
 """What callers saw: calls over HTTP, each with its attempts. Times are microseconds since 1970."""
+
 import dataclasses
 import json
 import time
@@ -36,6 +37,7 @@ class Attempt:
 @dataclasses.dataclass
 class Call:
     """All attempts under one Idempotency-Key. It lasts from `start` until the caller gets a definite answer."""
+
     client: str
     method: str
     path: str
@@ -58,13 +60,13 @@ class Call:
 
     def late_attempts(self):
         """The attempts that may have arrived after the caller had the answer."""
-        return [one for one in self.attempts
-                if self.answer and (not one.answer or one.answer.time > self.answer.time)]
+        return [one for one in self.attempts if self.answer and (not one.answer or one.answer.time > self.answer.time)]
 
 
 @dataclasses.dataclass
 class History:
     """The calls of one round. No other round uses its voyages or its booking ids."""
+
     classes: dict[str, int]  # how many suites each voyage has of each class
     max_clock_skew: int
     calls: list[Call] = dataclasses.field(default_factory=list)

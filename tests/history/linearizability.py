@@ -4,6 +4,7 @@ This is the algorithm of Wing and Gong ("Testing and verifying concurrent object
 configurations ("Testing for linearizability", 2017). A call without an answer may take effect at any time after its
 start, or never. The slots in the answers only decide which order is tried first.
 """
+
 import math
 import typing
 
@@ -27,11 +28,13 @@ def search(history, max_configurations=MAX_CONFIGURATIONS):
     operations.sort(key=end_of)
     answered = sum(one.call.answer is not None for one in operations)
     all_answered = (1 << answered) - 1  # a set of operations is a bit mask, in the order of their ends
-    by_slot = sorted(range(len(operations)),
-                     key=lambda i: (operations[i].call.answer.slot if i < answered else math.inf, i))
+    by_slot = sorted(
+        range(len(operations)), key=lambda i: (operations[i].call.answer.slot if i < answered else math.inf, i)
+    )
     # While operation i is the first that is missing, only those that started before its end can come next.
-    candidates = [[j for j in by_slot if j >= i and operations[j].call.start <= end_of(operations[i])]
-                  for i in range(answered)]
+    candidates = [
+        [j for j in by_slot if j >= i and operations[j].call.start <= end_of(operations[i])] for i in range(answered)
+    ]
 
     def first_missing(done):
         return (~done & (done + 1)).bit_length() - 1

@@ -1,4 +1,5 @@
 """Watches whether the memory of long-lived processes stops growing."""
+
 import pathlib
 import re
 import statistics

@@ -1,4 +1,5 @@
 """The soak's verdict on memory."""
+
 import os
 import unittest
 

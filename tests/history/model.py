@@ -3,6 +3,7 @@
 It shares no code with the product. Callers do not see the agreed time, so the model keeps bounds for it, and a call
 can have several outcomes: one for each set of holds that may have expired before it.
 """
+
 import dataclasses
 import datetime
 import math
@@ -32,6 +33,7 @@ class State(typing.NamedTuple):
 
 class View(typing.NamedTuple):
     """What an answer says about one booking, or about one suite of a voyage."""
+
     id: str | None
     state: str
     suite: str | None
@@ -60,8 +62,16 @@ def outcome_of(answer):
     views, ends = [], {}
     for part in answer.body.get("suites") or answer.body.get("bookings") or [answer.body]:
         name = None if part.get("booking") is None else str(part["booking"])
-        views.append(View(name, part.get("state"), part.get("suite"), part.get("class"), voyages_in(part),
-                          part.get("place") if part.get("state") == "waiting" else None))
+        views.append(
+            View(
+                name,
+                part.get("state"),
+                part.get("suite"),
+                part.get("class"),
+                voyages_in(part),
+                part.get("place") if part.get("state") == "waiting" else None,
+            )
+        )
         if part.get("state") == "held" and "hold_expires" in part:
             end = datetime.datetime.fromisoformat(part["hold_expires"].replace("Z", "+00:00"))
             ends[name] = round(end.timestamp() * SECOND)
@@ -71,6 +81,7 @@ def outcome_of(answer):
 @dataclasses.dataclass
 class Inventory:
     """A State that can be changed, with the rules for suites."""
+
     classes: dict
     bookings: dict
     waitlist: list
@@ -79,12 +90,22 @@ class Inventory:
 
     @staticmethod
     def of(classes, state):
-        return Inventory(classes, {one.id: one for one in state.bookings}, list(state.waitlist), dict(state.expired),
-                         set(state.closed))
+        return Inventory(
+            classes,
+            {one.id: one for one in state.bookings},
+            list(state.waitlist),
+            dict(state.expired),
+            set(state.closed),
+        )
 
     def state(self, time):
-        return State(time, frozenset(self.bookings.values()), tuple(self.waitlist),
-                     frozenset(self.expired.items()), frozenset(self.closed))
+        return State(
+            time,
+            frozenset(self.bookings.values()),
+            tuple(self.waitlist),
+            frozenset(self.expired.items()),
+            frozenset(self.closed),
+        )
 
     def suites(self, suite_class):
         return [f"{suite_class}-{number + 1}" for number in range(self.classes[suite_class])]
@@ -127,13 +148,15 @@ class Inventory:
     def view(self, name):
         booking, place = self.bookings[name], None
         if name in self.waitlist:
-            ahead = [self.bookings[other] for other in self.waitlist[:self.waitlist.index(name) + 1]]
+            ahead = [self.bookings[other] for other in self.waitlist[: self.waitlist.index(name) + 1]]
             place = sum((one.voyages, one.suite_class) == (booking.voyages, booking.suite_class) for one in ahead)
         return View(name, booking.state, booking.suite, booking.suite_class, booking.voyages, place)
 
     def suite_view(self, voyage, suite):
-        name, state = next(((one.id, one.state) for one in self.bookings.values()
-                            if one.suite == suite and voyage in one.voyages), (None, "free"))
+        name, state = next(
+            ((one.id, one.state) for one in self.bookings.values() if one.suite == suite and voyage in one.voyages),
+            (None, "free"),
+        )
         return View(name, "closed" if (voyage, suite) in self.closed else state, suite, suite.split("-")[0])
 
 
@@ -159,8 +182,11 @@ class Operation:
             if self.seen is None:
                 if isinstance(outcome.status, int):  # a refusal that nobody saw is the same as no attempt
                     yield after
-            elif outcome == self.seen and all(one.expires[0] <= self.seen_ends[one.id] <= one.expires[1]
-                                              for one in after.bookings if one.id in self.seen_ends):
+            elif outcome == self.seen and all(
+                one.expires[0] <= self.seen_ends[one.id] <= one.expires[1]
+                for one in after.bookings
+                if one.id in self.seen_ends
+            ):
                 yield after
 
     def outcomes(self, state):
@@ -174,15 +200,24 @@ class Operation:
                     yield Response("hold_is_longer"), before
                 yield self.execute(inventory), inventory.state(before.time)
             except Refusal as refusal:
-                yield from ((Response(self.without_suite(before) if reason == "sold_out" else reason), before)
-                            for reason in refusal.args)
+                yield from (
+                    (Response(self.without_suite(before) if reason == "sold_out" else reason), before)
+                    for reason in refusal.args
+                )
 
     def without_suite(self, state):
         """Returns the reason for a call whose class has too few suites that are free on all its voyages."""
         inventory, mover = Inventory.of(self.classes, state), self.route[2] if self.route[-1] == "change" else None
-        voyages, guests = voyages_in(self.body) or inventory.bookings[mover].voyages, len(self.body.get("bookings", [None]))
-        free = {(voyage, suite) for voyage in voyages for suite in inventory.suites(self.body["class"])
-                if not inventory.obstacles(suite, {voyage}, mover)}
+        voyages, guests = (
+            voyages_in(self.body) or inventory.bookings[mover].voyages,
+            len(self.body.get("bookings", [None])),
+        )
+        free = {
+            (voyage, suite)
+            for voyage in voyages
+            for suite in inventory.suites(self.body["class"])
+            if not inventory.obstacles(suite, {voyage}, mover)
+        }
         if any(sum(one == voyage for one, _ in free) < guests for voyage in voyages):
             return "sold_out"
         split = self.call.answer.body.get("split", []) if self.call.answer else []
@@ -219,7 +254,8 @@ class Operation:
                 return Response(200, (view._replace(state="cancelled", place=None),))
             case ["POST", "bookings", name, verb]:
                 {"confirm": self.confirm, "prolong": self.prolong, "change": self.change}[verb](
-                    inventory, self.own_with_suite(inventory, name))
+                    inventory, self.own_with_suite(inventory, name)
+                )
                 return Response(200, (inventory.view(name),))
             case ["POST", "voyages", voyage, "suites", suite, verb]:
                 (inventory.closed.add if verb == "close" else inventory.closed.discard)((voyage, suite))
@@ -250,8 +286,11 @@ class Operation:
 
     def hold(self):
         hold_s = self.body["hold_s"]
-        return {"state": "held", "hold_s": hold_s,
-                "expires": (self.earliest + hold_s * SECOND, self.latest + hold_s * SECOND)}
+        return {
+            "state": "held",
+            "hold_s": hold_s,
+            "expires": (self.earliest + hold_s * SECOND, self.latest + hold_s * SECOND),
+        }
 
     def create(self, inventory, names, suites):
         voyages, suite_class = voyages_in(self.body), self.body.get("class")
@@ -272,8 +311,12 @@ class Operation:
         return Response(201, tuple(map(inventory.view, names)))
 
     def is_repeat(self, booking, suite, voyages):
-        return (booking.owner == self.call.client and self.fits(booking, suite, voyages)
-                and booking.hold_s == self.body.get("hold_s") and (booking.suite or self.body.get("wait")))
+        return (
+            booking.owner == self.call.client
+            and self.fits(booking, suite, voyages)
+            and booking.hold_s == self.body.get("hold_s")
+            and (booking.suite or self.body.get("wait"))
+        )
 
     def confirm(self, inventory, booking):
         inventory.update(booking.id, state="confirmed", expires=None)

@@ -1,4 +1,5 @@
 """A real group and its gateways, as processes that a test pauses, ends and starts again."""
+
 import secrets
 import signal
 
@@ -8,7 +9,9 @@ TIMERS = {"view_change_timeout_ms": 1000, "election_timeout_ms": 1000, "primary_
 # A short window makes replicas fall behind a checkpoint. Rounds leave their long holds behind.
 SETTINGS = {**FREQUENT_CHECKPOINTS, "max_clock_skew_ms": 5000, "max_holds_per_client": 1_000_000}
 DESK, OPERATOR = ["--reader", "reader"], ["--as", "desk-3", "--reader", "operator", "--operator", "operator"]
-GATEWAYS = [("desk-1", ["--as", "desk-1", *DESK])] * 2 + [("desk-2", ["--as", "desk-2", *DESK])] * 2 + [("operator", OPERATOR)]
+GATEWAYS = (
+    [("desk-1", ["--as", "desk-1", *DESK])] * 2 + [("desk-2", ["--as", "desk-2", *DESK])] * 2 + [("operator", OPERATOR)]
+)
 GATEWAY_TIMEOUT_S = 2  # short, so that attempts outlive their 504
 FIRST_GATEWAY_PORT = 100  # within the cluster's block of ports
 
@@ -53,7 +56,9 @@ class Process:
 class GatewayProcess(Process):
     def __init__(self, cluster, name, port, words):
         self.address = f"127.0.0.1:{port}"
-        super().__init__(cluster, name, ["gateway", "--listen", self.address, *words], cluster.tmp / f"gateway-{port}.log")
+        super().__init__(
+            cluster, name, ["gateway", "--listen", self.address, *words], cluster.tmp / f"gateway-{port}.log"
+        )
 
 
 class Service:
@@ -61,14 +66,24 @@ class Service:
 
     def __init__(self, cluster, replicas=0, byzantine=None):
         self.cluster = cluster
-        cluster.init("--desks", 3, "--fault-injection", *["--replicas", replicas] * bool(replicas), timers=TIMERS, settings=SETTINGS)
-        self.replicas = [Process(cluster, f"replica {n}", ["replica", "--id", n], cluster.replica_dir(n) / "log")
-                         for n in range(len(list(cluster.dir.glob("replica-*"))))]
+        cluster.init(
+            "--desks",
+            3,
+            "--fault-injection",
+            *["--replicas", replicas] * bool(replicas),
+            timers=TIMERS,
+            settings=SETTINGS,
+        )
+        self.replicas = [
+            Process(cluster, f"replica {n}", ["replica", "--id", n], cluster.replica_dir(n) / "log")
+            for n in range(len(list(cluster.dir.glob("replica-*"))))
+        ]
         self.byzantine_id = None
         if byzantine:
             number, _, strategy = byzantine.partition("=")
-            assert strategy and number in map(str, range(len(self.replicas))), \
+            assert strategy and number in map(str, range(len(self.replicas))), (
                 "--byzantine takes a replica's id and a strategy, such as 0=random"
+            )
             self.byzantine_id = int(number)
             self.replicas[self.byzantine_id].words += ["--byzantine", strategy]
         self.token, token_file = secrets.token_hex(16), cluster.tmp / "token"
@@ -76,8 +91,12 @@ class Service:
         token_file.write_text(self.token)
         self.gateways, self.gateways_of = [], {}
         for n, (client, options) in enumerate(GATEWAYS):
-            gateway = GatewayProcess(cluster, f"gateway {n} of {client}", cluster.first_port + FIRST_GATEWAY_PORT + n,
-                                     [*options, "--token-file", token_file, "--timeout", GATEWAY_TIMEOUT_S])
+            gateway = GatewayProcess(
+                cluster,
+                f"gateway {n} of {client}",
+                cluster.first_port + FIRST_GATEWAY_PORT + n,
+                [*options, "--token-file", token_file, "--timeout", GATEWAY_TIMEOUT_S],
+            )
             self.gateways.append(gateway)
             self.gateways_of.setdefault(client, []).append(gateway)
         self.processes = self.replicas + self.gateways

@@ -1,4 +1,5 @@
 """Short runs of scripts/torture."""
+
 import json
 import os
 import re
@@ -11,7 +12,9 @@ class Torture(ClusterTest):
     def run_script(self, script, *words, expect=0):
         """The script's own cluster lies inside the test's directory, so nothing of it outlasts the test."""
         environment = os.environ | {"TMPDIR": str(self.cluster.tmp)}
-        return self.cluster.finish(self.cluster.spawn(sys.executable, "-B", ROOT / script, *words, env=environment), expect)
+        return self.cluster.finish(
+            self.cluster.spawn(sys.executable, "-B", ROOT / script, *words, env=environment), expect
+        )
 
     def expect_legal(self, *words):
         summary = json.loads(self.run_script("scripts/torture", "--minutes", 0.05, "--parallel", 2, *words).stdout)
@@ -25,8 +28,19 @@ class Torture(ClusterTest):
         self.expect_legal("--seed", 2, "--engine", "raft")
 
     def test_it_fails_without_keys_and_saves_the_history(self):
-        said = self.run_script("scripts/torture", "--calls", 5000, "--parallel", 1, "--engine", "raft", "--no-keys",
-                               "--faults", "late", expect=1).stderr
+        said = self.run_script(
+            "scripts/torture",
+            "--calls",
+            5000,
+            "--parallel",
+            1,
+            "--engine",
+            "raft",
+            "--no-keys",
+            "--faults",
+            "late",
+            expect=1,
+        ).stderr
         saved = re.search(r"is illegal; to check it again: (tests/history/check.py) (.*)", said)
         self.assertTrue(saved, said)
         self.assertIn(self.run_script(*saved.groups(), expect=1).stdout.splitlines()[0], said)

@@ -1,4 +1,5 @@
 """A round: a few callers compete for the suites of new voyages, and record what they see."""
+
 import dataclasses
 import random
 import threading

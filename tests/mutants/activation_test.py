@@ -1,4 +1,5 @@
 """Who may switch a mutant on: the simulator, and a replica of a cluster with fault injection."""
+
 import json
 import os
 
@@ -19,7 +20,9 @@ class Activation(ClusterTest):
         self.assertTrue(json.loads(run_under("", "scenario", "run", ATTACK, "--json").stdout)["safe"])
 
     def test_the_command_that_repeats_a_failure_names_the_mutant(self):
-        failure = json.loads(run_under("duplicate-signers", "sim", "--seeds", "1..100", "--first", "--json").stdout)["violations"][0]
+        failure = json.loads(run_under("duplicate-signers", "sim", "--seeds", "1..100", "--first", "--json").stdout)[
+            "violations"
+        ][0]
         self.assertRegex(failure["rerun"], "^breakwater sim --mutant duplicate-signers ")
 
     def test_an_unknown_name_is_refused(self):
@@ -40,7 +43,9 @@ class Activation(ClusterTest):
 
     def test_a_client_takes_no_mutant(self):
         self.cluster.launch()
-        done = self.cluster.run("book", "reserve", "--voyage", "V", "--class", "C", "--booking", 1, env={"BW_MUTANT": "f-replies"})
+        done = self.cluster.run(
+            "book", "reserve", "--voyage", "V", "--class", "C", "--booking", 1, env={"BW_MUTANT": "f-replies"}
+        )
         self.assertIn("2 replicas agree", done.stdout)
 
     def test_a_cluster_with_fault_injection_runs_it(self):

@@ -5,6 +5,7 @@
 
 The checker stops at the first step with a false guard. A mutant's directed scenario runs first, and then seeds.
 """
+
 import concurrent.futures
 import os
 import pathlib
@@ -50,12 +51,18 @@ def first_rejection(build, mutant):
     with tempfile.TemporaryDirectory() as folder:
         directed = pathlib.Path(folder, "directed")
         runs = [(directed, [build / "tests/test_mutants", "--run_test=directed/" + mutant.replace("-", "_")])]
-        runs += [(pathlib.Path(folder, f"seed-{seed}.jsonl"),
-                  [build / "breakwater", "sim", "--replicas", "mixed", "--seeds", f"{seed}..{seed}", "--steps", folder])
-                 for seed in range(1, SEEDS + 1)]
+        runs += [
+            (
+                pathlib.Path(folder, f"seed-{seed}.jsonl"),
+                [build / "breakwater", "sim", "--replicas", "mixed", "--seeds", f"{seed}..{seed}", "--steps", folder],
+            )
+            for seed in range(1, SEEDS + 1)
+        ]
 
         def rejection_of(file, command, **environment):
-            subprocess.run(command, env={**os.environ, **environment, "BREAKWATER_STEPS": directed}, capture_output=True)
+            subprocess.run(
+                command, env={**os.environ, **environment, "BREAKWATER_STEPS": directed}, capture_output=True
+            )
             return file.exists() and steps.check(file).rejection.partition(": ")[2]
 
         for file, command in runs:

@@ -9,6 +9,7 @@ crash or a failed assertion does not count. Neither does a world that also viola
 A shipped attack names a mutant in a line "# Mutant: NAME makes it unsafe" or "... makes it stall". The attack must be
 safe and live without that mutant, and end as the line says with it.
 """
+
 import argparse
 import concurrent.futures
 import dataclasses
@@ -22,7 +23,10 @@ import sys
 SEEDS = 1000
 STEP = 25
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-MUTANTS = [name.replace("_", "-") for name in re.findall(r'X\((\w+),\s*"', (ROOT / "core/mutant_list.hpp").read_text(encoding="utf-8"))]
+MUTANTS = [
+    name.replace("_", "-")
+    for name in re.findall(r'X\((\w+),\s*"', (ROOT / "core/mutant_list.hpp").read_text(encoding="utf-8"))
+]
 
 
 @dataclasses.dataclass
@@ -54,9 +58,24 @@ def engine_of(mutant):
 
 def simulate(build, engine, mutant, first, last):
     """`breakwater sim`: the lowest seed of the range whose world violates a property."""
-    done = execute([build / "breakwater", "sim", "--engine", engine, "--replicas", "mixed", "--jobs", "1",
-                    "--seeds", f"{first}..{last}", "--first", "--json"], mutant,
-                   timeout=60 + 0.5 * (last - first + 1))
+    done = execute(
+        [
+            build / "breakwater",
+            "sim",
+            "--engine",
+            engine,
+            "--replicas",
+            "mixed",
+            "--jobs",
+            "1",
+            "--seeds",
+            f"{first}..{last}",
+            "--first",
+            "--json",
+        ],
+        mutant,
+        timeout=60 + 0.5 * (last - first + 1),
+    )
     if done.returncode == 0:
         return Detection()
     try:
@@ -133,8 +152,12 @@ def problems_of_attacks(build, chosen):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("build", type=pathlib.Path, help="a build with the program and test_mutants, such as build/release")
-    parser.add_argument("--only", action="append", default=[], choices=MUTANTS, metavar="NAME", help="this mutant alone")
+    parser.add_argument(
+        "build", type=pathlib.Path, help="a build with the program and test_mutants, such as build/release"
+    )
+    parser.add_argument(
+        "--only", action="append", default=[], choices=MUTANTS, metavar="NAME", help="this mutant alone"
+    )
     arguments = parser.parse_args()
     build, chosen = arguments.build.resolve(), arguments.only or MUTANTS
     if not (build / "tests/test_mutants").exists() or not (build / "breakwater").exists():

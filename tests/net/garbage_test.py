@@ -1,4 +1,5 @@
 """Unauthenticated peers write garbage to every port. The group must still answer every client."""
+
 import contextlib
 import random
 import re
@@ -14,7 +15,9 @@ TLS_HANDSHAKE = b"\x16"  # the first byte of such a record; an alert has another
 def client_hello():
     output = ssl.MemoryBIO()
     with contextlib.suppress(ssl.SSLWantReadError):
-        ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).wrap_bio(ssl.MemoryBIO(), output, server_hostname="replica").do_handshake()
+        ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).wrap_bio(
+            ssl.MemoryBIO(), output, server_hostname="replica"
+        ).do_handshake()
     return output.read()
 
 
@@ -25,7 +28,9 @@ def send_garbage(ports, hello, rng):
         for port in ports:
             with contextlib.suppress(OSError):  # a replica may hang up at any time, and may not read at all
                 connection = connections.enter_context(socket.create_connection(("127.0.0.1", port), timeout=0.2))
-                for piece in [hello] * rng.randrange(2) + [rng.randbytes(rng.randint(1, 4096)) for _ in range(rng.randrange(4))]:
+                for piece in [hello] * rng.randrange(2) + [
+                    rng.randbytes(rng.randint(1, 4096)) for _ in range(rng.randrange(4))
+                ]:
                     sent += connection.send(piece)
     return sent
 

@@ -1,4 +1,5 @@
 """The example engine of docs/own-engine.md runs as a cluster, in the simulator, in scenarios and in `bench`."""
+
 import json
 import pathlib
 
@@ -32,12 +33,29 @@ class FixedLeader(ClusterTest):
 
     def test_the_simulator_finds_no_violation(self):
         for profile in ("mixed", "changes"):
-            self.assertEqual(self.ask("sim", "--engine", self.engine, "--profile", profile, "--seeds", "21..40")["violations"], [])
+            self.assertEqual(
+                self.ask("sim", "--engine", self.engine, "--profile", profile, "--seeds", "21..40")["violations"], []
+            )
 
     def test_it_stalls_when_its_leader_dies(self):
         self.assertTrue(self.ask("scenario", "run", ROOT / "tests/own_engine/leader_dies.toml")["stalled"])
 
     def test_bench_measures_it(self):
-        case, = self.ask("bench", "--engine", self.engine, "--replicas", 3, "--outstanding", 8, "--only", "fixed-leader-3 durable",
-                         "--warm-up-ms", 200, "--windows", 3, "--window-ms", 300)["cases"]
+        (case,) = self.ask(
+            "bench",
+            "--engine",
+            self.engine,
+            "--replicas",
+            3,
+            "--outstanding",
+            8,
+            "--only",
+            "fixed-leader-3 durable",
+            "--warm-up-ms",
+            200,
+            "--windows",
+            3,
+            "--window-ms",
+            300,
+        )["cases"]
         self.assertEqual(case["engine"], self.engine)

@@ -1,4 +1,5 @@
 """A primary that equivocates: nothing is sold twice, nobody waits in vain, and its own signatures convict it."""
+
 import json
 import pathlib
 
@@ -37,11 +38,16 @@ class Equivocation(SharedClusterTest):
 
     def test_evidence_is_canonical(self):
         original = min((file.read_bytes() for file in self.files), key=len)
-        changes = {"a byte added": original + b"\0", "the last byte removed": original[:-1], "the first byte removed": original[1:],
-                   "said twice": 2 * original, "emptied": b""}
+        changes = {
+            "a byte added": original + b"\0",
+            "the last byte removed": original[:-1],
+            "the first byte removed": original[1:],
+            "said twice": 2 * original,
+            "emptied": b"",
+        }
         step = len(original) // (400 if IS_FULL_TIER else 50) + 1  # each change costs a run of the program
         for at in range(SEED % step, len(original), step):
-            changes[f"byte {at} changed"] = original[:at] + bytes([original[at] ^ 1 << at % 8]) + original[at + 1:]
+            changes[f"byte {at} changed"] = original[:at] + bytes([original[at] ^ 1 << at % 8]) + original[at + 1 :]
         copy = self.cluster.tmp / "changed.bwe"
         for change, content in changes.items():
             with self.subTest(change):

@@ -1,4 +1,5 @@
 """One replica of a real Raft group lies. Raft assumes that nobody does; these tests show the effect of each lie."""
+
 import shutil
 
 from rig.groups import expect_liars, leader, strategies_of
@@ -75,15 +76,22 @@ class LyingLeader(RaftByzantineTest):
         cluster = self.cluster
         self.start_leader("equivocate")
         cluster.ask("book", "--as", "operator", "open", "--voyage", "V", "--class", "S", "--names", "S11,S12")
-        desks = [cluster.begin("book", "--as", desk, "reserve", "--voyage", "V", "--suite", "S12", "--booking", booking)
-                 for desk, booking in (("desk-1", 8841), ("desk-2", 8849))]
-        self.assertCountEqual([cluster.finish(desk, expect=None).returncode for desk in desks], [0, 1])  # a sale and a refusal
+        desks = [
+            cluster.begin("book", "--as", desk, "reserve", "--voyage", "V", "--suite", "S12", "--booking", booking)
+            for desk, booking in (("desk-1", 8841), ("desk-2", 8849))
+        ]
+        self.assertCountEqual(
+            [cluster.finish(desk, expect=None).returncode for desk in desks], [0, 1]
+        )  # a sale and a refusal
 
         def buyer_at(number):
             def buyer():
                 results = [each for slot in slots_of(cluster, number) for each in slot["results"]]
                 sales = [each["result"] for each in results if each["outcome"] == "accepted"]
-                return next((sale["booking"] for sale in sales if isinstance(sale, dict) and sale.get("suite") == "S12"), None)
+                return next(
+                    (sale["booking"] for sale in sales if isinstance(sale, dict) and sale.get("suite") == "S12"), None
+                )
+
             return wait_until(buyer, f"replica {number} has sold the suite")
 
         self.assertNotEqual(buyer_at(1), buyer_at(2))

@@ -1,4 +1,5 @@
 """What a Raft group of real processes answers, logs and refuses."""
+
 from rig.groups import expect_one_history, leader
 from rig import FREQUENT_CHECKPOINTS, ClusterTest
 from rig.replay import Replay, count_accepted, slots_of
@@ -14,7 +15,9 @@ class Raft(ClusterTest):
         summary = Replay(cluster, 1, 300, "--desks", 4).expect_all_answered()
         expect_one_history(cluster)
         status = cluster.ask("status", "--wait")
-        self.assertEqual([status[name] for name in ("engine", "n", "f", "quorum", "quorum_healthy")], ["raft", 5, 2, 3, True])
+        self.assertEqual(
+            [status[name] for name in ("engine", "n", "f", "quorum", "quorum_healthy")], ["raft", 5, 2, 3, True]
+        )
         self.assertIn("none may lie", status["survives"])
         for number in range(5):
             self.assertEqual(count_accepted(slots_of(cluster, number)), summary["accepted"])
@@ -39,12 +42,14 @@ class Raft(ClusterTest):
 
     def test_mistakes_are_reported_in_one_line(self):
         cluster = self.cluster
-        for words, named in (("--engine raft --replicas 2", "a raft group has 3 to 64 replicas (2f+1 survive f crashes)"),
-                             ("--replicas 3", "a pbft group has 4 to 64 replicas (3f+1 survive f liars)"),
-                             ("--engine paxos", "--engine paxos"),
-                             ("--engine raft --hosts a,b", "--hosts names 2 hosts for 3 replicas")):
+        for words, named in (
+            ("--engine raft --replicas 2", "a raft group has 3 to 64 replicas (2f+1 survive f crashes)"),
+            ("--replicas 3", "a pbft group has 4 to 64 replicas (3f+1 survive f liars)"),
+            ("--engine paxos", "--engine paxos"),
+            ("--engine raft --hosts a,b", "--hosts names 2 hosts for 3 replicas"),
+        ):
             with self.subTest(words):
-                line, = cluster.run("init", *words.split(), expect=2).stderr.splitlines()
+                (line,) = cluster.run("init", *words.split(), expect=2).stderr.splitlines()
                 self.assertIn(named, line)
         cluster.init("--fault-injection")
         refusal = cluster.run("start", "--detach", "--byzantine", "0=bad-checkpoint", expect=2).stderr

@@ -1,4 +1,5 @@
 """A replica that missed more slots than the others hold in memory catches up."""
+
 from rig.groups import expect_one_history, followers
 from rig import ClusterTest
 from rig.replay import Replay, executed, expect_certified, slots_of

@@ -1,4 +1,5 @@
 """The rig of all tests on real processes. docs/testing.md says how to use it."""
+
 from .case import ClusterTest, SharedClusterTest, for_each_engine, full_tier, needs
 from .cluster import DEFAULT_TIMERS, FREQUENT_CHECKPOINTS, LONG_TIMERS, Cluster
 from .gateway import NO_PROXY, Gateway, get

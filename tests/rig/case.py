@@ -1,4 +1,5 @@
 """Test cases that have a cluster."""
+
 import sys
 import unittest
 
@@ -17,12 +18,15 @@ def needs(name):
 def for_each_engine(cases):
     """Runs the cases of a class under PBFT, and again, as the class <Name>UnderRaft, under Raft."""
     name = cases.__name__ + "UnderRaft"
-    setattr(sys.modules[cases.__module__], name, type(name, (cases,), {"engine": "raft", "__module__": cases.__module__}))
+    setattr(
+        sys.modules[cases.__module__], name, type(name, (cases,), {"engine": "raft", "__module__": cases.__module__})
+    )
     return cases
 
 
 class ClusterTest(unittest.TestCase):
     """Each case has a cluster of its own, which it makes and starts, and a load that it may start."""
+
     engine = "pbft"
 
     def setUp(self):
@@ -33,6 +37,7 @@ class ClusterTest(unittest.TestCase):
 
 class SharedClusterTest(unittest.TestCase):
     """The cases of a class share the cluster that prepare() starts. Each must leave it sound, and work in any order."""
+
     engine = "pbft"
 
     @classmethod

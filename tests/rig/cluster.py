@@ -1,4 +1,5 @@
 """A cluster of real processes in a directory of its own. Whatever goes wrong raises AssertionError."""
+
 import atexit
 import contextlib
 import json
@@ -63,14 +64,17 @@ class Cluster:
 
     def begin(self, *words, dir=None, program=None, prefix=(), env=None, **how):
         """Starts `PREFIX breakwater WORDS --dir DIR`, with `env` added to its environment. Returns the Popen."""
-        return self.spawn(*prefix, program or self.program, *words, "--dir", dir or self.dir,
-                          env={**os.environ, **(env or {})}, **how)
+        return self.spawn(
+            *prefix, program or self.program, *words, "--dir", dir or self.dir, env={**os.environ, **(env or {})}, **how
+        )
 
     def finish(self, child, expect=0):
         """Returns the CompletedProcess. `expect` is its exit code, or None for any."""
         out, err = child.communicate(timeout=3 * TIMEOUT_S)
         self.children.remove(child)
-        assert expect in (None, child.returncode), f"{child.args}: exit {child.returncode}\n{out}{err}{self.log_tails()}"
+        assert expect in (None, child.returncode), (
+            f"{child.args}: exit {child.returncode}\n{out}{err}{self.log_tails()}"
+        )
         return subprocess.CompletedProcess(child.args, child.returncode, out, err)
 
     def run(self, *words, expect=0, **how):
@@ -93,9 +97,11 @@ class Cluster:
 
     def processes(self):
         """Returns the ids of all processes that name `tmp` on their command line."""
+
         def names_tmp(process):
             with contextlib.suppress(OSError):
                 return bytes(self.tmp) in (process / "cmdline").read_bytes()
+
         return [int(process.name) for process in pathlib.Path("/proc").glob("[0-9]*") if names_tmp(process)]
 
     # The group
@@ -135,7 +141,9 @@ class Cluster:
         self.run("stop", **how)
 
     def open(self, voyage, suite_class, suites):
-        return self.ask("book", "--as", "operator", "open", "--voyage", voyage, "--class", suite_class, "--suites", suites)
+        return self.ask(
+            "book", "--as", "operator", "open", "--voyage", voyage, "--class", suite_class, "--suites", suites
+        )
 
     def reserve(self, booking, *words, **how):
         return self.ask("book", *words, "reserve", "--voyage", "V", "--class", "C", "--booking", booking, **how)
@@ -157,8 +165,16 @@ class Cluster:
         self.stop()
         aside = self.dir.rename(self.tmp / f"old-{len(list(self.tmp.glob('old-*')))}")
         for step, *more in (("plan", "--into", self.dir, *words), ("sign",), ("apply", "--into", self.dir)):
-            self.run("group", "restore", step, *exports, aside.with_suffix(".manifest"), *more,
-                     *["--trust-state"] * trusts_state, dir=old or aside)
+            self.run(
+                "group",
+                "restore",
+                step,
+                *exports,
+                aside.with_suffix(".manifest"),
+                *more,
+                *["--trust-state"] * trusts_state,
+                dir=old or aside,
+            )
         return aside
 
     def replicas(self):
@@ -169,13 +185,16 @@ class Cluster:
         def vote():
             replicas = self.replicas()
             return all(replicas[number].get("votes") for number in numbers)
+
         wait_until(vote, f"{numbers} vote")
 
     def wait_for_agreement(self, without=()):
         """Waits until all replicas, apart from those in `without`, are up and have one state."""
+
         def agree():
             replicas = [replica for number, replica in self.replicas().items() if number not in without]
             return all(r["up"] for r in replicas) and len({(r["executed"], r["state_digest"]) for r in replicas}) == 1
+
         wait_until(agree, "the replicas agree")
 
     def expect_safe(self, **how):

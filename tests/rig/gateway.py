@@ -1,4 +1,5 @@
 """A gateway of a cluster."""
+
 import json
 import re
 import urllib.error

@@ -1,4 +1,5 @@
 """Who leads a group, who lies in it, and whether its replicas hold one history, under either engine."""
+
 import json
 
 from rig import run_program, wait_until
@@ -7,8 +8,10 @@ from rig.replay import expect_certified, slots_of
 
 def with_role(cluster, *roles):
     """Waits until a replica has one of the roles. Returns the ids of all that have."""
-    return wait_until(lambda: [number for number, replica in cluster.replicas().items() if replica.get("role") in roles],
-                      f"a replica is {' or '.join(roles)}")
+    return wait_until(
+        lambda: [number for number, replica in cluster.replicas().items() if replica.get("role") in roles],
+        f"a replica is {' or '.join(roles)}",
+    )
 
 
 def leader(cluster):

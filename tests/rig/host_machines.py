@@ -4,6 +4,7 @@ A `Plain` machine is a network namespace, and this program starts and stops its 
 container with its own systemd and the Debian package. Its root is an overlay on this machine's, so nothing is changed
 outside.
 """
+
 import contextlib
 import json
 import os
@@ -95,17 +96,37 @@ class Booted(Place):
         super().__init__(cluster, files, self.CLUSTER_DIR, program="breakwater")
         name = files.name
         self.name, self.address, self.id = name, address, None
-        self.written, work, self.root = parts = [pathlib.Path("/run/machines", name, p) for p in ("upper", "work", "root")]
+        self.written, work, self.root = parts = [
+            pathlib.Path("/run/machines", name, p) for p in ("upper", "work", "root")
+        ]
         for directory in [*parts, cgroup / name]:
             directory.mkdir(parents=True)
         layers = f"lowerdir=/,upperdir={self.written},workdir={work}"
         host_network.run("mount", "-t", "overlay", "none", "-o", layers, self.root)
         (self.root / "etc/machine-id").write_text("")
-        cluster.spawn(*host_network.DIES_WITH_THIS_PROCESS, "sh", "-c", f'echo $$ > {cgroup / name}/cgroup.procs && exec "$@"', "-",
-                      "systemd-nspawn", "--quiet", f"--directory={self.root}", f"--machine={name}", "--register=no", "--keep-unit",
-                      "--link-journal=no", f"--network-namespace-path=/run/netns/{name}", f"--bind={files}:{self.CLUSTER_DIR}",
-                      "--console=passive", "--boot", "--", "--unit=basic.target", "systemd.mask=timers.target",
-                      stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        cluster.spawn(
+            *host_network.DIES_WITH_THIS_PROCESS,
+            "sh",
+            "-c",
+            f'echo $$ > {cgroup / name}/cgroup.procs && exec "$@"',
+            "-",
+            "systemd-nspawn",
+            "--quiet",
+            f"--directory={self.root}",
+            f"--machine={name}",
+            "--register=no",
+            "--keep-unit",
+            "--link-journal=no",
+            f"--network-namespace-path=/run/netns/{name}",
+            f"--bind={files}:{self.CLUSTER_DIR}",
+            "--console=passive",
+            "--boot",
+            "--",
+            "--unit=basic.target",
+            "systemd.mask=timers.target",
+            stdout=subprocess.DEVNULL,
+            stderr=subprocess.DEVNULL,
+        )
         init = cgroup / name / "payload/init.scope/cgroup.procs"
         self.pid = wait_until(lambda: init.exists() and init.read_text().split(), f"{name} boots")[0]
         self.prefix = self.inside("runuser", "-u", "breakwater", "--")
@@ -124,7 +145,9 @@ class Booted(Place):
         return done.stdout
 
     def can_connect(self, address, port):
-        return bool(self.as_root("timeout", "2", "bash", "-c", f"echo connected 3<>/dev/tcp/{address}/{port}", check=False))
+        return bool(
+            self.as_root("timeout", "2", "bash", "-c", f"echo connected 3<>/dev/tcp/{address}/{port}", check=False)
+        )
 
     @property
     def unit(self):
@@ -184,8 +207,11 @@ class Machines:
         (files := self.cluster.tmp / name).mkdir()
         if not self.is_bare:
             self.network.make_lossy(name)
-        self.all.append(Plain(self.cluster, files, address, self.network) if self.package is None
-                        else Booted(self.cluster, files, address, self.cgroup, None if self.is_bare else self.package))
+        self.all.append(
+            Plain(self.cluster, files, address, self.network)
+            if self.package is None
+            else Booted(self.cluster, files, address, self.cgroup, None if self.is_bare else self.package)
+        )
         return self.all[-1]
 
     def start_group(self, **how):

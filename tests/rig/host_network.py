@@ -6,6 +6,7 @@ has a TAP device, and a switch in this program delays and loses the frames in th
 Everything lives in private mount and network namespaces, which end with their last process. So names cannot clash,
 nothing is visible from outside, and nothing is left to remove, however this program ends.
 """
+
 import fcntl
 import functools
 import heapq
@@ -161,8 +162,11 @@ class Network:
         host, address = f"{kind}{number}", f"10.77.0.{number}"
         run("ip", "netns", "add", host)
         self.links.connect(host)
-        for words in (["addr", "add", f"{address}/24", "dev", "eth0"], ["link", "set", "eth0", "up"],
-                      ["link", "set", "lo", "up"]):
+        for words in (
+            ["addr", "add", f"{address}/24", "dev", "eth0"],
+            ["link", "set", "eth0", "up"],
+            ["link", "set", "lo", "up"],
+        ):
             run("ip", "-n", host, *words)
         return host, address
 
@@ -177,4 +181,6 @@ class Network:
         return [*DIES_WITH_THIS_PROCESS, "nsenter", f"--net=/run/netns/{host}", "--"]
 
 
-the_network = functools.cache(Network)  # the cases of a module share it, because its devices last until the process ends
+the_network = functools.cache(
+    Network
+)  # the cases of a module share it, because its devices last until the process ends

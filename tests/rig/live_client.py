@@ -1,4 +1,5 @@
 """Runs the cases of tests/sdk/live_client_test.cpp, which use the C++ libraries and need a running group."""
+
 import os
 import pathlib
 

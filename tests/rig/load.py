@@ -1,4 +1,5 @@
 """Bookings that go on while a test harms or changes the group."""
+
 import itertools
 import json
 import subprocess
@@ -23,8 +24,24 @@ class Load:
     def book(self):
         while not self.stopping.wait(0.02):  # the pause leaves the processors to the group
             booking = next(self.bookings)
-            done = run_program("book", "--dir", self.cluster.dir, "--json", "--timeout", TIMEOUT_S, "--as", "desk-2", "reserve",
-                               "--voyage", "V", "--class", "C", "--booking", booking, stdin=subprocess.DEVNULL)
+            done = run_program(
+                "book",
+                "--dir",
+                self.cluster.dir,
+                "--json",
+                "--timeout",
+                TIMEOUT_S,
+                "--as",
+                "desk-2",
+                "reserve",
+                "--voyage",
+                "V",
+                "--class",
+                "C",
+                "--booking",
+                booking,
+                stdin=subprocess.DEVNULL,
+            )
             if done.returncode != 0:
                 return self.failures.append(done)
             self.sold[booking] = json.loads(done.stdout)["result"]["suite"]

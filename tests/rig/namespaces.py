@@ -1,4 +1,5 @@
 """Linux namespaces for a test program. What it mounts or binds there disappears with its last process."""
+
 import os
 import shutil
 import subprocess
@@ -18,4 +19,8 @@ def enter_namespaces(*options):
     unshare = ["unshare", *options]
     if not shutil.which("unshare") or subprocess.run([*unshare, "true"], capture_output=True).returncode != 0:
         return False
-    os.execvpe("unshare", [*unshare, sys.executable, *sys.orig_argv[1:]], os.environ | {ENTERED: " ".join([*entered, *options])})
+    os.execvpe(
+        "unshare",
+        [*unshare, sys.executable, *sys.orig_argv[1:]],
+        os.environ | {ENTERED: " ".join([*entered, *options])},
+    )

@@ -1,4 +1,5 @@
 """Ports that no other test takes. A port that is only free now may be taken before its replica listens on it."""
+
 import contextlib
 import socket
 

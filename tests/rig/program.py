@@ -1,4 +1,5 @@
 """The program under test, other tools, and waiting for them."""
+
 import os
 import pathlib
 import shutil
@@ -14,12 +15,16 @@ TIMEOUT_S = 120  # only a test that fails waits so long
 
 def run_program(*words, **how):
     """Runs the program without a cluster. Returns the CompletedProcess, with text. `how` is for subprocess.run."""
-    return subprocess.run([PROGRAM, *map(str, words)], **{"capture_output": True, "text": True, "timeout": 5 * TIMEOUT_S, **how})
+    return subprocess.run(
+        [PROGRAM, *map(str, words)], **{"capture_output": True, "text": True, "timeout": 5 * TIMEOUT_S, **how}
+    )
 
 
 def tool(name):
     """Returns the path of a program that scripts/setup may have installed, or None."""
-    return shutil.which(name, path=f"{ROOT}/build/tools/usr/bin:{ROOT}/build/tools/usr/sbin:{os.environ['PATH']}:/usr/sbin")
+    return shutil.which(
+        name, path=f"{ROOT}/build/tools/usr/bin:{ROOT}/build/tools/usr/sbin:{os.environ['PATH']}:/usr/sbin"
+    )
 
 
 def wait_until(condition, what):

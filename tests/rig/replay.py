@@ -1,4 +1,5 @@
 """Replays of generated traces, and what must hold after each, no matter which replicas lied or died."""
+
 import itertools
 import json
 import subprocess
@@ -12,7 +13,11 @@ BOOKINGS = itertools.count(1_000_000)
 def make_trace(cluster, seed, commands):
     """Returns the path of a new trace. The same seed and length give the same trace."""
     file = cluster.tmp / f"trace-{seed}.csv"
-    file.write_bytes(subprocess.check_output([sys.executable, "-IS", ROOT / "tests/booking/oracle/make_trace.py", str(seed), str(commands)]))
+    file.write_bytes(
+        subprocess.check_output(
+            [sys.executable, "-IS", ROOT / "tests/booking/oracle/make_trace.py", str(seed), str(commands)]
+        )
+    )
     return file
 
 
@@ -71,7 +76,10 @@ def reserve_many(cluster, count, *words, **how):
     """Replays `count` reservations on a new voyage with a suite for each. Returns their ids and the summary."""
     bookings = [str(next(BOOKINGS)) for _ in range(count)]
     file = cluster.tmp / "reservations.csv"
-    file.write_text("date,action,voyage,class,booking\n" + "".join(f"2030-01-01,reserve,R{bookings[0]},A,{one}\n" for one in bookings))
+    file.write_text(
+        "date,action,voyage,class,booking\n"
+        + "".join(f"2030-01-01,reserve,R{bookings[0]},A,{one}\n" for one in bookings)
+    )
     summary = cluster.ask("replay", file, "--capacity", f"A={count}", "--timeout", TIMEOUT_S, *words, **how)
     assert (summary["commands"], summary["accepted"]) == (count, count), summary
     return bookings, summary

@@ -1,4 +1,5 @@
 """What a process does with a signal."""
+
 import pathlib
 import re
 

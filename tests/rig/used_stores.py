@@ -1,4 +1,5 @@
 """Test cases that may harm the stores of a stopped group."""
+
 import shutil
 import subprocess
 

@@ -1,4 +1,5 @@
 """The calls of the C++ client with a running group, and what the log and receipts say about them."""
+
 from rig.live_client import run_live_client
 from rig import DEFAULT_TIMERS, SharedClusterTest, for_each_engine, run_program, wait_until
 from rig.replay import slots_of
@@ -8,19 +9,30 @@ from rig.replay import slots_of
 class Calls(SharedClusterTest):
     @classmethod
     def prepare(cls):
-        cls.cluster.init(timers=DEFAULT_TIMERS)  # a pause of all replicas must not depose the leader, which would drop a request
+        cls.cluster.init(
+            timers=DEFAULT_TIMERS
+        )  # a pause of all replicas must not depose the leader, which would drop a request
         cls.cluster.start()
 
     def logged_attempts(self, booking, count):
         """Waits for `count` attempts of the first call for this booking. Returns its key, and each attempt's slot and result."""
+
         def attempts():
-            logged = [(command, slot["sequence"], result) for slot in slots_of(self.cluster, 0)
-                      for command, result in zip(slot["commands"], slot["results"], strict=True)]
+            logged = [
+                (command, slot["sequence"], result)
+                for slot in slots_of(self.cluster, 0)
+                for command, result in zip(slot["commands"], slot["results"], strict=True)
+            ]
             self.assertNotIn("malformed", [command["command"]["kind"] for command, _, _ in logged])
-            calls = [(command["call"]["key"], command["command"].get("booking"), *rest) for command, *rest in logged if "call" in command]
+            calls = [
+                (command["call"]["key"], command["command"].get("booking"), *rest)
+                for command, *rest in logged
+                if "call" in command
+            ]
             key = next((key for key, its_booking, *_ in calls if its_booking == booking), None)
             found = [rest for its_key, _, *rest in calls if its_key == key]
             return len(found) >= count and (key, found)
+
         return wait_until(attempts, "the attempts are in the log")
 
     def test_a_repeat_gets_the_first_outcome(self):
@@ -31,10 +43,14 @@ class Calls(SharedClusterTest):
         self.assertIn(slot, [result.get("first_sequence") for _, result in later])
         self.assertEqual(later[-1][1]["reason"], "idempotency_key_reused")
         for name, is_repeat in {"first": False, "again": True}.items() if self.engine == "pbft" else ():
-            shown = run_program("receipt", "verify", self.cluster.dir / f"{name}.bwr", "--roster", self.cluster.dir / "cluster.toml").stdout
+            shown = run_program(
+                "receipt", "verify", self.cluster.dir / f"{name}.bwr", "--roster", self.cluster.dir / "cluster.toml"
+            ).stdout
             self.assertIn("owner desk-2", shown)
             self.assertIn(f"call: key {key}", shown)
-            self.assertEqual((" executed request " in shown, f"accepted in slot {slot}" in shown), (not is_repeat, is_repeat), shown)
+            self.assertEqual(
+                (" executed request " in shown, f"accepted in slot {slot}" in shown), (not is_repeat, is_repeat), shown
+            )
 
     def test_a_passed_deadline_is_final(self):
         self.cluster.open("late", "C", 1)
@@ -53,7 +69,9 @@ class Calls(SharedClusterTest):
         self.assertEqual((len(suites), suites[-1]["suite"]), (2500, "C-2500"))
         run_live_client(self.cluster, "a_long_list_comes_whole")
         if self.engine == "pbft":
-            page = self.cluster.run("book", "--receipt", self.cluster.tmp / "page", "show", "--voyage", "long", "--after", "C-7")
+            page = self.cluster.run(
+                "book", "--receipt", self.cluster.tmp / "page", "show", "--voyage", "long", "--after", "C-7"
+            )
             self.assertIn("add --after C-1007", page.stdout)
 
     def test_a_request_leaves_in_the_first_pump(self):

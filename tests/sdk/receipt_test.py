@@ -1,4 +1,5 @@
 """Receipts of a running group. A receipt is a proof in a file, and checking it needs only the public keys."""
+
 import json
 
 from rig import ClusterTest, run_program
@@ -8,12 +9,26 @@ class Receipts(ClusterTest):
     def launch(self, *init, start=()):
         self.cluster.init(*init)
         self.cluster.start(*start)
-        self.cluster.ask("book", "--as", "operator", "open", "--voyage", "V1", "--class", "S", "--names", "S11,S12,S13,S14")
+        self.cluster.ask(
+            "book", "--as", "operator", "open", "--voyage", "V1", "--class", "S", "--names", "S11,S12,S13,S14"
+        )
         self.file = self.cluster.tmp / "receipt.bwr"
 
     def reserve(self, suite, booking, receipt, expect=0):
-        return self.cluster.run("book", "reserve", "--voyage", "V1", "--suite", suite, "--booking", booking, "--receipt", receipt,
-                                "--json", expect=expect)
+        return self.cluster.run(
+            "book",
+            "reserve",
+            "--voyage",
+            "V1",
+            "--suite",
+            suite,
+            "--booking",
+            booking,
+            "--receipt",
+            receipt,
+            "--json",
+            expect=expect,
+        )
 
     def verify(self, file, proves=True, dir=None):
         done = run_program("receipt", "verify", file, "--roster", (dir or self.cluster.dir) / "cluster.toml", "--json")
@@ -35,13 +50,20 @@ class Receipts(ClusterTest):
         self.cluster.stop()
 
         proof = self.verify(self.file)
-        self.assertEqual((proof["client"], proof["request"], proof["sequence"]), ("desk-1", booked["request"], booked["sequence"]))
-        self.assertEqual((proof["commands"][0]["kind"], proof["results"][0]["outcome"], len(proof["signers"])), ("reserve", "accepted", 2))
-        self.assertEqual([proof["results"][0]["result"][field] for field in ("suite", "booking", "owner")], ["S12", "8841", "desk-1"])
+        self.assertEqual(
+            (proof["client"], proof["request"], proof["sequence"]), ("desk-1", booked["request"], booked["sequence"])
+        )
+        self.assertEqual(
+            (proof["commands"][0]["kind"], proof["results"][0]["outcome"], len(proof["signers"])),
+            ("reserve", "accepted", 2),
+        )
+        self.assertEqual(
+            [proof["results"][0]["result"][field] for field in ("suite", "booking", "owner")], ["S12", "8841", "desk-1"]
+        )
 
         whole = self.file.read_bytes()
         # tests/crypto/receipt_test.cpp flips every bit.
-        flipped = [whole[:at] + bytes([whole[at] ^ 1 << at % 8]) + whole[at + 1:] for at in range(0, len(whole), 23)]
+        flipped = [whole[:at] + bytes([whole[at] ^ 1 << at % 8]) + whole[at + 1 :] for at in range(0, len(whole), 23)]
         for number, changed in enumerate([whole + b"\0", whole[1:], whole[:-1], whole * 2, b"", *flipped]):
             (tmp / f"changed-{number}").write_bytes(changed)
             self.verify(tmp / f"changed-{number}", proves=False)

@@ -3,6 +3,7 @@
 A `logic` says what sorts, orders and quantifiers become: proof.py has one for any size, and search.py one for a small group.
 A `state` maps each State relation to the name of the SMT function that holds it.
 """
+
 import ast
 import functools
 import inspect
@@ -95,7 +96,11 @@ class Translator:
     def guards(self, action, values):
         """Each guard's formula, by its name."""
         variables = dict(zip(action.__annotations__, values, strict=True))
-        return {s.value.args[0].value: self.formula(s.value.args[1], variables) for s in statements_of(action) if is_guard(s)}
+        return {
+            s.value.args[0].value: self.formula(s.value.args[1], variables)
+            for s in statements_of(action)
+            if is_guard(s)
+        }
 
     def changes(self, action, values, happens="true"):
         """Returns the definitions of the relations that `action` changes if `happens`, and the state after it."""
@@ -112,12 +117,21 @@ class Translator:
             own = {argument.id: column for argument, column in zip(change.args, row) if argument.id not in variables}
             own_names = sorted(argument.id for argument in change.args if argument.id in own)
             if own_names != sorted(x.id for x in (parts_of(statement.target) if is_loop else [])):
-                raise SyntaxError(f"a change takes parameters, and each variable of its loop once: {ast.unparse(change)}")
-            conditions = [happens] + [f"(= {column} {variables[a.id][0]})" for a, (column, _) in zip(change.args, row) if a.id not in own]
+                raise SyntaxError(
+                    f"a change takes parameters, and each variable of its loop once: {ast.unparse(change)}"
+                )
+            conditions = [happens] + [
+                f"(= {column} {variables[a.id][0]})" for a, (column, _) in zip(change.args, row) if a.id not in own
+            ]
             if is_loop:
-                conditions.append(self.source(statement.iter, variables)[1]([own[x.id] for x in parts_of(statement.target)]))
+                conditions.append(
+                    self.source(statement.iter, variables)[1]([own[x.id] for x in parts_of(statement.target)])
+                )
             before = call(state[relation], (column for column, _ in row))
-            after = {"add": disjunction([before, conjunction(conditions)]), "forget": conjunction([before, f"(not {conjunction(conditions)})"])}[change.func.attr]
+            after = {
+                "add": disjunction([before, conjunction(conditions)]),
+                "forget": conjunction([before, f"(not {conjunction(conditions)})"]),
+            }[change.func.attr]
             state[relation] = f"{SYMBOLS[relation]}_{next(fresh_numbers)}"
             columns = " ".join(f"({column} {sort.name})" for column, sort in row)
             definitions.append(f"(define-fun {state[relation]} ({columns}) Bool {after})")
@@ -139,7 +153,9 @@ class Translator:
             case ast.Constant(True):
                 return "true"
             case ast.BoolOp(operator, parts):
-                return (conjunction if isinstance(operator, ast.And) else disjunction)(self.formula(x, variables) for x in parts)
+                return (conjunction if isinstance(operator, ast.And) else disjunction)(
+                    self.formula(x, variables) for x in parts
+                )
             case ast.UnaryOp(ast.Not(), part):
                 return f"(not {self.formula(part, variables)})"
             case ast.Compare(left, [operator], [right]):
@@ -157,8 +173,14 @@ class Translator:
         if sort is not other_sort or (operator not in (ast.Eq, ast.NotEq) and not sort.least):
             raise TypeError(f"a {sort.name} cannot be compared with a {other_sort.name} in this way")
         at_most = f"at_most_{sort.name}"
-        return {ast.Eq: f"(= {a} {b})", ast.NotEq: f"(not (= {a} {b}))", ast.LtE: f"({at_most} {a} {b})", ast.GtE: f"({at_most} {b} {a})",
-                ast.Lt: f"(not ({at_most} {b} {a}))", ast.Gt: f"(not ({at_most} {a} {b}))"}[operator]
+        return {
+            ast.Eq: f"(= {a} {b})",
+            ast.NotEq: f"(not (= {a} {b}))",
+            ast.LtE: f"({at_most} {a} {b})",
+            ast.GtE: f"({at_most} {b} {a})",
+            ast.Lt: f"(not ({at_most} {b} {a}))",
+            ast.Gt: f"(not ({at_most} {a} {b}))",
+        }[operator]
 
     def source(self, node, variables):
         """For what a `for` runs over: the sorts of its variables, and a function that says if it has those values."""
@@ -167,13 +189,15 @@ class Translator:
                 return [NAMES[name]], lambda values: "true"
             case ast.Subscript(ast.Name(name), prefix):
                 known = [self.term(x, variables) for x in parts_of(prefix)]
-                return NAMES[name].columns[len(known):], lambda values: self.apply(NAMES[name], known + list(values))
+                return NAMES[name].columns[len(known) :], lambda values: self.apply(NAMES[name], known + list(values))
             case ast.Call(ast.Name("below"), [bound]):
                 high = self.term(bound, variables)
                 return [high[1]], lambda values: self.compare(values[0], ast.Lt, high)
             case ast.Call(ast.Name("between"), bounds):
                 low, high = (self.term(x, variables) for x in bounds)
-                return [low[1]], lambda values: conjunction([self.compare(low, ast.Lt, values[0]), self.compare(values[0], ast.LtE, high)])
+                return [low[1]], lambda values: conjunction(
+                    [self.compare(low, ast.Lt, values[0]), self.compare(values[0], ast.LtE, high)]
+                )
         raise SyntaxError(f"a loop cannot run over {ast.unparse(node)}")
 
     def quantify(self, is_all, loops, inner, variables):
@@ -197,5 +221,7 @@ def declaration(symbol):
 def empty_state():
     """Returns the definitions and the state in which nothing has happened."""
     state = {relation: f"{SYMBOLS[relation]}_at_first" for relation in STATES}
-    columns = {relation: " ".join(f"(c{i} {sort.name})" for i, sort in enumerate(relation.columns)) for relation in STATES}
+    columns = {
+        relation: " ".join(f"(c{i} {sort.name})" for i, sort in enumerate(relation.columns)) for relation in STATES
+    }
     return [f"(define-fun {name} ({columns[relation]}) Bool false)" for relation, name in state.items()], state

@@ -1,9 +1,23 @@
 """The proof by induction, for any number of replicas, views, slots and batches."""
+
 import collections
 import functools
 import threading
 
-from formulas import ACTIONS, SORTS, STATES, SYMBOLS, Translator, declaration, empty_state, fresh_numbers, guards_of, pbft, theorems, z3
+from formulas import (
+    ACTIONS,
+    SORTS,
+    STATES,
+    SYMBOLS,
+    Translator,
+    declaration,
+    empty_state,
+    fresh_numbers,
+    guards_of,
+    pbft,
+    theorems,
+    z3,
+)
 
 
 class SpecificationError(Exception):
@@ -28,10 +42,12 @@ class Unbounded:
         for sort in SORTS:
             if sort.least:
                 name, le = sort.name, f"at_most_{sort.name}"
-                lines += [f"(declare-fun {le} ({name} {name}) Bool) (declare-const {sort.least} {name})",
-                          f"(assert (forall ((a {name})) ({le} {sort.least} a)))",
-                          f"(assert (forall ((a {name}) (b {name})) (and (or ({le} a b) ({le} b a)) (=> (and ({le} a b) ({le} b a)) (= a b)))))",
-                          f"(assert (forall ((a {name}) (b {name}) (c {name})) (=> (and ({le} a b) ({le} b c)) ({le} a c))))"]
+                lines += [
+                    f"(declare-fun {le} ({name} {name}) Bool) (declare-const {sort.least} {name})",
+                    f"(assert (forall ((a {name})) ({le} {sort.least} a)))",
+                    f"(assert (forall ((a {name}) (b {name})) (and (or ({le} a b) ({le} b a)) (=> (and ({le} a b) ({le} b a)) (= a b)))))",
+                    f"(assert (forall ((a {name}) (b {name}) (c {name})) (=> (and ({le} a b) ({le} b c)) ({le} a c))))",
+                ]
         return lines + [f"(assert {Translator(self, {}).holds_always(pbft.quorums_intersect)})"]
 
 
@@ -47,14 +63,19 @@ def check_language():
                 translator.result(function, values)
         except (SyntaxError, TypeError, ValueError, KeyError, AttributeError) as error:
             where = f"docs/spec/{function.__module__}.py:{function.__code__.co_firstlineno}"
-            raise SpecificationError(f"{where}: {function.__name__} or a function that it uses is wrong: {error}") from None
+            raise SpecificationError(
+                f"{where}: {function.__name__} or a function that it uses is wrong: {error}"
+            ) from None
 
 
 def obligations(invariant, without=None):
     """Yields a name and a script for each part of the invariant's proof. Each script must be unsatisfiable."""
     logic = Unbounded()
     definitions, first = empty_state()
-    yield "the first state", logic.preamble() + definitions + [f"(assert (not {Translator(logic, first).holds_always(invariant)}))"]
+    yield (
+        "the first state",
+        logic.preamble() + definitions + [f"(assert (not {Translator(logic, first).holds_always(invariant)}))"],
+    )
     before = Translator(logic, {relation: SYMBOLS[relation] for relation in first})
     order = list(theorems.INVARIANTS)
     proved_earlier = [known for known in theorems.INVARIANTS[invariant] if order.index(known) < order.index(invariant)]
@@ -65,19 +86,36 @@ def obligations(invariant, without=None):
         goal = Translator(logic, after).holds_always(invariant)
         if not any(SYMBOLS[relation] != name and f"({name} " in goal for relation, name in after.items()):
             continue  # the action changes nothing that the invariant speaks of
-        yield action.__name__, [
-            *logic.preamble(), *(f"(declare-const {name} {sort.name})" for name, sort in values), *definitions,
-            *(f"(assert {before.holds_always(known)})" for known in [invariant, *theorems.INVARIANTS[invariant]] if known not in proved_earlier),
-            *(f"(assert {Translator(logic, after).holds_always(known)})" for known in proved_earlier),
-            f"(assert (not (is_byzantine {values[0][0]})))",
-            *(f"(assert {guards[name]})" for name, theorem in guards_of(action)
-              if (action, name) != without and invariant in theorems.GUARDS_ONLY_FOR.get((action, theorem), [invariant])),
-            f"(assert (not {goal}))"]
+        yield (
+            action.__name__,
+            [
+                *logic.preamble(),
+                *(f"(declare-const {name} {sort.name})" for name, sort in values),
+                *definitions,
+                *(
+                    f"(assert {before.holds_always(known)})"
+                    for known in [invariant, *theorems.INVARIANTS[invariant]]
+                    if known not in proved_earlier
+                ),
+                *(f"(assert {Translator(logic, after).holds_always(known)})" for known in proved_earlier),
+                f"(assert (not (is_byzantine {values[0][0]})))",
+                *(
+                    f"(assert {guards[name]})"
+                    for name, theorem in guards_of(action)
+                    if (action, name) != without
+                    and invariant in theorems.GUARDS_ONLY_FOR.get((action, theorem), [invariant])
+                ),
+                f"(assert (not {goal}))",
+            ],
+        )
 
 
 def answer_to(lines):
     """How long z3 needs depends on its seed, so it gets several."""
-    answers = (z3(f"(set-option :smt.random_seed {seed})" + "\n".join(lines) + "(check-sat)", 3 + seed * seed)[0] for seed in range(8))
+    answers = (
+        z3(f"(set-option :smt.random_seed {seed})" + "\n".join(lines) + "(check-sat)", 3 + seed * seed)[0]
+        for seed in range(8)
+    )
     return next((answer for answer in answers if answer in ("sat", "unsat")), "unknown")
 
 
@@ -86,7 +124,11 @@ def own_gap(invariant):
     """Says which part of the invariant's induction z3 cannot prove, or returns None."""
     for name, lines in obligations(invariant):
         if (answer := answer_to(lines)) != "unsat":
-            return f"{name} breaks {invariant.__name__}" if answer == "sat" else f"z3 cannot tell whether {name} keeps {invariant.__name__}"
+            return (
+                f"{name} breaks {invariant.__name__}"
+                if answer == "sat"
+                else f"z3 cannot tell whether {name} keeps {invariant.__name__}"
+            )
     return None
 
 
@@ -106,8 +148,11 @@ def gap(invariant):
 
 def scripts():
     """The whole proof in standard SMT-LIB 2.6, by file name."""
-    return {f"{invariant.__name__}.{name.replace(' ', '_')}.smt2": "\n".join([*lines, "(check-sat)\n"])
-            for invariant in theorems.INVARIANTS for name, lines in obligations(invariant)}
+    return {
+        f"{invariant.__name__}.{name.replace(' ', '_')}.smt2": "\n".join([*lines, "(check-sat)\n"])
+        for invariant in theorems.INVARIANTS
+        for name, lines in obligations(invariant)
+    }
 
 
 def write_obligations(folder):
@@ -129,5 +174,8 @@ QUORUM_SIZES = {
 
 
 def quorums_fit(f, quorum, byzantine):
-    return z3(f"""(declare-const n Int) (define-const f Int {f}) (define-const q Int {quorum})
-                  (assert (>= n 1)) (assert (not (and (> (- (* 2 q) n) {byzantine}) (<= q (- n f))))) (check-sat)""", 60) == ["unsat"]
+    return z3(
+        f"""(declare-const n Int) (define-const f Int {f}) (define-const q Int {quorum})
+                  (assert (>= n 1)) (assert (not (and (> (- (* 2 q) n) {byzantine}) (<= q (- n f))))) (check-sat)""",
+        60,
+    ) == ["unsat"]

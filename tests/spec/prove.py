@@ -1,4 +1,5 @@
 """Checks the models in docs/spec/, and prints each result with its time. Exits with 1 if one fails."""
+
 import argparse
 import concurrent.futures
 import functools
@@ -21,8 +22,10 @@ from search import Group, Search
 SPEC = pathlib.Path(pbft.__file__).parent
 # Four replicas with one liar. Small bounds come first, because z3 is done with them soon.
 GROUPS = [Group(4, 3, 1, views, rounds) for views, rounds in [(1, 1), (2, 2), (3, 2)]]
-CONTRASTS = {"majority_with_one_liar": ("Majority quorums, and one liar among three", "raft", Group(3, 2, 1, 1, 1)),
-             "two_liars_among_four": ("Quorums of three, and two liars among four", "pbft", Group(4, 3, 2, 1, 1))}
+CONTRASTS = {
+    "majority_with_one_liar": ("Majority quorums, and one liar among three", "raft", Group(3, 2, 1, 1, 1)),
+    "two_liars_among_four": ("Quorums of three, and two liars among four", "pbft", Group(4, 3, 2, 1, 1)),
+}
 executing = threading.Lock()  # the specification's state is global
 search_of = functools.cache(Search)
 
@@ -78,8 +81,12 @@ def second_solver():
     need("cvc5", "cvc5")
     scripts, proved = proof.scripts(), 0
     for name, script in scripts.items():
-        done = subprocess.run(["cvc5", "--lang=smt2", "--strict-parsing", "--full-saturate-quant", "--rlimit-per=100000"],
-                              input=script, capture_output=True, text=True)
+        done = subprocess.run(
+            ["cvc5", "--lang=smt2", "--strict-parsing", "--full-saturate-quant", "--rlimit-per=100000"],
+            input=script,
+            capture_output=True,
+            text=True,
+        )
         if done.returncode != 0 or not done.stdout.startswith(("unsat", "unknown")):
             raise Failed(f"its answer to {name} is: {done.stdout}{done.stderr}")
         proved += done.stdout.startswith("unsat")
@@ -96,14 +103,18 @@ def quorums_fit(sizes):
 def contrast(name, options):
     """With --program, the scenario of the run that z3 has found this time must also sell a suite twice on real replicas."""
     title, engine, group = CONTRASTS[name]
-    text = find(theorems.two_decisions, True, [group], describe=lambda steps: scenarios.scenario(title, engine, group, steps))
+    text = find(
+        theorems.two_decisions, True, [group], describe=lambda steps: scenarios.scenario(title, engine, group, steps)
+    )
     if options.rewrite:
         (SPEC / f"{name}.toml").write_text(text)
     if not options.program:
         return "two batches are decided"
     with tempfile.NamedTemporaryFile("w", suffix=".toml") as file:
         print(text, file=file, flush=True)
-        played = subprocess.run([options.program, "scenario", "run", file.name, "--live", "--json"], capture_output=True, text=True)
+        played = subprocess.run(
+            [options.program, "scenario", "run", file.name, "--live", "--json"], capture_output=True, text=True
+        )
     if played.returncode != 0 or not json.loads(played.stdout or "{}").get("double_sold"):
         raise Failed(f"real replicas sell no suite twice:\n{text}{played.stdout}{played.stderr}")
     return "two batches are decided, and real replicas sell a suite twice"
@@ -122,21 +133,36 @@ def sections(options):
     check = functools.partial
     lemmas = [x for x in theorems.INVARIANTS if x not in theorems.THEOREMS]
     return {
-        "Proved, for any number of replicas, views and slots":
-            [(f"{kind} {x.__name__}", check(invariant_holds, x)) for kind, some in [("theorem", theorems.THEOREMS), ("lemma", lemmas)] for x in some]
-            + [(name, check(quorums_fit, sizes)) for name, sizes in proof.QUORUM_SIZES.items()],
+        "Proved, for any number of replicas, views and slots": [
+            (f"{kind} {x.__name__}", check(invariant_holds, x))
+            for kind, some in [("theorem", theorems.THEOREMS), ("lemma", lemmas)]
+            for x in some
+        ]
+        + [(name, check(quorums_fit, sizes)) for name, sizes in proof.QUORUM_SIZES.items()],
         "A second solver": [("cvc5 reads the whole proof as standard SMT-LIB", second_solver)],
-        "The proof is not empty":
-            [("four replicas with one liar reach " + x.__name__.replace("_", " "), check(witness, x)) for x in theorems.WITNESSES]
-            + [("the induction fails if a decision needs no quorum", induction_can_fail)],
-        "Without any one guard, a run of four replicas refutes a theorem":
-            [(f"{action.__name__} without '{guard}' refutes {theorem.__name__}", check(find, theorem, False, GROUPS, (action, guard)))
-             for action in ACTIONS for guard, theorem in guards_of(action)],
-        "Without the assumption, agreement fails":
-            [(title, check(contrast, name, options)) for name, (title, _, _) in CONTRASTS.items()],
-        "A reconfiguration, in all states of one small model":
-            [("one successor, nothing answered is lost, no void slot executes, no dead end", check(spin, 0, None, options.slots))]
-            + [(f"without '{text}'", check(spin, number, expected)) for number, expected, text in reconfiguration.rules()],
+        "The proof is not empty": [
+            ("four replicas with one liar reach " + x.__name__.replace("_", " "), check(witness, x))
+            for x in theorems.WITNESSES
+        ]
+        + [("the induction fails if a decision needs no quorum", induction_can_fail)],
+        "Without any one guard, a run of four replicas refutes a theorem": [
+            (
+                f"{action.__name__} without '{guard}' refutes {theorem.__name__}",
+                check(find, theorem, False, GROUPS, (action, guard)),
+            )
+            for action in ACTIONS
+            for guard, theorem in guards_of(action)
+        ],
+        "Without the assumption, agreement fails": [
+            (title, check(contrast, name, options)) for name, (title, _, _) in CONTRASTS.items()
+        ],
+        "A reconfiguration, in all states of one small model": [
+            (
+                "one successor, nothing answered is lost, no void slot executes, no dead end",
+                check(spin, 0, None, options.slots),
+            )
+        ]
+        + [(f"without '{text}'", check(spin, number, expected)) for number, expected, text in reconfiguration.rules()],
     }
 
 
@@ -171,11 +197,23 @@ def run(chosen, shows_runs):
 
 def main():
     parser = argparse.ArgumentParser(prog="scripts/prove", description=__doc__)
-    parser.add_argument("--only", default="", metavar="TEXT", help="only the checks whose name or heading contains this text")
+    parser.add_argument(
+        "--only", default="", metavar="TEXT", help="only the checks whose name or heading contains this text"
+    )
     parser.add_argument("--runs", action="store_true", help="print the steps of each run that z3 finds")
-    parser.add_argument("--smt", type=pathlib.Path, metavar="DIR", help="only write the proof as SMT-LIB files; each must be unsat")
-    parser.add_argument("--program", metavar="FILE", help="a breakwater program, to play the counterexamples on real replicas")
-    parser.add_argument("--slots", type=int, choices=[1, 2], default=1, help="slots before the reconfiguration; 2 takes minutes and 3 GB")
+    parser.add_argument(
+        "--smt", type=pathlib.Path, metavar="DIR", help="only write the proof as SMT-LIB files; each must be unsat"
+    )
+    parser.add_argument(
+        "--program", metavar="FILE", help="a breakwater program, to play the counterexamples on real replicas"
+    )
+    parser.add_argument(
+        "--slots",
+        type=int,
+        choices=[1, 2],
+        default=1,
+        help="slots before the reconfiguration; 2 takes minutes and 3 GB",
+    )
     parser.add_argument("--rewrite", action="store_true", help="write the counterexamples to docs/spec/")
     options = parser.parse_args()
     if options.program and not shutil.which(options.program):
@@ -186,8 +224,11 @@ def main():
             return proof.write_obligations(options.smt)
     except (proof.SpecificationError, OSError) as error:
         parser.exit(2, f"scripts/prove: {error}\n")
-    chosen = {heading: some for heading, checks in sections(options).items()
-              if (some := [(name, check) for name, check in checks if options.only.lower() in f"{heading} {name}".lower()])}
+    chosen = {
+        heading: some
+        for heading, checks in sections(options).items()
+        if (some := [(name, check) for name, check in checks if options.only.lower() in f"{heading} {name}".lower()])
+    }
     if not chosen:
         parser.error(f"no check has '{options.only}' in its name; leave --only out to see them all")
     verdicts = run(chosen, options.runs)

@@ -1,4 +1,5 @@
 """Searches all states of docs/spec/reconfiguration.pml with Spin."""
+
 import pathlib
 import re
 import shutil
@@ -19,6 +20,7 @@ def rules():
 def search(without, end):
     """Returns the property that some run violates, or None, and the number of states that Spin has visited."""
     with tempfile.TemporaryDirectory() as folder:
+
         def run(*words):
             return subprocess.run(words, cwd=folder, check=True, capture_output=True, text=True).stdout
 

@@ -1,4 +1,5 @@
 """Turns a run in which two correct replicas decide differently into a scenario file (docs/scenarios.md)."""
+
 import textwrap
 
 from formulas import pbft
@@ -30,8 +31,12 @@ def scenario(title, engine, group, steps):
     messages = '["pre-prepare", "prepare", "commit"]' if engine == "pbft" else '"append-entries"'
     # The two sides never hear each other. Raft's followers do not anyway.
     apart = f'\n[[rule]]\nfrom = {first + second}\nto = {first + second}\naction = "drop"\n' if engine == "pbft" else ""
-    heading = f"Written by scripts/prove, from a run of pbft.py with {group.replicas} replicas and quorums of {group.quorum}:"
-    return "".join(f"# {line}\n" for line in [heading, *(f"  {describe(step)}" for step in steps)]) + textwrap.dedent(f"""\
+    heading = (
+        f"Written by scripts/prove, from a run of pbft.py with {group.replicas} replicas and quorums of {group.quorum}:"
+    )
+    return (
+        "".join(f"# {line}\n" for line in [heading, *(f"  {describe(step)}" for step in steps)])
+        + textwrap.dedent(f"""\
         title = "{title}"
         engine = "{engine}"
         replicas = {group.replicas}
@@ -43,4 +48,7 @@ def scenario(title, engine, group, steps):
         message = {messages}
         slot = {SLOT}
         action = "equivocate"
-        """) + apart + f"\n[expect]\nsafe = false\nconvicted = {byzantine if engine == 'pbft' else []}\n"
+        """)
+        + apart
+        + f"\n[expect]\nsafe = false\nconvicted = {byzantine if engine == 'pbft' else []}\n"
+    )

@@ -7,6 +7,7 @@ And where the specification has a set, a message has a list in rising order, who
 `breakwater sim --steps DIR` and `breakwater scenario run FILE --steps FILE` record the steps. The exit code is 1 if a step is
 rejected, and 2 if a file cannot be read.
 """
+
 import argparse
 import collections
 import concurrent.futures
@@ -121,7 +122,15 @@ class Model:
         elif kind == "stable":
             self.take("make_stable", r, n, d, self.signers(record["signers"]), about=record)
         else:
-            self.take({"prepared": "commit", "decided": "decide"}[kind], r, v, n, d, self.signers(record["signers"]), about=record)
+            self.take(
+                {"prepared": "commit", "decided": "decide"}[kind],
+                r,
+                v,
+                n,
+                d,
+                self.signers(record["signers"]),
+                about=record,
+            )
 
     def save_view(self, r, record):
         """The record repeats the replica's latest view-change for as long as that is the latest."""
@@ -143,15 +152,22 @@ class Model:
                 self.take("propose", r, v, n, d, about=message)
             return
         body = body_of(r, message)
-        relation, *row = {"prepare": (spec.prepares, v, n, d), "commit": (spec.commits, v, n, d), "checkpoint": (spec.checkpoints, n, d),
-                          "view-change": (spec.view_changes, v, body), "new-view": (spec.new_views, v, body)}[kind]
+        relation, *row = {
+            "prepare": (spec.prepares, v, n, d),
+            "commit": (spec.commits, v, n, d),
+            "checkpoint": (spec.checkpoints, n, d),
+            "view-change": (spec.view_changes, v, body),
+            "new-view": (spec.new_views, v, body),
+        }[kind]
         if not relation(r, *row):
             raise Rejected(r, f"send {kind}", message, "it is on disk")
 
     def execute(self, r, slot):
         """The certificate reaches the disk later. Until then, any quorum that can have signed will do."""
         v, n, d = self.vote(slot)
-        voters = self.signers(other for other in self.members if self.spec.is_byzantine(other) or self.spec.commits(other, v, n, d))
+        voters = self.signers(
+            other for other in self.members if self.spec.is_byzantine(other) or self.spec.commits(other, v, n, d)
+        )
         self.take("decide", r, v, n, d, voters, about=slot)
 
 
@@ -241,18 +257,27 @@ def check(file):
     except OSError as error:
         raise ValueError(f"cannot read {file}: {error.strerror}; name what --steps wrote") from None
     except (ValueError, LookupError, TypeError, AttributeError) as error:
-        raise ValueError(f"{file}:{number} is not a recorded step ({type(error).__name__}: {error}); name a whole file that --steps wrote") from None
+        raise ValueError(
+            f"{file}:{number} is not a recorded step ({type(error).__name__}: {error}); name a whole file that --steps wrote"
+        ) from None
     return Verdict(run.actions, exceeds_f=any(model.exceeds_f for model in run.models.values()))
 
 
 def files_in(paths):
-    return [file for path in paths
-            for file in (sorted(path.glob("*.jsonl"), key=lambda f: (len(f.name), f.name)) if path.is_dir() else [path])]
+    return [
+        file
+        for path in paths
+        for file in (sorted(path.glob("*.jsonl"), key=lambda f: (len(f.name), f.name)) if path.is_dir() else [path])
+    ]
 
 
 def main():
-    parser = argparse.ArgumentParser("scripts/check-steps", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("path", nargs="+", type=pathlib.Path, help="a file of steps, or a directory with such files, named *.jsonl")
+    parser = argparse.ArgumentParser(
+        "scripts/check-steps", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
+    )
+    parser.add_argument(
+        "path", nargs="+", type=pathlib.Path, help="a file of steps, or a directory with such files, named *.jsonl"
+    )
     files = files_in(parser.parse_args().path)
     actions, rejected, empty, exceed_f = collections.Counter(), 0, 0, 0
     try:
@@ -271,9 +296,15 @@ def main():
         print(f"scripts/check-steps: {error}", file=sys.stderr)
         return 2
     if not actions and not rejected:
-        print("scripts/check-steps: there is no step of a correct PBFT replica; record a run of PBFT with --steps", file=sys.stderr)
+        print(
+            "scripts/check-steps: there is no step of a correct PBFT replica; record a run of PBFT with --steps",
+            file=sys.stderr,
+        )
         return 2
-    print(f"runs: {len(files) - rejected - empty:,} accepted, {rejected:,} rejected" + f", {empty:,} without a step of PBFT" * bool(empty))
+    print(
+        f"runs: {len(files) - rejected - empty:,} accepted, {rejected:,} rejected"
+        + f", {empty:,} without a step of PBFT" * bool(empty)
+    )
     if exceed_f:
         print(f"runs with more than f Byzantine replicas, which may fork although the others obey: {exceed_f:,}")
     print("actions: " + ", ".join(f"{name} {count:,}" for name, count in actions.most_common()))

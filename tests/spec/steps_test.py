@@ -2,6 +2,7 @@
 
 ManySeeds and Long take a sample that begins at BREAKWATER_SEED. BREAKWATER_SEEDS=N asks for N seeds, or N attacks.
 """
+
 import json
 import os
 import pathlib
@@ -17,16 +18,37 @@ sys.path.append(str(ROOT / "tests/spec"))  # its modules are scripts, which impo
 import steps  # noqa: E402
 
 ATTACKS = ROOT / "faults/scenario/attacks"
-ACTIONS = {"lead", "propose", "restart", "prepare", "commit", "decide", "checkpoint", "make_stable", "ask_for_view", "enter_view",
-           "send_new_view"}
+ACTIONS = {
+    "lead",
+    "propose",
+    "restart",
+    "prepare",
+    "commit",
+    "decide",
+    "checkpoint",
+    "make_stable",
+    "ask_for_view",
+    "enter_view",
+    "send_new_view",
+}
 # Checkpoints, a killed backup, and a primary that restarts and so resigns.
 RESTARTS = """
 slots = 24
 step = [{at_slot = 3, action = "restart", replica = 2}, {at_slot = 10, action = "restart", replica = 0}]
 simulator = {checkpoint_interval = 4, log_window = 16}
 """
-START = {"replica": 1, "step": "start", "transactions": 1, "configuration": "c", "engine": "pbft", "base": 0, "members": [0, 1, 2, 3],
-         "first": 0, "log_window": 8, "executed": 0}
+START = {
+    "replica": 1,
+    "step": "start",
+    "transactions": 1,
+    "configuration": "c",
+    "engine": "pbft",
+    "base": 0,
+    "members": [0, 1, 2, 3],
+    "first": 0,
+    "log_window": 8,
+    "executed": 0,
+}
 
 
 def statement(view, slot, digest="d"):
@@ -34,7 +56,12 @@ def statement(view, slot, digest="d"):
 
 
 def view_change(sender, *prepared):
-    return {"sender": sender, **statement(1, 0), "stable": None, "prepared": [{**statement(0, n), "signers": [0, 2, 3]} for n in prepared]}
+    return {
+        "sender": sender,
+        **statement(1, 0),
+        "stable": None,
+        "prepared": [{**statement(0, n), "signers": [0, 2, 3]} for n in prepared],
+    }
 
 
 def write(record):
@@ -76,12 +103,14 @@ class StepsTest(unittest.TestCase):
 
     def assert_seeds_are_accepted(self, seeds):
         said = ""
-        for part in (seeds[at:at + 250] for at in range(0, len(seeds), 250)):  # a seed takes about a megabyte
+        for part in (seeds[at : at + 250] for at in range(0, len(seeds), 250)):  # a seed takes about a megabyte
             with tempfile.TemporaryDirectory() as folder:
                 self.run_program("sim", "--seeds", f"{part[0]}..{part[-1]}", "--replicas", "mixed", "--steps", folder)
                 done = self.check_steps(folder)
                 # If every replica lies at some time, the file has only the line that names them.
-                only_liars = [file.read_text() for file in pathlib.Path(folder).iterdir() if file.read_text().count("\n") == 1]
+                only_liars = [
+                    file.read_text() for file in pathlib.Path(folder).iterdir() if file.read_text().count("\n") == 1
+                ]
             for line in only_liars:
                 self.assertGreaterEqual(len(json.loads(line)["byzantine"]), 4)
             self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
@@ -111,24 +140,33 @@ class Quick(StepsTest):
         file = self.play(RESTARTS)
         lines = [json.loads(line) for line in file.read_text().splitlines()]
         at = next(i for i, line in enumerate(lines) if i > 0 and is_wanted(line))
-        lines[at:at + 1] = edit(lines[at])
+        lines[at : at + 1] = edit(lines[at])
         file.write_text("".join(json.dumps(line) + "\n" for line in lines))
         return at + 1, steps.check(file).rejection
 
     def rejection_of(self, *lines):
         """Replica 1 starts among three Byzantine replicas, so any votes of those exist."""
-        (self.dir / "steps.jsonl").write_text("".join(json.dumps(line) + "\n" for line in [{"byzantine": [0, 2, 3]}, START, *lines]))
+        (self.dir / "steps.jsonl").write_text(
+            "".join(json.dumps(line) + "\n" for line in [{"byzantine": [0, 2, 3]}, START, *lines])
+        )
         return steps.check(self.dir / "steps.jsonl").rejection
 
     def test_a_second_proposal_is_rejected(self):
-        at, rejection = self.edited(lambda line: line.get("kind") == "pre-prepare", lambda line: [line, {**line, "digest": "other"}])
-        self.assertRegex(rejection, rf":{at + 1}: replica 0, propose \(view 0, slot 1, digest other\): .* not proposed for this slot")
+        at, rejection = self.edited(
+            lambda line: line.get("kind") == "pre-prepare", lambda line: [line, {**line, "digest": "other"}]
+        )
+        self.assertRegex(
+            rejection, rf":{at + 1}: replica 0, propose \(view 0, slot 1, digest other\): .* not proposed for this slot"
+        )
 
     def test_a_certificate_with_too_few_signers_is_rejected(self):
         def drop_a_signer(line):
             next(record for record in line["records"] if record["record"] == "prepared")["signers"].pop()
             return [line]
-        _, rejection = self.edited(lambda line: any(r["record"] == "prepared" for r in line.get("records", [])), drop_a_signer)
+
+        _, rejection = self.edited(
+            lambda line: any(r["record"] == "prepared" for r in line.get("records", [])), drop_a_signer
+        )
         self.assertRegex(rejection, "commit .*the voters are a quorum")
 
     def test_a_vote_before_its_sync_is_rejected(self):
@@ -137,7 +175,9 @@ class Quick(StepsTest):
 
     def test_a_slot_that_is_skipped_repeated_or_out_of_order_is_rejected(self):
         for copies, slot, last in ((0, 3, 1), (2, 2, 2)):
-            _, rejection = self.edited(lambda line: line["step"] == "execute" and line["slot"] == 2, lambda line: [line] * copies)
+            _, rejection = self.edited(
+                lambda line: line["step"] == "execute" and line["slot"] == 2, lambda line: [line] * copies
+            )
             self.assertRegex(rejection, rf"execute \(view 0, slot {slot}, .*it follows slot {last},")
         first, second, third = ({"replica": 1, "step": "execute", **statement(0, n)} for n in (1, 2, 3))
         self.assertIn("it follows slot 0,", self.rejection_of(second, first))
@@ -145,7 +185,9 @@ class Quick(StepsTest):
         self.assertIn("its store has reached", self.rejection_of(first, START | {"executed": 2}, third))
 
     def test_only_a_state_that_exists_can_replace_slots(self):
-        _, rejection = self.edited(lambda line: line["step"] == "execute", lambda line: [line | {"step": "install", "slot": 20}])
+        _, rejection = self.edited(
+            lambda line: line["step"] == "execute", lambda line: [line | {"step": "install", "slot": 20}]
+        )
         self.assertIn("a correct replica has reached that slot", rejection)
 
     def test_each_lemma_says_what_it_means(self):
@@ -154,8 +196,11 @@ class Quick(StepsTest):
     def test_only_the_restart_tells_whether_a_write_has_survived_a_crash(self):
         vote = statement(0, 1)
         for transactions, survives in ((1, False), (2, True)):
-            rejection = self.rejection_of(write({"record": "accepted", **vote}), {**START, "transactions": transactions},
-                                          {"replica": 1, "step": "send", "kind": "prepare", **vote})
+            rejection = self.rejection_of(
+                write({"record": "accepted", **vote}),
+                {**START, "transactions": transactions},
+                {"replica": 1, "step": "send", "kind": "prepare", **vote},
+            )
             self.assertEqual(rejection == "", survives)
 
     def test_a_new_view_that_would_convict_its_sender_is_rejected(self):
@@ -188,12 +233,18 @@ class Quick(StepsTest):
         for folder in ("docs/spec", "tests/spec"):
             shutil.copytree(ROOT / folder, self.dir / folder)
         text = (ROOT / "docs/spec/pbft.py").read_text()
-        for right, wrong in [("proposed.add(r, v, n)", "proposed.add(r, FIRST_VIEW, n)"), ("not has_left(r, v)", "not has_lft(r, v)"),
-                             ("is_quorum(signers)", "is_quorum(signers, r)"), ("is_quorum(signers)", "is_quorum(sgners)"),
-                             ("    require(\"it has not left", "    commits.add(r, v, n, d)\n    require(\"it has not left")]:
+        for right, wrong in [
+            ("proposed.add(r, v, n)", "proposed.add(r, FIRST_VIEW, n)"),
+            ("not has_left(r, v)", "not has_lft(r, v)"),
+            ("is_quorum(signers)", "is_quorum(signers, r)"),
+            ("is_quorum(signers)", "is_quorum(sgners)"),
+            ('    require("it has not left', '    commits.add(r, v, n, d)\n    require("it has not left'),
+        ]:
             (self.dir / "docs/spec/pbft.py").write_text(text.replace(right, wrong))
             for program, *words in [("prove.py", "--only", "no check"), ("steps.py", self.dir)]:
-                done = subprocess.run([sys.executable, "-B", self.dir / "tests/spec" / program, *words], capture_output=True, text=True)
+                done = subprocess.run(
+                    [sys.executable, "-B", self.dir / "tests/spec" / program, *words], capture_output=True, text=True
+                )
                 self.assertEqual(done.returncode, 2)
                 self.assertRegex(done.stderr, r"\Ascripts/[a-z-]+: docs/spec/pbft.py:\d+: .+\n\Z")
 
@@ -215,4 +266,4 @@ class ManySeeds(StepsTest):
 class Long(StepsTest):
     def test_attacks_on_real_processes(self):
         attacks = pbft_attacks()
-        self.assert_attacks_are_accepted([attacks[n % len(attacks)] for n in sample(3)[:len(attacks)]], "--live")
+        self.assert_attacks_are_accepted([attacks[n % len(attacks)] for n in sample(3)[: len(attacks)]], "--live")

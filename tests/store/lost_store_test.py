@@ -1,4 +1,5 @@
 """A replica refuses to start if its store is lost, is an old copy, or belongs to another engine."""
+
 import re
 import shutil
 
@@ -23,8 +24,13 @@ class LostStore(ClusterTest):
         cluster.kill(lost)
         shutil.rmtree(cluster.replica_dir(lost) / "store")
         replay = Replay(cluster, 7, 100, "--desks", 3)
-        self.assertRegex(refusal(cluster, lost), f"replica-{lost}/store is missing or empty.*breakwater group change --replace {lost}")
-        self.assertIn(f"replica {lost} ended", cluster.run("start", "--detach", expect=2).stderr)  # although a quorum answers
+        self.assertRegex(
+            refusal(cluster, lost),
+            f"replica-{lost}/store is missing or empty.*breakwater group change --replace {lost}",
+        )
+        self.assertIn(
+            f"replica {lost} ended", cluster.run("start", "--detach", expect=2).stderr
+        )  # although a quorum answers
         replay.expect_all_answered()
         if self.engine == "pbft":  # only the lost store could show what that replica decided
             report = cluster.ask("audit", expect=3)
@@ -34,8 +40,13 @@ class LostStore(ClusterTest):
         """Edits the file as a person would: changes the engine's name, and removes the settings of one engine."""
         self.cluster.set(engine=f'"{engine}"')
         file = self.cluster.dir / "cluster.toml"
-        file.write_text(re.sub(r"(?m)^(view_change_|primary_term_ms|verify_threads|election_timeout_ms|heartbeat_ms).*\n", "",
-                               file.read_text()))
+        file.write_text(
+            re.sub(
+                r"(?m)^(view_change_|primary_term_ms|verify_threads|election_timeout_ms|heartbeat_ms).*\n",
+                "",
+                file.read_text(),
+            )
+        )
 
     def test_the_store_of_another_engine_is_refused(self):
         cluster = self.cluster

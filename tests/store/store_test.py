@@ -1,4 +1,5 @@
 """Damaged stores, and stores as files: real processes, real LMDB."""
+
 import os
 import re
 import shutil
@@ -29,7 +30,10 @@ def flip(file, offset):
 def newest_transaction(file):
     """Returns the offset of its number, and that number."""
     with open(file, "rb") as opened:
-        numbers = {at: int.from_bytes(os.pread(opened.fileno(), 8, at), sys.byteorder) for at in (TRANSACTION, PAGE + TRANSACTION)}
+        numbers = {
+            at: int.from_bytes(os.pread(opened.fileno(), 8, at), sys.byteorder)
+            for at in (TRANSACTION, PAGE + TRANSACTION)
+        }
     return max(numbers.items(), key=lambda item: item[1])
 
 
@@ -37,7 +41,11 @@ def values_of_slot(file, slot):
     """Returns the offsets of the archived slot's value, which follows its key. All copies but one lie in free pages."""
     content = file.read_bytes()
     node = b"\0\0\x08\0" + slot.to_bytes(8, "big")  # no flags, the size of the key, and the key
-    return [found.end() for found in re.finditer(re.escape(node), content) if content[found.start() // PAGE * PAGE + PAGE_FLAGS] == LEAF]
+    return [
+        found.end()
+        for found in re.finditer(re.escape(node), content)
+        if content[found.start() // PAGE * PAGE + PAGE_FLAGS] == LEAF
+    ]
 
 
 class Stores(UsedStoresTest):
@@ -82,7 +90,10 @@ class Stores(UsedStoresTest):
     def test_a_sound_store_passes_the_check_and_a_running_one_is_refused(self):
         for checked in map(self.check, range(4)):
             contents = checked["contents"]
-            self.assertEqual((checked["sound"], len(checked["tables"]), contents["first_slot"], contents["certificates_invalid"]), (True, 8, 1, 0))
+            self.assertEqual(
+                (checked["sound"], len(checked["tables"]), contents["first_slot"], contents["certificates_invalid"]),
+                (True, 8, 1, 0),
+            )
             self.assertGreaterEqual(contents["checkpoint"], FREQUENT_CHECKPOINTS["checkpoint_interval"])
         self.refusal("store", "check", "--replica", 9)
         self.refusal("store")
@@ -103,14 +114,20 @@ class Stores(UsedStoresTest):
         self.cluster.start()
         os.kill(self.cluster.pid(3), signal.SIGSTOP)  # it must not overwrite the damage
         for value in values_of_slot(self.data_file(3), 3):
-            write_at(self.data_file(3), value - 1, b"\2")  # its key becomes that of slot 2, and a scan requires rising keys
+            write_at(
+                self.data_file(3), value - 1, b"\2"
+            )  # its key becomes that of slot 2, and a scan requires rising keys
         report = self.cluster.ask("audit", expect=3)
-        self.assertEqual((report["verdict"], report["damage"][0]["replica"], report["accused"]), ("indeterminate", 3, []))
+        self.assertEqual(
+            (report["verdict"], report["damage"][0]["replica"], report["accused"]), ("indeterminate", 3, [])
+        )
         self.assertIn("replica-3/store", self.refusal("log", "--replica", 3))
 
     def test_old_archived_slots_are_given_up_and_the_replica_goes_on(self):
         for value in values_of_slot(self.data_file(1), 3):
-            flip(self.data_file(1), value + 24)  # after the checksum: a flip there would also make the archive incomplete
+            flip(
+                self.data_file(1), value + 24
+            )  # after the checksum: a flip there would also make the archive incomplete
         self.check(1, expect=1)
         self.cluster.start()
         wait_until(lambda: "slots 1 to 3 were dropped from its archive" in self.cluster.log(1), "it logs the repair")
@@ -124,7 +141,9 @@ class Stores(UsedStoresTest):
         offset, number = newest_transaction(self.data_file(1))
         write_at(self.data_file(1), offset, (number % 2).to_bytes(8, sys.byteorder))
         (self.cluster.replica_dir(1) / "store.doubtful").touch()
-        (self.cluster.replica_dir(1) / "key").unlink()  # with a member's key, the import would not even look at the store
+        (
+            self.cluster.replica_dir(1) / "key"
+        ).unlink()  # with a member's key, the import would not even look at the store
         self.assertRegex(self.refusal("store", "import", self.file, "--replica", 1), "is damaged.*put it aside")
         self.check(1, expect=1)
 
@@ -139,12 +158,17 @@ class Stores(UsedStoresTest):
         self.assertEqual(os.listdir(foreign), [])
         shutil.rmtree(self.cluster.replica_dir(0) / "store")
         (self.cluster.replica_dir(0) / "key").unlink()
-        self.cluster.run("store", "import", self.file, "--replica", 0)  # the checkpoint's file still belongs to the caller alone
+        self.cluster.run(
+            "store", "import", self.file, "--replica", 0
+        )  # the checkpoint's file still belongs to the caller alone
 
     def test_a_snapshot_is_private_and_belongs_to_its_group(self):
         owner = self.give_to_a_service()
         exported = self.cluster.ask("store", "export", self.file, "--replica", 2)
-        self.assertEqual((exported["certified"], self.file.stat().st_uid, stat.S_IMODE(self.file.stat().st_mode)), (True, owner, 0o600))
+        self.assertEqual(
+            (exported["certified"], self.file.stat().st_uid, stat.S_IMODE(self.file.stat().st_mode)),
+            (True, owner, 0o600),
+        )
         self.refusal("store", "export", self.file, "--replica", 2)  # it is never overwritten
         self.assertEqual(self.cluster.ask("store", "verify", self.file)["root"], exported["root"])
         self.refusal("store", "import", self.file, "--replica", 0)  # it is a member

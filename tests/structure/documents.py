@@ -1,4 +1,5 @@
 """Checks that the files, scripts and commands named in documents exist, and so do the files named in comments."""
+
 import pathlib
 import re
 
@@ -34,8 +35,11 @@ def missing(root):
     root = pathlib.Path(root)
     found = []
     known = subcommands(root)
-    sources = [file for folder in TOP_FOLDERS
-               for file in sorted([*root.glob(f"{folder}/**/*.hpp"), *root.glob(f"{folder}/**/*.cpp")])]
+    sources = [
+        file
+        for folder in TOP_FOLDERS
+        for file in sorted([*root.glob(f"{folder}/**/*.hpp"), *root.glob(f"{folder}/**/*.cpp")])
+    ]
     code_files = [*sources, *root.glob("tests/**/*.py")]
     words = {word for file in code_files for word in re.findall(r"\w+", file.read_text(encoding="utf-8"))}
     for document in documents(root):

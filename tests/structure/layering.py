@@ -1,35 +1,46 @@
 """Which folder may include which, and what some folders must do without."""
+
 import pathlib
 import re
 
 # The top-level folders, from the bottom up. Each includes only itself and the folders of earlier lines.
 STACK = [
-    "include",    # the public headers, included as "breakwater/NAME.hpp"
-    "core",       # the contract of an engine
+    "include",  # the public headers, included as "breakwater/NAME.hpp"
+    "core",  # the contract of an engine
     "crypto",
     "store",
     "net",
-    "booking",    # the service
-    "replica",    # one replica without a process
+    "booking",  # the service
+    "replica",  # one replica without a process
     "pbft raft",  # the engines
-    "sdk",        # the registry of engines, the client and the audit
-    "faults",     # the lab
-    "app",        # the processes
+    "sdk",  # the registry of engines, the client and the audit
+    "faults",  # the lab
+    "app",  # the processes
     "bench",
     "cli",
 ]
 LEVEL = {folder: level for level, line in enumerate(STACK) for folder in line.split()}
 
 # Third-party headers, by how their names begin, and the only places that may include them.
-ONLY_USERS = {"sodium": ("crypto/",), "lmdb.h": ("store/lmdb/",), "zmq.h": ("net/transport/",),
-              "openssl/": ("net/transport/", "app/gateway/http/"),
-              "boost/": ("app/gateway/http/",), "sqlite3.h": ("app/feed/",), "libpq-fe.h": ("app/feed/",),
-              "nlohmann/": ("app/", "bench/report/", "cli/"), "spdlog/": ("app/", "cli/"),
-              "CLI/": ("cli/parser/command_line.cpp",), "toml++/": ("sdk/config/", "faults/scenario/")}
+ONLY_USERS = {
+    "sodium": ("crypto/",),
+    "lmdb.h": ("store/lmdb/",),
+    "zmq.h": ("net/transport/",),
+    "openssl/": ("net/transport/", "app/gateway/http/"),
+    "boost/": ("app/gateway/http/",),
+    "sqlite3.h": ("app/feed/",),
+    "libpq-fe.h": ("app/feed/",),
+    "nlohmann/": ("app/", "bench/report/", "cli/"),
+    "spdlog/": ("app/", "cli/"),
+    "CLI/": ("cli/parser/command_line.cpp",),
+    "toml++/": ("sdk/config/", "faults/scenario/"),
+}
 # The engines and the service are deterministic state machines, so they may not include these.
 PURE = ("core/", "booking/", "pbft/", "raft/")
-IMPURE_HEADERS = re.compile(r"(thread|mutex|atomic|chrono|random|fstream|iostream|filesystem|ctime|unistd.h|unordered_\w+)$"
-                            r"|store/|net/transport/(?!limits)")
+IMPURE_HEADERS = re.compile(
+    r"(thread|mutex|atomic|chrono|random|fstream|iostream|filesystem|ctime|unistd.h|unordered_\w+)$"
+    r"|store/|net/transport/(?!limits)"
+)
 # These get their clocks from outside.
 NO_CLOCK = (*PURE, "replica/", "app/node/")
 READS_CLOCK = re.compile(r"[cC]lock::now\(|\b(?:clock_gettime|gettimeofday|kSystemClocks)\b|\btime\((?:nullptr|0|&)")
@@ -69,6 +80,9 @@ def violations(root):
             found.append(f"{name} reads a clock: use app/node/os/clocks.hpp")
         if name.startswith("core/") and file.name != "mutant_list.hpp" and (word := BOOKING_WORD.search(text)):
             found.append(f"{name} says '{word[0]}': core/ knows nothing of bookings")
-        found += [f"{name} includes {included}: {why}" for included in INCLUDE.findall(text)
-                  if (why := why_forbidden(name, included))]
+        found += [
+            f"{name} includes {included}: {why}"
+            for included in INCLUDE.findall(text)
+            if (why := why_forbidden(name, included))
+        ]
     return found

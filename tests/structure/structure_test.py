@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """Tests of the code's structure. For each check, a test shows that it can fail."""
+
 import collections
 import pathlib
 import re
@@ -29,20 +30,34 @@ class Layering(unittest.TestCase):
         self.assertEqual(layering.violations(ROOT), [])
 
     def test_every_folder_with_sources_is_in_the_stack(self):
-        built = re.findall(r"breakwater_part\(\w+ \w+ -O. ([^)]*)", (ROOT / "CMakeLists.txt").read_text(encoding="utf-8"))
-        self.assertEqual({folder.split("/")[0] for folder in " ".join(built).split()} | {"include"}, set(layering.LEVEL))
+        built = re.findall(
+            r"breakwater_part\(\w+ \w+ -O. ([^)]*)", (ROOT / "CMakeLists.txt").read_text(encoding="utf-8")
+        )
+        self.assertEqual(
+            {folder.split("/")[0] for folder in " ".join(built).split()} | {"include"}, set(layering.LEVEL)
+        )
 
     def test_it_objects(self):
-        for folder, line in [("pbft", '#include "store/store.hpp"'), ("booking", '#include "pbft/engine.hpp"'),
-                             ("pbft/liveness", "#include <thread>"), ("pbft", "#include <unordered_map>"),
-                             ("app/node", "#include <lmdb.h>"), ("sdk/client", "#include <zmq.hpp>"),
-                             ("net/codec", '#include "pbft/engine.hpp"'), ("core", '#include "crypto/hash/digest.hpp"'),
-                             ("app/admin", '#include "cli/app.hpp"'), ("raft", '#include "pbft/engine.hpp"'),
-                             ("cli", "#include <CLI/CLI.hpp>"), ("app/node", "auto t = Clock::now();"),
-                             ("pbft", '#include "core/mutant.hpp"'), ("core", "int max_desks;"),
-                             ("sdk/client", '#include "faults/sim/run.hpp"'), ("sdk/examples", '#include "core/ids.hpp"'),
-                             ("include/breakwater", "#include <fmt/format.h>"),
-                             ("include/breakwater", '#include "core/ids.hpp"')]:
+        for folder, line in [
+            ("pbft", '#include "store/store.hpp"'),
+            ("booking", '#include "pbft/engine.hpp"'),
+            ("pbft/liveness", "#include <thread>"),
+            ("pbft", "#include <unordered_map>"),
+            ("app/node", "#include <lmdb.h>"),
+            ("sdk/client", "#include <zmq.hpp>"),
+            ("net/codec", '#include "pbft/engine.hpp"'),
+            ("core", '#include "crypto/hash/digest.hpp"'),
+            ("app/admin", '#include "cli/app.hpp"'),
+            ("raft", '#include "pbft/engine.hpp"'),
+            ("cli", "#include <CLI/CLI.hpp>"),
+            ("app/node", "auto t = Clock::now();"),
+            ("pbft", '#include "core/mutant.hpp"'),
+            ("core", "int max_desks;"),
+            ("sdk/client", '#include "faults/sim/run.hpp"'),
+            ("sdk/examples", '#include "core/ids.hpp"'),
+            ("include/breakwater", "#include <fmt/format.h>"),
+            ("include/breakwater", '#include "core/ids.hpp"'),
+        ]:
             with self.subTest(line=line), tree({f"{folder}/a.hpp": line + "\n"}) as root:
                 self.assertEqual(len(layering.violations(root)), 1)
 
@@ -57,7 +72,10 @@ class Layering(unittest.TestCase):
         may = re.compile(r"pbft|raft|sdk/engines.cpp|lab_descriptor.cpp|contrast|headline|mutant_list")
         files = [*layering.product_files(ROOT), *ROOT.glob("app/gateway/web/*.js")]
         code = {str(f.relative_to(ROOT)): re.sub(r"//.*", "", f.read_text(encoding="utf-8")) for f in files}
-        self.assertEqual([name for name, text in code.items() if not may.search(name) and re.search(r"(?i)pbft|(?<!d)raft", text)], [])
+        self.assertEqual(
+            [name for name, text in code.items() if not may.search(name) and re.search(r"(?i)pbft|(?<!d)raft", text)],
+            [],
+        )
 
 
 class Documents(unittest.TestCase):
@@ -65,14 +83,22 @@ class Documents(unittest.TestCase):
         self.assertEqual(documents.missing(ROOT), [])
 
     def test_each_booking_command_is_described(self):
-        names = re.findall(r'kKind\{\s*\d+,\s*"([a-z-]+)"', (ROOT / "include/breakwater/booking.hpp").read_text(encoding="utf-8"))
+        names = re.findall(
+            r'kKind\{\s*\d+,\s*"([a-z-]+)"', (ROOT / "include/breakwater/booking.hpp").read_text(encoding="utf-8")
+        )
         page = (ROOT / "docs/booking.md").read_text(encoding="utf-8")
         self.assertIn("reserve", names)
         self.assertEqual([name for name in names if f"`{name}" not in page], [])
 
     def test_the_specification_names_functions_that_exist(self):
-        models = "".join((ROOT / "docs/spec" / name).read_text(encoding="utf-8") for name in ("pbft.py", "reconfiguration.pml"))
-        code = "".join(file.read_text(encoding="utf-8") for top in ("pbft", "replica", "app") for file in ROOT.glob(f"{top}/**/*.cpp"))
+        models = "".join(
+            (ROOT / "docs/spec" / name).read_text(encoding="utf-8") for name in ("pbft.py", "reconfiguration.pml")
+        )
+        code = "".join(
+            file.read_text(encoding="utf-8")
+            for top in ("pbft", "replica", "app")
+            for file in ROOT.glob(f"{top}/**/*.cpp")
+        )
         names = re.findall(r"\w+::\w+", models)
         self.assertIn("Voter::commit", names)
         self.assertEqual([name for name in names if f" {name}(" not in code], [])
@@ -84,8 +110,13 @@ class Documents(unittest.TestCase):
         self.assertEqual([name for name in names if f" {name}(" not in code], [])
 
     def test_it_objects(self):
-        for text in ["`pbft/nothing.cpp`", "[x](docs/nothing.md)", "`breakwater fly`", "`a_test_that_was_renamed`",
-                     "    scripts/nothing --now\n"]:
+        for text in [
+            "`pbft/nothing.cpp`",
+            "[x](docs/nothing.md)",
+            "`breakwater fly`",
+            "`a_test_that_was_renamed`",
+            "    scripts/nothing --now\n",
+        ]:
             with self.subTest(text=text), tree({"README.md": text}) as root:
                 self.assertEqual(len(documents.missing(root)), 1)
         for text in ["// docs/nothing.md says why\n", "// see pbft/nothing.cpp\n"]:
@@ -103,13 +134,20 @@ class Sources(unittest.TestCase):
             yield from sorted(ROOT.glob(f"{folder}/**/*.[ch]pp"))
 
     def test_no_file_is_too_long_to_read(self):
-        long = [f"{f.relative_to(ROOT)}: {n}" for f in self.files()
-                if (n := len(f.read_text(encoding="utf-8").splitlines())) > 600]
+        long = [
+            f"{f.relative_to(ROOT)}: {n}"
+            for f in self.files()
+            if (n := len(f.read_text(encoding="utf-8").splitlines())) > 600
+        ]
         self.assertEqual(long, [])
 
     def test_lines_fit(self):
-        wide = [f"{f.relative_to(ROOT)}:{i}" for f in self.files()
-                for i, line in enumerate(f.read_text(encoding="utf-8").splitlines(), 1) if len(line) > 125]
+        wide = [
+            f"{f.relative_to(ROOT)}:{i}"
+            for f in self.files()
+            for i, line in enumerate(f.read_text(encoding="utf-8").splitlines(), 1)
+            if len(line) > 125
+        ]
         self.assertEqual(wide, [])
 
     def test_a_source_file_includes_its_own_header_first(self):
@@ -121,25 +159,35 @@ class Sources(unittest.TestCase):
 
     def test_nothing_that_only_one_of_the_compilers_takes(self):
         # clang refuses these parts of libstdc++ 12, because they use deprecated code inside.
-        found = [f"{f.relative_to(ROOT)}" for f in self.files()
-                 if re.search(r"\b(stable_sort|stable_partition|inplace_merge)\b", f.read_text(encoding="utf-8"))]
+        found = [
+            f"{f.relative_to(ROOT)}"
+            for f in self.files()
+            if re.search(r"\b(stable_sort|stable_partition|inplace_merge)\b", f.read_text(encoding="utf-8"))
+        ]
         self.assertEqual(found, [])
 
     def test_a_gateway_forwards_every_method_to_its_state_machine(self):
         # With the default of a method, it would execute slots differently from the replicas.
         interface = (ROOT / "include/breakwater/state_machine.hpp").read_text().partition("class TextStateMachine")[0]
         wrapper = (ROOT / "app/feed/locked_machine.hpp").read_text()
-        self.assertEqual([name for name in re.findall(r"virtual .*? (\w+)\(", interface) if f".{name}(" not in wrapper], [])
+        self.assertEqual(
+            [name for name in re.findall(r"virtual .*? (\w+)\(", interface) if f".{name}(" not in wrapper], []
+        )
 
     def test_one_part_of_pbft_signs_and_none_knows_the_engine(self):
         code = {str(f.relative_to(ROOT / "pbft")): f.read_text(encoding="utf-8") for f in ROOT.glob("pbft/**/*.[ch]pp")}
         self.assertEqual([name for name, text in code.items() if re.search(r"[.>]sign\(", text)], ["voter.cpp"])
-        self.assertEqual(sorted(name for name, text in code.items() if "PbftEngine" in text),
-                         ["admission.cpp", "engine.cpp", "engine.hpp", "factory.cpp", "recovery.cpp", "status.cpp"])
+        self.assertEqual(
+            sorted(name for name, text in code.items() if "PbftEngine" in text),
+            ["admission.cpp", "engine.cpp", "engine.hpp", "factory.cpp", "recovery.cpp", "status.cpp"],
+        )
 
     def test_no_todo_without_a_reference(self):
-        bare = [f"{f.relative_to(ROOT)}" for f in self.files()
-                if re.search(r"\b(TODO|FIXME|XXX)\b(?!\()", f.read_text(encoding="utf-8"))]
+        bare = [
+            f"{f.relative_to(ROOT)}"
+            for f in self.files()
+            if re.search(r"\b(TODO|FIXME|XXX)\b(?!\()", f.read_text(encoding="utf-8"))
+        ]
         self.assertEqual(bare, [])
 
 

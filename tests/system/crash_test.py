@@ -1,4 +1,5 @@
 """Processes are killed without warning. The group continues without one of them, and none of them forgets anything."""
+
 import random
 
 from rig.groups import expect_one_history, followers, leader
@@ -12,7 +13,9 @@ class Crashes(ClusterTest):
         """Returns a replay that is under way. Its links are slow, so that it lasts until they are healed, or the replicas restart."""
         self.cluster.init("--fault-injection", settings=FREQUENT_CHECKPOINTS, **how)
         self.cluster.start()
-        self.cluster.run("links", "--delay-ms", 100, "--between", "clients:" + ",".join(map(str, self.cluster.replicas())))
+        self.cluster.run(
+            "links", "--delay-ms", 100, "--between", "clients:" + ",".join(map(str, self.cluster.replicas()))
+        )
         replay = Replay(self.cluster, 4, 150, "--desks", 2)
         wait_until(lambda: executed(self.cluster) >= 10, "the replay is under way")
         return replay
@@ -33,7 +36,9 @@ class Crashes(ClusterTest):
         cluster.start()
         expect_one_history(cluster)
         # Under PBFT, the replica that was dead may have fetched the state instead of the slots.
-        self.expect_nothing_lost(summary, [number for number in cluster.replicas() if number != dead or self.engine == "raft"])
+        self.expect_nothing_lost(
+            summary, [number for number in cluster.replicas() if number != dead or self.engine == "raft"]
+        )
 
     def test_all_die_at_once(self):
         cluster, replay = self.cluster, self.start_replay()

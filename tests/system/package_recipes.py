@@ -1,4 +1,5 @@
 """The recipes that need the Debian package, and so booted hosts. Their commands are read from the documents."""
+
 import json
 import re
 import textwrap
@@ -13,7 +14,7 @@ GATEWAY_URL = "https://gateway.example.com:8443"
 
 def block_with(text, document="operations.md"):
     """The only block of code in the document that has this text."""
-    block, = (block for block in re.findall(r"(?m)(?:^    .*\n)+", (DOCS / document).read_text()) if text in block)
+    (block,) = (block for block in re.findall(r"(?m)(?:^    .*\n)+", (DOCS / document).read_text()) if text in block)
     return textwrap.dedent(block)
 
 
@@ -24,12 +25,16 @@ def gateway(site):
     site.new_client(host, "site-reader", "reader")
 
     def shell(script, check=True):
-        return host.as_root("env", f"CURL_CA_BUNDLE={GATEWAY_DIR}/chain.pem", "no_proxy=*", "sh", "-ec", script, check=check)
+        return host.as_root(
+            "env", f"CURL_CA_BUNDLE={GATEWAY_DIR}/chain.pem", "no_proxy=*", "sh", "-ec", script, check=check
+        )
 
     def book():
         wait_until(lambda: shell(f"curl --fail {GATEWAY_URL}/readyz", check=False), "the gateway is ready")
-        return json.loads(shell(f"""curl --fail --retry 5 -X PUT {GATEWAY_URL}/v1/bookings/884100 -H 'Idempotency-Key: order-1' \
-            -H "Authorization: Bearer $(cat {GATEWAY_DIR}/gateway-token)" -d '{{"voyage":"V","class":"A"}}'"""))
+        return json.loads(
+            shell(f"""curl --fail --retry 5 -X PUT {GATEWAY_URL}/v1/bookings/884100 -H 'Idempotency-Key: order-1' \
+            -H "Authorization: Bearer $(cat {GATEWAY_DIR}/gateway-token)" -d '{{"voyage":"V","class":"A"}}'""")
+        )
 
     shell(f"""cd {GATEWAY_DIR}; mv {host.dir}/cluster.toml {host.dir}/clients .
               echo {host.address} gateway.example.com >>/etc/hosts
@@ -48,7 +53,8 @@ def gateway(site):
 def listen(site):
     host = site.hosts[0]
     (host.root / "etc/default/breakwater-replica").write_text(
-        block_with("BREAKWATER_LISTEN", "operations/network.md").replace("192.168.1.12", "'*'"))
+        block_with("BREAKWATER_LISTEN", "operations/network.md").replace("192.168.1.12", "'*'")
+    )
     host.as_root("systemctl", "restart", host.unit)
     wait_until(lambda: host.can_connect("127.0.0.1", 7400), "the replica listens on every interface")
 

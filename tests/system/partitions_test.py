@@ -1,4 +1,5 @@
 """One replica per host, over links that delay and lose packets. Distance and partitions change no answer."""
+
 import time
 
 from rig.host_machines import Machines
@@ -16,7 +17,11 @@ def outcomes_of(trace, place):
     summary = place.ask("replay", trace, "--desks", 1, "--capacity", "default=2", "--timeout", TIMEOUT_S)
     assert summary["accepted"] + sum(summary["refused"].values()) == TRACE_LENGTH, summary
     voyages = {line.split(",")[2] for line in trace.read_text().splitlines()[1:]}
-    return summary["accepted"], summary["refused"], {one: place.ask("book", "show", "--voyage", one)["result"] for one in voyages}
+    return (
+        summary["accepted"],
+        summary["refused"],
+        {one: place.ask("book", "show", "--voyage", one)["result"] for one in voyages},
+    )
 
 
 @needs_own_network
@@ -28,19 +33,28 @@ class Partitions(ClusterTest):
     def wait_for_agreement(self):
         def agree():
             replicas = self.status()
-            return (all(r["up"] and r["role"] != "catching-up" for r in replicas)
-                    and len({(r["executed"], r["state_digest"]) for r in replicas}) == 1)
+            return (
+                all(r["up"] and r["role"] != "catching-up" for r in replicas)
+                and len({(r["executed"], r["state_digest"]) for r in replicas}) == 1
+            )
+
         wait_until(agree, "all replicas have one state")
 
     def leader(self):
         """Returns its view and its id."""
+
         def newest():
-            return max(((r["view"], r["id"]) for r in self.status() if r["up"] and r["role"] in ("primary", "leader")), default=None)
+            return max(
+                ((r["view"], r["id"]) for r in self.status() if r["up"] and r["role"] in ("primary", "leader")),
+                default=None,
+            )
+
         return wait_until(newest, "somebody leads")
 
     def book(self, count):
-        self.acknowledged += reserve_many(self.cluster, count, "--desks", 8, "--outstanding", 2, dir=self.client.dir,
-                                          prefix=self.client.prefix)[0]
+        self.acknowledged += reserve_many(
+            self.cluster, count, "--desks", 8, "--outstanding", 2, dir=self.client.dir, prefix=self.client.prefix
+        )[0]
 
     def book_without(self, number, count):
         self.network.cut(self.hosts[number].name)
@@ -69,14 +83,20 @@ class Partitions(ClusterTest):
             self.assertEqual(host.exit_code(), 0)
             (host.files / f"replica-{number}").rename(self.cluster.replica_dir(number))
         audit = self.cluster.expect_safe()
-        self.assertTrue(audit["state_digests_equal"] and not (audit["accused"] or audit["missing_stores"] or audit["damage"]), audit)
+        self.assertTrue(
+            audit["state_digests_equal"] and not (audit["accused"] or audit["missing_stores"] or audit["damage"]), audit
+        )
         # A replica that was cut off may have fetched a checkpoint, and has no earlier slots then.
         logs = [slots_of(self.cluster, number) for number in range(len(self.hosts))]
         whole = [slots for slots in logs if slots and slots[0]["sequence"] == 1]
         self.assertTrue(whole, "no log reaches back to slot 1")
         for slots in whole:
-            booked = {c["command"]["booking"] for slot in slots for c, r in zip(slot["commands"], slot["results"])
-                      if c["command"]["kind"] == "reserve" and r["outcome"] == "accepted"}
+            booked = {
+                c["command"]["booking"]
+                for slot in slots
+                for c, r in zip(slot["commands"], slot["results"])
+                if c["command"]["kind"] == "reserve" and r["outcome"] == "accepted"
+            }
             self.assertLessEqual(set(self.acknowledged), booked)
 
     def test_a_backup_the_leader_and_a_quorum_are_cut_off_in_turn(self):
@@ -96,8 +116,21 @@ class Partitions(ClusterTest):
 
             for host in self.hosts[-2:]:
                 self.network.cut(host.name)
-            answer = self.client.ask("book", "--as", "operator", "open", "--voyage", "split", "--class", "A", "--suites", 1,
-                                     "--timeout", 2, expect=(3,))
+            answer = self.client.ask(
+                "book",
+                "--as",
+                "operator",
+                "open",
+                "--voyage",
+                "split",
+                "--class",
+                "A",
+                "--suites",
+                1,
+                "--timeout",
+                2,
+                expect=(3,),
+            )
             self.assertEqual(answer["outcome"], "unknown")
             self.heal()
             self.book(32)

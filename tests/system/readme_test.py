@@ -1,4 +1,5 @@
 """Runs the commands of README.md as they are written."""
+
 import os
 import pathlib
 import re

@@ -2,6 +2,7 @@
 
 The operator, the desk and each replica have a machine of their own. Only the files that a recipe names travel.
 """
+
 import threading
 
 from rig.host_machines import GROUP_SIZE
@@ -22,8 +23,9 @@ class Desk(threading.Thread):
     def run(self):
         try:
             while not self.enough.wait(0.5):
-                self.machine.run("book", "reserve", "--voyage", "V", "--class", "A", "--booking", self.next,
-                                 "--timeout", TIMEOUT_S)
+                self.machine.run(
+                    "book", "reserve", "--voyage", "V", "--class", "A", "--booking", self.next, "--timeout", TIMEOUT_S
+                )
                 self.booked.add(self.next)
                 self.next += 1
         except AssertionError as failure:
@@ -71,6 +73,7 @@ class Site:
             status = self.status()
             voting = {r["id"] for r in status["replicas"] if r["votes"]}
             return status["quorum_healthy"] and voting == set(self.hosts) and status
+
         return wait_until(report, f"replicas {sorted(self.hosts)} vote")
 
     def first_start(self, host, number):
@@ -92,7 +95,9 @@ class Site:
             number, self.unused_id = self.unused_id, self.unused_id + 1
         host = self.hosts[number] = self.machines.new("host")
         host.take(self.operator, CLUSTER)
-        return number, self.first_start(host, number) if start else self.request(host, number, "--host", f"{host.address}:7400")
+        return number, self.first_start(host, number) if start else self.request(
+            host, number, "--host", f"{host.address}:7400"
+        )
 
     def new_client(self, machine, name, role):
         machine.take(self.operator, CLUSTER)

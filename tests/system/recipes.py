@@ -1,4 +1,5 @@
 """The recipes of docs/operations.md, one after the other on one group, while a desk books."""
+
 import re
 import shutil
 import subprocess
@@ -34,6 +35,7 @@ def lost_disk(site):
 
 def keys_from_the_operator(site):
     """Without requests: the whole disk is gone, a replica moves to another host, and one more comes."""
+
     def install(number, *command):
         host = site.hosts[number]
         assert "not ready" in site.operator.do(*command, "--timeout", 5, expect=(1,))
@@ -90,6 +92,7 @@ def settings(site):
 def lead(site):
     def leaders():
         return [r["id"] for r in site.all_vote()["replicas"] if r["role"] in ("primary", "leader")]
+
     number = max(set(site.hosts) - set(leaders()))
     site.operator.do("group", "lead", number)
     assert leaders() == [number]
@@ -153,8 +156,12 @@ def several_operators(site):
 
 
 def wait_until_learned(host, slot):
-    wait_until(lambda: '"sequence"' in host.run("log", "--replica", LEARNER, "--from", slot, "--json", expect=(0, 1, 2)).stdout,
-               "the learner follows")
+    wait_until(
+        lambda: (
+            '"sequence"' in host.run("log", "--replica", LEARNER, "--from", slot, "--json", expect=(0, 1, 2)).stdout
+        ),
+        "the learner follows",
+    )
 
 
 def learner(site):
@@ -277,8 +284,26 @@ def restore(site):
     site.desk.booked |= kept
 
 
-RECIPES = [lost_disk, keys_from_the_operator, new_keys, another_port, another_host, one_more_and_one_less, settings, lead,
-           to_seven, engine, clients, several_operators, learner, upgrade, compaction, interrupted_change, absent_member, restore]
+RECIPES = [
+    lost_disk,
+    keys_from_the_operator,
+    new_keys,
+    another_port,
+    another_host,
+    one_more_and_one_less,
+    settings,
+    lead,
+    to_seven,
+    engine,
+    clients,
+    several_operators,
+    learner,
+    upgrade,
+    compaction,
+    interrupted_change,
+    absent_member,
+    restore,
+]
 
 
 def run_recipes(machines, recipes):

@@ -1,4 +1,5 @@
 """The recipes of docs/operations.md, on hosts whose links delay and lose packets. The group has the default timers."""
+
 from rig.host_machines import Machines
 from rig.host_network import needs_own_network
 from system.package_recipes import PACKAGE_RECIPES
@@ -25,8 +26,9 @@ class OnNetworkNamespacesUnderRaft(OnNetworkNamespaces):
 @needs_own_network
 class OnBootedHosts(ClusterTest):
     """BREAKWATER_SEED chooses the engine and a part of the recipes. Any 2 * PARTS seeds in a row try everything."""
+
     engine = ("pbft", "raft")[SEED % 2]
 
     def test_a_part_of_the_recipes(self):
         with Machines(self.cluster, make_package(self.cluster.tmp / "package")) as machines:
-            run_recipes(machines, (PACKAGE_RECIPES + RECIPES)[SEED // 2 % PARTS::PARTS])
+            run_recipes(machines, (PACKAGE_RECIPES + RECIPES)[SEED // 2 % PARTS :: PARTS])

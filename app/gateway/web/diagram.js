@@ -4,7 +4,13 @@ import { engineOf } from "dashboard/engines.js";
 import { PREPARATIONS, carriedDigest, diagramOf, isFalse } from "dashboard/diagram_rows.js";
 import { VIEW_CHANGE_REASONS } from "dashboard/message_log.js";
 
-const MAX_ROWS = 400, MIN_LANE = 70, MAX_LANE = 190, PAD = 12, NOTES_WIDTH = 290, PAUSE_MS = 100, COLOURS = 4;
+const MAX_ROWS = 400,
+  MIN_LANE = 70,
+  MAX_LANE = 190,
+  PAD = 12,
+  NOTES_WIDTH = 290,
+  PAUSE_MS = 100,
+  COLOURS = 4;
 const STYLE = `
 .diagram { --paper: #fff; --ink: #1d2733; --soft: #566473; --line: #c9d0d6; --bad: #b92c35; --c: var(--ink);
   --b0: #1f62b8; --b1: #b35a00; --b2: #16736d; --b3: #7449b0; font: 12px system-ui, sans-serif; }
@@ -24,18 +30,37 @@ const STYLE = `
 .diagram .paper { fill: var(--paper); } .diagram .tint { fill: var(--c); fill-opacity: .13; }
 .diagram .inverse { fill: var(--paper); stroke: none; } .diagram .bare { stroke: none; }`;
 
-const STROKES = { "pre-prepare": "proposal", "append-entries": "proposal", prepare: "vote", commit: "last-vote", "append-entries-result": "vote" };
+const STROKES = {
+  "pre-prepare": "proposal",
+  "append-entries": "proposal",
+  prepare: "vote",
+  commit: "last-vote",
+  "append-entries-result": "vote",
+};
 const REASONS = {
-  stale_view: "the receiver is in a later view", future_view: "the receiver is not in that view yet", view_changing: "the receiver is changing views",
-  outside_watermarks: "the slot is outside its log window", not_primary: "the sender is not the primary",
-  equivocation: "it has another proposal for this slot", contradicts_vote: "it contradicts an earlier statement",
-  bad_signature: "the signature is wrong", bad_nested_signature: "a signature inside it is wrong",
-  bad_carried_signature: "the primary did not sign that", digest_mismatch: "the digest does not fit the content",
-  time_skew: "the proposed time is too far off", bad_view_change: "its proofs are false", bad_new_view: "it does not follow from the view-changes",
-  stale_term: "its term is out of date", log_mismatch: "it does not continue the receiver's log",
-  conflicts_with_committed: "it would overwrite a committed entry", leader_is_alive: "the receiver still hears a leader",
-  already_voted: "the receiver has voted for another", log_behind: "the candidate's log is older", not_leader: "the receiver does not lead",
-  unwanted_slot: "the receiver does not need it", from_self: "it is the receiver's own message",
+  stale_view: "the receiver is in a later view",
+  future_view: "the receiver is not in that view yet",
+  view_changing: "the receiver is changing views",
+  outside_watermarks: "the slot is outside its log window",
+  not_primary: "the sender is not the primary",
+  equivocation: "it has another proposal for this slot",
+  contradicts_vote: "it contradicts an earlier statement",
+  bad_signature: "the signature is wrong",
+  bad_nested_signature: "a signature inside it is wrong",
+  bad_carried_signature: "the primary did not sign that",
+  digest_mismatch: "the digest does not fit the content",
+  time_skew: "the proposed time is too far off",
+  bad_view_change: "its proofs are false",
+  bad_new_view: "it does not follow from the view-changes",
+  stale_term: "its term is out of date",
+  log_mismatch: "it does not continue the receiver's log",
+  conflicts_with_committed: "it would overwrite a committed entry",
+  leader_is_alive: "the receiver still hears a leader",
+  already_voted: "the receiver has voted for another",
+  log_behind: "the candidate's log is older",
+  not_leader: "the receiver does not lead",
+  unwanted_slot: "the receiver does not need it",
+  from_self: "it is the receiver's own message",
 };
 
 const ruler = document.createElement("canvas").getContext("2d");
@@ -46,21 +71,25 @@ function widthOf(text, size = 12, isStrong = false) {
 }
 // A liar may have written the text, and XML has no place for control characters.
 const clean = (text) => shortened(String(text), 400).replace(/[\p{Cc}\p{Cf}\p{Cs}\p{Cn}]/gu, "\ufffd");
-const text = (x, y, words, looks = "", size = 12) => svg("text", { x, y, class: looks, ...(size !== 12 && { "font-size": size }) }, clean(words));
+const text = (x, y, words, looks = "", size = 12) =>
+  svg("text", { x, y, class: looks, ...(size !== 12 && { "font-size": size }) }, clean(words));
 const box = (x, y, width, height, looks, rx = 6) => svg("rect", { x, y, width, height, rx, class: looks });
 const isNull = (digest) => /^0+$/.test(digest);
 const elapsed = (ms) => (ms < 1000 ? `${ms} ms` : `${(ms / 1000).toFixed(ms < 10000 ? 2 : 1)} s`);
 
 function wrap(words, width, size, isStrong) {
-  const lines = [], pieces = new RegExp(`\\S{1,${Math.max(8, Math.floor(width / size))}}\\s*`, "gu");
+  const lines = [],
+    pieces = new RegExp(`\\S{1,${Math.max(8, Math.floor(width / size))}}\\s*`, "gu");
   for (const piece of clean(words).match(pieces) ?? []) {
-    if (lines.length > 0 && widthOf((lines.at(-1) + piece).trim(), size, isStrong) <= width) lines.push(lines.pop() + piece);
+    if (lines.length > 0 && widthOf((lines.at(-1) + piece).trim(), size, isStrong) <= width)
+      lines.push(lines.pop() + piece);
     else lines.push(piece);
   }
   return lines;
 }
 
-const arrowhead = (x, y, way, looks) => svg("polygon", { points: `${x},${y} ${x - 10 * way},${y - 4.5} ${x - 10 * way},${y + 4.5}`, class: looks });
+const arrowhead = (x, y, way, looks) =>
+  svg("polygon", { points: `${x},${y} ${x - 10 * way},${y - 4.5} ${x - 10 * way},${y + 4.5}`, class: looks });
 // The end of an arrow, for each status. `way` is 1 if it points to the right.
 const ENDS = {
   arrived: (x, y, way) => arrowhead(x, y, way, "solid"),
@@ -73,89 +102,211 @@ const ENDS = {
 // It draws from the top down. `y` is where the next thing begins.
 class Drawing {
   constructor(topic, diagram, context, width) {
-    const ids = context.group.members, isWide = width >= 2 * PAD + 60 + NOTES_WIDTH + 110 * ids.length, left = isWide ? PAD + 60 : 50;
-    const lane = Math.min(MAX_LANE, Math.max(MIN_LANE, Math.floor((width - left - (isWide ? NOTES_WIDTH + PAD : 2)) / ids.length)));
-    const right = left + lane * ids.length, engine = engineOf(context.group);
-    Object.assign(this, { ...diagram, ...context, topic, ids, isWide, left, lane, right, engine, width: Math.max(width, right + 2), y: PAD, parts: [] });
+    const ids = context.group.members,
+      isWide = width >= 2 * PAD + 60 + NOTES_WIDTH + 110 * ids.length,
+      left = isWide ? PAD + 60 : 50;
+    const lane = Math.min(
+      MAX_LANE,
+      Math.max(MIN_LANE, Math.floor((width - left - (isWide ? NOTES_WIDTH + PAD : 2)) / ids.length)),
+    );
+    const right = left + lane * ids.length,
+      engine = engineOf(context.group);
+    Object.assign(this, {
+      ...diagram,
+      ...context,
+      topic,
+      ids,
+      isWide,
+      left,
+      lane,
+      right,
+      engine,
+      width: Math.max(width, right + 2),
+      y: PAD,
+      parts: [],
+    });
   }
-  x(id) { return this.left + (this.ids.indexOf(id) + 0.5) * this.lane; }
-  colour(digest) { return this.batches.has(digest) ? `b${this.batches.get(digest).at % COLOURS}` : "plain"; }
-  letter(digest) { return this.batches.get(digest)?.letter ?? ""; }
-  add(...parts) { this.parts.push(...parts.flat(2)); }
+  x(id) {
+    return this.left + (this.ids.indexOf(id) + 0.5) * this.lane;
+  }
+  colour(digest) {
+    return this.batches.has(digest) ? `b${this.batches.get(digest).at % COLOURS}` : "plain";
+  }
+  letter(digest) {
+    return this.batches.get(digest)?.letter ?? "";
+  }
+  add(...parts) {
+    this.parts.push(...parts.flat(2));
+  }
   // Returns the lines, and moves `y` below them.
   lines(words, looks = "", x = PAD, size = 12) {
-    return wrap(words, this.width - PAD - x, size, looks.includes("strong")).map((line) => text(x, (this.y += size + 4) - 4, line, looks, size));
+    return wrap(words, this.width - PAD - x, size, looks.includes("strong")).map((line) =>
+      text(x, (this.y += size + 4) - 4, line, looks, size),
+    );
   }
 
   heading() {
-    const { slot, view } = this.topic, { members, quorum } = this.group;
-    const views = this.views.length > 0 && slot > 0 ? `, ${this.engine.viewWord}${this.views.length > 1 ? "s" : ""} ${listed(this.views.slice(0, 8))}` : "";
+    const { slot, view } = this.topic,
+      { members, quorum } = this.group;
+    const views =
+      this.views.length > 0 && slot > 0
+        ? `, ${this.engine.viewWord}${this.views.length > 1 ? "s" : ""} ${listed(this.views.slice(0, 8))}`
+        : "";
     this.title = slot > 0 ? `Slot ${number(slot)}${views}` : this.changeTitle(view);
     this.add(this.lines(this.title, "strong", PAD, 17));
-    this.add(this.lines(`${this.engine.title} with ${members.length} replicas. A ${this.engine.quorumWord} is ${quorum}. Time runs down.`, "soft"));
+    this.add(
+      this.lines(
+        `${this.engine.title} with ${members.length} replicas. A ${this.engine.quorumWord} is ${quorum}. Time runs down.`,
+        "soft",
+      ),
+    );
     for (const { digest, letter, asked, executed, executors, falseVoters } of [...this.batches.values()].slice(0, 8)) {
-      const told = ({ what, commands }, joint) => what.map(uncapital).join(joint) + (commands > what.length ? `. The batch has ${counted(commands - what.length, "more command")}` : "");
-      const content = isNull(digest) ? "An empty slot" : asked ? capital(told(asked, ", then "))
-        : falseVoters.length > 0 ? `${capital(replicas(falseVoters))} voted for digest ${digest}, which nobody proposed` : `Batch ${digest}`;
+      const told = ({ what, commands }, joint) =>
+        what.map(uncapital).join(joint) +
+        (commands > what.length ? `. The batch has ${counted(commands - what.length, "more command")}` : "");
+      const content = isNull(digest)
+        ? "An empty slot"
+        : asked
+          ? capital(told(asked, ", then "))
+          : falseVoters.length > 0
+            ? `${capital(replicas(falseVoters))} voted for digest ${digest}, which nobody proposed`
+            : `Batch ${digest}`;
       const outcome = executed?.what.length > 0 ? `: ${told(executed, "; ")}` : "";
       this.y += 8;
-      this.add(svg("g", { class: this.colour(digest) }, box(PAD, this.y, 22, 18, "solid", 5), text(PAD + 11, this.y + 13, letter, "strong middle inverse"),
-        this.lines(content + ".", "strong", PAD + 30, 13),
-        this.lines(executors.length > 0 ? `${capital(replicas(executors))} executed it${outcome}.` : "No replica reports that it executed this.", "soft", PAD + 30)));
+      this.add(
+        svg(
+          "g",
+          { class: this.colour(digest) },
+          box(PAD, this.y, 22, 18, "solid", 5),
+          text(PAD + 11, this.y + 13, letter, "strong middle inverse"),
+          this.lines(content + ".", "strong", PAD + 30, 13),
+          this.lines(
+            executors.length > 0
+              ? `${capital(replicas(executors))} executed it${outcome}.`
+              : "No replica reports that it executed this.",
+            "soft",
+            PAD + 30,
+          ),
+        ),
+      );
     }
     this.y += 14;
   }
-  changeTitle(view) { return `The ${this.engine.electsLeader ? "election for" : "change to"} ${this.engine.viewWord} ${view}`; }
+  changeTitle(view) {
+    return `The ${this.engine.electsLeader ? "election for" : "change to"} ${this.engine.viewWord} ${view}`;
+  }
 
   lanes() {
     for (const id of this.ids) {
-      const isByzantine = this.byzantine.includes(id) || this.falseSenders.includes(id), x = this.x(id);
+      const isByzantine = this.byzantine.includes(id) || this.falseSenders.includes(id),
+        x = this.x(id);
       const role = [isByzantine && "Byzantine", this.proposers[0] === id && this.engine.leaderWord].filter(Boolean);
-      this.add(svg("g", { class: isByzantine ? "wrong" : "plain" }, box(x - this.lane / 2 + 2, this.y, this.lane - 4, this.lane < 140 ? 48 : 36, "tint"),
-        text(x, this.y + 15, `Replica ${id}`, "strong middle bare"),
-        (this.lane < 140 ? role : [role.join(" ")]).map((word, at) => text(x, this.y + 29 + 13 * at, word, "middle bare", 11))));
+      this.add(
+        svg(
+          "g",
+          { class: isByzantine ? "wrong" : "plain" },
+          box(x - this.lane / 2 + 2, this.y, this.lane - 4, this.lane < 140 ? 48 : 36, "tint"),
+          text(x, this.y + 15, `Replica ${id}`, "strong middle bare"),
+          (this.lane < 140 ? role : [role.join(" ")]).map((word, at) =>
+            text(x, this.y + 29 + 13 * at, word, "middle bare", 11),
+          ),
+        ),
+      );
     }
     this.y += this.lane < 140 ? 48 : 36;
   }
 
   // Both quorums, one above the other, under the names of the replicas.
   quorums() {
-    const sides = this.sides.sort((a, b) => this.letter(a.digest).localeCompare(this.letter(b.digest))).slice(0, 4), word = this.engine.quorumWord;
+    const sides = this.sides.sort((a, b) => this.letter(a.digest).localeCompare(this.letter(b.digest))).slice(0, 4),
+      word = this.engine.quorumWord;
     const shared = this.ids.filter((id) => sides.filter((side) => side.quorum.includes(id)).length > 1);
-    const culprits = !this.engine.signs ? shared.filter((id) => this.byzantine.includes(id) || this.falseSenders.includes(id)) : this.guilty;
-    const top = this.y, below = this.parts.length;
+    const culprits = !this.engine.signs
+      ? shared.filter((id) => this.byzantine.includes(id) || this.falseSenders.includes(id))
+      : this.guilty;
+    const top = this.y,
+      below = this.parts.length;
     this.y += 8;
     for (const { digest, quorum } of sides) {
-      const xs = quorum.filter((id) => this.ids.includes(id)).map((id) => this.x(id)), half = Math.min(this.lane / 2 - 6, 50);
-      this.add(svg("g", { class: `quorum ${this.colour(digest)}` }, svg("title", {}, `The ${word} for ${this.letter(digest)}: ${listed(quorum)}`),
-        text(this.left - 4, this.y + 10, word, "end", 10), text(this.left - 4, this.y + 22, `for ${this.letter(digest)}`, "strong end", 11),
-        xs.length > 1 && svg("path", { d: `M${xs[0]} ${this.y + 12}H${xs.at(-1)}`, class: "proposal" }),
-        xs.flatMap((x) => [box(x - half, this.y, 2 * half, 24, "solid"), text(x, this.y + 16, `${this.engine.broadcastsVotes ? "voted" : "stored"} ${this.letter(digest)}`, "strong middle inverse", 11)])));
+      const xs = quorum.filter((id) => this.ids.includes(id)).map((id) => this.x(id)),
+        half = Math.min(this.lane / 2 - 6, 50);
+      this.add(
+        svg(
+          "g",
+          { class: `quorum ${this.colour(digest)}` },
+          svg("title", {}, `The ${word} for ${this.letter(digest)}: ${listed(quorum)}`),
+          text(this.left - 4, this.y + 10, word, "end", 10),
+          text(this.left - 4, this.y + 22, `for ${this.letter(digest)}`, "strong end", 11),
+          xs.length > 1 && svg("path", { d: `M${xs[0]} ${this.y + 12}H${xs.at(-1)}`, class: "proposal" }),
+          xs.flatMap((x) => [
+            box(x - half, this.y, 2 * half, 24, "solid"),
+            text(
+              x,
+              this.y + 16,
+              `${this.engine.broadcastsVotes ? "voted" : "stored"} ${this.letter(digest)}`,
+              "strong middle inverse",
+              11,
+            ),
+          ]),
+        ),
+      );
       this.y += 30;
     }
     for (const id of shared) {
       const looks = culprits.includes(id) ? "wrong" : "soft";
-      this.parts.splice(below, 0, box(this.x(id) - this.lane / 2 + 2, top + 3, this.lane - 4, this.y - top + 15, `tint ${looks}`));
-      this.add(text(this.x(id), this.y + 11, culprits.includes(id) ? (this.engine.signs ? "culprit" : "the liar") : "in both", `strong middle bare ${looks}`));
+      this.parts.splice(
+        below,
+        0,
+        box(this.x(id) - this.lane / 2 + 2, top + 3, this.lane - 4, this.y - top + 15, `tint ${looks}`),
+      );
+      this.add(
+        text(
+          this.x(id),
+          this.y + 11,
+          culprits.includes(id) ? (this.engine.signs ? "culprit" : "the liar") : "in both",
+          `strong middle bare ${looks}`,
+        ),
+      );
     }
     const decided = sides.map((side) => `${replicas(side.deciders)} decided ${this.letter(side.digest)}`);
     const overlap = shared.length > 0 ? ` The ${word.replace(/y$/, "ie")}s overlap in ${replicas(shared)}.` : "";
-    const blame = culprits.length === 0 ? "" : !this.engine.signs ? ` ${this.engine.title} trusts every replica and signs nothing, so no audit can prove who lied.`
-      : ` Signatures convict ${replicas(culprits)}. This group survives only ${counted(this.group.faults, "liar")}.`;
-    const end = this.y + 22, x = this.isWide ? this.right + 10 : PAD;
+    const blame =
+      culprits.length === 0
+        ? ""
+        : !this.engine.signs
+          ? ` ${this.engine.title} trusts every replica and signs nothing, so no audit can prove who lied.`
+          : ` Signatures convict ${replicas(culprits)}. This group survives only ${counted(this.group.faults, "liar")}.`;
+    const end = this.y + 22,
+      x = this.isWide ? this.right + 10 : PAD;
     this.y = this.isWide ? top : end;
-    this.add(svg("g", { class: "broken" }, this.lines("Agreement broke in this slot.", "strong wrong", x, 13), this.lines(capital(decided.join(", but ")) + "." + overlap + blame, "", x)));
+    this.add(
+      svg(
+        "g",
+        { class: "broken" },
+        this.lines("Agreement broke in this slot.", "strong wrong", x, 13),
+        this.lines(capital(decided.join(", but ")) + "." + overlap + blame, "", x),
+      ),
+    );
     this.y = Math.max(this.y, end) + 6;
   }
 
   notesOf({ message, lie, fault, status, why, late, isRepeated, isUnconfirmed, from, reason }) {
-    const carried = carriedDigest(message, this.topic.slot), { slots, kind } = message;
+    const carried = carriedDigest(message, this.topic.slot),
+      { slots, kind } = message;
     const range = slots.length === 1 ? `slot ${slots[0]}` : `slots up to ${slots.at(-1)}`;
-    const what = carried === undefined ? slots.length > 0 && range : carried ? this.letter(carried) || (isNull(carried) ? "an empty slot" : "another batch") : "";
+    const what =
+      carried === undefined
+        ? slots.length > 0 && range
+        : carried
+          ? this.letter(carried) || (isNull(carried) ? "an empty slot" : "another batch")
+          : "";
     const notes = [
       lie && (isFalse(lie) ? [`A lie, by ${lie}.`, "wrong strong"] : [PREPARATIONS.get(lie), "wrong"]),
       status === "lost" && [`Lost: ${why}.`, "wrong"],
-      status === "refused" && [`Refused: ${Object.hasOwn(REASONS, why) ? REASONS[why] : why.replaceAll("_", " ")}.`, "wrong"],
+      status === "refused" && [
+        `Refused: ${Object.hasOwn(REASONS, why) ? REASONS[why] : why.replaceAll("_", " ")}.`,
+        "wrong",
+      ],
       status === "unseen" && ["Not seen to arrive.", "soft"],
       fault && [capital(fault) + ".", "wrong"],
       late > 0 && [`Sent ${elapsed(late)} earlier.`, "soft"],
@@ -168,98 +319,202 @@ class Drawing {
     if (isFirst && VIEW_CHANGE_REASONS.has(reason)) notes.push([VIEW_CHANGE_REASONS.get(reason), "soft"]);
     if (isFirst && message.author === from && (what || carried === "")) {
       const nothing = `nothing for slot ${this.topic.slot}`;
-      notes.push([kind === "new-view" ? `It proposes ${what || nothing}${what && !lie ? " again" : ""}.` : `It has prepared ${what || nothing}.`, "soft"]);
+      notes.push([
+        kind === "new-view"
+          ? `It proposes ${what || nothing}${what && !lie ? " again" : ""}.`
+          : `It has prepared ${what || nothing}.`,
+        "soft",
+      ]);
     }
     return notes.filter(Boolean);
   }
   arrow(row) {
-    const { message, from } = row, copies = row.copies.filter(({ to }) => this.ids.includes(to) && to !== from);
+    const { message, from } = row,
+      copies = row.copies.filter(({ to }) => this.ids.includes(to) && to !== from);
     if (copies.length === 0 || !this.ids.includes(from)) return;
-    const y = this.y + 23, start = this.x(from), digest = carriedDigest(message, this.topic.slot) || message.digest;
-    const stroke = Object.hasOwn(STROKES, message.kind) ? STROKES[message.kind] : message.slot === 0 ? "change" : "other";
+    const y = this.y + 23,
+      start = this.x(from),
+      digest = carriedDigest(message, this.topic.slot) || message.digest;
+    const stroke = Object.hasOwn(STROKES, message.kind)
+      ? STROKES[message.kind]
+      : message.slot === 0
+        ? "change"
+        : "other";
     const shapes = copies.map(({ to, status }) => {
-      const end = this.x(to), way = Math.sign(end - start), gap = status === "lost" || status === "unseen" ? 18 : 9;
+      const end = this.x(to),
+        way = Math.sign(end - start),
+        gap = status === "lost" || status === "unseen" ? 18 : 9;
       return { end, tip: end - gap * way, head: ENDS[status](end, y, way) };
     });
-    const tips = [start, ...shapes.map(({ tip }) => tip)], toRight = shapes.some(({ end }) => end > start);
+    const tips = [start, ...shapes.map(({ tip }) => tip)],
+      toRight = shapes.some(({ end }) => end > start);
     const detail = /^[a-z -]{1,20}$/.test(message.detail) ? `: ${message.detail}` : "";
-    const view = this.views.length > 1 && (Object.hasOwn(STROKES, message.kind) || message.kind === "new-view") ? `, ${this.engine.viewWord} ${message.view}` : "";
-    const label = `${message.kind.slice(0, 30)} ${this.letter(message.digest)}`.trim() + detail + view, labelWidth = widthOf(label, 12, true);
-    const labelX = Math.max(this.left, Math.min(toRight ? start + 13 : start - 13 - labelWidth / 1.04, this.right - labelWidth));
+    const view =
+      this.views.length > 1 && (Object.hasOwn(STROKES, message.kind) || message.kind === "new-view")
+        ? `, ${this.engine.viewWord} ${message.view}`
+        : "";
+    const label = `${message.kind.slice(0, 30)} ${this.letter(message.digest)}`.trim() + detail + view,
+      labelWidth = widthOf(label, 12, true);
+    const labelX = Math.max(
+      this.left,
+      Math.min(toRight ? start + 13 : start - 13 - labelWidth / 1.04, this.right - labelWidth),
+    );
     this.y += this.isWide ? 15 : 32;
-    const notes = this.notesOf(row).flatMap(([words, looks]) => this.lines(words, looks, this.isWide ? this.right + 10 : this.left));
+    const notes = this.notesOf(row).flatMap(([words, looks]) =>
+      this.lines(words, looks, this.isWide ? this.right + 10 : this.left),
+    );
     this.y = Math.max(this.y + (notes.length > 0 && !this.isWide ? 8 : 0), y + 10);
-    this.add(svg("g", { class: `arrow ${row.status} ${this.colour(digest)}` },
-      svg("title", {}, clean(`Replica ${from} to ${replicas(copies.map(({ to }) => to))}: ${label}. ${row.status === "refused" ? `Reason: ${row.why}. ` : ""}`)),
-      text(labelX, y - 11, label, "strong"), svg("path", { d: `M${Math.min(...tips)} ${y}H${Math.max(...tips)}`, class: stroke }),
-      shapes.flatMap(({ head }) => head), svg("circle", { cx: start, cy: y, r: 8, class: isFalse(row.lie) ? "solid wrong" : "solid" }),
-      text(start, y + 4, from, "strong middle inverse", 11), notes));
+    this.add(
+      svg(
+        "g",
+        { class: `arrow ${row.status} ${this.colour(digest)}` },
+        svg(
+          "title",
+          {},
+          clean(
+            `Replica ${from} to ${replicas(copies.map(({ to }) => to))}: ${label}. ${row.status === "refused" ? `Reason: ${row.why}. ` : ""}`,
+          ),
+        ),
+        text(labelX, y - 11, label, "strong"),
+        svg("path", { d: `M${Math.min(...tips)} ${y}H${Math.max(...tips)}`, class: stroke }),
+        shapes.flatMap(({ head }) => head),
+        svg("circle", { cx: start, cy: y, r: 8, class: isFalse(row.lie) ? "solid wrong" : "solid" }),
+        text(start, y + 4, from, "strong middle inverse", 11),
+        notes,
+      ),
+    );
   }
   markRow({ marks }) {
-    for (const { type, kind, replica, digest, voters, accused } of marks.filter((mark) => this.ids.includes(mark.replica))) {
+    for (const { type, kind, replica, digest, voters, accused } of marks.filter((mark) =>
+      this.ids.includes(mark.replica),
+    )) {
       const names = { prepared: "prepared", committed: "committed", "view-change": "new primary", election: "elected" };
-      const isProof = type === "convicted", isFinal = !isProof && kind !== "prepared", ink = `middle ${isFinal ? "inverse" : "bare"}`;
-      const name = isProof ? "has proof" : `${Object.hasOwn(names, kind) ? names[kind] : "?"} ${this.letter(digest)}`.trim();
-      const by = isProof ? `against ${accused}` : voters.length > 0 ? `by ${voters.join(voters.length > 4 ? " " : ", ")}` : this.engine.broadcastsVotes ? "" : `${this.engine.leaderWord} says so`;
-      const size = Math.min(12, Math.floor((12 * (this.lane - 6)) / widthOf(name, 12, true))), small = Math.min(11, Math.floor((11 * (this.lane - 6)) / widthOf(by, 11)));
-      const x = this.x(replica), width = Math.min(this.lane - 3, 104);
-      this.add(svg("g", { class: `mark ${isProof ? "wrong" : this.colour(digest)}` }, svg("title", {}, clean(`Replica ${replica}: `)),
-        box(x - width / 2, this.y + 4, width, 30, isFinal ? "solid" : "hollow"),
-        text(x, this.y + (by ? 17 : 23), name + " ", `strong ${ink}`, size), text(x, this.y + 29, by, ink, small)));
+      const isProof = type === "convicted",
+        isFinal = !isProof && kind !== "prepared",
+        ink = `middle ${isFinal ? "inverse" : "bare"}`;
+      const name = isProof
+        ? "has proof"
+        : `${Object.hasOwn(names, kind) ? names[kind] : "?"} ${this.letter(digest)}`.trim();
+      const by = isProof
+        ? `against ${accused}`
+        : voters.length > 0
+          ? `by ${voters.join(voters.length > 4 ? " " : ", ")}`
+          : this.engine.broadcastsVotes
+            ? ""
+            : `${this.engine.leaderWord} says so`;
+      const size = Math.min(12, Math.floor((12 * (this.lane - 6)) / widthOf(name, 12, true))),
+        small = Math.min(11, Math.floor((11 * (this.lane - 6)) / widthOf(by, 11)));
+      const x = this.x(replica),
+        width = Math.min(this.lane - 3, 104);
+      this.add(
+        svg(
+          "g",
+          { class: `mark ${isProof ? "wrong" : this.colour(digest)}` },
+          svg("title", {}, clean(`Replica ${replica}: `)),
+          box(x - width / 2, this.y + 4, width, 30, isFinal ? "solid" : "hollow"),
+          text(x, this.y + (by ? 17 : 23), name + " ", `strong ${ink}`, size),
+          text(x, this.y + 29, by, ink, small),
+        ),
+      );
     }
     this.y += 37;
   }
   divider(words, looks) {
     this.y += 8;
-    const top = this.y, lines = this.lines(words, `${looks} bare`, this.left + 6);
+    const top = this.y,
+      lines = this.lines(words, `${looks} bare`, this.left + 6);
     this.y += 4;
-    this.add(box(this.left, top - 2, this.width - PAD - this.left, this.y - top + 2, "paper", 4), box(this.left, top - 2, this.width - PAD - this.left, this.y - top + 2, "tint soft", 4), lines);
+    this.add(
+      box(this.left, top - 2, this.width - PAD - this.left, this.y - top + 2, "paper", 4),
+      box(this.left, top - 2, this.width - PAD - this.left, this.y - top + 2, "tint soft", 4),
+      lines,
+    );
     this.y += 2;
   }
 
   body() {
-    const begun = this.rows[0]?.t ?? 0, below = this.parts.length, lifelines = this.ids.map(() => "");
+    const begun = this.rows[0]?.t ?? 0,
+      below = this.parts.length,
+      lifelines = this.ids.map(() => "");
     let before = null;
     this.explained = new Set();
     for (const row of this.rows.slice(0, MAX_ROWS)) {
       const top = this.y;
-      if (before !== null && row.t - before >= PAUSE_MS) this.add(text((this.left + this.right) / 2, (this.y += 24) - 6, `· · · ${elapsed(row.t - before)} later · · ·`, "soft middle"));
-      const time = elapsed(row.t - begun), isTimed = row.type === "arrow" || row.type === "marks";
-      if (isTimed && time !== this.lastTime) this.add(text(this.left - 4, this.y + 26, (this.lastTime = time), "soft end", 11));
+      if (before !== null && row.t - before >= PAUSE_MS)
+        this.add(
+          text(
+            (this.left + this.right) / 2,
+            (this.y += 24) - 6,
+            `· · · ${elapsed(row.t - before)} later · · ·`,
+            "soft middle",
+          ),
+        );
+      const time = elapsed(row.t - begun),
+        isTimed = row.type === "arrow" || row.type === "marks";
+      if (isTimed && time !== this.lastTime)
+        this.add(text(this.left - 4, this.y + 26, (this.lastTime = time), "soft end", 11));
       if (row.type === "note") this.divider(sentence(row.text), "plain");
       else if (row.type !== "change") row.type === "arrow" ? this.arrow(row) : this.markRow(row);
       else if (row.view !== this.topic.view || this.topic.slot > 0) this.divider(this.changeTitle(row.view), "strong");
-      this.ids.forEach((id, at) => (lifelines[at] += this.log.isDown(id, row.t) ? "" : `M${this.x(id)} ${top}V${this.y}`));
+      this.ids.forEach(
+        (id, at) => (lifelines[at] += this.log.isDown(id, row.t) ? "" : `M${this.x(id)} ${top}V${this.y}`),
+      );
       before = row.t;
     }
     this.parts.splice(below, 0, ...lifelines.map((d) => svg("path", { d, class: "lifeline" })));
-    if (this.rows.length > MAX_ROWS) this.divider(`${number(this.rows.length - MAX_ROWS)} more rows are not drawn.`, "plain");
+    if (this.rows.length > MAX_ROWS)
+      this.divider(`${number(this.rows.length - MAX_ROWS)} more rows are not drawn.`, "plain");
   }
 
   legend() {
-    const arrow = (status, stroke = "") => (x, y) => [svg("path", { d: `M${x} ${y}h${status === "lost" || status === "unseen" ? 12 : 21}`, class: stroke }), ENDS[status](x + 30, y, 1)];
-    const arrows = this.rows.filter((row) => row.type === "arrow"), has = (status) => arrows.some((row) => row.copies.some((copy) => copy.status === status));
-    const marks = this.rows.flatMap((row) => row.marks ?? []), hasMark = (...kinds) => marks.some((mark) => kinds.includes(mark.kind));
+    const arrow =
+      (status, stroke = "") =>
+      (x, y) => [
+        svg("path", { d: `M${x} ${y}h${status === "lost" || status === "unseen" ? 12 : 21}`, class: stroke }),
+        ENDS[status](x + 30, y, 1),
+      ];
+    const arrows = this.rows.filter((row) => row.type === "arrow"),
+      has = (status) => arrows.some((row) => row.copies.some((copy) => copy.status === status));
+    const marks = this.rows.flatMap((row) => row.marks ?? []),
+      hasMark = (...kinds) => marks.some((mark) => kinds.includes(mark.kind));
     const entries = [
       [has("arrived"), arrow("arrived"), "arrived; the circle is the sender"],
       [has("unneeded"), arrow("unneeded"), "arrived, but was not needed any more"],
       [has("refused"), arrow("refused"), "refused; drawn when it arrived"],
       [has("lost"), arrow("lost"), "lost on its way"],
       [has("unseen"), arrow("unseen"), "sent, but no arrival was recorded"],
-      [arrows.some((row) => isFalse(row.lie)), (x, y) => svg("circle", { cx: x + 15, cy: y, r: 7, class: "solid wrong" }), "the sender lies"],
+      [
+        arrows.some((row) => isFalse(row.lie)),
+        (x, y) => svg("circle", { cx: x + 15, cy: y, r: 7, class: "solid wrong" }),
+        "the sender lies",
+      ],
       [hasMark("prepared"), (x, y) => box(x, y - 7, 30, 14, "hollow", 4), "prepared: a quorum has seen this batch"],
       [hasMark("committed"), (x, y) => box(x, y - 7, 30, 14, "solid", 4), "committed: the replica executes the batch"],
-      [hasMark("view-change", "election"), (x, y) => box(x, y - 7, 30, 14, "solid", 4), hasMark("election") ? `elected: a ${this.engine.quorumWord} has voted for it` : "new primary: it has a quorum of view-changes"],
-      [this.ids.some((id) => this.rows.some((row) => this.log.isDown(id, row.t))), () => [], "No lifeline: the replica is down."],
+      [
+        hasMark("view-change", "election"),
+        (x, y) => box(x, y - 7, 30, 14, "solid", 4),
+        hasMark("election")
+          ? `elected: a ${this.engine.quorumWord} has voted for it`
+          : "new primary: it has a quorum of view-changes",
+      ],
+      [
+        this.ids.some((id) => this.rows.some((row) => this.log.isDown(id, row.t))),
+        () => [],
+        "No lifeline: the replica is down.",
+      ],
     ].filter(([isUsed]) => isUsed);
     this.add(svg("path", { d: `M${PAD} ${(this.y += 12)}H${this.width - PAD}`, class: "rule" }));
     const columns = Math.max(1, Math.floor((this.width - 2 * PAD) / 320));
     entries.forEach(([, symbol, words], at) => {
-      const x = PAD + (at % columns) * 320, y = at % columns === 0 ? (this.y += 21) : this.y;
+      const x = PAD + (at % columns) * 320,
+        y = at % columns === 0 ? (this.y += 21) : this.y;
       this.add(svg("g", { class: "soft" }, ...[symbol(x, y - 4)].flat(2), text(x + 40, y, words)));
     });
     this.y += 8;
-    const hidden = this.hidden > 0 ? `, heartbeats, and ${counted(this.hidden, "late or repeated message")} that changed nothing` : " and heartbeats";
+    const hidden =
+      this.hidden > 0
+        ? `, heartbeats, and ${counted(this.hidden, "late or repeated message")} that changed nothing`
+        : " and heartbeats";
     this.add(this.lines(`Not drawn: clients${hidden}.`, "soft"));
     this.y += PAD;
   }
@@ -275,6 +530,17 @@ export function drawDiagram(topic, context, width) {
   drawing.body();
   drawing.legend();
   const size = { width: drawing.width, height: drawing.y };
-  return svg("svg", { class: "diagram", ...size, viewBox: `0 0 ${size.width} ${size.height}`, role: "group", "aria-label": `Message diagram: ${drawing.title}` },
-    svg("style", {}, STYLE), box(0, 0, size.width, size.height, "paper", 0), drawing.parts);
+  return svg(
+    "svg",
+    {
+      class: "diagram",
+      ...size,
+      viewBox: `0 0 ${size.width} ${size.height}`,
+      role: "group",
+      "aria-label": `Message diagram: ${drawing.title}`,
+    },
+    svg("style", {}, STYLE),
+    box(0, 0, size.width, size.height, "paper", 0),
+    drawing.parts,
+  );
 }

@@ -3,29 +3,38 @@ import { drawDiagram } from "dashboard/diagram.js";
 import { html, number, show } from "dashboard/dom.js";
 import { engineOf } from "dashboard/engines.js";
 
-const SAVED_WIDTH = 960, SAVED_LANE = 140;
+const SAVED_WIDTH = 960,
+  SAVED_LANE = 140;
 
 // Returns a rank and a few words. The first topic of the highest rank opens.
 function interestOf(topic, facts, { log, group, isBroken }) {
-  const { viewWord, electsLeader } = engineOf(group);  // the first election is no news
+  const { viewWord, electsLeader } = engineOf(group); // the first election is no news
   if (facts.hasConflict && isBroken) return [6, "decided twice"];
   if (facts.hasLie) return [5, "a lie"];
-  const isLieInView = ({ key, slot, view }) => slot === 0 && view <= facts.lastView && log.factsOf(key).hasLie && log.factsOf(key).begun >= facts.begun;
+  const isLieInView = ({ key, slot, view }) =>
+    slot === 0 && view <= facts.lastView && log.factsOf(key).hasLie && log.factsOf(key).begun >= facts.begun;
   if (facts.spansViews) return [[...log.topics.values()].some(isLieInView) ? 5 : 4, `more than one ${viewWord}`];
   if (facts.hasRule) return [3, "a rule fired"];
   if (facts.isPlanned && facts.isComplete) return [-1, "a planned hand-over"];
-  if (topic.slot === 0) return [facts.isComplete && (!electsLeader || topic.view > 1) ? 2 : -1, facts.isComplete ? "" : "not completed"];
+  if (topic.slot === 0)
+    return [facts.isComplete && (!electsLeader || topic.view > 1) ? 2 : -1, facts.isComplete ? "" : "not completed"];
   return facts.hasLoss ? [1, "lost messages"] : [facts.isComplete ? 0 : -1, ""];
 }
 
 function choicesOf(context) {
-  const { log, group, witnesses } = context, { viewWord, electsLeader } = engineOf(group);
-  return [...log.topics.values()].map((topic) => ({ topic, facts: log.factsOf(topic.key) }))
-    .filter(({ facts }) => facts.reporters >= witnesses).sort((a, b) => a.facts.begun - b.facts.begun)
+  const { log, group, witnesses } = context,
+    { viewWord, electsLeader } = engineOf(group);
+  return [...log.topics.values()]
+    .map((topic) => ({ topic, facts: log.factsOf(topic.key) }))
+    .filter(({ facts }) => facts.reporters >= witnesses)
+    .sort((a, b) => a.facts.begun - b.facts.begun)
     .map(({ topic, facts }) => {
       const [rank, words] = interestOf(topic, facts, context);
-      const name = topic.slot > 0 ? `Slot ${number(topic.slot)}` : `${electsLeader ? "Election for" : "Change to"} ${viewWord} ${topic.view}`;
-      const since = facts.liedAt < Infinity && !facts.spansViews ? facts.liedAt : facts.begun;  // a later view may lie about an old slot
+      const name =
+        topic.slot > 0
+          ? `Slot ${number(topic.slot)}`
+          : `${electsLeader ? "Election for" : "Change to"} ${viewWord} ${topic.view}`;
+      const since = facts.liedAt < Infinity && !facts.spansViews ? facts.liedAt : facts.begun; // a later view may lie about an old slot
       return { topic, rank, since, label: words ? `${name}: ${words}` : name };
     });
 }
@@ -35,7 +44,11 @@ function choicesOf(context) {
 export function makeDiagramPanel(parent) {
   const chooser = html("select", { id: "topic", "aria-label": "Slot or view change" });
   const figure = html("div", { id: "diagram", tabindex: 0, role: "group", "aria-label": "Message diagram" });
-  let context = null, choices = [], chosen = null, shown = null, drawn = null;
+  let context = null,
+    choices = [],
+    chosen = null,
+    shown = null,
+    drawn = null;
 
   const diagramAt = (width) => {
     const conflict = context.conflicts?.find(({ slot }) => slot === shown.topic.slot);
@@ -43,7 +56,8 @@ export function makeDiagramPanel(parent) {
   };
   // If nothing stands out, a recording shows its latest slot. A live page keeps the one that it shows.
   const mostInteresting = () => {
-    const rank = choices.reduce((best, choice) => Math.max(best, choice.rank), -1), best = choices.filter((choice) => choice.rank === rank);
+    const rank = choices.reduce((best, choice) => Math.max(best, choice.rank), -1),
+      best = choices.filter((choice) => choice.rank === rank);
     if (rank > 0) return best.sort((a, b) => a.since - b.since)[0];
     return best.find(({ topic }) => context.log.isLive && topic.key === shown?.topic.key) ?? best.at(-1);
   };
@@ -52,9 +66,19 @@ export function makeDiagramPanel(parent) {
     parent.hidden = choices.length === 0;
     if (parent.hidden) return false;
     shown = choices.find(({ topic }) => topic.key === chosen) ?? mostInteresting();
-    show(chooser, choices.map(({ topic, label }) => html("option", { value: topic.key }, label)));
+    show(
+      chooser,
+      choices.map(({ topic, label }) => html("option", { value: topic.key }, label)),
+    );
     chooser.value = shown.topic.key;
-    const state = [context.log, context.log.version, shown.topic.key, figure.clientWidth, context.isBroken, String(context.byzantine)];
+    const state = [
+      context.log,
+      context.log.version,
+      shown.topic.key,
+      figure.clientWidth,
+      context.isBroken,
+      String(context.byzantine),
+    ];
     if (state.some((part, at) => part !== drawn?.[at])) show(figure, diagramAt(figure.clientWidth));
     drawn = state;
     return true;
@@ -74,7 +98,16 @@ export function makeDiagramPanel(parent) {
   };
   const move = (by) => () => choose((choices[choices.indexOf(shown) + by] ?? shown).topic.key);
   chooser.addEventListener("change", () => choose(chooser.value));
-  parent.append(html("div", { class: "bar" }, button("earlier", "‹", move(-1), "Earlier"), chooser, button("later", "›", move(1), "Later"),
-    button("save", "Save as SVG", save)), figure);
+  parent.append(
+    html(
+      "div",
+      { class: "bar" },
+      button("earlier", "‹", move(-1), "Earlier"),
+      chooser,
+      button("later", "›", move(1), "Later"),
+      button("save", "Save as SVG", save),
+    ),
+    figure,
+  );
   return (latest) => ((context = latest), draw());
 }

@@ -3,19 +3,26 @@ import { primaryOf } from "dashboard/dom.js";
 import { engineOf } from "dashboard/engines.js";
 import { isProposal, keyOf } from "dashboard/message_log.js";
 
-const LATE_MS = 100, BURST_MS = 20, MAX_CARRIED = 16, MAX_CHANGES = 8;
+const LATE_MS = 100,
+  BURST_MS = 20,
+  MAX_CARRIED = 16,
+  MAX_CHANGES = 8;
 // These refusals only say that the receiver had enough already.
 const UNNEEDED = ["already_prepared", "already_decided", "duplicate", "known_evidence", "superseded"];
 const VOTES = ["pre-prepare", "prepare", "commit", "append-entries", "append-entries-result"];
 // These prepare a lie, but tell the receiver nothing false.
-export const PREPARATIONS = new Map([["early commit", "It commits without waiting for a quorum."], ["collusion", "The primary hands its other proposal to its accomplice."]]);
+export const PREPARATIONS = new Map([
+  ["early commit", "It commits without waiting for a quorum."],
+  ["collusion", "The primary hands its other proposal to its accomplice."],
+]);
 export const isFalse = (lie) => lie && !PREPARATIONS.has(lie);
 
 const unique = (items) => [...new Set(items)];
 const sorted = (ids) => unique(ids).sort((a, b) => a - b);
 const isOutgoing = (event) => event.type === "sent" || event.type === "lost";
 const isMark = (event, kind) => event.type === "quorum" && event.kind === kind;
-const contentOf = (event) => JSON.stringify([event.kind, event.author, event.view, event.slot, event.digest, event.detail, event.digests]);
+const contentOf = (event) =>
+  JSON.stringify([event.kind, event.author, event.view, event.slot, event.digest, event.detail, event.digests]);
 const endsOf = (event) => (isOutgoing(event) ? [event.replica, event.peer] : [event.peer, event.replica]);
 const copyKeyOf = (event) => `${endsOf(event)} ${contentOf(event)}`;
 
@@ -25,29 +32,42 @@ function eventsToDraw(log, topic) {
   const own = log.eventsOf(topic.key).sort((a, b) => a.t - b.t);
   if (topic.slot === 0) return { events: own, end: Infinity };
   const commits = own.filter((event) => isMark(event, "committed"));
-  const isFirst = (event) => commits.find((other) => other.replica === event.replica && other.digest === event.digest) === event;
+  const isFirst = (event) =>
+    commits.find((other) => other.replica === event.replica && other.digest === event.digest) === event;
   const end = commits.length === 0 ? Infinity : own.findLast((event) => isFirst(event) || event.lie || event.fault).t;
   const views = own.filter((event) => VOTES.includes(event.kind) && event.t <= end).map((event) => event.view);
-  const lastView = views.reduce((a, b) => Math.max(a, b), 0), { begun } = log.factsOf(topic.key);
-  const changes = [...log.topics.values()].filter(({ slot, view, key }) => {
-    if (slot > 0 || !(view > views[0])) return false;
-    const facts = log.factsOf(key);
-    return facts.begun >= begun && facts.begun < end && (facts.reporters > 1 || !log.isLive);
-  }).slice(0, MAX_CHANGES);
+  const lastView = views.reduce((a, b) => Math.max(a, b), 0),
+    { begun } = log.factsOf(topic.key);
+  const changes = [...log.topics.values()]
+    .filter(({ slot, view, key }) => {
+      if (slot > 0 || !(view > views[0])) return false;
+      const facts = log.factsOf(key);
+      return facts.begun >= begun && facts.begun < end && (facts.reporters > 1 || !log.isLive);
+    })
+    .slice(0, MAX_CHANGES);
   const isRepeat = (event) => [...VOTES, "prepared"].includes(event.kind) && event.view > lastView;
-  return { events: [...own.filter((event) => !isRepeat(event)), ...changes.flatMap(({ key }) => log.eventsOf(key))], end };
+  return {
+    events: [...own.filter((event) => !isRepeat(event)), ...changes.flatMap(({ key }) => log.eventsOf(key))],
+    end,
+  };
 }
 
 // Merges the replicas' events by time. Clocks differ, so an arrival also waits for its send.
 function inCausalOrder(events) {
-  const queues = new Map(), unsent = new Set(events.filter((event) => event.type === "sent").map(copyKeyOf)), merged = [];
+  const queues = new Map(),
+    unsent = new Set(events.filter((event) => event.type === "sent").map(copyKeyOf)),
+    merged = [];
   for (const event of events.sort((a, b) => a.t - b.t || a.n - b.n)) {
     if (!queues.has(event.replica)) queues.set(event.replica, []);
     queues.get(event.replica).push(event);
   }
   while (merged.length < events.length) {
-    const heads = [...queues.values()].filter((queue) => queue.length > 0).map(([head]) => head).sort((a, b) => a.t - b.t || a.n - b.n);
-    const next = heads.find((head) => !("peer" in head) || isOutgoing(head) || !unsent.has(copyKeyOf(head))) ?? heads[0];
+    const heads = [...queues.values()]
+      .filter((queue) => queue.length > 0)
+      .map(([head]) => head)
+      .sort((a, b) => a.t - b.t || a.n - b.n);
+    const next =
+      heads.find((head) => !("peer" in head) || isOutgoing(head) || !unsent.has(copyKeyOf(head))) ?? heads[0];
     if (next.type === "sent") unsent.delete(copyKeyOf(next));
     merged.push(queues.get(next.replica).shift());
   }
@@ -56,19 +76,32 @@ function inCausalOrder(events) {
 
 // One copy for each message and receiver: its send, its end, and its status. A repetition counts only if it is news.
 function copiesOf(events, log) {
-  const copies = [], byKey = new Map();
+  const copies = [],
+    byKey = new Map();
   for (const event of events.filter((one) => "peer" in one)) {
     if (event.stage === "processing") {
-      const copy = copies.findLast(({ end }) => end?.type === "arrived" && end.replica === event.replica && contentOf(end) === contentOf(event));
-      if (copy?.status === "arrived" && event.why !== "duplicate") Object.assign(copy, { status: "refused", why: event.why });
+      const copy = copies.findLast(
+        ({ end }) => end?.type === "arrived" && end.replica === event.replica && contentOf(end) === contentOf(event),
+      );
+      if (copy?.status === "arrived" && event.why !== "duplicate")
+        Object.assign(copy, { status: "refused", why: event.why });
       continue;
     }
     if (!byKey.has(copyKeyOf(event))) byKey.set(copyKeyOf(event), []);
-    const earlier = byKey.get(copyKeyOf(event)), [from, to] = endsOf(event);
+    const earlier = byKey.get(copyKeyOf(event)),
+      [from, to] = endsOf(event);
     let copy = event.type === "sent" ? null : earlier.find(({ end }) => !end);
     if (!copy) {
       if (earlier.some(({ status, why }) => status === "arrived" || UNNEEDED.includes(why))) continue;
-      copy = { from, to, message: event, isRepeated: earlier.length > 0, lie: earlier[0]?.lie ?? "", fault: "", why: "" };
+      copy = {
+        from,
+        to,
+        message: event,
+        isRepeated: earlier.length > 0,
+        lie: earlier[0]?.lie ?? "",
+        fault: "",
+        why: "",
+      };
       earlier.push(copy);
       copies.push(copy);
     }
@@ -77,11 +110,16 @@ function copiesOf(events, log) {
   }
   for (const copy of copies) {
     const isLateAnswer = copy.message.kind === "request-vote-result" && copy.why === "stale_term";
-    if (copy.status === "refused" && (UNNEEDED.includes(copy.why) || isLateAnswer)) Object.assign(copy, { status: "unneeded", why: "" });
-    if (!copy.end) Object.assign(copy, log.isDown(copy.to, copy.send.t) ? { status: "lost", why: "the receiver is down" } : { status: "unseen" });
+    if (copy.status === "refused" && (UNNEEDED.includes(copy.why) || isLateAnswer))
+      Object.assign(copy, { status: "unneeded", why: "" });
+    if (!copy.end)
+      Object.assign(
+        copy,
+        log.isDown(copy.to, copy.send.t) ? { status: "lost", why: "the receiver is down" } : { status: "unseen" },
+      );
     const took = copy.send && copy.end && copy.status !== "lost" ? copy.end.t - copy.send.t : 0;
     copy.late = took >= LATE_MS || copy.fault.startsWith("delayed") ? Math.max(0, took) : 0;
-    copy.anchor = copy.late || copy.status === "refused" ? copy.end : copy.send ?? copy.end;
+    copy.anchor = copy.late || copy.status === "refused" ? copy.end : (copy.send ?? copy.end);
   }
   return copies;
 }
@@ -89,22 +127,64 @@ function copiesOf(events, log) {
 // It was repeated or passed on in vain, or it belongs to a slot's second view and came too late.
 function isNoise({ status, why, isRepeated, from, message, lie, fault }, firstView) {
   if (message.author !== from && (status === "lost" || why === "stale_view" || why === "from_self")) return true;
-  const isFirstVote = ["prepare", "commit"].includes(message.kind) ? message.view === firstView : ["view-change", "checkpoint"].includes(message.kind);
+  const isFirstVote = ["prepare", "commit"].includes(message.kind)
+    ? message.view === firstView
+    : ["view-change", "checkpoint"].includes(message.kind);
   return status === "unneeded" && !fault && (isRepeated || message.author !== from || !(isFirstVote || lie));
 }
 
-const isRepeatedRefusal = (copy, copies) => copy.isRepeated && copy.status === "refused" &&
+const isRepeatedRefusal = (copy, copies) =>
+  copy.isRepeated &&
+  copy.status === "refused" &&
   copies.find((other) => other.why === copy.why && copyKeyOf(other.message) === copyKeyOf(copy.message)) !== copy;
 
 // The copies of one message share an arrow, unless something different happened to them.
 function arrowsOf(copies) {
   const arrows = [];
   for (const copy of copies.sort((a, b) => a.anchor.at - b.anchor.at)) {
-    const { from, message, lie, fault, why, late, isRepeated, anchor: { t, at } } = copy;
-    const status = ["arrived", "unneeded"].includes(copy.status) ? "arrived" : copy.status, isUnconfirmed = !copy.send && !isRepeated;
-    const key = JSON.stringify([from, contentOf(message), lie, fault, status, why, late > 0, isRepeated, isUnconfirmed]);
+    const {
+      from,
+      message,
+      lie,
+      fault,
+      why,
+      late,
+      isRepeated,
+      anchor: { t, at },
+    } = copy;
+    const status = ["arrived", "unneeded"].includes(copy.status) ? "arrived" : copy.status,
+      isUnconfirmed = !copy.send && !isRepeated;
+    const key = JSON.stringify([
+      from,
+      contentOf(message),
+      lie,
+      fault,
+      status,
+      why,
+      late > 0,
+      isRepeated,
+      isUnconfirmed,
+    ]);
     let arrow = arrows.findLast((other) => other.key === key && t - other.t <= BURST_MS);
-    if (!arrow) arrows.push((arrow = { type: "arrow", key, t, at, from, message, lie, fault, status, why, late, isRepeated, isUnconfirmed, copies: [] }));
+    if (!arrow)
+      arrows.push(
+        (arrow = {
+          type: "arrow",
+          key,
+          t,
+          at,
+          from,
+          message,
+          lie,
+          fault,
+          status,
+          why,
+          late,
+          isRepeated,
+          isUnconfirmed,
+          copies: [],
+        }),
+      );
     arrow.copies.push(copy);
   }
   return arrows;
@@ -113,16 +193,29 @@ function arrowsOf(copies) {
 // Whose messages the replica had when its engine acted. The engine's act places the mark, and not this count.
 function votersOf(mark, copies, group) {
   const { replica, view, digest } = mark;
-  const received = copies.filter((copy) => copy.to === replica && copy.status === "arrived" && copy.end.at < mark.at).map((copy) => copy.end);
-  const sent = copies.filter((copy) => copy.from === replica && copy.send).map((copy) => copy.send).filter((event) => event.author === replica);
-  const authors = (fits) => received.filter(fits).sort((a, b) => a.at - b.at).map((event) => event.author);
+  const received = copies
+    .filter((copy) => copy.to === replica && copy.status === "arrived" && copy.end.at < mark.at)
+    .map((copy) => copy.end);
+  const sent = copies
+    .filter((copy) => copy.from === replica && copy.send)
+    .map((copy) => copy.send)
+    .filter((event) => event.author === replica);
+  const authors = (fits) =>
+    received
+      .filter(fits)
+      .sort((a, b) => a.at - b.at)
+      .map((event) => event.author);
   const matching = (kind) => (event) => event.kind === kind && event.view === view && event.digest === digest;
   const signers = (event) => (event?.detail ?? "").split(" ").filter(Boolean).map(Number);
   const enough = (ids) => sorted(unique(ids).slice(0, group.quorum));
-  const own = (kind) => (sent.some((event) => event.kind === kind && event.view === view && event.at < mark.at) ? [replica] : []);
-  if (mark.kind === "view-change") return sorted(signers(sent.find((event) => event.kind === "new-view" && event.view === view && !event.lie)));
-  if (mark.kind === "election") return enough([replica, ...authors((event) => event.view === view && event.detail === "granted")]);
-  if (mark.kind === "prepared") return enough([primaryOf(group, view), ...own("prepare"), ...authors(matching("prepare"))]);
+  const own = (kind) =>
+    sent.some((event) => event.kind === kind && event.view === view && event.at < mark.at) ? [replica] : [];
+  if (mark.kind === "view-change")
+    return sorted(signers(sent.find((event) => event.kind === "new-view" && event.view === view && !event.lie)));
+  if (mark.kind === "election")
+    return enough([replica, ...authors((event) => event.view === view && event.detail === "granted")]);
+  if (mark.kind === "prepared")
+    return enough([primaryOf(group, view), ...own("prepare"), ...authors(matching("prepare"))]);
   if (!engineOf(group).broadcastsVotes) {
     const stored = authors((event) => event.detail === "stored");
     return stored.length > 0 ? enough([replica, ...stored]) : [];
@@ -134,21 +227,29 @@ function votersOf(mark, copies, group) {
 
 function marksOf(events, copies, group) {
   const hasCommitted = ({ replica, digest, at }) =>
-    events.some((event) => isMark(event, "committed") && event.replica === replica && event.digest === digest && event.at < at);
-  const marks = events.filter((event) => event.type === "convicted" || (event.type === "quorum" && !hasCommitted(event)));
+    events.some(
+      (event) => isMark(event, "committed") && event.replica === replica && event.digest === digest && event.at < at,
+    );
+  const marks = events.filter(
+    (event) => event.type === "convicted" || (event.type === "quorum" && !hasCommitted(event)),
+  );
   return marks.map((event) => ({ ...event, voters: event.type === "quorum" ? votersOf(event, copies, group) : [] }));
 }
 
 // Marks on different lifelines share a row if no arrow comes between them.
 function rowsOf(arrows, marks, log) {
-  const rows = [], begun = new Set();
+  const rows = [],
+    begun = new Set();
   for (const item of [...arrows, ...marks].sort((a, b) => a.at - b.at)) {
-    const last = rows.at(-1), t = Math.max(item.t, last?.t ?? 0), { slot, view } = item.message ?? {};
+    const last = rows.at(-1),
+      t = Math.max(item.t, last?.t ?? 0),
+      { slot, view } = item.message ?? {};
     const notes = last ? log.notes.filter((note) => note.t > last.t && note.t <= t).slice(-4) : [];
     rows.push(...notes.map((note) => ({ type: "note", t: note.t, text: note.text })));
     if (slot === 0 && !begun.has(view)) rows.push({ type: "change", t, view });
     if (slot === 0) begun.add(view);
-    const shares = last === rows.at(-1) && last?.marks?.every((mark) => mark.replica !== item.replica) && t - last.t <= BURST_MS;
+    const shares =
+      last === rows.at(-1) && last?.marks?.every((mark) => mark.replica !== item.replica) && t - last.t <= BURST_MS;
     if (item.type === "arrow") rows.push({ ...item, t });
     else if (shares) last.marks.push(item);
     else rows.push({ type: "marks", t, marks: [item] });
@@ -159,49 +260,84 @@ function rowsOf(arrows, marks, log) {
 // The batches get letters in the order in which they appear. Within a view, a true one comes before a lie.
 function batchesOf(events, arrows, marks, slot) {
   const told = [...arrows.filter((arrow) => !arrow.lie), ...arrows].map((arrow) => arrow.message);
-  const digests = unique([...told.filter(isProposal).sort((a, b) => a.view - b.view), ...told, ...marks].filter((one) => one.slot === slot && one.digest).map((one) => one.digest));
+  const digests = unique(
+    [...told.filter(isProposal).sort((a, b) => a.view - b.view), ...told, ...marks]
+      .filter((one) => one.slot === slot && one.digest)
+      .map((one) => one.digest),
+  );
   const mostReported = (found) => {
-    const count = (event) => unique(found.filter((other) => other.what.join() === event.what.join()).map((other) => other.replica)).length;
+    const count = (event) =>
+      unique(found.filter((other) => other.what.join() === event.what.join()).map((other) => other.replica)).length;
     return found.sort((a, b) => count(b) - count(a))[0];
   };
-  return new Map(digests.map((digest, at) => {
-    const about = (...types) => events.filter((event) => types.includes(event.type) && event.digest === digest);
-    const executed = mostReported(about("executed")), messages = told.filter((one) => one.slot === slot && one.digest === digest);
-    const isProposed = messages.some(isProposal) || told.some((one) => carriedDigest(one, slot) === digest);
-    const isInvented = !isProposed && told.some(isProposal) && !marks.some((mark) => mark.digest === digest);
-    const committers = marks.filter((mark) => isMark(mark, "committed") && mark.digest === digest);
-    return [digest, { digest, at, letter: at < 26 ? String.fromCharCode(65 + at) : `#${at + 1}`, asked: mostReported(about("proposed", "heard")), executed,
-      falseVoters: isInvented ? sorted(messages.map((one) => one.author)) : [],
-      executors: sorted((executed ? about("executed").filter((event) => event.what.join() === executed.what.join()) : committers).map((event) => event.replica)) }];
-  }));
+  return new Map(
+    digests.map((digest, at) => {
+      const about = (...types) => events.filter((event) => types.includes(event.type) && event.digest === digest);
+      const executed = mostReported(about("executed")),
+        messages = told.filter((one) => one.slot === slot && one.digest === digest);
+      const isProposed = messages.some(isProposal) || told.some((one) => carriedDigest(one, slot) === digest);
+      const isInvented = !isProposed && told.some(isProposal) && !marks.some((mark) => mark.digest === digest);
+      const committers = marks.filter((mark) => isMark(mark, "committed") && mark.digest === digest);
+      return [
+        digest,
+        {
+          digest,
+          at,
+          letter: at < 26 ? String.fromCharCode(65 + at) : `#${at + 1}`,
+          asked: mostReported(about("proposed", "heard")),
+          executed,
+          falseVoters: isInvented ? sorted(messages.map((one) => one.author)) : [],
+          executors: sorted(
+            (executed
+              ? about("executed").filter((event) => event.what.join() === executed.what.join())
+              : committers
+            ).map((event) => event.replica),
+          ),
+        },
+      ];
+    }),
+  );
 }
 
 // For each batch that was decided: the quorum behind it, and who decided it. `conflict` is the audit's, if there is one.
 function sidesOf(marks, copies, group, conflict) {
   const commits = marks.filter((mark) => isMark(mark, "committed"));
   return unique([...Object.keys(conflict?.stores ?? {}), ...commits.map((mark) => mark.digest)]).map((digest) => {
-    const own = commits.filter((mark) => mark.digest === digest), deciders = sorted([...(conflict?.stores[digest] ?? []), ...own.map((mark) => mark.replica)]);
-    if (engineOf(group).broadcastsVotes) return { digest, deciders, quorum: own.find((mark) => mark.voters.length >= group.quorum)?.voters ?? own[0]?.voters ?? [] };
-    const appends = copies.filter((copy) => isProposal(copy.message) && copy.message.digest === digest && copy.status === "arrived");
+    const own = commits.filter((mark) => mark.digest === digest),
+      deciders = sorted([...(conflict?.stores[digest] ?? []), ...own.map((mark) => mark.replica)]);
+    if (engineOf(group).broadcastsVotes)
+      return {
+        digest,
+        deciders,
+        quorum: own.find((mark) => mark.voters.length >= group.quorum)?.voters ?? own[0]?.voters ?? [],
+      };
+    const appends = copies.filter(
+      (copy) => isProposal(copy.message) && copy.message.digest === digest && copy.status === "arrived",
+    );
     return { digest, deciders, quorum: sorted(appends.flatMap((copy) => [copy.from, copy.to])) };
   });
 }
 
 // What a view-change or new-view says about the slot: a digest, "" for nothing, or undefined if the event does not tell.
 export function carriedDigest({ kind, slots, digests }, slot) {
-  if (slot === 0 || !["view-change", "new-view"].includes(kind) || (slots.length >= MAX_CARRIED && slot < slots[0])) return undefined;
+  if (slot === 0 || !["view-change", "new-view"].includes(kind) || (slots.length >= MAX_CARRIED && slot < slots[0]))
+    return undefined;
   return digests[slots.indexOf(slot)] ?? "";
 }
 
 export function diagramOf(log, topic, group, conflict) {
-  const { events: unordered, end } = eventsToDraw(log, topic), events = inCausalOrder(unordered), copies = copiesOf(events, log);
+  const { events: unordered, end } = eventsToDraw(log, topic),
+    events = inCausalOrder(unordered),
+    copies = copiesOf(events, log);
   const firstView = copies.find((copy) => VOTES.includes(copy.message.kind))?.message.view;
   const isInTime = ({ slot, t }) => slot > 0 || t <= end;
   const all = arrowsOf(copies.filter((copy) => isInTime(copy.anchor) && !isRepeatedRefusal(copy, copies)));
   const arrows = all.filter((arrow) => !arrow.copies.every((copy) => isNoise(copy, firstView)));
   const marks = marksOf(events, copies, group).filter(isInTime);
-  const reasonOf = ({ message: { author, view } }) => log.eventsOf(keyOf(0, view)).find((event) => event.type === "view_left" && event.replica === author)?.why;
-  for (const arrow of arrows) if (arrow.message.kind === "view-change" && !arrow.isRepeated) arrow.reason = reasonOf(arrow);
+  const reasonOf = ({ message: { author, view } }) =>
+    log.eventsOf(keyOf(0, view)).find((event) => event.type === "view_left" && event.replica === author)?.why;
+  for (const arrow of arrows)
+    if (arrow.message.kind === "view-change" && !arrow.isRepeated) arrow.reason = reasonOf(arrow);
   return {
     hidden: all.length - arrows.length,
     rows: rowsOf(arrows, marks, log),

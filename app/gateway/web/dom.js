@@ -21,10 +21,13 @@ export function show(parent, ...children) {
     return at < 0 ? child : old.splice(at, 1)[0];
   });
   for (const child of old) child.remove();
-  kept.forEach((child, at) => parent.childNodes[at] === child || parent.insertBefore(child, parent.childNodes[at] ?? null));
+  kept.forEach(
+    (child, at) => parent.childNodes[at] === child || parent.insertBefore(child, parent.childNodes[at] ?? null),
+  );
 }
 
-export const primaryOf = ({ members, first }, view) => members[(members.indexOf(first) + Number(view)) % members.length];
+export const primaryOf = ({ members, first }, view) =>
+  members[(members.indexOf(first) + Number(view)) % members.length];
 export const colourOf = (replica, isConvicted) => `--own: var(${isConvicted ? "--bad" : "--r" + (replica % 7)})`;
 export const number = (value) => Math.round(value).toLocaleString("en");
 export const counted = (count, thing) => `${number(count)} ${thing}${count === 1 ? "" : "s"}`;

@@ -11,17 +11,26 @@ import { drawReplicas } from "dashboard/replicas.js";
 import { Network } from "dashboard/network.js";
 import { Timeline } from "dashboard/timeline.js";
 
-const POLL_INTERVAL_MS = 500, TIMEOUT_MS = 5000, FRESH_MS = 4000;
-const LONG_ANSWER_BYTES = 100000;  // after such an answer, the gateway may have more
+const POLL_INTERVAL_MS = 500,
+  TIMEOUT_MS = 5000,
+  FRESH_MS = 4000;
+const LONG_ANSWER_BYTES = 100000; // after such an answer, the gateway may have more
 const settings = JSON.parse(byId("settings").textContent);
 const inAddress = (name) => new URLSearchParams(location.hash.slice(1)).get(name);
 const timeline = new Timeline(settings.live);
 const say = (text) => show(byId("latest"), text);
-const updateControls = settings.strategies && makeFaultControls({ ...settings, token: settings.token ?? inAddress("token") }, say);
+const updateControls =
+  settings.strategies && makeFaultControls({ ...settings, token: settings.token ?? inAddress("token") }, say);
 const drawDiagram = makeDiagramPanel(byId("messages"));
 const network = new Network();
 const time = (ms) => (settings.live ? clock(ms) : `${((ms - timeline.model.begun) / 1000).toFixed(2)} s`);
-let isRunning = settings.live, isLost = false, isBusy = false, gatewayTime = 0, player = null, lastNews = null, openTab = "Overview";
+let isRunning = settings.live,
+  isLost = false,
+  isBusy = false,
+  gatewayTime = 0,
+  player = null,
+  lastNews = null,
+  openTab = "Overview";
 
 // What draws each tab, by the label of its panel. Only the open tab is drawn.
 const TABS = {
@@ -33,13 +42,15 @@ const TABS = {
   Status: drawReplicas,
   Suites: drawSuites,
   Speed: drawCharts,
-  Log: (model) => show(byId("news"), model.news.map(({ t, text }) => html("li", {}, html("time", {}, time(t)), " ", text)).reverse()),
+  Log: (model) =>
+    show(byId("news"), model.news.map(({ t, text }) => html("li", {}, html("time", {}, time(t)), " ", text)).reverse()),
 };
 
 function selectTab(name) {
   openTab = name;
   for (const tab of byId("tabs").children) tab.setAttribute("aria-selected", tab.textContent === name);
-  for (const panel of document.querySelectorAll("[role=tabpanel]")) panel.hidden = panel.getAttribute("aria-label") !== name;
+  for (const panel of document.querySelectorAll("[role=tabpanel]"))
+    panel.hidden = panel.getAttribute("aria-label") !== name;
   draw();
 }
 
@@ -53,7 +64,12 @@ function draw() {
   const { model } = timeline;
   if (!model.group) return show(byId("headline"), staleWarning());
   const isNow = settings.live && isRunning;
-  show(byId("when"), isNow && !staleWarning() ? "Breakwater · live" : `Breakwater · ${settings.live ? "not live: as it was at" : "a recording, at"} ${time(model.t)}`);
+  show(
+    byId("when"),
+    isNow && !staleWarning()
+      ? "Breakwater · live"
+      : `Breakwater · ${settings.live ? "not live: as it was at" : "a recording, at"} ${time(model.t)}`,
+  );
   byId("when").className = settings.live && (staleWarning() || !isRunning) ? "bad" : "";
   drawSummary(model, staleWarning());
   TABS[openTab](model);
@@ -98,7 +114,9 @@ function followLink() {
 
 // Returns how many bytes came.
 async function ask() {
-  const answer = await fetch(`dashboard/events?after=${timeline.last}`, { signal: AbortSignal.timeout(TIMEOUT_MS) }).catch(() => null);
+  const answer = await fetch(`dashboard/events?after=${timeline.last}`, {
+    signal: AbortSignal.timeout(TIMEOUT_MS),
+  }).catch(() => null);
   // Another run of the gateway may describe another group, or begin in an earlier configuration.
   const isOtherRun = answer?.ok && (answer.headers.get("Breakwater-Run") ?? settings.run) !== settings.run;
   if (isOtherRun) return new Promise(() => setTimeout(() => location.reload(), 500));
@@ -115,9 +133,13 @@ byId("step").addEventListener("click", () => pauseAnd(() => timeline.step()));
 byId("back").addEventListener("click", () => pauseAnd(() => timeline.back()));
 byId("moment").addEventListener("input", ({ target }) => pauseAnd(() => timeline.goTo(Number(target.value))));
 for (const name of Object.keys(TABS)) {
-  const tab = byId("tabs").appendChild(html("button", { role: "tab", id: `tab-${name.toLowerCase()}`, "aria-selected": name === openTab }, name));
+  const tab = byId("tabs").appendChild(
+    html("button", { role: "tab", id: `tab-${name.toLowerCase()}`, "aria-selected": name === openTab }, name),
+  );
   tab.addEventListener("click", () => selectTab(name));
-  tab.addEventListener("keydown", ({ key }) => ({ ArrowLeft: tab.previousSibling, ArrowRight: tab.nextSibling })[key]?.focus());
+  tab.addEventListener("keydown", ({ key }) =>
+    ({ ArrowLeft: tab.previousSibling, ArrowRight: tab.nextSibling })[key]?.focus(),
+  );
 }
 addEventListener("hashchange", followLink);
 addEventListener("resize", draw);
@@ -138,7 +160,8 @@ timeline.goTo(Infinity);
 draw();
 followLink();
 while (settings.live) {
-  const before = staleWarning(), bytes = await ask();
+  const before = staleWarning(),
+    bytes = await ask();
   if (isRunning) timeline.goTo(Infinity);
   if (bytes > 0 || staleWarning() !== before) draw();
   if (staleWarning() !== before) say(staleWarning() || "The page is live again.");

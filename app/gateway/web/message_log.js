@@ -1,7 +1,20 @@
 // The events about messages, sorted by topic. A topic is what one diagram shows: a slot, or the change to a view.
 
-const MAX_LIVE_TOPICS = 150, MAX_LIVE_EVENTS = 500, MAX_NOTES = 500;  // for each replica; for each replica and topic; in all
-const ABOUT_TOPIC = ["sent", "lost", "arrived", "refused", "quorum", "convicted", "proposed", "heard", "executed", "view_left"];
+const MAX_LIVE_TOPICS = 150,
+  MAX_LIVE_EVENTS = 500,
+  MAX_NOTES = 500; // for each replica; for each replica and topic; in all
+const ABOUT_TOPIC = [
+  "sent",
+  "lost",
+  "arrived",
+  "refused",
+  "quorum",
+  "convicted",
+  "proposed",
+  "heard",
+  "executed",
+  "view_left",
+];
 
 // A sentence about the replica for each `why` of a "view_left" event (core/engine/view_change_reason.hpp).
 export const VIEW_CHANGE_REASONS = new Map([
@@ -28,14 +41,17 @@ export class MessageLog {
   }
 
   add(event) {
-    const outage = this.outages.findLast(({ replica }) => replica === event.replica), isDown = outage?.until === Infinity;
+    const outage = this.outages.findLast(({ replica }) => replica === event.replica),
+      isDown = outage?.until === Infinity;
     if (event.type === "down" && !isDown) this.outages.push({ replica: event.replica, from: event.t, until: Infinity });
     if (isDown && !["down", "lost"].includes(event.type) && event.t > outage.from) outage.until = event.t;
     if (event.type === "note") this.notes.push(event);
     for (const list of [this.outages, this.notes]) if (this.isLive && list.length > MAX_NOTES) list.shift();
     if (!ABOUT_TOPIC.includes(event.type)) return;
 
-    const slot = event.slot ?? 0, view = event.next ?? event.view ?? 0, key = keyOf(slot, view);
+    const slot = event.slot ?? 0,
+      view = event.next ?? event.view ?? 0,
+      key = keyOf(slot, view);
     if (!this.topics.has(key)) this.topics.set(key, { key, slot, view, byReplica: new Map() });
     const topic = this.topics.get(key);
     if (!topic.byReplica.has(event.replica)) this.open(topic, event.replica);
@@ -48,8 +64,15 @@ export class MessageLog {
   open(topic, replica) {
     const keys = this.keysOf.get(replica) ?? [];
     if (this.isLive && keys.length >= MAX_LIVE_TOPICS) {
-      const isOrdinary = (key) => { const { slot } = this.topics.get(key); return slot > 0 && !this.factsOf(key).hasLie; };
-      const [key] = keys.splice(keys.findIndex((other, at) => at >= MAX_LIVE_TOPICS / 2 || isOrdinary(other)), 1), old = this.topics.get(key);
+      const isOrdinary = (key) => {
+        const { slot } = this.topics.get(key);
+        return slot > 0 && !this.factsOf(key).hasLie;
+      };
+      const [key] = keys.splice(
+          keys.findIndex((other, at) => at >= MAX_LIVE_TOPICS / 2 || isOrdinary(other)),
+          1,
+        ),
+        old = this.topics.get(key);
       old.byReplica.delete(replica);
       old.facts = null;
       if (old.byReplica.size === 0) this.topics.delete(key);
@@ -59,24 +82,33 @@ export class MessageLog {
     topic.byReplica.set(replica, []);
   }
 
-  eventsOf(key) { return [...(this.topics.get(key)?.byReplica.values() ?? [])].flat(); }
-  isDown(replica, t) { return this.outages.some((outage) => outage.replica === replica && outage.from <= t && t < outage.until); }
+  eventsOf(key) {
+    return [...(this.topics.get(key)?.byReplica.values() ?? [])].flat();
+  }
+  isDown(replica, t) {
+    return this.outages.some((outage) => outage.replica === replica && outage.from <= t && t < outage.until);
+  }
 
   // What a chooser needs to know about a topic.
   factsOf(key) {
     const topic = this.topics.get(key);
     if (topic.facts) return topic.facts;
-    const events = this.eventsOf(key), messages = events.filter((event) => "peer" in event), proposals = messages.filter(isProposal);
+    const events = this.eventsOf(key),
+      messages = events.filter((event) => "peer" in event),
+      proposals = messages.filter(isProposal);
     const count = (items, field) => new Set(items.map(field)).size;
     const commits = events.filter((event) => event.type === "quorum" && event.kind === "committed");
     const firstCommits = commits.filter((event) => commits.find((other) => other.replica === event.replica) === event);
     const lastView = Math.max(0, ...firstCommits.map((event) => event.view));
     return (topic.facts = {
       begun: messages.reduce((first, event) => Math.min(first, event.t), Infinity),
-      liedAt: events.filter((event) => event.lie || event.type === "convicted").reduce((first, event) => Math.min(first, event.t), Infinity),
+      liedAt: events
+        .filter((event) => event.lie || event.type === "convicted")
+        .reduce((first, event) => Math.min(first, event.t), Infinity),
       reporters: count(messages, (event) => event.replica),
       hasConflict: count(commits, (event) => event.digest) > 1,
-      hasLie: events.some((event) => event.lie || event.type === "convicted") ||
+      hasLie:
+        events.some((event) => event.lie || event.type === "convicted") ||
         count(proposals, (event) => `${event.view} ${event.digest}`) > count(proposals, (event) => event.view),
       hasRule: messages.some((event) => /\brule \d/.test(event.fault ?? event.why ?? "")),
       isPlanned: events.some((event) => event.why === "planned hand-over"),

@@ -3,7 +3,9 @@ import { primaryOf, replicas, sentence, shortened } from "dashboard/dom.js";
 import { engineOf } from "dashboard/engines.js";
 import { MessageLog, VIEW_CHANGE_REASONS, keyOf } from "dashboard/message_log.js";
 
-const MAX_NEWS = 100, MAX_POINTS = 900, MAX_HEARD = 64;
+const MAX_NEWS = 100,
+  MAX_POINTS = 900,
+  MAX_HEARD = 64;
 const WORKING = ["primary", "backup", "leader", "follower"];
 
 function keepLast(items, max) {
@@ -14,8 +16,25 @@ const median = (values) => values.sort((a, b) => a - b)[Math.floor((values.lengt
 
 export class Model {
   constructor(isLive) {
-    Object.assign(this, { isLive, t: 0, begun: null, group: null, audit: null, verdict: null, contrast: null, newsView: 0, askedAt: 0 });
-    Object.assign(this, { groups: new Map(), reporters: new Map(), lies: new Map(), points: new Map(), news: [], log: new MessageLog(isLive) });
+    Object.assign(this, {
+      isLive,
+      t: 0,
+      begun: null,
+      group: null,
+      audit: null,
+      verdict: null,
+      contrast: null,
+      newsView: 0,
+      askedAt: 0,
+    });
+    Object.assign(this, {
+      groups: new Map(),
+      reporters: new Map(),
+      lies: new Map(),
+      points: new Map(),
+      news: [],
+      log: new MessageLog(isLive),
+    });
   }
 
   apply(event) {
@@ -25,7 +44,8 @@ export class Model {
     if (event.type !== "convicted" || this.isProvenIn(this.group, event.accused)) this.log.add(event);
   }
   reporter(id) {
-    if (!this.reporters.has(id)) this.reporters.set(id, { id, status: null, isDown: false, inventories: new Map(), heard: [] });
+    if (!this.reporters.has(id))
+      this.reporters.set(id, { id, status: null, isDown: false, inventories: new Map(), heard: [] });
     return this.reporters.get(id);
   }
   addNews(event, text) {
@@ -36,42 +56,74 @@ export class Model {
 
   // --- what follows from the events
 
-  get engine() { return engineOf(this.group); }
-  get members() { return this.group.members.map((id) => this.reporter(id)); }
-  get up() { return this.members.filter((member) => member.status && !member.isDown); }
+  get engine() {
+    return engineOf(this.group);
+  }
+  get members() {
+    return this.group.members.map((id) => this.reporter(id));
+  }
+  get up() {
+    return this.members.filter((member) => member.status && !member.isDown);
+  }
   // How many must say a thing, so that one of them is honest.
-  get witnesses() { return this.engine.signs ? this.group.faults + 1 : 1; }
+  get witnesses() {
+    return this.engine.signs ? this.group.faults + 1 : 1;
+  }
   believed(field) {
     const present = field === "view" ? this.up : this.members.filter((member) => member.status);
     return present.map((member) => member.status[field]).sort((a, b) => b - a)[this.witnesses - 1] ?? 0;
   }
   get leader() {
-    const { quorum } = this.group, view = this.believed("view");
+    const { quorum } = this.group,
+      view = this.believed("view");
     const working = this.up.filter((member) => member.status.view === view && WORKING.includes(member.status.role));
-    if (this.engine.electsLeader) return working.find((member) => member.status.role === this.engine.leaderWord)?.id ?? null;
+    if (this.engine.electsLeader)
+      return working.find((member) => member.status.role === this.engine.leaderWord)?.id ?? null;
     return working.length >= quorum ? primaryOf(this.group, view) : null;
   }
-  roleOf({ status, isDown }) { return isDown ? "down" : shortened(status?.role ?? "no report", 30); }
-  get withStrategy() { return this.up.filter(({ status }) => status.strategy).map(({ id }) => id); }
+  roleOf({ status, isDown }) {
+    return isDown ? "down" : shortened(status?.role ?? "no report", 30);
+  }
+  get withStrategy() {
+    return this.up.filter(({ status }) => status.strategy).map(({ id }) => id);
+  }
   // The replicas that are up and have an uncut link to this one, and the replica itself.
-  peersOf(a) { return this.up.filter((b) => a === b || !(a.status.cut.includes(b.id) || b.status.cut.includes(a.id))); }
+  peersOf(a) {
+    return this.up.filter((b) => a === b || !(a.status.cut.includes(b.id) || b.status.cut.includes(a.id)));
+  }
   get cutOff() {
-    const needed = this.up.some((member) => this.peersOf(member).length >= this.group.quorum) ? this.group.quorum : Math.min(2, this.up.length);
+    const needed = this.up.some((member) => this.peersOf(member).length >= this.group.quorum)
+      ? this.group.quorum
+      : Math.min(2, this.up.length);
     return this.up.filter((member) => this.peersOf(member).length < needed).map(({ id }) => id);
   }
-  get isForked() { return this.verdict?.verdict === "forked"; }
-  isProvenIn(group, id) { return Boolean(this.lies.get(`${group?.name} ${id}`)?.isBelieved); }
+  get isForked() {
+    return this.verdict?.verdict === "forked";
+  }
+  isProvenIn(group, id) {
+    return Boolean(this.lies.get(`${group?.name} ${id}`)?.isBelieved);
+  }
   // A pardon begins a new configuration. So an older proof counts only while the polled status upholds the conviction.
   // An audit also reads the view changes, so after a fork it may convict more than the replicas have.
   isConvicted(id) {
-    const isReported = this.verdict?.convicted.includes(id) ?? this.members.filter(({ status }) => status?.suspects.includes(id)).length >= this.witnesses;
-    return isReported || this.isProvenIn(this.group, id) || (this.isForked && Boolean(this.audit?.accused.includes(id)));
+    const isReported =
+      this.verdict?.convicted.includes(id) ??
+      this.members.filter(({ status }) => status?.suspects.includes(id)).length >= this.witnesses;
+    return (
+      isReported || this.isProvenIn(this.group, id) || (this.isForked && Boolean(this.audit?.accused.includes(id)))
+    );
   }
-  get convicted() { return this.group.members.filter((id) => this.isConvicted(id)); }
+  get convicted() {
+    return this.group.members.filter((id) => this.isConvicted(id));
+  }
   // The latest lie of each convicted member, if the page has its proof. A desk's key gets no proofs.
   get convictions() {
-    const lies = [...this.lies.values()].filter((lie) => lie.isBelieved).sort((a, b) => a.group.configuration - b.group.configuration);
-    return lies.filter((lie) => this.convicted.includes(lie.accused) && lie === lies.findLast(({ accused }) => accused === lie.accused));
+    const lies = [...this.lies.values()]
+      .filter((lie) => lie.isBelieved)
+      .sort((a, b) => a.group.configuration - b.group.configuration);
+    return lies.filter(
+      (lie) => this.convicted.includes(lie.accused) && lie === lies.findLast(({ accused }) => accused === lie.accused),
+    );
   }
   // The slot or view change in which the lie was told, if its messages are still known.
   topicOf({ group, event }) {
@@ -81,8 +133,14 @@ export class Model {
   // A liar can report that it decided something else. So it takes a verdict to show that agreement broke.
   get diagramContext() {
     const guilty = this.convicted;
-    return { log: this.log, group: this.group, witnesses: this.isLive ? this.witnesses : 1, guilty, byzantine: guilty,
-      isBroken: this.isForked || this.audit?.verdict === "violated" };
+    return {
+      log: this.log,
+      group: this.group,
+      witnesses: this.isLive ? this.witnesses : 1,
+      guilty,
+      byzantine: guilty,
+      isBroken: this.isForked || this.audit?.verdict === "violated",
+    };
   }
 
   // --- one method for each type of event
@@ -91,11 +149,16 @@ export class Model {
     if (this.groups.has(event.name) || event.members.length === 0) return;
     this.groups.set(event.name, event);
     this.group = event;
-    if (this.groups.size > 1) this.addNews(event, `Configuration ${event.configuration} begins, in which ${replicas(event.members)} run ${this.engine.title}.`);
-    this.log = new MessageLog(this.isLive);  // views count from 0 again
+    if (this.groups.size > 1)
+      this.addNews(
+        event,
+        `Configuration ${event.configuration} begins, in which ${replicas(event.members)} run ${this.engine.title}.`,
+      );
+    this.log = new MessageLog(this.isLive); // views count from 0 again
     this.newsView = 0;
-    for (const { status, id } of this.reporters.values()) if (status) this.reporter(id).status = { ...status, view: 0, suspects: [] };
-    for (const [key, lie] of this.lies) if (!lie.isBelieved) this.lies.delete(key);  // other replicas may lie from now on
+    for (const { status, id } of this.reporters.values())
+      if (status) this.reporter(id).status = { ...status, view: 0, suspects: [] };
+    for (const [key, lie] of this.lies) if (!lie.isBelieved) this.lies.delete(key); // other replicas may lie from now on
   }
   on_status(event, reporter) {
     if (reporter.isDown) this.addNews(event, `Replica ${reporter.id} is back.`);
@@ -115,7 +178,9 @@ export class Model {
     this.askedAt = event.t;
   }
   measure(event, reporter) {
-    const window = this.isLive ? 1000 : 250, since = reporter.measured, passed = event.t - since?.t;
+    const window = this.isLive ? 1000 : 250,
+      since = reporter.measured,
+      passed = event.t - since?.t;
     if (passed < 0.9 * window) return;
     reporter.measured = event;
     if (!since || event.commands < since.commands || (this.isLive && passed > 5 * window)) return;
@@ -130,15 +195,29 @@ export class Model {
 
   on_view_left(event, reporter) {
     // A hand-over needs no explanation: the news says who leads now.
-    if (event.why === "planned hand-over" || !VIEW_CHANGE_REASONS.has(event.why) || reporter.left >= event.t - 1000 || !this.group) return;
+    if (
+      event.why === "planned hand-over" ||
+      !VIEW_CHANGE_REASONS.has(event.why) ||
+      reporter.left >= event.t - 1000 ||
+      !this.group
+    )
+      return;
     reporter.left = event.t;
-    this.addNews(event, `Replica ${reporter.id} leaves ${this.engine.viewWord} ${event.view}. ${VIEW_CHANGE_REASONS.get(event.why)}`);
+    this.addNews(
+      event,
+      `Replica ${reporter.id} leaves ${this.engine.viewWord} ${event.view}. ${VIEW_CHANGE_REASONS.get(event.why)}`,
+    );
   }
 
   // A live replica sends all its suites. A recording adds each class, and then each booking.
   on_suites(event, reporter) {
     if (this.isLive) reporter.inventories.clear();
-    const inventory = reporter.inventories.get(event.voyage) ?? { voyage: event.voyage, reporter: reporter.id, suites: new Map(), more: 0 };
+    const inventory = reporter.inventories.get(event.voyage) ?? {
+      voyage: event.voyage,
+      reporter: reporter.id,
+      suites: new Map(),
+      more: 0,
+    };
     event.suites.forEach((suite, at) => inventory.suites.set(suite, { booking: event.bookings[at] ?? "", until: 0 }));
     inventory.more += event.more;
     reporter.inventories.set(event.voyage, Object.assign(inventory, { n: event.n }));
@@ -158,31 +237,41 @@ export class Model {
   // One replica's word convicts nobody. It takes a proof that this browser has checked, or enough witnesses. A liar
   // does not get to choose the evidence against itself.
   on_convicted(event, reporter) {
-    const group = this.groups.get(event.proof?.statements[0].group), key = `${group?.name} ${event.accused}`;
+    const group = this.groups.get(event.proof?.statements[0].group),
+      key = `${group?.name} ${event.accused}`;
     if (!group || reporter.id === event.accused) return;
     if (!this.lies.has(key)) this.lies.set(key, { accused: event.accused, group, reports: [] });
-    const lie = this.lies.get(key), like = (one) => lie.reports.filter((other) => other.proof.kind === one.proof.kind);
+    const lie = this.lies.get(key),
+      like = (one) => lie.reports.filter((other) => other.proof.kind === one.proof.kind);
     if (like(event).some((other) => other.replica === reporter.id)) return;
     lie.reports.push(event);
     const needed = Math.max(group.faults, this.group.faults) + 1;
     const isMember = (id) => group.members.includes(id) && this.group.members.includes(id);
     const areEnough = (reports) => new Set(reports.map((report) => report.replica).filter(isMember)).size >= needed;
-    const rank = (report) => 4 * areEnough(like(report)) + 2 * report.proof.isProof + (report.proof.kind === "proposal,proposal");
+    const rank = (report) =>
+      4 * areEnough(like(report)) + 2 * report.proof.isProof + (report.proof.kind === "proposal,proposal");
     const best = lie.reports.reduce((one, other) => (rank(other) > rank(one) ? other : one));
     const isSure = best.proof.isProof || areEnough(lie.reports);
     if (!isSure && (this.isLive || lie.isSure)) return;
-    if (!lie.isBelieved) this.addNews(event, `Replica ${reporter.id} reports proof that replica ${event.accused} lied.`);
+    if (!lie.isBelieved)
+      this.addNews(event, `Replica ${reporter.id} reports proof that replica ${event.accused} lied.`);
     Object.assign(lie, { isBelieved: true, isSure, event: best, matchingReports: like(best) });
   }
 
   on_audited(event) {
-    if (event.verdict !== this.audit?.verdict) this.addNews(event, `The audit's verdict is “${event.verdict.replace("indeterminate", "cannot tell")}”.`);
+    if (event.verdict !== this.audit?.verdict)
+      this.addNews(event, `The audit's verdict is “${event.verdict.replace("indeterminate", "cannot tell")}”.`);
     this.audit = event;
   }
   on_verdict(event) {
-    if (["forked", "compromised"].includes(event.verdict) && this.verdict?.verdict !== event.verdict) this.addNews(event, sentence(event.summary));
+    if (["forked", "compromised"].includes(event.verdict) && this.verdict?.verdict !== event.verdict)
+      this.addNews(event, sentence(event.summary));
     this.verdict = event;
   }
-  on_contrast(event) { this.contrast = event; }
-  on_note(event) { this.addNews(event, sentence(shortened(event.text, 400))); }
+  on_contrast(event) {
+    this.contrast = event;
+  }
+  on_note(event) {
+    this.addNews(event, sentence(shortened(event.text, 400)));
+  }
 }

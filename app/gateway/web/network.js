@@ -2,16 +2,27 @@
 import { diagramOf, isFalse } from "dashboard/diagram_rows.js";
 import { byId, capital, counted, html, number, replicas, shortened, show, svg } from "dashboard/dom.js";
 
-const PHASE_MS = 1100, LIE_PHASE_MS = 2200, MAX_PHASES = 12;
-const REPORTED_AFTER_MS = 600;  // by then, the gateway has polled each replica
+const PHASE_MS = 1100,
+  LIE_PHASE_MS = 2200,
+  MAX_PHASES = 12;
+const REPORTED_AFTER_MS = 600; // by then, the gateway has polled each replica
 // What the senders do in each phase, as a verb and the rest of the sentence.
-const PHASES = new Map(Object.entries({
-  "view-change": ["ask", "for a new primary"], "new-view": ["take", "over as the primary"],
-  "pre-prepare": ["propose", "a batch"], prepare: ["vote", "for a proposal"], commit: ["vote", "to decide the slot"],
-  proof: ["send", "the proof of a lie"], "decided-slot": ["forward", "the decision"],
-  "pre-vote": ["ask", "whether an election could succeed"], "request-vote": ["ask", "for votes"], "request-vote-result": ["answer", "the candidate"],
-  "append-entries": ["propose", "a batch"], "append-entries-result": ["answer", "the leader"],
-}));
+const PHASES = new Map(
+  Object.entries({
+    "view-change": ["ask", "for a new primary"],
+    "new-view": ["take", "over as the primary"],
+    "pre-prepare": ["propose", "a batch"],
+    prepare: ["vote", "for a proposal"],
+    commit: ["vote", "to decide the slot"],
+    proof: ["send", "the proof of a lie"],
+    "decided-slot": ["forward", "the decision"],
+    "pre-vote": ["ask", "whether an election could succeed"],
+    "request-vote": ["ask", "for votes"],
+    "request-vote-result": ["answer", "the candidate"],
+    "append-entries": ["propose", "a batch"],
+    "append-entries-result": ["answer", "the leader"],
+  }),
+);
 
 // A batch has the same letter and colour here, in the evidence and in the message diagram.
 export const batchStyle = (batch) => (batch ? `--batch: var(--b${batch.at % 4});` : "");
@@ -19,18 +30,31 @@ export const batchStyle = (batch) => (batch ? `--batch: var(--b${batch.at % 4});
 // Returns [x, y] in percent for each id. The members stand on a ring, which is stretched to fill the area.
 function positionsOf({ members }) {
   const angles = members.map((_, at) => ((2 * at - 1) * Math.PI) / members.length);
-  const stretched = (values) => values.map((value) => (100 * (value - Math.min(...values))) / (Math.max(...values) - Math.min(...values) || 1));
-  const xs = stretched(angles.map(Math.sin)), ys = stretched(angles.map((angle) => -Math.cos(angle)));
+  const stretched = (values) =>
+    values.map((value) => (100 * (value - Math.min(...values))) / (Math.max(...values) - Math.min(...values) || 1));
+  const xs = stretched(angles.map(Math.sin)),
+    ys = stretched(angles.map((angle) => -Math.cos(angle)));
   return new Map(members.map((id, at) => [id, [xs[at], ys[at]]]));
 }
 
 function replicaBox(model, member, [x, y]) {
-  const { id, status, isDown } = member, isConvicted = model.isConvicted(id);
-  const fault = isConvicted ? "convicted" : !isDown && (status?.strategy ? "told to lie" : model.cutOff.includes(id) && "cut off");
-  const looks = ["replica", isConvicted && "byzantine", isDown && "down", model.leader === id && !isDown && "leads"].filter(Boolean).join(" ");
-  return html("li", { class: looks, id: `replica-${id}`, style: `--x: ${x}; --y: ${y}` }, html("h3", {}, html("span", {}, "Replica "), id),
+  const { id, status, isDown } = member,
+    isConvicted = model.isConvicted(id);
+  const fault = isConvicted
+    ? "convicted"
+    : !isDown && (status?.strategy ? "told to lie" : model.cutOff.includes(id) && "cut off");
+  const looks = ["replica", isConvicted && "byzantine", isDown && "down", model.leader === id && !isDown && "leads"]
+    .filter(Boolean)
+    .join(" ");
+  return html(
+    "li",
+    { class: looks, id: `replica-${id}`, style: `--x: ${x}; --y: ${y}` },
+    html("h3", {}, html("span", {}, "Replica "), id),
     html("p", { class: "role" }, model.roleOf(member)),
-    fault ? html("p", { class: isConvicted ? "bad" : "warn" }, fault) : status && html("p", { class: "executed" }, `slot ${number(status.executed)}`));
+    fault
+      ? html("p", { class: isConvicted ? "bad" : "warn" }, fault)
+      : status && html("p", { class: "executed" }, `slot ${number(status.executed)}`),
+  );
 }
 
 function link(a, b, positions) {
@@ -42,11 +66,13 @@ function link(a, b, positions) {
 // A phase is a list of the messages of one kind and view. Of a flood, it has only the first on each link.
 function phasesOf({ log, group }, topic) {
   if (!log.topics.has(topic?.key)) return [];
-  const { rows, batches, sides } = diagramOf(log, topic, group), phases = new Map();
+  const { rows, batches, sides } = diagramOf(log, topic, group),
+    phases = new Map();
   // If a slot was decided without any of the PHASES, its engine has kinds of its own.
   const showsAll = sides.length > 0 && !rows.some(({ message }) => PHASES.has(message?.kind));
   for (const copy of rows.flatMap((row) => row.copies ?? [])) {
-    const { kind, view, digest } = copy.message, key = `${kind} ${view}`;
+    const { kind, view, digest } = copy.message,
+      key = `${kind} ${view}`;
     if (!(showsAll || PHASES.has(kind)) || ![copy.from, copy.to].every((id) => group.members.includes(id))) continue;
     if (phases.get(key)?.some(({ from, to }) => from === copy.from && to === copy.to)) continue;
     phases.set(key, [...(phases.get(key) ?? []), { ...copy, kind, view, batch: batches.get(digest) }]);
@@ -59,45 +85,81 @@ function phasesOf({ log, group }, topic) {
 // Only a false message is marked. A liar's honest votes look like everybody's.
 function messageDot({ from, to, batch, lie, status }, positions) {
   const at = (share) => positions.get(from).map((start, axis) => start + share * (positions.get(to)[axis] - start));
-  const offset = ([x, y]) => `calc(${x}cqw - 50%) calc(${y}cqh - 50%)`, [x, y] = at(0.64), isLost = status === "lost";
-  return html("i", { class: `message batch${isLost ? " lost" : isFalse(lie) ? " false" : ""}`,
-    style: `${batchStyle(batch)} --x: ${x}; --y: ${y}; --from: ${offset(at(0))}; --to: ${offset(at(isLost ? 0.5 : 1))}` }, isLost ? "×" : batch?.letter);
+  const offset = ([x, y]) => `calc(${x}cqw - 50%) calc(${y}cqh - 50%)`,
+    [x, y] = at(0.64),
+    isLost = status === "lost";
+  return html(
+    "i",
+    {
+      class: `message batch${isLost ? " lost" : isFalse(lie) ? " false" : ""}`,
+      style: `${batchStyle(batch)} --x: ${x}; --y: ${y}; --from: ${offset(at(0))}; --to: ${offset(at(isLost ? 0.5 : 1))}`,
+    },
+    isLost ? "×" : batch?.letter,
+  );
 }
 
 function captionOf(model, topic, phase) {
-  const [{ kind, view }] = phase, [verb, rest] = PHASES.get(kind) ?? ["send", "this message"], sendersOf = (copies) => [...new Set(copies.map(({ from }) => from))];
-  const senders = sendersOf(phase), byzantine = sendersOf(phase.filter(({ lie }) => isFalse(lie))), lost = phase.filter(({ status }) => status === "lost").length;
+  const [{ kind, view }] = phase,
+    [verb, rest] = PHASES.get(kind) ?? ["send", "this message"],
+    sendersOf = (copies) => [...new Set(copies.map(({ from }) => from))];
+  const senders = sendersOf(phase),
+    byzantine = sendersOf(phase.filter(({ lie }) => isFalse(lie))),
+    lost = phase.filter(({ status }) => status === "lost").length;
   const isSplit = verb === "propose" && new Set(phase.map(({ batch }) => batch)).size > 1;
-  return [html("b", {}, capital(`${topic.slot > 0 ? `slot ${number(topic.slot)}, ` : ""}${model.engine.viewWord} ${view}, ${shortened(kind, 30)}: `)),
+  return [
+    html(
+      "b",
+      {},
+      capital(
+        `${topic.slot > 0 ? `slot ${number(topic.slot)}, ` : ""}${model.engine.viewWord} ${view}, ${shortened(kind, 30)}: `,
+      ),
+    ),
     `${senders.length > 4 ? `${senders.length} replicas` : capital(replicas(senders))} ${verb}${senders.length > 1 ? "" : "s"} ${isSplit ? "different batches" : rest}. `,
     byzantine.length > 0 && html("span", { class: "bad" }, `A red ring marks each lie of ${replicas(byzantine)}. `),
-    lost > 0 && `The network loses ${counted(lost, "message")}.`];
+    lost > 0 && `The network loses ${counted(lost, "message")}.`,
+  ];
 }
 
 export class Network {
-  played = new Set();  // the topics of the lies that it has played
-  playedUntil = 0;  // it skips other topics that began before this time
+  played = new Set(); // the topics of the lies that it has played
+  playedUntil = 0; // it skips other topics that began before this time
 
   // While the page is paused, the latest messages stand still.
   draw(model, isRunning) {
-    const { members } = model, positions = positionsOf(model.group);
+    const { members } = model,
+      positions = positionsOf(model.group);
     if (model.log !== this.log) Object.assign(this, { played: new Set(), playedUntil: 0 }).stop();
     Object.assign(this, { model, log: model.log, positions, isRunning });
     byId("network").className = members.length > 12 ? "many crowded" : members.length > 6 ? "many" : "";
-    show(byId("replicas"), members.map((member) => replicaBox(model, member, positions.get(member.id))));
-    show(byId("links"), members.flatMap((a, at) => members.slice(at + 1).map((b) => link(a, b, positions))));
+    show(
+      byId("replicas"),
+      members.map((member) => replicaBox(model, member, positions.get(member.id))),
+    );
+    show(
+      byId("links"),
+      members.flatMap((a, at) => members.slice(at + 1).map((b) => link(a, b, positions))),
+    );
     if (!this.timer) this.playNext();
   }
-  stop() { this.timer = clearTimeout(this.timer); }
+  stop() {
+    this.timer = clearTimeout(this.timer);
+  }
 
   // More happens than can be shown. So a proven lie comes first, then the newest view change, then the newest slot.
   playNext() {
-    const { model } = this, { log, witnesses } = model.diagramContext, begun = (topic) => log.factsOf(topic.key).begun;
-    const topics = [...log.topics.values()].filter(({ key }) => log.factsOf(key).reporters >= witnesses).sort((a, b) => begun(a) - begun(b));
+    const { model } = this,
+      { log, witnesses } = model.diagramContext,
+      begun = (topic) => log.factsOf(topic.key).begun;
+    const topics = [...log.topics.values()]
+      .filter(({ key }) => log.factsOf(key).reporters >= witnesses)
+      .sort((a, b) => begun(a) - begun(b));
     if (!this.isRunning) return this.showPhase(topics.at(-1), phasesOf(model, topics.at(-1)).at(-1), 0);
-    const ready = topics.filter((topic) => !this.played.has(topic.key) && (!model.isLive || model.t - begun(topic) >= REPORTED_AFTER_MS));
+    const ready = topics.filter(
+      (topic) => !this.played.has(topic.key) && (!model.isLive || model.t - begun(topic) >= REPORTED_AFTER_MS),
+    );
     const lie = model.convictions.map((one) => model.topicOf(one)).find((topic) => ready.includes(topic));
-    const fresh = ready.filter((topic) => begun(topic) > this.playedUntil), isWellKnown = ({ key }) => log.factsOf(key).reporters >= model.group.quorum;
+    const fresh = ready.filter((topic) => begun(topic) > this.playedUntil),
+      isWellKnown = ({ key }) => log.factsOf(key).reporters >= model.group.quorum;
     const topic = lie ?? fresh.findLast(({ slot }) => slot === 0) ?? fresh.findLast(isWellKnown) ?? fresh.at(-1);
     if (!topic) return this.showPhase();
     if (lie) this.played.add(lie.key);
@@ -115,6 +177,11 @@ export class Network {
   showPhase(topic, phase, ms = 0) {
     Object.assign(byId("traffic"), { className: ms > 0 ? "moving" : "", style: `--time: ${ms}ms` });
     byId("traffic").replaceChildren(...(phase ?? []).map((copy) => messageDot(copy, this.positions)));
-    show(byId("caption"), phase ? captionOf(this.model, topic, phase) : "No new messages are reported. When bookings arrive, their messages move here in slow motion.");
+    show(
+      byId("caption"),
+      phase
+        ? captionOf(this.model, topic, phase)
+        : "No new messages are reported. When bookings arrive, their messages move here in slow motion.",
+    );
   }
 }

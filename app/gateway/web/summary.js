@@ -4,27 +4,55 @@ import { byId, capital, counted, number, primaryOf, replicas, sentence, show } f
 const LOOKS = { healthy: "good", safe: "good", degraded: "warn", cannot_tell: "warn" };
 
 function aboutLies(model) {
-  const { convicted, convictions, leader } = model, who = replicas(convicted);
+  const { convicted, convictions, leader } = model,
+    who = replicas(convicted);
   if (convicted.length === 0) return "";
-  if (convictions.some(({ isSure, event }) => !isSure && !event.proof.areInConflict)) return `This recording says that ${who} lied.`;
+  if (convictions.some(({ isSure, event }) => !isSure && !event.proof.areInConflict))
+    return `This recording says that ${who} lied.`;
   if (convicted.length > 1) return `${capital(who)} lied and are convicted.`;
-  const hasLed = convictions.some(({ group, accused, event }) => group === model.group && primaryOf(group, event.proof.statements[0].view) === accused);
+  const hasLed = convictions.some(
+    ({ group, accused, event }) =>
+      group === model.group && primaryOf(group, event.proof.statements[0].view) === accused,
+  );
   return `${capital(who)} lied and is convicted.${hasLed && leader !== null && !convicted.includes(leader) ? ` Replica ${leader} leads now.` : ""}`;
 }
 
 function aboutFaults(model) {
-  const { members, up, leader, group: { quorum } } = model, n = members.length;
-  if (members.some((member) => !member.status && !member.isDown)) return model.isLive ? "Asking the replicas …" : "The replicas start.";
+  const {
+      members,
+      up,
+      leader,
+      group: { quorum },
+    } = model,
+    n = members.length;
+  if (members.some((member) => !member.status && !member.isDown))
+    return model.isLive ? "Asking the replicas …" : "The replicas start.";
   if (up.length === 0) return "No replica answers.";
-  if (up.length < quorum) return `Only ${up.length} of ${n} replicas ${up.length === 1 ? "answers" : "answer"}, but ${quorum} must agree.`;
+  if (up.length < quorum)
+    return `Only ${up.length} of ${n} replicas ${up.length === 1 ? "answers" : "answer"}, but ${quorum} must agree.`;
   const inTouch = up.filter((member) => model.peersOf(member).length >= quorum);
-  if (inTouch.length < quorum) return `Links are cut, and no ${quorum} replicas hear each other. Nothing can be decided.`;
-  const are = (those, what) => those.length > 0 && `${replicas(those.map((m) => m.id))} ${those.length === 1 ? "is" : "are"} ${what}`;
-  const absent = capital([are(members.filter((m) => m.isDown), "down"), are(up.filter((m) => !inTouch.includes(m)), "cut off")]
-    .filter(Boolean).join(" and "));
+  if (inTouch.length < quorum)
+    return `Links are cut, and no ${quorum} replicas hear each other. Nothing can be decided.`;
+  const are = (those, what) =>
+    those.length > 0 && `${replicas(those.map((m) => m.id))} ${those.length === 1 ? "is" : "are"} ${what}`;
+  const absent = capital(
+    [
+      are(
+        members.filter((m) => m.isDown),
+        "down",
+      ),
+      are(
+        up.filter((m) => !inTouch.includes(m)),
+        "cut off",
+      ),
+    ]
+      .filter(Boolean)
+      .join(" and "),
+  );
   if (leader === null) return `${absent ? absent + ". " : ""}No replica leads just now.`;
   if (!absent) return "";
-  if (inTouch.filter((member) => !model.isConvicted(member.id)).length < quorum) return `${absent}, so the others need a liar's vote.`;
+  if (inTouch.filter((member) => !model.isConvicted(member.id)).length < quorum)
+    return `${absent}, so the others need a liar's vote.`;
   return `${absent}, but ${quorum} of ${n} are enough.`;
 }
 
@@ -37,26 +65,47 @@ function verdictOf({ verdict, audit, isForked, isLive }) {
 function aboutSales(model) {
   const { audit } = model;
   if (!audit) return "";
-  if (audit.sold_twice > 0) return `${counted(audit.sold_twice, "suite")} ${audit.sold_twice === 1 ? "was" : "were"} sold twice.`;
+  if (audit.sold_twice > 0)
+    return `${counted(audit.sold_twice, "suite")} ${audit.sold_twice === 1 ? "was" : "were"} sold twice.`;
   if (audit.verdict === "violated") return "The audit has found a violation.";
-  if (model.isForked) return "";  // the audit may be older than the fork
+  if (model.isForked) return ""; // the audit may be older than the fork
   if (audit.verdict !== "safe") return "The audit cannot tell if a suite was sold twice.";
   if (audit.to < audit.from) return "";
   if (audit.from > 1 && audit.from === audit.to) return `No suite was sold twice in slot ${number(audit.to)}.`;
   if (audit.from > 1) return `No suite was sold twice in slots ${number(audit.from)} to ${number(audit.to)}.`;
-  return audit.to >= model.believed("executed") ? "No suite was sold twice." : `No suite was sold twice up to slot ${number(audit.to)}.`;
+  return audit.to >= model.believed("executed")
+    ? "No suite was sold twice."
+    : `No suite was sold twice up to slot ${number(audit.to)}.`;
 }
 
 // `staleWarning` takes the place of the sentences if they may be out of date.
 export function drawSummary(model, staleWarning) {
-  const { members, faults, quorum } = model.group, verdict = staleWarning ? "" : verdictOf(model), isViolated = model.audit?.verdict === "violated";
+  const { members, faults, quorum } = model.group,
+    verdict = staleWarning ? "" : verdictOf(model),
+    isViolated = model.audit?.verdict === "violated";
   // After a fork, it does not matter who answers, and the replicas that disagree may be the honest ones.
-  const trouble = [model.isForked && "Agreement is broken.", aboutLies(model), !model.isForked && aboutFaults(model), isViolated && aboutSales(model)].filter(Boolean);
+  const trouble = [
+    model.isForked && "Agreement is broken.",
+    aboutLies(model),
+    !model.isForked && aboutFaults(model),
+    isViolated && aboutSales(model),
+  ].filter(Boolean);
   const finding = trouble.length === 0 && model.verdict?.findings[0];
   byId("verdict").className = LOOKS[verdict] ?? "bad";
   show(byId("verdict"), verdict && sentence(verdict.replace("_", " ")));
-  show(byId("headline"), staleWarning || trouble.join(" ") || `All ${members.length} replicas are up, and replica ${model.leader} leads.`);
+  show(
+    byId("headline"),
+    staleWarning || trouble.join(" ") || `All ${members.length} replicas are up, and replica ${model.leader} leads.`,
+  );
   const now = staleWarning ? [] : [model.verdict?.summary, finding, !isViolated && aboutSales(model)];
-  const limit = model.engine.signs ? counted(faults, "liar") : `${faults} ${faults === 1 ? "crash" : "crashes"} but no liar`;
-  show(byId("summary"), [...now, `${model.engine.title} with ${members.length} replicas needs ${quorum} to agree, and tolerates ${limit}`].filter(Boolean).map(sentence).join(" "));
+  const limit = model.engine.signs
+    ? counted(faults, "liar")
+    : `${faults} ${faults === 1 ? "crash" : "crashes"} but no liar`;
+  show(
+    byId("summary"),
+    [...now, `${model.engine.title} with ${members.length} replicas needs ${quorum} to agree, and tolerates ${limit}`]
+      .filter(Boolean)
+      .map(sentence)
+      .join(" "),
+  );
 }

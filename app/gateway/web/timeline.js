@@ -3,35 +3,49 @@ import { check } from "dashboard/proof.js";
 import { Model } from "dashboard/model.js";
 
 // What a live page keeps of each reporter, in bytes. So a liar pushes out only its own events.
-const MAX_USUAL = 2 << 20, MAX_NOTABLE = 1 << 19, TRIM_AFTER_BYTES = 4 << 20;
+const MAX_USUAL = 2 << 20,
+  MAX_NOTABLE = 1 << 19,
+  TRIM_AFTER_BYTES = 4 << 20;
 const NOTABLE = ["convicted", "heard", "contrast"];
 const STEPS = ["proposed", "voted", "executed", "view_left", "convicted", "audited", "group", "note"];
 
 export class Timeline {
   constructor(isLive) {
     Object.assign(this, { isLive, events: [], groups: new Map(), shown: 0, model: new Model(isLive), untrimmed: 0 });
-    this.present = new Model(isLive);  // of a live group, whichever moment is shown
+    this.present = new Model(isLive); // of a live group, whichever moment is shown
   }
 
-  get last() { return this.events.at(-1)?.n ?? 0; }
-  get moment() { return this.events[this.shown - 1]?.n ?? 0; }
-  get isAtEnd() { return this.shown === this.events.length; }
+  get last() {
+    return this.events.at(-1)?.n ?? 0;
+  }
+  get moment() {
+    return this.events[this.shown - 1]?.n ?? 0;
+  }
+  get isAtEnd() {
+    return this.shown === this.events.length;
+  }
 
   async add(lines) {
-    const events = lines.split("\n").filter(Boolean).map((line) => ({ ...JSON.parse(line), bytes: line.length }));
+    const events = lines
+      .split("\n")
+      .filter(Boolean)
+      .map((line) => ({ ...JSON.parse(line), bytes: line.length }));
     for (const event of events) if (event.type === "group") this.groups.set(event.name, event);
     for (const event of events) {
       if (event.type === "convicted") event.proof = await check(event, this.groups);
       this.events.push(event);
-      if (this.isLive && ["group", "status", "down", "verdict", "convicted"].includes(event.type)) this.present.apply(event);
+      if (this.isLive && ["group", "status", "down", "verdict", "convicted"].includes(event.type))
+        this.present.apply(event);
     }
     this.untrimmed += lines.length;
     if (this.isLive && this.untrimmed > TRIM_AFTER_BYTES) this.forgetOld();
   }
   forgetOld() {
-    const { moment } = this, used = new Map();
+    const { moment } = this,
+      used = new Map();
     const fits = (event) => {
-      const isNotable = NOTABLE.includes(event.type), bucket = `${event.replica} ${isNotable}`;
+      const isNotable = NOTABLE.includes(event.type),
+        bucket = `${event.replica} ${isNotable}`;
       used.set(bucket, (used.get(bucket) ?? 0) + event.bytes);
       return event.type === "group" || used.get(bucket) <= (isNotable ? MAX_NOTABLE : MAX_USUAL);
     };
@@ -39,7 +53,9 @@ export class Timeline {
     this.untrimmed = 0;
     this.shown = this.countUpTo(moment);
   }
-  countUpTo(moment) { return this.events.findLastIndex((event) => event.n <= moment) + 1; }
+  countUpTo(moment) {
+    return this.events.findLastIndex((event) => event.n <= moment) + 1;
+  }
 
   // Shows the first `count` events. Before its group is known, there is nothing to show.
   goTo(count) {
@@ -53,8 +69,12 @@ export class Timeline {
     while (at < this.events.length && !STEPS.includes(this.events[at].type)) ++at;
     return at;
   }
-  step() { this.goTo(this.stepFrom(this.stepFrom(this.shown) + 1)); }
-  back() { this.goTo(this.events.slice(0, this.shown).findLastIndex((event) => STEPS.includes(event.type))); }
+  step() {
+    this.goTo(this.stepFrom(this.stepFrom(this.shown) + 1));
+  }
+  back() {
+    this.goTo(this.events.slice(0, this.shown).findLastIndex((event) => STEPS.includes(event.type)));
+  }
 
   // So that a recording plays about one slot a second.
   get stepsPerSlot() {

@@ -1,8 +1,9 @@
 """Books suites through a Breakwater gateway. docs/booking-site.md explains the requests.
 
-    site = breakwater.Client("http://localhost:8080", token=token)
-    print(site.reserve("order-8841", "V1", suite_class="C").suite)
+site = breakwater.Client("http://localhost:8080", token=token)
+print(site.reserve("order-8841", "V1", suite_class="C").suite)
 """
+
 import dataclasses
 import json
 import time
@@ -38,8 +39,17 @@ class Booking:
 
 
 def _booking(body: Json, key: str | None = None) -> Booking:
-    return Booking(body["booking"], tuple(body["voyages"]), body["class"], body["suite"], body["state"], body["owner"],
-                   body.get("hold_expires"), body.get("place"), key)
+    return Booking(
+        body["booking"],
+        tuple(body["voyages"]),
+        body["class"],
+        body["suite"],
+        body["state"],
+        body["owner"],
+        body.get("hold_expires"),
+        body.get("place"),
+        key,
+    )
 
 
 def _path(booking: str | int) -> str:
@@ -65,19 +75,44 @@ class Client:
     a key that you pass. So such a write raises Unknown whenever the group's answer is missing.
     """
 
-    def __init__(self, *gateways: str, token: str | None = None, timeout_s: float = 60, idempotency_window_s: float = 900) -> None:
+    def __init__(
+        self, *gateways: str, token: str | None = None, timeout_s: float = 60, idempotency_window_s: float = 900
+    ) -> None:
         self._gateways = Gateways(gateways or ["http://localhost:8080"], token, timeout_s, idempotency_window_s)
 
-    def reserve(self, booking: str | int, voyage: str | Sequence[str], *, suite_class: str | None = None, suite: str | None = None,
-                hold_s: int | None = None, wait: bool = False, idempotency_key: str | None = None) -> Booking:
+    def reserve(
+        self,
+        booking: str | int,
+        voyage: str | Sequence[str],
+        *,
+        suite_class: str | None = None,
+        suite: str | None = None,
+        hold_s: int | None = None,
+        wait: bool = False,
+        idempotency_key: str | None = None,
+    ) -> Booking:
         """Takes the same suite on each voyage. With `hold_s` it is a hold. With `wait` it joins the waitlist if the class is sold out."""
         body = {"voyages": _list(voyage), "class": suite_class, "suite": suite, "hold_s": hold_s, "wait": wait}
         return _booking(*self._gateways.write("PUT", _path(booking), body, idempotency_key))
 
-    def reserve_party(self, bookings: Sequence[str | int], voyage: str | Sequence[str], *, suite_class: str | None = None,
-                      suites: Sequence[str] | None = None, hold_s: int | None = None, idempotency_key: str | None = None) -> list[Booking]:
+    def reserve_party(
+        self,
+        bookings: Sequence[str | int],
+        voyage: str | Sequence[str],
+        *,
+        suite_class: str | None = None,
+        suites: Sequence[str] | None = None,
+        hold_s: int | None = None,
+        idempotency_key: str | None = None,
+    ) -> list[Booking]:
         """Takes a suite for each of up to 16 bookings, or for none."""
-        body = {"bookings": list(map(str, bookings)), "voyages": _list(voyage), "class": suite_class, "suites": _list(suites), "hold_s": hold_s}
+        body = {
+            "bookings": list(map(str, bookings)),
+            "voyages": _list(voyage),
+            "class": suite_class,
+            "suites": _list(suites),
+            "hold_s": hold_s,
+        }
         party, key = self._gateways.write("POST", "/v1/parties", body, idempotency_key)
         return [_booking(one, key) for one in party["bookings"]]
 
@@ -89,8 +124,15 @@ class Client:
         """Makes a hold last until `hold_s` seconds from now. It never shortens one."""
         return _booking(*self._gateways.write("POST", _path(booking) + "/prolong", {"hold_s": hold_s}, idempotency_key))
 
-    def change(self, booking: str | int, *, voyage: str | Sequence[str] | None = None, suite_class: str | None = None,
-               suite: str | None = None, idempotency_key: str | None = None) -> Booking:
+    def change(
+        self,
+        booking: str | int,
+        *,
+        voyage: str | Sequence[str] | None = None,
+        suite_class: str | None = None,
+        suite: str | None = None,
+        idempotency_key: str | None = None,
+    ) -> Booking:
         """Moves a booking. After a refusal, it keeps its suite."""
         body = {"voyages": _list(voyage), "class": suite_class, "suite": suite}
         return _booking(*self._gateways.write("POST", _path(booking) + "/change", body, idempotency_key))
@@ -131,7 +173,9 @@ class Client:
         end = None if follow else self._gateways.read("/v1/voyages").slot  # so that it includes the caller's own writes
         deadline = time.monotonic() + self._gateways.timeout_s
         while follow or time.monotonic() < deadline:
-            stream = self._gateways.read(f"/v1/changes?after={after}&follow={str(follow).lower()}", follows_writes=False, is_stream=True).stream
+            stream = self._gateways.read(
+                f"/v1/changes?after={after}&follow={str(follow).lower()}", follows_writes=False, is_stream=True
+            ).stream
             assert stream is not None
             try:
                 while (line := stream.readline()).endswith(b"\n"):

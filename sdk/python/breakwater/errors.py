@@ -1,4 +1,5 @@
 """What a call raises if it does not succeed."""
+
 from typing import Any
 
 Json = dict[str, Any]

@@ -1,4 +1,5 @@
 """Sends a request to the gateways in turn, until one of them gives a definite answer."""
+
 import dataclasses
 import datetime
 import http.client
@@ -74,7 +75,9 @@ class Gateways:
         others = len(self._urls) - 1  # that may still have the history
         for url in self._turns(self.timeout_s):
             written = self._written
-            answer = self._attempt(url, "GET", path + (f"?after={written}" if follows_writes else ""), is_stream=is_stream)
+            answer = self._attempt(
+                url, "GET", path + (f"?after={written}" if follows_writes else ""), is_stream=is_stream
+            )
             if follows_writes and answer.reason == "behind" and time.monotonic() > self._written_at + _READY_AGE_S:
                 ready = self._attempt(url, "GET", "/readyz")
                 if ready.status == 200 and ready.slot < written:
@@ -129,8 +132,16 @@ class Gateways:
             if late > extra():
                 return
 
-    def _attempt(self, url: urllib.parse.SplitResult, method: str, path: str, body: Json | None = None,
-                 headers: dict[str, str] | None = None, *, is_stream: bool = False) -> Answer:
+    def _attempt(
+        self,
+        url: urllib.parse.SplitResult,
+        method: str,
+        path: str,
+        body: Json | None = None,
+        headers: dict[str, str] | None = None,
+        *,
+        is_stream: bool = False,
+    ) -> Answer:
         kind = http.client.HTTPSConnection if url.scheme == "https" else http.client.HTTPConnection
         connection = kind(url.netloc, timeout=min(_SILENCE_S, self.timeout_s))
         headers = {**self._headers, **(headers or {}), **({"Content-Type": "application/json"} if body else {})}
@@ -149,8 +160,15 @@ class Gateways:
                 return Answer(f"{url.netloc}: status {status}, but not from a gateway", True)
             problem = json.loads(data) if status >= 400 else {}
             # Even a 503 leaves doubt: a proxy may have sent this attempt to another gateway first.
-            return Answer(f"{url.netloc}: {problem.get('reason')}: {problem.get('detail')}", status >= 500,
-                          status, int(slot), data, problem, response.getheader("Idempotent-Replayed") == "true")
+            return Answer(
+                f"{url.netloc}: {problem.get('reason')}: {problem.get('detail')}",
+                status >= 500,
+                status,
+                int(slot),
+                data,
+                problem,
+                response.getheader("Idempotent-Replayed") == "true",
+            )
         except (*BROKEN, json.JSONDecodeError) as error:
             connection.close()
             return Answer(f"{url.netloc}: {error}", is_connected)

@@ -1,4 +1,5 @@
 """The gateway's contract."""
+
 import concurrent.futures
 import contextlib
 import json
@@ -17,20 +18,36 @@ class Bookings(ApiTest):
         first = self.start_gateway().url
         self.start_gateway()
         made = self.put(201, 8841, url=first)
-        self.assertEqual(made, {"booking": "8841", "voyage": "V", "voyages": ["V"], "class": "C", "suite": "C-1", "state": "reserved",
-                                "owner": "desk-1", "slot": self.slot})
+        self.assertEqual(
+            made,
+            {
+                "booking": "8841",
+                "voyage": "V",
+                "voyages": ["V"],
+                "class": "C",
+                "suite": "C-1",
+                "state": "reserved",
+                "owner": "desk-1",
+                "slot": self.slot,
+            },
+        )
         self.assertEqual(self.read(200, "/v1/bookings/8841")["suite"], "C-1")
         self.assertEqual(self.put(200, 8841)["suite"], self.put(200, 8841, suite="C-1")["suite"])
         self.cluster.open("V", "D", 1)
         for other in ({"of": "D"}, {"suite": "C-2"}, {"hold_s": 60}):
             self.assertEqual(self.put(409, 8841, **other), "booking_exists")
         self.assertEqual(self.put(409, 2, suite="C-1"), "suite_taken")
-        self.assertEqual((self.put(201, 2, of="D", hold_s=600)["state"], self.put(409, 3, of="D")), ("held", "sold_out"))
+        self.assertEqual(
+            (self.put(201, 2, of="D", hold_s=600)["state"], self.put(409, 3, of="D")), ("held", "sold_out")
+        )
         for url in (first, self.url):
             self.assertEqual(self.call(200, "POST", "/v1/bookings/2/confirm", url=url)["state"], "confirmed")
         self.put(200, 2, of="D", hold_s=600)
         self.assertEqual(self.call(200, "DELETE", "/v1/bookings/8841")["state"], "cancelled")
-        self.assertEqual((self.call(404, "DELETE", "/v1/bookings/8841"), self.read(404, "/v1/bookings/8841")), ("unknown_booking",) * 2)
+        self.assertEqual(
+            (self.call(404, "DELETE", "/v1/bookings/8841"), self.read(404, "/v1/bookings/8841")),
+            ("unknown_booking",) * 2,
+        )
         self.assertEqual(self.put(404, 4, voyage="W"), "unknown_voyage")
         for booking in ("x" * 65, "a%20b"):
             self.assertEqual(self.put(400, booking), "malformed")
@@ -47,13 +64,20 @@ class Bookings(ApiTest):
         self.assertEqual(self.call(409, "POST", "/v1/parties", party), "sold_out")
         self.assertEqual(self.call(200, "PUT", path + "/classes/C", {"suites": 3})["suites"], 3)
         for status in (201, 200):
-            self.assertEqual([one["suite"] for one in self.call(status, "POST", "/v1/parties", party)["bookings"]], ["C-1", "C-2", "C-3"])
+            self.assertEqual(
+                [one["suite"] for one in self.call(status, "POST", "/v1/parties", party)["bookings"]],
+                ["C-1", "C-2", "C-3"],
+            )
         self.assertEqual([self.put(201, n, voyage=voyage, wait=True)["place"] for n in (5, 4, 6)], [1, 2, 3])
         self.assertEqual(self.call(409, "POST", "/v1/bookings/5/confirm"), "still_waiting")
         self.assertEqual(self.call(200, "POST", path + "/suites/C-1/close")["booking"], "1")
         for _ in range(2):
-            self.assertEqual(self.call(200, "POST", "/v1/bookings/1/change", {"voyage": "V", "class": "C"})["suite"], "C-1")
-        self.assertEqual(self.call(409, "POST", "/v1/bookings/1/change", {"voyage": voyage, "suite": "C-1"}), "suite_closed")
+            self.assertEqual(
+                self.call(200, "POST", "/v1/bookings/1/change", {"voyage": "V", "class": "C"})["suite"], "C-1"
+            )
+        self.assertEqual(
+            self.call(409, "POST", "/v1/bookings/1/change", {"voyage": voyage, "suite": "C-1"}), "suite_closed"
+        )
         self.assertEqual(self.call(200, "POST", path + "/suites/C-1/reopen")["booking"], "5")
         self.call(200, "DELETE", "/v1/bookings/2")
         self.assertEqual(self.put(200, 4, voyage=voyage, wait=True)["suite"], "C-2")
@@ -63,13 +87,26 @@ class Bookings(ApiTest):
         self.assertEqual((self.read(404, path), self.read(404, "/v1/bookings/3")), ("voyage_closed", "unknown_booking"))
         self.assertEqual([one["voyage"] for one in self.read(200, "/v1/voyages")["voyages"]], ["V"])
         events = self.events()
-        self.assertEqual(" ".join(event["type"] for event in events), "opened opened extended" + 3 * " reserved" + 3 * " waitlisted" +
-                         " suite_closed changed suite_reopened reserved cancelled reserved closed")
+        self.assertEqual(
+            " ".join(event["type"] for event in events),
+            "opened opened extended"
+            + 3 * " reserved"
+            + 3 * " waitlisted"
+            + " suite_closed changed suite_reopened reserved cancelled reserved closed",
+        )
         self.assertEqual(self.changes(), events)
         self.cluster.run("changes", "--to", f"sqlite:{self.cluster.tmp}/books")
         with contextlib.closing(sqlite3.connect(self.cluster.tmp / "books")) as books:
-            rows = [row for row, in books.execute("SELECT printf('%s|%s|%s', booking, suite, state) FROM bookings ORDER BY booking")]
-        self.assertEqual(rows, ["1|C-1|reserved", "2|C-2|cancelled", "3|C-3|reserved", "4|C-2|reserved", "5|C-1|reserved", "6||waiting"])
+            rows = [
+                row
+                for (row,) in books.execute(
+                    "SELECT printf('%s|%s|%s', booking, suite, state) FROM bookings ORDER BY booking"
+                )
+            ]
+        self.assertEqual(
+            rows,
+            ["1|C-1|reserved", "2|C-2|cancelled", "3|C-3|reserved", "4|C-2|reserved", "5|C-1|reserved", "6||waiting"],
+        )
         self.load.expect_sound()
 
     def test_what_may_have_happened_gets_504_and_what_was_not_sent_503(self):
@@ -113,11 +150,17 @@ class Bookings(ApiTest):
             def repeat(_):
                 statuses, connection = set(), self.connection()
                 while not rotated.done():
-                    connection.request("PUT", "/v1/bookings/1", '{"voyage": "V", "class": "C"}', {"Authorization": f"Bearer {self.token}"})
+                    connection.request(
+                        "PUT",
+                        "/v1/bookings/1",
+                        '{"voyage": "V", "class": "C"}',
+                        {"Authorization": f"Bearer {self.token}"},
+                    )
                     with connection.getresponse() as response:
                         statuses.add(response.status)
                         response.read()
                 return statuses
+
             self.assertLessEqual(set().union(*pool.map(repeat, range(4))), {200, 503, 504})
             rotated.result()
         wait_until(lambda: self.exchange("GET", "/readyz")[0] == 200, "it is ready")

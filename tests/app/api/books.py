@@ -13,7 +13,9 @@ class Books:
         kind, booking = event["type"], event.get("booking")
         suites = [(voyage, event["suite"]) for voyage in event["voyages"]] if booking else []
         if kind == "changed":
-            assert all(self.suites.pop((voyage, event["from_suite"])) == booking for voyage in event["from_voyages"]), event
+            assert all(self.suites.pop((voyage, event["from_suite"])) == booking for voyage in event["from_voyages"]), (
+                event
+            )
         if kind in ("reserved", "held", "changed", "prolonged", "confirmed"):
             assert all(self.suites.setdefault(suite, booking) == booking for suite in suites), event
             self.states[booking] = self.states[booking] if kind in ("changed", "prolonged") else kind

@@ -1,4 +1,5 @@
 """What a caller is told stays true: idempotency keys, deadlines, owners, and requests that would be misunderstood."""
+
 import datetime
 import itertools
 import json
@@ -19,7 +20,9 @@ class TwoGateways(SharedApiTest):
     @classmethod
     def prepare(cls):
         cls.launch()
-        cls.other_gateway, cls.gateway = (Gateway(cls.cluster, "--operator", "operator", "--timeout", 60) for _ in range(2))
+        cls.other_gateway, cls.gateway = (
+            Gateway(cls.cluster, "--operator", "operator", "--timeout", 60) for _ in range(2)
+        )
         cls.other = cls.other_gateway.url
 
     def offer(self, suites, *voyages):
@@ -39,22 +42,31 @@ class LateAttempts(TwoGateways):
         self.put(201, "first", voyage="sold-out")
         for booking in ("stays", "leaves"):
             self.put(201, booking, voyage="moved")
-        calls = [("a", "PUT", "/v1/bookings/a", {"voyage": "cancelled", "class": "C"}),
-                 ("b", "PUT", "/v1/bookings/b", {"voyage": "sold-out", "class": "C"}),
-                 ("c", "POST", "/v1/bookings/stays/change", {"suite": "C-2"}),
-                 (None, "PUT", "/v1/bookings/d", {"voyage": "no-key", "class": "C"})]
+        calls = [
+            ("a", "PUT", "/v1/bookings/a", {"voyage": "cancelled", "class": "C"}),
+            ("b", "PUT", "/v1/bookings/b", {"voyage": "sold-out", "class": "C"}),
+            ("c", "POST", "/v1/bookings/stays/change", {"suite": "C-2"}),
+            (None, "PUT", "/v1/bookings/d", {"voyage": "no-key", "class": "C"}),
+        ]
         self.other_gateway.process.send_signal(signal.SIGSTOP)
         try:
             late = [self.connection(self.other) for _ in calls]
             for connection, (key, method, path, body) in zip(late, calls):
-                connection.request(method, path, json.dumps(body), {"Authorization": f"Bearer {self.token}", **({"Idempotency-Key": key} if key else {})})
+                connection.request(
+                    method,
+                    path,
+                    json.dumps(body),
+                    {"Authorization": f"Bearer {self.token}", **({"Idempotency-Key": key} if key else {})},
+                )
             told = [self.attempt(*call)[:2] for call in calls]
             self.assertEqual([status for status, _ in told], [201, 409, 409, 201])
             for booking in ("a", "first", "leaves", "d"):
                 self.call(200, "DELETE", f"/v1/bookings/{booking}")
         finally:
             self.other_gateway.process.send_signal(signal.SIGCONT)
-        *with_key, (status, without_key) = [(response.status, response.read()) for response in (one.getresponse() for one in late)]
+        *with_key, (status, without_key) = [
+            (response.status, response.read()) for response in (one.getresponse() for one in late)
+        ]
         self.assertEqual(with_key, told[:3])
         self.assertEqual((status, json.loads(without_key)["reason"]), (409, "booking_cancelled"))
         self.assertEqual(self.call(200, "POST", "/v1/bookings/stays/confirm")["suite"], "C-1")
@@ -66,20 +78,31 @@ class LateAttempts(TwoGateways):
 class Requests(TwoGateways):
     def test_every_write_gets_its_first_answer_again_at_another_gateway(self):
         body, voyage = {"voyage": "R", "class": "C"}, "/v1/voyages/R"
-        writes = [(404, "PUT", "/v1/bookings/r1", body), (201, "PUT", voyage + "/classes/C", {"suites": 2}),
-                  (200, "PUT", voyage + "/classes/C", {"suites": 4}), (409, "PUT", voyage + "/classes/C", {"suites": 3}),
-                  (201, "PUT", "/v1/bookings/r1", {**body, "hold_s": 600}), (200, "PUT", "/v1/bookings/r1", {**body, "hold_s": 600}),
-                  (200, "POST", "/v1/bookings/r1/prolong", {"hold_s": 900}), (200, "POST", "/v1/bookings/r1/change", {"suite": "C-2"}),
-                  (200, "POST", "/v1/bookings/r1/confirm", None), (201, "POST", "/v1/parties", {**body, "bookings": ["r2", "r3"]}),
-                  (200, "POST", voyage + "/suites/C-4/close", None), (201, "PUT", "/v1/bookings/r4", {**body, "wait": True}),
-                  (200, "POST", voyage + "/suites/C-4/reopen", None), (200, "DELETE", "/v1/bookings/r1", None),
-                  (200, "POST", voyage + "/close", None)]
+        writes = [
+            (404, "PUT", "/v1/bookings/r1", body),
+            (201, "PUT", voyage + "/classes/C", {"suites": 2}),
+            (200, "PUT", voyage + "/classes/C", {"suites": 4}),
+            (409, "PUT", voyage + "/classes/C", {"suites": 3}),
+            (201, "PUT", "/v1/bookings/r1", {**body, "hold_s": 600}),
+            (200, "PUT", "/v1/bookings/r1", {**body, "hold_s": 600}),
+            (200, "POST", "/v1/bookings/r1/prolong", {"hold_s": 900}),
+            (200, "POST", "/v1/bookings/r1/change", {"suite": "C-2"}),
+            (200, "POST", "/v1/bookings/r1/confirm", None),
+            (201, "POST", "/v1/parties", {**body, "bookings": ["r2", "r3"]}),
+            (200, "POST", voyage + "/suites/C-4/close", None),
+            (201, "PUT", "/v1/bookings/r4", {**body, "wait": True}),
+            (200, "POST", voyage + "/suites/C-4/reopen", None),
+            (200, "DELETE", "/v1/bookings/r1", None),
+            (200, "POST", voyage + "/close", None),
+        ]
         told = [self.attempt(f"r-{number}", *write) for number, (_, *write) in enumerate(writes)]
         self.assertEqual([(status, replayed) for status, _, replayed in told], [(write[0], None) for write in writes])
         for number, (_, *write) in enumerate(writes):
             with self.subTest(write):
                 self.assertEqual(self.attempt(f'"r-{number}"', *write, url=self.other), (*told[number][:2], "true"))
-                self.assertEqual(self.call(422, *write, Idempotency_Key=f"r-{(number + 2) % len(writes)}"), "idempotency_key_reused")
+                self.assertEqual(
+                    self.call(422, *write, Idempotency_Key=f"r-{(number + 2) % len(writes)}"), "idempotency_key_reused"
+                )
                 self.assertEqual(self.call(412, *write, Breakwater_Deadline=PAST), "deadline_passed")
                 self.assertEqual(self.call(412, *write, If_Match='"x"'), "precondition_failed")
                 self.call(400, write[0], write[1] + "?dry_run=true", write[2])
@@ -95,10 +118,16 @@ class Requests(TwoGateways):
         self.offer(2, "n1", "n2", "n3")
         for night, suite in (("n1", "C-1"), ("n3", "C-2")):
             self.call(201, "PUT", f"/v1/bookings/{night}", {"voyage": night, "suite": suite})
-        split = [{"booking": "stay", "suite": "C-2", "voyages": ["n1", "n2"]}, {"booking": "stay", "suite": "C-1", "voyages": ["n3"]}]
+        split = [
+            {"booking": "stay", "suite": "C-2", "voyages": ["n1", "n2"]},
+            {"booking": "stay", "suite": "C-1", "voyages": ["n3"]},
+        ]
         with self.assertRaises(breakwater.Refused) as refused:
             breakwater.Client(self.other, token=self.token).reserve("stay", ["n1", "n2", "n3"], suite_class="C")
-        self.assertEqual((refused.exception.problem["status"], refused.exception.reason, refused.exception.split), (409, "no_single_suite", split))
+        self.assertEqual(
+            (refused.exception.problem["status"], refused.exception.reason, refused.exception.split),
+            (409, "no_single_suite", split),
+        )
         book = "book", "reserve", "--voyage", "n1,n2,n3", "--class", "C", "--booking", "stay"
         self.assertEqual(self.cluster.ask(*book, expect=1)["split"], split)
         self.assertIn("booking stay: suite C-2 on n1,n2\n", self.cluster.run(*book, expect=1).stdout)
@@ -106,23 +135,56 @@ class Requests(TwoGateways):
     def test_a_key_is_quoted_or_bare(self):
         confirm = "POST", "/v1/bookings/nobody/confirm"
         for first, same in (("k" * 255, f'"{"k" * 255}"'), ("0a+/=", '"0a+/="'), (r'"a, \"b\" \\"',) * 2):
-            self.assertEqual([self.attempt(key, *confirm)[::2] for key in (first, same)], [(404, None), (404, "true")], first)
+            self.assertEqual(
+                [self.attempt(key, *confirm)[::2] for key in (first, same)], [(404, None), (404, "true")], first
+            )
         for key in ("", '""', '"', "k" * 256, "a b", "a, b", '"a", "b"', '"a', r'"a\"', r'"\n"', '"a";b', "\xe9"):
             self.assertEqual(self.attempt(key, *confirm)[0], 400, key)
 
     def test_a_deadline_is_any_time_of_rfc_3339(self):
         def from_now(hours, offset_hours):
-            return (datetime.datetime.now(datetime.timezone(datetime.timedelta(hours=offset_hours))) + datetime.timedelta(hours=hours)).isoformat()
+            return (
+                datetime.datetime.now(datetime.timezone(datetime.timedelta(hours=offset_hours)))
+                + datetime.timedelta(hours=hours)
+            ).isoformat()
 
         confirm = "POST", "/v1/bookings/nobody/confirm"
         for status, deadlines in (
-                (404, [from_now(0.2, -9.5), "9999-12-31T23:59:59-23:59", "2400-02-29t00:00:00.123456789012z", "2200-12-31T23:59:60.5Z"]),
-                (412, [from_now(-0.2, 9.5), "0000-01-01T00:00:00+23:59", "1970-01-01T00:00:00Z", "1600-01-01T00:00:00-00:00"]),
-                (400, ["", "60", "2200-01-01", "2200-01-01T00:00:00", "2200-02-29T00:00:00Z", "2200-01-01T24:00:00Z", "2200-01-01T00:00:00.Z",
-                       "2200-01-01T00:00:00.5", "2200-01-01T00:00:00+24:00", "2200-01-01T00:00:00+0100", f"{FUTURE}, {FUTURE}"])):
+            (
+                404,
+                [
+                    from_now(0.2, -9.5),
+                    "9999-12-31T23:59:59-23:59",
+                    "2400-02-29t00:00:00.123456789012z",
+                    "2200-12-31T23:59:60.5Z",
+                ],
+            ),
+            (
+                412,
+                [from_now(-0.2, 9.5), "0000-01-01T00:00:00+23:59", "1970-01-01T00:00:00Z", "1600-01-01T00:00:00-00:00"],
+            ),
+            (
+                400,
+                [
+                    "",
+                    "60",
+                    "2200-01-01",
+                    "2200-01-01T00:00:00",
+                    "2200-02-29T00:00:00Z",
+                    "2200-01-01T24:00:00Z",
+                    "2200-01-01T00:00:00.Z",
+                    "2200-01-01T00:00:00.5",
+                    "2200-01-01T00:00:00+24:00",
+                    "2200-01-01T00:00:00+0100",
+                    f"{FUTURE}, {FUTURE}",
+                ],
+            ),
+        ):
             for deadline in deadlines:
                 self.assertEqual(self.exchange(*confirm, Breakwater_Deadline=deadline)[0], status, deadline)
-        self.assertEqual(self.call(400, *confirm, Idempotency_Key="far", Breakwater_Deadline=from_now(1, 0)), "deadline_too_far")
+        self.assertEqual(
+            self.call(400, *confirm, Idempotency_Key="far", Breakwater_Deadline=from_now(1, 0)), "deadline_too_far"
+        )
         soon = from_now(0.2, 0)
         for key, status, deadlines in (("too-late", 412, (PAST, soon)), ("in-time", 201, (soon, PAST))):
             for deadline in deadlines:  # the first outcome counts
@@ -136,14 +198,21 @@ class Requests(TwoGateways):
         self.assertEqual(self.put(200, "h", voyages=["H2", "H1"], hold_s=600)["hold_expires"], held["hold_expires"])
         for other in ({"hold_s": 900}, {}, {"hold_s": 600, "voyages": ["H1"]}, {"hold_s": 600, "suite": "C-2"}):
             self.assertEqual(self.put(409, "h", **{"voyages": ["H1", "H2"], **other}), "booking_exists")
-        self.assertGreater(self.call(200, "POST", "/v1/bookings/h/prolong", {"hold_s": 900})["hold_expires"], held["hold_expires"])
+        self.assertGreater(
+            self.call(200, "POST", "/v1/bookings/h/prolong", {"hold_s": 900})["hold_expires"], held["hold_expires"]
+        )
         self.assertEqual(self.call(409, "POST", "/v1/bookings/h/prolong", {"hold_s": 60}), "hold_is_longer")
         self.assertNotIn("hold_expires", self.call(200, "POST", "/v1/bookings/h/confirm", {}))
         self.assertEqual(self.call(409, "POST", "/v1/bookings/h/prolong", {"hold_s": 900}), "not_held")
-        self.assertEqual(self.call(200, "POST", "/v1/bookings/h/change", {"voyages": ["H2"], "class": "C"})["voyages"], ["H2"])
+        self.assertEqual(
+            self.call(200, "POST", "/v1/bookings/h/change", {"voyages": ["H2"], "class": "C"})["voyages"], ["H2"]
+        )
         party = {"voyages": ["H1", "H2"], "class": "C", "bookings": ["h1", "h2"]}
         self.assertEqual(self.call(409, "POST", "/v1/parties", party), "sold_out")
-        self.assertEqual(self.call(201, "POST", "/v1/parties", {**party, "bookings": [7e15]})["bookings"][0]["booking"], "7000000000000000")
+        self.assertEqual(
+            self.call(201, "POST", "/v1/parties", {**party, "bookings": [7e15]})["bookings"][0]["booking"],
+            "7000000000000000",
+        )
 
     def test_a_booking_belongs_to_the_client_that_made_it(self):
         big = str(2**53 + 1)
@@ -162,7 +231,10 @@ class Requests(TwoGateways):
         status, data, _ = self.attempt("cancel-theirs", "DELETE", "/v1/bookings/theirs", url=self.other)
         self.assertEqual((status, json.loads(data)["owner"]), (200, "newer"))
         self.put(201, "theirs", key="again")
-        self.assertEqual(self.attempt("cancel-theirs", "DELETE", "/v1/bookings/theirs", url=type(self).gateway.url), (status, data, "true"))
+        self.assertEqual(
+            self.attempt("cancel-theirs", "DELETE", "/v1/bookings/theirs", url=type(self).gateway.url),
+            (status, data, "true"),
+        )
         self.gateway.stop()
         self.start_gateway("--as", "operator")
         self.assertEqual(self.call(200, "DELETE", "/v1/bookings/theirs")["owner"], "newer")
@@ -180,7 +252,10 @@ class Requests(TwoGateways):
         self.gateway.stop()
 
         self.start_gateway()  # desk-1 without an operator
-        for booking, first, status, second in (("refused", self.url, 403, self.other), ("cancelled", self.other, 200, self.url)):
+        for booking, first, status, second in (
+            ("refused", self.url, 403, self.other),
+            ("cancelled", self.other, 200, self.url),
+        ):
             for url, expected in ((first, status), (second, 422), (first, status)):
                 self.call(expected, "DELETE", f"/v1/bookings/{booking}", url=url, Idempotency_Key=booking)
         self.read(200, "/v1/bookings/refused")
@@ -193,8 +268,19 @@ class Requests(TwoGateways):
         self.call(415, "PUT", "/v1/bookings/p", ANY, Content_Encoding="gzip")
         self.put(201, "p")
         self.read(200, "/v1/bookings/p")
-        for path in ("/v1/bookings/p", "/v1/bookings/p/receipt", "/v1/voyages", "/v1/voyages/V", "/v1/changes?follow=false", "/v1/checkpoint"):
-            for status, headers in ((200, {"If_Match": "*", "If_None_Match": '"x"'}), (412, {"If_Match": '"x"'}), (304, {"If_None_Match": "*"})):
+        for path in (
+            "/v1/bookings/p",
+            "/v1/bookings/p/receipt",
+            "/v1/voyages",
+            "/v1/voyages/V",
+            "/v1/changes?follow=false",
+            "/v1/checkpoint",
+        ):
+            for status, headers in (
+                (200, {"If_Match": "*", "If_None_Match": '"x"'}),
+                (412, {"If_Match": '"x"'}),
+                (304, {"If_None_Match": "*"}),
+            ):
                 self.assertEqual(self.exchange("GET", path, **headers)[0], status, (path, headers))
             self.call(400, "GET", path, "{}")
             for query in ("state=held", "after", "after=1&after=2"):
@@ -207,40 +293,110 @@ class Requests(TwoGateways):
             return [f"{number:064}" for number in range(count)]
 
         put, change, prolong, party, of_class = routes = (
-            "PUT /v1/bookings/{booking}", "POST /v1/bookings/{booking}/change", "POST /v1/bookings/{booking}/prolong", "POST /v1/parties",
-            "PUT /v1/voyages/{voyage}/classes/{class}")
-        base = dict(zip(routes, ({"voyage": "X", "class": "C"}, {"class": "C"}, {"hold_s": 1}, {"voyage": "X", "class": "C", "bookings": [0]}, {"suites": 1})))
-        good = {put: [{"hold_s": 60.0}, {"hold_s": 31622400}, {"suite": None, "hold_s": None, "wait": None, "voyages": None}, {"wait": True},
-                      {"wait": False, "hold_s": 1}, {"voyage": None, "voyages": ["X"], "wait": True}, {"class": "\u00e9" * 32}, {"class": "\U0001f6a2" * 16}],
-                change: [{"voyage": "X"}, {"voyages": ["X", "Y"]}, {"class": None, "suite": "S"}], prolong: [{"hold_s": 1e3}],
-                party: [{"bookings": [2**53 - 1, 1.0]}, {"voyage": None, "class": None, "voyages": names(128), "bookings": names(16), "suites": names(16)}],
-                of_class: [{"suites": 1e4}, {"suites": None, "names": names(48)}]}
-        bad = {put: [{"class": None}, {"suite": "S"}, {"voyage": None}, {"voyages": ["X"]}, {"voyage": None, "voyages": ["X", "X"]},
-                     {"voyage": None, "voyages": names(129)}, {"hold_s": 0}, {"hold_s": 1.5}, {"hold_s": "1"}, {"hold_s": 31622401}, {"hold": 1},
-                     {"wait": 1}, {"wait": True, "hold_s": 1}, {"wait": True, "class": None, "suite": "S"}, {"voyage": {}}, {"voyage": [[]]},
-                     {"wait": True, "voyage": None, "voyages": ["X", "Y"]}, *({"class": name} for name in ("", "C\n", "\x85", "c" * 65, "\u00e9" * 33, 1))],
-               change: [{"class": None}, {"suite": "S"}, {"voyages": []}, {"voyage": "X", "voyages": ["X"]}], prolong: [{"hold_s": None}, {"hold_s": -1}],
-               party: [*({"bookings": ids} for ids in (None, [], [1, 1], [1, "1"], [2**53], [-1], ["a b"], ["a\n"], names(17))),
-                       {"suites": ["S"]}, {"class": None, "suites": ["S", "T"]}, {"class": None, "bookings": [1, 2], "suites": ["S", "S"]}],
-               of_class: [{"suites": None}, {"suites": 10001}, {"names": ["S"]}, {"suites": None, "names": []}, {"suites": None, "names": ["S", "S"]}]}
+            "PUT /v1/bookings/{booking}",
+            "POST /v1/bookings/{booking}/change",
+            "POST /v1/bookings/{booking}/prolong",
+            "POST /v1/parties",
+            "PUT /v1/voyages/{voyage}/classes/{class}",
+        )
+        base = dict(
+            zip(
+                routes,
+                (
+                    {"voyage": "X", "class": "C"},
+                    {"class": "C"},
+                    {"hold_s": 1},
+                    {"voyage": "X", "class": "C", "bookings": [0]},
+                    {"suites": 1},
+                ),
+            )
+        )
+        good = {
+            put: [
+                {"hold_s": 60.0},
+                {"hold_s": 31622400},
+                {"suite": None, "hold_s": None, "wait": None, "voyages": None},
+                {"wait": True},
+                {"wait": False, "hold_s": 1},
+                {"voyage": None, "voyages": ["X"], "wait": True},
+                {"class": "\u00e9" * 32},
+                {"class": "\U0001f6a2" * 16},
+            ],
+            change: [{"voyage": "X"}, {"voyages": ["X", "Y"]}, {"class": None, "suite": "S"}],
+            prolong: [{"hold_s": 1e3}],
+            party: [
+                {"bookings": [2**53 - 1, 1.0]},
+                {"voyage": None, "class": None, "voyages": names(128), "bookings": names(16), "suites": names(16)},
+            ],
+            of_class: [{"suites": 1e4}, {"suites": None, "names": names(48)}],
+        }
+        bad = {
+            put: [
+                {"class": None},
+                {"suite": "S"},
+                {"voyage": None},
+                {"voyages": ["X"]},
+                {"voyage": None, "voyages": ["X", "X"]},
+                {"voyage": None, "voyages": names(129)},
+                {"hold_s": 0},
+                {"hold_s": 1.5},
+                {"hold_s": "1"},
+                {"hold_s": 31622401},
+                {"hold": 1},
+                {"wait": 1},
+                {"wait": True, "hold_s": 1},
+                {"wait": True, "class": None, "suite": "S"},
+                {"voyage": {}},
+                {"voyage": [[]]},
+                {"wait": True, "voyage": None, "voyages": ["X", "Y"]},
+                *({"class": name} for name in ("", "C\n", "\x85", "c" * 65, "\u00e9" * 33, 1)),
+            ],
+            change: [{"class": None}, {"suite": "S"}, {"voyages": []}, {"voyage": "X", "voyages": ["X"]}],
+            prolong: [{"hold_s": None}, {"hold_s": -1}],
+            party: [
+                *(
+                    {"bookings": ids}
+                    for ids in (None, [], [1, 1], [1, "1"], [2**53], [-1], ["a b"], ["a\n"], names(17))
+                ),
+                {"suites": ["S"]},
+                {"class": None, "suites": ["S", "T"]},
+                {"class": None, "bookings": [1, 2], "suites": ["S", "S"]},
+            ],
+            of_class: [
+                {"suites": None},
+                {"suites": 10001},
+                {"names": ["S"]},
+                {"suites": None, "names": []},
+                {"suites": None, "names": ["S", "S"]},
+            ],
+        }
         self.offer(1, "s")
         self.call(200, "POST", "/v1/voyages/s/close")
         api = self.call(200, "GET", "/openapi.json")
         try:
             from jsonschema import Draft202012Validator as Validator
         except ImportError:
-            Validator = print("\nskipped: the schema's side, because jsonschema is not installed (Debian: scripts/setup --test-tools)", file=sys.stderr)
+            Validator = print(
+                "\nskipped: the schema's side, because jsonschema is not installed (Debian: scripts/setup --test-tools)",
+                file=sys.stderr,
+            )
         for route, (is_good, table) in itertools.product(routes, ((True, good), (False, bad))):
             method, path = route.split()
             for body in ({**base[route], **members} for members in table[route]):
                 with self.subTest(route=route, body=body):
                     # The largest body must fit even if each of its letters and digits is escaped.
                     parts = json.dumps(body).split('"')
-                    parts[1::2] = ["".join(f"\\u{ord(c):04x}" for c in part) if part.isalnum() else part for part in parts[1::2]]
-                    status, _ = self.exchange(method, path.format(booking="s", voyage="s", **{"class": "C"}), '"'.join(parts))
+                    parts[1::2] = [
+                        "".join(f"\\u{ord(c):04x}" for c in part) if part.isalnum() else part for part in parts[1::2]
+                    ]
+                    status, _ = self.exchange(
+                        method, path.format(booking="s", voyage="s", **{"class": "C"}), '"'.join(parts)
+                    )
                     self.assertIn(status, (404, 409) if is_good else (400,))
                     if Validator:
-                        schema = api["paths"][path][method.lower()]["requestBody"]["content"]["application/json"]["schema"]
+                        schema = api["paths"][path][method.lower()]["requestBody"]["content"]["application/json"][
+                            "schema"
+                        ]
                         self.assertEqual(Validator({**schema, "components": api["components"]}).is_valid(body), is_good)
         for text in ("", "[]", "null", '{"voyage":"X","class":"C","class":"D"}', '{"voyage":"X","class":"C"}{}'):
             self.assertEqual(self.call(400, "PUT", "/v1/bookings/s", text), "malformed")
@@ -249,7 +405,10 @@ class Requests(TwoGateways):
 class Memory(ApiTest):
     def test_a_key_outlives_restarts_and_changes_and_a_full_table_until_its_window_ends(self):
         def expect_first_answer():
-            wait_until(lambda: self.exchange("PUT", "/v1/bookings/1", ANY, Idempotency_Key="first")[0] < 500, "the group answers")
+            wait_until(
+                lambda: self.exchange("PUT", "/v1/bookings/1", ANY, Idempotency_Key="first")[0] < 500,
+                "the group answers",
+            )
             self.assertEqual(self.put(201, 1, key="first"), first)
 
         self.cluster.launch("--engine", "raft", settings={"idempotency_table_bytes": 65536})
@@ -260,8 +419,12 @@ class Memory(ApiTest):
             party = {**ANY, "bookings": [f"{number}-{one:060}" for one in range(16)]}
             if self.exchange("POST", "/v1/parties", party, Idempotency_Key=f"party-{number}")[0] != 201:
                 break
-        self.assertEqual((self.put(503, 2, key="more"), self.response.getheader("Retry-After")), ("idempotency_table_full", "1"))
-        wait_until(lambda: self.gateway.metrics()["gateway_idempotency_table_usage"] >= 1, "the metrics say that it is full")
+        self.assertEqual(
+            (self.put(503, 2, key="more"), self.response.getheader("Retry-After")), ("idempotency_table_full", "1")
+        )
+        wait_until(
+            lambda: self.gateway.metrics()["gateway_idempotency_table_usage"] >= 1, "the metrics say that it is full"
+        )
         self.put(201, 2, hold_s=600)  # the attempt did nothing, and a call without a key needs no room
         self.call(503, "POST", "/v1/bookings/nobody/confirm", Idempotency_Key="refused")
         self.call(200, "POST", "/v1/bookings/2/prolong", {"hold_s": 900}, Idempotency_Key="prolong")
@@ -283,4 +446,7 @@ class Memory(ApiTest):
         made = self.put(201, 3, key="first")
         self.call(200, "DELETE", "/v1/bookings/3")
         wait_until(lambda: self.put(201, 3, key="first") != made, "the key is forgotten")
-        self.assertEqual(self.call(410, "PUT", "/v1/bookings/4", ANY, Idempotency_Key="old", Breakwater_Deadline=deadline), "call_too_old")
+        self.assertEqual(
+            self.call(410, "PUT", "/v1/bookings/4", ANY, Idempotency_Key="old", Breakwater_Deadline=deadline),
+            "call_too_old",
+        )

@@ -1,4 +1,5 @@
 """Test cases that call a gateway."""
+
 import http.client
 import json
 import re
@@ -37,7 +38,9 @@ class Caller:
 
     def connect(self, raw="", url=None):
         """Returns a socket on which `raw` has been sent."""
-        caller = self.enterContext(socket.create_connection(("127.0.0.1", int((url or self.url).rpartition(":")[2])), TIMEOUT_S))
+        caller = self.enterContext(
+            socket.create_connection(("127.0.0.1", int((url or self.url).rpartition(":")[2])), TIMEOUT_S)
+        )
         caller.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         caller.sendall(raw.encode())
         return caller
@@ -61,15 +64,22 @@ class Caller:
     def decoded(self, status, got, data):
         """An error is returned as its reason."""
         self.assertEqual(got, status, data)
-        self.assertEqual(self.response.getheader("Content-Type"), "application/json" if status < 400 else "application/problem+json")
+        self.assertEqual(
+            self.response.getheader("Content-Type"), "application/json" if status < 400 else "application/problem+json"
+        )
         return json.loads(data) if status < 400 else json.loads(data)["reason"]
 
     def put(self, status, booking, url=None, key=None, **members):
-        body = {**({} if "voyages" in members else {"voyage": "V"}), **({} if "suite" in members else {"class": members.pop("of", "C")}), **members}
+        body = {
+            **({} if "voyages" in members else {"voyage": "V"}),
+            **({} if "suite" in members else {"class": members.pop("of", "C")}),
+            **members,
+        }
         return self.call(status, "PUT", f"/v1/bookings/{booking}", body, url=url, Idempotency_Key=key)
 
     def read(self, status, path):
         """Checks the first answer that is not an unexpected 503, so that a stale answer fails the test."""
+
         def answer():
             got, data = self.exchange("GET", path)
             return (got != 503 or status == 503) and (got, data)

@@ -1,4 +1,5 @@
 """Callers that hold connections open: they are slow, or idle, or read nothing."""
+
 import http.client
 import pathlib
 import re
@@ -22,7 +23,10 @@ class Connections(SharedApiTest):
         cls.launch()
 
     def peak_mib(self):
-        return int(re.search(r"VmHWM:\s+(\d+)", pathlib.Path(f"/proc/{self.gateway.process.pid}/status").read_text())[1]) / 1024
+        return (
+            int(re.search(r"VmHWM:\s+(\d+)", pathlib.Path(f"/proc/{self.gateway.process.pid}/status").read_text())[1])
+            / 1024
+        )
 
     def unsent_in_kernel(self):
         port = f":{self.gateway.port:04X}"
@@ -36,7 +40,9 @@ class Connections(SharedApiTest):
         pooled.request("GET", "/healthz")
         pooled.getresponse().read()
         slow = [self.connect() for _ in range(200)]
-        for caller, rest in zip(slow, (b"", b"Content-Length: 99\r\n\r\n{", b"Transfer-Encoding: chunked\r\n\r\n1\r\n{") * 66):
+        for caller, rest in zip(
+            slow, (b"", b"Content-Length: 99\r\n\r\n{", b"Transfer-Encoding: chunked\r\n\r\n1\r\n{") * 66
+        ):
             caller.sendall(b"PUT /v1/bookings/7 HTTP/1.1\r\nHost: localhost\r\n" + rest)
         half_closed = self.enterContext(socket.socket())
         half_closed.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1)
@@ -75,7 +81,10 @@ class Connections(SharedApiTest):
         for _ in range(50):
             streams += [self.connect() for _ in range(200)]
             for stream in streams[-200:]:
-                stream.sendall(b"GET /v1/changes?after=%d HTTP/1.1\r\nHost: localhost\r\nAccept: text/event-stream\r\n\r\n" % self.slot)
+                stream.sendall(
+                    b"GET /v1/changes?after=%d HTTP/1.1\r\nHost: localhost\r\nAccept: text/event-stream\r\n\r\n"
+                    % self.slot
+                )
             self.assertEqual({stream.recv(12) for stream in streams[-200:]}, {b"HTTP/1.1 200"})
         self.put(201, "streamed")
         for stream in streams:
@@ -89,7 +98,9 @@ class Connections(SharedApiTest):
         self.start_gateway("--timeout", 60)
         callers = [self.connect() for _ in range(1000)]
         for caller in callers:  # /readyz answers all at once, and then each wants the page
-            caller.sendall(b"GET /readyz HTTP/1.1\r\nHost: localhost\r\n\r\n" + b"GET / HTTP/1.1\r\nHost: localhost\r\n\r\n" * 40)
+            caller.sendall(
+                b"GET /readyz HTTP/1.1\r\nHost: localhost\r\n\r\n" + b"GET / HTTP/1.1\r\nHost: localhost\r\n\r\n" * 40
+            )
         for _ in range(3):  # each is answered after theirs
             self.assertEqual(get(self.url + "/readyz")[0], 200)
         self.assertLess(self.peak_mib(), 100)

@@ -1,4 +1,5 @@
 """The change feed, while processes are killed and files are damaged."""
+
 import json
 import shutil
 
@@ -25,7 +26,9 @@ class Feed(ApiTest):
         self.start_gateway()
         self.call(201, "POST", "/v1/parties", {"voyage": "V", "class": "C", "bookings": ["1", "2"], "hold_s": 1})
         connection = self.connection()
-        connection.request("GET", "/v1/changes?after=0", headers={"Accept": "text/event-stream", "Last-Event-ID": f"{self.slot}/0"})
+        connection.request(
+            "GET", "/v1/changes?after=0", headers={"Accept": "text/event-stream", "Last-Event-ID": f"{self.slot}/0"}
+        )
         stream, told = connection.getresponse(), []
         while len(told) < 3:
             line = stream.readline().decode()
@@ -33,7 +36,9 @@ class Feed(ApiTest):
                 event = json.loads(stream.readline().removeprefix(b"data: "))
                 self.assertEqual(event["id"], line[4:-1])
                 told.append((event["type"], event["booking"], event["client"]))
-        self.assertEqual(told, [("held", "2", "desk-1"), ("hold_expired", "1", "desk-1"), ("hold_expired", "2", "desk-1")])
+        self.assertEqual(
+            told, [("held", "2", "desk-1"), ("hold_expired", "1", "desk-1"), ("hold_expired", "2", "desk-1")]
+        )
         self.assertEqual(self.call(404, "GET", "/v1/bookings/1"), "hold_expired")
 
     def test_one_member_is_enough_also_across_a_reconfiguration_and_after_damage(self):
@@ -115,7 +120,9 @@ class Feed(ApiTest):
             self.read(200, "/v1/voyages/V")
             model = ("changes", "--to", f"sqlite:{self.cluster.tmp}/{number}")
             self.cluster.run(*model, "--checkpoint")
-            void = json.loads(self.exchange("GET", f"/v1/changes?follow=false&after={self.slot}")[1].splitlines()[-1])["after"]
+            void = json.loads(self.exchange("GET", f"/v1/changes?follow=false&after={self.slot}")[1].splitlines()[-1])[
+                "after"
+            ]
             reader = self.cluster.begin("changes", "--json", "--follow", "--after", void)
             reader.stdout.readline()
             self.gateway.kill()
@@ -123,15 +130,21 @@ class Feed(ApiTest):
             old = old or aside
             self.assertIn("before a restore", self.cluster.run("changes", "--follow", "--after", void, expect=1).stderr)
             self.assertIn("before a restore", self.cluster.run(*model, expect=2).stderr)
-            shutil.copytree(aside / "followers", self.cluster.dir / "followers", dirs_exist_ok=True)  # as if only cluster.toml were new
+            shutil.copytree(
+                aside / "followers", self.cluster.dir / "followers", dirs_exist_ok=True
+            )  # as if only cluster.toml were new
             self.cluster.start()
             self.start_gateway()
             self.put(201, number)
             self.assertEqual(self.read(200, "/v1/voyages/V")["suites"][1]["booking"], str(number))
             self.assertEqual(self.call(410, "GET", f"/v1/changes?after={saved_slot}"), "history_gone")
             self.assertEqual(self.call(410, "GET", f"/v1/changes?after={void}"), "restored")
-            self.assertEqual(self.call(410, "GET", f"/v1/changes?after={self.slot + 10**6}"), "restored")  # planned a second later
-            self.assertEqual(Books(self.events("/v1/checkpoint")).suites, {("V", "C-1"): "1", ("V", "C-2"): str(number)})
+            self.assertEqual(
+                self.call(410, "GET", f"/v1/changes?after={self.slot + 10**6}"), "restored"
+            )  # planned a second later
+            self.assertEqual(
+                Books(self.events("/v1/checkpoint")).suites, {("V", "C-1"): "1", ("V", "C-2"): str(number)}
+            )
             self.assertIn("holds another group now", reader.communicate(timeout=TIMEOUT_S)[1])
             self.assertEqual(reader.returncode, 2)
         self.assertIn("history is gone", self.cluster.run("changes", "--after", saved_slot, expect=1).stderr)

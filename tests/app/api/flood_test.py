@@ -1,4 +1,5 @@
 """A flood of calls does no harm to the group, or to other desks."""
+
 import concurrent.futures
 import os
 import re
@@ -24,8 +25,11 @@ class Flood(ApiTest):
         return self.cluster.ask("status", "--wait")["replicas"][0]["counters"]
 
     def wrk(self, path, *words):
-        out = subprocess.check_output([tool("wrk"), "-t1", "-d1s", "--timeout", "30s", *map(str, words), self.url + path], text=True,
-                                      env={**os.environ, "BREAKWATER_TOKEN": self.token})
+        out = subprocess.check_output(
+            [tool("wrk"), "-t1", "-d1s", "--timeout", "30s", *map(str, words), self.url + path],
+            text=True,
+            env={**os.environ, "BREAKWATER_TOKEN": self.token},
+        )
         self.assertNotIn("Socket errors", out)
         return int(re.search(r"(\d+) requests in", out)[1])
 
@@ -49,15 +53,33 @@ class Flood(ApiTest):
         """Time is counted in slots, because the flood also takes this machine's processors."""
         self.start_gateway("--as", "desk-2")
         trace = self.cluster.tmp / "trace.csv"
-        trace.write_text("date,action,voyage,class,booking\n" + "".join(f"2026-01-01,reserve,W,C,{number}\n" for number in range(1, 41)))
-        flood = self.cluster.spawn(tool("wrk"), "-t1", "-c1000", "-d600s", "-s", ROOT / "tests/app/api/book.lua", self.url, "--", "keys",
-                                   env={**os.environ, "BREAKWATER_TOKEN": self.token})
+        trace.write_text(
+            "date,action,voyage,class,booking\n"
+            + "".join(f"2026-01-01,reserve,W,C,{number}\n" for number in range(1, 41))
+        )
+        flood = self.cluster.spawn(
+            tool("wrk"),
+            "-t1",
+            "-c1000",
+            "-d600s",
+            "-s",
+            ROOT / "tests/app/api/book.lua",
+            self.url,
+            "--",
+            "keys",
+            env={**os.environ, "BREAKWATER_TOKEN": self.token},
+        )
         wait_until(lambda: self.counters()["requests"] > 20, "the flood has begun")
         self.assertEqual(self.cluster.ask("replay", trace, "--desks", 1, "--capacity", "default=100")["accepted"], 40)
         flood.kill()
-        slots = [[command["client"] for command in slot["commands"]] for slot in self.cluster.ask("log", "--replica", 0)["slots"]]
+        slots = [
+            [command["client"] for command in slot["commands"]]
+            for slot in self.cluster.ask("log", "--replica", 0)["slots"]
+        ]
         served = [at for at, clients in enumerate(slots) if "desk-1" in clients]
         waits = sorted(later - earlier for earlier, later in zip(served, served[1:]))
-        self.assertGreater(sum(clients.count("desk-2") for clients in slots[served[0]:served[-1]]), 10 * len(served))
-        self.assertLessEqual(waits[len(waits) // 2], 6)  # a few slots are open when its request arrives; no queue is before it
+        self.assertGreater(sum(clients.count("desk-2") for clients in slots[served[0] : served[-1]]), 10 * len(served))
+        self.assertLessEqual(
+            waits[len(waits) // 2], 6
+        )  # a few slots are open when its request arrives; no queue is before it
         self.assertEqual({replica["unplanned_view_changes"] for replica in self.cluster.replicas().values()}, {0})

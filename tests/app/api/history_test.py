@@ -1,4 +1,5 @@
 """Readers whose copy has slots that the group has lost, because all replicas went back to a snapshot of their disks."""
+
 import contextlib
 import http.client
 import json
@@ -37,7 +38,7 @@ class AnotherHistory(ApiTest):
 
     def rows(self, file, query="SELECT booking FROM bookings"):
         with contextlib.closing(sqlite3.connect(file)) as database:
-            return {row for row, in database.execute(query)}
+            return {row for (row,) in database.execute(query)}
 
     def test_readers_that_are_ahead_of_an_idle_group_rebuild_and_say_so(self):
         self.launch(checkpoint_interval=4)
@@ -55,7 +56,12 @@ class AnotherHistory(ApiTest):
         self.roll_back()
         self.wait_for(404, "lost")
         self.assertRaises(http.client.IncompleteRead, events.read)
-        self.assertIn('"lost"', "".join(self.rows(self.cluster.dir / "followers/gateway-1/discarded-events-1.sqlite", "SELECT json FROM events")))
+        self.assertIn(
+            '"lost"',
+            "".join(
+                self.rows(self.cluster.dir / "followers/gateway-1/discarded-events-1.sqlite", "SELECT json FROM events")
+            ),
+        )
         self.assertEqual(Books(self.events("/v1/checkpoint")).occupied(), {})
         self.assertEqual(self.gateway.metrics()["gateway_discarded_histories"], 1)
         self.assertIn("history_discarded", self.cluster.run("doctor", "--json", expect=1).stdout)
@@ -67,7 +73,9 @@ class AnotherHistory(ApiTest):
         self.wait_for(200, "new")
         for after in void, void.split("/")[0]:
             self.assertEqual(self.call(410, "GET", f"/v1/changes?after={after}"), "diverged")
-        self.assertEqual([event["booking"] for event in self.events(f"/v1/changes?follow=false&after={position}")], ["new"])
+        self.assertEqual(
+            [event["booking"] for event in self.events(f"/v1/changes?follow=false&after={position}")], ["new"]
+        )
         self.assertIn("its tables are rebuilt", self.cluster.run("changes", "--to", f"sqlite:{tables}").stderr)
         self.assertEqual(self.rows(tables), {"new"})
 
@@ -113,10 +121,16 @@ class AnotherHistory(ApiTest):
 
     @full_tier
     def test_neither_a_liar_nor_a_restart_nor_a_reconfiguration_discards_a_copy(self):
-        self.cluster.launch("--fault-injection", start=("--byzantine", "1=bad-transfer"), settings={"checkpoint_interval": 4})
+        self.cluster.launch(
+            "--fault-injection", start=("--byzantine", "1=bad-transfer"), settings={"checkpoint_interval": 4}
+        )
         self.start_gateway()
-        steps = (lambda: None, lambda: (self.cluster.stop(), self.cluster.start()), lambda: self.cluster.change("--rotate", 1),
-                 lambda: (self.gateway.kill(), self.start_gateway()))
+        steps = (
+            lambda: None,
+            lambda: (self.cluster.stop(), self.cluster.start()),
+            lambda: self.cluster.change("--rotate", 1),
+            lambda: (self.gateway.kill(), self.start_gateway()),
+        )
         for turn, step in enumerate(steps):
             step()
             for number in range(7):

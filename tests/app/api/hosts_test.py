@@ -1,4 +1,5 @@
 """Gateways on several hosts are one client. Each host has a copy of that client's directory."""
+
 import collections
 import concurrent.futures
 import itertools
@@ -68,6 +69,7 @@ class Hosts(ApiTest):
 
         def book():
             return self.exchange("PUT", "/v1/bookings/1", {"voyage": "V", "class": "C"})[0]
+
         wait_until(lambda: book() < 300, "it books")
         self.cluster.stop()
         wait_until(lambda: book() == 503, "it has waited for a quorum in vain")
@@ -75,7 +77,10 @@ class Hosts(ApiTest):
         wait_until(lambda: book() < 300, "it books again")
 
         def requests():
-            commands = [command for slot in self.cluster.ask("log", "--replica", 0)["slots"] for command in slot["commands"]]
+            commands = [
+                command for slot in self.cluster.ask("log", "--replica", 0)["slots"] for command in slot["commands"]
+            ]
             return {command["request"] for command in commands if command["client"] == "desk-1" and "call" in command}
+
         wait_until(lambda: len(requests()) >= 2, "replica 0 has both")
         self.assertEqual(len({request.partition(":")[0] for request in requests()}), 1, requests())

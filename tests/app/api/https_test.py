@@ -1,4 +1,5 @@
 """The gateway serves HTTPS to clients that check its certificate."""
+
 import http.client
 import json
 import os
@@ -16,19 +17,57 @@ NAME = "booking.test"
 
 def make_certificate(folder, stem):
     chain, key = folder / f"{stem}.crt", folder / f"{stem}.key"
-    subprocess.run([tool("openssl"), "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
-                    "-subj", f"/CN={stem}", "-addext", f"subjectAltName=DNS:{NAME},IP:127.0.0.1", "-out", chain, "-keyout", key],
-                   check=True, capture_output=True)
+    subprocess.run(
+        [
+            tool("openssl"),
+            "req",
+            "-x509",
+            "-newkey",
+            "ec",
+            "-pkeyopt",
+            "ec_paramgen_curve:P-256",
+            "-nodes",
+            "-subj",
+            f"/CN={stem}",
+            "-addext",
+            f"subjectAltName=DNS:{NAME},IP:127.0.0.1",
+            "-out",
+            chain,
+            "-keyout",
+            key,
+        ],
+        check=True,
+        capture_output=True,
+    )
     return chain, key
 
 
 def date_certificate(chain, key, begin, end):
     """Signs it again, with these Unix times. Before OpenSSL 3.4, only `openssl ca` can set them."""
     (chain.parent / "index").write_text("")
-    (chain.parent / "ca.cnf").write_text("[own]\ndatabase = index\nserial = serial\npolicy = names\n[names]\ncommonName = supplied\n")
+    (chain.parent / "ca.cnf").write_text(
+        "[own]\ndatabase = index\nserial = serial\npolicy = names\n[names]\ncommonName = supplied\n"
+    )
     begin, end = (time.strftime("%y%m%d%H%M%SZ", time.gmtime(at)) for at in (begin, end))
-    subprocess.run([tool("openssl"), *"ca -batch -config ca.cnf -name own -md sha256 -rand_serial -outdir . -notext -out dated".split(),
-                    "-cert", chain, "-keyfile", key, "-ss_cert", chain, "-startdate", begin, "-enddate", end], cwd=chain.parent, check=True, capture_output=True)
+    subprocess.run(
+        [
+            tool("openssl"),
+            *"ca -batch -config ca.cnf -name own -md sha256 -rand_serial -outdir . -notext -out dated".split(),
+            "-cert",
+            chain,
+            "-keyfile",
+            key,
+            "-ss_cert",
+            chain,
+            "-startdate",
+            begin,
+            "-enddate",
+            end,
+        ],
+        cwd=chain.parent,
+        check=True,
+        capture_output=True,
+    )
     (chain.parent / "dated").replace(chain)
 
 
@@ -44,7 +83,9 @@ class Https(SharedApiTest):
         return ssl.create_default_context(cafile=self.cluster.tmp / "served.crt")
 
     def connection(self, url=None, context=None):
-        connection = http.client.HTTPSConnection("127.0.0.1", self.gateway.port, timeout=TIMEOUT_S, context=context or self.context())
+        connection = http.client.HTTPSConnection(
+            "127.0.0.1", self.gateway.port, timeout=TIMEOUT_S, context=context or self.context()
+        )
         self.addCleanup(connection.close)
         return connection
 
@@ -67,8 +108,11 @@ class Https(SharedApiTest):
             context = self.context()
             context.maximum_version = version
             context.options &= ~getattr(ssl, "OP_IGNORE_UNEXPECTED_EOF", 0)
-            with context.wrap_socket(socket.create_connection(("127.0.0.1", self.gateway.port), TIMEOUT_S), server_hostname=NAME,
-                                     suppress_ragged_eofs=False) as link:
+            with context.wrap_socket(
+                socket.create_connection(("127.0.0.1", self.gateway.port), TIMEOUT_S),
+                server_hostname=NAME,
+                suppress_ragged_eofs=False,
+            ) as link:
                 request = "GET /healthz HTTP/1.1\r\nHost: localhost\r\n"
                 link.sendall(f"{request}\r\n{request}Connection: close\r\n\r\n".encode())
                 self.assertEqual(link.makefile("rb").read().count(b"HTTP/1.1 200"), 2)
@@ -109,12 +153,26 @@ class Https(SharedApiTest):
         def served_end():
             connection = self.connection(context=ssl._create_unverified_context())
             connection.request("GET", "/metrics")
-            return int(connection.getresponse().read().split(b"\nbreakwater_gateway_certificate_expiry_timestamp_seconds ")[1].split()[0])
+            return int(
+                connection.getresponse()
+                .read()
+                .split(b"\nbreakwater_gateway_certificate_expiry_timestamp_seconds ")[1]
+                .split()[0]
+            )
 
         def causes():
-            return [finding["cause"] for finding in self.cluster.ask("doctor", expect=None)["findings"] if "dates.crt" in finding["what"]]
+            return [
+                finding["cause"]
+                for finding in self.cluster.ask("doctor", expect=None)["findings"]
+                if "dates.crt" in finding["what"]
+            ]
 
-        (chain, key), now, day, log = make_certificate(self.cluster.tmp, "dates"), int(time.time()), 86400, self.cluster.tmp / "dates.log"
+        (chain, key), now, day, log = (
+            make_certificate(self.cluster.tmp, "dates"),
+            int(time.time()),
+            86400,
+            self.cluster.tmp / "dates.log",
+        )
         date_certificate(chain, key, now - day, now + 15 * day)
         self.start_gateway("--tls-cert", chain, "--tls-key", key, stderr=self.enterContext(log.open("w")))
         for begin, text in (now - 2 * day, "expired at"), (now + day, "is not valid before"):
@@ -129,8 +187,10 @@ class Https(SharedApiTest):
 
     def test_wrong_files_get_one_line(self):
         chain, (_, other_key) = self.cluster.tmp / "served.crt", make_certificate(self.cluster.tmp, "other")
-        for words, text in ((("--tls-cert", chain), "give both"),
-                            (("--tls-cert", self.cluster.tmp / "none", "--tls-key", other_key), "cannot be read"),
-                            (("--tls-cert", chain, "--tls-key", other_key), "that certificate's key")):
+        for words, text in (
+            (("--tls-cert", chain), "give both"),
+            (("--tls-cert", self.cluster.tmp / "none", "--tls-key", other_key), "cannot be read"),
+            (("--tls-cert", chain, "--tls-key", other_key), "that certificate's key"),
+        ):
             error = self.cluster.run("gateway", "--listen", "127.0.0.1:0", *words, expect=2).stderr
             self.assertEqual((text in error, len(error.splitlines())), (True, 1), error)

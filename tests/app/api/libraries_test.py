@@ -1,4 +1,5 @@
 """Builds the C++ examples against the installed package, and runs them."""
+
 import os
 import pathlib
 import re
@@ -33,12 +34,24 @@ class Libraries(ClusterTest):
         cache = (BUILD / "CMakeCache.txt").read_text()
         cls.compiler = re.search(r"^CMAKE_CXX_COMPILER:\w+=(.*)", cache, re.MULTILINE)[1]
         for build, targets in ((cls.client, ["verify", "reserve"]), (cls.server, ["counter"])):
-            run(CMAKE, "-S", ROOT / "sdk/examples", "-B", build, "-G", "Ninja", f"-DCMAKE_PREFIX_PATH={cls.prefix}",
-                f"-DCMAKE_CXX_COMPILER={cls.compiler}", f"-DCOMPONENT={build.name}", "-DCMAKE_EXE_LINKER_FLAGS=-Wl,--strip-debug")
+            run(
+                CMAKE,
+                "-S",
+                ROOT / "sdk/examples",
+                "-B",
+                build,
+                "-G",
+                "Ninja",
+                f"-DCMAKE_PREFIX_PATH={cls.prefix}",
+                f"-DCMAKE_CXX_COMPILER={cls.compiler}",
+                f"-DCOMPONENT={build.name}",
+                "-DCMAKE_EXE_LINKER_FLAGS=-Wl,--strip-debug",
+            )
             run(CMAKE, "--build", build, "--target", *targets)
 
     def expect_refusals(self, recorded, own, commands, **program):
         """A program with the service `own` refuses the stopped cluster of the service `recorded`."""
+
         def expect_refusal(*words):
             lines = self.cluster.run(*words, expect=2, **program).stderr.splitlines()
             self.assertEqual(len(lines), 1, lines)
@@ -48,9 +61,21 @@ class Libraries(ClusterTest):
             return {path: (path.stat().st_size, path.stat().st_mtime_ns) for path in self.cluster.dir.rglob("*")}
 
         before = files()
-        for words in (["start", "--detach"], ["replica", "--id", 0], ["replica", "--learn"], ["status"], ["audit"],
-                      ["log", "--replica", 0], ["gateway"], ["store", "check", "--replica", 0], ["group", "show"],
-                      ["group", "change", "--rotate", 0], ["client", "add", "night", "--role", "desk"], ["stop"], *commands):
+        for words in (
+            ["start", "--detach"],
+            ["replica", "--id", 0],
+            ["replica", "--learn"],
+            ["status"],
+            ["audit"],
+            ["log", "--replica", 0],
+            ["gateway"],
+            ["store", "check", "--replica", 0],
+            ["group", "show"],
+            ["group", "change", "--rotate", 0],
+            ["client", "add", "night", "--role", "desk"],
+            ["stop"],
+            *commands,
+        ):
             expect_refusal(*words)
         self.assertEqual(files(), before)
         file = self.cluster.dir / "cluster.toml"
@@ -75,12 +100,24 @@ class Libraries(ClusterTest):
         def found(program, libraries, symbols):
             link_line = run("ninja", "-C", program.parent, "-t", "commands", program.name).splitlines()[-1]
             table = run("nm", "--demangle", program)
-            return [name for name in libraries if re.search(name, link_line)] + [name for name in symbols if name in table]
+            return [name for name in libraries if re.search(name, link_line)] + [
+                name for name in symbols if name in table
+            ]
 
         self.assertEqual(found(self.client / "reserve", SERVER_LIBRARIES, SERVER_SYMBOLS), [])
-        self.assertEqual(found(self.client / "verify", [*SERVER_LIBRARIES, "libzmq|-lzmq", "libssl|-lssl"], [*SERVER_SYMBOLS, " zmq_", " SSL_"]), [])
+        self.assertEqual(
+            found(
+                self.client / "verify",
+                [*SERVER_LIBRARIES, "libzmq|-lzmq", "libssl|-lssl"],
+                [*SERVER_SYMBOLS, " zmq_", " SSL_"],
+            ),
+            [],
+        )
         # The same search finds them all in a server. libpq is optional.
-        libraries, symbols = [*SERVER_LIBRARIES[:-1], "libzmq|-lzmq", "libssl|-lssl"], [*SERVER_SYMBOLS[:-1], " zmq_", " SSL_"]
+        libraries, symbols = (
+            [*SERVER_LIBRARIES[:-1], "libzmq|-lzmq", "libssl|-lssl"],
+            [*SERVER_SYMBOLS[:-1], " zmq_", " SSL_"],
+        )
         self.assertEqual(found(self.server / "counter", libraries, symbols), libraries + symbols)
 
     def test_the_verify_example_accepts_real_proofs_and_refuses_altered_ones(self):
@@ -89,16 +126,36 @@ class Libraries(ClusterTest):
             return run(self.client / "verify", kind, self.cluster.tmp / "proof", cluster_file, expect=expect)
 
         def evidence_files():
-            return [piece["file"] for piece in self.cluster.ask("audit", expect=None)["evidence"] if piece["kind"] == "conflicting_pre_prepares"]
+            return [
+                piece["file"]
+                for piece in self.cluster.ask("audit", expect=None)["evidence"]
+                if piece["kind"] == "conflicting_pre_prepares"
+            ]
 
         self.cluster.launch("--fault-injection", start=["--byzantine", "0=equivocate"], timers=DEFAULT_TIMERS)
         self.load.start()
         wait_until(evidence_files, "the audit convicts the primary")
         self.load.stop()
-        slot = self.cluster.ask("book", "reserve", "--voyage", "V", "--class", "C", "--booking", 1, "--receipt", self.cluster.tmp / "receipt")["sequence"]
+        slot = self.cluster.ask(
+            "book",
+            "reserve",
+            "--voyage",
+            "V",
+            "--class",
+            "C",
+            "--booking",
+            1,
+            "--receipt",
+            self.cluster.tmp / "receipt",
+        )["sequence"]
         self.cluster.stop()
-        proofs = {"receipt": (self.cluster.tmp / "receipt").read_bytes(), "evidence": pathlib.Path(evidence_files()[0]).read_bytes()}
-        self.assertEqual(verify("receipt", proofs["receipt"], expect=0), f"slot {slot} executed 1 command, signed by 2 replicas\n")
+        proofs = {
+            "receipt": (self.cluster.tmp / "receipt").read_bytes(),
+            "evidence": pathlib.Path(evidence_files()[0]).read_bytes(),
+        }
+        self.assertEqual(
+            verify("receipt", proofs["receipt"], expect=0), f"slot {slot} executed 1 command, signed by 2 replicas\n"
+        )
         self.assertRegex(verify("evidence", proofs["evidence"], expect=0), "^convicts replica 0: ")
         self.cluster.run("init", dir=self.cluster.tmp / "other")
         for kind, proof in proofs.items():
@@ -129,15 +186,26 @@ class Libraries(ClusterTest):
         self.assertEqual(self.cluster.ask("send", "add visits 5", **counter)["result"], "5")
         run(self.client / "reserve", self.cluster.dir, 8841, expect=2)  # it executed, so its outcome is not unknown
         self.cluster.change("--engine", "pbft", "--add", "127.0.0.1", **counter)
-        self.assertEqual(self.cluster.ask("send", "add visits 2", "--receipt", self.cluster.tmp / "r", **counter)["result"], "7")
-        proved = self.cluster.ask("receipt", "verify", self.cluster.tmp / "r", "--roster", self.cluster.dir / "cluster.toml", **counter)
+        self.assertEqual(
+            self.cluster.ask("send", "add visits 2", "--receipt", self.cluster.tmp / "r", **counter)["result"], "7"
+        )
+        proved = self.cluster.ask(
+            "receipt", "verify", self.cluster.tmp / "r", "--roster", self.cluster.dir / "cluster.toml", **counter
+        )
         self.assertEqual((proved["commands"][0]["text"], proved["results"][0]["result"]["text"]), ("add visits 2", "7"))
         self.assertIn("add visits 5", self.cluster.run("log", "--replica", 0, **counter).stdout)
         self.load.expect_sound(**counter)
         self.expect_refusals("counter", "booking", [["book", "confirm", "--booking", 1], ["changes"]])
-        refusal = self.cluster.run("receipt", "verify", self.cluster.tmp / "r", "--roster", self.cluster.dir / "cluster.toml", expect=2).stderr
+        refusal = self.cluster.run(
+            "receipt", "verify", self.cluster.tmp / "r", "--roster", self.cluster.dir / "cluster.toml", expect=2
+        ).stderr
         self.assertIn("belongs to the service 'counter'", refusal)
         for engine in ("pbft", "raft"):
-            self.assertEqual(self.cluster.ask("sim", "--engine", engine, "--seeds", "1..16", "--jobs", 1, **counter)["violations"], [])
-        failed = self.cluster.ask("sim", "--engine", "raft", "--byzantine", "0=equivocate", "--seeds", "1..40", "--first", expect=1, **counter)
+            self.assertEqual(
+                self.cluster.ask("sim", "--engine", engine, "--seeds", "1..16", "--jobs", 1, **counter)["violations"],
+                [],
+            )
+        failed = self.cluster.ask(
+            "sim", "--engine", "raft", "--byzantine", "0=equivocate", "--seeds", "1..40", "--first", expect=1, **counter
+        )
         self.assertTrue(failed["violations"][0]["rerun"].startswith(f"{counter['program']} sim "), failed)

@@ -1,4 +1,5 @@
 """Test cases that share a gateway, and write raw requests."""
+
 import http.client
 import itertools
 import os
@@ -25,7 +26,12 @@ class OneGateway(SharedApiTest):
         return response
 
     def put_header(self, *fields, version="1.1"):
-        lines = f"PUT /v1/bookings/{next(IDS)} HTTP/{version}", "Host: localhost", f"Authorization: Bearer {self.token}", *fields
+        lines = (
+            f"PUT /v1/bookings/{next(IDS)} HTTP/{version}",
+            "Host: localhost",
+            f"Authorization: Bearer {self.token}",
+            *fields,
+        )
         return "\r\n".join(lines) + "\r\n\r\n"
 
     def is_listening(self, url=None):

@@ -1,4 +1,5 @@
 """A gateway answers from its own execution of the log (docs/adr/0027-learners-count-commits.md)."""
+
 import re
 import shutil
 
@@ -21,7 +22,11 @@ class OwnExecution(ApiTest):
             status, answer = self.exchange("PUT", f"/v1/bookings/{number}", {"voyage": "V", "class": "C"})
             slot = self.slot
             shown, booking = self.exchange("GET", f"/v1/bookings/{number}")
-            return (status, shown, slot) == (201, 200, self.slot) and f'"C-{number}"'.encode() in answer and f'"C-{number}"'.encode() in booking
+            return (
+                (status, shown, slot) == (201, 200, self.slot)
+                and f'"C-{number}"'.encode() in answer
+                and f'"C-{number}"'.encode() in booking
+            )
 
         wait_until(lambda: all(is_right() for _ in range(4)), "four answers in a row are right")
 

@@ -1,4 +1,5 @@
 """A real PostgreSQL, a real PgBouncer, and a proxy that breaks connections at a commit."""
+
 import contextlib
 import glob
 import itertools
@@ -32,16 +33,31 @@ class Postgresql:
         self.port, self.numbers = free_port(), itertools.count()
         if AS_USER:
             shutil.chown(self.dir, "nobody")
-        subprocess.run([INITDB, "-D", "data", "-U", "site", "-A", "trust", "-N"], check=True, stdout=subprocess.DEVNULL, cwd=self.dir, **AS_USER)
-        (self.dir / "data/pg_hba.conf").write_text("host all site 127.0.0.1/32 trust\nhost all all 127.0.0.1/32 scram-sha-256\n")
+        subprocess.run(
+            [INITDB, "-D", "data", "-U", "site", "-A", "trust", "-N"],
+            check=True,
+            stdout=subprocess.DEVNULL,
+            cwd=self.dir,
+            **AS_USER,
+        )
+        (self.dir / "data/pg_hba.conf").write_text(
+            "host all site 127.0.0.1/32 trust\nhost all all 127.0.0.1/32 scram-sha-256\n"
+        )
         self.start()
 
     def start(self):
-        self.server = self.serve(self.port, self.programs / "postgres", "-D", "data", "-k", "", "-h", "127.0.0.1", "-p", str(self.port), "-F")
+        self.server = self.serve(
+            self.port, self.programs / "postgres", "-D", "data", "-k", "", "-h", "127.0.0.1", "-p", str(self.port), "-F"
+        )
 
     def serve(self, port, *words):
         server = subprocess.Popen(words, stderr=subprocess.DEVNULL, cwd=self.dir, **AS_USER)
-        wait_until(lambda: subprocess.run([self.programs / "pg_isready", "-q", "-d", self.url("postgres", port)]).returncode == 0, "it listens")
+        wait_until(
+            lambda: (
+                subprocess.run([self.programs / "pg_isready", "-q", "-d", self.url("postgres", port)]).returncode == 0
+            ),
+            "it listens",
+        )
         return server
 
     def stop(self):
@@ -68,11 +84,15 @@ class Postgresql:
         """Returns its process and its port. With one connection to the server, all clients share one session."""
         port = free_port()
         (self.dir / "users").write_text('"site" ""\n')
-        (self.dir / "pool.ini").write_text(f"[databases]\n* = host=127.0.0.1 port={self.port}\n[pgbouncer]\nlisten_addr=127.0.0.1\nlisten_port={port}\n"
-                                           "unix_socket_dir=\nauth_type=trust\nauth_file=users\npool_mode=transaction\ndefault_pool_size=1\n")
+        (self.dir / "pool.ini").write_text(
+            f"[databases]\n* = host=127.0.0.1 port={self.port}\n[pgbouncer]\nlisten_addr=127.0.0.1\nlisten_port={port}\n"
+            "unix_socket_dir=\nauth_type=trust\nauth_file=users\npool_mode=transaction\ndefault_pool_size=1\n"
+        )
         for name in ("users", "pool.ini"):
             (self.dir / name).chmod(0o644)
-        return self.serve(port, shutil.copy(PGBOUNCER, self.dir), "pool.ini"), port  # its user may not reach build/tools
+        return self.serve(
+            port, shutil.copy(PGBOUNCER, self.dir), "pool.ini"
+        ), port  # its user may not reach build/tools
 
 
 class CommitCutter:
@@ -91,7 +111,10 @@ class CommitCutter:
     def serve(self):
         with contextlib.suppress(OSError):
             while True:
-                with self.listener.accept()[0] as client, socket.create_connection(("127.0.0.1", self.server_port)) as server:
+                with (
+                    self.listener.accept()[0] as client,
+                    socket.create_connection(("127.0.0.1", self.server_port)) as server,
+                ):
                     self.relay(client, server)
 
     def relay(self, client, server):

@@ -1,4 +1,5 @@
 """Real proxies and real clients: nginx and HAProxy in their default settings and as docs/operations/ sets them up."""
+
 import os
 import re
 import signal
@@ -18,8 +19,12 @@ DEFAULTS = {
                       bind 127.0.0.1:8000
                       option httpchk
                       server one 192.0.2.1:8080 check
-                      server two 192.0.2.2:8080 check\n"""}
-EXAMPLES = {"nginx": (ROOT / "docs/operations/nginx.conf").read_text(), "haproxy": (ROOT / "docs/operations/haproxy.cfg").read_text()}
+                      server two 192.0.2.2:8080 check\n""",
+}
+EXAMPLES = {
+    "nginx": (ROOT / "docs/operations/nginx.conf").read_text(),
+    "haproxy": (ROOT / "docs/operations/haproxy.cfg").read_text(),
+}
 
 
 @needs("nginx")
@@ -33,8 +38,12 @@ class Proxies(OneGateway):
             self.assertIn(old, settings)
             settings = settings.replace(old, new.removeprefix("http://"))
         if name == "nginx":
-            paths = "".join(f"{kind}_temp_path {home};" for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
-            settings = f"daemon off; master_process off; pid pid; events {{}} http {{ access_log off; {paths}\n{settings} }}"
+            paths = "".join(
+                f"{kind}_temp_path {home};" for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi")
+            )
+            settings = (
+                f"daemon off; master_process off; pid pid; events {{}} http {{ access_log off; {paths}\n{settings} }}"
+            )
             words = ["-p", home, "-e", home / "log", "-c", home / "settings"]
         else:
             settings = f"global\n maxconn 100\n stats socket {home}/stats\n{settings}"
@@ -56,14 +65,27 @@ class Proxies(OneGateway):
                 return re.findall(r",(?:\* )?(INI|L\d\w+),", lines.read())
 
     def book(self, url):
-        with self.connect(self.put_header(f"Content-Length: {len(BODY)}") + BODY, url) as caller, self.answer_on(caller) as answer:
+        with (
+            self.connect(self.put_header(f"Content-Length: {len(BODY)}") + BODY, url) as caller,
+            self.answer_on(caller) as answer,
+        ):
             answer.read()
             return answer.status
 
     def expect_client_works(self, *command):
-        urls = [self.url] + [self.start_proxy(name, kind[name], self.url, self.url) for kind in (DEFAULTS, EXAMPLES) for name in kind]
-        done = subprocess.run([*command, self.token, *urls], cwd=ROOT / "tests/app/api/clients", capture_output=True, text=True, timeout=TIMEOUT_S)
-        self.assertEqual([line.split()[-1] for line in done.stdout.splitlines()], ["201", "201", "201", "true"] * len(urls), done)
+        urls = [self.url] + [
+            self.start_proxy(name, kind[name], self.url, self.url) for kind in (DEFAULTS, EXAMPLES) for name in kind
+        ]
+        done = subprocess.run(
+            [*command, self.token, *urls],
+            cwd=ROOT / "tests/app/api/clients",
+            capture_output=True,
+            text=True,
+            timeout=TIMEOUT_S,
+        )
+        self.assertEqual(
+            [line.split()[-1] for line in done.stdout.splitlines()], ["201", "201", "201", "true"] * len(urls), done
+        )
 
     @needs("node")
     def test_node(self):
@@ -76,7 +98,10 @@ class Proxies(OneGateway):
     def test_the_health_checks_of_haproxy_pass(self):
         for kind, servers in ((DEFAULTS, 2), (EXAMPLES, 4)):
             self.start_proxy("haproxy", kind["haproxy"], self.url, self.url)
-            wait_until(lambda: os.path.exists(self.stats) and self.health_checks() == ["L7OK"] * servers, "each check has passed")
+            wait_until(
+                lambda: os.path.exists(self.stats) and self.health_checks() == ["L7OK"] * servers,
+                "each check has passed",
+            )
 
     def test_a_proxy_that_adds_no_header_opens_neither_writes_nor_faults(self):
         self.start_gateway()
@@ -87,7 +112,9 @@ class Proxies(OneGateway):
 
     def test_with_the_examples_no_call_fails_when_a_gateway_stops(self):
         self.start_gateway("--timeout", 60)
-        urls = [self.start_proxy(name, settings, self.url, type(self).gateway.url) for name, settings in EXAMPLES.items()]
+        urls = [
+            self.start_proxy(name, settings, self.url, type(self).gateway.url) for name, settings in EXAMPLES.items()
+        ]
         self.assertEqual([self.book(url) for url in urls * 4], [201] * 8)
         self.gateway.process.send_signal(signal.SIGTERM)
         while self.is_listening():

@@ -1,4 +1,5 @@
 """The Python library against scripted gateways and a real one, and its types."""
+
 import datetime
 import http.server
 import importlib.util
@@ -17,10 +18,26 @@ import breakwater
 from app.api.case import ApiTest
 from rig import ROOT, free_port, needs
 
-BOOKING = {"booking": "1", "voyage": "V", "voyages": ["V"], "class": "C", "suite": "C-1", "state": "confirmed", "owner": "desk-1"}
-REASONS = {400: "malformed", 401: "no_token", 409: "sold_out", 410: "call_too_old", 412: "deadline_passed", 503: "no_quorum", 504: "unknown"}
+BOOKING = {
+    "booking": "1",
+    "voyage": "V",
+    "voyages": ["V"],
+    "class": "C",
+    "suite": "C-1",
+    "state": "confirmed",
+    "owner": "desk-1",
+}
+REASONS = {
+    400: "malformed",
+    401: "no_token",
+    409: "sold_out",
+    410: "call_too_old",
+    412: "deadline_passed",
+    503: "no_quorum",
+    504: "unknown",
+}
 
-USER_PROGRAM = '''
+USER_PROGRAM = """
 import breakwater
 site = breakwater.Client("http://localhost:8080", token="secret")
 try:
@@ -31,7 +48,7 @@ except breakwater.Unknown as unknown:
 except breakwater.Refused as refusal:
     print(refusal.reason.upper())
 site.confirm(None)  # type: ignore[arg-type]
-'''
+"""
 
 
 class Gateway(http.server.BaseHTTPRequestHandler):
@@ -39,16 +56,24 @@ class Gateway(http.server.BaseHTTPRequestHandler):
 
     def do_POST(self):
         server = self.server
-        server.attempts.append((self.path.split("/")[1], self.headers["Idempotency-Key"], self.headers["Breakwater-Deadline"]))
+        server.attempts.append(
+            (self.path.split("/")[1], self.headers["Idempotency-Key"], self.headers["Breakwater-Deadline"])
+        )
         status = server.statuses.pop(0) if len(server.statuses) > 1 else server.statuses[0]
         if status == "503, then 412":
-            status = 412 if time.time() > datetime.datetime.fromisoformat(self.headers["Breakwater-Deadline"]).timestamp() else 503
+            status = (
+                412
+                if time.time() > datetime.datetime.fromisoformat(self.headers["Breakwater-Deadline"]).timestamp()
+                else 503
+            )
         if status:
             self.send_response_only(status)
             if status != 502:
                 self.send_header("Breakwater-Slot", "7")
             self.end_headers()
-            self.wfile.write(json.dumps(BOOKING if status == 200 else {"reason": REASONS.get(status), "detail": ""}).encode())
+            self.wfile.write(
+                json.dumps(BOOKING if status == 200 else {"reason": REASONS.get(status), "detail": ""}).encode()
+            )
 
     def do_GET(self):
         """It is ready at slot 5, and never reaches the slot of the write."""
@@ -66,7 +91,9 @@ class Python(unittest.TestCase):
         self.addCleanup(self.server.shutdown)
         # The library's clocks advance only by its pauses, so a call of a minute takes no time.
         self.now = time.time()
-        self.enterContext(unittest.mock.patch.multiple(time, time=lambda: self.now, monotonic=lambda: self.now, sleep=self.sleep))
+        self.enterContext(
+            unittest.mock.patch.multiple(time, time=lambda: self.now, monotonic=lambda: self.now, sleep=self.sleep)
+        )
 
     def sleep(self, seconds):
         self.now += seconds
@@ -81,16 +108,23 @@ class Python(unittest.TestCase):
 
     def test_it_reports_failure_only_if_no_attempt_can_have_executed(self):
         for outcome, statuses, key in (
-                (breakwater.Booking, [504, 503, 0, 502, 401, 200], None), (breakwater.Refused, [504, 409], None), (breakwater.Refused, [401], None),
-                (breakwater.Unknown, [503], None), (breakwater.NotSent, ["503, then 412"], None), (breakwater.NotSent, [504, "503, then 412"], None),
-                *((breakwater.Unknown, [first, then], None) for first in (504, 502, 0) for then in (503, 401, 400)),
-                (breakwater.Unknown, [503], "mine"), (breakwater.Unknown, [401], "mine"), (breakwater.Refused, [400], "mine"),
-                (breakwater.Booking, [200], 'a "b"')):
+            (breakwater.Booking, [504, 503, 0, 502, 401, 200], None),
+            (breakwater.Refused, [504, 409], None),
+            (breakwater.Refused, [401], None),
+            (breakwater.Unknown, [503], None),
+            (breakwater.NotSent, ["503, then 412"], None),
+            (breakwater.NotSent, [504, "503, then 412"], None),
+            *((breakwater.Unknown, [first, then], None) for first in (504, 502, 0) for then in (503, 401, 400)),
+            (breakwater.Unknown, [503], "mine"),
+            (breakwater.Unknown, [401], "mine"),
+            (breakwater.Refused, [400], "mine"),
+            (breakwater.Booking, [200], 'a "b"'),
+        ):
             with self.subTest(statuses=statuses, key=key):
                 got = self.confirm(statuses, key)
                 self.assertIsInstance(got, outcome)
                 gateways, keys, deadlines = zip(*self.server.attempts)
-                self.assertEqual(gateways, tuple("ab" * len(gateways))[:len(gateways)])
+                self.assertEqual(gateways, tuple("ab" * len(gateways))[: len(gateways)])
                 self.assertEqual((set(keys), len(set(deadlines))), ({json.dumps(key or got.idempotency_key)}, 1))
         self.assertNotEqual(self.confirm([200]).idempotency_key, self.confirm([200]).idempotency_key)
 
@@ -111,29 +145,41 @@ class Python(unittest.TestCase):
 
 class Installed(ApiTest):
     def python(self, *words):
-        return self.cluster.finish(self.cluster.spawn(sys.executable, "-E", *words)).stdout  # -E: without the PYTHONPATH of the tests
+        return self.cluster.finish(
+            self.cluster.spawn(sys.executable, "-E", *words)
+        ).stdout  # -E: without the PYTHONPATH of the tests
 
     @unittest.skipUnless(importlib.util.find_spec("pip"), "pip is not installed")
     def test_pip_installs_the_python_library(self):
-        self.python("-B", "-m", "pip", "install", "--no-index", "--target", self.cluster.tmp / "site", ROOT / "sdk/python")
+        self.python(
+            "-B", "-m", "pip", "install", "--no-index", "--target", self.cluster.tmp / "site", ROOT / "sdk/python"
+        )
         self.assertTrue((self.cluster.tmp / "site/breakwater/py.typed").exists())
         self.cluster.launch()
         self.start_gateway()
-        script = (f"import sys; sys.path.insert(0, '{self.cluster.tmp / 'site'}'); import breakwater, json\n"
-                  f"site = breakwater.Client('http://127.0.0.1:{free_port()}', '{self.url}', token='{self.token}')\n"
-                  "site.reserve(1, 'V', suite_class='C', hold_s=600); site.prolong(1, 900)\n"
-                  "site.change(1, suite='C-9'); site.confirm(1); site.cancel(2)\n"
-                  "print(json.dumps([site.booking(1).suite, [event['type'] for event in site.changes(follow=False)]]))")
-        self.assertEqual(json.loads(self.python("-c", script)), ["C-9", ["opened", "held", "prolonged", "changed", "confirmed"]])
+        script = (
+            f"import sys; sys.path.insert(0, '{self.cluster.tmp / 'site'}'); import breakwater, json\n"
+            f"site = breakwater.Client('http://127.0.0.1:{free_port()}', '{self.url}', token='{self.token}')\n"
+            "site.reserve(1, 'V', suite_class='C', hold_s=600); site.prolong(1, 900)\n"
+            "site.change(1, suite='C-9'); site.confirm(1); site.cancel(2)\n"
+            "print(json.dumps([site.booking(1).suite, [event['type'] for event in site.changes(follow=False)]]))"
+        )
+        self.assertEqual(
+            json.loads(self.python("-c", script)), ["C-9", ["opened", "held", "prolonged", "changed", "confirmed"]]
+        )
         with self.assertRaises(breakwater.NotSent):
             breakwater.Client(f"http://127.0.0.1:{free_port()}", timeout_s=0.2).confirm(1)
         self.gateway.process.send_signal(signal.SIGSTOP)
         with self.assertRaises(breakwater.Unknown):
             self.site(timeout_s=0.2).cancel(1)
         self.gateway.process.send_signal(signal.SIGCONT)
-        parties = [self.site().reserve_party(["a", 2], ["V"], suite_class="C", idempotency_key="party") for _ in range(2)]
+        parties = [
+            self.site().reserve_party(["a", 2], ["V"], suite_class="C", idempotency_key="party") for _ in range(2)
+        ]
         self.assertEqual([[one.id for one in party] for party in parties], [["a", "2"]] * 2)
-        self.assertEqual(self.site().confirm(1).owner, "desk-1")  # the attempts that waited in the gateway came too late
+        self.assertEqual(
+            self.site().confirm(1).owner, "desk-1"
+        )  # the attempts that waited in the gateway came too late
 
 
 class Types(unittest.TestCase):
@@ -141,5 +187,10 @@ class Types(unittest.TestCase):
     def test_the_library_and_a_program_that_uses_it_pass_mypy_strict(self):
         with tempfile.TemporaryDirectory() as tmp:
             pathlib.Path(tmp, "user.py").write_text(USER_PROGRAM)
-            done = subprocess.run(["mypy", "--strict", "--cache-dir=/dev/null", ROOT / "sdk/python", "user.py"], cwd=tmp, capture_output=True, text=True)
+            done = subprocess.run(
+                ["mypy", "--strict", "--cache-dir=/dev/null", ROOT / "sdk/python", "user.py"],
+                cwd=tmp,
+                capture_output=True,
+                text=True,
+            )
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)

@@ -1,4 +1,5 @@
 """What the gateway says about itself: /readyz and its own metrics."""
+
 import shutil
 
 from app.api.case import ApiTest
@@ -13,7 +14,10 @@ class Readiness(ApiTest):
 
     def outcomes(self):
         metrics = self.gateway.metrics()
-        return [metrics[f'gateway_writes_total{{outcome="{name}"}}'] for name in ("executed", "rejected", "not_sent", "unknown")]
+        return [
+            metrics[f'gateway_writes_total{{outcome="{name}"}}']
+            for name in ("executed", "rejected", "not_sent", "unknown")
+        ]
 
     def executed(self):
         return self.cluster.ask("status", "--wait")["replicas"][0]["executed"]
@@ -39,13 +43,25 @@ class Readiness(ApiTest):
         self.addCleanup(events.close)
         wait_until(lambda: self.gateway.metrics()["gateway_state_slot"] == self.executed(), "it has every slot")
         metrics, put = self.gateway.metrics(), 'method="PUT",route="/v1/bookings/*"'
-        self.assertEqual([metrics[f'gateway_answers_total{{{put},status="{status}"}}'] for status in (201, 409, 422)], [1, 1, 1])
-        self.assertEqual([metrics[f"gateway_answer_seconds_count{{{put}}}"], metrics[f'gateway_answer_seconds_bucket{{{put},le="+Inf"}}']], [3, 3])
+        self.assertEqual(
+            [metrics[f'gateway_answers_total{{{put},status="{status}"}}'] for status in (201, 409, 422)], [1, 1, 1]
+        )
+        self.assertEqual(
+            [
+                metrics[f"gateway_answer_seconds_count{{{put}}}"],
+                metrics[f'gateway_answer_seconds_bucket{{{put},le="+Inf"}}'],
+            ],
+            [3, 3],
+        )
         for histogram in "gateway_answer_seconds", "commit_seconds":
-            bounds = {float(name.split('le="')[1].split('"')[0]) for name in metrics if name.startswith(histogram + "_bucket")}
+            bounds = {
+                float(name.split('le="')[1].split('"')[0]) for name in metrics if name.startswith(histogram + "_bucket")
+            }
             self.assertLess({1.5, 2, 3, 5}, bounds)
         self.assertEqual([name for name in metrics if "odd" in name.lower()], [])
-        self.assertEqual([metrics[name] for name in (WRITES, READS, "gateway_streams", "gateway_state_lag_slots")], [1, 1, 1, 0])
+        self.assertEqual(
+            [metrics[name] for name in (WRITES, READS, "gateway_streams", "gateway_state_lag_slots")], [1, 1, 1, 0]
+        )
         self.assertEqual(self.outcomes(), [2, 1, 0, 0])
 
         # Its key is revoked on another machine, so its own cluster.toml does not change.
@@ -66,7 +82,9 @@ class Readiness(ApiTest):
             wait_until(lambda: self.gateway.metrics()["gateway_state_age_seconds"] > 1, "it misses them")
             self.assertEqual([self.ready(), self.ready("reads")], [False, True])
             status = self.exchange("DELETE", "/v1/bookings/2")[0]
-            self.assertEqual((self.outcomes(), self.gateway.metrics()[WRITES]), ({503: [0, 0, 1, 0], 504: [0, 0, 0, 1]}[status], 0))
+            self.assertEqual(
+                (self.outcomes(), self.gateway.metrics()[WRITES]), ({503: [0, 0, 1, 0], 504: [0, 0, 0, 1]}[status], 0)
+            )
         wait_until(lambda: self.gateway.metrics()[WRITES], "a scrape alone finds that it has recovered")
 
         for stopped, has_own_state in (((0, 1), False), ((2, 3), True)):
@@ -79,7 +97,9 @@ class Readiness(ApiTest):
             wait_until(lambda: self.ready("reads"), "it is ready for reads")
             self.assertEqual(self.call(200, "GET", "/v1/bookings/1")["suite"], "C-1")
         self.put(503, 3)
-        self.assertEqual((self.outcomes(), self.gateway.metrics()[WRITES], self.gateway.metrics()[READS]), ([0, 0, 1, 0], 0, 1))
+        self.assertEqual(
+            (self.outcomes(), self.gateway.metrics()[WRITES], self.gateway.metrics()[READS]), ([0, 0, 1, 0], 0, 1)
+        )
 
     def test_a_member_that_has_missed_everything_does_not_make_it_ready(self):
         self.cluster.init()
@@ -97,7 +117,15 @@ class Readiness(ApiTest):
     @full_tier
     def test_each_answer_of_a_copy_that_is_cut_off_has_its_age(self):
         def ages():
-            paths = "/v1/bookings/1", "/v1/bookings/2", "/v1/voyages", "/v1/voyages/V", "/v1/changes?follow=false", "/v1/checkpoint", "/readyz?for=reads"
+            paths = (
+                "/v1/bookings/1",
+                "/v1/bookings/2",
+                "/v1/voyages",
+                "/v1/voyages/V",
+                "/v1/changes?follow=false",
+                "/v1/checkpoint",
+                "/readyz?for=reads",
+            )
             return [self.exchange("GET", path) and int(self.response.getheader("Age", 0)) for path in paths]
 
         self.cluster.launch()

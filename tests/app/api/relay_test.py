@@ -1,4 +1,5 @@
 """Clients of a Raft group that reach only followers get their answers."""
+
 import shutil
 
 from app.api.case import ApiTest
@@ -16,7 +17,9 @@ class OnlyFollowers(ApiTest):
         first, client = leader(cluster), copy_without_replicas(cluster, "client")
         for blocked in (first, (first + 1) % 3):
             port = cluster.first_port + 2 * blocked + 1
-            cluster.edit_cluster_file(f"client_port = {port}", f"client_port = {port + 100}", dir=client)  # nobody listens there
+            cluster.edit_cluster_file(
+                f"client_port = {port}", f"client_port = {port + 100}", dir=client
+            )  # nobody listens there
             sold = cluster.reserve(f"cli-{blocked}", dir=client)
             seen = cluster.ask("book", "show", "--booking", f"cli-{blocked}", dir=client)
             self.assertEqual(seen["result"]["suite"], sold["result"]["suite"])

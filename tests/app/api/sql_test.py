@@ -1,4 +1,5 @@
 """The SQL tables that `changes --to` keeps. BREAKWATER_TRACE names a trace to use instead of a made one."""
+
 import concurrent.futures
 import contextlib
 import os
@@ -34,7 +35,10 @@ class Sql(ApiTest):
         self.cluster.open("V", "C", 20)
 
     def new_targets(self, name):
-        return [f"sqlite:{self.cluster.tmp}/{name}", *([postgresql.url(postgresql.new_database())] if postgresql else [])]
+        return [
+            f"sqlite:{self.cluster.tmp}/{name}",
+            *([postgresql.url(postgresql.new_database())] if postgresql else []),
+        ]
 
     def rows(self, target, sql):
         if not target.startswith("sqlite:"):
@@ -43,18 +47,28 @@ class Sql(ApiTest):
             return [tuple("" if value is None else str(value) for value in row) for row in database.execute(sql)]
 
     def wait_for_booking(self, target, booking):
-        wait_until(lambda: self.rows(target, f"SELECT 1 FROM bookings WHERE booking = '{booking}'"), f"{target} has booking {booking}")
+        wait_until(
+            lambda: self.rows(target, f"SELECT 1 FROM bookings WHERE booking = '{booking}'"),
+            f"{target} has booking {booking}",
+        )
 
     def test_a_booking_is_one_event_and_one_row_on_any_number_of_voyages(self):
         self.start_small()
         self.start_gateway("--operator", "operator")
         nights = [f"N{night}" for night in range(128, 0, -1)]
         with concurrent.futures.ThreadPoolExecutor(16) as pool:
+
             def open_night(night):
                 with contextlib.closing(self.connection()) as connection:
                     body = '{"names": ["S1", "S2"]}'
-                    connection.request("PUT", f"/v1/voyages/{night}/classes/{'D' if night == 'N1' else 'C'}", body, {"Authorization": "Bearer " + self.token})
+                    connection.request(
+                        "PUT",
+                        f"/v1/voyages/{night}/classes/{'D' if night == 'N1' else 'C'}",
+                        body,
+                        {"Authorization": "Bearer " + self.token},
+                    )
                     return connection.getresponse().status
+
             self.assertEqual(set(pool.map(open_night, nights)), {201})
         for _ in range(2):  # the repeat has no event
             self.put(201, "long", key="k", voyages=nights, suite="S1", hold_s=100)
@@ -71,22 +85,54 @@ class Sql(ApiTest):
         self.call(200, "POST", "/v1/bookings/moved/confirm")
         self.call(200, "POST", "/v1/voyages/N128/close")
         self.call(200, "POST", "/v1/voyages/N3/suites/S1/close")
-        held, prolonged = [event for event in self.changes() if event["booking"] == "long" and event["type"] != "suite_closed"]
-        self.assertEqual((held["voyage"], held["voyages"], held["client"], prolonged["type"]), ("N128", nights, "desk-1", "prolonged"))
-        self.assertIn(" voyage=N2,N1,N3 class=C suite=S2 booking=moved client=desk-1 from_voyage=N4,N3 ", self.cluster.run("changes").stdout)
+        held, prolonged = [
+            event for event in self.changes() if event["booking"] == "long" and event["type"] != "suite_closed"
+        ]
+        self.assertEqual(
+            (held["voyage"], held["voyages"], held["client"], prolonged["type"]),
+            ("N128", nights, "desk-1", "prolonged"),
+        )
+        self.assertIn(
+            " voyage=N2,N1,N3 class=C suite=S2 booking=moved client=desk-1 from_voyage=N4,N3 ",
+            self.cluster.run("changes").stdout,
+        )
 
-        voyages = {"007": ["N7"], "long": [n for n in nights if n not in ("N2", "N8", "N128")], "moved": ["N1", "N3"], "waits": ["N3"]}
-        bookings = {("007", "N7", "C", "S2", "reserved", ""), ("long", "N127", "C", "S1", "held", prolonged["hold_expires"]),
-                    ("moved", "N1", "D", "S2", "confirmed", ""), ("waits", "N3", "C", "", "waiting", "")}
-        occupied = {(voyage, suite, booking) for booking, _, _, suite, *_ in bookings if suite for voyage in voyages[booking]}
+        voyages = {
+            "007": ["N7"],
+            "long": [n for n in nights if n not in ("N2", "N8", "N128")],
+            "moved": ["N1", "N3"],
+            "waits": ["N3"],
+        }
+        bookings = {
+            ("007", "N7", "C", "S2", "reserved", ""),
+            ("long", "N127", "C", "S1", "held", prolonged["hold_expires"]),
+            ("moved", "N1", "D", "S2", "confirmed", ""),
+            ("waits", "N3", "C", "", "waiting", ""),
+        }
+        occupied = {
+            (voyage, suite, booking) for booking, _, _, suite, *_ in bookings if suite for voyage in voyages[booking]
+        }
         for words, ended in (((), {("7", "N8", "C", "S2", "reserved", "")}), (("--checkpoint",), set())):
             for target in self.new_targets(len(words)):
                 self.cluster.run("changes", "--to", target, *words)
-                self.assertEqual(set(self.rows(target, "SELECT booking, voyage, class, suite, state, hold_expires FROM bookings")), bookings | ended)
-                self.assertEqual(self.rows(target, "SELECT booking, voyage FROM booking_voyages ORDER BY booking, position"),
-                                 [(booking, voyage) for booking in voyages for voyage in voyages[booking]])
-                self.assertEqual(set(self.rows(target, "SELECT voyage, suite, booking FROM suites JOIN voyages v USING (voyage) "
-                                                       "WHERE booking IS NOT NULL AND NOT v.closed")), occupied)
+                self.assertEqual(
+                    set(self.rows(target, "SELECT booking, voyage, class, suite, state, hold_expires FROM bookings")),
+                    bookings | ended,
+                )
+                self.assertEqual(
+                    self.rows(target, "SELECT booking, voyage FROM booking_voyages ORDER BY booking, position"),
+                    [(booking, voyage) for booking in voyages for voyage in voyages[booking]],
+                )
+                self.assertEqual(
+                    set(
+                        self.rows(
+                            target,
+                            "SELECT voyage, suite, booking FROM suites JOIN voyages v USING (voyage) "
+                            "WHERE booking IS NOT NULL AND NOT v.closed",
+                        )
+                    ),
+                    occupied,
+                )
                 self.assertEqual(self.rows(target, "SELECT voyage, suite FROM suites WHERE closed"), [("N3", "S1")])
 
     def test_a_mistake_at_the_start_gets_one_line(self):
@@ -96,12 +142,20 @@ class Sql(ApiTest):
             return self.cluster.run("changes", "--follow", "--to", target, expect=2).stderr
 
         without_libpq = os.environ.get("BREAKWATER_HAS_LIBPQ") == "0"
-        self.assertRegex(complaint(f"postgresql:///site?host={self.cluster.tmp}"),
-                         r"\A.*built without PostgreSQL.*libpq.*\n\Z" if without_libpq else r"\A.*PostgreSQL: .*\n\Z")
+        self.assertRegex(
+            complaint(f"postgresql:///site?host={self.cluster.tmp}"),
+            r"\A.*built without PostgreSQL.*libpq.*\n\Z" if without_libpq else r"\A.*PostgreSQL: .*\n\Z",
+        )
         if postgresql:
-            self.assertRegex(complaint(postgresql.url("postgres").replace("site@", "other:wrong@")), r"\A.*password authentication failed.*\n\Z")
+            self.assertRegex(
+                complaint(postgresql.url("postgres").replace("site@", "other:wrong@")),
+                r"\A.*password authentication failed.*\n\Z",
+            )
         for target in self.new_targets("old"):
-            self.rows(target, "CREATE TABLE progress (one INTEGER PRIMARY KEY, cluster TEXT, slot BIGINT, line BIGINT, name TEXT)")
+            self.rows(
+                target,
+                "CREATE TABLE progress (one INTEGER PRIMARY KEY, cluster TEXT, slot BIGINT, line BIGINT, name TEXT)",
+            )
             self.rows(target, "INSERT INTO progress VALUES (1, 'c', 9, 0, 'n')")
             self.assertRegex(complaint(target), r"\A.*another version of Breakwater.*name an empty one\n\Z")
 
@@ -111,7 +165,10 @@ class Sql(ApiTest):
             self.skipTest(why_no_postgresql())
         self.start_small()
         self.cluster.reserve(1)
-        for words, plan in (((), ["lose", "hide", "pass", "lose", "pass", "hide"]), (("--checkpoint",), ["pass", "lose", "pass", "hide"])):
+        for words, plan in (
+            ((), ["lose", "hide", "pass", "lose", "pass", "hide"]),
+            (("--checkpoint",), ["pass", "lose", "pass", "hide"]),
+        ):
             database = postgresql.new_database()
             target = postgresql.url(database)
             with contextlib.closing(CommitCutter(postgresql.port, plan)) as cutter:
@@ -119,24 +176,35 @@ class Sql(ApiTest):
             self.assertEqual(cutter.plan, [])
             self.assertIn("events applied: 2\n", done.stdout)
             self.assertRegex(done.stderr, r"; reconnecting\n.*reconnected; the database is at slot [1-9]\d*\n\Z")
-            self.assertEqual(self.rows(target, "SELECT booking, suite FROM suites WHERE booking IS NOT NULL"), [("1", "C-1")])
+            self.assertEqual(
+                self.rows(target, "SELECT booking, suite FROM suites WHERE booking IS NOT NULL"), [("1", "C-1")]
+            )
         with contextlib.closing(CommitCutter(postgresql.port, ["lose"] * 99)) as cutter:
-            self.assertIn("run this again", self.cluster.run("changes", "--timeout", 0.2, "--to", postgresql.url(database, cutter.port), expect=2).stderr)
+            self.assertIn(
+                "run this again",
+                self.cluster.run(
+                    "changes", "--timeout", 0.2, "--to", postgresql.url(database, cutter.port), expect=2
+                ).stderr,
+            )
 
         follower = self.cluster.begin("changes", "--follow", "--to", target)
         self.cluster.reserve(2)
         self.wait_for_booking(target, 2)
-        (before,), = self.rows(target, "SELECT slot FROM progress")
+        ((before,),) = self.rows(target, "SELECT slot FROM progress")
         postgresql.stop()
         self.cluster.reserve(3)
         complaint = follower.stderr.readline()
         postgresql.start()
         self.assertIn("reconnecting", complaint)
         self.wait_for_booking(target, 3)
-        self.rows(target, f"UPDATE progress SET slot = {before}; DELETE FROM bookings WHERE booking = '3'")  # as after a failover
+        self.rows(
+            target, f"UPDATE progress SET slot = {before}; DELETE FROM bookings WHERE booking = '3'"
+        )  # as after a failover
         self.cluster.reserve(4)
         self.wait_for_booking(target, 4)
-        self.assertEqual(self.rows(target, "SELECT booking FROM bookings ORDER BY booking"), [("1",), ("2",), ("3",), ("4",)])
+        self.assertEqual(
+            self.rows(target, "SELECT booking FROM bookings ORDER BY booking"), [("1",), ("2",), ("3",), ("4",)]
+        )
 
     def test_several_runs_at_once_work_also_through_pgbouncer(self):
         self.start_small()
@@ -147,7 +215,10 @@ class Sql(ApiTest):
             self.addCleanup(pool.kill)
             targets.append(postgresql.url(postgresql.new_database(), port))
         else:
-            print("\nskipped: PgBouncer, because it or PostgreSQL is missing (Debian: scripts/setup --test-tools)", file=sys.stderr)
+            print(
+                "\nskipped: PgBouncer, because it or PostgreSQL is missing (Debian: scripts/setup --test-tools)",
+                file=sys.stderr,
+            )
         for turn, target in enumerate(targets, 1):
             followers = [self.cluster.begin("changes", "--follow", "--to", target) for _ in range(2)]
             self.cluster.reserve(turn)
@@ -160,9 +231,15 @@ class Sql(ApiTest):
                 follower.wait()
             self.assertEqual(self.rows(target, "SELECT count(*) FROM bookings"), [(str(2 * turn),)])
         if len(targets) == 3:  # psql gets the session that the runs have used
-            self.assertEqual(self.rows(target, "SELECT name FROM pg_prepared_statements UNION SELECT locktype FROM pg_locks WHERE locktype = 'advisory' "
-                                               "UNION SELECT name FROM pg_settings WHERE source = 'session' AND name NOT IN "
-                                               "('application_name', 'client_encoding')"), [])
+            self.assertEqual(
+                self.rows(
+                    target,
+                    "SELECT name FROM pg_prepared_statements UNION SELECT locktype FROM pg_locks WHERE locktype = 'advisory' "
+                    "UNION SELECT name FROM pg_settings WHERE source = 'session' AND name NOT IN "
+                    "('application_name', 'client_encoding')",
+                ),
+                [],
+            )
 
     def test_the_books_agree_while_replicas_gateways_and_read_models_are_killed(self):
         commands = booking_oracle.read(os.environ.get("BREAKWATER_TRACE") or make_trace(self.cluster, 7, 480))
@@ -176,7 +253,10 @@ class Sql(ApiTest):
         models = [self.cluster.begin("changes", "--follow", "--to", target) for target in targets]
         site = self.site(*("http://" + address for address in addresses), timeout_s=TIMEOUT_S)
         told, done = {}, []
-        share, permits = len(commands) // 6 + 1, threading.Semaphore(0)  # each turn of kills gets its share of the commands
+        share, permits = (
+            len(commands) // 6 + 1,
+            threading.Semaphore(0),
+        )  # each turn of kills gets its share of the commands
 
         def sell(desk):
             for action, voyages, suite_class, number in commands:
@@ -184,7 +264,11 @@ class Sql(ApiTest):
                     continue
                 self.assertTrue(permits.acquire(timeout=TIMEOUT_S))
                 try:
-                    told[number] = site.reserve(number, voyages, suite_class=suite_class) if action == "reserve" else getattr(site, action)(number)
+                    told[number] = (
+                        site.reserve(number, voyages, suite_class=suite_class)
+                        if action == "reserve"
+                        else getattr(site, action)(number)
+                    )
                 except breakwater.Refused as refusal:
                     self.assertIn(refusal.reason, ("sold_out", "booking_exists", "unknown_booking"))
                 done.append(number)
@@ -216,7 +300,15 @@ class Sql(ApiTest):
                 desk.result()
             occupied = books.result().occupied()
 
-        self.assertEqual(occupied, {(voyage, b.suite): (b.id, b.state) for b in told.values() if b and b.state != "cancelled" for voyage in b.voyages})
+        self.assertEqual(
+            occupied,
+            {
+                (voyage, b.suite): (b.id, b.state)
+                for b in told.values()
+                if b and b.state != "cancelled"
+                for voyage in b.voyages
+            },
+        )
         # The log's results come from the audit's own replay of a member's store.
         self.cluster.run("status", "--wait")
         audited = {}
@@ -225,14 +317,24 @@ class Sql(ApiTest):
                 kind, result = command["command"]["kind"], outcome["result"]
                 if result and not outcome.get("repeated") and kind in ("reserve", "confirm", "cancel"):
                     for voyage in result["voyages"]:
-                        audited[voyage, result["suite"]] = {"reserve": "reserved", "confirm": "confirmed"}.get(kind), result["booking"]
+                        audited[voyage, result["suite"]] = (
+                            {"reserve": "reserved", "confirm": "confirmed"}.get(kind),
+                            result["booking"],
+                        )
         self.assertEqual(occupied, {suite: (booking, state) for suite, (state, booking) in audited.items() if state})
-        questions = re.findall(r"^    (SELECT .*?;)", (ROOT / "docs/booking-site.md").read_text(), re.MULTILINE | re.DOTALL)
+        questions = re.findall(
+            r"^    (SELECT .*?;)", (ROOT / "docs/booking-site.md").read_text(), re.MULTILINE | re.DOTALL
+        )
         self.assertEqual(len(questions), 5)
         for target in targets:
-            wait_until(lambda: self.rows(target, "SELECT 1 FROM voyages WHERE voyage = 'the end'"), target + " is up to date")
-            rows = self.rows(target, "SELECT voyage, s.suite, booking, state FROM suites s JOIN booking_voyages USING (booking, voyage) "
-                                     "JOIN (SELECT booking, state FROM bookings) b USING (booking)")
+            wait_until(
+                lambda: self.rows(target, "SELECT 1 FROM voyages WHERE voyage = 'the end'"), target + " is up to date"
+            )
+            rows = self.rows(
+                target,
+                "SELECT voyage, s.suite, booking, state FROM suites s JOIN booking_voyages USING (booking, voyage) "
+                "JOIN (SELECT booking, state FROM bookings) b USING (booking)",
+            )
             self.assertEqual(occupied, {(voyage, suite): (booking, state) for voyage, suite, booking, state in rows})
             for question in questions:
                 self.rows(target, question)

@@ -2,6 +2,7 @@
 
 It uses promtool, which has the rule engine of Prometheus. A Prometheus server would need seconds before its first scrape.
 """
+
 import json
 import re
 import sys
@@ -25,14 +26,27 @@ class Alerts:
         self.cluster, self.gateway, self.first = cluster, gateway, gateway.metrics()
         self.used = tuple(re.findall(r"breakwater_(\w+)", write_rules(cluster.tmp)))
         if not tool("promtool"):
-            print("\nskipped: the alerts, because promtool is not installed (Debian: scripts/setup --test-tools)", file=sys.stderr)
+            print(
+                "\nskipped: the alerts, because promtool is not installed (Debian: scripts/setup --test-tools)",
+                file=sys.stderr,
+            )
 
     def has_result(self, query):
-        series = [{"series": "breakwater_" + name, "values": f"{self.first.get(name, '_')} {value}"}
-                  for name, value in self.gateway.metrics().items() if name.startswith(self.used)]
+        series = [
+            {"series": "breakwater_" + name, "values": f"{self.first.get(name, '_')} {value}"}
+            for name, value in self.gateway.metrics().items()
+            if name.startswith(self.used)
+        ]
         check = {"expr": f"group({query})", "eval_time": "1m", "exp_samples": [{"labels": "{}", "value": 1}]}
         file = self.cluster.tmp / "scrapes.yml"
-        file.write_text(json.dumps({"rule_files": ["alerts.yml"], "tests": [{"interval": "1m", "input_series": series, "promql_expr_test": [check]}]}))
+        file.write_text(
+            json.dumps(
+                {
+                    "rule_files": ["alerts.yml"],
+                    "tests": [{"interval": "1m", "input_series": series, "promql_expr_test": [check]}],
+                }
+            )
+        )
         done = self.cluster.finish(self.cluster.spawn(tool("promtool"), "test", "rules", file), expect=None)
         assert done.returncode == 0 or "got: nil" in done.stdout + done.stderr, done
         return done.returncode == 0

@@ -1,4 +1,5 @@
 """Drives Debian's chromium through its driver, with the few calls of WebDriver that the tests need."""
+
 import base64
 import contextlib
 import json
@@ -19,10 +20,19 @@ class Browser:
 
     def __enter__(self):
         with contextlib.ExitStack() as cleanups:
-            home, port = cleanups.enter_context(tempfile.TemporaryDirectory(prefix="breakwater-", ignore_cleanup_errors=True)), free_port()
-            driver = cleanups.enter_context(subprocess.Popen(
-                [tool("chromedriver"), f"--port={port}"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, start_new_session=True,
-                env={**os.environ, "HOME": home, "TMPDIR": home}))
+            home, port = (
+                cleanups.enter_context(tempfile.TemporaryDirectory(prefix="breakwater-", ignore_cleanup_errors=True)),
+                free_port(),
+            )
+            driver = cleanups.enter_context(
+                subprocess.Popen(
+                    [tool("chromedriver"), f"--port={port}"],
+                    stdout=subprocess.DEVNULL,
+                    stderr=subprocess.DEVNULL,
+                    start_new_session=True,
+                    env={**os.environ, "HOME": home, "TMPDIR": home},
+                )
+            )
             cleanups.callback(os.killpg, driver.pid, signal.SIGKILL)
             self.url = f"http://127.0.0.1:{port}"
             self.begin_session()
@@ -36,9 +46,18 @@ class Browser:
 
     def begin_session(self):
         wait_until(self.is_listening, "the driver listens")
-        words = ["--headless", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--hide-scrollbars",
-                 "--proxy-server=127.0.0.1:9"]  # loopback needs no proxy, and nothing else can be reached
-        capabilities = {"goog:chromeOptions": {"args": words}, "goog:loggingPrefs": {"browser": "WARNING", "performance": "ALL"}}
+        words = [
+            "--headless",
+            "--no-sandbox",
+            "--disable-gpu",
+            "--disable-dev-shm-usage",
+            "--hide-scrollbars",
+            "--proxy-server=127.0.0.1:9",
+        ]  # loopback needs no proxy, and nothing else can be reached
+        capabilities = {
+            "goog:chromeOptions": {"args": words},
+            "goog:loggingPrefs": {"browser": "WARNING", "performance": "ALL"},
+        }
         self.url += "/session/" + self.call("/session", {"capabilities": {"alwaysMatch": capabilities}})["sessionId"]
 
     def reset(self):
@@ -55,7 +74,9 @@ class Browser:
             return False
 
     def call(self, path, body=None, method=None):
-        request = urllib.request.Request(self.url + path, None if body is None else json.dumps(body).encode(), method=method)
+        request = urllib.request.Request(
+            self.url + path, None if body is None else json.dumps(body).encode(), method=method
+        )
         try:
             with NO_PROXY.open(request, timeout=300) as response:
                 return json.load(response)["value"]
@@ -67,9 +88,16 @@ class Browser:
         return self.call("/goog/cdp/execute", {"cmd": command, "params": parameters})
 
     def look(self, width, height, scheme="light", motion="reduce"):
-        self.devtools("Emulation.setDeviceMetricsOverride", width=width, height=height, deviceScaleFactor=1, mobile=False)
-        self.devtools("Emulation.setEmulatedMedia", features=[{"name": "prefers-color-scheme", "value": scheme},
-                                                              {"name": "prefers-reduced-motion", "value": motion}])
+        self.devtools(
+            "Emulation.setDeviceMetricsOverride", width=width, height=height, deviceScaleFactor=1, mobile=False
+        )
+        self.devtools(
+            "Emulation.setEmulatedMedia",
+            features=[
+                {"name": "prefers-color-scheme", "value": scheme},
+                {"name": "prefers-reduced-motion", "value": motion},
+            ],
+        )
 
     def open(self, url):
         self.call("/url", {"url": "about:blank"})
@@ -79,13 +107,16 @@ class Browser:
         return self.call("/execute/sync", {"script": script, "args": arguments})
 
     def texts(self, selector):
-        return self.run("return [...document.querySelectorAll(arguments[0])].map((e) => e.textContent.replace(/\\s+/g, ' ').trim())", selector)
+        return self.run(
+            "return [...document.querySelectorAll(arguments[0])].map((e) => e.textContent.replace(/\\s+/g, ' ').trim())",
+            selector,
+        )
 
     def text(self, selector):
         return " ".join(self.texts(selector))
 
     def click(self, selector):
-        element, = self.call("/element", {"using": "css selector", "value": selector}).values()
+        (element,) = self.call("/element", {"using": "css selector", "value": selector}).values()
         self.call(f"/element/{element}/click", {})
 
     def choose(self, select, value):

@@ -1,4 +1,5 @@
 """Test cases that have a dashboard, and those that see it in a browser."""
+
 import json
 import re
 
@@ -15,7 +16,9 @@ class DashboardTest(ClusterTest):
         self.addCleanup(self.gateway.stop)  # it ends the commands that it has started
 
     def events(self, after=0):
-        events = [json.loads(line) for line in get(f"{self.gateway.url}/dashboard/events?after={after}")[1].splitlines()]
+        events = [
+            json.loads(line) for line in get(f"{self.gateway.url}/dashboard/events?after={after}")[1].splitlines()
+        ]
         return events + self.events(events[-1]["n"]) if len(events) > 200 else events  # a long answer may be cut
 
     def simulate(self, *words):
@@ -38,7 +41,9 @@ class BrowserTest(DashboardTest):
         try:
             wait_until(lambda: re.search(pattern, self.browser.text(selector)), f"{selector} says {pattern}")
         except AssertionError as failure:
-            self.fail(f"{failure}; it says: {self.browser.text(selector)}\n{self.browser.text('#latest')}\n{self.browser.complaints()}")
+            self.fail(
+                f"{failure}; it says: {self.browser.text(selector)}\n{self.browser.text('#latest')}\n{self.browser.complaints()}"
+            )
 
     def see_in_tab(self, tab, selector, pattern):
         self.browser.click("#tab-" + tab)
@@ -59,9 +64,16 @@ class BrowserTest(DashboardTest):
         self.assertEqual(self.browser.run(script), [])
 
     def expect_fit_and_silence(self):
-        for name, width, height, scheme in (("phone", 390, 844, "light"), ("tablet", 820, 1180, "dark"), ("desktop", 1366, 768, "light")):
+        for name, width, height, scheme in (
+            ("phone", 390, 844, "light"),
+            ("tablet", 820, 1180, "dark"),
+            ("desktop", 1366, 768, "light"),
+        ):
             self.browser.look(width, height, scheme)
-            wait_until(lambda: self.browser.run("return document.documentElement.scrollWidth <= innerWidth"), f"the page fits a {name}")
+            wait_until(
+                lambda: self.browser.run("return document.documentElement.scrollWidth <= innerWidth"),
+                f"the page fits a {name}",
+            )
         self.assertEqual(self.browser.complaints(), [])
         own = ("data:", "about:", "file:", self.gateway.url if self.gateway else "file:")
         self.assertEqual([url for url in self.browser.addresses_called() if not url.startswith(own)], [])

@@ -1,4 +1,5 @@
 """The routes that the dashboard calls, without a browser."""
+
 import json
 import re
 import urllib.error
@@ -10,7 +11,11 @@ from rig import NO_PROXY, ROOT, TIMEOUT_S, Gateway, get, wait_until
 
 class Routes(DashboardTest):
     def play(self, body, **headers):
-        request = urllib.request.Request(self.gateway.url + "/dashboard/play", json.dumps(body).encode(), {"Authorization": f"Bearer {self.token}", **headers})
+        request = urllib.request.Request(
+            self.gateway.url + "/dashboard/play",
+            json.dumps(body).encode(),
+            {"Authorization": f"Bearer {self.token}", **headers},
+        )
         try:
             return NO_PROXY.open(request, timeout=TIMEOUT_S).status
         except urllib.error.HTTPError as refusal:
@@ -26,10 +31,22 @@ class Routes(DashboardTest):
     def test_play_needs_the_token_and_our_own_origin(self):
         self.cluster.init("--fault-injection")
         self.start_dashboard()
-        for headers, status in (({}, 202), ({"Authorization": "Bearer 0"}, 401), ({"Authorization": ""}, 401),
-                                ({"Origin": "http://evil.example"}, 403), ({"Host": "evil.example"}, 403)):
+        for headers, status in (
+            ({}, 202),
+            ({"Authorization": "Bearer 0"}, 401),
+            ({"Authorization": ""}, 401),
+            ({"Origin": "http://evil.example"}, 403),
+            ({"Host": "evil.example"}, 403),
+        ):
             self.assertEqual(self.play({"action": "heal"}, **headers), status, headers)
-        for body in ([], "stop", {"action": "rm"}, {"action": "stop"}, {"action": "stop", "replica": -1}, {"action": "stop", "replica": 2**32}):
+        for body in (
+            [],
+            "stop",
+            {"action": "rm"},
+            {"action": "stop"},
+            {"action": "stop", "replica": -1},
+            {"action": "stop", "replica": 2**32},
+        ):
             self.assertEqual(self.play(body), 400, body)
         self.assertEqual(get(self.gateway.url + "/dashboard/play")[0], 405)
         self.assertEqual(get(self.gateway.url + "/dashboard/events?after=x")[0], 400)
@@ -57,20 +74,31 @@ class Routes(DashboardTest):
         (self.cluster.dir / "clients/operator").rename(self.cluster.tmp / "operator")
         self.start_dashboard()
         wait_until(lambda: "status" in [event["type"] for event in self.events()], "a status comes")
-        self.assertEqual({event["type"] for event in self.events()} - {"audited", "verdict"}, {"note", "group", "status"})
+        self.assertEqual(
+            {event["type"] for event in self.events()} - {"audited", "verdict"}, {"note", "group", "status"}
+        )
 
     def test_the_document_has_the_fields_of_each_event(self):
         code = (ROOT / "app/events/event.cpp").read_text()
-        table = code[code.index("kTypes = {"):code.index("clang-format on")]
-        in_code = {name: set(re.findall(r'"(\w+)"', rest)) for name, rest in re.findall(r'(?s)\n    \{"(\w+)", (.*?)(?=\n    \{|\Z)', table)}
+        table = code[code.index("kTypes = {") : code.index("clang-format on")]
+        in_code = {
+            name: set(re.findall(r'"(\w+)"', rest))
+            for name, rest in re.findall(r'(?s)\n    \{"(\w+)", (.*?)(?=\n    \{|\Z)', table)
+        }
         document = (ROOT / "docs/dashboard.md").read_text()
         rows = re.findall(r"^\| `(\w+)` \| (?:replica|watcher) \|(.*?)\|", document, re.MULTILINE)
-        of_message = code[code.index("message_with = "):code.index("clang-format off")]
-        self.assertEqual(set(re.findall(r"`(\w+)`", re.search(r"A \*message\* has (.*?)\.", document)[1])), set(re.findall(r'"(\w+)"', of_message)))
+        of_message = code[code.index("message_with = ") : code.index("clang-format off")]
+        self.assertEqual(
+            set(re.findall(r"`(\w+)`", re.search(r"A \*message\* has (.*?)\.", document)[1])),
+            set(re.findall(r'"(\w+)"', of_message)),
+        )
         self.assertEqual({name: set(re.findall(r"`(\w+)`", fields)) for name, fields in rows}, in_code)
 
     def test_a_file_that_is_not_a_recording_gets_one_error_line(self):
         good = self.simulate("--seed", 3).read_text()
         for text in ("", "seed 3\n", good + '{"n":1,"t":1,"type":"voted","replica":0}\n', good + "[]\n"):
             (self.cluster.tmp / "bad").write_text(text)
-            self.assertRegex(self.cluster.run("gateway", "--play", self.cluster.tmp / "bad", expect=2).stderr, r"^[^\n]*--play[^\n]*--trace FILE[^\n]*\n$")
+            self.assertRegex(
+                self.cluster.run("gateway", "--play", self.cluster.tmp / "bad", expect=2).stderr,
+                r"^[^\n]*--play[^\n]*--trace FILE[^\n]*\n$",
+            )

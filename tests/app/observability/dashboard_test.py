@@ -1,4 +1,5 @@
 """The dashboard of a running group in a real browser: what a person does, checked on the page and against the command line."""
+
 import os
 import pathlib
 
@@ -10,7 +11,9 @@ from rig import DEFAULT_TIMERS, LONG_TIMERS, Gateway, full_tier, wait_until
 class Live(BrowserTest):
     def expect_figures_of_status(self):
         for replica in self.cluster.ask("status", "--wait")["replicas"]:
-            self.see_in_tab("status", f"#report-{replica['id']} td", "^{role} {view:,} {chosen:,} {executed:,} ".format(**replica))
+            self.see_in_tab(
+                "status", f"#report-{replica['id']} td", "^{role} {view:,} {chosen:,} {executed:,} ".format(**replica)
+            )
 
     def test_a_viewer_starts_an_attack_and_sees_the_proof(self):
         # The liar waits a quarter of this timeout for the second buyer. The proof changes the view without a timeout.
@@ -19,20 +22,31 @@ class Live(BrowserTest):
         self.start_dashboard()
         self.browser.open(self.dashboard)
         self.see("h1", "^Healthy. All 4 replicas are up, and replica 0 leads.$")
-        self.assertEqual(self.browser.texts("#strategy option"), ["{name}: {summary}".format(**one) for one in self.cluster.ask("fault", "list")["strategies"]])
+        self.assertEqual(
+            self.browser.texts("#strategy option"),
+            ["{name}: {summary}".format(**one) for one in self.cluster.ask("fault", "list")["strategies"]],
+        )
         self.do("book")
         self.see_in_tab("suites", "#suites-hint", "[1-9][0-9]* of 100 suites are taken")
         self.browser.look(1366, 768, motion="no-preference")
-        wait_until(lambda: self.browser.run("return document.getAnimations().length") == 12, "each replica sends its commit to the others")
+        wait_until(
+            lambda: self.browser.run("return document.getAnimations().length") == 12,
+            "each replica sends its commit to the others",
+        )
         self.browser.look(1366, 768)
         pid = self.cluster.pid(0)
         self.do("lie", 0)
         self.see("h1", "^Degraded. Replica 0 lied and is convicted. Replica 1 leads now.$")
         self.assertEqual(self.cluster.pid(0), pid)
-        self.see("#evidence .said", r"^First, booking (\S+) asks for suite S-12. First, booking (?!\1)\S+ asks for suite S-12.$")
+        self.see(
+            "#evidence .said",
+            r"^First, booking (\S+) asks for suite S-12. First, booking (?!\1)\S+ asks for suite S-12.$",
+        )
         self.assertEqual(self.browser.text("#evidence").count("Your browser checked the signature."), 2)
         self.see("#outcome", "gets suite S-12")
-        self.see_in_tab("messages", "#diagram", "executed it.*pre-prepare B.*A lie, by strategy equivocate.*has proof against 0")
+        self.see_in_tab(
+            "messages", "#diagram", "executed it.*pre-prepare B.*A lie, by strategy equivocate.*has proof against 0"
+        )
         self.see_in_tab("log", "#news", "reports proof that replica 0 lied")
         self.see_in_tab("speed", "#rate-caption", "The peak was [1-9]")
         self.see("#contrast", r"Raft sold \d+ suites? twice")
@@ -160,7 +174,9 @@ class Live(BrowserTest):
         self.see("#when", "not live")
         link = self.browser.run("return document.getElementById('link').href")
         self.cluster.reserve(7)
-        wait_until(lambda: sum(event.get("executed") == 2 for event in self.events()) >= 8, "the gateway knows of slot 2")
+        wait_until(
+            lambda: sum(event.get("executed") == 2 for event in self.events()) >= 8, "the gateway knows of slot 2"
+        )
         self.see("#replicas .executed", "^(slot 1 ?){4}$")
         self.browser.press(ENTER)
         self.see("#replicas .executed", "^(slot 2 ?){4}$")
@@ -178,15 +194,35 @@ class Live(BrowserTest):
         self.start_dashboard()
         self.browser.open(self.gateway.url + "/receipt")
         party = "party --voyage W,V --class C --bookings a.1,9007199254740993"
-        for number, (words, pattern) in enumerate((
-                (party, "genuineBooking a.1: voyages W, V, suite C-1, reserved. It belongs to desk-2.Booking 9007199254740993: voyages W, V, suite C-2"),
+        for number, (words, pattern) in enumerate(
+            (
+                (
+                    party,
+                    "genuineBooking a.1: voyages W, V, suite C-1, reserved. It belongs to desk-2.Booking 9007199254740993: voyages W, V, suite C-2",
+                ),
                 (party, "genuineBooking a.1: voyages W, V, suite C-1, reserved"),
-                ("hold --voyage V --class C --booking h --ttl 600", "genuineBooking h: voyage V, suite C-3, held until .*GMT. It belongs to desk-2"),
-                ("wait --voyage W --class C --booking w", "no suite of yours.*Booking w: voyage W, waitlist of class C, place 1.*desk-2"),
+                (
+                    "hold --voyage V --class C --booking h --ttl 600",
+                    "genuineBooking h: voyage V, suite C-3, held until .*GMT. It belongs to desk-2",
+                ),
+                (
+                    "wait --voyage W --class C --booking w",
+                    "no suite of yours.*Booking w: voyage W, waitlist of class C, place 1.*desk-2",
+                ),
                 ("cancel --booking w --epoch 0", "no suite of yours.*waitlist of class C, cancelled"),
                 ("cancel --booking a.1", "no suite of yours.*suite C-1, cancelled"),
-                ("reserve --voyage V --suite C-3 --booking x", "no suite of yours.*The request was refused"))):
-            self.cluster.run("book", "--as", "desk-2", "--receipt", self.cluster.tmp / f"receipt-{number}", *words.split(), expect=None)
-            chooser, = self.browser.call("/element", {"using": "css selector", "value": "#file"}).values()
+                ("reserve --voyage V --suite C-3 --booking x", "no suite of yours.*The request was refused"),
+            )
+        ):
+            self.cluster.run(
+                "book",
+                "--as",
+                "desk-2",
+                "--receipt",
+                self.cluster.tmp / f"receipt-{number}",
+                *words.split(),
+                expect=None,
+            )
+            (chooser,) = self.browser.call("/element", {"using": "css selector", "value": "#file"}).values()
             self.browser.call(f"/element/{chooser}/value", {"text": str(self.cluster.tmp / f"receipt-{number}")})
             self.see("#verdict", f"{pattern}.*at slot {number + 3},")

@@ -1,4 +1,5 @@
 """Test cases that ask `breakwater doctor`."""
+
 import json
 
 from app.observability.alerts import Alerts

@@ -1,4 +1,5 @@
 """Breaks and slows links between real replicas. The doctor must name the fault, and its alert must fire."""
+
 import shutil
 import subprocess
 
@@ -22,7 +23,15 @@ class Links(DoctorTest):
         self.cluster.run("status", "--wait")
         self.cluster.run("links", "--loss", 1, "--between", "0,1:2,3")
         self.cluster.run("links", "--loss", 1, "--between", "2:3")
-        said = self.expect("stuck", ("silent", 0), ("silent", 1), ("silent", 2), ("silent", 3), ("link", None), where=lambda said: said["open_slot"])
+        said = self.expect(
+            "stuck",
+            ("silent", 0),
+            ("silent", 1),
+            ("silent", 2),
+            ("silent", 3),
+            ("link", None),
+            where=lambda said: said["open_slot"],
+        )
         self.assertEqual(said["open_slot"], {"slot": 2, "phase": "prepare", "missing": [2, 3]})
 
     def test_a_group_that_decides_over_a_ring_is_not_stuck(self):
@@ -30,7 +39,9 @@ class Links(DoctorTest):
         for link in ("0:1", "2:3"):
             self.cluster.run("links", "--loss", 1, "--between", link)
         self.expect("degraded", ("link", None), where=lambda said: str(said).count("nothing from each other") == 2)
-        wait_until(lambda: self.cluster.ask("status", expect=None)["spare"] == 0, "the reports alone show that it works")
+        wait_until(
+            lambda: self.cluster.ask("status", expect=None)["spare"] == 0, "the reports alone show that it works"
+        )
 
     def test_a_slow_link_does_not_count_as_spare(self):
         """The delay outlasts the test, so the doctor's slot cannot reach replica 3 while a busy machine holds the doctor up."""
@@ -39,7 +50,9 @@ class Links(DoctorTest):
         self.cluster.run("links", "--delay-ms", 60_000, "--between", "3:0,1,2")
         said = self.cluster.ask("doctor", "--timeout", TIMEOUT_S, expect=1)
         found = {(finding["cause"], finding["replica"]) for finding in said["findings"]}
-        self.assertEqual((said["verdict"], said["faults_left"], ("slow_link", None) in found), ("degraded", 0, True), said)
+        self.assertEqual(
+            (said["verdict"], said["faults_left"], ("slow_link", None) in found), ("degraded", 0, True), said
+        )
         # After three seconds, the same fault is found as `behind` or `silent`. Each link gets there at its own moment.
         self.assertTrue(found & {("slow_link", 3), ("behind", 3), ("silent", 3), ("one_way_link", 3)}, said)
         self.alerts.expect("VotesLate", peer=3)
@@ -52,7 +65,7 @@ class Links(DoctorTest):
     def test_a_link_that_works_one_way(self):
         self.cluster.launch(timers=LONG_TIMERS)  # the link must not become one of the primary's
         self.watch_alerts()
-        self.with_own_file(1, r'(id = 2\nhost = .*\nreplica_port = )\d+', rf"\g<1>{free_port()}")
+        self.with_own_file(1, r"(id = 2\nhost = .*\nreplica_port = )\d+", rf"\g<1>{free_port()}")
         said = self.expect("degraded", ("one_way_link", 2))
         self.assertIn("replica 2 says that it hears nothing from replica 1", said["findings"][-1]["what"])
         self.alerts.expect("LinkSilent", replica=2, peer=1)
@@ -60,5 +73,7 @@ class Links(DoctorTest):
     def test_under_raft_a_follower_that_the_leader_does_not_hear_does_not_count_as_spare(self):
         self.cluster.launch("--engine", "raft", timers=DEFAULT_TIMERS)  # the leader must stay
         roles = {replica["role"]: replica["id"] for replica in self.cluster.ask("status", "--wait")["replicas"]}
-        self.with_own_file(roles["follower"], rf'(id = {roles["leader"]}\nhost = .*\nreplica_port = )\d+', rf"\g<1>{free_port()}")
+        self.with_own_file(
+            roles["follower"], rf"(id = {roles['leader']}\nhost = .*\nreplica_port = )\d+", rf"\g<1>{free_port()}"
+        )
         self.expect("degraded", ("silent", roles["follower"]), where=lambda said: said["faults_left"] == 0)

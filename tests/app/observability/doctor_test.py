@@ -1,4 +1,5 @@
 """Injects faults into real replicas and their hosts. The doctor must name each, and its alert must fire."""
+
 import json
 import os
 import pathlib
@@ -28,18 +29,33 @@ class Doctor(DoctorTest):
 
     def test_a_gateway_sees_the_group_while_the_name_server_hangs(self):
         self.cluster.launch()
-        hangs, far = self.cluster.tmp / "hangs", self.other_host("far", r"(?s).*", lambda file: file[0].replace("127.0.0.1", "replicas.test"))
+        hangs, far = (
+            self.cluster.tmp / "hangs",
+            self.other_host("far", r"(?s).*", lambda file: file[0].replace("127.0.0.1", "replicas.test")),
+        )
         gateway = Gateway(self.cluster, dir=far, env=self.bad_host(BW_NAMES_HANG_IF=str(hangs)))
         wait_until(lambda: get(gateway.url + "/readyz")[0] == 200, "it is ready")
         hangs.touch()
         self.cluster.kill(3)
-        wait_until(lambda: gateway.metrics()["faults_left"] == 0 and get(gateway.url + "/readyz")[0] == 200, "it reaches the others")
+        wait_until(
+            lambda: gateway.metrics()["faults_left"] == 0 and get(gateway.url + "/readyz")[0] == 200,
+            "it reaches the others",
+        )
 
     def test_it_names_what_differs_in_the_local_file_and_what_is_full(self):
         self.cluster.launch(settings={"max_suites": 5001})
-        for name, old, new in (("pipeline is 3", "pipeline = 2", "pipeline = 3"), ("[[client]]", "desk-3", "desk-x"),
-                               ("replica 1", r"(id = 1\nhost = ).*", r'\1"localhost"'), ("linger_ms", "linger_ms = ", "linger_ms = 1")):
-            self.assertIn(name, self.expect("degraded", ("cluster_file_differs", None), dir=self.other_host(name, old, new))["findings"][0]["what"])
+        for name, old, new in (
+            ("pipeline is 3", "pipeline = 2", "pipeline = 3"),
+            ("[[client]]", "desk-3", "desk-x"),
+            ("replica 1", r"(id = 1\nhost = ).*", r'\1"localhost"'),
+            ("linger_ms", "linger_ms = ", "linger_ms = 1"),
+        ):
+            self.assertIn(
+                name,
+                self.expect("degraded", ("cluster_file_differs", None), dir=self.other_host(name, old, new))[
+                    "findings"
+                ][0]["what"],
+            )
         self.cluster.open("W", "A", 1)
         self.expect("degraded", ("capacity_full", None))
 
@@ -66,7 +82,9 @@ class Doctor(DoctorTest):
         self.restart_on_bad_host(2, BW_CLOCK_AHEAD_S="3")
         self.cluster.kill(3)
         self.cluster.wait_for_votes(0, 1, 2)
-        self.assertIn("clocks differ", self.cluster.change("--absent", 3, "--set", "max_clock_skew_ms=1000", expect=1)["reason"])
+        self.assertIn(
+            "clocks differ", self.cluster.change("--absent", 3, "--set", "max_clock_skew_ms=1000", expect=1)["reason"]
+        )
 
     def test_a_silent_primary(self):
         self.cluster.launch("--fault-injection", start=("--byzantine", "0=silent:from=2"))
@@ -92,7 +110,12 @@ class Doctor(DoctorTest):
         shutil.copytree(self.cluster.dir / "clients/desk-1", self.cluster.tmp / "desk/clients/desk-1")
         shutil.copy(self.cluster.dir / "cluster.toml", self.cluster.tmp / "desk")
         self.cluster.ask("client", "revoke", "desk-1")
-        self.expect("cannot_tell", ("old_cluster_file", None), *(("no_answer", n) for n in range(3)), dir=self.cluster.tmp / "desk")
+        self.expect(
+            "cannot_tell",
+            ("old_cluster_file", None),
+            *(("no_answer", n) for n in range(3)),
+            dir=self.cluster.tmp / "desk",
+        )
 
     def test_a_report_has_the_logs_and_no_secret(self):
         self.cluster.launch()
@@ -101,6 +124,8 @@ class Doctor(DoctorTest):
         self.cluster.run("doctor", "--report", self.cluster.tmp / "report", expect=None)
         text = (self.cluster.tmp / "report").read_text()
         self.assertIn("replica 0, pbft", "".join(json.loads(text)["replicas_here"]["0"]["log"]))
-        secrets = [word for key in self.cluster.dir.glob("**/key") for word in re.findall(r"[0-9a-f]{64}", key.read_text())]
+        secrets = [
+            word for key in self.cluster.dir.glob("**/key") for word in re.findall(r"[0-9a-f]{64}", key.read_text())
+        ]
         self.assertEqual((len(secrets), [secret for secret in secrets if secret in text]), (18, []))
         self.cluster.run("doctor", "--report", self.cluster.tmp / "report", expect=2)

@@ -1,4 +1,5 @@
 """What a replica tells its host."""
+
 import json
 import os
 import re
@@ -11,17 +12,27 @@ class Host(ClusterTest):
     def test_systemd_hears_what_a_replica_does_and_the_journal_gets_levels(self):
         self.cluster.launch()
         self.cluster.kill(3)
-        with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd, open(self.cluster.tmp / "journal", "a") as journal:
+        with (
+            socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd,
+            open(self.cluster.tmp / "journal", "a") as journal,
+        ):
             systemd.bind(str(self.cluster.tmp / "notify"))
             systemd.settimeout(TIMEOUT_S)
             stream = "{0.st_dev}:{0.st_ino}".format(os.fstat(journal.fileno()))
-            replica = self.cluster.begin_replica(3, stderr=journal, env={"NOTIFY_SOCKET": str(self.cluster.tmp / "notify"), "JOURNAL_STREAM": stream})
+            replica = self.cluster.begin_replica(
+                3, stderr=journal, env={"NOTIFY_SOCKET": str(self.cluster.tmp / "notify"), "JOURNAL_STREAM": stream}
+            )
             told = [systemd.recv(4096).decode() for _ in range(3)]
-            self.assertEqual([re.sub(r"\d+ MiB", "", line) for line in told], ["STATUS=checking its store of ", "STATUS=loading its state", "READY=1"])
+            self.assertEqual(
+                [re.sub(r"\d+ MiB", "", line) for line in told],
+                ["STATUS=checking its store of ", "STATUS=loading its state", "READY=1"],
+            )
             self.cluster.kill(2)
             while "hears nothing from replica 2" not in systemd.recv(4096).decode():
                 pass
-            self.assertEqual(self.cluster.begin_replica(3, stderr=journal, env={"JOURNAL_STREAM": stream}).wait(), 2)  # its store is in use
+            self.assertEqual(
+                self.cluster.begin_replica(3, stderr=journal, env={"JOURNAL_STREAM": stream}).wait(), 2
+            )  # its store is in use
             replica.terminate()
             while systemd.recv(4096) != b"STOPPING=1":
                 pass
@@ -38,12 +49,16 @@ class Host(ClusterTest):
         self.assertIn('log_format = "json"', (self.cluster.dir / "cluster.toml").read_text())
         booked = self.cluster.reserve(1, expect=1)
         self.cluster.run("status", "--wait")
-        self.assertIn(str(self.cluster.dir), json.loads(self.cluster.run("replica", "--id", 0, expect=2).stderr)["message"])
+        self.assertIn(
+            str(self.cluster.dir), json.loads(self.cluster.run("replica", "--id", 0, expect=2).stderr)["message"]
+        )
         self.cluster.stop()
         for number in range(4):
             events = [json.loads(line) for line in self.cluster.log(number).splitlines()]
             self.assertEqual({event["replica"] for event in events}, {number})
-            slots = [event["slot"] for event in events if event.get("request") == f"{booked['client']}/{booked['request']}"]
+            slots = [
+                event["slot"] for event in events if event.get("request") == f"{booked['client']}/{booked['request']}"
+            ]
             self.assertEqual(slots, [booked["sequence"]])
         self.cluster.edit_cluster_file('"json"', '"xml"')
         self.assertIn('log_format must be "text" or "json"', self.cluster.run("status", expect=2).stderr)
@@ -51,7 +66,9 @@ class Host(ClusterTest):
     def test_health_needs_no_key_and_status_waits_until_the_group_is_in_sync(self):
         self.cluster.launch("--engine", "raft")
         version = self.cluster.run("--version").stdout.split()[1]
-        self.assertEqual({replica["version"] for replica in self.cluster.ask("status", "--wait")["replicas"]}, {version})
+        self.assertEqual(
+            {replica["version"] for replica in self.cluster.ask("status", "--wait")["replicas"]}, {version}
+        )
         (self.cluster.dir / "clients").rename(self.cluster.tmp / "clients")
         self.assertTrue(self.cluster.ask("health")["healthy"])
         with self.cluster.paused(1):

@@ -1,4 +1,5 @@
 """Whatever a viewer does with the dashboard's buttons, `fault reset` repairs the group, unless it has really forked."""
+
 import random
 import shutil
 import tempfile
@@ -42,13 +43,17 @@ class RandomButtons(BrowserTest):
             notes = [event["text"] for event in self.events() if event["type"] == "note"]
             (self.cluster.tmp / "buttons.txt").write_text("\n".join(self.pressed + notes))
             kept = shutil.copytree(self.cluster.tmp, tempfile.mkdtemp(prefix="breakwater-buttons-"), dirs_exist_ok=True)
-            failure.add_note(f"The cluster and its buttons are in {kept}. To repeat: BREAKWATER_FULL=1 BREAKWATER_SEED={SEED} ctest -R random_buttons")
+            failure.add_note(
+                f"The cluster and its buttons are in {kept}. To repeat: BREAKWATER_FULL=1 BREAKWATER_SEED={SEED} ctest -R random_buttons"
+            )
             raise
 
     def press_buttons(self, dice):
         for count in range(PRESSES):
-            buttons, = dice.choices(["#do-lie", "#fault-controls button", "button"], weights=[1, 4, 2])
-            spared = SPARED if count < PRESSES / 2 else SPARED + ", #do-reset, #reset-first"  # so that the faults add up
+            (buttons,) = dice.choices(["#do-lie", "#fault-controls button", "button"], weights=[1, 4, 2])
+            spared = (
+                SPARED if count < PRESSES / 2 else SPARED + ", #do-reset, #reset-first"
+            )  # so that the faults add up
             self.pressed.append(self.browser.run(PRESS, [dice.random() for _ in range(3)], buttons, spared))
             end = time.monotonic() + PATIENCE_S
             wait_until(lambda end=end: self.is_idle() or time.monotonic() > end, "the viewer goes on")
@@ -64,7 +69,9 @@ class RandomButtons(BrowserTest):
         audit = self.cluster.ask("audit", expect=None)
         if audit["verdict"] == "violated":  # a fork, or a command that a Raft leader has forged
             self.assertEqual(reset.returncode, 1, reset)
-            return print(f"\nwith seed {SEED}, the audit finds a violation, and {len(audit['conflicts'])} slots that were decided twice")
+            return print(
+                f"\nwith seed {SEED}, the audit finds a violation, and {len(audit['conflicts'])} slots that were decided twice"
+            )
         self.assertEqual(reset.returncode, 0, reset)
         self.cluster.reserve("after")
         self.cluster.run("book", "show", "--booking", "before")

@@ -1,4 +1,5 @@
 """Recordings and reports in a real browser."""
+
 import json
 import xml.etree.ElementTree
 
@@ -24,7 +25,9 @@ class Recordings(BrowserTest):
 
     @full_tier
     def test_a_simulation_plays_step_by_step(self):
-        self.start_dashboard("--play", self.simulate("--seed", 3, "--profile", "calm", "--byzantine", "0=equivocate:from=3"))
+        self.start_dashboard(
+            "--play", self.simulate("--seed", 3, "--profile", "calm", "--byzantine", "0=equivocate:from=3")
+        )
         self.browser.open(self.dashboard)
         self.see("header :is(h1, #summary)", "^Safe. Replica 0 lied.*No suite was sold twice")
         self.see("#evidence", "no real keys")
@@ -40,14 +43,27 @@ class Recordings(BrowserTest):
 
     def open_report(self, scenario):
         (self.cluster.tmp / "scenario.toml").write_text(scenario)
-        run_program("scenario", "run", self.cluster.tmp / "scenario.toml", "--report", self.cluster.tmp / "report.html", check=True)
+        run_program(
+            "scenario",
+            "run",
+            self.cluster.tmp / "scenario.toml",
+            "--report",
+            self.cluster.tmp / "report.html",
+            check=True,
+        )
         self.browser.open(f"file://{self.cluster.tmp}/report.html")
 
     def test_a_report_shows_a_stall_in_its_headline_and_timeline(self):
-        self.open_report((ROOT / "faults/scenario/attacks/hostile_scheduler.toml").read_text() + "[[step]]\nat_view = 2\naction = 'heal'")
+        self.open_report(
+            (ROOT / "faults/scenario/attacks/hostile_scheduler.toml").read_text()
+            + "[[step]]\nat_view = 2\naction = 'heal'"
+        )
         self.see("#headline", r"^Stalled for [\d.]+ s\. Safe\. Live afterwards\.$")
         self.assertEqual(self.browser.texts("header .good"), [])
-        self.see(".run-timeline", "Nothing was decided for .*A command was sent .*Replica 0 led view 0 .*Nobody led view 1 .*Rule 2.*Step 1: in view 2")
+        self.see(
+            ".run-timeline",
+            "Nothing was decided for .*A command was sent .*Replica 0 led view 0 .*Nobody led view 1 .*Rule 2.*Step 1: in view 2",
+        )
         self.assertTrue(self.browser.texts(".run-timeline .fired rect"))
         self.expect_fit_and_silence()
 
@@ -59,15 +75,22 @@ class Recordings(BrowserTest):
         self.see("#rules li", r"^Replica 0 .* It fired (once|\d+ times)\. .* It fired \d+ times\.$")
         self.see("#topic :checked", "^Slot 5: a lie$")
         self.see("#diagram .arrow", r"Replica 0 to replica 3: pre-prepare B.*A lie, by rule 1\.")
-        self.see("#diagram .mark", "has proof against 0.*new primary by ., ., . .*committed C")  # nobody had prepared A or B
+        self.see(
+            "#diagram .mark", "has proof against 0.*new primary by ., ., . .*committed C"
+        )  # nobody had prepared A or B
         self.expect_fit_and_silence()
 
         self.browser.devtools("Browser.setDownloadBehavior", behavior="allow", downloadPath=str(self.cluster.tmp))
         self.browser.click("#save")
         wait_until((self.cluster.tmp / "slot-5.svg").exists, "the diagram is saved")
         saved = xml.etree.ElementTree.parse(self.cluster.tmp / "slot-5.svg").getroot()
-        self.assertEqual((saved.tag, saved[0].tag), ("{http://www.w3.org/2000/svg}svg", "{http://www.w3.org/2000/svg}style"))
-        self.assertRegex("".join(saved.itertext()), r"Booking (\S+) asks for suite S12, then booking (\S+) asks.*Booking \2 asks for suite S12, then booking \1 ")
+        self.assertEqual(
+            (saved.tag, saved[0].tag), ("{http://www.w3.org/2000/svg}svg", "{http://www.w3.org/2000/svg}style")
+        )
+        self.assertRegex(
+            "".join(saved.itertext()),
+            r"Booking (\S+) asks for suite S12, then booking (\S+) asks.*Booking \2 asks for suite S12, then booking \1 ",
+        )
 
         self.browser.choose("#topic", "slot-2")
         self.see("#diagram .lost", r"^(Replica [013] to replica 2: commit A\..*?Lost: dropped by rule 2\. ?){3}$")
@@ -84,7 +107,15 @@ class Recordings(BrowserTest):
 
     @full_tier
     def test_a_report_sets_the_runs_with_and_without_a_mutant_side_by_side(self):
-        run_program("scenario", "run", "even-split", "--mutant", "quorum-2f-plus-1", "--report", self.cluster.tmp / "report.html")
+        run_program(
+            "scenario",
+            "run",
+            "even-split",
+            "--mutant",
+            "quorum-2f-plus-1",
+            "--report",
+            self.cluster.tmp / "report.html",
+        )
         self.browser.open(f"file://{self.cluster.tmp}/report.html")
         self.see(".comparison h3 + p", "^Not safe. Suite S12 was sold twice.* Safe. Live")
         self.see("#diagram .broken", "overlap")
@@ -98,7 +129,10 @@ class Recordings(BrowserTest):
         self.cluster.launch("--fault-injection", start=["--byzantine", "0=equivocate:from=2"], timers=DEFAULT_TIMERS)
         self.start_dashboard()
         self.cluster.reserve(7)
-        wait_until(lambda: {"convicted", "suites"} <= {event["type"] for event in self.events()}, "the gateway has the proof and the voyage")
+        wait_until(
+            lambda: {"convicted", "suites"} <= {event["type"] for event in self.events()},
+            "the gateway has the proof and the voyage",
+        )
         events = [{**event, "voyage": "</script><h1>"} if "voyage" in event else event for event in self.events()]
         self.open_export(events)
         self.see("#headline", "^Replica 0 lied")
@@ -108,13 +142,22 @@ class Recordings(BrowserTest):
 
         proof = next(event for event in events if event.get("kind", "").startswith("conflicting"))
         (one, other), (signed, _) = proof["statements"], proof["signatures"]
-        forgeries = [{**proof, "signatures": [signed, signed]}, {**proof, "accused": 2}, {**proof, "replica": 0},
-                     {**proof, "kind": "x", "statements": [one, one], "signatures": [signed, signed]},
-                     {**proof, "statements": [one, one], "signatures": [signed, signed]},
-                     {**proof, "statements": [one, other[:-2] + format(int(other[-2:], 16) ^ 1, "02x")]}]
-        honest = [{**event, "suspects": []} if event["type"] == "status" else event
-                  for event in events if event["type"] not in ("convicted", "verdict", "audited")]
-        forgeries.append({"n": 1, "t": 1, "type": "voted", "replica": 0, "slot": 99, "view": 0, "digest": "ab", "phase": "proposal"})
+        forgeries = [
+            {**proof, "signatures": [signed, signed]},
+            {**proof, "accused": 2},
+            {**proof, "replica": 0},
+            {**proof, "kind": "x", "statements": [one, one], "signatures": [signed, signed]},
+            {**proof, "statements": [one, one], "signatures": [signed, signed]},
+            {**proof, "statements": [one, other[:-2] + format(int(other[-2:], 16) ^ 1, "02x")]},
+        ]
+        honest = [
+            {**event, "suspects": []} if event["type"] == "status" else event
+            for event in events
+            if event["type"] not in ("convicted", "verdict", "audited")
+        ]
+        forgeries.append(
+            {"n": 1, "t": 1, "type": "voted", "replica": 0, "slot": 99, "view": 0, "digest": "ab", "phase": "proposal"}
+        )
         self.open_export(honest + forgeries)
         self.see("#evidence", "^Nobody is convicted")
         self.assertEqual(self.browser.complaints(), [])

@@ -1,4 +1,5 @@
 """Stages faults on real processes. `doctor`, `status`, `health`, /readyz, the metrics and the dashboard must all say the same."""
+
 import json
 import resource
 import shutil
@@ -13,15 +14,15 @@ ALL = None  # as the unhealthy replicas
 
 # fault: verdict, faults left, what `doctor` must find, the replicas that `health` calls unhealthy
 FAULTS = {
-    "none":                 ("healthy",  1,    set(),                            set()),
-    "one down":             ("degraded", 0,    {("down", 3)},                    {3}),
-    "no quorum":            ("stuck",    None, {("down", 3), ("suspended", 2)},  ALL),
-    "a full disk":          ("degraded", 0,    {("full_disk", 3)},               {3}),
-    "a convicted liar":     ("degraded", 0,    {("liar", 0)},                    {0}),
-    "two convicted liars":  ("compromised", 0, {("liar", 0), ("liar", 2)},       {0, 2}),
-    "a liar under Raft":    ("forked",   None, {("fork", None)},                 ALL),
-    "two colluders":        ("forked",   None, {("liar", 0), ("liar", 1)},       ALL),
-    "a repaired fork":      ("forked",   None, {("liar", 0), ("liar", 1)},       ALL),
+    "none": ("healthy", 1, set(), set()),
+    "one down": ("degraded", 0, {("down", 3)}, {3}),
+    "no quorum": ("stuck", None, {("down", 3), ("suspended", 2)}, ALL),
+    "a full disk": ("degraded", 0, {("full_disk", 3)}, {3}),
+    "a convicted liar": ("degraded", 0, {("liar", 0)}, {0}),
+    "two convicted liars": ("compromised", 0, {("liar", 0), ("liar", 2)}, {0, 2}),
+    "a liar under Raft": ("forked", None, {("fork", None)}, ALL),
+    "two colluders": ("forked", None, {("liar", 0), ("liar", 1)}, ALL),
+    "a repaired fork": ("forked", None, {("liar", 0), ("liar", 1)}, ALL),
 }
 # verdict: the exit code of `doctor`, the status of /readyz
 ANSWERS = {"healthy": (0, 200), "degraded": (1, 200), "compromised": (1, 200), "stuck": (3, 503), "forked": (3, 503)}
@@ -34,7 +35,9 @@ class Verdicts(ClusterTest):
         while lines := get(f"{self.gateway.url}/dashboard/events?after={self.seen}")[1].splitlines():
             events = [json.loads(line) for line in lines]
             self.seen = events[-1]["n"]
-            self.verdicts = getattr(self, "verdicts", []) + [event["verdict"] for event in events if event["type"] == "verdict"]
+            self.verdicts = getattr(self, "verdicts", []) + [
+                event["verdict"] for event in events if event["type"] == "verdict"
+            ]
         return getattr(self, "verdicts", [None])[-1:]
 
     def expect(self, fault):
@@ -47,7 +50,11 @@ class Verdicts(ClusterTest):
             found = {(finding["cause"], finding["replica"]) for finding in self.said["findings"]}
             # After a fork, anything may go wrong, but only a liar may be blamed.
             blame = {"liar", "state_differs", "wrong_state"}
-            found = {one for one in found if one in causes or (one[0] in blame if verdict == "forked" else one[0] != "slow_disk")}
+            found = {
+                one
+                for one in found
+                if one in causes or (one[0] in blame if verdict == "forked" else one[0] != "slow_disk")
+            }
             return child.returncode, self.said["verdict"], self.said["faults_left"], found
 
         def status():
@@ -63,23 +70,39 @@ class Verdicts(ClusterTest):
 
         def metrics():
             series = self.gateway.metrics()
-            return [name for name, value in series.items() if name.startswith("verdict") and value], series["faults_left"]
+            return [name for name, value in series.items() if name.startswith("verdict") and value], series[
+                "faults_left"
+            ]
 
         self.dashboard_verdict()  # the gateway polls only while somebody watches
-        for ask, right in ((doctor, (exit_code, verdict, faults_left, causes)),
-                           (status, (verdict, faults_left, faults_left is not None, 3 if faults_left is None else int(verdict == "compromised"))),
-                           (health, (int(unhealthy != set()), unhealthy)),
-                           (lambda: get(self.gateway.url + "/readyz")[0], readiness),
-                           (metrics, ([f'verdict{{verdict="{verdict}"}}'], -1 if faults_left is None else faults_left)),
-                           (self.dashboard_verdict, [verdict])):
+        for ask, right in (
+            (doctor, (exit_code, verdict, faults_left, causes)),
+            (
+                status,
+                (
+                    verdict,
+                    faults_left,
+                    faults_left is not None,
+                    3 if faults_left is None else int(verdict == "compromised"),
+                ),
+            ),
+            (health, (int(unhealthy != set()), unhealthy)),
+            (lambda: get(self.gateway.url + "/readyz")[0], readiness),
+            (metrics, ([f'verdict{{verdict="{verdict}"}}'], -1 if faults_left is None else faults_left)),
+            (self.dashboard_verdict, [verdict]),
+        ):
             answers = []
             try:
-                wait_until(lambda: answers.append(ask()) or answers[-1] == right, f"{ask.__name__} says {right} of {fault}")
+                wait_until(
+                    lambda: answers.append(ask()) or answers[-1] == right, f"{ask.__name__} says {right} of {fault}"
+                )
             except AssertionError as failure:
                 self.fail(f"{failure}; it says {answers[-1:]}; the doctor said {self.said}")
 
     def stage_liar(self, strategy, *init):
-        self.cluster.launch("--fault-injection", *init, start=("--byzantine", strategy), timers=DEFAULT_TIMERS)  # it must lead until it lies
+        self.cluster.launch(
+            "--fault-injection", *init, start=("--byzantine", strategy), timers=DEFAULT_TIMERS
+        )  # it must lead until it lies
         self.watch()
 
     def watch(self):
@@ -90,15 +113,32 @@ class Verdicts(ClusterTest):
     def race(self):
         """Two desks book at once, so that a liar has two requests to reorder. After a fork, they may get no answer."""
         self.booked = getattr(self, "booked", 0) + 2
-        desks = [self.cluster.begin("book", "--timeout", 3, "--as", f"desk-{n}", "reserve", "--voyage", "V", "--class", "C", "--booking", self.booked + n)
-                 for n in (1, 2)]
+        desks = [
+            self.cluster.begin(
+                "book",
+                "--timeout",
+                3,
+                "--as",
+                f"desk-{n}",
+                "reserve",
+                "--voyage",
+                "V",
+                "--class",
+                "C",
+                "--booking",
+                self.booked + n,
+            )
+            for n in (1, 2)
+        ]
         for desk in desks:
             desk.communicate()
         return True
 
     def start_flood(self):
         trace = self.cluster.tmp / "trace.csv"
-        trace.write_text("date,action,voyage,class,booking\n" + "".join(f"2030-01-01,reserve,W,A,{n}\n" for n in range(1, 100_000)))
+        trace.write_text(
+            "date,action,voyage,class,booking\n" + "".join(f"2030-01-01,reserve,W,A,{n}\n" for n in range(1, 100_000))
+        )
         return self.cluster.begin("replay", trace, "--desks", 4)
 
     def test_replicas_stop_until_no_quorum_is_left(self):
@@ -111,7 +151,9 @@ class Verdicts(ClusterTest):
         self.assertIn("breakwater start", self.said["findings"][-1]["fix"])
         self.alerts.expect("ReplicaDown", replica=3)
         self.alerts.expect("NoSpare")
-        wait_until(lambda: self.gateway.metrics()['missed_votes_total{replica="0",peer="3"}'] > 0, "its votes are missed")
+        wait_until(
+            lambda: self.gateway.metrics()['missed_votes_total{replica="0",peer="3"}'] > 0, "its votes are missed"
+        )
         with self.cluster.paused(2):
             self.expect("no quorum")
             self.assertEqual(get(self.gateway.url + "/healthz")[0], 200)
@@ -121,8 +163,13 @@ class Verdicts(ClusterTest):
 
         size = (self.cluster.dir / "replica-3/store/data.mdb").stat().st_size
         resource.prlimit(self.cluster.pid(3), resource.RLIMIT_FSIZE, (size, resource.RLIM_INFINITY))
-        wait_until(lambda: reserve_many(self.cluster, 2000, "--desks", 4, "--bundle", 64) and self.cluster.replicas()[3]["role"] == "paused",
-                   "the disk is full")
+        wait_until(
+            lambda: (
+                reserve_many(self.cluster, 2000, "--desks", 4, "--bundle", 64)
+                and self.cluster.replicas()[3]["role"] == "paused"
+            ),
+            "the disk is full",
+        )
         self.expect("a full disk")
         self.alerts.expect("DiskFull", replica=3)
         self.assertIn("ulimit -f", self.cluster.ask("health", "--id", 3, expect=1)["replicas"][0]["message"])
@@ -133,7 +180,10 @@ class Verdicts(ClusterTest):
         self.expect("a convicted liar")
         self.assertIn("holds evidence against replica 0", self.cluster.run("status").stdout)
         self.alerts.expect("Liar", replica=0)
-        self.assertEqual([name for name, value in self.gateway.metrics().items() if name.startswith("convicted") and value], ['convicted{replica="0"}'])
+        self.assertEqual(
+            [name for name, value in self.gateway.metrics().items() if name.startswith("convicted") and value],
+            ['convicted{replica="0"}'],
+        )
 
         self.start_flood()
         wait_until(lambda: self.cluster.replicas()[1]["executed"] > 20, "the group is busy")
@@ -145,7 +195,9 @@ class Verdicts(ClusterTest):
         self.expect("a convicted liar")
         self.cluster.run("fault", "clear")
         self.cluster.run("fault", "set", 2, "double-vote")
-        wait_until(lambda: self.race() and self.cluster.ask("status", expect=None)["convicted"] == [0, 2], "both are convicted")
+        wait_until(
+            lambda: self.race() and self.cluster.ask("status", expect=None)["convicted"] == [0, 2], "both are convicted"
+        )
         self.cluster.run("fault", "clear")
         self.expect("two convicted liars")
         self.alerts.expect("Compromised", unless="Forked")
@@ -182,9 +234,13 @@ class Verdicts(ClusterTest):
 
     def test_two_colluders(self):
         """The honest replicas cannot hear each other, so neither can convict a liar."""
-        self.cluster.launch("--fault-injection", start=COLLUDERS, timers=DEFAULT_TIMERS, settings={"checkpoint_interval": 8})
+        self.cluster.launch(
+            "--fault-injection", start=COLLUDERS, timers=DEFAULT_TIMERS, settings={"checkpoint_interval": 8}
+        )
         self.cluster.run("links", "--loss", 1, "--between", "2:3")
-        wait_until(lambda: self.race() and self.cluster.ask("audit", expect=None)["verdict"] == "violated", "the group forks")
+        wait_until(
+            lambda: self.race() and self.cluster.ask("audit", expect=None)["verdict"] == "violated", "the group forks"
+        )
         self.watch()
         self.expect("two colluders")
         self.alerts.expect("Forked")
@@ -207,7 +263,10 @@ class Verdicts(ClusterTest):
             return print("\nskipped: the page, because chromium is not installed (Debian: scripts/setup --test-tools)")
         browser = self.enterContext(Browser())
         browser.open(self.gateway.url)
-        wait_until(lambda: browser.text("#headline").startswith("Agreement is broken. Replicas 0 and 1 lied"), "the page names both")
+        wait_until(
+            lambda: browser.text("#headline").startswith("Agreement is broken. Replicas 0 and 1 lied"),
+            "the page names both",
+        )
         self.assertEqual(browser.texts(".replica.byzantine h3"), ["Replica 0", "Replica 1"])
         self.assertIn("Your browser checked the signature", browser.text("#evidence"))
         self.assertEqual(browser.text("#verdict"), "Forked.")

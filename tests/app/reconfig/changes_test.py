@@ -1,4 +1,5 @@
 """Changes the members, the engine and the settings of a running group."""
+
 import shutil
 import subprocess
 
@@ -37,7 +38,18 @@ class Members(ClusterTest):
         self.load.start()
         self.assertEqual(self.cluster.change("--engine", "pbft", "--add", "127.0.0.1")["voting"], [0, 1, 2, 3])
         self.assertEqual(self.cluster.change(*["--add", "127.0.0.1"] * 3)["f"], 2)
-        self.cluster.run("book", "--receipt", self.cluster.tmp / "receipt", "reserve", "--voyage", "V", "--class", "C", "--booking", 1)
+        self.cluster.run(
+            "book",
+            "--receipt",
+            self.cluster.tmp / "receipt",
+            "reserve",
+            "--voyage",
+            "V",
+            "--class",
+            "C",
+            "--booking",
+            1,
+        )
         self.cluster.kill(1)
         self.cluster.kill(5)
         shutil.rmtree(self.cluster.replica_dir(5))
@@ -47,11 +59,15 @@ class Members(ClusterTest):
         self.cluster.wait_for_votes(1)
         left = self.cluster.change("--engine", "raft", "--remove", 0, "--remove", 6)["may_be_switched_off"]
         self.assertEqual([member["id"] for member in left], [0, 6])
-        wait_until(lambda: not list(self.cluster.dir.glob("replica-[06]/key*")), "those who left have erased their keys")
+        wait_until(
+            lambda: not list(self.cluster.dir.glob("replica-[06]/key*")), "those who left have erased their keys"
+        )
         configurations = self.cluster.ask("group", "show")["configurations"]
         self.assertEqual([each["engine"] for each in configurations], ["raft", "pbft", "pbft", "pbft", "raft"])
         self.load.expect_sound()
-        self.cluster.run("receipt", "verify", self.cluster.tmp / "receipt", "--roster", self.cluster.dir / "cluster.toml")
+        self.cluster.run(
+            "receipt", "verify", self.cluster.tmp / "receipt", "--roster", self.cluster.dir / "cluster.toml"
+        )
 
     def test_a_member_holds_few_offers(self):
         self.cluster.launch()
@@ -78,7 +94,9 @@ class Members(ClusterTest):
         self.load.expect_bookings()
         self.load.stop()
         last = f'"booking":"{max(self.load.sold)}"'
-        wait_until(lambda: last in self.cluster.run("log", "--replica", 100, "--json", expect=None).stdout,
-                   "the learner has the last booking")
+        wait_until(
+            lambda: last in self.cluster.run("log", "--replica", 100, "--json", expect=None).stdout,
+            "the learner has the last booking",
+        )
         self.assertEqual(self.cluster.ask("status")["n"], 4)
         self.load.expect_sound()

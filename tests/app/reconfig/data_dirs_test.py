@@ -1,4 +1,5 @@
 """What a host can do for its replicas without an operator's key."""
+
 import shutil
 
 from rig import ClusterTest, wait_until
@@ -20,7 +21,10 @@ class DataDirs(ClusterTest):
         self.cluster.init()
         for number, how in ((2, ["--lost"]), (4, ["--host", "127.0.0.1"])):
             self.cluster.run("group", "request", self.cluster.tmp / f"request-{number}", "--id", number, *how)
-            self.assertIn(f"breakwater replica --id {number}", self.cluster.run("start", "--detach", "--id", number, expect=2).stderr)
+            self.assertIn(
+                f"breakwater replica --id {number}",
+                self.cluster.run("start", "--detach", "--id", number, expect=2).stderr,
+            )
 
     def test_a_host_that_lost_its_store_is_told_to_ask(self):
         self.cluster.launch("--engine", "raft")
@@ -30,7 +34,9 @@ class DataDirs(ClusterTest):
         shutil.rmtree(self.cluster.replica_dir(2) / "store")
         self.assertIn("breakwater group change --replace 2", self.cluster.run("replica", "--id", 2, expect=2).stderr)
         shutil.rmtree(self.cluster.dir / "clients" / "operator")
-        self.assertIn("group request replica-2.request --id 2 --lost", self.cluster.run("replica", "--id", 2, expect=2).stderr)
+        self.assertIn(
+            "group request replica-2.request --id 2 --lost", self.cluster.run("replica", "--id", 2, expect=2).stderr
+        )
 
     def test_a_request_keeps_a_key_that_cluster_toml_does_not_know(self):
         self.cluster.launch("--engine", "raft")

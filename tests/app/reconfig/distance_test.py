@@ -1,4 +1,5 @@
 """Groups whose links are slow or lossy, and what their replicas check."""
+
 import json
 import shutil
 import time
@@ -43,8 +44,10 @@ class Distance(ClusterTest):
         self.cluster.launch(timers=LONG_TIMERS)
         self.cluster.kill(0)
         self.cluster.start()
-        wait_until(lambda: {replica["view"] for replica in self.cluster.replicas().values()} == {1},
-                   "all have moved, without a request")
+        wait_until(
+            lambda: {replica["view"] for replica in self.cluster.replicas().values()} == {1},
+            "all have moved, without a request",
+        )
         self.cluster.reserve(1)
 
     def test_the_suite_counts_round_trips(self):
@@ -60,7 +63,9 @@ class Distance(ClusterTest):
         self.cluster.launch("--fault-injection", timers=DEFAULT_TIMERS, settings={"tick_ms": 500})
         self.cluster.run("links", "--delay-ms", 30, "--between", "0:1,2,3")  # so authenticators arrive before proposals
         trace = self.cluster.tmp / "trace.csv"
-        trace.write_text("date,action,voyage,class,booking\n" + "".join(f"2030-01-01,reserve,T,A,t{n}\n" for n in range(2000)))
+        trace.write_text(
+            "date,action,voyage,class,booking\n" + "".join(f"2030-01-01,reserve,T,A,t{n}\n" for n in range(2000))
+        )
         self.cluster.ask("replay", trace, "--desks", 4, "--outstanding", 16)
         counters = [replica["counters"] for replica in self.cluster.replicas().values()]
         checks = sum(each["verifications_done"] for each in counters) - 16 * counters[0]["slots"]

@@ -1,4 +1,5 @@
 """A store is made with its key, and a replica never starts without one."""
+
 import os
 import shutil
 
@@ -25,7 +26,9 @@ class FirstStart(ClusterTest):
 
     def test_a_request_never_gives_a_key_a_second_store(self):
         request = ("group", "request", "--new", "--id", 0, "--host", "127.0.0.1:7400")
-        first, again = (self.cluster.ask(*request, self.cluster.tmp / name)["fingerprint"] for name in ("first", "again"))
+        first, again = (
+            self.cluster.ask(*request, self.cluster.tmp / name)["fingerprint"] for name in ("first", "again")
+        )
         self.assertEqual(first, again)
         shutil.rmtree(self.cluster.dir / "replica-0/store")
         self.assertIn("has lost its store", self.cluster.run(*request, self.cluster.tmp / "third", expect=2).stderr)
@@ -73,8 +76,17 @@ class Pod:
     def start(self):
         with open(self.log, "w") as log:
             self.process = self.cluster.begin(
-                "replica", "--first-start", "--id", self.number, "--cluster-file", self.cluster.tmp / "published",
-                "--host", f"127.0.0.1:{self.cluster.first_port + 2 * self.number}", dir=self.dir, stderr=log)
+                "replica",
+                "--first-start",
+                "--id",
+                self.number,
+                "--cluster-file",
+                self.cluster.tmp / "published",
+                "--host",
+                f"127.0.0.1:{self.cluster.first_port + 2 * self.number}",
+                dir=self.dir,
+                stderr=log,
+            )
 
     def kill(self):
         self.process.kill()
@@ -109,7 +121,16 @@ class OnVolumes(ClusterTest):
     def form(self, engine, size):
         pods = [Pod(self.cluster, number) for number in range(size)]
         self.published = self.cluster.tmp / "published"
-        init = ("init", "--if-missing", "--engine", engine, "--publish", self.published, "--request", *(pod.request for pod in pods))
+        init = (
+            "init",
+            "--if-missing",
+            "--engine",
+            engine,
+            "--publish",
+            self.published,
+            "--request",
+            *(pod.request for pod in pods),
+        )
         (self.cluster.dir / "lost+found").mkdir(parents=True)
         self.assertEqual(self.cluster.ask(*init)["desks"], 8)
         self.assertIn("kept the cluster", self.cluster.run(*init).stdout)
@@ -154,7 +175,10 @@ class OnVolumes(ClusterTest):
         (pods[1].home / "key").chmod(0o660)  # as fsGroup does
         pods[1].start()
         pods[1].gets_ready()  # without a quorum
-        self.assertIn("heard no peer", self.cluster.run("health", "--probe", "ready", "--needs-peer", dir=pods[1].dir, expect=1).stdout)
+        self.assertIn(
+            "heard no peer",
+            self.cluster.run("health", "--probe", "ready", "--needs-peer", dir=pods[1].dir, expect=1).stdout,
+        )
         self.assertEqual((pods[1].home / "key").stat().st_mode & 0o777, 0o600)
         self.cluster.run("health", "--probe", "live", dir=pods[0].dir, expect=1)
         (pods[0].home / "key").chmod(0o664)
@@ -188,6 +212,7 @@ class OnVolumes(ClusterTest):
     def test_a_replica_is_not_ready_while_it_is_behind_the_peers_that_it_hears(self):
         def probe():
             return self.cluster.run("health", "--id", 3, "--probe", "ready", "--needs-peer", expect=None).stdout
+
         self.cluster.init("--fault-injection")
         for number in range(3):
             self.cluster.run("start", "--detach", "--id", number)
@@ -202,7 +227,9 @@ class OnVolumes(ClusterTest):
     def test_a_gateway_waits_for_its_file(self):
         self.cluster.init()
         aside = (self.cluster.dir / "cluster.toml").rename(self.cluster.tmp / "aside")
-        gateway = self.cluster.begin("gateway", "--listen", "127.0.0.1:0", "--as", "desk-1", "--cluster-file", self.cluster.tmp / "published")
+        gateway = self.cluster.begin(
+            "gateway", "--listen", "127.0.0.1:0", "--as", "desk-1", "--cluster-file", self.cluster.tmp / "published"
+        )
         self.assertIn("published is missing", gateway.stderr.readline())
         (earlier := self.cluster.tmp / "earlier").write_text(aside.read_text().replace('"desk-1"', '"other"'))
         earlier.rename(self.cluster.tmp / "published")

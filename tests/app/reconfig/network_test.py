@@ -1,4 +1,5 @@
 """A replica's ports against the openssl program, and a replica that listens elsewhere than it is reached."""
+
 import os
 import pathlib
 import re
@@ -39,15 +40,23 @@ class Network(ClusterTest):
         return tomllib.loads((self.cluster.dir / "cluster.toml").read_text())["replica"]
 
     def shell(self, script, **variables):
-        return subprocess.run(["sh", "-ec", script], cwd=self.cluster.tmp, env={**os.environ, **variables}, check=True,
-                              capture_output=True, text=True).stdout
+        return subprocess.run(
+            ["sh", "-ec", script],
+            cwd=self.cluster.tmp,
+            env={**os.environ, **variables},
+            check=True,
+            capture_output=True,
+            text=True,
+        ).stdout
 
     def pem_of(self, owner):
         self.shell(CONVERT_KEY, KEY=str(self.cluster.dir / owner / "key"))
         return (self.cluster.tmp / "probe.pem").rename(self.cluster.tmp / f"{pathlib.Path(owner).name}.pem")
 
     def openssl(self, *words, stderr=subprocess.STDOUT):
-        return self.cluster.spawn("openssl", *words, "-quiet", stdin=subprocess.PIPE, stderr=stderr, text=False, bufsize=0)
+        return self.cluster.spawn(
+            "openssl", *words, "-quiet", stdin=subprocess.PIPE, stderr=stderr, text=False, bufsize=0
+        )
 
     def refused(self):
         return self.cluster.replicas()[0]["counters"]["refused_handshakes"]
@@ -65,13 +74,17 @@ class Network(ClusterTest):
         client.stdin.write(frame(query))
         self.assertIn(b"frames_in", read_until(client, has_frame))
 
-        for alert, words in ((b"bad certificate", (for_replicas, "-cert", desk)),
-                             (b"certificate required", (for_clients,)),
-                             (b"protocol version", (for_clients, "-cert", desk, "-tls1_2")),
-                             (b"handshake failure", (for_clients, "-cert", desk, "-groups", "P-256"))):
+        for alert, words in (
+            (b"bad certificate", (for_replicas, "-cert", desk)),
+            (b"certificate required", (for_clients,)),
+            (b"protocol version", (for_clients, "-cert", desk, "-tls1_2")),
+            (b"handshake failure", (for_clients, "-cert", desk, "-groups", "P-256")),
+        ):
             with self.subTest(alert):
                 before = self.refused()
-                output = read_until(self.openssl("s_client", "-connect", *words), lambda output: b"alert " + alert in output)
+                output = read_until(
+                    self.openssl("s_client", "-connect", *words), lambda output: b"alert " + alert in output
+                )
                 self.assertNotIn(b"welcome", output)
                 wait_until(lambda: self.refused() > before, "the refusal is counted")
         self.assertEqual(self.shell(SHOW_KEY, ADDRESS=for_clients).strip(), zero["transport_key"])
@@ -100,8 +113,10 @@ class Network(ClusterTest):
         self.cluster.kill(2)
         self.cluster.change("--remove", 3, "--remove", 4, "--absent", 2)
         self.cluster.stop()
-        liars = [self.openssl("s_server", "-accept", f"127.0.0.1:{port}", "-cert", key, stderr=subprocess.DEVNULL)
-                 for port, key in departed]
+        liars = [
+            self.openssl("s_server", "-accept", f"127.0.0.1:{port}", "-cert", key, stderr=subprocess.DEVNULL)
+            for port, key in departed
+        ]
         late = self.cluster.begin_replica(2)
         for liar in liars:
             liar.stdin.write(b"welcome\n" + frame(b"a lie", settings_checksum=7))
@@ -145,7 +160,9 @@ class Network(ClusterTest):
 
     def test_a_replica_listens_where_its_host_says_also_after_a_change(self):
         self.cluster.init("--desks", 1, "--hosts", "127.0.0.1,localhost,127.0.0.5,127.0.0.1")
-        self.assertIn("without a port", self.cluster.run("replica", "--id", 2, "--listen", "127.0.0.6:7400", expect=2).stderr)
+        self.assertIn(
+            "without a port", self.cluster.run("replica", "--id", 2, "--listen", "127.0.0.6:7400", expect=2).stderr
+        )
         for port in ("replica_port", "client_port"):
             self.forward(self.members()[2][port])
         self.cluster.begin_replica(2, "--listen", "127.0.0.6")
@@ -167,4 +184,7 @@ class Network(ClusterTest):
             self.cluster.begin_replica(number, *["--listen", "127.0.0.6"] * (number == 2))
         self.cluster.run("status", "--wait", "--timeout", 120)
         operator = copy_without_replicas(self.cluster, "operator")
-        self.assertRegex(self.cluster.run("group", "change", "--rotate", 0, "--dry-run", dir=operator).stdout, r"127\.0\.0\.5.* stays")
+        self.assertRegex(
+            self.cluster.run("group", "change", "--rotate", 0, "--dry-run", dir=operator).stdout,
+            r"127\.0\.0\.5.* stays",
+        )

@@ -1,4 +1,5 @@
 """Other machines of a group, and changes that need two operators."""
+
 import shutil
 
 

@@ -1,4 +1,5 @@
 """A file with a public key that is no point of the curve's prime-order subgroup is refused."""
+
 import re
 
 from app.reconfig.operators import copy_without_replicas
@@ -15,7 +16,7 @@ class PublicKeys(ClusterTest):
         self.assertGreaterEqual(len(keys), 2)
         for number, key in enumerate(keys[:2] + keys[-2:]):
             file.write_text(text.replace(key, INVALID[number % 3]))
-            line, = self.cluster.run(*command, expect=2, **how).stderr.splitlines()
+            (line,) = self.cluster.run(*command, expect=2, **how).stderr.splitlines()
             self.assertRegex(line, f"{file.name}.* not a valid Ed25519 public key; ")
         file.write_text(text)
 

@@ -1,4 +1,5 @@
 """A change that could harm the group is refused, and the group goes on."""
+
 import socket
 
 from app.reconfig.operators import copy_without_replicas, launch_with_two_operators, propose
@@ -11,7 +12,10 @@ class Refusals(ClusterTest):
         self.assertIn("at least 4", self.cluster.change("--remove", 3, expect=1)["reason"])
         self.cluster.run("group", "change", "--remove", 9, expect=2)
         self.cluster.run("group", "change", "--set", "tick_ms=0", expect=2)
-        self.assertIn("tick_ms", self.cluster.change("--set", "tick_ms=1000", "--set", "max_clock_skew_ms=100", expect=1)["reason"])
+        self.assertIn(
+            "tick_ms",
+            self.cluster.change("--set", "tick_ms=1000", "--set", "max_clock_skew_ms=100", expect=1)["reason"],
+        )
         self.assertIn("works", self.cluster.change("--move", "1=far.invalid:7000", expect=1)["reason"])
         with socket.create_server(("127.0.0.2", 0)) as other:
             taken = f"1=127.0.0.2:{other.getsockname()[1]}"
@@ -30,7 +34,9 @@ class Refusals(ClusterTest):
         self.assertEqual((len(shown["configurations"]), shown["pending"]), (1, None))
 
     def test_only_a_faulty_replica_is_replaced_while_it_runs(self):
-        self.cluster.launch("--fault-injection", start=["--byzantine", "3=silent"])  # so the group needs every other member
+        self.cluster.launch(
+            "--fault-injection", start=["--byzantine", "3=silent"]
+        )  # so the group needs every other member
         self.load.start()
         self.assertIn("replica 2 works", self.cluster.change("--replace", 2, expect=1)["reason"])
         self.load.expect_bookings()
@@ -41,7 +47,9 @@ class Refusals(ClusterTest):
         self.cluster.launch("--fault-injection", start=["--byzantine", "3=silent"])
         self.cluster.kill(2)
         self.cluster.change("--replace", 2, "--timeout", 2, expect=3)
-        self.assertIn("fewer operators", self.cluster.change("--replace", 2, "--set", "operators_needed=2", expect=1)["reason"])
+        self.assertIn(
+            "fewer operators", self.cluster.change("--replace", 2, "--set", "operators_needed=2", expect=1)["reason"]
+        )
         self.cluster.start()
         self.cluster.reserve(1)
 
@@ -49,12 +57,17 @@ class Refusals(ClusterTest):
         launch_with_two_operators(self.cluster)
         other = copy_without_replicas(self.cluster, "other")
         self.cluster.kill(2)
-        proposal, kept = propose(self.cluster, "change", "--replace", 2), (self.cluster.dir / "change.pending").read_bytes()
+        proposal, kept = (
+            propose(self.cluster, "change", "--replace", 2),
+            (self.cluster.dir / "change.pending").read_bytes(),
+        )
         self.cluster.ask("group", "approve", proposal, "--as", "second")
         (self.cluster.dir / "change.pending").write_bytes(kept)  # as if the command had been killed at the very end
         with self.cluster.paused(2):
             self.assertEqual(self.cluster.change("--replace", 2, "--as", "operator")["configuration"], 3)
-            refusal = self.cluster.change("--rotate", 1, "--as", "second", "--timeout", 2, dir=other, expect=1)["reason"]
+            refusal = self.cluster.change("--rotate", 1, "--as", "second", "--timeout", 2, dir=other, expect=1)[
+                "reason"
+            ]
         self.assertIn("--absent 2", refusal)
         self.cluster.wait_for_votes(2)
 

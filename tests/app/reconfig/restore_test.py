@@ -1,4 +1,5 @@
 """A new group begins from exports."""
+
 import re
 import shutil
 import subprocess
@@ -18,7 +19,9 @@ class RestoreTest(ApiTest):
         return self.cluster.export(replica).rename(self.cluster.tmp / name)
 
     def step(self, name, *words, manifest="manifest", snapshot="snapshot", **more):
-        done = self.cluster.run("group", "restore", name, self.cluster.tmp / snapshot, self.cluster.tmp / manifest, *words, **more)
+        done = self.cluster.run(
+            "group", "restore", name, self.cluster.tmp / snapshot, self.cluster.tmp / manifest, *words, **more
+        )
         return done.stdout + done.stderr
 
     def suite_of(self, booking, *words):
@@ -42,7 +45,9 @@ class RestoreTest(ApiTest):
         self.cluster.start()
         first = self.cluster.ask("group", "show")["configurations"][0]["from"]
         self.expect_safe_from(first)
-        self.assertIn(f"safe: slots from {first} on (none yet)" if engine == "pbft" else "safe", self.cluster.run("audit").stdout)
+        self.assertIn(
+            f"safe: slots from {first} on (none yet)" if engine == "pbft" else "safe", self.cluster.run("audit").stdout
+        )
         self.assertRegex(self.cluster.run("status").stdout, rf" {first - 1}  [0-9a-f]{{8}} ")
 
         self.cluster.run("book", "confirm", "--booking", 2)
@@ -53,7 +58,9 @@ class RestoreTest(ApiTest):
             self.cluster.run("receipt", "verify", receipt[1], "--roster", old / "cluster.toml")
             self.cluster.run("receipt", "verify", receipt[1], "--roster", self.cluster.dir / "cluster.toml", expect=1)
         self.cluster.stop()
-        self.cluster.run("group", "restore", "apply", snapshot, old.with_suffix(".manifest"), "--into", self.cluster.dir, dir=old)
+        self.cluster.run(
+            "group", "restore", "apply", snapshot, old.with_suffix(".manifest"), "--into", self.cluster.dir, dir=old
+        )
         self.cluster.start()
         self.assertEqual(self.suite_of(6), "C-5")
         self.expect_safe_from(first)
@@ -81,8 +88,17 @@ class Restore(RestoreTest):
         plan = ("plan", "--into", self.cluster.tmp / "new")
         self.assertNotIn("remove", self.step(*plan, snapshot=exports[0], manifest=exports[1], expect=2))
         self.assertIn("loses later slots that are still in", self.step(*plan, snapshot=exports[0]))
-        self.assertIn("exports of 1 member, and needs 2", self.step("plan", "--into", self.cluster.tmp / "newer", snapshot=exports[1],
-                                                                    manifest="other", dir=copy_without_replicas(self.cluster, "far")))
+        self.assertIn(
+            "exports of 1 member, and needs 2",
+            self.step(
+                "plan",
+                "--into",
+                self.cluster.tmp / "newer",
+                snapshot=exports[1],
+                manifest="other",
+                dir=copy_without_replicas(self.cluster, "far"),
+            ),
+        )
         self.cluster.restore(exports)
         self.cluster.start()
         self.assertEqual(self.call_with_key(), first)
@@ -127,14 +143,18 @@ class LongRestore(RestoreTest):
             self.cluster.run("client", "add", name, "--role", "operator")
         self.cluster.change("--set", "operators_needed=2")
         new = self.cluster.tmp / "new"
-        self.assertIn("keeps operators_needed", self.step("plan", "--into", new, "--set", "operators_needed=1", expect=2))
+        self.assertIn(
+            "keeps operators_needed", self.step("plan", "--into", new, "--set", "operators_needed=1", expect=2)
+        )
         self.assertIn("is not empty", self.step("plan", "--into", self.cluster.dir, expect=2))
         self.assertIn("give --request", self.step("plan", expect=2))
         self.assertFalse(new.exists() or (self.cluster.tmp / "manifest").exists())
         self.assertIn("2 operators must sign", self.step("plan", "--into", new))
         self.assertIn("still answer", self.step("sign", expect=1))
 
-        before = copy_without_replicas(self.cluster, "before")  # the thief keeps a cluster.toml in which it is an operator
+        before = copy_without_replicas(
+            self.cluster, "before"
+        )  # the thief keeps a cluster.toml in which it is an operator
         self.cluster.run("client", "revoke", "thief", expect=1)
         self.cluster.run("client", "revoke", "thief", "--as", "bob")
         self.cluster.stop()
@@ -164,7 +184,10 @@ class LongRestore(RestoreTest):
         # A host that takes only cluster.toml lacks the state. One that lost its store does not get another.
         self.step("apply", "--into", self.cluster.tmp / "operator")
         shutil.copy(self.cluster.tmp / "operator/cluster.toml", self.cluster.tmp / "newer")
-        self.assertIn("group restore apply", self.cluster.run("replica", "--id", 0, dir=self.cluster.tmp / "newer", expect=2).stderr)
+        self.assertIn(
+            "group restore apply",
+            self.cluster.run("replica", "--id", 0, dir=self.cluster.tmp / "newer", expect=2).stderr,
+        )
         self.step("apply", "--into", self.cluster.tmp / "newer")
         shutil.rmtree(self.cluster.tmp / "newer/replica-2/store")
         self.assertIn("has lost its store", self.step("apply", "--into", self.cluster.tmp / "newer", expect=2))
@@ -178,9 +201,16 @@ class LongRestore(RestoreTest):
         self.cluster.begin("replica", "--learn", "--id", 60, stderr=subprocess.DEVNULL)
 
         def has_followed():
-            return any(slot["sequence"] > imported["sequence"] + 8 for slot in self.cluster.ask("log", "--replica", 60)["slots"])
+            return any(
+                slot["sequence"] > imported["sequence"] + 8
+                for slot in self.cluster.ask("log", "--replica", 60)["slots"]
+            )
 
         wait_until(has_followed, "the learner has later slots")
-        self.assertFalse(self.cluster.ask("store", "export", "--replica", 60, "--timeout", 2, self.cluster.tmp / "own")["certified"])
+        self.assertFalse(
+            self.cluster.ask("store", "export", "--replica", 60, "--timeout", 2, self.cluster.tmp / "own")["certified"]
+        )
         self.assertIn("--trust-state", self.step("plan", "--into", self.cluster.tmp / "new", snapshot="own", expect=1))
-        self.assertIn("Nothing proves", self.step("plan", "--into", self.cluster.tmp / "new", "--trust-state", snapshot="own"))
+        self.assertIn(
+            "Nothing proves", self.step("plan", "--into", self.cluster.tmp / "new", "--trust-state", snapshot="own")
+        )

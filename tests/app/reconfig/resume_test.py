@@ -1,4 +1,5 @@
 """A change that was interrupted or held up goes on, and happens once."""
+
 import os
 import shutil
 import time
@@ -11,9 +12,11 @@ class Resume(ClusterTest):
     def test_an_interrupted_change_goes_on_and_happens_once(self):
         self.cluster.launch()
         self.load.start()
-        moments = [lambda n: (self.cluster.dir / "change.pending").exists(),
-                   lambda n: (self.cluster.replica_dir(n) / "pid").exists(),
-                   lambda n: (self.cluster.replica_dir(n) / "key").exists()]
+        moments = [
+            lambda n: (self.cluster.dir / "change.pending").exists(),
+            lambda n: (self.cluster.replica_dir(n) / "pid").exists(),
+            lambda n: (self.cluster.replica_dir(n) / "key").exists(),
+        ]
         for number, has_come in enumerate(moments, 4):
             command = self.cluster.begin("group", "change", "--add", "127.0.0.1")
             while command.poll() is None and not has_come(number):
@@ -31,7 +34,9 @@ class Resume(ClusterTest):
         resume_file = self.cluster.dir / "change.pending"
         removal = propose(self.cluster, "change", "--remove", 4)
         for _ in range(2):  # as after an interruption
-            self.assertEqual(self.cluster.ask("group", "approve", removal, "--as", "second", dir=other)["configuration"], 3)
+            self.assertEqual(
+                self.cluster.ask("group", "approve", removal, "--as", "second", dir=other)["configuration"], 3
+            )
         kept = resume_file.read_bytes()
         self.cluster.run("group", "request", self.cluster.tmp / "request", "--id", 4, "--host", "127.0.0.1", "--lost")
         self.cluster.begin_replica(4)
@@ -63,7 +68,9 @@ class Resume(ClusterTest):
         with_two_operators("--rotate", 1)
         os.utime(resume_file, (0, 0))
         with_two_operators("--rotate", 1)
-        self.assertEqual(self.cluster.change("--rotate", 1, "--as", "operator")["outcome"], "begun")  # the resume file is new now
+        self.assertEqual(
+            self.cluster.change("--rotate", 1, "--as", "operator")["outcome"], "begun"
+        )  # the resume file is new now
         self.assertEqual(self.cluster.ask("status")["configuration"], 6)
 
     def test_a_liar_that_forgets_its_next_keys_does_not_hold_up_a_change(self):

@@ -1,4 +1,5 @@
 """A group of real processes whose primaries hand over under load."""
+
 from rig import LONG_TIMERS, ClusterTest, wait_until
 
 

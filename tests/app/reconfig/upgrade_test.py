@@ -1,4 +1,5 @@
 """Upgrades a running group to a program with a later protocol version."""
+
 import pathlib
 
 from rig import PROGRAM, ClusterTest, wait_until
@@ -15,7 +16,9 @@ class Upgrade(ClusterTest):
 
     def test_member_by_member_under_load(self):
         self.cluster.launch()
-        self.assertIn("upgrade replicas 0, 1, 2, 3 first", self.cluster.change("--protocol-version", "latest", expect=1)["reason"])
+        self.assertIn(
+            "upgrade replicas 0, 1, 2, 3 first", self.cluster.change("--protocol-version", "latest", expect=1)["reason"]
+        )
         self.load.start()
         self.upgrade(1)
         self.upgrade(2)
@@ -24,7 +27,9 @@ class Upgrade(ClusterTest):
         self.cluster.reserve(13)  # new programs run the old protocol version
         self.assertEqual(self.cluster.change("--protocol-version", "latest")["rules"], 7)
         self.assertEqual(self.cluster.reserve(13, expect=1)["reason"], "malformed")
-        wait_until(lambda: "install the newer program" in self.cluster.log(3).splitlines()[-1], "the old program has stopped")
+        wait_until(
+            lambda: "install the newer program" in self.cluster.log(3).splitlines()[-1], "the old program has stopped"
+        )
         wait_until(lambda: not (self.cluster.replica_dir(3) / "pid").exists(), "its process has ended")
         self.cluster.run("start", "--detach", program=NEXT)
         self.cluster.wait_for_votes(3)
@@ -37,4 +42,6 @@ class Upgrade(ClusterTest):
         """It would accept a change to that engine, while the others refuse it, and the group would fork."""
         self.cluster.launch()
         self.cluster.kill(3)
-        self.assertRegex(self.cluster.run("replica", "--id", 3, program=NEXT.with_name("fixed_leader"), expect=2).stderr, "engines")
+        self.assertRegex(
+            self.cluster.run("replica", "--id", 3, program=NEXT.with_name("fixed_leader"), expect=2).stderr, "engines"
+        )

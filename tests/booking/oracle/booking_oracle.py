@@ -6,6 +6,7 @@
 prints {"accepted", "refused": {reason: count}, "occupied": {voyage: {suite: [booking, state]}}} as JSON. The result
 holds for a replay with one desk and one request in flight, where the trace alone fixes the order.
 """
+
 import argparse
 import csv
 import datetime
@@ -24,7 +25,7 @@ def capacities(text):
 def run(events, capacity):
     """`events`: rows of (action, voyages, class, booking)."""
     taken = defaultdict(set)  # (voyage, class) -> suite numbers
-    bookings = {}             # booking -> [voyages, class, suite number, state]
+    bookings = {}  # booking -> [voyages, class, suite number, state]
     refused = Counter()
     accepted = 0
     for action, voyages, suite_class, booking in events:
@@ -35,7 +36,9 @@ def run(events, capacity):
             if booking in bookings:
                 reason = "booking_exists"
             elif not free:
-                reason = "no_single_suite" if all(suites - taken[voyage, suite_class] for voyage in voyages) else "sold_out"
+                reason = (
+                    "no_single_suite" if all(suites - taken[voyage, suite_class] for voyage in voyages) else "sold_out"
+                )
             else:
                 bookings[booking] = [voyages, suite_class, min(free), "reserved"]
                 for voyage in voyages:
@@ -67,9 +70,12 @@ def nights_of(stay):
 def read(path):
     """Reads a trace of events, or one of stays."""
     with open(path, newline="", encoding="utf-8-sig") as file:
-        return [("reserve", nights_of(row), row["class"], str(number)) if "nights" in row
-                else (row["action"], [row["voyage"]], row["class"], row["booking"])
-                for number, row in enumerate(csv.DictReader(file), 1)]
+        return [
+            ("reserve", nights_of(row), row["class"], str(number))
+            if "nights" in row
+            else (row["action"], [row["voyage"]], row["class"], row["booking"])
+            for number, row in enumerate(csv.DictReader(file), 1)
+        ]
 
 
 def main():

@@ -6,6 +6,7 @@
 Exit code 1 when anything differs: the counts, or who has which suite of which voyage in which state. Nothing
 cancels a stay, so that covers the outcome and the suite of every stay.
 """
+
 import json
 import subprocess
 import sys
@@ -47,8 +48,10 @@ def main():
     for line in differences[:20]:
         print(line)
     kept = Counter(booking for suites in expected["occupied"].values() for booking, _ in suites.values())
-    print(f"accepted {replayed['accepted']}, refused {replayed['refused']}, in {replayed['seconds']:.1f} s; "
-          f"{len(kept)} bookings remain, and the longest has {max(kept.values(), default=0)} voyages")
+    print(
+        f"accepted {replayed['accepted']}, refused {replayed['refused']}, in {replayed['seconds']:.1f} s; "
+        f"{len(kept)} bookings remain, and the longest has {max(kept.values(), default=0)} voyages"
+    )
     print(f"{len(events)} commands: {'they differ' if differences else 'all outcomes as the oracle says'}")
     sys.exit(1 if differences else 0)
 

@@ -4,6 +4,7 @@ leave gaps, and the last half are of 90 nights or more.
 
     make_stays.py SEED STAYS > stays.csv
 """
+
 import datetime
 import random
 import sys

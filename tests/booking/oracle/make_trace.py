@@ -4,6 +4,7 @@ second cancels, duplicate bookings, and ids reused after a cancel.
 
     make_trace.py SEED COMMANDS > trace.csv
 """
+
 import random
 import sys
 

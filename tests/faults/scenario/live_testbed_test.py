@@ -1,4 +1,5 @@
 """What `scenario run --live` must do beyond the verdicts of the shipped attacks."""
+
 import json
 import os
 import signal
@@ -43,8 +44,16 @@ class LiveTestbed(ClusterTest):
 
     def begin(self, scenario, *more):
         (file := self.cluster.tmp / "scenario.toml").write_text(scenario)
-        return self.cluster.spawn(PROGRAM, "scenario", "run", file, "--live", "--json", *more,
-                                  env=os.environ | {"TMPDIR": str(self.temporary)})
+        return self.cluster.spawn(
+            PROGRAM,
+            "scenario",
+            "run",
+            file,
+            "--live",
+            "--json",
+            *more,
+            env=os.environ | {"TMPDIR": str(self.temporary)},
+        )
 
     def expect_nothing_left(self):
         self.assertEqual((self.cluster.processes(), list(self.temporary.iterdir())), ([], []))
@@ -55,7 +64,9 @@ class LiveTestbed(ClusterTest):
         return json.loads(done.stdout)
 
     def test_rules_and_counts_outlive_a_kill_and_the_kept_cluster_starts(self):
-        self.assertTrue(all(rule["fired"] > 0 for rule in self.play(ACROSS_A_RESTART, "--keep", self.cluster.dir)["rules"]))
+        self.assertTrue(
+            all(rule["fired"] > 0 for rule in self.play(ACROSS_A_RESTART, "--keep", self.cluster.dir)["rules"])
+        )
         self.cluster.run("start", "--detach")
         self.cluster.run("book", "show", "--booking", "last-buyer")
 
@@ -66,7 +77,7 @@ class LiveTestbed(ClusterTest):
     def test_an_exit_and_damage_that_no_step_caused_are_reported(self):
         process = self.begin(WAITS_FOR_A_NEW_TERM)
         next(line for line in process.stderr if "heals" in line)
-        cluster, = self.temporary.glob("*/cluster")
+        (cluster,) = self.temporary.glob("*/cluster")
         store = cluster / "replica-4/store/data.mdb"
         store.write_bytes(bytes(store.stat().st_size))
         os.kill(int((cluster / "replica-0/pid").read_text().split()[0]), signal.SIGKILL)

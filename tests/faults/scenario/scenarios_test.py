@@ -1,4 +1,5 @@
 """Plays the shipped attacks and the files of this folder with `breakwater scenario run`, and tries bad files."""
+
 import json
 import os
 import pathlib
@@ -140,7 +141,15 @@ class Simulated(ScenarioTest):
                 self.assertIn(f"| `{file.stem.replace('_', '-')}` |", document)
 
     def test_a_false_expectation_is_noticed(self):
-        for expectation in ("safe = false", "live = false", "convicted = [0]", "stalled = true", "p50_ms = '400..'", "max_ms = '..1'", "view = 1"):
+        for expectation in (
+            "safe = false",
+            "live = false",
+            "convicted = [0]",
+            "stalled = true",
+            "p50_ms = '400..'",
+            "max_ms = '..1'",
+            "view = 1",
+        ):
             with self.subTest(expectation):
                 self.assertEqual(play("slots = 3\n[expect]\n" + expectation).returncode, 1)
 
@@ -164,7 +173,9 @@ class Simulated(ScenarioTest):
 
     def test_both_twins_of_the_first_raft_leader_campaign(self):
         for first in ("", "{action = 'heal'}, "):
-            twins = f"step = [{first}{{action = 'twin', replica = 0}}, {{action = 'partition', groups = [[0, 1], [0, 2]]}}]"
+            twins = (
+                f"step = [{first}{{action = 'twin', replica = 0}}, {{action = 'partition', groups = [[0, 1], [0, 2]]}}]"
+            )
             self.assertEqual(judge("engine = 'raft'\nslots = 8\n" + LIAR + twins, "audit", "view"), ["violated", 1])
 
     def test_a_batch_without_requests_can_be_stored(self):
@@ -175,18 +186,26 @@ class Simulated(ScenarioTest):
             self.assertEqual(judge(text, "as_expected"), [True])
 
     def test_a_book_step_shows_its_answer(self):
-        self.assertEqual([step.get("answer") for step in judge(BOOKS, "steps")[0]],
-                         [None, "accepted", "refused: unknown_suite", None, None, "no answer"])
-        self.assertRegex(play(BOOKS).stdout, r"step 1: at the start, the network heals\n(.*\n).*S99.*\(refused: unknown_suite\)\n")
+        self.assertEqual(
+            [step.get("answer") for step in judge(BOOKS, "steps")[0]],
+            [None, "accepted", "refused: unknown_suite", None, None, "no answer"],
+        )
+        self.assertRegex(
+            play(BOOKS).stdout, r"step 1: at the start, the network heals\n(.*\n).*S99.*\(refused: unknown_suite\)\n"
+        )
 
     def test_a_run_that_ends_at_a_violation_does_not_judge_liveness(self):
-        out = play("simulator = {weakened_quorum = 2}\nstep = [{action = 'partition', groups = [[0, 1], [2, 3]]}]").stdout
+        out = play(
+            "simulator = {weakened_quorum = 2}\nstep = [{action = 'partition', groups = [[0, 1], [2, 3]]}]"
+        ).stdout
         self.assertIn("\nliveness was not judged", out)
         self.assertNotIn("NOT LIVE", out)
 
     def test_a_raft_scenario_speaks_of_terms(self):
-        out = play("engine = 'raft'\nslots = 3\nrule = [{view = 1, action = 'duplicate'}]\n"
-                   "step = [{at_view = 1, action = 'heal'}]").stdout
+        out = play(
+            "engine = 'raft'\nslots = 3\nrule = [{view = 1, action = 'duplicate'}]\n"
+            "step = [{at_view = 1, action = 'heal'}]"
+        ).stdout
         self.assertEqual((out.count("in term 1"), out.count("view")), (3, 0), out)
 
     def test_a_report_is_not_written_to_an_svg_file(self):
@@ -207,7 +226,9 @@ class Simulated(ScenarioTest):
 class Live(ScenarioTest):
     def test_some_attacks_on_real_processes(self):
         # A Raft leader must stay in office if the machine stalls it for a second. PBFT waits 2 s anyway.
-        self.play_live((ATTACKS[0].with_name(name + ".toml") for name in QUICK_LIVE), "[simulator]\nelection_timeout_ticks = 500\n")
+        self.play_live(
+            (ATTACKS[0].with_name(name + ".toml") for name in QUICK_LIVE), "[simulator]\nelection_timeout_ticks = 500\n"
+        )
 
     @full_tier
     def test_the_other_attacks_on_real_processes(self):

@@ -1,4 +1,5 @@
 """Stalls, latency and views in scenarios, and the rules and steps that cause them."""
+
 import json
 import pathlib
 import tempfile
@@ -27,8 +28,11 @@ class Played(unittest.TestCase):
 
     def check_clients_and_counts(self):
         for engine in ENGINES:
-            run = self.play("""rule = [{from = 'clients', action = 'delay', ms = 60}, {message = 'reply', action = 'delay', ms = 90},
-                {count = 7, action = 'duplicate'}, {to = 'primary', message = 'request', count = 1, action = 'drop'}]""", engine)
+            run = self.play(
+                """rule = [{from = 'clients', action = 'delay', ms = 60}, {message = 'reply', action = 'delay', ms = 90},
+                {count = 7, action = 'duplicate'}, {to = 'primary', message = 'request', count = 1, action = 'drop'}]""",
+                engine,
+            )
             self.assertEqual((run["safe"], run["live"], run["fired"][2:]), (True, True, [7, 1]), engine)
             self.assertTrue(150 <= run["latency_ms"]["p50"] <= run["latency_ms"]["max"] < run["duration_ms"], run)
 
@@ -37,7 +41,10 @@ class Played(unittest.TestCase):
         for steps in ("{action = 'isolate', replica = 0}", "{action = 'split', groups = [[0], [1, 2]]}", cut):
             run = self.play(f"step = [{{at_slot = 2, action = 'heal'}}, {steps}]", "raft", slots=6)
             self.assertTrue(run["live"] and run["views"][-1]["leader"] in (1, 2), run)
-        for steps in ("{action = 'clog', from = 0, to = 1, ms = 3000}", "{action = 'thin-link', replica = 1, kbit = 1}, {after_ms = 3000, action = 'heal'}"):
+        for steps in (
+            "{action = 'clog', from = 0, to = 1, ms = 3000}",
+            "{action = 'thin-link', replica = 1, kbit = 1}, {after_ms = 3000, action = 'heal'}",
+        ):
             run = self.play(f"step = [{{at_slot = 2, action = 'crash', replica = 2}}, {steps}]", "raft", slots=6)
             self.assertTrue(run["live"] and run["latency_ms"]["max"] >= 1500, run)
 
@@ -49,29 +56,53 @@ class Simulated(Played):
     def test_a_stall_needs_waiting_commands_and_five_timeouts(self):
         outage = "step = [{{at_slot = 2, action = 'partition', groups = [[0]]}}, {{after_ms = {}, action = 'heal'}}]"
         for engine in ENGINES:
-            for text, stalled in ((outage.format(3000), False), ("step = [{at_ms = 20000, action = 'heal'}]", False),
-                                  ("rule = [{to = 'clients', action = 'drop'}]", True), (outage.format(11000), True)):
+            for text, stalled in (
+                (outage.format(3000), False),
+                ("step = [{at_ms = 20000, action = 'heal'}]", False),
+                ("rule = [{to = 'clients', action = 'drop'}]", True),
+                (outage.format(11000), True),
+            ):
                 run = self.play(text, engine)
-                self.assertEqual((run["stalled"], run["latency_ms"]["max"] >= 10000, run["live"]), (stalled, stalled, True), (engine, text))
+                self.assertEqual(
+                    (run["stalled"], run["latency_ms"]["max"] >= 10000, run["live"]),
+                    (stalled, stalled, True),
+                    (engine, text),
+                )
         self.assertIn("\n\nSTALLED: ", run_program("scenario", "run", self.file).stdout)
 
     def test_the_primary_is_whoever_leads(self):
         for engine, proposal in ENGINES.items():
-            rules = ", ".join(f"{{{who}message = '{proposal}', action = 'delay', ms = 1}}" for who in ("", "from = 'primary', ", "from = 0, ", "to = 'primary', "))
-            run = self.play(f"rule = [{rules}]\nstep = [{{at_slot = 3, action = 'crash', replica = 0}}]", engine, slots=8)
+            rules = ", ".join(
+                f"{{{who}message = '{proposal}', action = 'delay', ms = 1}}"
+                for who in ("", "from = 'primary', ", "from = 0, ", "to = 'primary', ")
+            )
+            run = self.play(
+                f"rule = [{rules}]\nstep = [{{at_slot = 3, action = 'crash', replica = 0}}]", engine, slots=8
+            )
             of_all, of_primary, of_first, to_primary = run["fired"]
             self.assertTrue(of_all == of_primary > of_first > to_primary == 0, run)
-            self.assertEqual([view["leader"] == 0 for view in run["views"] if view["leader"] is not None], [True, False])
+            self.assertEqual(
+                [view["leader"] == 0 for view in run["views"] if view["leader"] is not None], [True, False]
+            )
 
     def test_a_rule_takes_its_share(self):
-        every, share = self.play("rule = [{action = 'delay', ms = 1}, {percent = 30, action = 'delay', ms = 1}]", slots=80)["fired"]
+        every, share = self.play(
+            "rule = [{action = 'delay', ms = 1}, {percent = 30, action = 'delay', ms = 1}]", slots=80
+        )["fired"]
         self.assertAlmostEqual(share / every, 0.3, delta=0.04)
 
     def test_a_lie_has_a_count(self):
         for engine, proposal in ENGINES.items():
             for lie in ("'equivocate'", "'mutate', field = 'time', by = 1"):
-                run = self.play(f"byzantine = [0]\nrule = [{{from = 'primary', message = '{proposal}', slot = '3..', count = 1, action = {lie}}}]", engine, 8)
-                self.assertEqual((run["fired"], run["safe"], run["convicted"]), ([1], True, [0]) if engine == "pbft" else ([1], False, []))
+                run = self.play(
+                    f"byzantine = [0]\nrule = [{{from = 'primary', message = '{proposal}', slot = '3..', count = 1, action = {lie}}}]",
+                    engine,
+                    8,
+                )
+                self.assertEqual(
+                    (run["fired"], run["safe"], run["convicted"]),
+                    ([1], True, [0]) if engine == "pbft" else ([1], False, []),
+                )
 
     def test_shrinking_keeps_the_rule_that_breaks_a_limit(self):
         self.play("""rule = [{action = 'duplicate'},

@@ -4,6 +4,7 @@ world with any compiler, any optimisation and any number of processes. The seeds
 
     tests/faults/sim/determinism.py PROGRAM...
 """
+
 import json
 import os
 import subprocess
@@ -13,7 +14,17 @@ FIRST, SEEDS = int(os.environ.get("BREAKWATER_SEED", 1)), 60
 
 
 def world_hash(program, jobs):
-    command = [program, "sim", "--seeds", f"{FIRST}..{FIRST + SEEDS - 1}", "--replicas", "mixed", "--jobs", str(jobs), "--json"]
+    command = [
+        program,
+        "sim",
+        "--seeds",
+        f"{FIRST}..{FIRST + SEEDS - 1}",
+        "--replicas",
+        "mixed",
+        "--jobs",
+        str(jobs),
+        "--json",
+    ]
     done = subprocess.run(command, capture_output=True, text=True, check=False)
     report = json.loads(done.stdout)
     if report["violations"]:

@@ -2,6 +2,7 @@
 
 BREAKWATER_SEEDS=N tries N seeds of each profile.
 """
+
 import json
 import os
 import pathlib
@@ -11,8 +12,10 @@ import unittest
 from rig import IS_FULL_TIER, run_program
 
 SEEDS = int(os.environ.get("BREAKWATER_SEEDS", 2 if IS_FULL_TIER else 1))
-PROFILES = {"pbft": ("mixed", "calm", "brutal", "colluders", "twins", "changes", "reconfig", "retries", "intermittent"),
-            "raft": ("mixed", "brutal", "changes", "retries")}
+PROFILES = {
+    "pbft": ("mixed", "calm", "brutal", "colluders", "twins", "changes", "reconfig", "retries", "intermittent"),
+    "raft": ("mixed", "brutal", "changes", "retries"),
+}
 SPLIT_BRAIN = """# A quorum of two is too small.
 slots = 12
 [simulator]
@@ -60,15 +63,28 @@ class Save(InFolder):
             for profile, seed in ((profile, seed) for profile in profiles for seed in range(1, SEEDS + 1)):
                 with self.subTest(engine=engine, profile=profile, seed=seed):
                     size = [] if profile == "reconfig" else ["--replicas", "mixed"]
-                    seeded = self.report("sim", "--engine", engine, "--profile", profile, *size, "--commands", 30,
-                                         "--seed", seed * 37, "--save", "x.toml")
+                    seeded = self.report(
+                        "sim",
+                        "--engine",
+                        engine,
+                        "--profile",
+                        profile,
+                        *size,
+                        "--commands",
+                        30,
+                        "--seed",
+                        seed * 37,
+                        "--save",
+                        "x.toml",
+                    )
                     played = self.report("scenario", "run", "x.toml")
                     self.assertEqual(played["trace_hash"], seeded["trace_hash"])
                     self.assertTrue(played["as_expected"], played["differences"])
 
     def test_a_violation_names_the_command_that_saves_it_and_shrinks(self):
-        found = self.breakwater("sim", "--engine", "raft", "--byzantine", "0=equivocate", "--commands", 30,
-                                "--seeds", "1..1")
+        found = self.breakwater(
+            "sim", "--engine", "raft", "--byzantine", "0=equivocate", "--commands", 30, "--seeds", "1..1"
+        )
         command = found.stdout.split("save it as a scenario: breakwater ")[1].splitlines()[0].split()
         detail = self.report(*command)["violations"][0]["detail"]
         self.assertEqual(self.report("scenario", "run", command[-1])["violation"]["detail"], detail)
@@ -77,10 +93,23 @@ class Save(InFolder):
         self.assertFalse(self.report("scenario", "run", command[-1])["safe"])
 
     def test_a_seed_that_only_an_oracle_fails_also_fails_as_a_scenario(self):
-        seeded = self.report("sim", "--engine", "raft", "--byzantine", "0=lie-to-clients", "--commands", 10, "--seed", 1,
-                             "--save", "x.toml")
+        seeded = self.report(
+            "sim",
+            "--engine",
+            "raft",
+            "--byzantine",
+            "0=lie-to-clients",
+            "--commands",
+            10,
+            "--seed",
+            1,
+            "--save",
+            "x.toml",
+        )
         played = self.report("scenario", "run", "x.toml")
-        self.assertEqual((played["as_expected"], played["violation"]["detail"]), (False, seeded["violations"][0]["detail"]))
+        self.assertEqual(
+            (played["as_expected"], played["violation"]["detail"]), (False, seeded["violations"][0]["detail"])
+        )
 
     def test_a_plan_is_printed_in_words(self):
         text = self.breakwater("sim", "--profile", "twins", "--commands", 5, "--seed", 20001).stdout
@@ -100,13 +129,19 @@ class Shrink(InFolder):
         self.assertEqual(self.report("scenario", "shrink", "x.toml")["original"], "x.toml.orig2")
 
     def test_a_stopped_group_keeps_its_own_cause(self):
-        text = "slots = 4\n" + step("at_slot = 1", "crash", "replica = [1, 2]") + step("", "restart", "replica = 1") \
+        text = (
+            "slots = 4\n"
+            + step("at_slot = 1", "crash", "replica = [1, 2]")
+            + step("", "restart", "replica = 1")
             + step("", "crash", "replica = 3")
+        )
         self.assertFalse(self.play(text)["live"])
         self.report("scenario", "shrink", "x.toml", "--out", "y.toml")
         self.assertEqual(self.file.read_text(encoding="utf-8"), text)
-        self.assertEqual([each["step"][-9:] for each in self.report("scenario", "run", "y.toml")["steps"]],
-                         ["2 crashes", "3 crashes"])
+        self.assertEqual(
+            [each["step"][-9:] for each in self.report("scenario", "run", "y.toml")["steps"]],
+            ["2 crashes", "3 crashes"],
+        )
 
     def test_a_file_that_does_not_fail_stays(self):
         self.play("slots = 2")
@@ -119,13 +154,19 @@ class Play(InFolder):
         for engine, majority in (("pbft", "[0, 1]"), ("raft", "[0, 1, 2]")):
             for slot in (3, 4, 5):
                 with self.subTest(engine, slot=slot):
-                    played = self.play(f"engine = '{engine}'\n" + step(f"at_slot = {slot}", "crash", f"replica = {majority}"))
+                    played = self.play(
+                        f"engine = '{engine}'\n" + step(f"at_slot = {slot}", "crash", f"replica = {majority}")
+                    )
                     self.assertEqual((played["stalled_at"], played["safe"], played["live"]), (slot, True, False))
 
     def test_replica_0_leads_first_under_raft(self):
         for seed in (1, 2, 3):
-            played = self.play("engine = 'raft'\nreplicas = 5\n[[rule]]\nfrom = 0\nmessage = 'append-entries'\n"
-                               "view = 1\naction = 'duplicate'", "--seed", seed)
+            played = self.play(
+                "engine = 'raft'\nreplicas = 5\n[[rule]]\nfrom = 0\nmessage = 'append-entries'\n"
+                "view = 1\naction = 'duplicate'",
+                "--seed",
+                seed,
+            )
             self.assertEqual((played["as_expected"], played["view"]), (True, 1))
 
     def test_what_never_happens_is_not_as_expected(self):
@@ -136,7 +177,9 @@ class Play(InFolder):
     def test_a_strategy_begins_and_ends_in_mid_run(self):
         silent = "byzantine = [0, 1]\n" + step("at_slot = 4", "strategy", "replica = [0, 1]\nname = 'silent'")
         self.assertEqual(self.play(silent)["stalled_at"], 4)
-        self.assertTrue(self.play(silent + step("after_ms = 500", "strategy", "replica = [0, 1]\nname = 'none'"))["live"])
+        self.assertTrue(
+            self.play(silent + step("after_ms = 500", "strategy", "replica = [0, 1]\nname = 'none'"))["live"]
+        )
 
     def test_a_twin_goes_on_from_a_copy_of_the_store(self):
         crashes = step("", "crash", "replica = [2, 3]")

@@ -1,4 +1,5 @@
 """Audits of a cluster with one bad store. The audit reports that store separately, and still checks the others."""
+
 import os
 import pathlib
 import shutil
@@ -18,13 +19,19 @@ class Audit(UsedStoresTest):
         whole = expect_certified(self.cluster)
         self.assertEqual((whole["from"], whole["sales_are_known"]), (1, True))
         file = self.data_file(2)
-        tamperings = {"cut off": lambda: os.truncate(file, 100), "garbled": lambda: file.write_text("x" * 65536),
-                      "another replica's": lambda: copy(self.data_file(1), file), "gone": file.unlink}
+        tamperings = {
+            "cut off": lambda: os.truncate(file, 100),
+            "garbled": lambda: file.write_text("x" * 65536),
+            "another replica's": lambda: copy(self.data_file(1), file),
+            "gone": file.unlink,
+        }
         for what, tamper in tamperings.items():
             with self.subTest(what):
                 tamper()
                 report = self.cluster.ask("audit", expect=3)
-                self.assertEqual((report["verdict"], report["slots"], report["accused"]), ("indeterminate", whole["slots"], []))
+                self.assertEqual(
+                    (report["verdict"], report["slots"], report["accused"]), ("indeterminate", whole["slots"], [])
+                )
                 self.assertEqual(len(report["uncertainties"]), 1, report["uncertainties"])
                 damaged = {damage["replica"] for damage in report["damage"]}
                 self.assertEqual((report["missing_stores"], damaged), ([2], set()) if what == "gone" else ([], {2}))
@@ -39,7 +46,9 @@ class Audit(UsedStoresTest):
         expect_certified(self.cluster)
 
     def test_the_log_names_signers_whose_signatures_it_checked(self):
-        self.assertEqual({(slot["proven"], len(slot["signers"]) >= 3) for slot in slots_of(self.cluster, 1)}, {(True, True)})
+        self.assertEqual(
+            {(slot["proven"], len(slot["signers"]) >= 3) for slot in slots_of(self.cluster, 1)}, {(True, True)}
+        )
 
     def test_a_reader_that_dies_ends_with_a_line(self):
         self.cluster.start()

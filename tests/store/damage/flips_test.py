@@ -3,6 +3,7 @@
 BREAKWATER_FLIPS is the number of bytes (with fewer than 700, a sample may miss an outcome), or "all", which takes hours.
 BREAKWATER_SEED chooses the bytes and their bits.
 """
+
 import itertools
 import os
 import pathlib
@@ -22,6 +23,13 @@ class Flips(ClusterTest):
             self.cluster.stop()
             if self.cluster.ask("store", "check", "--replica", 1)["pages"] >= PAGES:
                 break
-        environment = {"BREAKWATER_FLIPS": "700", "BREAKWATER_SEED": "1", **os.environ, "BREAKWATER_DIR": str(self.cluster.dir)}
+        environment = {
+            "BREAKWATER_FLIPS": "700",
+            "BREAKWATER_SEED": "1",
+            **os.environ,
+            "BREAKWATER_DIR": str(self.cluster.dir),
+        }
         program = pathlib.Path(PROGRAM).parent / "tests/test_damage"
-        self.assertEqual(self.cluster.spawn(program, "--color_output=no", env=environment, stdout=None, stderr=None).wait(), 0)
+        self.assertEqual(
+            self.cluster.spawn(program, "--color_output=no", env=environment, stdout=None, stderr=None).wait(), 0
+        )

@@ -1,4 +1,5 @@
 """The build and the program refuse an LMDB whose files they cannot read back."""
+
 import os
 import pathlib
 import subprocess
@@ -8,8 +9,10 @@ import unittest
 from rig import PROGRAM, ROOT, ClusterTest
 
 OTHER_LMDB = {"LD_PRELOAD": str(pathlib.Path(PROGRAM).parent / "tests/libbw_other_lmdb.so")}
-REFUSAL = ("breakwater: this program has loaded LMDB 1.0.2, whose files it cannot read back; "
-           "install LMDB 0.9, or name its directory in LD_LIBRARY_PATH\n")
+REFUSAL = (
+    "breakwater: this program has loaded LMDB 1.0.2, whose files it cannot read back; "
+    "install LMDB 0.9, or name its directory in LD_LIBRARY_PATH\n"
+)
 
 
 class AtRunTime(ClusterTest):
@@ -48,18 +51,36 @@ class AtBuildTime(unittest.TestCase):
         self.scratch = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
 
     def configure(self, major, minor):
-        (self.scratch / "lmdb.h").write_text(f"#define MDB_VERSION_MAJOR\t{major}\n#define MDB_VERSION_MINOR\t{minor}\n")
+        (self.scratch / "lmdb.h").write_text(
+            f"#define MDB_VERSION_MAJOR\t{major}\n#define MDB_VERSION_MINOR\t{minor}\n"
+        )
         (self.scratch / "CMakeLists.txt").write_text(
-            "cmake_minimum_required(VERSION 3.25)\nproject(probe NONE)\nfind_package(LMDB REQUIRED)\n")
-        return subprocess.run([os.environ.get("BREAKWATER_CMAKE", "cmake"), "-S", self.scratch, "-B", self.scratch / "build",
-                               "-G", "Ninja", f"-DCMAKE_MODULE_PATH={ROOT}/scripts/cmake", f"-DLMDB_INCLUDE_DIR={self.scratch}",
-                               f"-DLMDB_LIBRARY={self.scratch}/liblmdb.so"], capture_output=True, text=True)
+            "cmake_minimum_required(VERSION 3.25)\nproject(probe NONE)\nfind_package(LMDB REQUIRED)\n"
+        )
+        return subprocess.run(
+            [
+                os.environ.get("BREAKWATER_CMAKE", "cmake"),
+                "-S",
+                self.scratch,
+                "-B",
+                self.scratch / "build",
+                "-G",
+                "Ninja",
+                f"-DCMAKE_MODULE_PATH={ROOT}/scripts/cmake",
+                f"-DLMDB_INCLUDE_DIR={self.scratch}",
+                f"-DLMDB_LIBRARY={self.scratch}/liblmdb.so",
+            ],
+            capture_output=True,
+            text=True,
+        )
 
     def test_headers_of_version_1_0_are_refused(self):
         done = self.configure(1, 0)
         self.assertNotEqual(done.returncode, 0)
-        self.assertIn(f"{self.scratch}/lmdb.h is LMDB 1.0, whose files Breakwater cannot read back; install LMDB 0.9",
-                      " ".join(done.stderr.split()))  # CMake wraps the line
+        self.assertIn(
+            f"{self.scratch}/lmdb.h is LMDB 1.0, whose files Breakwater cannot read back; install LMDB 0.9",
+            " ".join(done.stderr.split()),
+        )  # CMake wraps the line
 
     def test_headers_of_version_0_9_are_accepted(self):
         done = self.configure(0, 9)

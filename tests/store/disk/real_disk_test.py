@@ -1,4 +1,5 @@
 """Real processes on a disk that is full, whose sync fails, or that cannot be read. The disk is that of replica 3."""
+
 import contextlib
 import itertools
 import pathlib
@@ -58,6 +59,7 @@ class RealDisk(ClusterTest):
         def is_paused():
             reserve_many(self.cluster, 300, "--desks", 4, "--outstanding", 16)
             return self.status()["role"] == "paused"
+
         wait_until(is_paused, "the replica has used up the space that its file has reserved")
 
     def move_to_small_disk(self, directory, limits):

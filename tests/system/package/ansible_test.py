@@ -2,6 +2,7 @@
 
 BREAKWATER_SEED chooses the engine.
 """
+
 import json
 import os
 import re
@@ -21,15 +22,33 @@ BENCH_OPTIONS = ["--windows", "2", "--window-ms", "500"]
 def admit_ssh_key(host, public_key):
     """Starts Debian's sshd with its own host keys. The host is offline, so it gets no sources of packages."""
     if (UNPACKED / SSHD_FILES[0]).exists():
-        subprocess.run(["cp", "-a", "--parents", *(name for name in SSHD_FILES if (UNPACKED / name).exists()), host.root],
-                       cwd=UNPACKED, check=True)
+        subprocess.run(
+            ["cp", "-a", "--parents", *(name for name in SSHD_FILES if (UNPACKED / name).exists()), host.root],
+            cwd=UNPACKED,
+            check=True,
+        )
     (host.root / "etc/authorized_keys").write_text(public_key)
-    (host.root / "etc/sshd.conf").write_text("HostKey /etc/host_key\nAuthorizedKeysFile /etc/authorized_keys\n"
-                                             "Subsystem sftp internal-sftp\n")
-    host.as_root("sh", "-ec", """rm -rf /etc/apt/sources.list* /var/lib/man-db/auto-update
+    (host.root / "etc/sshd.conf").write_text(
+        "HostKey /etc/host_key\nAuthorizedKeysFile /etc/authorized_keys\nSubsystem sftp internal-sftp\n"
+    )
+    host.as_root(
+        "sh",
+        "-ec",
+        """rm -rf /etc/apt/sources.list* /var/lib/man-db/auto-update
                                  id sshd || useradd --system sshd; usermod -p '*' root
-                                 ssh-keygen -q -t ed25519 -N '' -f /etc/host_key""")
-    host.as_root("systemd-run", "-p", "Type=notify", "-p", "RuntimeDirectory=sshd", "/usr/sbin/sshd", "-D", "-f", "/etc/sshd.conf")
+                                 ssh-keygen -q -t ed25519 -N '' -f /etc/host_key""",
+    )
+    host.as_root(
+        "systemd-run",
+        "-p",
+        "Type=notify",
+        "-p",
+        "RuntimeDirectory=sshd",
+        "/usr/sbin/sshd",
+        "-D",
+        "-f",
+        "/etc/sshd.conf",
+    )
     return f"{host.address} {(host.root / 'etc/host_key.pub').read_text()}"
 
 
@@ -47,20 +66,37 @@ class Controller:
         text = (ROOT / "scripts/ansible/inventory.yml").read_text().replace("10.0.0.10", operator.address)
         text = re.sub(r"(    10\.0\.0\.\d+:\n)+", "".join(f"    {host.address}:\n" for host in replicas), text)
         (files / "inventory.yml").write_text(text)
-        self.variables = {"breakwater_package": os.path.relpath(package, files), "breakwater_engine": engine,
-                          "breakwater_bench_options": BENCH_OPTIONS, "ansible_user": "root",
-                          "ansible_ssh_private_key_file": str(files / "ssh-key"),
-                          "ansible_ssh_common_args": f"-F none -o UserKnownHostsFile={files / 'known_hosts'}"}
+        self.variables = {
+            "breakwater_package": os.path.relpath(package, files),
+            "breakwater_engine": engine,
+            "breakwater_bench_options": BENCH_OPTIONS,
+            "ansible_user": "root",
+            "ansible_ssh_private_key_file": str(files / "ssh-key"),
+            "ansible_ssh_common_args": f"-F none -o UserKnownHostsFile={files / 'known_hosts'}",
+        }
 
     def play(self, refusal=None, **variables):
         """Returns the number of tasks that changed something."""
-        words = ["ansible-playbook", "-i", "inventory.yml", "-e", json.dumps(self.variables | variables),
-                 ROOT / "scripts/ansible/cluster.yml"]
+        words = [
+            "ansible-playbook",
+            "-i",
+            "inventory.yml",
+            "-e",
+            json.dumps(self.variables | variables),
+            ROOT / "scripts/ansible/cluster.yml",
+        ]
         environment = {"PATH": "/usr/sbin:/usr/bin", "HOME": str(self.files), "LC_ALL": "C.UTF-8"}
         # In a process namespace of its own, so that the shared SSH connections end with it.
         alone = ["unshare", "--pid", "--kill-child", "--mount-proc"]
-        done = subprocess.run([*self.network.prefix(self.name), *alone, *words], cwd=self.files, env=environment, text=True,
-                              stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        done = subprocess.run(
+            [*self.network.prefix(self.name), *alone, *words],
+            cwd=self.files,
+            env=environment,
+            text=True,
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+        )
         assert (done.returncode == 0) == (refusal is None) and (refusal or "") in done.stdout, done.stdout
         assert "WARNING" not in done.stdout, done.stdout
         return sum(map(int, re.findall(r"changed=(\d+)", done.stdout)))
@@ -82,8 +118,10 @@ def check(controller, operator, replicas, engine):
         return json.loads(operator.as_root("breakwater", "--dir", "/root/cluster", "--json", *words))
 
     def processes():
-        return [host.as_root("systemctl", "show", "--value", "-p", "MainPID", f"breakwater-replica@{number}")
-                for number, host in enumerate(replicas)]
+        return [
+            host.as_root("systemctl", "show", "--value", "-p", "MainPID", f"breakwater-replica@{number}")
+            for number, host in enumerate(replicas)
+        ]
 
     # The first run installs the package, forms the group and measures it.
     assert all(not (host.root / "usr/bin/breakwater").exists() for host in [operator, *replicas])
@@ -121,6 +159,11 @@ class Ansible(ClusterTest):
                 self.skipTest(f"there is no '{tool}' (Debian: scripts/setup --host-tools)")
         package = make_package(self.cluster.tmp / "package")
         with Machines(self.cluster, package, is_bare=True) as machines:
-            operator, replicas = machines.new("operator"), [machines.new("host") for _ in range(GROUP_SIZE[self.engine])]
-            controller = Controller(self.cluster.tmp / "control", machines.network, package, self.engine, operator, replicas)
+            operator, replicas = (
+                machines.new("operator"),
+                [machines.new("host") for _ in range(GROUP_SIZE[self.engine])],
+            )
+            controller = Controller(
+                self.cluster.tmp / "control", machines.network, package, self.engine, operator, replicas
+            )
             check(controller, operator, replicas, self.engine)

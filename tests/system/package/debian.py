@@ -1,4 +1,5 @@
 """Makes the Debian package of the build that is tested. Nothing is compiled or installed."""
+
 import fcntl
 import os
 import pathlib
@@ -14,7 +15,9 @@ TOOLS = {"dpkg-deb": "dpkg", "dpkg-shlibdeps": "dpkg-dev", "file": "file"}
 
 def run(*words):
     done = subprocess.run(words, capture_output=True, text=True)
-    assert done.returncode == 0, f"{' '.join(map(str, words))}: exit code {done.returncode}\n{done.stdout}\n{done.stderr}"
+    assert done.returncode == 0, (
+        f"{' '.join(map(str, words))}: exit code {done.returncode}\n{done.stdout}\n{done.stderr}"
+    )
     return done.stdout
 
 
@@ -29,5 +32,5 @@ def make_package(directory):
     with open(pathlib.Path(PROGRAM).resolve().with_name("CPackConfig.cmake")) as config:
         fcntl.flock(config, fcntl.LOCK_EX)  # cpack rewrites the manual pages in the build directory
         run(cpack, "-G", "DEB", "-B", directory, "--config", config.name)
-    file, = directory.glob("breakwater_*.deb")
+    (file,) = directory.glob("breakwater_*.deb")
     return file

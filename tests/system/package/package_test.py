@@ -1,4 +1,5 @@
 """Unpacks and tests the Debian package."""
+
 import pathlib
 import re
 import shutil
@@ -10,15 +11,29 @@ from system.package.debian import make_package, run
 from rig import PROGRAM, ROOT
 
 # Exit code 2 needs the operator, so a restart would not help. SIGTERM is a clean stop.
-COMMON = {"Type": "notify", "Restart": "on-failure", "RestartPreventExitStatus": "2", "KillSignal": "SIGTERM",
-          "NoNewPrivileges": "yes", "ProtectSystem": "strict", "CapabilityBoundingSet": ""}
+COMMON = {
+    "Type": "notify",
+    "Restart": "on-failure",
+    "RestartPreventExitStatus": "2",
+    "KillSignal": "SIGTERM",
+    "NoNewPrivileges": "yes",
+    "ProtectSystem": "strict",
+    "CapabilityBoundingSet": "",
+}
 UNITS = {
     "usr/lib/systemd/system/breakwater-replica@.service": {
-        **COMMON, "User": "breakwater", "StateDirectory": "breakwater",
-        "ExecStart": "/usr/bin/breakwater replica --dir /var/lib/breakwater --id %i --first-start"},
+        **COMMON,
+        "User": "breakwater",
+        "StateDirectory": "breakwater",
+        "ExecStart": "/usr/bin/breakwater replica --dir /var/lib/breakwater --id %i --first-start",
+    },
     "usr/lib/systemd/system/breakwater-gateway.service": {
-        **COMMON, "User": "breakwater-gateway", "StateDirectory": "breakwater-gateway",
-        "ExecStart": "/usr/bin/breakwater gateway --dir /var/lib/breakwater-gateway $GATEWAY_OPTIONS"}}
+        **COMMON,
+        "User": "breakwater-gateway",
+        "StateDirectory": "breakwater-gateway",
+        "ExecStart": "/usr/bin/breakwater gateway --dir /var/lib/breakwater-gateway $GATEWAY_OPTIONS",
+    },
+}
 BOUNDS = ("MemoryMax", "LimitNOFILE", "TimeoutStopSec", "RestartSec", "StartLimitBurst")
 
 
@@ -59,11 +74,24 @@ class Package(unittest.TestCase):
         documents = {f"usr/share/doc/breakwater/{f.relative_to(ROOT)}" for f in sources}
         commands = [line.split()[0] for line in run(self.root / "usr/bin/breakwater", "--complete", "").splitlines()]
         documents |= {f"usr/share/man/man1/breakwater{name}.1.gz" for name in ["", *(f"-{c}" for c in commands)]}
-        documents |= {"usr/share/bash-completion/completions/breakwater", "usr/share/zsh/vendor-completions/_breakwater",
-                      "usr/share/fish/vendor_completions.d/breakwater.fish"}
-        documents |= {f"usr/share/doc/breakwater/attacks/{file.name}" for file in ROOT.glob("faults/scenario/attacks/*.toml")}
-        self.assertEqual(set(modes), documents | {"usr/bin/breakwater", *UNITS, "usr/lib/sysusers.d/breakwater.conf",
-                                                  "usr/lib/tmpfiles.d/breakwater.conf"})
+        documents |= {
+            "usr/share/bash-completion/completions/breakwater",
+            "usr/share/zsh/vendor-completions/_breakwater",
+            "usr/share/fish/vendor_completions.d/breakwater.fish",
+        }
+        documents |= {
+            f"usr/share/doc/breakwater/attacks/{file.name}" for file in ROOT.glob("faults/scenario/attacks/*.toml")
+        }
+        self.assertEqual(
+            set(modes),
+            documents
+            | {
+                "usr/bin/breakwater",
+                *UNITS,
+                "usr/lib/sysusers.d/breakwater.conf",
+                "usr/lib/tmpfiles.d/breakwater.conf",
+            },
+        )
         self.assertEqual({name for name, mode in modes.items() if mode != "-rw-r--r--"}, {"usr/bin/breakwater"})
         self.assertEqual(modes["usr/bin/breakwater"], "-rwxr-xr-x")
 
@@ -90,15 +118,19 @@ class Package(unittest.TestCase):
             documentation = re.search(r"^Documentation=file:/(.*)$", text, re.MULTILINE).group(1)
             self.assertTrue((self.root / documentation).exists(), documentation)
             self.assertIn(f"\nu {wanted['User']} ", (self.root / "usr/lib/sysusers.d/breakwater.conf").read_text())
-            self.assertIn(f"\nd /var/lib/{wanted['StateDirectory']} 0750 {wanted['User']} ",
-                          (self.root / "usr/lib/tmpfiles.d/breakwater.conf").read_text())
+            self.assertIn(
+                f"\nd /var/lib/{wanted['StateDirectory']} 0750 {wanted['User']} ",
+                (self.root / "usr/lib/tmpfiles.d/breakwater.conf").read_text(),
+            )
 
     def test_the_units_as_systemd_reads_them(self):
         if shutil.which("systemd-analyze") is None:
             self.skipTest("there is no systemd-analyze")
         copies = [self.scratch / pathlib.Path(unit.replace("@", "@0")).name for unit in UNITS]
         for unit, copy in zip(UNITS, copies):
-            copy.write_text((self.root / unit).read_text().replace("/usr/bin/breakwater", f"{self.root}/usr/bin/breakwater"))
+            copy.write_text(
+                (self.root / unit).read_text().replace("/usr/bin/breakwater", f"{self.root}/usr/bin/breakwater")
+            )
         said = subprocess.run(["systemd-analyze", "verify", "--man=no", *copies], capture_output=True, text=True)
         own = [line for line in said.stderr.splitlines() if "breakwater" in line]  # others here may be faulty
         self.assertEqual(own, [])
