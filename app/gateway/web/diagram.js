@@ -1,7 +1,8 @@
 // Draws the message diagram of a slot or view change as one SVG, which has its own styles and legend.
+
+import { carriedDigest, diagramOf, isFalse, PREPARATIONS } from "dashboard/diagram_rows.js";
 import { capital, counted, listed, number, replicas, sentence, shortened, svg, uncapital } from "dashboard/dom.js";
 import { engineOf } from "dashboard/engines.js";
-import { PREPARATIONS, carriedDigest, diagramOf, isFalse } from "dashboard/diagram_rows.js";
 import { VIEW_CHANGE_REASONS } from "dashboard/message_log.js";
 
 const MAX_ROWS = 400,
@@ -14,21 +15,36 @@ const MAX_ROWS = 400,
 const STYLE = `
 .diagram { --paper: #fff; --ink: #1d2733; --soft: #566473; --line: #c9d0d6; --bad: #b92c35; --c: var(--ink);
   --b0: #1f62b8; --b1: #b35a00; --b2: #16736d; --b3: #7449b0; font: 12px system-ui, sans-serif; }
-@media (prefers-color-scheme: dark) { .diagram { --paper: #18212b; --ink: #e8edf2; --soft: #9cabba; --line: #435263; --bad: #ff858a;
-  --b0: #7fb0f5; --b1: #f2b25c; --b2: #58cfc6; --b3: #c0a2f2; } }
-.diagram .b0 { --c: var(--b0); } .diagram .b1 { --c: var(--b1); } .diagram .b2 { --c: var(--b2); } .diagram .b3 { --c: var(--b3); }
-.diagram .soft { --c: var(--soft); } .diagram .wrong { --c: var(--bad); } .diagram .plain { --c: var(--ink); }
+@media (prefers-color-scheme: dark) {
+  .diagram { --paper: #18212b; --ink: #e8edf2; --soft: #9cabba; --line: #435263; --bad: #ff858a;
+    --b0: #7fb0f5; --b1: #f2b25c; --b2: #58cfc6; --b3: #c0a2f2; }
+}
+.diagram .b0 { --c: var(--b0); }
+.diagram .b1 { --c: var(--b1); }
+.diagram .b2 { --c: var(--b2); }
+.diagram .b3 { --c: var(--b3); }
+.diagram .soft { --c: var(--soft); }
+.diagram .wrong { --c: var(--bad); }
+.diagram .plain { --c: var(--ink); }
 .diagram text { fill: var(--c); stroke: var(--paper); stroke-width: 5px; stroke-linejoin: round; paint-order: stroke; }
 .diagram .strong { font-weight: 700; }
-.diagram .middle { text-anchor: middle; } .diagram .end { text-anchor: end; }
+.diagram .middle { text-anchor: middle; }
+.diagram .end { text-anchor: end; }
 .diagram path { fill: none; stroke: var(--c); stroke-width: 1.5px; }
-.diagram .proposal { stroke-width: 3.5px; } .diagram .last-vote { stroke-width: 2.3px; } .diagram .vote { stroke-width: 1.1px; }
-.diagram .change { stroke-dasharray: 7 3; } .diagram .other { stroke-dasharray: 2 3; }
+.diagram .proposal { stroke-width: 3.5px; }
+.diagram .last-vote { stroke-width: 2.3px; }
+.diagram .vote { stroke-width: 1.1px; }
+.diagram .change { stroke-dasharray: 7 3; }
+.diagram .other { stroke-dasharray: 2 3; }
 .diagram .cross { stroke: var(--bad); stroke-width: 2.5px; }
-.diagram .lifeline { stroke: var(--line); stroke-width: 2px; } .diagram .rule { stroke: var(--line); stroke-width: 1px; }
-.diagram .solid { fill: var(--c); stroke: var(--c); } .diagram .hollow { fill: var(--paper); stroke: var(--c); stroke-width: 1.5px; }
-.diagram .paper { fill: var(--paper); } .diagram .tint { fill: var(--c); fill-opacity: .13; }
-.diagram .inverse { fill: var(--paper); stroke: none; } .diagram .bare { stroke: none; }`;
+.diagram .lifeline { stroke: var(--line); stroke-width: 2px; }
+.diagram .rule { stroke: var(--line); stroke-width: 1px; }
+.diagram .solid { fill: var(--c); stroke: var(--c); }
+.diagram .hollow { fill: var(--paper); stroke: var(--c); stroke-width: 1.5px; }
+.diagram .paper { fill: var(--paper); }
+.diagram .tint { fill: var(--c); fill-opacity: .13; }
+.diagram .inverse { fill: var(--paper); stroke: none; }
+.diagram .bare { stroke: none; }`;
 
 const STROKES = {
   "pre-prepare": "proposal",
@@ -140,9 +156,10 @@ class Drawing {
   }
   // Returns the lines, and moves `y` below them.
   lines(words, looks = "", x = PAD, size = 12) {
-    return wrap(words, this.width - PAD - x, size, looks.includes("strong")).map((line) =>
-      text(x, (this.y += size + 4) - 4, line, looks, size),
-    );
+    return wrap(words, this.width - PAD - x, size, looks.includes("strong")).map((line) => {
+      this.y += size + 4;
+      return text(x, this.y - 4, line, looks, size);
+    });
   }
 
   heading() {
@@ -154,12 +171,8 @@ class Drawing {
         : "";
     this.title = slot > 0 ? `Slot ${number(slot)}${views}` : this.changeTitle(view);
     this.add(this.lines(this.title, "strong", PAD, 17));
-    this.add(
-      this.lines(
-        `${this.engine.title} with ${members.length} replicas. A ${this.engine.quorumWord} is ${quorum}. Time runs down.`,
-        "soft",
-      ),
-    );
+    const setting = `${this.engine.title} with ${members.length} replicas. A ${this.engine.quorumWord} is ${quorum}.`;
+    this.add(this.lines(`${setting} Time runs down.`, "soft"));
     for (const { digest, letter, asked, executed, executors, falseVoters } of [...this.batches.values()].slice(0, 8)) {
       const told = ({ what, commands }, joint) =>
         what.map(uncapital).join(joint) +
@@ -179,7 +192,7 @@ class Drawing {
           { class: this.colour(digest) },
           box(PAD, this.y, 22, 18, "solid", 5),
           text(PAD + 11, this.y + 13, letter, "strong middle inverse"),
-          this.lines(content + ".", "strong", PAD + 30, 13),
+          this.lines(`${content}.`, "strong", PAD + 30, 13),
           this.lines(
             executors.length > 0
               ? `${capital(replicas(executors))} executed it${outcome}.`
@@ -275,7 +288,8 @@ class Drawing {
         ? ""
         : !this.engine.signs
           ? ` ${this.engine.title} trusts every replica and signs nothing, so no audit can prove who lied.`
-          : ` Signatures convict ${replicas(culprits)}. This group survives only ${counted(this.group.faults, "liar")}.`;
+          : ` Signatures convict ${replicas(culprits)}. ` +
+            `This group survives only ${counted(this.group.faults, "liar")}.`;
     const end = this.y + 22,
       x = this.isWide ? this.right + 10 : PAD;
     this.y = this.isWide ? top : end;
@@ -284,7 +298,7 @@ class Drawing {
         "g",
         { class: "broken" },
         this.lines("Agreement broke in this slot.", "strong wrong", x, 13),
-        this.lines(capital(decided.join(", but ")) + "." + overlap + blame, "", x),
+        this.lines(`${capital(decided.join(", but "))}.${overlap}${blame}`, "", x),
       ),
     );
     this.y = Math.max(this.y, end) + 6;
@@ -308,7 +322,7 @@ class Drawing {
         "wrong",
       ],
       status === "unseen" && ["Not seen to arrive.", "soft"],
-      fault && [capital(fault) + ".", "wrong"],
+      fault && [`${capital(fault)}.`, "wrong"],
       late > 0 && [`Sent ${elapsed(late)} earlier.`, "soft"],
       isRepeated && ["Sent again.", "soft"],
       isUnconfirmed && ["Only the receiver reports it.", "soft"],
@@ -372,7 +386,8 @@ class Drawing {
           "title",
           {},
           clean(
-            `Replica ${from} to ${replicas(copies.map(({ to }) => to))}: ${label}. ${row.status === "refused" ? `Reason: ${row.why}. ` : ""}`,
+            `Replica ${from} to ${replicas(copies.map(({ to }) => to))}: ${label}. ` +
+              `${row.status === "refused" ? `Reason: ${row.why}. ` : ""}`,
           ),
         ),
         text(labelX, y - 11, label, "strong"),
@@ -412,7 +427,7 @@ class Drawing {
           { class: `mark ${isProof ? "wrong" : this.colour(digest)}` },
           svg("title", {}, clean(`Replica ${replica}: `)),
           box(x - width / 2, this.y + 4, width, 30, isFinal ? "solid" : "hollow"),
-          text(x, this.y + (by ? 17 : 23), name + " ", `strong ${ink}`, size),
+          text(x, this.y + (by ? 17 : 23), `${name} `, `strong ${ink}`, size),
           text(x, this.y + 29, by, ink, small),
         ),
       );
@@ -440,25 +455,23 @@ class Drawing {
     this.explained = new Set();
     for (const row of this.rows.slice(0, MAX_ROWS)) {
       const top = this.y;
-      if (before !== null && row.t - before >= PAUSE_MS)
-        this.add(
-          text(
-            (this.left + this.right) / 2,
-            (this.y += 24) - 6,
-            `· · · ${elapsed(row.t - before)} later · · ·`,
-            "soft middle",
-          ),
-        );
+      if (before !== null && row.t - before >= PAUSE_MS) {
+        this.y += 24;
+        const pause = `· · · ${elapsed(row.t - before)} later · · ·`;
+        this.add(text((this.left + this.right) / 2, this.y - 6, pause, "soft middle"));
+      }
       const time = elapsed(row.t - begun),
         isTimed = row.type === "arrow" || row.type === "marks";
-      if (isTimed && time !== this.lastTime)
-        this.add(text(this.left - 4, this.y + 26, (this.lastTime = time), "soft end", 11));
+      if (isTimed && time !== this.lastTime) {
+        this.lastTime = time;
+        this.add(text(this.left - 4, this.y + 26, time, "soft end", 11));
+      }
       if (row.type === "note") this.divider(sentence(row.text), "plain");
       else if (row.type !== "change") row.type === "arrow" ? this.arrow(row) : this.markRow(row);
       else if (row.view !== this.topic.view || this.topic.slot > 0) this.divider(this.changeTitle(row.view), "strong");
-      this.ids.forEach(
-        (id, at) => (lifelines[at] += this.log.isDown(id, row.t) ? "" : `M${this.x(id)} ${top}V${this.y}`),
-      );
+      for (const [at, id] of this.ids.entries()) {
+        if (!this.log.isDown(id, row.t)) lifelines[at] += `M${this.x(id)} ${top}V${this.y}`;
+      }
       before = row.t;
     }
     this.parts.splice(below, 0, ...lifelines.map((d) => svg("path", { d, class: "lifeline" })));
@@ -503,11 +516,13 @@ class Drawing {
         "No lifeline: the replica is down.",
       ],
     ].filter(([isUsed]) => isUsed);
-    this.add(svg("path", { d: `M${PAD} ${(this.y += 12)}H${this.width - PAD}`, class: "rule" }));
+    this.y += 12;
+    this.add(svg("path", { d: `M${PAD} ${this.y}H${this.width - PAD}`, class: "rule" }));
     const columns = Math.max(1, Math.floor((this.width - 2 * PAD) / 320));
     entries.forEach(([, symbol, words], at) => {
+      if (at % columns === 0) this.y += 21;
       const x = PAD + (at % columns) * 320,
-        y = at % columns === 0 ? (this.y += 21) : this.y;
+        y = this.y;
       this.add(svg("g", { class: "soft" }, ...[symbol(x, y - 4)].flat(2), text(x + 40, y, words)));
     });
     this.y += 8;

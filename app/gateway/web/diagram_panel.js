@@ -34,7 +34,8 @@ function choicesOf(context) {
         topic.slot > 0
           ? `Slot ${number(topic.slot)}`
           : `${electsLeader ? "Election for" : "Change to"} ${viewWord} ${topic.view}`;
-      const since = facts.liedAt < Infinity && !facts.spansViews ? facts.liedAt : facts.begun; // a later view may lie about an old slot
+      // A later view may lie about an old slot.
+      const since = facts.liedAt < Infinity && !facts.spansViews ? facts.liedAt : facts.begun;
       return { topic, rank, since, label: words ? `${name}: ${words}` : name };
     });
 }
@@ -83,7 +84,10 @@ export function makeDiagramPanel(parent) {
     drawn = state;
     return true;
   };
-  const choose = (key) => ((chosen = key), draw());
+  const choose = (key) => {
+    chosen = key;
+    return draw();
+  };
   const save = () => {
     const width = Math.max(SAVED_WIDTH, 400 + SAVED_LANE * context.group.members.length);
     const file = new Blob([new XMLSerializer().serializeToString(diagramAt(width)), "\n"], { type: "image/svg+xml" });
@@ -109,5 +113,8 @@ export function makeDiagramPanel(parent) {
     ),
     figure,
   );
-  return (latest) => ((context = latest), draw());
+  return (latest) => {
+    context = latest;
+    return draw();
+  };
 }

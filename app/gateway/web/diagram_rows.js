@@ -166,25 +166,25 @@ function arrowsOf(copies) {
       isUnconfirmed,
     ]);
     let arrow = arrows.findLast((other) => other.key === key && t - other.t <= BURST_MS);
-    if (!arrow)
-      arrows.push(
-        (arrow = {
-          type: "arrow",
-          key,
-          t,
-          at,
-          from,
-          message,
-          lie,
-          fault,
-          status,
-          why,
-          late,
-          isRepeated,
-          isUnconfirmed,
-          copies: [],
-        }),
-      );
+    if (!arrow) {
+      arrow = {
+        type: "arrow",
+        key,
+        t,
+        at,
+        from,
+        message,
+        lie,
+        fault,
+        status,
+        why,
+        late,
+        isRepeated,
+        isUnconfirmed,
+        copies: [],
+      };
+      arrows.push(arrow);
+    }
     arrow.copies.push(copy);
   }
   return arrows;
@@ -299,7 +299,8 @@ function batchesOf(events, arrows, marks, slot) {
   );
 }
 
-// For each batch that was decided: the quorum behind it, and who decided it. `conflict` is the audit's, if there is one.
+// For each batch that was decided: the quorum behind it, and who decided it.
+// `conflict` is the audit's, if there is one.
 function sidesOf(marks, copies, group, conflict) {
   const commits = marks.filter((mark) => isMark(mark, "committed"));
   return unique([...Object.keys(conflict?.stores ?? {}), ...commits.map((mark) => mark.digest)]).map((digest) => {
@@ -318,7 +319,7 @@ function sidesOf(marks, copies, group, conflict) {
   });
 }
 
-// What a view-change or new-view says about the slot: a digest, "" for nothing, or undefined if the event does not tell.
+// What a view-change or new-view says about the slot: a digest, "" for nothing, or undefined if the event does not say.
 export function carriedDigest({ kind, slots, digests }, slot) {
   if (slot === 0 || !["view-change", "new-view"].includes(kind) || (slots.length >= MAX_CARRIED && slot < slots[0]))
     return undefined;

@@ -21,14 +21,14 @@ export function show(parent, ...children) {
     return at < 0 ? child : old.splice(at, 1)[0];
   });
   for (const child of old) child.remove();
-  kept.forEach(
-    (child, at) => parent.childNodes[at] === child || parent.insertBefore(child, parent.childNodes[at] ?? null),
-  );
+  for (const [at, child] of kept.entries()) {
+    if (parent.childNodes[at] !== child) parent.insertBefore(child, parent.childNodes[at] ?? null);
+  }
 }
 
 export const primaryOf = ({ members, first }, view) =>
   members[(members.indexOf(first) + Number(view)) % members.length];
-export const colourOf = (replica, isConvicted) => `--own: var(${isConvicted ? "--bad" : "--r" + (replica % 7)})`;
+export const colourOf = (replica, isConvicted) => `--own: var(${isConvicted ? "--bad" : `--r${replica % 7}`})`;
 export const number = (value) => Math.round(value).toLocaleString("en");
 export const counted = (count, thing) => `${number(count)} ${thing}${count === 1 ? "" : "s"}`;
 export const listed = (items) => new Intl.ListFormat("en-GB").format(items.map(String));
@@ -37,5 +37,5 @@ export const capital = (text) => text.charAt(0).toUpperCase() + text.slice(1);
 export const uncapital = (text) => text.charAt(0).toLowerCase() + text.slice(1);
 export const sentence = (text) => capital(text.trim().replace(/(?<![.…])$/, "."));
 // Bounds a text that a liar may have written. It cuts between two words, if there are any.
-export const shortened = (text, max) => (text.length <= max ? text : text.slice(0, max).replace(/\s+\S*$/, "") + " …");
+export const shortened = (text, max) => (text.length <= max ? text : `${text.slice(0, max).replace(/\s+\S*$/, "")} …`);
 export const clock = (ms) => new Date(ms).toLocaleTimeString("en-GB");

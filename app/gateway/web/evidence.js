@@ -89,7 +89,8 @@ function drawLie(model, lie) {
     ),
     !areInConflict &&
       paragraph(
-        `That is the word of ${replicas(lie.matchingReports.map((report) => report.replica))}. “breakwater audit” writes the whole proof.`,
+        `That is the word of ${replicas(lie.matchingReports.map((report) => report.replica))}. ` +
+          `“breakwater audit” writes the whole proof.`,
       ),
     decided.length === 1 &&
       !model.diagramContext.isBroken &&
@@ -120,7 +121,8 @@ function withoutProof(model, strategies) {
           ]
         : [
             "Nobody is convicted.",
-            "Every proposal and every vote is signed. If a replica signs two that contradict each other, both appear here.",
+            "Every proposal and every vote is signed. " +
+              "If a replica signs two that contradict each other, both appear here.",
           ];
   const told = model.withStrategy.map((id) => {
     const { strategy } = model.reporter(id).status,
@@ -135,7 +137,8 @@ function withoutProof(model, strategies) {
       ? model.engine.signs && "Not every fault leaves a proof, and some strategies act only while their replica leads."
       : strategies?.some((one) => one.name === "equivocate" && one.engines.includes(model.engine.name)) &&
         model.convicted.length === 0 &&
-        "Press “Make it lie” below. With the strategy “equivocate”, two buyers ask for one suite, and the liar tells each side that another buyer came first.";
+        "Press “Make it lie” below. With the strategy “equivocate”, two buyers ask for one suite, " +
+          "and the liar tells each side that another buyer came first.";
   return [html("p", { class: "said" }, title), paragraph(text), ...told, hint && paragraph(hint)];
 }
 
@@ -166,9 +169,10 @@ export function drawEvidence(model, strategies, replay) {
     lies.length > 1 &&
       lies.map((one) => html("button", { value: one.accused, "aria-pressed": one === lie }, `Replica ${one.accused}`)),
   );
-  byId("convicted-replicas").onclick = ({ target }) => (
-    (selectedReplica = target.value), drawEvidence(model, strategies, replay)
-  );
+  byId("convicted-replicas").onclick = ({ target }) => {
+    selectedReplica = target.value;
+    drawEvidence(model, strategies, replay);
+  };
   Object.assign(byId("replay"), { hidden: !topic, onclick: () => replay(topic) });
   show(byId("evidence"), lie ? drawLie(model, lie) : withoutProof(model, strategies));
   show(byId("contrast"), contrastOf(model));

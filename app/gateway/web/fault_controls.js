@@ -17,7 +17,11 @@ function warningOf(model, requests) {
     ({ id }) => model.withStrategy.includes(id) || model.isConvicted(id) || targets("lie").includes(id),
   );
   if (!engine.signs && byzantine.length > 0 && ["lie", "engine"].includes(action)) {
-    return `${engine.title} survives crashes, but no liar. ${capital(replicas(byzantine.map(({ id }) => id)))} could sell a suite twice, and no reset can undo that.`;
+    const liars = capital(replicas(byzantine.map(({ id }) => id)));
+    return (
+      `${engine.title} survives crashes, but no liar. ` +
+      `${liars} could sell a suite twice, and no reset can undo that.`
+    );
   }
   const faulty = members
     .filter(
@@ -28,7 +32,8 @@ function warningOf(model, requests) {
     limit = engine.sizes[size].faults;
   if (faulty.length <= limit) return "";
   return (
-    `${capital(replicas(faulty))} would be faulty, but ${engine.title} with ${size} replicas tolerates only ${counted(limit, "fault")}. ` +
+    `${capital(replicas(faulty))} would be faulty, ` +
+    `but ${engine.title} with ${size} replicas tolerates only ${counted(limit, "fault")}. ` +
     (byzantine.length > limit ? "Bookings may stop, and the liars could sell a suite twice." : "Bookings may stop.")
   );
 }

@@ -1,14 +1,14 @@
 // The dashboard replays events (docs/dashboard.md). They flow from the gateway into the timeline, from there into a
 // model, and from there onto the page.
 import { drawCharts } from "dashboard/charts.js";
-import { drawSuites } from "dashboard/suites.js";
-import { byId, clock, html, show } from "dashboard/dom.js";
-import { drawSummary } from "dashboard/summary.js";
-import { drawEvidence } from "dashboard/evidence.js";
 import { makeDiagramPanel } from "dashboard/diagram_panel.js";
+import { byId, clock, html, show } from "dashboard/dom.js";
+import { drawEvidence } from "dashboard/evidence.js";
 import { makeFaultControls } from "dashboard/fault_controls.js";
-import { drawReplicas } from "dashboard/replicas.js";
 import { Network } from "dashboard/network.js";
+import { drawReplicas } from "dashboard/replicas.js";
+import { drawSuites } from "dashboard/suites.js";
+import { drawSummary } from "dashboard/summary.js";
 import { Timeline } from "dashboard/timeline.js";
 
 const POLL_INTERVAL_MS = 500,
@@ -98,7 +98,11 @@ function run() {
     timeline.goTo(Infinity);
   } else {
     if (timeline.isAtEnd) timeline.goTo(0);
-    const step = () => (timeline.isAtEnd ? pauseAnd(() => {}) : (timeline.step(), draw()));
+    const step = () => {
+      if (timeline.isAtEnd) return pauseAnd(() => {});
+      timeline.step();
+      draw();
+    };
     player = setInterval(step, 1000 / timeline.stepsPerSlot);
   }
   draw();

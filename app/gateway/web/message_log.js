@@ -100,7 +100,7 @@ export class MessageLog {
     const commits = events.filter((event) => event.type === "quorum" && event.kind === "committed");
     const firstCommits = commits.filter((event) => commits.find((other) => other.replica === event.replica) === event);
     const lastView = Math.max(0, ...firstCommits.map((event) => event.view));
-    return (topic.facts = {
+    topic.facts = {
       begun: messages.reduce((first, event) => Math.min(first, event.t), Infinity),
       liedAt: events
         .filter((event) => event.lie || event.type === "convicted")
@@ -116,6 +116,7 @@ export class MessageLog {
       spansViews: count(proposals, (event) => event.digest) > 1 || proposals.some((event) => event.view < lastView),
       lastView,
       isComplete: events.some((event) => event.type === "quorum"),
-    });
+    };
+    return topic.facts;
   }
 }

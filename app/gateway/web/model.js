@@ -1,7 +1,7 @@
 // What the events say up to one moment. Each replica's words are kept apart, so a liar can spoil only its own.
 import { primaryOf, replicas, sentence, shortened } from "dashboard/dom.js";
 import { engineOf } from "dashboard/engines.js";
-import { MessageLog, VIEW_CHANGE_REASONS, keyOf } from "dashboard/message_log.js";
+import { keyOf, MessageLog, VIEW_CHANGE_REASONS } from "dashboard/message_log.js";
 
 const MAX_NEWS = 100,
   MAX_POINTS = 900,
@@ -40,7 +40,7 @@ export class Model {
   apply(event) {
     this.begun ??= event.t;
     this.t = Math.max(this.t, event.t);
-    this["on_" + event.type]?.(event, "replica" in event ? this.reporter(event.replica) : null);
+    this[`on_${event.type}`]?.(event, "replica" in event ? this.reporter(event.replica) : null);
     if (event.type !== "convicted" || this.isProvenIn(this.group, event.accused)) this.log.add(event);
   }
   reporter(id) {
@@ -158,7 +158,8 @@ export class Model {
     this.newsView = 0;
     for (const { status, id } of this.reporters.values())
       if (status) this.reporter(id).status = { ...status, view: 0, suspects: [] };
-    for (const [key, lie] of this.lies) if (!lie.isBelieved) this.lies.delete(key); // other replicas may lie from now on
+    // Other replicas may lie from now on.
+    for (const [key, lie] of this.lies) if (!lie.isBelieved) this.lies.delete(key);
   }
   on_status(event, reporter) {
     if (reporter.isDown) this.addNews(event, `Replica ${reporter.id} is back.`);
@@ -218,7 +219,9 @@ export class Model {
       suites: new Map(),
       more: 0,
     };
-    event.suites.forEach((suite, at) => inventory.suites.set(suite, { booking: event.bookings[at] ?? "", until: 0 }));
+    for (const [at, suite] of event.suites.entries()) {
+      inventory.suites.set(suite, { booking: event.bookings[at] ?? "", until: 0 });
+    }
     inventory.more += event.more;
     reporter.inventories.set(event.voyage, Object.assign(inventory, { n: event.n }));
     reporter.inventory = inventory;

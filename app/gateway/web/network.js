@@ -92,7 +92,9 @@ function messageDot({ from, to, batch, lie, status }, positions) {
     "i",
     {
       class: `message batch${isLost ? " lost" : isFalse(lie) ? " false" : ""}`,
-      style: `${batchStyle(batch)} --x: ${x}; --y: ${y}; --from: ${offset(at(0))}; --to: ${offset(at(isLost ? 0.5 : 1))}`,
+      style:
+        `${batchStyle(batch)} --x: ${x}; --y: ${y}; ` +
+        `--from: ${offset(at(0))}; --to: ${offset(at(isLost ? 0.5 : 1))}`,
     },
     isLost ? "×" : batch?.letter,
   );
@@ -106,15 +108,11 @@ function captionOf(model, topic, phase) {
     byzantine = sendersOf(phase.filter(({ lie }) => isFalse(lie))),
     lost = phase.filter(({ status }) => status === "lost").length;
   const isSplit = verb === "propose" && new Set(phase.map(({ batch }) => batch)).size > 1;
+  const slot = topic.slot > 0 ? `slot ${number(topic.slot)}, ` : "";
+  const who = senders.length > 4 ? `${senders.length} replicas` : capital(replicas(senders));
   return [
-    html(
-      "b",
-      {},
-      capital(
-        `${topic.slot > 0 ? `slot ${number(topic.slot)}, ` : ""}${model.engine.viewWord} ${view}, ${shortened(kind, 30)}: `,
-      ),
-    ),
-    `${senders.length > 4 ? `${senders.length} replicas` : capital(replicas(senders))} ${verb}${senders.length > 1 ? "" : "s"} ${isSplit ? "different batches" : rest}. `,
+    html("b", {}, capital(`${slot}${model.engine.viewWord} ${view}, ${shortened(kind, 30)}: `)),
+    `${who} ${verb}${senders.length > 1 ? "" : "s"} ${isSplit ? "different batches" : rest}. `,
     byzantine.length > 0 && html("span", { class: "bad" }, `A red ring marks each lie of ${replicas(byzantine)}. `),
     lost > 0 && `The network loses ${counted(lost, "message")}.`,
   ];

@@ -90,7 +90,8 @@ class Reader {
   }
   raw(size) {
     need(size <= this.bytes.length - this.at);
-    return this.bytes.subarray(this.at, (this.at += size));
+    this.at += size;
+    return this.since(this.at - size);
   }
   big(size) {
     return this.raw(size).reduceRight((sum, byte) => (sum << 8n) | BigInt(byte), 0n);
@@ -311,11 +312,11 @@ function outcomesOf(body, results, slot) {
         first = call.list(() => call.blob());
       need(first.length === size);
       if (firstSlot < slot) slot = firstSlot;
-      first.forEach((result, i) => lines.push(...linesOf(commands[at + 1 + i], result)));
+      lines.push(...first.flatMap((result, i) => linesOf(commands[at + 1 + i], result)));
     } else {
-      lines.push(
-        `${status === RESULTS_DROPPED ? "An earlier attempt ran, but its result was not kept" : "This attempt did not run"}. This receipt proves no booking.`,
-      );
+      const what =
+        status === RESULTS_DROPPED ? "An earlier attempt ran, but its result was not kept" : "This attempt did not run";
+      lines.push(`${what}. This receipt proves no booking.`);
     }
     at += size;
   }
@@ -346,7 +347,8 @@ async function showVerdict(file) {
       isSuite ? "valid" : "other",
       [
         ...lines.map((line) => line.text ?? line),
-        `This was true at slot ${slot}, which is one step in the group's log. The booking may have been changed or cancelled since.`,
+        `This was true at slot ${slot}, which is one step in the group's log. ` +
+          `The booking may have been changed or cancelled since.`,
         `${signers} of ${Object.keys(config.keys).length} servers signed it, in configuration ${config.number}. ` +
           `That is proof unless more than ${quorumsOf(config).faults} of them lied.`,
       ],

@@ -1,5 +1,5 @@
-// The timeline of one run of a scenario: decisions, latency, who leads, and when each rule fired and each step happened.
-// Its styles are in report.css.
+// The timeline of one run of a scenario: decisions, latency, who leads, and when each rule fired and each step
+// happened. Its styles are in report.css.
 import { capital, colourOf, counted, html, number, show, svg } from "dashboard/dom.js";
 import { engineOf } from "dashboard/engines.js";
 
@@ -60,7 +60,8 @@ function latencyLane(
   const marks = [...distinct.values()].map(([from, to, isAnswered]) =>
     explained(
       { class: isAnswered ? "wait" : "wait unanswered" },
-      `A command was sent at ${timeInWords(from)}, and had ${isAnswered ? "its" : "no"} answer after ${timeInWords(to - from)}.`,
+      `A command was sent at ${timeInWords(from)}, ` +
+        `and had ${isAnswered ? "its" : "no"} answer after ${timeInWords(to - from)}.`,
       line(x(from), y(to - from), x(to), y(to - from)),
       svg("circle", { cx: x(to), cy: y(to - from), r: isAnswered ? 2.5 : 4 }),
     ),
@@ -184,7 +185,8 @@ export function drawTimeline(parent, run, spanMs = run.timeline.duration_ms) {
     html(
       "p",
       {},
-      `The run took ${timeInWords(end)}. The median latency was ${timeInWords(latency.p50)}, and the longest ${timeInWords(latency.max)}. `,
+      `The run took ${timeInWords(end)}. ` +
+        `The median latency was ${timeInWords(latency.p50)}, and the longest ${timeInWords(latency.max)}. `,
       unanswered > 0 && `At the end, ${counted(unanswered, "command")} still waited. `,
       hasEnd && "The rules ended at the dashed line.",
     ),

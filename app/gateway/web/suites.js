@@ -24,7 +24,8 @@ export function drawSuites(model) {
   show(byId("voyage"), `Voyage ${inventory.voyage.slice(0, 64)}`);
   show(
     byId("suites-hint"),
-    `Replica ${inventory.reporter} says that ${taken} of ${more > 0 ? "the first " : ""}${counted(suites.length, "suite")} ${taken === 1 ? "is" : "are"} taken.`,
+    `Replica ${inventory.reporter} says that ${taken} of ${more > 0 ? "the first " : ""}` +
+      `${counted(suites.length, "suite")} ${taken === 1 ? "is" : "are"} taken.`,
     more > 0 && ` The voyage has ${number(more)} more.`,
   );
   show(
@@ -35,7 +36,7 @@ export function drawSuites(model) {
         { class: booking ? "suite taken" : "suite" },
         html("b", {}, name.slice(0, 64)),
         " ",
-        (booking.length > 20 ? "…" + booking.slice(-5) : booking) || "free",
+        (booking.length > 20 ? `…${booking.slice(-5)}` : booking) || "free",
       ),
     ),
   );

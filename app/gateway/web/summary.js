@@ -14,7 +14,8 @@ function aboutLies(model) {
     ({ group, accused, event }) =>
       group === model.group && primaryOf(group, event.proof.statements[0].view) === accused,
   );
-  return `${capital(who)} lied and is convicted.${hasLed && leader !== null && !convicted.includes(leader) ? ` Replica ${leader} leads now.` : ""}`;
+  const isReplaced = hasLed && leader !== null && !convicted.includes(leader);
+  return `${capital(who)} lied and is convicted.${isReplaced ? ` Replica ${leader} leads now.` : ""}`;
 }
 
 function aboutFaults(model) {
@@ -49,7 +50,7 @@ function aboutFaults(model) {
       .filter(Boolean)
       .join(" and "),
   );
-  if (leader === null) return `${absent ? absent + ". " : ""}No replica leads just now.`;
+  if (leader === null) return `${absent ? `${absent}. ` : ""}No replica leads just now.`;
   if (!absent) return "";
   if (inTouch.filter((member) => !model.isConvicted(member.id)).length < quorum)
     return `${absent}, so the others need a liar's vote.`;

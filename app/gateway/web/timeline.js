@@ -1,6 +1,7 @@
 // The events that the page has, and the moment that it shows.
-import { check } from "dashboard/proof.js";
+
 import { Model } from "dashboard/model.js";
+import { check } from "dashboard/proof.js";
 
 // What a live page keeps of each reporter, in bytes. So a liar pushes out only its own events.
 const MAX_USUAL = 2 << 20,

@@ -14,7 +14,7 @@ function putWithHttp(url, more = {}) {
       headers: { ...headers, ...more },
     });
     const send = () => {
-      pieces.forEach((piece) => request.write(piece));
+      for (const piece of pieces) request.write(piece);
       request.end();
     };
     request.on("response", (response) => resolve(response.resume().statusCode)).on("error", reject);
@@ -38,7 +38,8 @@ for (const url of urls) {
   );
   let text = "";
   for await (const piece of feed.body.pipeThrough(new TextDecoderStream())) {
-    if ((text += piece).includes(id)) break;
+    text += piece;
+    if (text.includes(id)) break;
   }
   console.log(url, "feed", text.includes(id));
 }
