@@ -1,8 +1,8 @@
 """The language of the specification: sorts, relations and actions.
 
-A specification is plain Python, so it can run. tests/spec/formulas.py also reads its source as first-order logic. That works for
-`and`, `or`, `not`, comparisons, `all(... for ...)`, `any(... for ...)`, and calls of relations and of functions that return
-one such expression.
+A specification is plain Python, so it can run. tests/spec/formulas.py also reads its source as first-order logic. That
+works for `and`, `or`, `not`, comparisons, `all(... for ...)`, `any(... for ...)`, and calls of relations and of
+functions that return one such expression.
 """
 
 

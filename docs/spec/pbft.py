@@ -1,12 +1,12 @@
 """One configuration of Breakwater's PBFT (Castro and Liskov, OSDI '99, sections 4.2 to 4.4), as far as safety needs it.
 
 Any correct replica may take any action whose guards hold, at any time. Timers, batching and retransmission only
-choose among these actions, so they do not appear. A guard is here only if a theorem of theorems.py fails without it. That is
-`agreement`, unless the guard names another.
+choose among these actions, so they do not appear. A guard is here only if a theorem of theorems.py fails without it.
+That is `agreement`, unless the guard names another.
 
-Two choices keep the model small. A message that was ever signed stays available to all, so the network needs no state: it may
-lose, repeat, reorder and forward anything. And a Byzantine replica has signed every message that exists, so it needs no actions.
-It cannot sign for a correct replica, and no two things have the same digest.
+Two choices keep the model small. A message that was ever signed stays available to all, so the network needs no state:
+it may lose, repeat, reorder and forward anything. And a Byzantine replica has signed every message that exists, so it
+needs no actions. It cannot sign for a correct replica, and no two things have the same digest.
 """
 
 from language import Function, Relation, Sort, State, action, below, between, require
@@ -49,7 +49,9 @@ min_s = Function(NewView, Slot)
 max_s = Function(NewView, Slot)
 repeats = Relation(NewView, Slot, Digest)  # the set O of pre-prepares
 
-# --- What correct replicas have signed. All but a fresh pre-prepare is on disk before it is sent, so no restart forgets it.
+# --- What correct replicas have signed
+
+# All but a fresh pre-prepare is on disk before it is sent, so no restart forgets it.
 
 pre_prepares = State(Replica, View, Slot, Digest)
 prepares = State(Replica, View, Slot, Digest)
@@ -198,7 +200,9 @@ def is_well_formed(body, v):
 
 
 def hides(body, v, n):
-    """After a commit at (v, n), every later view-change must carry a certificate for n from view v or later, unless n <= h."""
+    """After a commit at (v, n), every later view-change must carry a certificate for n from view v or later,
+    unless n <= h.
+    """
     return n > low_watermark(body) and not any(carried >= v for carried, d in carries[body, n])
 
 

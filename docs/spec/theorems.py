@@ -137,7 +137,9 @@ def commits_are_accepted(r: Replica):
 
 
 def certificates_hold(r: Replica):
-    """The signers of each prepared certificate that a replica keeps are a quorum, and all of them have voted for its batch."""
+    """The signers of each prepared certificate that a replica keeps are a quorum, and all of them have voted for its
+    batch.
+    """
     return all(is_quorum(signers) and all_voted(signers, v, n, d) for v, n, d, signers in certificates[r])
 
 
@@ -189,7 +191,10 @@ def entered_views_are_valid(r: Replica):
 
 
 def repeats_are_unique(r: Replica):
-    """An accepted new-view is for a view after the first. It repeats at most one batch in each slot, and none above max-s."""
+    """An accepted new-view is for a view after the first.
+
+    It repeats at most one batch in each slot, and none above max-s.
+    """
     return all(
         v > FIRST_VIEW and all(a == b and n <= max_s(m) for n, a in repeats[m] for b in repeats[m, n])
         for v, m in entered[r]
@@ -197,7 +202,9 @@ def repeats_are_unique(r: Replica):
 
 
 def senders_have_left(r: Replica, s: Replica):
-    """The view-changes in an accepted new-view come from a quorum, whose correct members have left all earlier views."""
+    """The view-changes in an accepted new-view come from a quorum, whose correct members have left all earlier
+    views.
+    """
     return all(
         is_quorum(senders(m))
         and all(has_left(s, earlier) for earlier in below(v) if members(senders(m), s) and not is_byzantine(s))
@@ -206,7 +213,9 @@ def senders_have_left(r: Replica, s: Replica):
 
 
 def new_views_follow_commits(r: Replica, s: Replica, n: Slot, d: Digest):
-    """If a correct sender has committed in the slot, the new-view allows only that batch, or one that got a vote after it."""
+    """If a correct sender has committed in the slot, the new-view allows only that batch, or one that got a vote after
+    it.
+    """
     return all(
         other == d
         or any(
@@ -222,7 +231,9 @@ def new_views_follow_commits(r: Replica, s: Replica, n: Slot, d: Digest):
 
 
 def is_safe_at(v, n, d):
-    """No earlier view has decided another batch, or ever will: each quorum has a correct replica that left without that commit."""
+    """No earlier view has decided another batch, or ever will: each quorum has a correct replica that left without that
+    commit.
+    """
     return all(
         any(
             not is_byzantine(r) and not commits(r, earlier, n, other) and has_left(r, earlier) for r in members[signers]
@@ -260,8 +271,8 @@ THEOREMS = [
     no_bad_new_view,
 ]
 
-# The induction proves all of these together. To show that an action keeps one true, z3 gets that one and those on its right. It
-# assumes them before the action, or after it if they stand higher in this table.
+# The induction proves all of these together. To show that an action keeps one true, z3 gets that one and those on its
+# right. It assumes them before the action, or after it if they stand higher in this table.
 INVARIANTS = {
     agreement: [
         decisions_are_certified,
@@ -301,8 +312,8 @@ INVARIANTS = {
     votes_are_safe: [new_views_are_entered, new_views_allow_only_safe_batches],
 }
 
-# z3 gets lost among guards that an invariant does not need, and a proof with fewer guards holds all the more. So it gets the guards
-# that this action has for this theorem only with the invariants on the right.
+# z3 gets lost among guards that an invariant does not need, and a proof with fewer guards holds all the more. So it
+# gets the guards that this action has for this theorem only with the invariants on the right.
 GUARDS_ONLY_FOR = {(enter_view, no_bad_new_view): [entered_views_are_valid]}
 
 # --- Runs that must exist. Without them, the theorems might hold only because nothing can happen.

@@ -9,8 +9,8 @@ import os
 import re
 import signal
 
-from rig.refusal import expect_refusal
 from rig import PROGRAM, ClusterTest, full_tier, wait_until
+from rig.refusal import expect_refusal
 from rig.replay import executed
 
 SHORT_WINDOWS = ("--windows", 2, "--window-ms", 90, "--warm-up-ms", 0)

@@ -11,9 +11,9 @@ import sys
 import unittest
 
 sys.path[0] = str(pathlib.Path(__file__).resolve().parents[1])
+from rig import DEFAULT_TIMERS, Cluster  # noqa: E402
 from rig.host_machines import Machines  # noqa: E402
 from rig.host_network import enter_own_network  # noqa: E402
-from rig import DEFAULT_TIMERS, Cluster  # noqa: E402
 from rig.replay import reserve_many  # noqa: E402
 
 LOADS = [(1, 1), (4, 16)]  # desks, and requests that each has in flight

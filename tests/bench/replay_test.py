@@ -3,8 +3,8 @@
 import json
 import signal
 
-from rig.refusal import expect_refusal
 from rig import Cluster, ClusterTest, wait_until
+from rig.refusal import expect_refusal
 from rig.replay import Replay, executed, slots_of
 
 HEADER = "date,action,voyage,class,booking\n"

@@ -1,4 +1,7 @@
-"""Every outcome must match the independent oracle (tests/booking/oracle), in order. One desk sends one request at a time."""
+"""Every outcome must match the independent oracle (tests/booking/oracle), in order.
+
+One desk sends one request at a time.
+"""
 
 import sys
 
@@ -36,7 +39,9 @@ class Oracle(ClusterTest):
         expect_certified(self.cluster)
 
     def test_a_wrong_expectation_is_noticed(self):
-        """The group has three suites in each class, and keeps them whatever capacity the comparison gives to the replay."""
+        """The group has three suites in each class, and keeps them whatever capacity the comparison gives to the
+        replay.
+        """
         trace = make_trace(self.cluster, 1, 60)
         for voyage, suite_class in {
             (voyages[0], suite_class) for _, voyages, suite_class, _ in booking_oracle.read(trace)

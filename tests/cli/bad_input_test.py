@@ -1,4 +1,7 @@
-"""Wrong usage, configuration or environment gives exit code 2 and one line that names the problem. Nothing keeps running."""
+"""Wrong usage, configuration or environment gives exit code 2 and one line that names the problem.
+
+Nothing keeps running.
+"""
 
 import os
 import pathlib
@@ -6,10 +9,10 @@ import re
 import shlex
 import shutil
 
-from rig.used_stores import copy
 from rig import ClusterTest
 from rig.refusal import expect_refusal
 from rig.replay import Replay
+from rig.used_stores import copy
 
 # For a cluster that has never run: the command, and what its line must contain.
 MISTAKES = {

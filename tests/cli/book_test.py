@@ -3,8 +3,8 @@
 import pathlib
 import signal
 
-from rig.signal_masks import is_in_mask
 from rig import LONG_TIMERS, ClusterTest, SharedClusterTest, wait_until
+from rig.signal_masks import is_in_mask
 
 
 class Desk(SharedClusterTest):

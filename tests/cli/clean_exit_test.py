@@ -3,8 +3,8 @@
 import os
 import signal
 
-from rig.signal_masks import is_in_mask
 from rig import PROGRAM, Cluster, ClusterTest, wait_until
+from rig.signal_masks import is_in_mask
 
 STATUS_FIELDS = {"engine", "n", "f", "quorum", "quorum_healthy", "cluster", "survives", "replicas"}
 REPLICA_FIELDS = {
@@ -137,7 +137,10 @@ class StartAndStop(ClusterTest):
         self.expect_nothing_runs()
 
     def test_closed_descriptors_do_not_reach_the_store(self):
-        """New files take the lowest free descriptors. So with closed standard descriptors, the log could go into the store."""
+        """New files take the lowest free descriptors.
+
+        So with closed standard descriptors, the log could go into the store.
+        """
         self.cluster.start()
         self.cluster.kill(1)
         replica = self.cluster.begin("replica", "--id", 1, prefix=["sh", "-c", 'exec "$@" <&- >&- 2>&-', "sh"])

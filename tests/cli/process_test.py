@@ -15,7 +15,8 @@ import unittest
 from cli.process_case import ProcessTest
 from rig import TIMEOUT_S, get, needs, wait_until
 
-# The address sanitizer cannot start under a limit on memory. For open files, see findings/ubsan-vptr-check-needs-descriptors.sh.
+# The address sanitizer cannot start under a limit on memory. For open files, see
+# findings/ubsan-vptr-check-needs-descriptors.sh.
 lowers_limits = unittest.skipIf("BREAKWATER_SANITIZED" in os.environ, "the sanitizers do not work under low limits")
 
 
@@ -169,7 +170,7 @@ class Raft(BothEngines, ProcessTest):
 
     def test_the_gateway_waits_for_its_port_and_fills_deleted_files_again(self):
         holder = self.enterContext(socket.create_server(("127.0.0.1", 0)))
-        address = "127.0.0.1:%d" % holder.getsockname()[1]
+        address = f"127.0.0.1:{holder.getsockname()[1]}"
         ends = full_pipe()
         gateway = self.begin("gateway", "--listen", address, out=ends[1])
         self.expect_log("waiting, and trying again: --listen " + address)

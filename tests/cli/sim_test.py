@@ -5,8 +5,8 @@ import pathlib
 import tempfile
 import unittest
 
-from rig.refusal import expect_refusal
 from rig import run_program
+from rig.refusal import expect_refusal
 
 
 class Simulator(unittest.TestCase):

@@ -4,8 +4,8 @@ import json
 import os
 import signal
 
-from rig.refusal import expect_refusal
 from rig import PROGRAM, ClusterTest, full_tier, run_program, wait_until
+from rig.refusal import expect_refusal
 
 ENGINES = "raft", "pbft"
 

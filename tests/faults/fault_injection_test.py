@@ -2,9 +2,9 @@
 
 import time
 
+from rig import ClusterTest, SharedClusterTest, wait_until
 from rig.live_client import run_live_client
 from rig.refusal import expect_refusal
-from rig import ClusterTest, SharedClusterTest, wait_until
 
 
 class Fault(ClusterTest):

@@ -1,9 +1,12 @@
-"""A real process of a PBFT group lies in each possible way. All clients are answered, and no honest replica is accused."""
+"""A real process of a PBFT group lies in each possible way.
+
+All clients are answered, and no honest replica is accused.
+"""
 
 import unittest
 
-from rig.groups import expect_liars, strategies_of
 from rig import DEFAULT_TIMERS, FREQUENT_CHECKPOINTS, ClusterTest, full_tier, wait_until
+from rig.groups import expect_liars, strategies_of
 from rig.replay import Replay, executed, expect_certified
 
 # Replica 0 is the first primary. Signatures must convict the liars of the first list, and may convict the others.

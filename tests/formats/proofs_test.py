@@ -1,4 +1,6 @@
-"""The program and a verifier that follows docs/proofs.md give the same verdicts, on saved proofs and on proofs of every kind."""
+"""The program and a verifier that follows docs/proofs.md give the same verdicts, on saved proofs and on proofs of every
+kind.
+"""
 
 import ctypes
 import re

@@ -1,4 +1,7 @@
-"""Checks receipts and evidence as docs/proofs.md specifies, without any code of Breakwater. Only Ed25519 comes from libsodium."""
+"""Checks receipts and evidence as docs/proofs.md specifies, without any code of Breakwater.
+
+Only Ed25519 comes from libsodium.
+"""
 
 import collections
 import ctypes.util

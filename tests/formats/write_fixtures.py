@@ -17,7 +17,8 @@ import urllib.request
 sys.path[0] = str(pathlib.Path(__file__).resolve().parents[1])
 from rig import DEFAULT_TIMERS, NO_PROXY, Cluster, Gateway  # noqa: E402
 
-# The state gets voyages, bookings, a waitlist, a lease, a shard and an epoch. Holds and leases may be over when the test runs.
+# The state gets voyages, bookings, a waitlist, a lease, a shard and an epoch. Holds and leases may be over when the
+# test runs.
 COMMANDS = """--as operator open --voyage V1 --class A --suites 4
 --as operator open --voyage V2 --class A --suites 4
 --as operator open --voyage V3 --class A --suites 1

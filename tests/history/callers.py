@@ -81,7 +81,7 @@ class Callers:
         if call.key:
             headers["Idempotency-Key"] = f'"{call.key}"'
         if call.deadline:
-            deadline = datetime.datetime.fromtimestamp(call.deadline / SECOND, datetime.timezone.utc)
+            deadline = datetime.datetime.fromtimestamp(call.deadline / SECOND, datetime.UTC)
             headers["Breakwater-Deadline"] = deadline.strftime("%Y-%m-%dT%H:%M:%S.%fZ")
         return headers
 

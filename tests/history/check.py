@@ -94,7 +94,9 @@ class Printer:
     def dead_end(self, found):
         blocked = found.blocked.call
         states = [State(), *(state for _, state in found.order)]
-        writes = [one.call for (one, after), before in zip(found.order, states) if after[1:] != before[1:]]
+        writes = [
+            one.call for (one, after), before in zip(found.order, states[:-1], strict=True) if after[1:] != before[1:]
+        ]
         # A late attempt is the usual suspect, so show those that were sent last before the blocked call ended.
         late = sorted(
             (
@@ -108,8 +110,10 @@ class Printer:
         shown = writes[-CALLS_SHOWN:] + [found.order[i][0].call for _, i in late[-CALLS_SHOWN // 2 :]]
         expected = dict.fromkeys(describe_outcome(outcome) for outcome, _ in found.blocked.outcomes(states[-1]))
         return [
-            f"The history is not linearizable. The longest legal order has {len(found.order)} calls. "
-            "Its last changes and late attempts:",
+            (
+                f"The history is not linearizable. The longest legal order has {len(found.order)} calls. "
+                "Its last changes and late attempts:"
+            ),
             *(
                 line
                 for one, _ in found.order

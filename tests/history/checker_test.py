@@ -16,11 +16,7 @@ def at(seconds):
 
 
 def booking(name, suite, state="reserved", on="V", until=None, **more):
-    end = (
-        {"hold_expires": datetime.datetime.fromtimestamp(ORIGIN + until, datetime.timezone.utc).isoformat()}
-        if until
-        else {}
-    )
+    end = {"hold_expires": datetime.datetime.fromtimestamp(ORIGIN + until, datetime.UTC).isoformat()} if until else {}
     return {"booking": name, "voyages": on.split("+"), "class": "C", "suite": suite, "state": state, **end, **more}
 
 

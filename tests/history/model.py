@@ -296,10 +296,12 @@ class Operation:
         voyages, suite_class = voyages_in(self.body), self.body.get("class")
         existing = [inventory.bookings.get(name) for name in names]
         if any(existing):
-            if not all(one and self.is_repeat(one, suite, voyages) for one, suite in zip(existing, suites)):
+            if not all(
+                one and self.is_repeat(one, suite, voyages) for one, suite in zip(existing, suites, strict=True)
+            ):
                 raise Refusal("booking_exists")
             return Response(200, tuple(map(inventory.view, names)))
-        for name, suite in zip(names, suites):
+        for name, suite in zip(names, suites, strict=True):
             booking = Booking(name, self.call.client, voyages, suite_class, None, "waiting")
             if self.body.get("wait") and not inventory.lowest_free(suite_class, voyages):
                 inventory.waitlist.append(name)

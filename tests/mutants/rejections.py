@@ -14,10 +14,11 @@ import sys
 import tempfile
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "spec"))
-import steps  # noqa: E402
+import steps
 
 SEEDS = 60
-# The action that is rejected, and its guard. The other mutants of the view change only delay it: they take no wrong step.
+# The action that is rejected, and its guard. The other mutants of the view change only delay it: they take no wrong
+# step.
 MUTANTS = {
     "commit-at-2f": ("decide", "the voters are a quorum"),
     "prepared-early": ("commit", "the voters are a quorum"),
@@ -47,7 +48,10 @@ MUTANTS = {
 
 
 def first_rejection(build, mutant):
-    """Returns where the mutant is first rejected, and how; or two empty texts. The program may crash: its steps stay."""
+    """Returns where the mutant is first rejected, and how; or two empty texts.
+
+    The program may crash: its steps stay.
+    """
     with tempfile.TemporaryDirectory() as folder:
         directed = pathlib.Path(folder, "directed")
         runs = [(directed, [build / "tests/test_mutants", "--run_test=directed/" + mutant.replace("-", "_")])]
@@ -76,7 +80,7 @@ def main(build, *chosen):
     wrong = []
     with concurrent.futures.ProcessPoolExecutor() as pool:
         found = pool.map(first_rejection, [pathlib.Path(build)] * len(mutants), mutants)
-        for mutant, (where, rejection) in zip(mutants, found):
+        for mutant, (where, rejection) in zip(mutants, found, strict=True):
             print(f"{mutant:<28} {where:<9} {rejection or 'NOT REJECTED'}", flush=True)
             action, guard = MUTANTS[mutant]
             if f", {action} " not in rejection or not rejection.endswith(guard):

@@ -164,7 +164,7 @@ def main():
         parser.error(f"{build} lacks a program; run: scripts/build release breakwater test_mutants")
     problems = []
     with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
-        for mutant, (caught_by, where) in zip(chosen, pool.map(lambda m: examine(build, m), chosen)):
+        for mutant, (caught_by, where) in zip(chosen, pool.map(lambda m: examine(build, m), chosen), strict=True):
             print(f"{mutant:<28} {caught_by or 'NOT CAUGHT':<60.60} {where}", flush=True)
             problems += [] if caught_by else [f"{mutant} is not caught: {where}"]
     print(f"{len(chosen)} mutants, {len(chosen) - len(problems)} caught")

@@ -1,4 +1,7 @@
-"""Removing a rule with `scenario`. In the full tier, scripts/why-each-rule searches for attacks on many more mutants."""
+"""Removing a rule with `scenario`.
+
+In the full tier, scripts/why-each-rule searches for attacks on many more mutants.
+"""
 
 import json
 import pathlib

@@ -3,8 +3,8 @@
 import json
 import pathlib
 
-from rig.groups import expect_liars
 from rig import DEFAULT_TIMERS, FREQUENT_CHECKPOINTS, IS_FULL_TIER, SEED, Cluster, SharedClusterTest, run_program
+from rig.groups import expect_liars
 from rig.replay import Replay, expect_certified
 
 

@@ -2,13 +2,13 @@
 
 import shutil
 
-from rig.groups import expect_liars, leader, strategies_of
 from rig import DEFAULT_TIMERS, FREQUENT_CHECKPOINTS, ClusterTest, full_tier, wait_until
+from rig.groups import expect_liars, leader, strategies_of
 from rig.replay import Replay, slots_of
 
 
 def count_differences(a, b):
-    return sum(one["digest"] != other["digest"] for one, other in zip(a, b))
+    return sum(one["digest"] != other["digest"] for one, other in zip(a, b, strict=False))
 
 
 def logs_differ(cluster):

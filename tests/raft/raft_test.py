@@ -1,7 +1,7 @@
 """What a Raft group of real processes answers, logs and refuses."""
 
-from rig.groups import expect_one_history, leader
 from rig import FREQUENT_CHECKPOINTS, ClusterTest
+from rig.groups import expect_one_history, leader
 from rig.replay import Replay, count_accepted, slots_of
 
 

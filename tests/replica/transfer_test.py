@@ -1,7 +1,7 @@
 """A replica that missed more slots than the others hold in memory catches up."""
 
-from rig.groups import expect_one_history, followers
 from rig import ClusterTest
+from rig.groups import expect_one_history, followers
 from rig.replay import Replay, executed, expect_certified, slots_of
 
 WINDOW = 16

@@ -23,7 +23,8 @@ def get(url, **headers):
 class Gateway:
     """Runs `breakwater gateway WORDS`, and returns when it listens. It ends with the cluster at the latest.
 
-    `how` is for Cluster.begin(). `process` is the Popen, and `told` is the JSON line that the gateway prints at its start.
+    `how` is for Cluster.begin(). `process` is the Popen, and `told` is the JSON line that the gateway prints at its
+    start.
     """
 
     def __init__(self, cluster, *words, **how):

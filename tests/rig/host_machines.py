@@ -13,8 +13,7 @@ import shutil
 import subprocess
 import unittest
 
-from rig import host_network
-from rig import TIMEOUT_S, wait_until
+from rig import TIMEOUT_S, host_network, wait_until
 from rig.cluster import kill_process
 
 GROUP_SIZE = {"pbft": 4, "raft": 3}

@@ -9,7 +9,10 @@ from .program import TIMEOUT_S, run_program, wait_until
 
 
 class Load:
-    """Each booking is a process of its own, so clients start in every phase of a change. `sold` maps bookings to suites."""
+    """Each booking is a process of its own, so clients start in every phase of a change.
+
+    `sold` maps bookings to suites.
+    """
 
     def __init__(self, cluster):
         self.cluster, self.sold, self.failures = cluster, {}, []
@@ -57,7 +60,10 @@ class Load:
             self.thread.join()
 
     def expect_sound(self, **how):
-        """Stops the group and audits it. A lost booking would free its suite, and the next booking would get that one."""
+        """Stops the group and audits it.
+
+        A lost booking would free its suite, and the next booking would get that one.
+        """
         if self.thread and not self.stopping.is_set():
             self.expect_bookings()
         self.stop()

@@ -1,7 +1,7 @@
 """The calls of the C++ client with a running group, and what the log and receipts say about them."""
 
-from rig.live_client import run_live_client
 from rig import DEFAULT_TIMERS, SharedClusterTest, for_each_engine, run_program, wait_until
+from rig.live_client import run_live_client
 from rig.replay import slots_of
 
 
@@ -15,7 +15,10 @@ class Calls(SharedClusterTest):
         cls.cluster.start()
 
     def logged_attempts(self, booking, count):
-        """Waits for `count` attempts of the first call for this booking. Returns its key, and each attempt's slot and result."""
+        """Waits for `count` attempts of the first call for this booking.
+
+        Returns its key, and each attempt's slot and result.
+        """
 
         def attempts():
             logged = [

@@ -1,7 +1,7 @@
 """Reads the source of docs/spec/ as first-order logic, and writes it as SMT-LIB.
 
-A `logic` says what sorts, orders and quantifiers become: proof.py has one for any size, and search.py one for a small group.
-A `state` maps each State relation to the name of the SMT function that holds it.
+A `logic` says what sorts, orders and quantifiers become: proof.py has one for any size, and search.py one for a small
+group. A `state` maps each State relation to the name of the SMT function that holds it.
 """
 
 import ast
@@ -114,14 +114,20 @@ class Translator:
             relation = NAMES[change.func.value.id]
             row = [(f"c{i}", sort) for i, sort in enumerate(relation.columns)]
             # Each variable of a loop stands for a column.
-            own = {argument.id: column for argument, column in zip(change.args, row) if argument.id not in variables}
+            own = {
+                argument.id: column
+                for argument, column in zip(change.args, row, strict=True)
+                if argument.id not in variables
+            }
             own_names = sorted(argument.id for argument in change.args if argument.id in own)
             if own_names != sorted(x.id for x in (parts_of(statement.target) if is_loop else [])):
                 raise SyntaxError(
                     f"a change takes parameters, and each variable of its loop once: {ast.unparse(change)}"
                 )
             conditions = [happens] + [
-                f"(= {column} {variables[a.id][0]})" for a, (column, _) in zip(change.args, row) if a.id not in own
+                f"(= {column} {variables[a.id][0]})"
+                for a, (column, _) in zip(change.args, row, strict=True)
+                if a.id not in own
             ]
             if is_loop:
                 conditions.append(

@@ -45,7 +45,10 @@ class Unbounded:
                 lines += [
                     f"(declare-fun {le} ({name} {name}) Bool) (declare-const {sort.least} {name})",
                     f"(assert (forall ((a {name})) ({le} {sort.least} a)))",
-                    f"(assert (forall ((a {name}) (b {name})) (and (or ({le} a b) ({le} b a)) (=> (and ({le} a b) ({le} b a)) (= a b)))))",
+                    (
+                        f"(assert (forall ((a {name}) (b {name})) (and (or ({le} a b) ({le} b a)) (=> (and "
+                        f"({le} a b) ({le} b a)) (= a b)))))"
+                    ),
                     f"(assert (forall ((a {name}) (b {name}) (c {name})) (=> (and ({le} a b) ({le} b c)) ({le} a c))))",
                 ]
         return lines + [f"(assert {Translator(self, {}).holds_always(pbft.quorums_intersect)})"]

@@ -101,7 +101,9 @@ def quorums_fit(sizes):
 
 
 def contrast(name, options):
-    """With --program, the scenario of the run that z3 has found this time must also sell a suite twice on real replicas."""
+    """With --program, the scenario of the run that z3 has found this time must also sell a suite twice on real
+    replicas.
+    """
     title, engine, group = CONTRASTS[name]
     text = find(
         theorems.two_decisions, True, [group], describe=lambda steps: scenarios.scenario(title, engine, group, steps)
@@ -129,7 +131,10 @@ def spin(without, expected, end=1):
 
 
 def sections(options):
-    """Each heading, with the name of each check and the function that makes it. A function returns a remark, or raises Failed."""
+    """Each heading, with the name of each check and the function that makes it.
+
+    A function returns a remark, or raises Failed.
+    """
     check = functools.partial
     lemmas = [x for x in theorems.INVARIANTS if x not in theorems.THEOREMS]
     return {
@@ -185,7 +190,7 @@ def run(chosen, shows_runs):
         results = pool.map(timed, [check for checks in chosen.values() for _, check in checks])
         for heading, checks in chosen.items():
             print(heading)
-            for (name, _), (verdict, remark, seconds) in zip(checks, results):
+            for (name, _), (verdict, remark, seconds) in zip(checks, results, strict=False):  # the rest come later
                 lines = (f"{name}: {remark}" if remark else name).splitlines()
                 shown = lines if shows_runs or verdict != "ok" else lines[:1]
                 print(f"  {verdict:7} {seconds:5.1f} s  " + f"\n{'':21}".join(shown), flush=True)

@@ -9,7 +9,7 @@ SLOT = 5  # the desks race for suite S12 in the slot that a rule equivocates on
 
 def describe(step):
     action, arguments = step
-    values = dict(zip(action.__annotations__, arguments))
+    values = dict(zip(action.__annotations__, arguments, strict=True))
     words = [f"replica {values.pop('r')}: {action.__name__.replace('_', ' ')}"]
     names = {"v": "view", "n": "slot", "d": "batch"}
     for name, value in values.items():

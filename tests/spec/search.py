@@ -1,6 +1,7 @@
 """Looks for a run of a small group that ends in a given kind of state (bounded model checking).
 
-z3 finds the run in the formulas. Python then executes the specification along it, so each result also checks the translation.
+z3 finds the run in the formulas. Python then executes the specification along it, so each result also checks the
+translation.
 """
 
 import dataclasses
@@ -21,7 +22,7 @@ from formulas import (
     pbft,
     z3,
 )
-from language import Function, FalseGuard
+from language import FalseGuard, Function
 from pbft import (
     ask_for_view,
     checkpoint,
@@ -95,7 +96,9 @@ class Bounded:
         return list(itertools.product(*(range(self.sizes[sort]) for sort in sorts)))
 
     def instances(self, sorts, body):
-        return [body([(number(value), sort) for value, sort in zip(row, sorts)]) for row in self.rows(sorts)]
+        return [
+            body([(number(value), sort) for value, sort in zip(row, sorts, strict=True)]) for row in self.rows(sorts)
+        ]
 
     def forall(self, sorts, body):
         return conjunction(self.instances(sorts, body))
@@ -191,7 +194,10 @@ class Search:
         self.last = Translator(self.logic, state)
 
     def solve(self, function, wanted, without=None):
-        """Finds a run after which `function` is `wanted` for some arguments. Returns the value of each term, or None."""
+        """Finds a run after which `function` is `wanted` for some arguments.
+
+        Returns the value of each term, or None.
+        """
         terms = [term for _, _, term in self.logic.constants()] + [
             term for _, happens, names in self.steps for term in [happens, *names]
         ]
@@ -215,7 +221,10 @@ class Search:
         }
 
     def check(self, values, function, wanted, without=None):
-        """Executes the run that solve() has found, and leaves out each step that it does not need. Returns the others."""
+        """Executes the run that solve() has found, and leaves out each step that it does not need.
+
+        Returns the others.
+        """
 
         def is_reached():
             return any(

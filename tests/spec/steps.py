@@ -1,11 +1,12 @@
 """Checks recorded steps of PBFT replicas against docs/spec/pbft.py.
 
-Each step calls the action of the specification that it stands for, so the guards are those of the proof. This file adds three
-rules. A replica sends a statement only when it is on disk, except for a fresh pre-prepare. It executes slots in order, and each once.
-And where the specification has a set, a message has a list in rising order, whose entries name the message's view.
+Each step calls the action of the specification that it stands for, so the guards are those of the proof. This file adds
+three rules. A replica sends a statement only when it is on disk, except for a fresh pre-prepare. It executes slots in
+order, and each once. And where the specification has a set, a message has a list in rising order, whose entries name
+the message's view.
 
-`breakwater sim --steps DIR` and `breakwater scenario run FILE --steps FILE` record the steps. The exit code is 1 if a step is
-rejected, and 2 if a file cannot be read.
+`breakwater sim --steps DIR` and `breakwater scenario run FILE --steps FILE` record the steps. The exit code is 1 if a
+step is rejected, and 2 if a file cannot be read.
 """
 
 import argparse
@@ -27,7 +28,10 @@ NULL_DIGEST = "0" * 12
 
 
 class Rejected(Exception):
-    """Replica `r` took `action` although `guard` is false. `about` has the view, slot and digest that the user knows the step by."""
+    """Replica `r` took `action` although `guard` is false.
+
+    `about` has the view, slot and digest that the user knows the step by.
+    """
 
     def __init__(self, r, action, about, guard):
         place = ", ".join(f"{name} {about[name]}" for name in ("view", "slot", "digest") if name in about)
@@ -35,7 +39,10 @@ class Rejected(Exception):
 
 
 class Model:
-    """The specification for one PBFT configuration. Slots count from its base. A body is known by its sender and digest."""
+    """The specification for one PBFT configuration.
+
+    Slots count from its base. A body is known by its sender and digest.
+    """
 
     def __init__(self, start, byzantine, actions):
         self.spec = spec = types.ModuleType("pbft")
@@ -250,7 +257,8 @@ def check(file):
     try:
         with open(file, encoding="ascii") as lines:
             run = Run(json.loads(lines.readline())["byzantine"])
-            for number, line in enumerate(lines, 2):
+            for line in lines:
+                number += 1
                 run.step(json.loads(line))
     except Rejected as rejected:
         return Verdict(run.actions, f"{file}:{number}: {rejected}")
@@ -258,7 +266,8 @@ def check(file):
         raise ValueError(f"cannot read {file}: {error.strerror}; name what --steps wrote") from None
     except (ValueError, LookupError, TypeError, AttributeError) as error:
         raise ValueError(
-            f"{file}:{number} is not a recorded step ({type(error).__name__}: {error}); name a whole file that --steps wrote"
+            f"{file}:{number} is not a recorded step ({type(error).__name__}: {error}); "
+            "name a whole file that --steps wrote"
         ) from None
     return Verdict(run.actions, exceeds_f=any(model.exceeds_f for model in run.models.values()))
 

@@ -15,7 +15,7 @@ import unittest
 from rig import ROOT, SEED, full_tier, run_program
 
 sys.path.append(str(ROOT / "tests/spec"))  # its modules are scripts, which import each other by their bare names
-import steps  # noqa: E402
+import steps
 
 ATTACKS = ROOT / "faults/scenario/attacks"
 ACTIONS = {
@@ -136,7 +136,10 @@ class Quick(StepsTest):
         self.assert_attacks_are_accepted([ATTACKS / "two_buyers.toml"], "--live")
 
     def edited(self, is_wanted, edit):
-        """Replaces the first wanted line of a correct run with the lines from `edit`. Returns its number and the rejection."""
+        """Replaces the first wanted line of a correct run with the lines from `edit`.
+
+        Returns its number and the rejection.
+        """
         file = self.play(RESTARTS)
         lines = [json.loads(line) for line in file.read_text().splitlines()]
         at = next(i for i, line in enumerate(lines) if i > 0 and is_wanted(line))

@@ -3,8 +3,8 @@
 import re
 import shutil
 
-from rig.groups import followers
 from rig import FREQUENT_CHECKPOINTS, ClusterTest, for_each_engine, wait_until
+from rig.groups import followers
 from rig.replay import Replay, executed
 
 

@@ -7,9 +7,9 @@ import signal
 import stat
 import sys
 
-from rig.used_stores import UsedStoresTest
 from rig import FREQUENT_CHECKPOINTS, wait_until
 from rig.replay import Replay
+from rig.used_stores import UsedStoresTest
 
 # The layout of LMDB's file.
 PAGE = 4096
@@ -60,7 +60,10 @@ class Stores(UsedStoresTest):
         return self.cluster.run(*words, expect=2, **how).stderr
 
     def give_to_a_service(self):
-        """As on a host, where an administrator works beside the service's user. Returns the cluster directory's owner."""
+        """As on a host, where an administrator works beside the service's user.
+
+        Returns the cluster directory's owner.
+        """
         if os.geteuid() != 0:
             print("\nskipped: working on another user's files, because that needs root", file=sys.stderr)
             return os.geteuid()
@@ -70,7 +73,10 @@ class Stores(UsedStoresTest):
         return 65534
 
     def test_what_was_booked_stays_booked_when_a_rule_is_changed(self):
-        """A restart executes the last slots again. Under other settings a confirmed booking could vanish, and its suite be sold again."""
+        """A restart executes the last slots again.
+
+        Under other settings a confirmed booking could vanish, and its suite be sold again.
+        """
         cluster = self.cluster
         cluster.start()
         cluster.open("V", "S", 1)
@@ -110,7 +116,10 @@ class Stores(UsedStoresTest):
         Replay(self.cluster, 63, 20, "--desks", 4).expect_all_answered()
 
     def test_damage_below_a_running_replica_ends_no_command_that_reads(self):
-        """A store may be damaged after the replica checked it. Commands that read the store must end and report the damage."""
+        """A store may be damaged after the replica checked it.
+
+        Commands that read the store must end and report the damage.
+        """
         self.cluster.start()
         os.kill(self.cluster.pid(3), signal.SIGSTOP)  # it must not overwrite the damage
         for value in values_of_slot(self.data_file(3), 3):

@@ -2,15 +2,18 @@
 
 import random
 
-from rig.groups import expect_one_history, followers, leader
 from rig import DEFAULT_TIMERS, FREQUENT_CHECKPOINTS, ClusterTest, for_each_engine, wait_until
+from rig.groups import expect_one_history, followers, leader
 from rig.replay import Replay, count_accepted, executed, slots_of
 
 
 @for_each_engine
 class Crashes(ClusterTest):
     def start_replay(self, **how):
-        """Returns a replay that is under way. Its links are slow, so that it lasts until they are healed, or the replicas restart."""
+        """Returns a replay that is under way.
+
+        Its links are slow, so that it lasts until they are healed, or the replicas restart.
+        """
         self.cluster.init("--fault-injection", settings=FREQUENT_CHECKPOINTS, **how)
         self.cluster.start()
         self.cluster.run(

@@ -2,9 +2,9 @@
 
 import time
 
+from rig import TIMEOUT_S, Cluster, ClusterTest, full_tier, wait_until
 from rig.host_machines import Machines
 from rig.host_network import MIN_DELAY_S, needs_own_network
-from rig import TIMEOUT_S, Cluster, ClusterTest, full_tier, wait_until
 from rig.replay import make_trace, reserve_many, slots_of
 
 TRACE_SEED, TRACE_LENGTH = 41, 20
@@ -74,7 +74,8 @@ class Partitions(ClusterTest):
             expected = outcomes_of(trace, near)
         begun = time.monotonic()
         self.assertEqual(outcomes_of(trace, self.client), expected)
-        # A command takes four hops: desk, leader, follower, leader, desk. A faster run means that the links add no delay.
+        # A command takes four hops: desk, leader, follower, leader, desk. A faster run means that the links add no
+        # delay.
         self.assertGreaterEqual(time.monotonic() - begun, TRACE_LENGTH * 4 * MIN_DELAY_S)
 
     def expect_sound_stores(self):
@@ -94,7 +95,7 @@ class Partitions(ClusterTest):
             booked = {
                 c["command"]["booking"]
                 for slot in slots
-                for c, r in zip(slot["commands"], slot["results"])
+                for c, r in zip(slot["commands"], slot["results"], strict=True)
                 if c["command"]["kind"] == "reserve" and r["outcome"] == "accepted"
             }
             self.assertLessEqual(set(self.acknowledged), booked)

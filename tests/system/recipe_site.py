@@ -5,8 +5,8 @@ The operator, the desk and each replica have a machine of their own. Only the fi
 
 import threading
 
-from rig.host_machines import GROUP_SIZE
 from rig import TIMEOUT_S, wait_until
+from rig.host_machines import GROUP_SIZE
 
 CLUSTER = "cluster.toml"
 SUITES = 2000

@@ -5,8 +5,8 @@ import shutil
 import subprocess
 import time
 
-from system.recipe_site import CLUSTER, Desk, Site
 from rig import wait_until
+from system.recipe_site import CLUSTER, Desk, Site
 
 LEARNER = 60
 
@@ -62,7 +62,10 @@ def new_keys(site):
     files = [host.files / name for number, host in site.hosts.items() for name in (CLUSTER, f"replica-{number}/key")]
     before = [file.read_bytes() for file in files]
     site.change("--rotate", 1)
-    wait_until(lambda: all(file.read_bytes() != old for file, old in zip(files, before)), "all rewrite their files")
+    wait_until(
+        lambda: all(file.read_bytes() != old for file, old in zip(files, before, strict=True)),
+        "all rewrite their files",
+    )
 
 
 def another_port(site):

@@ -61,18 +61,19 @@ def _list(names: str | Sequence[str] | None) -> list[str] | None:
 
 
 class Client:
-    """Repeats each request, at the gateways in turn, until it has an answer or `timeout_s` have passed. It reads what it wrote.
+    """Repeats each request, at the gateways in turn, until it has an answer or `timeout_s` have passed.
+    It reads what it wrote.
     Threads may share it.
 
-    Each write takes effect at most once, and never after its timeout: all its attempts carry one idempotency key and one
-    deadline. The key is random unless you pass `idempotency_key`. This machine's clock must agree with the group's to well
-    within the timeout. If the group's setting idempotency_window is not the default, pass it as `idempotency_window_s`; a
-    write times out after at most half of that window. A timeout beyond the real window is refused with "deadline_too_far".
-    A bad address or key raises ValueError.
+    Each write takes effect at most once, and never after its timeout: all its attempts carry one idempotency key and
+    one deadline. The key is random unless you pass `idempotency_key`. This machine's clock must agree with the group's
+    to well within the timeout. If the group's setting idempotency_window is not the default, pass it as
+    `idempotency_window_s`; a write times out after at most half of that window. A timeout beyond the real window is
+    refused with "deadline_too_far". A bad address or key raises ValueError.
 
-    A booking's id is 1 to 64 characters of A-Z, a-z, 0-9, '.', '_' and '-', or a number. `voyage` is one name or several.
-    Every call may raise Refused or NotSent, and a write also Unknown. The client cannot know whether an earlier call has sent
-    a key that you pass. So such a write raises Unknown whenever the group's answer is missing.
+    A booking's id is 1 to 64 characters of A-Z, a-z, 0-9, '.', '_' and '-', or a number. `voyage` is one name or
+    several. Every call may raise Refused or NotSent, and a write also Unknown. The client cannot know whether an
+    earlier call has sent a key that you pass. So such a write raises Unknown whenever the group's answer is missing.
     """
 
     def __init__(
@@ -91,7 +92,10 @@ class Client:
         wait: bool = False,
         idempotency_key: str | None = None,
     ) -> Booking:
-        """Takes the same suite on each voyage. With `hold_s` it is a hold. With `wait` it joins the waitlist if the class is sold out."""
+        """Takes the same suite on each voyage.
+
+        With `hold_s` it is a hold. With `wait` it joins the waitlist if the class is sold out.
+        """
         body = {"voyages": _list(voyage), "class": suite_class, "suite": suite, "hold_s": hold_s, "wait": wait}
         return _booking(*self._gateways.write("PUT", _path(booking), body, idempotency_key))
 
@@ -168,8 +172,10 @@ class Client:
         return self._gateways.read(_path(booking) + "/receipt", follows_writes=False).data
 
     def changes(self, after: int | str = 0, *, follow: bool = True) -> Iterator[Json]:
-        """Yields each event once, in order, also when a gateway dies. `after` is a slot or an event's id. Without `follow`, it
-        ends at the present. Raises Refused with the reason "history_gone" or "restored" if you must begin from a checkpoint."""
+        """Yields each event once, in order, also when a gateway dies. `after` is a slot or an event's id. Without
+        `follow`, it ends at the present. Raises Refused with the reason "history_gone" or "restored" if you must begin
+        from a checkpoint.
+        """
         end = None if follow else self._gateways.read("/v1/voyages").slot  # so that it includes the caller's own writes
         deadline = time.monotonic() + self._gateways.timeout_s
         while follow or time.monotonic() < deadline:

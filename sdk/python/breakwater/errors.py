@@ -31,5 +31,6 @@ class NotSent(Error):
 
 class Unknown(Error):
     """The write may have happened. To find out, make the same call with this error's `idempotency_key`, within the
-    group's idempotency_window. If it had not happened, it happens then. Later, or if the message says call_too_old, read the
-    booking instead."""
+    group's idempotency_window. If it had not happened, it happens then. Later, or if the message says call_too_old,
+    read the booking instead.
+    """

@@ -97,7 +97,8 @@ class Gateways:
         deadline = datetime.datetime.fromtimestamp(time.time() + timeout_s, datetime.UTC)
         headers = {"Idempotency-Key": json.dumps(key), "Breakwater-Deadline": deadline.isoformat()}
         is_in_doubt, refusals = False, 0
-        # After the deadline no attempt executes, and the group says whether one has. So each gateway gets one more chance.
+        # After the deadline no attempt executes, and the group says whether one has.
+        # So each gateway gets one more chance.
         for url in self._turns(timeout_s, extra=lambda: len(self._urls) if is_in_doubt else 0):
             written = self._written
             answer = self._attempt(url, method, path, body, headers)
@@ -121,7 +122,7 @@ class Gateways:
         raise (Unknown if is_in_doubt or was_tried else NotSent)(answer.text)
 
     def _turns(self, timeout_s: float, extra: Callable[[], int] = lambda: 0) -> Iterator[urllib.parse.SplitResult]:
-        """Yields the gateway for each attempt, after a growing pause: until the timeout, and then `extra()` more times."""
+        """Yields the gateway for each attempt, after a growing pause: until the timeout, then `extra()` times."""
         end, pause_s, turn, late = time.monotonic() + timeout_s, 0.05, self._turn, 0
         while True:
             yield self._urls[turn % len(self._urls)]

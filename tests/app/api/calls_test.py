@@ -51,7 +51,7 @@ class LateAttempts(TwoGateways):
         self.other_gateway.process.send_signal(signal.SIGSTOP)
         try:
             late = [self.connection(self.other) for _ in calls]
-            for connection, (key, method, path, body) in zip(late, calls):
+            for connection, (key, method, path, body) in zip(late, calls, strict=True):
                 connection.request(
                     method,
                     path,
@@ -309,6 +309,7 @@ class Requests(TwoGateways):
                     {"voyage": "X", "class": "C", "bookings": [0]},
                     {"suites": 1},
                 ),
+                strict=True,
             )
         )
         good = {
@@ -377,7 +378,8 @@ class Requests(TwoGateways):
             from jsonschema import Draft202012Validator as Validator
         except ImportError:
             Validator = print(
-                "\nskipped: the schema's side, because jsonschema is not installed (Debian: scripts/setup --test-tools)",
+                "\nskipped: the schema's side, because jsonschema is not installed (Debian: "
+                "scripts/setup --test-tools)",
                 file=sys.stderr,
             )
         for route, (is_good, table) in itertools.product(routes, ((True, good), (False, bad))):

@@ -46,7 +46,10 @@ class Caller:
         return caller
 
     def exchange(self, method, path, body=None, url=None, **headers):
-        """A write or a request for a receipt carries the token, unless Authorization is None. In a header's name, _ stands for -."""
+        """A write or a request for a receipt carries the token, unless Authorization is None.
+
+        In a header's name, _ stands for -.
+        """
         is_free = method in ("GET", "HEAD") and not re.match("/v1/.*/receipt", path)
         headers = {"Authorization": None if is_free else f"Bearer {self.token}", **headers}
         headers = {name.replace("_", "-"): value for name, value in headers.items() if value is not None}
@@ -103,7 +106,10 @@ class ApiTest(Caller, ClusterTest):
 
 
 class SharedApiTest(Caller, SharedClusterTest):
-    """The cases of a class share a cluster, and the gateway that prepare() puts into `gateway`. A case may start more."""
+    """The cases of a class share a cluster, and the gateway that prepare() puts into `gateway`.
+
+    A case may start more.
+    """
 
     @classmethod
     def launch(cls, *init):

@@ -40,9 +40,8 @@ class Connections(SharedApiTest):
         pooled.request("GET", "/healthz")
         pooled.getresponse().read()
         slow = [self.connect() for _ in range(200)]
-        for caller, rest in zip(
-            slow, (b"", b"Content-Length: 99\r\n\r\n{", b"Transfer-Encoding: chunked\r\n\r\n1\r\n{") * 66
-        ):
+        rests = (b"", b"Content-Length: 99\r\n\r\n{", b"Transfer-Encoding: chunked\r\n\r\n1\r\n{")
+        for caller, rest in zip(slow, rests * 66, strict=False):  # the last two send nothing
             caller.sendall(b"PUT /v1/bookings/7 HTTP/1.1\r\nHost: localhost\r\n" + rest)
         half_closed = self.enterContext(socket.socket())
         half_closed.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1)

@@ -1,6 +1,7 @@
 """A flood of calls does no harm to the group, or to other desks."""
 
 import concurrent.futures
+import itertools
 import os
 import re
 import resource
@@ -77,7 +78,7 @@ class Flood(ApiTest):
             for slot in self.cluster.ask("log", "--replica", 0)["slots"]
         ]
         served = [at for at, clients in enumerate(slots) if "desk-1" in clients]
-        waits = sorted(later - earlier for earlier, later in zip(served, served[1:]))
+        waits = sorted(later - earlier for earlier, later in itertools.pairwise(served))
         self.assertGreater(sum(clients.count("desk-2") for clients in slots[served[0] : served[-1]]), 10 * len(served))
         self.assertLessEqual(
             waits[len(waits) // 2], 6

@@ -85,7 +85,8 @@ class Postgresql:
         port = free_port()
         (self.dir / "users").write_text('"site" ""\n')
         (self.dir / "pool.ini").write_text(
-            f"[databases]\n* = host=127.0.0.1 port={self.port}\n[pgbouncer]\nlisten_addr=127.0.0.1\nlisten_port={port}\n"
+            f"[databases]\n* = host=127.0.0.1 port={self.port}\n[pgbouncer]\nlisten_addr=127.0.0.1\n"
+            f"listen_port={port}\n"
             "unix_socket_dir=\nauth_type=trust\nauth_file=users\npool_mode=transaction\ndefault_pool_size=1\n"
         )
         for name in ("users", "pool.ini"):
@@ -96,7 +97,10 @@ class Postgresql:
 
 
 class CommitCutter:
-    """A proxy for one client at a time. At each COMMIT it takes the next of `plan`: "lose" it, "hide" its answer, or "pass" it."""
+    """A proxy for one client at a time.
+
+    At each COMMIT it takes the next of `plan`: "lose" it, "hide" its answer, or "pass" it.
+    """
 
     def __init__(self, server_port, plan):
         self.server_port, self.plan = server_port, list(plan)

@@ -123,7 +123,7 @@ class Python(unittest.TestCase):
             with self.subTest(statuses=statuses, key=key):
                 got = self.confirm(statuses, key)
                 self.assertIsInstance(got, outcome)
-                gateways, keys, deadlines = zip(*self.server.attempts)
+                gateways, keys, deadlines = zip(*self.server.attempts, strict=True)
                 self.assertEqual(gateways, tuple("ab" * len(gateways))[: len(gateways)])
                 self.assertEqual((set(keys), len(set(deadlines))), ({json.dumps(key or got.idempotency_key)}, 1))
         self.assertNotEqual(self.confirm([200]).idempotency_key, self.confirm([200]).idempotency_key)

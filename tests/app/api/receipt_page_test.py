@@ -1,8 +1,8 @@
 """The page that checks a receipt in a browser."""
 
 from app.api.case import ApiTest
-from formats.verifier import Verifier
 from app.observability.browser import Browser
+from formats.verifier import Verifier
 from rig import IS_FULL_TIER, needs
 
 
@@ -39,16 +39,22 @@ class Receipts(ApiTest):
         browser.open((self.cluster.tmp / "page.html").as_uri())
         browser.call("/timeouts", {"script": None})
         script = """
-            const [files, done] = arguments, verdict = document.getElementById("verdict"), chooser = document.getElementById("file");
+            const [files, done] = arguments;
+            const verdict = document.getElementById("verdict"), chooser = document.getElementById("file");
             const verdictOn = (content) => new Promise((told) => {
-              const seen = new MutationObserver(() => verdict.textContent && (seen.disconnect(), told(verdict.textContent)));
+              const seen = new MutationObserver(() =>
+                verdict.textContent && (seen.disconnect(), told(verdict.textContent)));
               seen.observe(verdict, { childList: true });
               const chosen = new DataTransfer();
               chosen.items.add(new File([Uint8Array.from(content.match(/../g), (pair) => parseInt(pair, 16))], "r"));
               chooser.files = chosen.files;
               chooser.dispatchEvent(new Event("change"));
             });
-            (async () => { const told = []; for (const one of files) told.push(await verdictOn(one)); done(told); })();"""
+            (async () => {
+              const told = [];
+              for (const one of files) told.push(await verdictOn(one));
+              done(told);
+            })();"""
         files = [receipt, receipt + b"\0", receipt[:-1]]
         files += [
             receipt[:at] + bytes([receipt[at] ^ 1 << at % 8]) + receipt[at + 1 :]

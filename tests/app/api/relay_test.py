@@ -3,9 +3,9 @@
 import shutil
 
 from app.api.case import ApiTest
-from rig.groups import leader
 from app.reconfig.operators import copy_without_replicas
 from rig import DEFAULT_TIMERS
+from rig.groups import leader
 
 
 class OnlyFollowers(ApiTest):

@@ -234,7 +234,8 @@ class Sql(ApiTest):
             self.assertEqual(
                 self.rows(
                     target,
-                    "SELECT name FROM pg_prepared_statements UNION SELECT locktype FROM pg_locks WHERE locktype = 'advisory' "
+                    "SELECT name FROM pg_prepared_statements UNION SELECT locktype FROM pg_locks WHERE "
+                    "locktype = 'advisory' "
                     "UNION SELECT name FROM pg_settings WHERE source = 'session' AND name NOT IN "
                     "('application_name', 'client_encoding')",
                 ),
@@ -313,7 +314,7 @@ class Sql(ApiTest):
         self.cluster.run("status", "--wait")
         audited = {}
         for slot in self.cluster.ask("log", "--replica", 3)["slots"]:
-            for command, outcome in zip(slot["commands"], slot["results"]):
+            for command, outcome in zip(slot["commands"], slot["results"], strict=True):
                 kind, result = command["command"]["kind"], outcome["result"]
                 if result and not outcome.get("repeated") and kind in ("reserve", "confirm", "cancel"):
                     for voyage in result["voyages"]:

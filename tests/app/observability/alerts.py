@@ -1,6 +1,7 @@
 """Evaluates the published alert rules on what a gateway serves.
 
-It uses promtool, which has the rule engine of Prometheus. A Prometheus server would need seconds before its first scrape.
+It uses promtool, which has the rule engine of Prometheus. A Prometheus server would need seconds before its first
+scrape.
 """
 
 import json

@@ -108,7 +108,8 @@ class Browser:
 
     def texts(self, selector):
         return self.run(
-            "return [...document.querySelectorAll(arguments[0])].map((e) => e.textContent.replace(/\\s+/g, ' ').trim())",
+            "return [...document.querySelectorAll(arguments[0])]"
+            ".map((e) => e.textContent.replace(/\\s+/g, ' ').trim())",
             selector,
         )
 

@@ -42,7 +42,8 @@ class BrowserTest(DashboardTest):
             wait_until(lambda: re.search(pattern, self.browser.text(selector)), f"{selector} says {pattern}")
         except AssertionError as failure:
             self.fail(
-                f"{failure}; it says: {self.browser.text(selector)}\n{self.browser.text('#latest')}\n{self.browser.complaints()}"
+                f"{failure}; it says: {self.browser.text(selector)}\n{self.browser.text('#latest')}\n"
+                f"{self.browser.complaints()}"
             )
 
     def see_in_tab(self, tab, selector, pattern):

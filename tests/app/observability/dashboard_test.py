@@ -1,4 +1,6 @@
-"""The dashboard of a running group in a real browser: what a person does, checked on the page and against the command line."""
+"""The dashboard of a running group in a real browser: what a person does, checked on the page and against the command
+line.
+"""
 
 import os
 import pathlib
@@ -198,7 +200,10 @@ class Live(BrowserTest):
             (
                 (
                     party,
-                    "genuineBooking a.1: voyages W, V, suite C-1, reserved. It belongs to desk-2.Booking 9007199254740993: voyages W, V, suite C-2",
+                    (
+                        "genuineBooking a.1: voyages W, V, suite C-1, reserved. "
+                        "It belongs to desk-2.Booking 9007199254740993: voyages W, V, suite C-2"
+                    ),
                 ),
                 (party, "genuineBooking a.1: voyages W, V, suite C-1, reserved"),
                 (

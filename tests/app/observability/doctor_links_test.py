@@ -44,7 +44,9 @@ class Links(DoctorTest):
         )
 
     def test_a_slow_link_does_not_count_as_spare(self):
-        """The delay outlasts the test, so the doctor's slot cannot reach replica 3 while a busy machine holds the doctor up."""
+        """The delay outlasts the test, so the doctor's slot cannot reach replica 3 while a busy machine holds the
+        doctor up.
+        """
         self.cluster.launch("--fault-injection", timers=LONG_TIMERS)  # replica 3 must not give up on the primary
         self.watch_alerts()
         self.cluster.run("links", "--delay-ms", 60_000, "--between", "3:0,1,2")

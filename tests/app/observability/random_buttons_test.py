@@ -44,7 +44,8 @@ class RandomButtons(BrowserTest):
             (self.cluster.tmp / "buttons.txt").write_text("\n".join(self.pressed + notes))
             kept = shutil.copytree(self.cluster.tmp, tempfile.mkdtemp(prefix="breakwater-buttons-"), dirs_exist_ok=True)
             failure.add_note(
-                f"The cluster and its buttons are in {kept}. To repeat: BREAKWATER_FULL=1 BREAKWATER_SEED={SEED} ctest -R random_buttons"
+                f"The cluster and its buttons are in {kept}. To repeat: "
+                f"BREAKWATER_FULL=1 BREAKWATER_SEED={SEED} ctest -R random_buttons"
             )
             raise
 
@@ -70,7 +71,8 @@ class RandomButtons(BrowserTest):
         if audit["verdict"] == "violated":  # a fork, or a command that a Raft leader has forged
             self.assertEqual(reset.returncode, 1, reset)
             return print(
-                f"\nwith seed {SEED}, the audit finds a violation, and {len(audit['conflicts'])} slots that were decided twice"
+                f"\nwith seed {SEED}, the audit finds a violation, "
+                f"and {len(audit['conflicts'])} slots that were decided twice"
             )
         self.assertEqual(reset.returncode, 0, reset)
         self.cluster.reserve("after")

@@ -62,7 +62,8 @@ class Recordings(BrowserTest):
         self.assertEqual(self.browser.texts("header .good"), [])
         self.see(
             ".run-timeline",
-            "Nothing was decided for .*A command was sent .*Replica 0 led view 0 .*Nobody led view 1 .*Rule 2.*Step 1: in view 2",
+            "Nothing was decided for .*A command was sent .*Replica 0 led view 0 .*Nobody led view 1 "
+            ".*Rule 2.*Step 1: in view 2",
         )
         self.assertTrue(self.browser.texts(".run-timeline .fired rect"))
         self.expect_fit_and_silence()
@@ -89,7 +90,8 @@ class Recordings(BrowserTest):
         )
         self.assertRegex(
             "".join(saved.itertext()),
-            r"Booking (\S+) asks for suite S12, then booking (\S+) asks.*Booking \2 asks for suite S12, then booking \1 ",
+            r"Booking (\S+) asks for suite S12, then booking (\S+) asks.*Booking \2 asks for suite S12, "
+            r"then booking \1 ",
         )
 
         self.browser.choose("#topic", "slot-2")

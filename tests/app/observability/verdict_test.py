@@ -1,4 +1,7 @@
-"""Stages faults on real processes. `doctor`, `status`, `health`, /readyz, the metrics and the dashboard must all say the same."""
+"""Stages faults on real processes.
+
+`doctor`, `status`, `health`, /readyz, the metrics and the dashboard must all say the same.
+"""
 
 import json
 import resource

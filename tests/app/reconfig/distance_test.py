@@ -52,7 +52,8 @@ class Distance(ClusterTest):
 
     def test_the_suite_counts_round_trips(self):
         report = self.cluster.tmp / "suite.html"
-        words = "bench --round-trip-ms 0,40 --outstanding 64 --windows 1 --window-ms 200 --warm-up-ms 0 --json --report".split()
+        words = "bench --round-trip-ms 0,40 --outstanding 64 --windows 1 --window-ms 200 --warm-up-ms 0".split()
+        words += ["--json", "--report"]
         cases = json.loads(run_program(*words, report, check=True).stdout)["cases"]
         self.assertEqual([case["round_trip_ms"] for case in cases], [0, 40])
         self.assertGreaterEqual(cases[1]["latency_us"]["p50"], 100_000)

@@ -9,7 +9,7 @@ def copy_without_replicas(cluster, name):
 
 
 def copy_with_keys_of(cluster, name, *clients):
-    """Returns the directory of another machine, which has the present cluster.toml and the keys of these clients only."""
+    """Returns the directory of another machine, with the present cluster.toml and only these clients' keys."""
     machine = cluster.tmp / name
     machine.mkdir()
     shutil.copy(cluster.dir / "cluster.toml", machine)

@@ -40,7 +40,7 @@ def main():
     voyages = sorted({voyage for _, its_voyages, _, _ in events for voyage in its_voyages})
     with ThreadPoolExecutor(4) as pool:
         answers = list(pool.map(lambda voyage: ask(program, "book", "show", "--voyage", voyage, *common), voyages))
-    for voyage, answer in zip(voyages, answers):
+    for voyage, answer in zip(voyages, answers, strict=True):
         shown = answer["result"]["suites"]
         occupied = {s["suite"]: [s["booking"], s["state"]] for s in shown if s["state"] != "free"}
         if occupied != expected["occupied"].get(voyage, {}):

@@ -26,7 +26,8 @@ WAITS_FOR_A_NEW_TERM = """
 engine = "raft"
 replicas = 5
 slots = 0
-step = [{action = "book"}, {at_slot = 1, action = "crash", replica = 4}, {action = "heal"}, {at_view = 2, action = "heal"}]
+step = [{action = "book"}, {at_slot = 1, action = "crash", replica = 4}, {action = "heal"},
+        {at_view = 2, action = "heal"}]
 """
 NEVER_ENDS = """
 byzantine = [3]

@@ -29,8 +29,10 @@ class Played(unittest.TestCase):
     def check_clients_and_counts(self):
         for engine in ENGINES:
             run = self.play(
-                """rule = [{from = 'clients', action = 'delay', ms = 60}, {message = 'reply', action = 'delay', ms = 90},
-                {count = 7, action = 'duplicate'}, {to = 'primary', message = 'request', count = 1, action = 'drop'}]""",
+                """rule = [{from = 'clients', action = 'delay', ms = 60},
+                {message = 'reply', action = 'delay', ms = 90},
+                {count = 7, action = 'duplicate'},
+                {to = 'primary', message = 'request', count = 1, action = 'drop'}]""",
                 engine,
             )
             self.assertEqual((run["safe"], run["live"], run["fired"][2:]), (True, True, [7, 1]), engine)
@@ -95,7 +97,8 @@ class Simulated(Played):
         for engine, proposal in ENGINES.items():
             for lie in ("'equivocate'", "'mutate', field = 'time', by = 1"):
                 run = self.play(
-                    f"byzantine = [0]\nrule = [{{from = 'primary', message = '{proposal}', slot = '3..', count = 1, action = {lie}}}]",
+                    "byzantine = [0]\nrule = "
+                    f"[{{from = 'primary', message = '{proposal}', slot = '3..', count = 1, action = {lie}}}]",
                     engine,
                     8,
                 )
@@ -106,7 +109,7 @@ class Simulated(Played):
 
     def test_shrinking_keeps_the_rule_that_breaks_a_limit(self):
         self.play("""rule = [{action = 'duplicate'},
-            {from = [1, 2, 3, 'primary'], to = 'clients', message = 'reply', percent = 99, count = 50, action = 'delay', ms = 200}]
+            {from=[1, 2, 3, 'primary'], to='clients', message='reply', percent=99, count=50, action='delay', ms=200}]
             expect = {stalled = false, p50_ms = '1..', max_ms = '0..100', view = 0}""")
         before = tomllib.loads(self.file.read_text())
         run_program("scenario", "shrink", self.file, check=True)

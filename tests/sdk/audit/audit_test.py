@@ -5,9 +5,9 @@ import pathlib
 import shutil
 import signal
 
-from rig.used_stores import UsedStoresTest, copy
 from rig import ClusterTest
 from rig.replay import Replay, expect_certified, slots_of
+from rig.used_stores import UsedStoresTest, copy
 
 
 class Audit(UsedStoresTest):
@@ -100,7 +100,9 @@ class OtherSettings(ClusterTest):
         self.assertIn("max_hold_seconds = 600", even)
 
     def test_the_audit_ends_if_it_cannot_check_the_store_that_knows_a_reconfiguration(self):
-        """Only the store of replica 0 knows it, and the audit closes that store because the other names other settings."""
+        """Only the store of replica 0 knows it, and the audit closes that store because the other names other
+        settings.
+        """
         file = self.cluster.dir / "cluster.toml"
         first = file.read_text()
         self.cluster.change("--rotate", 0)

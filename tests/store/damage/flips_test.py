@@ -1,7 +1,7 @@
 """Makes a real store, and has the program test_damage (flip_test.cpp) flip its bytes.
 
-BREAKWATER_FLIPS is the number of bytes (with fewer than 700, a sample may miss an outcome), or "all", which takes hours.
-BREAKWATER_SEED chooses the bytes and their bits.
+BREAKWATER_FLIPS is the number of bytes (with fewer than 700, a sample may miss an outcome), or "all", which takes
+hours. BREAKWATER_SEED chooses the bytes and their bits.
 """
 
 import itertools

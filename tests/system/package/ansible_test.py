@@ -9,10 +9,10 @@ import re
 import shutil
 import subprocess
 
+from rig import ROOT, SEED, ClusterTest, full_tier
 from rig.host_machines import GROUP_SIZE, Machines
 from rig.host_network import needs_own_network
 from system.package.debian import make_package, run
-from rig import ROOT, SEED, ClusterTest, full_tier
 
 UNPACKED = ROOT / "build/tools"  # scripts/setup does not install sshd, because that would start it
 SSHD_FILES = ["usr/sbin/sshd", "usr/lib/openssh"]

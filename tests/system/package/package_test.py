@@ -7,8 +7,8 @@ import subprocess
 import tempfile
 import unittest
 
-from system.package.debian import make_package, run
 from rig import PROGRAM, ROOT
+from system.package.debian import make_package, run
 
 # Exit code 2 needs the operator, so a restart would not help. SIGTERM is a clean stop.
 COMMON = {
@@ -127,7 +127,7 @@ class Package(unittest.TestCase):
         if shutil.which("systemd-analyze") is None:
             self.skipTest("there is no systemd-analyze")
         copies = [self.scratch / pathlib.Path(unit.replace("@", "@0")).name for unit in UNITS]
-        for unit, copy in zip(UNITS, copies):
+        for unit, copy in zip(UNITS, copies, strict=True):
             copy.write_text(
                 (self.root / unit).read_text().replace("/usr/bin/breakwater", f"{self.root}/usr/bin/breakwater")
             )
