@@ -113,21 +113,18 @@ class Translator:
             [change] = [s.value for s in statement.body] if is_loop else [statement.value]
             relation = NAMES[change.func.value.id]
             row = [(f"c{i}", sort) for i, sort in enumerate(relation.columns)]
+            if change.func.attr == "add" and len(change.args) != len(row):
+                raise SyntaxError(f"add() takes a value for each column: {ast.unparse(change)}")
+            given = list(zip(change.args, row, strict=False))  # forget() names only the first column
             # Each variable of a loop stands for a column.
-            own = {
-                argument.id: column
-                for argument, column in zip(change.args, row, strict=True)
-                if argument.id not in variables
-            }
+            own = {argument.id: column for argument, column in given if argument.id not in variables}
             own_names = sorted(argument.id for argument in change.args if argument.id in own)
             if own_names != sorted(x.id for x in (parts_of(statement.target) if is_loop else [])):
                 raise SyntaxError(
                     f"a change takes parameters, and each variable of its loop once: {ast.unparse(change)}"
                 )
             conditions = [happens] + [
-                f"(= {column} {variables[a.id][0]})"
-                for a, (column, _) in zip(change.args, row, strict=True)
-                if a.id not in own
+                f"(= {column} {variables[a.id][0]})" for a, (column, _) in given if a.id not in own
             ]
             if is_loop:
                 conditions.append(

@@ -238,6 +238,7 @@ class Quick(StepsTest):
         text = (ROOT / "docs/spec/pbft.py").read_text()
         for right, wrong in [
             ("proposed.add(r, v, n)", "proposed.add(r, FIRST_VIEW, n)"),
+            ("proposed.add(r, v, n)", "proposed.add(r, v)"),
             ("not has_left(r, v)", "not has_lft(r, v)"),
             ("is_quorum(signers)", "is_quorum(signers, r)"),
             ("is_quorum(signers)", "is_quorum(sgners)"),
