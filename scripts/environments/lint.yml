@@ -1,0 +1,11 @@
+# The tools of scripts/lint for everything but C++. `scripts/setup --lint-tools` installs them in build/tools/lint.
+# Each is one program that needs only the system's C libraries, so none needs its dependencies from conda-forge.
+# Write each package as NAME==VERSION: the scripts read only such lines.
+channels:
+  - conda-forge
+dependencies:
+  - actionlint==1.7.12
+  - biome==2.4.10
+  - go-shfmt==3.13.1
+  - ruff==0.16.9
+  - shellcheck==0.11.0
