@@ -1,9 +1,10 @@
 """The commands `fault` and `links`, which give faults to running replicas."""
+
 import time
 
+from rig import ClusterTest, SharedClusterTest, wait_until
 from rig.live_client import run_live_client
 from rig.refusal import expect_refusal
-from rig import ClusterTest, SharedClusterTest, wait_until
 
 
 class Fault(ClusterTest):

@@ -1,4 +1,5 @@
 """Bookings that go on while a test harms or changes the group."""
+
 import itertools
 import json
 import subprocess
@@ -8,7 +9,10 @@ from .program import TIMEOUT_S, run_program, wait_until
 
 
 class Load:
-    """Each booking is a process of its own, so clients start in every phase of a change. `sold` maps bookings to suites."""
+    """Each booking is a process of its own, so clients start in every phase of a change.
+
+    `sold` maps bookings to suites.
+    """
 
     def __init__(self, cluster):
         self.cluster, self.sold, self.failures = cluster, {}, []
@@ -23,8 +27,24 @@ class Load:
     def book(self):
         while not self.stopping.wait(0.02):  # the pause leaves the processors to the group
             booking = next(self.bookings)
-            done = run_program("book", "--dir", self.cluster.dir, "--json", "--timeout", TIMEOUT_S, "--as", "desk-2", "reserve",
-                               "--voyage", "V", "--class", "C", "--booking", booking, stdin=subprocess.DEVNULL)
+            done = run_program(
+                "book",
+                "--dir",
+                self.cluster.dir,
+                "--json",
+                "--timeout",
+                TIMEOUT_S,
+                "--as",
+                "desk-2",
+                "reserve",
+                "--voyage",
+                "V",
+                "--class",
+                "C",
+                "--booking",
+                booking,
+                stdin=subprocess.DEVNULL,
+            )
             if done.returncode != 0:
                 return self.failures.append(done)
             self.sold[booking] = json.loads(done.stdout)["result"]["suite"]
@@ -40,7 +60,10 @@ class Load:
             self.thread.join()
 
     def expect_sound(self, **how):
-        """Stops the group and audits it. A lost booking would free its suite, and the next booking would get that one."""
+        """Stops the group and audits it.
+
+        A lost booking would free its suite, and the next booking would get that one.
+        """
         if self.thread and not self.stopping.is_set():
             self.expect_bookings()
         self.stop()

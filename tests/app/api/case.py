@@ -1,4 +1,5 @@
 """Test cases that call a gateway."""
+
 import http.client
 import json
 import re
@@ -37,13 +38,18 @@ class Caller:
 
     def connect(self, raw="", url=None):
         """Returns a socket on which `raw` has been sent."""
-        caller = self.enterContext(socket.create_connection(("127.0.0.1", int((url or self.url).rpartition(":")[2])), TIMEOUT_S))
+        caller = self.enterContext(
+            socket.create_connection(("127.0.0.1", int((url or self.url).rpartition(":")[2])), TIMEOUT_S)
+        )
         caller.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         caller.sendall(raw.encode())
         return caller
 
     def exchange(self, method, path, body=None, url=None, **headers):
-        """A write or a request for a receipt carries the token, unless Authorization is None. In a header's name, _ stands for -."""
+        """A write or a request for a receipt carries the token, unless Authorization is None.
+
+        In a header's name, _ stands for -.
+        """
         is_free = method in ("GET", "HEAD") and not re.match("/v1/.*/receipt", path)
         headers = {"Authorization": None if is_free else f"Bearer {self.token}", **headers}
         headers = {name.replace("_", "-"): value for name, value in headers.items() if value is not None}
@@ -61,15 +67,22 @@ class Caller:
     def decoded(self, status, got, data):
         """An error is returned as its reason."""
         self.assertEqual(got, status, data)
-        self.assertEqual(self.response.getheader("Content-Type"), "application/json" if status < 400 else "application/problem+json")
+        self.assertEqual(
+            self.response.getheader("Content-Type"), "application/json" if status < 400 else "application/problem+json"
+        )
         return json.loads(data) if status < 400 else json.loads(data)["reason"]
 
     def put(self, status, booking, url=None, key=None, **members):
-        body = {**({} if "voyages" in members else {"voyage": "V"}), **({} if "suite" in members else {"class": members.pop("of", "C")}), **members}
+        body = {
+            **({} if "voyages" in members else {"voyage": "V"}),
+            **({} if "suite" in members else {"class": members.pop("of", "C")}),
+            **members,
+        }
         return self.call(status, "PUT", f"/v1/bookings/{booking}", body, url=url, Idempotency_Key=key)
 
     def read(self, status, path):
         """Checks the first answer that is not an unexpected 503, so that a stale answer fails the test."""
+
         def answer():
             got, data = self.exchange("GET", path)
             return (got != 503 or status == 503) and (got, data)
@@ -93,7 +106,10 @@ class ApiTest(Caller, ClusterTest):
 
 
 class SharedApiTest(Caller, SharedClusterTest):
-    """The cases of a class share a cluster, and the gateway that prepare() puts into `gateway`. A case may start more."""
+    """The cases of a class share a cluster, and the gateway that prepare() puts into `gateway`.
+
+    A case may start more.
+    """
 
     @classmethod
     def launch(cls, *init):
