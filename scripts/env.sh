@@ -7,7 +7,7 @@ BREAKWATER_TOOLCHAIN=""
 if [ "${BREAKWATER_PACKAGES:-}" != apt ] && [ -f build/conda/complete ]; then
   BREAKWATER_TOOLCHAIN=$(cat build/conda/complete)
   export PATH="$PWD/build/conda/bin:$PATH"
-  export CXX="$PWD/build/conda/bin/g++"  # it records build/conda/lib in each program, which then runs from any shell
+  export CXX="$PWD/build/conda/bin/g++" # it records build/conda/lib in each program, which then runs from any shell
   export CMAKE_PREFIX_PATH="$PWD/build/conda"
   export PKG_CONFIG_PATH="$PWD/build/conda/lib/pkgconfig:$PWD/build/conda/share/pkgconfig"
 fi

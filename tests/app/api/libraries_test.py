@@ -118,7 +118,15 @@ class Libraries(ClusterTest):
         place = self.cluster.tmp
         (place / "CMakeLists.txt").write_text(PLUGIN_PROJECT)
         (place / "plugin.cpp").write_text(PLUGIN)
-        run(CMAKE, "-S", place, "-B", place / "build", f"-DCMAKE_PREFIX_PATH={self.prefix}", f"-DCMAKE_CXX_COMPILER={self.compiler}")
+        run(
+            CMAKE,
+            "-S",
+            place,
+            "-B",
+            place / "build",
+            f"-DCMAKE_PREFIX_PATH={self.prefix}",
+            f"-DCMAKE_CXX_COMPILER={self.compiler}",
+        )
         run(CMAKE, "--build", place / "build")
         self.cluster.launch()
         call = "import ctypes, sys; print(ctypes.CDLL(sys.argv[1]).reserve(sys.argv[2].encode()))"

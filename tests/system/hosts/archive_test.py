@@ -61,7 +61,9 @@ class Archive(SharedClusterTest):
         functions = f'breakwater() {{ {folder}/bin/breakwater "$@"; }}; demo() {{ {folder}/demo "$@"; }}; '
         plain_user = ["unshare", "--map-user=1000", "--map-group=1000", "--root", self.root, "--wd", "/home"]
         namespace = ["unshare", "--mount", "--map-root-user", "sh", "-c", MOUNTS, "sh", self.root]
-        return self.cluster.spawn(*namespace, *plain_user, "/bin/sh", "-c", functions + command, env={"PATH": os.defpath})
+        return self.cluster.spawn(
+            *namespace, *plain_user, "/bin/sh", "-c", functions + command, env={"PATH": os.defpath}
+        )
 
     def shell(self, command, expect=0):
         return self.cluster.finish(self.begin(command), expect).stdout

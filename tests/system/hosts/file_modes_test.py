@@ -14,7 +14,9 @@ class WindowsDrive(ClusterTest):
         self.cluster.run("init", dir=self.cluster.tmp / "real/copied")
         drive = self.cluster.tmp / "drive"
         drive.mkdir()
-        mount = subprocess.run(["bindfs", "--no-allow-other", "--perms=a+rwx", "--chmod-ignore", self.cluster.tmp / "real", drive])
+        mount = subprocess.run(
+            ["bindfs", "--no-allow-other", "--perms=a+rwx", "--chmod-ignore", self.cluster.tmp / "real", drive]
+        )
         if mount.returncode != 0:
             self.skipTest("this user cannot mount")
         self.addCleanup(subprocess.run, ["fusermount", "-uz", drive])

@@ -13,7 +13,9 @@ CACHE = pathlib.Path(PROGRAM).with_name("CMakeCache.txt")
 @unittest.skipUnless(CACHE.exists() and "CMAKE_BUILD_TYPE:STRING=Rel" in CACHE.read_text(), "this is no release build")
 class Hardening(unittest.TestCase):
     def test_the_program_is_hardened(self):
-        tables = subprocess.check_output(["readelf", "--wide", "--segments", "--dynamic", "--dyn-syms", PROGRAM], text=True)
+        tables = subprocess.check_output(
+            ["readelf", "--wide", "--segments", "--dynamic", "--dyn-syms", PROGRAM], text=True
+        )
         for protection, pattern in {
             "position-independent executable": r"FLAGS_1.* PIE",
             "read-only relocations": r"GNU_RELRO",

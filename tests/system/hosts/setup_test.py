@@ -12,7 +12,7 @@ BASIC_TOOLS = "awk cat chown cksum dirname env grep ls mkdir mktemp rm sed tail 
 
 
 class Machine:
-    """A checkout, and a PATH with only the basic tools and the imitations. It has no compiler until one is "installed"."""
+    """A checkout, and a PATH with only the basic tools and the imitations. Files stand for installed libraries."""
 
     def __init__(self, place, system="Linux", processor="x86_64", libc="glibc 2.39", user=0):
         self.place, self.bin = place, place / "bin"
@@ -24,7 +24,9 @@ class Machine:
         self.imitate("getconf", f"echo {libc}")
         self.imitate("id", f'[ "$1" = -u ] && echo {user} || echo users')
         self.imitate("ninja", "")
-        self.imitate("cmake", 'case "$*" in *DYGRAPHS*) [ -e libraries ] ;; *) [ -e libraries ] && [ -e dygraphs ] ;; esac')
+        self.imitate(
+            "cmake", 'case "$*" in *DYGRAPHS*) [ -e libraries ] ;; *) [ -e libraries ] && [ -e dygraphs ] ;; esac'
+        )
 
     def imitate(self, name, script):
         (self.bin / name).write_text(f'#!/bin/sh\necho "{name} $*" >>"{self.place}/calls"\n{script}\n')
@@ -38,7 +40,10 @@ class Machine:
         self.imitate("flock", '[ "$1" != -o ] || { shift 2; exec "$@"; }')
         self.imitate("dpkg-query", "exit 1")
         self.imitate("apt-cache", "")
-        self.imitate("apt-get", f'case "$*" in satisfy*) {str(suffices).lower()} ;; *" install "*) : >libraries >dygraphs ;; esac')
+        self.imitate(
+            "apt-get",
+            f'case "$*" in satisfy*) {str(suffices).lower()} ;; *" install "*) : >libraries >dygraphs ;; esac',
+        )
 
     def add_conda(self):
         self.imitate("micromamba", 'mkdir -p "$4"')

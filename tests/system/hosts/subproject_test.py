@@ -1,4 +1,4 @@
-"""A project that includes ours with add_subdirectory keeps its own settings. This only configures, and builds nothing."""
+"""A project that includes ours with add_subdirectory keeps its own settings. This only configures it."""
 
 import os
 import pathlib
@@ -46,7 +46,9 @@ class Subproject(unittest.TestCase):
         alone, both = self.configure(PARENT), self.configure(PARENT + WITH_BREAKWATER)
         self.assertEqual(settings(both), settings(alone))
         self.assertEqual(commands(both, "later").replace("later", "own"), commands(alone, "own"))
-        self.assertEqual({file.name for file in both.iterdir()} - {file.name for file in alone.iterdir()}, {"breakwater"})
+        self.assertEqual(
+            {file.name for file in both.iterdir()} - {file.name for file in alone.iterdir()}, {"breakwater"}
+        )
         self.assertNotIn("file(INSTALL", "".join(file.read_text() for file in both.rglob("cmake_install.cmake")))
 
         built = commands(both, "all")

@@ -1,4 +1,5 @@
 """Makes the Debian package of the build that is tested. Nothing is compiled or installed."""
+
 import contextlib
 import fcntl
 import os
@@ -16,7 +17,9 @@ CPACK_CONFIG = pathlib.Path(PROGRAM).resolve().with_name("CPackConfig.cmake")
 
 def run(*words):
     done = subprocess.run(words, capture_output=True, text=True)
-    assert done.returncode == 0, f"{' '.join(map(str, words))}: exit code {done.returncode}\n{done.stdout}\n{done.stderr}"
+    assert done.returncode == 0, (
+        f"{' '.join(map(str, words))}: exit code {done.returncode}\n{done.stdout}\n{done.stderr}"
+    )
     return done.stdout
 
 
