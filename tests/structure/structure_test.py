@@ -31,7 +31,7 @@ class Layering(unittest.TestCase):
 
     def test_every_folder_with_sources_is_in_the_stack(self):
         built = re.findall(
-            r"breakwater_part\(\w+ \w+ -O. ([^)]*)", (ROOT / "CMakeLists.txt").read_text(encoding="utf-8")
+            r"breakwater_part\(\w+ \w+ -O. ([a-z_/\s]*)", (ROOT / "CMakeLists.txt").read_text(encoding="utf-8")
         )
         self.assertEqual(
             {folder.split("/")[0] for folder in " ".join(built).split()} | {"include"}, set(layering.LEVEL)

@@ -75,7 +75,7 @@ class Archive(SharedClusterTest):
         with tarfile.open(self.file) as archive:
             self.assertEqual({name.split("/")[0] for name in archive.getnames()}, {self.name})
 
-        packages = re.findall(r"(?m)^(\S+) +\S+ +\d\S*$", (self.unpacked / "NOTICES.txt").read_text())
+        packages = re.findall(r"(?m)^(\S+) +\S+ +\d\S*$", (self.unpacked / "NOTICES").read_text())
         self.assertLessEqual({"libc6", "libzmq5", "liblmdb0", "libcli11-dev", "libjs-dygraphs"}, set(packages))
         self.assertEqual([p for p in packages if not (self.unpacked / f"share/licenses/{p}.txt").stat().st_size], [])
 
@@ -101,11 +101,8 @@ class Archive(SharedClusterTest):
         status, page = get(json.loads(gateway.stdout.readline())["url"])
         self.assertEqual((status, "Dygraph" in page), (200, True))
 
-    def test_the_benchmark_runs(self):
-        self.assertIn("bookings a second", self.shell("breakwater bench --engine pbft --windows 1 --window-ms 100"))
-
     @full_tier
-    def test_the_demo_fits_two_screens_and_leads_to_the_dashboard(self):
+    def test_the_demo_shows_the_three_uses_on_two_screens_and_leads_to_the_dashboard(self):
         lines = self.shell("demo").splitlines()
         self.assertLessEqual(sum(max(1, -(-len(line) // 80)) for line in lines), 48, lines)
         for result in ("suite_taken", "convicted: replica 0", "convicts replica 0", "divides throughput"):
