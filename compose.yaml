@@ -11,7 +11,7 @@ x-container: &container
 
 x-replica: &replica
   <<: *container
-  restart: on-failure
+  restart: always  # the only policy with which both Docker and podman start a container again after a reboot
   healthcheck:
     test: [CMD, breakwater, health, --probe, ready]
     interval: 10s
@@ -51,10 +51,10 @@ services:
     <<: *container
     command: gateway --listen 0.0.0.0:${BREAKWATER_PORT:-8080} --name gateway
     ports: ["127.0.0.1:${BREAKWATER_PORT:-8080}:${BREAKWATER_PORT:-8080}"]
-    restart: on-failure
-    depends_on:
+    restart: always
+    depends_on:  # only for "up": after a restart of the engine, the gateway finds what init has left on its volume
       init: {condition: service_completed_successfully}
-    volumes: ["operator:/var/lib/breakwater", "exchange:/exchange:ro", /tmp]
+    volumes: ["operator:/var/lib/breakwater", "exchange:/exchange:ro", "scratch:/tmp"]
 
   # docker compose run --rm audit
   audit:
@@ -79,3 +79,4 @@ volumes:
   replica-3:
   operator:
   exchange:  # only public files: the requests and cluster.toml
+  scratch:  # not a tmpfs, because "bench" measures a disk there, and "docker compose cp" must reach it
