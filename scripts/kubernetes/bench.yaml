@@ -1,11 +1,11 @@
-# Measures the running group. "group bench" starts this Job with the group's image, and shows its output.
+# Measures the running group. "group bench" fills in the image and the names' prefix, starts this Job, and shows its output.
 apiVersion: batch/v1
 kind: Job
-metadata: {name: bench}
+metadata: {name: PREFIX-bench}
 spec:
   backoffLimit: 0
   template:
-    metadata: {labels: {app: bench}}
+    metadata: {labels: {app: PREFIX-operator}}  # for the network policy
     spec:
       restartPolicy: Never
       automountServiceAccountToken: false
@@ -14,7 +14,7 @@ spec:
       affinity:
         podAffinity:  # it opens voyages, so it needs the operator's volume, which only one node can mount
           requiredDuringSchedulingIgnoredDuringExecution:
-            - {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: operator}}}
+            - {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: PREFIX-operator}}}
       containers:
         - name: bench
           image: breakwater
@@ -29,4 +29,4 @@ spec:
         - name: scratch
           emptyDir: {}
         - name: data
-          persistentVolumeClaim: {claimName: data-operator-0}
+          persistentVolumeClaim: {claimName: data-PREFIX-operator-0}

@@ -44,8 +44,8 @@ spec:
           livenessProbe:
             httpGet: {path: /healthz, port: http}
             timeoutSeconds: 5
-          readinessProbe:
-            httpGet: {path: /readyz, port: http}
+          readinessProbe:  # plain /readyz fails without a quorum, and the Service would then lose all gateways at once
+            httpGet: {path: "/readyz?for=reads", port: http}
             timeoutSeconds: 5
           lifecycle:
             preStop: {exec: {command: [sleep, "3"]}}  # until the Service sends no more callers here

@@ -1,9 +1,10 @@
 # A group of replicas, its gateways, and a pod for its operator (docs/containers.md).
-#   kubectl apply -k scripts/kubernetes && scripts/kubernetes/group form
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: breakwater
-resources: [namespace.yaml, replicas.yaml, gateways.yaml, operator.yaml, network-policy.yaml]
+# namespace.yaml must stay out of this list, or "kubectl delete -k" would delete the namespace, with all volumes.
+resources: [replicas.yaml, gateways.yaml, operator.yaml, network-policy.yaml, published.yaml]
+configurations: [name-references.yaml]
 images:
   - {name: breakwater, newName: localhost/breakwater, newTag: latest}
 replicas:

@@ -3,7 +3,7 @@ kind: NetworkPolicy
 metadata: {name: breakwater}
 spec:  # our pods call only the replicas and DNS, and accept only what the next two policies allow
   podSelector:
-    matchExpressions: [{key: app, operator: In, values: [replica, gateway, operator, bench]}]
+    matchExpressions: [{key: app, operator: In, values: [replica, gateway, operator]}]
   policyTypes: [Ingress, Egress]
   egress:
     - to: [{podSelector: {matchLabels: {app: replica}}}]
@@ -20,7 +20,7 @@ spec:
     - ports: [{port: 7401}]
       from:
         - podSelector:
-            matchExpressions: [{key: app, operator: In, values: [replica, gateway, operator, bench]}]
+            matchExpressions: [{key: app, operator: In, values: [replica, gateway, operator]}]
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy

@@ -45,11 +45,13 @@ spec:
             - replica
             - --first-start
             - --id=$(ID)
-            - --host=replica-$(ID).replica.$(NAMESPACE).svc:7400
+            - --host=$(NAME)-$(ID).$(NAME).$(NAMESPACE).svc:7400
             - --cluster-file=/group/cluster.toml
           env:
             - name: ID
               valueFrom: {fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}}
+            - name: NAME  # of this StatefulSet and of its Service, with any namePrefix
+              valueFrom: {fieldRef: {fieldPath: "metadata.labels['app']"}}
             - name: NAMESPACE
               valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
           ports:
@@ -78,4 +80,4 @@ spec:
           configMap: {name: group, optional: true}  # "group form" makes it
   volumeClaimTemplates:
     - metadata: {name: data}
-      spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 40Gi}}}
+      spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}  # only enough for a trial
