@@ -2,9 +2,10 @@
 import functools
 import json
 import os
+import re
 
 from rig import wait_until
-from system.containers.sandbox import ADDRESS, TOOLS, attempt, scratch, serve, shell
+from system.containers.sandbox import ADDRESS, TOOLS, attempt, has_cgroup_v2, scratch, serve, shell
 from system.package.debian import make_package
 
 IMAGE = "localhost/breakwater"
@@ -23,6 +24,7 @@ def write(path, content):
 def build_image():
     """Runs the Containerfile, but replaces the stage that compiles with the package of the program under test."""
     write("/etc/containers/containers.conf", '[containers]\ndefault_ulimits = ["nofile=4096:4096", "nproc=4096:4096"]\n'
+          'pids_limit = 0\n'  # the sandbox may lack that controller
           '[network]\nnetwork_backend = "netavark"\n[engine]\ncgroup_manager = "cgroupfs"\nevents_logger = "file"\n')
     write("sources.list", "deb [trusted=yes] file:/mnt ./\n")
     shell(f"""rm -rf ~/built && mkdir ~/built
@@ -34,6 +36,7 @@ def build_image():
 
 def start_podman():
     """Afterwards, `docker compose` is Docker's Compose, with podman as its engine."""
+    build_image()
     serve("podman system service --time 0 unix:///run/docker.sock")
     write("bin/docker", '#!/bin/sh\n[ "$1" = compose ] && shift && exec docker-compose "$@"\n')
     shell("chmod +x ~/bin/docker")
@@ -41,16 +44,24 @@ def start_podman():
     wait_for("docker compose ls")
 
 
+def restart_podman():
+    """Does what a reboot does: stops all containers, and runs the command of podman's systemd unit that starts some again."""
+    unit, = TOOLS.glob("**/systemd/system/podman-restart.service")
+    shell("podman stop --all")
+    shell(re.search("ExecStart=(.*)", unit.read_text())[1])
+
+
 def wait_for(command):
     wait_until(lambda: attempt(command).returncode == 0, f"this succeeds: {command}")
 
 
 def start_containerd():
-    write("containerd.toml", """version = 2
+    write("containerd.toml", f"""version = 2
         [plugins."io.containerd.grpc.v1.cri"]
         sandbox_image = "localhost/pause:latest"
         restrict_oom_score_adj = true
         disable_apparmor = true
+        disable_cgroup = {json.dumps(has_cgroup_v2())}
         cni.bin_dir = "/usr/lib/cni"
         """)
     write("/etc/cni/net.d/pods.conflist", {"cniVersion": "0.4.0", "name": "pods", "plugins": [
@@ -79,6 +90,7 @@ def start_node():
         "apiVersion": "kubelet.config.k8s.io/v1beta1", "kind": "KubeletConfiguration", "cgroupDriver": "cgroupfs",
         "authentication": {"x509": {"clientCAFile": f"{PKI}/ca.crt"}}, "failSwapOn": False, "oomScoreAdj": 0,
         "imageGCHighThresholdPercent": 100, "evictionHard": {"memory.available": "10Mi"},
+        "cgroupsPerQOS": not has_cgroup_v2(), "enforceNodeAllocatable": [],
         "clusterDNS": [ADDRESS], "clusterDomain": "cluster.local"})
     write("Corefile", f".:53 {{\n bind {ADDRESS}\n kubernetes cluster.local {{\n"
                       "  kubeconfig .kube/config kubernetes-super-admin@kubernetes\n }\n}\n")
@@ -106,9 +118,12 @@ def add_volumes(count):
     shell("kubectl apply -f -", input=json.dumps({"apiVersion": "v1", "kind": "List", "items": items}))
 
 
+@functools.cache
 def start_kubernetes():
+    """Under cgroup v2, the pods get no shares or limits, because a cgroup with processes passes no controllers on to the sandbox."""
+    build_image()
     start_control_plane()
     start_containerd()
     wait_for("kubectl get --raw /readyz")
     start_node()
-    add_volumes(12)
+    add_volumes(16)
