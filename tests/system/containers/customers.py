@@ -9,8 +9,22 @@ import urllib.request
 from rig import NO_PROXY, get, wait_until
 
 
+def book(url, token, booking):
+    """Tries once to book a suite of the class C on the voyage "load". Returns the status and the answer, which are None if none came."""
+    request = urllib.request.Request(f"{url}/v1/bookings/{booking}", b'{"voyage":"load","class":"C"}',
+                                     {"Authorization": f"Bearer {token}", "Idempotency-Key": booking}, method="PUT")
+    try:
+        with NO_PROXY.open(request, timeout=15) as response:
+            return response.status, json.load(response)
+    except urllib.error.HTTPError as refusal:
+        with refusal:
+            return refusal.code, json.load(refusal)
+    except (OSError, http.client.HTTPException):
+        return None, None
+
+
 class Customers:
-    """Books suites of the class C on the voyage "load", until stop(). `confirmed` has each booking's answer."""
+    """Books suites until stop(). `confirmed` has each booking's answer."""
 
     def __init__(self, url, token):
         self.url, self.token, self.confirmed = url, token, {}
@@ -20,15 +34,11 @@ class Customers:
     def run(self):
         while not self.stopping.wait(0.1):
             booking = f"guest-{len(self.confirmed)}"
-            request = urllib.request.Request(f"{self.url}/v1/bookings/{booking}", b'{"voyage":"load","class":"C"}',
-                                             {"Authorization": f"Bearer {self.token}", "Idempotency-Key": booking}, method="PUT")
-            try:
-                with NO_PROXY.open(request, timeout=15) as response:
-                    self.confirmed[booking] = json.load(response)
-            except urllib.error.HTTPError as refusal:
-                assert refusal.code in (503, 504), refusal.read()
-            except (OSError, http.client.HTTPException):
-                pass
+            status, answer = book(self.url, self.token, booking)
+            if status in (200, 201):
+                self.confirmed[booking] = answer
+            else:
+                assert status in (503, 504, None), answer
 
     def wait_for_more(self):
         enough = len(self.confirmed) + 20
