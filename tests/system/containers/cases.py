@@ -1,4 +1,5 @@
 """Runs the commands of docs/containers.md as they are written. run.py starts these cases in the sandbox."""
+
 import contextlib
 import json
 import re
@@ -47,7 +48,11 @@ def follow(heading, cwd=ROOT):
 
 def replicas_with(program, field, value):
     """Returns the ids of the replicas whose status has that value. On a busy machine, some may not answer in time."""
-    return [replica["id"] for replica in json.loads(attempt(f"{program} status --json").stdout)["replicas"] if replica.get(field) == value]
+    return [
+        replica["id"]
+        for replica in json.loads(attempt(f"{program} status --json").stdout)["replicas"]
+        if replica.get(field) == value
+    ]
 
 
 def find_primary(program):
@@ -56,6 +61,7 @@ def find_primary(program):
 
 def wait_for_booking(url, booking):
     """Returns the booking, as soon as the gateway at that address answers with it."""
+
     def read():
         with contextlib.suppress(OSError):
             status, text = get(f"{url}/v1/bookings/{booking}")
@@ -150,8 +156,12 @@ class Compose(Case):
         self.assertRaises(OSError, get, f"http://{ADDRESS}:8080/")
         primary = find_primary(f"{IN_GATEWAY} breakwater")
         action = json.dumps({"action": "lie", "replica": primary, "strategy": "equivocate"}).encode()
-        NO_PROXY.open(urllib.request.Request(url + "dashboard/play", action, {"Authorization": f"Bearer {token}"})).close()
-        wait_until(lambda: json.loads(attempt(f"{IN_GATEWAY} breakwater status --json").stdout)["convicted"], "it is convicted")
+        NO_PROXY.open(
+            urllib.request.Request(url + "dashboard/play", action, {"Authorization": f"Bearer {token}"})
+        ).close()
+        wait_until(
+            lambda: json.loads(attempt(f"{IN_GATEWAY} breakwater status --json").stdout)["convicted"], "it is convicted"
+        )
         shell(f"{IN_GATEWAY} breakwater fault reset")
 
     def start_again_without_one_volume(self):
@@ -200,14 +210,20 @@ class Kubernetes(Case):
         suite = self.wait_until_booked("with-quorum")["suite"]
         self.addCleanup(follow, "Kubernetes")
 
-        # The Service would keep old gateways until several probes have failed. New ones join it only if their probe succeeds.
-        shell(f"{KUBECTL} scale statefulset replica --replicas 2; {KUBECTL} wait --for delete pod/replica-{{2,3}} --timeout 120s")
+        # The Service would keep old gateways until several probes have failed. New ones must pass a probe to join.
+        shell(f"{KUBECTL} scale statefulset replica --replicas 2")
+        shell(f"{KUBECTL} wait --for delete pod/replica-{{2,3}} --timeout 120s")
         shell(f"{KUBECTL} delete pods -l app=gateway; {KUBECTL} rollout status deployment/gateway --timeout 120s")
 
         self.assertEqual(wait_for_booking(self.url(), "with-quorum")["suite"], suite)
         self.assertEqual(get(self.url() + "/")[0], 200)
-        wait_until(lambda: 'breakwater_verdict{verdict="stuck"} 1' in get(self.url() + "/metrics")[1], "the metrics show the outage")
-        status, answer = wait_until(lambda: (got := book(self.url(), self.token, "without-quorum"))[0] and got, "a write is answered")
+        wait_until(
+            lambda: 'breakwater_verdict{verdict="stuck"} 1' in get(self.url() + "/metrics")[1],
+            "the metrics show the outage",
+        )
+        status, answer = wait_until(
+            lambda: (got := book(self.url(), self.token, "without-quorum"))[0] and got, "a write is answered"
+        )
         self.assertEqual((status, answer["reason"]), (503, "no_quorum"))
 
     @on_failure_show(KUBERNETES_LOGS)
@@ -246,9 +262,12 @@ class Kubernetes(Case):
         return attempt(f"bash -c '{kubectl}; export -f kubectl; {GROUP} {words}'")
 
     def let_a_pod_lie(self):
-        other_id = self.with_false_answer("cat replica-2", 'command kubectl "$@" | sed "s/^replica 2/replica 1/"', "admit 2")
+        other_id = self.with_false_answer(
+            "cat replica-2", 'command kubectl "$@" | sed "s/^replica 2/replica 1/"', "admit 2"
+        )
         self.assertIn("lacks the line 'replica 2'", other_id.stderr)
-        shell("mkdir -p ~/lie/replica-{0,3}/store && touch ~/lie/replica-0/store/planted && ln -s x ~/lie/replica-3/store/planted")
+        shell("mkdir -p ~/lie/replica-{0,3}/store")
+        shell("touch ~/lie/replica-0/store/planted && ln -s x ~/lie/replica-3/store/planted")
         audit = self.with_false_answer("copy --replica 3", "tar -cC ~/lie replica-0 replica-3", "audit")
         self.assertIn("may lack the store of replica 3", audit.stderr)
         self.assertEqual(shell(f"{KUBECTL} exec operator-0 -- find /tmp . -name planted"), "")
@@ -259,11 +278,15 @@ class Kubernetes(Case):
         file.write_text(file.read_text().replace(old, new))
 
     def wait_for_voters(self, *ids):
-        wait_until(lambda: replicas_with(f"{GROUP} run", "votes", True) == list(ids), f"exactly the replicas {ids} vote")
+        wait_until(
+            lambda: replicas_with(f"{GROUP} run", "votes", True) == list(ids), f"exactly the replicas {ids} vote"
+        )
 
     def wait_for_budget(self, ready, may_leave):
         query = f"{KUBECTL} get pdb replica -o 'jsonpath={{.status.currentHealthy}} {{.status.disruptionsAllowed}}'"
-        wait_until(lambda: shell(query) == f"{ready} {may_leave}", f"{ready} replicas are ready, and {may_leave} may leave")
+        wait_until(
+            lambda: shell(query) == f"{ready} {may_leave}", f"{ready} replicas are ready, and {may_leave} may leave"
+        )
         restarts = shell(f"{KUBECTL} get pods -o 'jsonpath={{..restartCount}}'")
         self.assertEqual(set(restarts.split()), {"0"})
 
@@ -292,7 +315,9 @@ class Kubernetes(Case):
         shell(f"ctr -n k8s.io images tag {IMAGE}:latest {IMAGE}:next")
         self.edit("newTag: latest", "newTag: next")
         follow("Update", scratch())
-        self.assertEqual(shell(f"{KUBECTL} get pods -l app=replica -o 'jsonpath={{..spec..image}}'").split(), [f"{IMAGE}:next"] * 4)
+        self.assertEqual(
+            shell(f"{KUBECTL} get pods -l app=replica -o 'jsonpath={{..spec..image}}'").split(), [f"{IMAGE}:next"] * 4
+        )
         shell(f"{KUBECTL} rollout status deployment/gateway")
         self.wait_for_budget(4, 1)
 
@@ -322,7 +347,9 @@ class KubernetesOverlay(Case):
         start_kubernetes()
         checkout = scratch() / "checkout"
         shell(f"mkdir -p {checkout}/overlay; cp -r --parents scripts/kubernetes {checkout}")
-        (checkout / "overlay/kustomization.yaml").write_text(section("Use an overlay").split("```")[1].removeprefix("yaml"))
+        (checkout / "overlay/kustomization.yaml").write_text(
+            section("Use an overlay").split("```")[1].removeprefix("yaml")
+        )
         kubectl, group = "kubectl -n cruises", f"BREAKWATER_NAMESPACE=cruises BREAKWATER_PREFIX=blue- {GROUP}"
 
         follow("Use an overlay", checkout)
@@ -335,6 +362,8 @@ class KubernetesOverlay(Case):
 
         # A name or a selector without the prefix would clash with another group in the namespace.
         self.assertNotRegex(shell(f"{kubectl} get all,configmaps,secrets -o name"), r"/(?!blue-|kube-)")
-        self.assertNotRegex(shell("kubectl kustomize overlay", cwd=checkout), r"(?m)(app:|^ +-) (replica|gateway|operator)$(?!\n +- --)")
+        self.assertNotRegex(
+            shell("kubectl kustomize overlay", cwd=checkout), r"(?m)(app:|^ +-) (replica|gateway|operator)$(?!\n +- --)"
+        )
         claims = shell(f"{kubectl} get pvc -l app=blue-replica -o 'jsonpath={{..requests.storage}}'")
         self.assertEqual(claims.split(), ["40Gi"] * 4)

@@ -1,4 +1,5 @@
 """Steady bookings through a gateway, repeated as docs/booking-site.md says."""
+
 import concurrent.futures
 import http.client
 import json
@@ -10,9 +11,13 @@ from rig import NO_PROXY, get, wait_until
 
 
 def book(url, token, booking):
-    """Tries once to book a suite of the class C on the voyage "load". Returns the status and the answer, which are None if none came."""
-    request = urllib.request.Request(f"{url}/v1/bookings/{booking}", b'{"voyage":"load","class":"C"}',
-                                     {"Authorization": f"Bearer {token}", "Idempotency-Key": booking}, method="PUT")
+    """Tries once to book on the voyage "load". Returns the status and the answer, which are None if none came."""
+    request = urllib.request.Request(
+        f"{url}/v1/bookings/{booking}",
+        b'{"voyage":"load","class":"C"}',
+        {"Authorization": f"Bearer {token}", "Idempotency-Key": booking},
+        method="PUT",
+    )
     try:
         with NO_PROXY.open(request, timeout=15) as response:
             return response.status, json.load(response)
@@ -42,7 +47,10 @@ class Customers:
 
     def wait_for_more(self):
         enough = len(self.confirmed) + 20
-        wait_until(lambda: self.work.result() if self.work.done() else len(self.confirmed) >= enough, "more bookings are confirmed")
+        wait_until(
+            lambda: self.work.result() if self.work.done() else len(self.confirmed) >= enough,
+            "more bookings are confirmed",
+        )
 
     def stop(self):
         self.stopping.set()
@@ -51,5 +59,8 @@ class Customers:
     def lost(self):
         """Returns the confirmed bookings that no longer have their suites."""
         last = max(answer["slot"] for answer in self.confirmed.values())
-        return [booking for booking, answer in self.confirmed.items()
-                if json.loads(get(f"{self.url}/v1/bookings/{booking}?after={last}")[1]).get("suite") != answer["suite"]]
+        return [
+            booking
+            for booking, answer in self.confirmed.items()
+            if json.loads(get(f"{self.url}/v1/bookings/{booking}?after={last}")[1]).get("suite") != answer["suite"]
+        ]

@@ -1,17 +1,19 @@
 #!/usr/bin/env python3
-"""Tests the image, compose.yaml and the Kubernetes manifests in a sandbox. Takes the options of unittest, such as -k Compose.
+"""Tests the image, compose.yaml and the Kubernetes manifests in a sandbox.
 
     scripts/test --full containers
 
-With --obstacle, it only prints why this machine cannot have the sandbox.
+It takes the options of unittest, such as -k Compose. With --obstacle, it only prints why this machine cannot have the
+sandbox.
 """
+
 import os
 import pathlib
 import sys
 import unittest
 
 sys.path[0] = str(pathlib.Path(__file__).resolve().parents[2])
-from system.containers import sandbox
+from system.containers import sandbox  # noqa: E402
 
 if sys.argv[1:] == ["--obstacle"]:
     print(sandbox.obstacle() or "")

@@ -1,4 +1,5 @@
 """Namespaces and cgroups in which container engines can run without changing this machine. They reach no other host."""
+
 import os
 import pathlib
 import shlex
@@ -15,8 +16,14 @@ ADDRESS = "192.0.2.2"
 SCRATCH = "BREAKWATER_SANDBOX"  # inside, this variable names a directory that disappears with the sandbox
 UNSHARE = ["unshare", "--mount", "--net", "--pid", "--uts", "--ipc", "--kill-child", "--mount-proc"]
 # The kubelet would set these for the whole machine, unless it reads the values that it wants.
-KUBELET_SYSCTLS = {"vm/overcommit_memory": 1, "vm/panic_on_oom": 0, "kernel/panic": 10, "kernel/panic_on_oops": 1,
-                   "kernel/keys/root_maxkeys": 1000000, "kernel/keys/root_maxbytes": 25000000}
+KUBELET_SYSCTLS = {
+    "vm/overcommit_memory": 1,
+    "vm/panic_on_oom": 0,
+    "kernel/panic": 10,
+    "kernel/panic_on_oops": 1,
+    "kernel/keys/root_maxkeys": 1000000,
+    "kernel/keys/root_maxbytes": 25000000,
+}
 
 
 def attempt(command, **how):
@@ -39,7 +46,9 @@ def scratch():
 def serve(command):
     """Starts a server that ends with the sandbox."""
     with open(scratch() / f"{command.split()[0]}.log", "a") as log:
-        subprocess.run(["setsid", "--fork", *command.split()], stdin=subprocess.DEVNULL, stdout=log, stderr=log, cwd=scratch())
+        subprocess.run(
+            ["setsid", "--fork", *command.split()], stdin=subprocess.DEVNULL, stdout=log, stderr=log, cwd=scratch()
+        )
 
 
 def has_cgroup_v2():
@@ -48,9 +57,13 @@ def has_cgroup_v2():
 
 
 def own_cgroups():
-    """Returns this process's cgroup in each hierarchy, by the hierarchy's controllers. For version 2, that key is empty."""
+    """Returns this process's cgroup in each hierarchy, by its controllers. For version 2, that key is empty."""
     lines = [line.split(":", 2) for line in pathlib.Path("/proc/self/cgroup").read_text().splitlines()]
-    return {names: CGROUPS / names.removeprefix("name=") / path[1:] for _, names, path in lines if has_cgroup_v2() == (not names)}
+    return {
+        names: CGROUPS / names.removeprefix("name=") / path[1:]
+        for _, names, path in lines
+        if has_cgroup_v2() == (not names)
+    }
 
 
 def obstacle():
@@ -80,13 +93,17 @@ def run_inside(*words):
                 for file in group / "cpuset.cpus", group / "cpuset.mems":
                     if file.exists() and not has_cgroup_v2():
                         file.write_text((group.parent / file.name).read_text())
-            return subprocess.call(["setpriv", "--pdeathsig", "KILL", *enter, TOOLS / "usr/bin/catatonit", "--", *words],
-                                   # Without the user's variables, no command can find the user's own engine or cluster.
-                                   env={name: value for name, value in os.environ.items() if name == "BREAKWATER_PROGRAM"} |
-                                       {SCRATCH: directory, "HOME": directory, "PATH": f"{TOOLS}/conda/bin:/usr/sbin:/usr/bin"})
+            return subprocess.call(
+                ["setpriv", "--pdeathsig", "KILL", *enter, TOOLS / "usr/bin/catatonit", "--", *words],
+                # Without the user's variables, no command can find the user's own engine or cluster.
+                env={name: value for name, value in os.environ.items() if name == "BREAKWATER_PROGRAM"}
+                | {SCRATCH: directory, "HOME": directory, "PATH": f"{TOOLS}/conda/bin:/usr/sbin:/usr/bin"},
+            )
         finally:
             for group in filter(pathlib.Path.exists, groups):
-                wait_until(lambda: attempt(f"find '{group}' -depth -type d -delete").returncode == 0, f"{group} is empty")
+                wait_until(
+                    lambda: attempt(f"find '{group}' -depth -type d -delete").returncode == 0, f"{group} is empty"
+                )
 
 
 def mount_cgroups():
@@ -111,14 +128,26 @@ def prepare():
     lines = [f"mount -t tmpfs none {path}" for path in ("/run", "/dev/shm")]
     for top in "usr", "etc", "var", "opt":
         lower = f"/{top}:{TOOLS}/{top}" if top in ("usr", "etc") else f"/{top}"
-        lines += [f"mkdir {top} {top}.work", f"mount -t overlay -o 'lowerdir={lower},upperdir={top},workdir={top}.work' none /{top}"]
-    for path in "var/lib/containers", "var/lib/containerd", "var/lib/kubelet", "var/tmp", "etc/kubernetes", "etc/cni/net.d":
+        lines += [
+            f"mkdir {top} {top}.work",
+            f"mount -t overlay -o 'lowerdir={lower},upperdir={top},workdir={top}.work' none /{top}",
+        ]
+    for path in (
+        "var/lib/containers",
+        "var/lib/containerd",
+        "var/lib/kubelet",
+        "var/tmp",
+        "etc/kubernetes",
+        "etc/cni/net.d",
+    ):
         lines += [f"mkdir -p own/{path}", f"mount --mkdir --bind own/{path} /{path}"]
     lines += [f"mount --bind -o ro /proc/sys/{part} /proc/sys/{part}" for part in ("vm", "kernel", "fs")]
     for name, value in KUBELET_SYSCTLS.items():
         file = name.replace("/", ".")
         lines += [f"echo {value} >{file}", f"mount --bind {file} /proc/sys/{name}"]
-    shell("\n".join(lines) + f"""
+    shell(
+        "\n".join(lines)
+        + f"""
         mount --make-rshared /
         for name in ip{{,6}}tables{{,-save,-restore}}; do ln -sf xtables-nft-multi /usr/sbin/$name; done
         hostname node
@@ -128,4 +157,6 @@ def prepare():
         ip link add eth0 type veth peer name nowhere
         ip address add {ADDRESS}/24 dev eth0
         for link in lo eth0 nowhere; do ip link set $link up; done
-        ip route add default via 192.0.2.1""", cwd=scratch())
+        ip route add default via 192.0.2.1""",
+        cwd=scratch(),
+    )
