@@ -72,6 +72,6 @@ jobs:
           registry: ghcr.io
           username: ${{ github.actor }}
           password: ${{ github.token }}
-      - run: scripts/publish all "$GITHUB_REF_NAME" "$IMAGE"
+      - run: scripts/publish release "$GITHUB_REF_NAME" "$IMAGE"
         env:
           GH_TOKEN: ${{ github.token }}

@@ -1,5 +1,5 @@
 # Finds what the build needs. scripts/setup reads this file too, through probe/, to learn whether anything is missing.
-# The variables that stay in the cache have our prefix, because a project that includes ours shares that cache.
+# The results of pkg-config have our prefix, because a project that includes ours shares the cache.
 include(CheckCXXSourceCompiles)
 set(CMAKE_CXX_STANDARD 23)
 check_cxx_source_compiles("#include <expected>\nint main() { return std::expected<int, int>(0).value(); }" BREAKWATER_HAS_CXX23)

@@ -30,11 +30,14 @@ spec:
           args:
             - gateway
             - --listen=0.0.0.0:8080
-            - --name=gateway
+            - --name=$(NAME)
             - --as=site
             - --reader=site-reader
             - --cluster-file=/group/cluster.toml
             - --token-file=/token/token
+          env:
+            - name: NAME  # of this Deployment and of its Service, with any namePrefix
+              valueFrom: {fieldRef: {fieldPath: "metadata.labels['app']"}}
           ports:
             - {name: http, containerPort: 8080}
           startupProbe:

@@ -3,7 +3,7 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: breakwater
 # namespace.yaml must stay out of this list, or "kubectl delete -k" would delete the namespace, with all volumes.
-resources: [replicas.yaml, gateways.yaml, operator.yaml, network-policy.yaml, published.yaml]
+resources: [replicas.yaml, gateways.yaml, operator.yaml, network-policy.yaml, made-by-group.yaml]
 configurations: [name-references.yaml]
 images:
   - {name: breakwater, newName: localhost/breakwater, newTag: latest}

@@ -357,6 +357,7 @@ class KubernetesOverlay(Case):
         token = shell(f"{kubectl} get secret blue-gateway -o 'jsonpath={{.data.token}}' | base64 -d").strip()
         url = service_url(kubectl, "blue-gateway")
         wait_until(lambda: book(url, token, "first")[0] in (200, 201), "a suite is booked")
+        self.assertEqual(get(url + "/v1/voyages", Host="blue-gateway:8080")[0], 200)
         shell(f"{group} admit 0; {group} bench")
         self.assertRegex(shell(f"{group} audit"), "^safe: .* 4 stores")
 

@@ -86,6 +86,10 @@ class Archive(SharedClusterTest):
         self.assertEqual(run(link, "--version"), run(PROGRAM, "--version"))
         self.assertIn("not a copy", self.cluster.run("status", program=copy, expect=2).stderr)
 
+    def test_the_files_that_running_replicas_map_cannot_be_overwritten(self):
+        for file in ("libexec/breakwater", "lib/libc.so.6"):
+            self.shell(f"test -w {shlex.quote(f'/{PLACE}/{self.name}/{file}')}", expect=1)
+
     def test_a_cluster_convicts_a_liar_and_has_a_dashboard(self):
         self.shell("breakwater start --detach --fault-injection --byzantine 0=equivocate")
         self.shell("breakwater book --as operator open --voyage V1 --class S --suites 12")
@@ -110,5 +114,6 @@ class Archive(SharedClusterTest):
 
         dashboard = lines[1].strip()
         self.assertEqual(get(dashboard)[0], 200)
-        self.shell("demo stop")
+        self.assertEqual(len(self.processes_in_root()), 5)
+        self.shell("demo stop --dir ./demo-cluster/")
         wait_until(lambda: not self.processes_in_root(), "the demo has left no process")

@@ -6,13 +6,13 @@ The emulator runs Arm's instructions, but with this machine's stronger order of 
 import shlex
 import subprocess
 
-from rig import FREQUENT_CHECKPOINTS, LONG_TIMERS, PROGRAM, ROOT, ClusterTest, for_each_engine, wait_until
+from rig import FREQUENT_CHECKPOINTS, LONG_TIMERS, PROGRAM, ROOT, TIMEOUT_S, ClusterTest, for_each_engine, wait_until
 
 
-def emulated_program(directory, page_bytes=4096):
+def emulated_program(directory):
     """Returns a script that starts the program for Arm."""
-    qemu = ["qemu-aarch64", "-L", ROOT / "build/tools/arm64", "-p", page_bytes, ROOT / "build/arm64/breakwater"]
-    script = directory / f"arm-{page_bytes}"
+    qemu = ["qemu-aarch64", "-L", ROOT / "build/tools/arm64", ROOT / "build/arm64/breakwater"]
+    script = directory / "arm"
     script.write_text(f'#!/bin/sh\nBREAKWATER_LAUNCHER="$0" exec {shlex.join(map(str, qemu))} "$@"\n')
     script.chmod(0o755)
     return script
@@ -27,9 +27,11 @@ class Simulator(ClusterTest):
 @for_each_engine
 class MixedGroup(ClusterTest):
     def start(self, arm, on_arm):
-        for number in self.cluster.replicas():
+        numbers = range(len(list(self.cluster.dir.glob("replica-*"))))
+        for number in numbers:
             self.cluster.begin_replica(number, program=arm if number in on_arm else PROGRAM)
-        self.cluster.wait_for_votes(*self.cluster.replicas())
+        self.cluster.run("status", "--wait", "--timeout", TIMEOUT_S)
+        self.cluster.wait_for_votes(*numbers)
 
     def test_it_agrees_and_each_processor_reads_the_stores_of_the_other(self):
         arm = emulated_program(self.cluster.tmp)
@@ -37,7 +39,7 @@ class MixedGroup(ClusterTest):
         self.start(arm, on_arm=(0, 2))
         self.cluster.open("V", "C", 5000)
         self.load.start()
-        wait_until(lambda: all(r["stable"] > 0 for r in self.cluster.replicas().values()), "a checkpoint is stable")
+        wait_until(lambda: all(r.get("stable_checkpoint") for r in self.cluster.replicas().values()), "a checkpoint")
         self.load.stop()
         self.cluster.wait_for_agreement()
         self.cluster.stop()

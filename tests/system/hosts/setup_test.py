@@ -102,7 +102,7 @@ class Setup(unittest.TestCase):
                 machine.add_conda()
                 self.expect_installers(machine, ["micromamba", "npm"])
 
-    def test_conda_gets_the_system_root_of_the_processor(self):
+    def test_conda_gets_the_sysroot_of_the_architecture(self):
         for processor, package in (("x86_64", "sysroot_linux-64"), ("aarch64", "sysroot_linux-aarch64")):
             with self.subTest(processor=processor):
                 machine = self.machine(processor=processor)
@@ -128,6 +128,13 @@ class Setup(unittest.TestCase):
     def test_other_systems_are_sent_to_containers(self):
         self.expect_advice(self.machine(system="Darwin"), "^(?!.*WSL).*docker compose up")
         self.expect_advice(self.machine(system="MINGW64_NT-10.0"), "docker compose up.*WSL")
+
+    def test_tools_that_apt_did_not_offer_are_asked_for_again(self):
+        machine = self.machine()
+        machine.install("libraries", "dygraphs")
+        machine.add_apt()
+        for _ in range(2):
+            self.assertRegex(machine.set_up("--test-tools").stderr, "are skipped:.* nginx")
 
     def test_without_apt_the_tests_use_what_there_is(self):
         machine = self.machine()
