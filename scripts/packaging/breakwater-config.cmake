@@ -19,6 +19,12 @@ include(CMakeFindDependencyMacro)
 foreach(_breakwater_package PkgConfig Threads fmt tomlplusplus)
   find_dependency(${_breakwater_package})
 endforeach()
+if(NOT fmt_VERSION_MAJOR EQUAL @fmt_VERSION_MAJOR@)  # its symbols have that number in their names
+  set(breakwater_FOUND FALSE)
+  set(breakwater_NOT_FOUND_MESSAGE "it was built with fmt @fmt_VERSION@, but this project has found fmt ${fmt_VERSION}. \
+Use the libraries that it was built with. If those came from conda-forge, first run '. scripts/env.sh' in its sources.")
+  return()
+endif()
 pkg_check_modules(BREAKWATER_SODIUM REQUIRED IMPORTED_TARGET libsodium)
 include(${CMAKE_CURRENT_LIST_DIR}/verify.cmake)
 

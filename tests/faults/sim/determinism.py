@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Runs the same seeds with each given program, and compares the hashes of the sent messages. A seed must give the same
-world with any compiler, any optimisation and any number of processes. The seeds start at BREAKWATER_SEED.
+world with any compiler, any optimisation and any number of processes. BREAKWATER_SEEDS seeds start at BREAKWATER_SEED.
 
     tests/faults/sim/determinism.py PROGRAM...
 """
@@ -10,7 +10,7 @@ import os
 import subprocess
 import sys
 
-FIRST, SEEDS = int(os.environ.get("BREAKWATER_SEED", 1)), 60
+FIRST, SEEDS = int(os.environ.get("BREAKWATER_SEED", 1)), int(os.environ.get("BREAKWATER_SEEDS", 60))
 
 
 def world_hash(program, jobs):

@@ -34,7 +34,7 @@ class Archive(SharedClusterTest):
         cls.file = pathlib.Path(packed.strip())
 
         cls.root = cls.cluster.tmp / "root"
-        for name in ("proc", "dev", "tmp", "home", PLACE):
+        for name in ("proc", "dev", "home", PLACE):
             (cls.root / name).mkdir(parents=True)
         (cls.root / "dev/null").touch()
         for file in ["/bin/sh", *re.findall(r"/\S+", run("ldd", "/bin/sh"))]:

@@ -3,6 +3,7 @@
 The emulator runs Arm's instructions, but with this machine's stronger order of memory accesses.
 """
 
+import os
 import shlex
 import subprocess
 
@@ -21,7 +22,8 @@ def emulated_program(directory):
 class Simulator(ClusterTest):
     def test_a_seed_gives_the_same_run(self):
         arm = emulated_program(self.cluster.tmp)
-        subprocess.run([ROOT / "tests/faults/sim/determinism.py", PROGRAM, arm], check=True)
+        few_seeds = {"BREAKWATER_SEEDS": "16", **os.environ}  # the emulator is some forty times slower
+        subprocess.run([ROOT / "tests/faults/sim/determinism.py", PROGRAM, arm], check=True, env=few_seeds)
 
 
 @for_each_engine

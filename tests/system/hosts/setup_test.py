@@ -1,5 +1,6 @@
 """Runs scripts/setup on imitated machines. Small scripts play their package managers, so nothing is installed."""
 
+import os
 import pathlib
 import shutil
 import subprocess
@@ -8,7 +9,7 @@ import unittest
 
 from rig import ROOT
 
-BASIC_TOOLS = "awk cat chown cksum dirname env grep ls mkdir mktemp rm sed tail tr".split()
+BASIC_TOOLS = "awk cat chown cksum dirname env grep ls mkdir mktemp rm sed stat tail tr".split()
 
 
 class Machine:
@@ -124,6 +125,20 @@ class Setup(unittest.TestCase):
                 machine = self.machine(**traits)
                 machine.add_conda()
                 self.expect_advice(machine, "^(?!.*micromamba).*docker compose up")
+
+    def test_the_log_names_a_missing_program(self):
+        machine = self.machine()
+        (machine.bin / "ninja").unlink()
+        self.expect_advice(machine, "setup.log")
+        self.assertIn("ninja is not installed", (machine.place / "build/setup.log").read_text())
+
+    @unittest.skipUnless(os.geteuid() == 0, "it needs root")
+    def test_what_root_installs_belongs_to_the_owner_of_the_checkout(self):
+        machine = self.machine()
+        machine.add_conda()
+        os.chown(machine.place, 1234, 1234)
+        self.expect_installers(machine, ["micromamba", "npm"])
+        self.assertEqual({file.stat().st_uid for file in (machine.place / "build").rglob("*")}, {1234})
 
     def test_other_systems_are_sent_to_containers(self):
         self.expect_advice(self.machine(system="Darwin"), "^(?!.*WSL).*docker compose up")
