@@ -19,7 +19,7 @@ install(FILES ${made}/bash DESTINATION share/bash-completion/completions RENAME 
 install(FILES ${made}/zsh DESTINATION share/zsh/vendor-completions RENAME _breakwater)
 install(FILES ${made}/fish DESTINATION share/fish/vendor_completions.d RENAME breakwater.fish)
 install(FILES README.md DESTINATION share/doc/breakwater)
-install(DIRECTORY docs DESTINATION share/doc/breakwater)
+install(DIRECTORY docs DESTINATION share/doc/breakwater PATTERN reference EXCLUDE)  # only input for scripts/reference
 install(DIRECTORY faults/scenario/attacks DESTINATION share/doc/breakwater)
 
 set(CPACK_GENERATOR DEB)
