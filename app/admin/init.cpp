@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <sys/file.h>
 #include <unistd.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <array>
@@ -14,7 +15,6 @@
 #include "app/admin/interrupts.hpp"
 #include "app/admin/reconfig/change_options.hpp"
 #include "app/admin/stores/supported_lmdb.hpp"
-#include "app/admin/temporary_directory.hpp"
 #include "app/node/os/ports.hpp"
 #include "app/node/program.hpp"
 #include "core/text/plural.hpp"
@@ -24,6 +24,8 @@
 #include "store/files/file_descriptor.hpp"
 #include "store/files/file_modes.hpp"
 #include "store/lmdb/blank_store.hpp"
+#include "store/files/durable_tree.hpp"
+#include "store/files/system_errors.hpp"
 
 namespace breakwater {
 
@@ -31,7 +33,7 @@ namespace {
 
 void write_keys(const std::filesystem::path& directory, const SecretKeys& keys) {
   if (was_interrupted()) throw UserError("interrupted before the cluster was made; no files are left");
-  std::filesystem::create_directories(directory);
+  create_directories_durably(directory);
   or_throw(write_secret_keys(directory / "key", keys));
 }
 
@@ -103,29 +105,67 @@ void check(const InitArguments& a, const EngineDescriptor& engine) {
   }
 }
 
+// It lists the directories that init moves up, one on each line. It is written before the first of them moves.
+constexpr const char* kMovedList = "moved";
+
+// A group exists once its cluster.toml has moved up. Until then, nobody can have used the directories.
+void undo_unfinished_init(const std::filesystem::path& fresh) {
+  const std::filesystem::path dir = fresh.parent_path();
+  if (exists(fresh / "cluster.toml")) {
+    std::ifstream list(fresh / kMovedList);
+    for (std::string name; std::getline(list, name);) {
+      if (!name.contains('/') && exists(dir / name) && !exists(fresh / name)) rename(dir / name, fresh / name);
+    }
+    remove_durably(fresh / kMovedList);
+  }
+  remove_all(fresh);
+}
+
+void move_cluster_up(const std::filesystem::path& fresh) {
+  const std::filesystem::path dir = fresh.parent_path();
+  const auto expect_durable = [&](const std::expected<void, int>& done) {
+    if (!done) throw std::filesystem::filesystem_error("cannot write", dir, {done.error(), std::generic_category()});
+  };
+  std::vector<std::string> names;
+  for (const std::filesystem::path& entry : std::filesystem::directory_iterator(fresh)) {
+    if (is_directory(entry)) names.push_back(entry.filename());
+  }
+  expect_durable(write_durably(fresh / kMovedList, as_bytes(fmt::format("{}\n", fmt::join(names, "\n")))));
+
+  for (const std::string& name : names) rename(fresh / name, dir / name);
+  expect_durable(sync_directory(dir));
+  rename(fresh / "cluster.toml", dir / "cluster.toml");
+  expect_durable(sync_directory(dir));
+  remove(fresh / kMovedList);
+  remove_durably(fresh);
+}
+
 // `dir` may be a volume, which cannot be renamed. So the cluster is built in a directory inside it, and then moved up.
 ClusterConfig create_cluster_in(const std::filesystem::path& dir, const InitArguments& a) {
   const FileDescriptor lock(::open(dir.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   ::flock(lock.get(), LOCK_EX);
-  expect_cluster_file_of(dir);
   if (exists(dir / "cluster.toml"))
     throw UserError(dir.string() + " is not empty: it has a group and its keys; use that group, or name another --dir");
-  const TemporaryDirectory fresh(dir / ".unfinished-init");
-  remove_all(fresh.path());
+  const std::filesystem::path fresh = dir / ".unfinished-init";
+  undo_unfinished_init(fresh);
+  expect_cluster_file_of(dir);
   for (const std::filesystem::path& entry : std::filesystem::directory_iterator(dir)) {
     if (entry.filename() != "lost+found")
       throw UserError(dir.string() + " exists and is not empty; name another --dir, or remove it");
   }
-  if (ignores_file_modes(dir)) throw UserError(fmt::format("{}: {}", dir.string(), kIgnoresFileModes));
-  create_directory(fresh.path());
-  ClusterConfig config = make_config(a, fresh.path());
-  or_throw(save_cluster_config(fresh.path() / "cluster.toml", config));
-  for (const std::filesystem::path& entry : std::filesystem::directory_iterator(fresh.path())) {
-    if (is_directory(entry)) rename(entry, dir / entry.filename());
+
+  create_directories_durably(fresh);
+  try {
+    if (ignores_file_modes(fresh)) throw UserError(fmt::format("{}: {}", dir.string(), kIgnoresFileModes));
+    ClusterConfig config = make_config(a, fresh);
+    or_throw(save_cluster_config(fresh / "cluster.toml", config));
+    move_cluster_up(fresh);
+    static_cast<void>(sync_directory(dir / ".."));  // the user may have just made `dir`
+    return config;
+  } catch (const std::exception&) {
+    undo_unfinished_init(fresh);
+    throw;
   }
-  rename(fresh.path() / "cluster.toml", dir / "cluster.toml");
-  for (const auto& changed : {dir, dir / ".."}) static_cast<void>(sync_directory(changed));
-  return config;
 }
 
 }  // namespace
@@ -160,7 +200,7 @@ std::vector<std::uint16_t> free_ports(std::size_t count) {
 // The key comes last, so a key always has its store.
 void make_founder_dir(const ClusterDir& cluster, ReplicaId id, const SecretKeys& keys) {
   const std::filesystem::path data_dir = cluster.replica_dir(id);
-  if (std::filesystem::create_directory(data_dir))
+  if (create_directories_durably(data_dir))
     std::filesystem::permissions(data_dir, std::filesystem::perms::owner_all);
   or_throw(create_blank_store(data_dir / "store", id));
   write_keys(data_dir, keys);
@@ -199,7 +239,9 @@ ClusterConfig init_cluster(const std::filesystem::path& wanted, InitArguments a)
     throw UserError(wanted.string() + " exists and is not a directory; name another --dir, or remove it");
   catch_interrupts();
   std::error_code error;
-  const bool is_new = create_directories(wanted, error);
+  const bool is_new = create_directories_durably(wanted, error);
+  if (is_no_space_errno(error.value()))
+    throw UserError(fmt::format("{} cannot be made; {}", wanted.string(), fix_for_errno(error.value())));
   if (error || ::access(wanted.c_str(), W_OK) != 0)
     throw UserError(wanted.string() + " cannot be written; name a --dir that this user may write");
   if (is_new) permissions(wanted, std::filesystem::perms::owner_all);

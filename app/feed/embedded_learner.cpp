@@ -20,6 +20,7 @@
 #include "store/files/system_errors.hpp"
 #include "store/repair.hpp"
 #include "store/wal/store_guard.hpp"
+#include "store/files/durable_tree.hpp"
 
 namespace breakwater::feed {
 
@@ -118,7 +119,7 @@ class EmbeddedLearner::Inner final : public ReplicaObserver {
     for (std::uint32_t number = 1; !lock_ || !lock_->take(); ++number) {
       data_dir_ = cluster_.dir / "followers" / fmt::format("{}-{}", options_.purpose, number);
       std::error_code refused;
-      std::filesystem::create_directories(data_dir_, refused);
+      create_directories_durably(data_dir_, refused);
       if (refused) {
         throw UserError(fmt::format("{} cannot be made: {}; {}", data_dir_.string(), refused.message(),
                                     refused.value() == EROFS
@@ -179,6 +180,24 @@ class EmbeddedLearner::Inner final : public ReplicaObserver {
     }
   }
 
+  // Opening it salvages it. This process has checked the file before, and cannot fork any more.
+  void reopen_failed_store() {
+    const std::filesystem::path directory = data_dir_ / "store";
+    must_reopen_ |= store_ && std::filesystem::exists(write_failure_marker(directory));
+    if (!must_reopen_) return;
+    store_.reset();
+    disk_.reset();
+    auto opened = WalDisk::open(directory, OpenMode::read_write);
+    if (!opened && opened.error().is_transient) throw UserError(opened.error().message);
+    if (opened) {
+      disk_ = std::move(*opened);
+      or_throw(disk_->start_log());
+      const auto store = Store::open(*disk_, store_identity(cluster_.config, kSelf));
+      if (store && !store->is_empty()) store_.emplace(*store);
+    }
+    must_reopen_ = false;
+  }
+
   bool is_disk_full() const {
     std::error_code unknown;
     return std::filesystem::space(data_dir_, unknown).available < 2 * kMaxBatchBytes;
@@ -188,7 +207,7 @@ class EmbeddedLearner::Inner final : public ReplicaObserver {
   void replace_deleted_files() {
     if (store_ && store_->check_in_place() && !journal_->is_gone()) return;
     store_.reset();
-    std::filesystem::create_directories(data_dir_);
+    create_directories_durably(data_dir_);
     if (!lock_.emplace(data_dir_ / "lock").take())
       throw UserError(data_dir_.string() + " is in use by another process");
     if (journal_->is_gone()) renew_journal();
@@ -236,6 +255,7 @@ class EmbeddedLearner::Inner final : public ReplicaObserver {
     disk_.reset();
     std::filesystem::remove_all(data_dir_ / "store");
     journal_->clear(next_.span);
+    clear_write_failure(data_dir_ / "store");
     disk_ = or_throw(WalDisk::open(data_dir_ / "store", OpenMode::read_write));
     or_throw(disk_->start_log());
     store_.emplace(or_throw(Store::open(*disk_, store_identity(cluster_.config, kSelf))));
@@ -254,6 +274,7 @@ class EmbeddedLearner::Inner final : public ReplicaObserver {
     fault_on_error_ = Fault::no_key;
     keys_ = keys_of_client(cluster_, options_.client);
     fault_on_error_ = Fault::no_storage;
+    reopen_failed_store();
     replace_deleted_files();
     if (must_discard_) {
       save_ids();
@@ -292,6 +313,7 @@ class EmbeddedLearner::Inner final : public ReplicaObserver {
     Node node({kSelf, cluster_.config, cluster_.cluster_file(), *store_, host, reconfigurator, kSystemClocks,
                stop_signal, *log, metrics, booking_state_});
     const auto code = node.run();
+    must_reopen_ = code && *code == Node::kOpenStoreAgain;
     if (reconfigurator.lacks_protocol_version() ||
         host.transport().with_other_settings().size() > host.latest().quorums().f)
       fault_on_error_ = Fault::other_settings;
@@ -479,6 +501,7 @@ class EmbeddedLearner::Inner final : public ReplicaObserver {
   Clock::time_point heard_at_, connected_at_, advanced_at_, reported_at_, next_try_, next_file_check_;
   Fault fault_on_error_ = Fault::none;  // what an exception means at this step
   bool must_discard_ = false, was_current_ = false;
+  bool must_reopen_ = false;  // a write has failed for lack of space
   SequenceNumber compared_end_;
   std::uint64_t recovered_slot_ = 0;    // from its own store
   SlotAtTime unconfirmed_;              // its own last slot then; it stays while a quorum is behind that slot

@@ -5,6 +5,7 @@
 #include "core/text/whole_number.hpp"
 #include "crypto/hash/digest.hpp"
 #include "sdk/config/user_error.hpp"
+#include "store/files/durable_tree.hpp"
 
 namespace breakwater::feed {
 
@@ -38,12 +39,18 @@ std::vector<Database::Value> values_of(const Row& row) {
 }  // namespace
 
 Journal::Journal(const std::filesystem::path& file) : file_(file), database_(open_sqlite(file)) {
+  database_->run("PRAGMA synchronous = NORMAL");  // a loss of power may undo whole transactions since the last sync()
   database_->run(
       "CREATE TABLE IF NOT EXISTS events (slot INTEGER, place INTEGER, json TEXT, previous TEXT, sum TEXT, "
       "PRIMARY KEY (slot, place)) WITHOUT ROWID");
   database_->run(
       "CREATE TABLE IF NOT EXISTS span (one INTEGER PRIMARY KEY, gone_to INTEGER, last INTEGER, "
       "newest TEXT, sum TEXT)");
+}
+
+void Journal::copy_to(const std::filesystem::path& file) {
+  database_->run("VACUUM INTO $1", {file.string()});
+  sync_tree(file);
 }
 
 void Journal::in_transaction(const std::function<void()>& work) {

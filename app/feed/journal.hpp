@@ -31,7 +31,7 @@ class Journal {
   // `before`.
   void append(const std::vector<Line>& lines, const Span& before, const Span& now);
   void clear(const Span& now);
-  void copy_to(const std::filesystem::path& file) { database_->run("VACUUM INTO $1", {file.string()}); }
+  void copy_to(const std::filesystem::path& file);
   // Without this, a loss of power may undo the last transactions.
   void sync() { database_->run("PRAGMA wal_checkpoint(FULL)"); }
 

@@ -1,5 +1,6 @@
 #include <fmt/format.h>
 #include <sqlite3.h>
+#include <sys/mman.h>
 
 #include <algorithm>
 #include <map>
@@ -7,6 +8,7 @@
 #include "app/feed/database.hpp"
 #include "sdk/config/file_stamp.hpp"
 #include "store/files/system_errors.hpp"
+#include "store/mapping_faults.hpp"
 
 namespace breakwater::feed {
 
@@ -25,7 +27,18 @@ class Sqlite final : public Database {
     inode_ = stamp_of(file_).inode;
   }
 
+  void use_write_ahead_log() {
+    bool has_log = false;
+    run("PRAGMA journal_mode = WAL", {}, [&](std::span<const std::string_view> row) {
+      has_log = row[0] == "wal";
+      return true;
+    });
+    run("PRAGMA schema_version", {}, nullptr);  // the first read maps the index
+    if (has_log) sqlite3_file_control(connection_.get(), "main", SQLITE_FCNTL_FILE_POINTER, static_cast<void*>(&indexed_file_));
+  }
+
   void run(const std::string& sql, const std::vector<Value>& parameters, const OnRow& on_row) override {
+    if (sqlite3_get_autocommit(connection_.get()) != 0) expect_writable_index();
     const std::unique_ptr<sqlite3_stmt, decltype(&sqlite3_reset)> statement(prepared(sql), sqlite3_reset);
     int index = 0;
     for (const Value& value : parameters)
@@ -58,6 +71,19 @@ class Sqlite final : public Database {
     void operator()(sqlite3_stmt* statement) const { sqlite3_finalize(statement); }
   };
 
+  // SQLite maps the index of its log, the -shm file, and even a reader writes to it. Under copy-on-write, that needs
+  // space. So each transaction first asks the kernel to make the pages writable, which fails without a signal. If
+  // space runs out just afterwards, or Linux is older than 5.14, the write itself waits (store/mapping_faults.hpp).
+  void expect_writable_index() const {
+    constexpr int kRegionBytes = 32768, kPopulateWrite = 23;  // older headers lack MADV_POPULATE_WRITE
+    for (int region = 0; indexed_file_ != nullptr; ++region) {
+      volatile void* at = nullptr;
+      if (indexed_file_->pMethods->xShmMap(indexed_file_, region, kRegionBytes, 0, &at) != SQLITE_OK || at == nullptr) return;
+      if (::madvise(const_cast<void*>(at), kRegionBytes, kPopulateWrite) != 0 && errno == EFAULT)
+        throw DatabaseError(DatabaseError::Kind::transient, file_ + ": database or disk is full", fix_for_errno(ENOSPC));
+    }
+  }
+
   sqlite3_stmt* prepared(const std::string& sql) {
     std::unique_ptr<sqlite3_stmt, Close>& known = statements_[sql];
     if (known != nullptr) return known.get();
@@ -80,6 +106,7 @@ class Sqlite final : public Database {
   }
 
   std::string file_;
+  sqlite3_file* indexed_file_ = nullptr;  // the connection's, once it has a write-ahead log
   std::uint64_t inode_ = 0, log_inode_ = 0;
   std::unique_ptr<sqlite3, Close> connection_;
   std::map<std::string, std::unique_ptr<sqlite3_stmt, Close>> statements_;
@@ -87,11 +114,12 @@ class Sqlite final : public Database {
 
 }  // namespace
 
-// With a write-ahead log, readers never wait. A loss of power may undo the last transactions, but only whole ones.
+// With a write-ahead log, readers never wait. Each commit is synced.
 std::unique_ptr<Database> open_sqlite(const std::filesystem::path& file) {
-  std::unique_ptr<Database> database = std::make_unique<Sqlite>(file);
-  database->run("PRAGMA journal_mode = WAL");
-  database->run("PRAGMA synchronous = NORMAL");
+  handle_mapping_faults();
+  auto database = std::make_unique<Sqlite>(file);
+  database->use_write_ahead_log();
+  database->run("PRAGMA synchronous = FULL", {}, nullptr);
   return database;
 }
 

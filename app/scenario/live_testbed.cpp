@@ -13,6 +13,7 @@
 #include "app/scenario/steps.hpp"
 #include "booking/fields.hpp"
 #include "core/text/plural.hpp"
+#include "store/files/durable_tree.hpp"
 
 namespace breakwater::scenario {
 
@@ -166,7 +167,7 @@ std::filesystem::path directory_to_keep(const std::filesystem::path& keep) {
         fmt::format("--keep {} exists and is not empty; name another directory, or remove it", keep.string()));
   if (std::filesystem::equivalent(path, ".", failure))
     throw UserError(fmt::format("--keep {} is the current directory; name a new one", keep.string()));
-  std::filesystem::create_directories(path, failure);
+  create_directories_durably(path, failure);
   if (failure)
     throw UserError(
         fmt::format("--keep {} cannot be made: {}; name another directory", keep.string(), failure.message()));

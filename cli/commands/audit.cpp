@@ -307,7 +307,7 @@ void print_report(const audit::Report& report, const std::vector<EvidenceFile>& 
 }
 
 int audit_cluster(const GlobalOptions& options) {
-  continue_in_child_process(options.cluster());
+  continue_in_child_process();
   const ClusterDir cluster = open_cluster(options.cluster());
   std::optional<ProgressLine> line;
   const auto progress = [&](ReplicaId id, audit::Progress now) {

@@ -189,7 +189,14 @@ class ChangeReader {
   }
 
   bool take_page() {
-    const std::optional<feed::Journal::Page> page = journal_.read(at_, kPageBytes, true);
+    std::optional<feed::Journal::Page> page;
+    try {
+      page = journal_.read(at_, kPageBytes, true);
+    } catch (const feed::DatabaseError& error) {
+      if (!a_.follow || !error.is_transient) throw;
+      std::this_thread::sleep_for(10 * kPause);  // even a reader needs space under copy-on-write
+      return true;
+    }
     expect_same_history();
     if (!page) throw UserError("this follower's journal has lost events; run it again");
     if (page->is_gone) return false;

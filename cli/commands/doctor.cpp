@@ -15,10 +15,20 @@
 #include "cli/commands/commands.hpp"
 #include "cli/output/status_output.hpp"
 #include "core/text/named_replicas.hpp"
+#include "app/admin/health/unfit_volumes.hpp"
 
 namespace breakwater::cli {
 
 namespace {
+
+void print_findings(const std::vector<Finding>& findings, std::string_view prefix) {
+  for (std::size_t i = 0; i < findings.size(); ++i) {
+    if (i == 0 || findings[i - 1].fix != findings[i].fix) std::cout << "\n";
+    std::cout << "  " << prefix << findings[i].what << "\n";
+    if (i + 1 == findings.size() || findings[i + 1].fix != findings[i].fix)
+      std::cout << "    fix: " << findings[i].fix << "\n";
+  }
+}
 
 void print_diagnosis(const HealthCheck& health_check, const Diagnosis& diagnosis) {
   std::cout << verdict_line(diagnosis) << "\n";
@@ -31,20 +41,19 @@ void print_diagnosis(const HealthCheck& health_check, const Diagnosis& diagnosis
     if (!open->missing.empty()) std::cout << ", for " << named_replicas(open->missing);
     std::cout << "\n";
   }
-  const std::vector<Finding>& findings = diagnosis.findings;
-  for (std::size_t i = 0; i < findings.size(); ++i) {
-    if (i == 0 || findings[i - 1].fix != findings[i].fix) std::cout << "\n";
-    std::cout << "  " << findings[i].what << "\n";
-    if (i + 1 == findings.size() || findings[i + 1].fix != findings[i].fix)
-      std::cout << "    fix: " << findings[i].fix << "\n";
-  }
+  print_findings(diagnosis.findings, "");
+  print_findings(unfit_volumes(health_check.cluster), "warning: ");
+}
+
+Json findings_json(const std::vector<Finding>& findings) {
+  Json all = Json::array();
+  for (const Finding& f : findings)
+    all.push_back({{"cause", f.cause}, {"replica", or_null(f.replica)}, {"what", f.what}, {"fix", f.fix}});
+  return all;
 }
 
 Json diagnosis_json(const HealthCheck& health_check, const Diagnosis& diagnosis) {
-  Json findings = Json::array(), open = nullptr;
-  for (const Finding& f : diagnosis.findings) {
-    findings.push_back({{"cause", f.cause}, {"replica", or_null(f.replica)}, {"what", f.what}, {"fix", f.fix}});
-  }
+  Json open = nullptr;
   if (diagnosis.open) {
     open = {{"slot", diagnosis.open->slot.value}, {"phase", diagnosis.open->phase}, {"missing", Json::array()}};
     for (const ReplicaId id : diagnosis.open->missing) open["missing"].push_back(id.value);
@@ -55,7 +64,8 @@ Json diagnosis_json(const HealthCheck& health_check, const Diagnosis& diagnosis)
           {"configuration", health_check.cluster.config.number},
           {"configuration_on_file", health_check.configuration_on_file},
           {"open_slot", std::move(open)},
-          {"findings", std::move(findings)}};
+          {"findings", findings_json(diagnosis.findings)},
+{"warnings", findings_json(unfit_volumes(health_check.cluster))}};
 }
 
 // A replica's user could make its log a link to a secret.

@@ -21,6 +21,7 @@
 #include "app/node/os/scheduling.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/output/output.hpp"
+#include "store/files/durable_tree.hpp"
 
 namespace breakwater::cli {
 
@@ -161,6 +162,7 @@ int export_page(const GlobalOptions& options, const GatewayArguments& a, gateway
   if (!out)
     throw UserError(fmt::format(
         "--export: {} cannot be written; name a file in a directory that exists and has free space", a.page));
+  sync_tree(a.page);
   if (options.json) print_json({{"page", a.page}});
   else std::cout << "open " << a.page << " in a browser; it needs no other file\n";
   return kDone;

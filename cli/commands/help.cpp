@@ -6,13 +6,14 @@
 
 #include "cli/commands/commands.hpp"
 #include "cli/output/output.hpp"
+#include "store/files/durable_tree.hpp"
 
 namespace breakwater::cli {
 
 namespace {
 
 int write_manual(const GlobalOptions& options, const CommandNode& root, const std::filesystem::path& directory) {
-  std::filesystem::create_directories(directory);
+  create_directories_durably(directory);
   Json files = Json::array();
   const auto write = [&](const std::string& title, const CommandNode* command) {
     const std::filesystem::path file = directory / (title + ".1");
@@ -20,6 +21,7 @@ int write_manual(const GlobalOptions& options, const CommandNode& root, const st
     out << manual_page(root, command);
     out.close();
     if (!out) throw UserError(file.string() + " cannot be written; name another directory");
+    sync_tree(file);
     files.push_back(file.string());
   };
   write(root.name, nullptr);

@@ -138,7 +138,7 @@ std::string damaged(const ClusterDir& cluster, ReplicaId id, const std::vector<s
 }
 
 int print_log(const GlobalOptions& options, const LogArguments& arguments) {
-  continue_in_child_process(options.cluster());
+  continue_in_child_process();
   const ClusterDir cluster = open_cluster(options.cluster());
   const ReplicaId id = known_replica(cluster, arguments.replica);
   if (arguments.to && *arguments.to < arguments.from) {

@@ -12,6 +12,7 @@
 #include "cli/output/group_output.hpp"
 #include "sdk/config/host_name.hpp"
 #include "sdk/config/key_files.hpp"
+#include "store/files/durable_tree.hpp"
 
 namespace breakwater::cli {
 
@@ -83,7 +84,7 @@ int run_one(const GlobalOptions& options, const ReplicaArguments& a) {
     }
     if (files.spares().empty() && a.listen) throw UserError("a learner opens no port; leave --listen out");
     if (files.spares().empty()) replica.reader = reader_keys(options, a.as);  // a newcomer learns under its own keys
-    std::filesystem::create_directories(cluster.replica_dir(replica.id));
+    create_directories_durably(cluster.replica_dir(replica.id));
   }
   if (a.is_first_start) prepare_first_start(replica, a.first_start);
   options.cluster();  // checks the service of a cluster.toml that has come meanwhile

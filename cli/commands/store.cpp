@@ -145,7 +145,7 @@ int compact(const GlobalOptions& options, const StoreArguments& arguments) {
 }
 
 int copy_for_audit(const GlobalOptions& options, const StoreArguments& arguments) {
-  continue_in_child_process(options.cluster());
+  continue_in_child_process();
   const ClusterDir cluster = open_cluster(options.cluster());
   const ReplicaId id = known_replica(cluster, arguments.replica);
   copy_stores(cluster, id, arguments.directory);

@@ -90,7 +90,7 @@ void print_export(const GlobalOptions& options, const ClusterDir& cluster, const
 }
 
 int run_export(const GlobalOptions& options, const FileArguments& a) {
-  continue_in_child_process(options.cluster());
+  continue_in_child_process();
   const ClusterDir cluster = open_cluster(options.cluster());
   print_export(options, cluster, export_store(cluster, a.replica, a.file, options.timeout_or(10)), a.file);
   return kDone;

@@ -8,6 +8,7 @@
 #include "app/scenario/sim_tracer.hpp"
 #include "faults/scenario/simulate.hpp"
 #include "sdk/config/user_error.hpp"
+#include "store/files/durable_tree.hpp"
 
 namespace breakwater::cli {
 
@@ -47,6 +48,7 @@ void write_sim_trace(const std::filesystem::path& file, std::uint64_t seed, cons
         {"detail", detail.substr(0, kMaxTextBytes)}}});
   out.close();
   if (!out) throw UserError(failure + " completely; free some space, or name another file");
+  sync_tree(file);
 }
 
 }  // namespace breakwater::cli

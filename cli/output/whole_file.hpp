@@ -8,14 +8,16 @@
 #include <fstream>
 
 #include "sdk/config/user_error.hpp"
+#include "store/files/durable_tree.hpp"
 
 namespace breakwater::cli {
 
-// Replaces the file's content. Throws UserError with the system's reason.
+// Replaces the file's content, and syncs it. Throws UserError or filesystem_error with the system's reason.
 inline void write_whole_file(const std::filesystem::path& file, std::string_view text) {
   std::ofstream out(file, std::ios::binary);
   out << text << std::flush;
   if (!out) throw UserError(fmt::format("cannot write {}: {}; check that path", file.string(), std::strerror(errno)));
+  sync_tree(file);
 }
 
 }  // namespace breakwater::cli

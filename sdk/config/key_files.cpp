@@ -11,6 +11,7 @@
 #include "sdk/config/cluster_config.hpp"
 #include "store/files/durable_file.hpp"
 #include "store/files/system_errors.hpp"
+#include "store/files/durable_tree.hpp"
 
 namespace breakwater {
 
@@ -62,7 +63,7 @@ std::expected<SecretKeys, std::string> KeyFiles::make_spare() {
   if (const Changed changeable = can_change(); !changeable) return std::unexpected(changeable.error());
   const SecretKeys keys = SecretKeys::random();
   std::error_code reported_below;
-  std::filesystem::create_directories(directory_, reported_below);
+  create_directories_durably(directory_, reported_below);
   if (const Changed written = write(file_of_spare(keys), keys); !written) return std::unexpected(written.error());
   return keys;
 }

@@ -13,7 +13,6 @@
 #include <set>
 #include <utility>
 
-#include "core/mutant.hpp"
 #include "store/files/durable_file.hpp"
 #include "store/files/file_descriptor.hpp"
 #include "store/files/system_errors.hpp"
@@ -23,6 +22,10 @@
 #include "store/lmdb/mapped_pages.hpp"
 #include "store/lmdb/preallocator.hpp"
 #include "store/lmdb/transaction_size.hpp"
+#include "store/files/bad_sectors.hpp"
+#include "store/files/durable_tree.hpp"
+#include "store/lmdb/snapshot_locks.hpp"
+#include "store/mapping_faults.hpp"
 
 namespace breakwater {
 
@@ -49,7 +52,9 @@ struct LmdbDisk::Environment {
   std::optional<FileIdentity> identity;
   std::uint64_t transaction = 0;  // the last one that this process has seen
   int lock_fd = -1;               // held by a writer
-  int reader_lock_fd = -1;        // held by a reader that may not write LMDB's lock file
+  std::optional<SnapshotPins> pins;  // set for a writer, as is the next
+  std::optional<ExitOnUnreadablePage> exit_on_unreadable_page;
+  mutable std::multiset<std::uint64_t> locked_snapshots;  // a reader's
   std::array<MDB_dbi, kTableCount> tables{};
   std::array<bool, kTableCount> present{};  // a reader may find that a table does not exist yet
   std::size_t map_bytes = 0;
@@ -60,24 +65,27 @@ struct LmdbDisk::Environment {
   bool is_disk_full = false;     // the disk is full: the map ends where the file does
   std::size_t wanted = 0;        // the most bytes that the last commit could need
   bool is_out_of_space = false;  // the last commit found no space, and none was freed since
+  bool cannot_overwrite = false;  // the last commit found no space for copy-on-write
   bool failed = false;           // a commit failed: nothing more may be written
   std::optional<Salvaged> salvaged;
   bool is_marked = false;    // nothing could be written since it was salvaged
   std::set<Frozen*> frozen;  // the live snapshots
 
   ~Environment() {
+    pins.reset();
     if (env != nullptr) mdb_env_close(env);
-    for (const int fd : {lock_fd, reader_lock_fd}) {
-      if (fd >= 0) ::close(fd);
-    }
+    if (lock_fd >= 0) ::close(lock_fd);
   }
+  std::multiset<std::uint64_t>* locks() const { return lock_fd >= 0 ? nullptr : &locked_snapshots; }
+  ReadSnapshot snapshot() const { return {env, locks()}; }
   std::expected<void, StoreError> scan(MDB_txn* txn, Table table, ByteView from, const RecordVisitor& visit) const;
-  std::expected<void, StoreError> scan_at_once(Table table, ByteView from, const RecordVisitor& visit) const;
-  bool lock_directory(int& fd, int kind) const;
+  // These two return false if a reader must discard what it has visited (ReadSnapshot::is_intact).
+  std::expected<bool, StoreError> scan_in(const ReadSnapshot& txn, Table table, ByteView from, const RecordVisitor& visit) const;
+  std::expected<bool, StoreError> scan_at_once(Table table, ByteView from, const RecordVisitor& visit) const;
+  bool lock_directory();
   // Opens LMDB's files, and the tables in them.
-  int open_environment(bool writes, unsigned flags);
   std::expected<void, StoreError> open_files(bool writes);
-  std::expected<void, StoreError> open_tables(bool writes);
+  std::expected<void, StoreError> open_tables(Transaction& txn, bool writes);
 
   // --- call these only between transactions; they return LMDB status codes
   std::size_t allocated_bytes() const { return preallocator.bytes() / page_bytes(env) * page_bytes(env); }
@@ -86,7 +94,6 @@ struct LmdbDisk::Environment {
   int grow();
   int write(std::span<const Record* const> records);
   int write_nothing();
-  int reap_readers() const;
   void note_read(std::size_t bytes) const;
 
   StoreError error(const std::string& action, int status) const {
@@ -104,7 +111,7 @@ struct LmdbDisk::Environment {
     rlimit files{};
     if (::getrlimit(RLIMIT_FSIZE, &files) == 0 && preallocator.bytes() + Preallocator::kStep > files.rlim_cur)
       return reached(WaitCause::file_size_limit, fmt::format("{}: {}", fix_for_errno(EFBIG), directory.string()));
-    if (is_disk_full) return {fmt::format("{}: the disk is full; free space on it", directory.string()), true};
+    if (is_disk_full || cannot_overwrite) return {fmt::format("{}: the disk is full; free space on it", directory.string()), true};
     return reached(WaitCause::full_store, fmt::format("{}: the store has reached its greatest size of {} MiB",
                                                       directory.string(), size.max_map_bytes >> 20));
   }
@@ -125,18 +132,15 @@ class LmdbDisk::Frozen final : public FrozenTable {
   // Returns LMDB's status. After a failure, the snapshot is lost when the table changes, as if the disk had grown.
   int pin() {
     if (txn_ != nullptr || changes_ != changes()) return 0;
-    txn_ = begin_reading(environment_.env);
-    const int status = txn_->status();
+    txn_ = std::make_unique<ReadSnapshot>(environment_.env, environment_.locks());
+    const int status = (*txn_)->status();
     if (status != 0) release();
     return status;
   }
   void release() { txn_.reset(); }
   std::expected<bool, StoreError> scan(ByteView from, const RecordVisitor& visit) const override {
     if (txn_ == nullptr && changes_ != changes()) return false;
-    const auto done = txn_ != nullptr ? environment_.scan(txn_->get(), table_, from, visit)
-                                      : environment_.scan_at_once(table_, from, visit);
-    if (!done) return std::unexpected(done.error());
-    return true;
+    return txn_ != nullptr ? environment_.scan_in(*txn_, table_, from, visit) : environment_.scan_at_once(table_, from, visit);
   }
 
  private:
@@ -145,7 +149,7 @@ class LmdbDisk::Frozen final : public FrozenTable {
   Environment& environment_;
   const Table table_;
   const std::uint64_t changes_;  // the table's change count when it was frozen
-  std::unique_ptr<Transaction> txn_;
+  std::unique_ptr<ReadSnapshot> txn_;
 };
 
 int LmdbDisk::Environment::set_map(std::size_t bytes) {
@@ -174,6 +178,7 @@ int LmdbDisk::Environment::write(std::span<const Record* const> records) {
   for (Frozen* reader : frozen) {
     if (std::ranges::find(records, reader->table(), &Record::table) != records.end()) reader->pin();
   }
+  auto before = begin_reading(env);
   Transaction txn(env, 0);
   int status = txn.status();
   TableCursor cursor(txn.get(), tables);
@@ -193,6 +198,7 @@ int LmdbDisk::Environment::write(std::span<const Record* const> records) {
   cursor.close();  // before its transaction ends
   if (status == 0) status = txn.commit();
   if (status != 0) return status;
+  if (pins) pins->keep_if_locked(std::move(before));
   for (const Record* record : records) ++changes[static_cast<std::size_t>(record->table)];
   return 0;
 }
@@ -209,19 +215,11 @@ int LmdbDisk::Environment::write_nothing() {
   return status == 0 ? txn.commit() : status;
 }
 
-// Clears and counts the readers that died in a transaction. Until then, LMDB keeps the pages that they were reading.
-int LmdbDisk::Environment::reap_readers() const {
-  int dead = 0;
-  if (!mutant(Mutant::dead_readers_stay)) mdb_reader_check(env, &dead);
-  return dead;
-}
-
 void LmdbDisk::Environment::note_read(std::size_t bytes) const {
   read_since_cleanup += bytes;
   if (read_since_cleanup < kReadBetweenCleanups) return;
   read_since_cleanup = 0;
-  mdb_filehandle_t file;
-  if (mdb_env_get_fd(env, &file) == 0) limit_mapped_pages(file, kMaxMappedBytes);
+  limit_mapped_pages(descriptor_of(env), kMaxMappedBytes);
 }
 
 LmdbDisk::LmdbDisk(std::unique_ptr<Environment> environment) : environment_(std::move(environment)) {}
@@ -229,10 +227,10 @@ LmdbDisk::~LmdbDisk() = default;
 
 std::uint64_t LmdbDisk::bytes_in(Table table) const {
   const Environment& e = *environment_;
-  Transaction txn(e.env, MDB_RDONLY);
+  const ReadSnapshot txn = e.snapshot();
   MDB_stat stat{};
   const MDB_dbi dbi = e.tables[static_cast<std::size_t>(table)];
-  if (txn.status() != 0 || mdb_stat(txn.get(), dbi, &stat) != 0) return 0;
+  if (txn->status() != 0 || mdb_stat(txn->get(), dbi, &stat) != 0) return 0;
   return (stat.ms_branch_pages + stat.ms_leaf_pages + stat.ms_overflow_pages) * std::uint64_t{stat.ms_psize};
 }
 
@@ -269,10 +267,27 @@ std::expected<void, StoreError> LmdbDisk::copy_compacted_to(const std::filesyste
 }
 
 // It copies page by page, so that an audit of the copy also sees any damage.
-std::expected<void, StoreError> LmdbDisk::copy_to(const std::filesystem::path& directory) const {
-  const int status = mdb_env_copy(environment_->env, directory.c_str());
-  if (status == 0) return {};
-  return std::unexpected(environment_->error(fmt::format("cannot copy it to {}", directory.string()), status));
+std::expected<bool, StoreError> LmdbDisk::copy_to(const std::filesystem::path& directory) const {
+  const Environment& e = *environment_;
+  const auto failure = [&](int status) {
+    return std::unexpected(e.error(fmt::format("cannot copy it to {}", directory.string()), status));
+  };
+  const FileDescriptor out(::open((directory / kDataFile).c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+  if (!out.is_open()) return failure(errno);
+  const ReadSnapshot txn = e.snapshot();
+  if (txn->status() != 0) return failure(txn->status());
+
+  // The meta pages come first. If they are of a later commit, the snapshot protects that one's pages too.
+  const int in = descriptor_of(e.env);
+  auto copied = copy_sectors(in, out.get(), 0, 2 * page_bytes(e.env));
+  if (copied) copied = copy_sectors(in, out.get(), copied->bytes, used_bytes(e.env));
+  if (!copied) return failure(copied.error());
+  const bool is_intact = txn.is_intact();
+
+  // The copy must hold no commit that a power loss could still take back.
+  if ((::fdatasync(in) != 0 && errno == EIO) || ::fsync(out.get()) != 0) return failure(errno);
+  if (const auto named = sync_directory(directory); !named) return failure(named.error());
+  return is_intact;
 }
 
 const std::optional<Salvaged>& LmdbDisk::salvaged() const { return environment_->salvaged; }
@@ -294,10 +309,10 @@ std::expected<std::unique_ptr<LmdbDisk>, StoreError> LmdbDisk::open(const std::f
         write_failure_marker(directory).string())});
   }
   if (writes && !std::filesystem::exists(directory, failure)) {
-    std::filesystem::create_directories(directory, failure);
+    create_directories_durably(directory, failure);
     if (!failure) std::filesystem::permissions(directory, std::filesystem::perms::owner_all, failure);
     if (failure)
-      return std::unexpected(StoreError{fmt::format("{}: cannot create: {}", directory.string(), failure.message())});
+      return std::unexpected(StoreError{.message = fmt::format("{}: cannot create: {}", directory.string(), failure.message()), .is_transient = is_transient_errno(failure.value())});
   }
   if (!writes && !has_file) {
     return std::unexpected(
@@ -307,7 +322,7 @@ std::expected<std::unique_ptr<LmdbDisk>, StoreError> LmdbDisk::open(const std::f
     if (auto error = sparse_file_error(directory / kDataFile)) return std::unexpected(std::move(*error));
   }
   if (writes) {
-    if (!e->lock_directory(e->lock_fd, LOCK_EX))
+    if (!e->lock_directory())
       return std::unexpected(errno == EWOULDBLOCK ? store_in_use(directory) : e->error("cannot open", errno));
     auto salvaged = salvage_if_marked(directory);
     if (!salvaged) return std::unexpected(std::move(salvaged.error()));
@@ -316,12 +331,7 @@ std::expected<std::unique_ptr<LmdbDisk>, StoreError> LmdbDisk::open(const std::f
   if (verify) {
     if (auto sound = verify(); !sound) return std::unexpected(std::move(sound.error()));
   }
-  if (is_own_pid_taken(directory)) {
-    return std::unexpected(StoreError::transient(fmt::format(
-        "{} is open in a process of another container that also has pid {}", directory.string(), ::getpid())));
-  }
   if (auto opened = e->open_files(writes); !opened) return std::unexpected(std::move(opened.error()));
-  if (auto opened = e->open_tables(writes); !opened) return std::unexpected(std::move(opened.error()));
   if (e->salvaged) {
     const std::uint64_t last_good = last_transaction(e->env);
     const int status = e->write_nothing();
@@ -335,54 +345,43 @@ std::expected<std::unique_ptr<LmdbDisk>, StoreError> LmdbDisk::open(const std::f
 }
 
 // We lock the directory itself, so that the lock needs no file.
-bool LmdbDisk::Environment::lock_directory(int& fd, int kind) const {
-  fd = ::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  return fd >= 0 && ::flock(fd, kind | LOCK_NB) == 0;
-}
-
-int LmdbDisk::Environment::open_environment(bool writes, unsigned flags) {
-  if (env != nullptr) mdb_env_close(std::exchange(env, nullptr));  // left from a failed attempt
-  int status = mdb_env_create(&env);
-  if (status == 0) status = mdb_env_set_maxdbs(env, 16);
-  const std::size_t bytes = writes ? std::min(size.initial_map_bytes, size.max_map_bytes) : reader_map_bytes(directory);
-  if (status == 0) status = mdb_env_set_mapsize(env, bytes);
-  return status == 0 ? mdb_env_open(env, directory.c_str(), flags, 0600) : status;
+bool LmdbDisk::Environment::lock_directory() {
+  lock_fd = ::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  return lock_fd >= 0 && ::flock(lock_fd, LOCK_EX | LOCK_NB) == 0;
 }
 
 std::expected<void, StoreError> LmdbDisk::Environment::open_files(bool writes) {
+  handle_mapping_faults();
+  if (writes) exit_on_unreadable_page.emplace();
   int status = writes && !std::filesystem::exists(directory / kDataFile) ? create_data_file(directory) : 0;
-  // Default durability. NOTLS: read transactions belong to their object, not to the thread.
-  const unsigned flags = MDB_NOTLS | (writes ? 0u : MDB_RDONLY);
-  if (!writes && !may_write_lock_file(directory)) status = EACCES;
-  if (status == 0) status = preallocate_lock_file(directory / kLockFile);
-  if (status == 0) status = open_environment(writes, flags);
-  if (status == 0 && writes && has_stale_lock_file(env)) {
-    status = ::unlink((directory / kLockFile).c_str()) == 0 ? preallocate_lock_file(directory / kLockFile) : errno;
-    if (status == 0) status = open_environment(writes, flags);
-  }
-  // Even a reader must write LMDB's lock file. If it cannot, as in a read-only copy, a lock on the directory keeps
-  // writers out instead.
-  if ((status == EACCES || status == ENOSPC) && !writes && lock_directory(reader_lock_fd, LOCK_SH)) {
-    status = open_environment(writes, flags | MDB_NOLOCK);
+  if (status == 0) status = mdb_env_create(&env);
+  if (status == 0) status = mdb_env_set_maxdbs(env, 16);
+  const std::size_t bytes = writes ? std::min(size.initial_map_bytes, size.max_map_bytes) : reader_map_bytes(directory);
+  if (status == 0) status = mdb_env_set_mapsize(env, bytes);
+  if (status == 0) {
+    status = writes ? open_with_private_lock_file(env, directory)
+                    : mdb_env_open(env, directory.c_str(), MDB_RDONLY | MDB_NOLOCK | MDB_NOTLS, 0600);
   }
   if (status != 0) return std::unexpected(error("cannot open", status));
-  reap_readers();
+
   MDB_envinfo info;
   mdb_env_info(env, &info);
   map_bytes = info.me_mapsize;
   if (!writes && map_bytes > reader_map_bytes(directory)) return std::unexpected(error("cannot open", MDB_INVALID));
-  if (!writes) return {};
-  mdb_env_get_fd(env, &data_fd);
+  if (!writes) return open_tables(*snapshot(), writes);
+
+  pins.emplace(env, lock_fd);
+  data_fd = descriptor_of(env);
   identity = identity_of(data_fd, "");
   preallocator = Preallocator(data_fd);
   status = preallocator.cut_at_hole(used_bytes(env));
   if (status == 0) status = reserve_space(kPreallocatedBytes);
   if (status != 0) return std::unexpected(error("cannot take space", status));
-  return {};
+  Transaction txn(env, 0);
+  return open_tables(txn, writes);
 }
 
-std::expected<void, StoreError> LmdbDisk::Environment::open_tables(bool writes) {
-  Transaction txn(env, writes ? 0u : MDB_RDONLY);
+std::expected<void, StoreError> LmdbDisk::Environment::open_tables(Transaction& txn, bool writes) {
   if (txn.status() != 0) return std::unexpected(error("cannot read", txn.status()));
   for (std::size_t t = 0; t < kTableCount; ++t) {
     const std::string name(name_of(static_cast<Table>(t)));
@@ -414,6 +413,8 @@ std::expected<void, StoreError> LmdbDisk::commit_all(std::span<const Record* con
   const std::uint64_t last_good = last_transaction(e.env);
   if (e.identity && last_good != e.transaction) return check_in_place();
   e.wanted = std::max(kPreallocatedBytes, max_bytes_of(e.env, e.tables, records));
+  e.cannot_overwrite = lacks_space_to_overwrite(e.data_fd, e.wanted);
+  if (e.cannot_overwrite) return std::unexpected(e.no_space());
   int status = e.reserve_space(e.wanted);
   if (status == 0) status = e.write(records);
   while (status == MDB_MAP_FULL) {
@@ -432,7 +433,6 @@ std::expected<void, StoreError> LmdbDisk::commit_all(std::span<const Record* con
     if (auto in_place = check_in_place(); !in_place) return in_place;  // after the sync, so that no moment is missed
     // While the mark exists, the check accepts the loss of this transaction. So remove it before anybody relies on it.
     if (std::exchange(e.is_marked, false)) clear_write_failure(e.path);
-    e.reap_readers();
     limit_mapped_pages(e.data_fd, 0);  // the next checkpoint needs other pages
     return {};
   }
@@ -440,9 +440,8 @@ std::expected<void, StoreError> LmdbDisk::commit_all(std::span<const Record* con
   e.failed = true;
   StoreError failure = e.error("a transaction failed", status);
   if (e.lock_fd >= 0 && !mark_write_failure(e.path, last_good)) {  // a reader's commit was refused, and wrote nothing
-    failure.is_transient = false;
     failure.message += fmt::format(
-        "; {} cannot be written: restart this machine before this replica, or it may trust what is not on disk",
+        "; {} cannot be written: if this process ends before it is, restart this machine before this replica, or it may trust what is not on disk",
         write_failure_marker(e.directory).string());
   }
   return std::unexpected(std::move(failure));
@@ -452,10 +451,11 @@ std::expected<void, StoreError> LmdbDisk::commit_all(std::span<const Record* con
 // here, because the commit will hit them again.
 bool LmdbDisk::may_have_space() {
   Environment& e = *environment_;
+  if (e.cannot_overwrite) return !lacks_space_to_overwrite(e.data_fd, e.wanted);
   if (!e.is_out_of_space) return true;
   const std::size_t had = e.preallocator.bytes();
   const int status = e.reserve_space(e.wanted);
-  e.is_out_of_space = status == 0 && e.is_disk_full && e.preallocator.bytes() == had && e.reap_readers() == 0;
+  e.is_out_of_space = status == 0 && e.is_disk_full && e.preallocator.bytes() == had && !(e.pins && e.pins->release_unlocked());
   return !e.is_out_of_space;
 }
 
@@ -466,17 +466,18 @@ std::expected<std::optional<Bytes>, StoreError> LmdbDisk::get(Table table, ByteV
     return false;
   });
   if (!scanned) return std::unexpected(scanned.error());
+  if (!*scanned) return get(table, key);
   return found;
 }
 
 std::expected<void, StoreError> LmdbDisk::scan(Table table, ByteView from, const RecordVisitor& visit) const {
-  if (environment_->lock_fd >= 0) return environment_->scan_at_once(table, from, visit);
+  if (environment_->lock_fd >= 0) {
+    if (const auto read = environment_->scan_at_once(table, from, visit); !read) return std::unexpected(read.error());
+    return {};
+  }
   std::vector<std::pair<Bytes, Bytes>> piece;
   std::optional<Bytes> last;  // the last key of the previous piece
-  struct statvfs mount{};
-  const bool pins_no_pages = ::statvfs(where().c_str(), &mount) == 0 && (mount.f_flag & ST_RDONLY) != 0;
   for (std::size_t max_bytes = kPieceBytes;;) {
-    const std::uint64_t transaction = last_transaction(environment_->env);
     bool goes_on = !last;
     std::size_t bytes = 0;
     piece.clear();
@@ -485,13 +486,12 @@ std::expected<void, StoreError> LmdbDisk::scan(Table table, ByteView from, const
       piece.emplace_back(Bytes(key.begin(), key.end()), Bytes(value.begin(), value.end()));
       return (bytes += key.size() + value.size()) < max_bytes;
     });
-    // On a read-only mount, LMDB cannot tell the writer about this reader. Two commits later, its pages may be reused.
-    if (pins_no_pages && last_transaction(environment_->env) > transaction + 1) {
+    if (!read) return std::unexpected(read.error());
+    if (!*read) {
       max_bytes /= 2;
       continue;
     }
     max_bytes = std::min(2 * max_bytes + 1, kPieceBytes);
-    if (!read) return read;
     if (!goes_on) {
       return std::unexpected(StoreError::not_of_the_store(
           fmt::format("{}: its replica has dropped {}/{} before the next records could be read; try again", where(),
@@ -505,12 +505,17 @@ std::expected<void, StoreError> LmdbDisk::scan(Table table, ByteView from, const
   }
 }
 
-std::expected<void, StoreError> LmdbDisk::Environment::scan_at_once(Table table, ByteView from,
-                                                                    const RecordVisitor& visit) const {
-  if (!present[static_cast<std::size_t>(table)]) return {};
-  const auto txn = begin_reading(env);
+std::expected<bool, StoreError> LmdbDisk::Environment::scan_at_once(Table table, ByteView from, const RecordVisitor& visit) const {
+  return present[static_cast<std::size_t>(table)] ? scan_in(snapshot(), table, from, visit) : true;
+}
+
+std::expected<bool, StoreError> LmdbDisk::Environment::scan_in(const ReadSnapshot& txn, Table table, ByteView from, const RecordVisitor& visit) const {
   if (txn->status() != 0) return std::unexpected(error("cannot read", txn->status()));
-  return scan(txn->get(), table, from, visit);
+  if (!txn.is_intact()) return false;
+  const auto done = scan(txn->get(), table, from, visit);
+  if (!txn.is_intact()) return false;
+  if (!done) return std::unexpected(done.error());
+  return true;
 }
 
 std::expected<void, StoreError> LmdbDisk::Environment::scan(MDB_txn* txn, Table table, ByteView from,
@@ -538,7 +543,7 @@ std::expected<void, StoreError> LmdbDisk::Environment::scan(MDB_txn* txn, Table 
 std::expected<void, StoreError> LmdbDisk::find_replaced(
     std::span<const Record> records, const std::function<void(const Record& record, ByteView before)>& visit) const {
   const Environment& e = *environment_;
-  const auto txn = begin_reading(e.env);
+  const ReadSnapshot txn = e.snapshot();
   int status = txn->status();
   TableCursor cursor(txn->get(), e.tables);
   for (const Record& record : records) {
@@ -563,15 +568,16 @@ std::expected<std::optional<Bytes>, StoreError> LmdbDisk::last_key(Table table) 
   const Environment& e = *environment_;
   const std::size_t t = static_cast<std::size_t>(table);
   if (!e.present[t]) return std::optional<Bytes>{};
-  const auto txn = begin_reading(e.env);
+  const ReadSnapshot txn = e.snapshot();
   if (txn->status() != 0) return std::unexpected(e.error("cannot read", txn->status()));
   Cursor cursor(txn->get(), e.tables[t]);
   MDB_val key{}, value{};
   const int status = cursor.status() == 0 ? cursor.move(key, value, MDB_LAST) : cursor.status();
+  const Bytes found(bytes_of(key).begin(), bytes_of(key).end());
+  if (!txn.is_intact()) return last_key(table);
   if (status == MDB_NOTFOUND) return std::optional<Bytes>{};
   if (status != 0) return std::unexpected(e.error("cannot read", status));
-  const ByteView found = bytes_of(key);
-  return std::optional<Bytes>(Bytes(found.begin(), found.end()));
+  return found;
 }
 
 }  // namespace breakwater

@@ -27,10 +27,9 @@ struct StoreSize {
 // the file. LMDB then refuses a transaction that does not fit before it writes anything, and the commit reports a lack
 // of space. Any other failure of a commit marks the store for salvage (store/lmdb/salvage.hpp).
 //
-// A store is not opened while another process with this one's pid has it open (store/lmdb/lmdb_files.hpp).
-//
 // LMDB cannot reuse pages that a reader in another process holds. So a read-only disk reads piece by piece, and ends
-// each transaction before the caller sees the data. A writer also looks for readers that have died.
+// each transaction before the caller sees the data. It writes nothing, and never waits for the writer
+// (store/lmdb/snapshot_locks.hpp).
 class LmdbDisk final : public Disk {
  public:
   // Checks the file before LMDB opens it. It runs under the store's lock, and after the salvage that follows a failed
@@ -62,9 +61,9 @@ class LmdbDisk final : public Disk {
   bool is_low_on_space() const override;
   std::expected<std::unique_ptr<FrozenTable>, StoreError> freeze(Table table) override;
   std::string where() const override;
-  // Writes data.mdb into `directory`, as of the last commit. A writer in another process goes on meanwhile,
-  // but cannot reuse pages until the copy is done.
-  std::expected<void, StoreError> copy_to(const std::filesystem::path& directory) const;
+  // Writes a new, synced data.mdb into `directory`, as of the last commit. A writer in another process goes on
+  // meanwhile, but cannot reuse pages until the copy is done. Returns false if it may have done so all the same.
+  std::expected<bool, StoreError> copy_to(const std::filesystem::path& directory) const;
   // Writes a synced copy without the free pages to a new file of this user. After an error, a part of it may be left.
   std::expected<void, StoreError> copy_compacted_to(const std::filesystem::path& file) const;
   // Describes the copy that was made at opening, if a sync had failed.

@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/stat.h>
+#include <sys/mman.h>
 
 #include <cerrno>
 
@@ -23,17 +24,32 @@ StoreError store_in_use(const std::filesystem::path& directory) {
   return StoreError::transient(fmt::format("{} is in use by another process", directory.string()));
 }
 
-// A process that reads locks the byte of lock.mdb whose offset is its pid.
-bool is_own_pid_taken(const std::filesystem::path& directory) {
-  const FileDescriptor file(::open((directory / kLockFile).c_str(), O_RDONLY | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC));
-  struct flock byte{F_WRLCK, SEEK_SET, ::getpid(), 1, 0};
-  return ::fcntl(file.get(), F_GETLK, &byte) == 0 && byte.l_type != F_UNLCK && byte.l_len != 0;
-}
+// LMDB looks for both files in one directory. So it gets a temporary one with two links.
+int open_with_private_lock_file(MDB_env* env, const std::filesystem::path& directory) {
+  const FileDescriptor store(::open(directory.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
+  if (!store.is_open()) return errno;
+  const FileDescriptor memory(::memfd_create(kLockFile, MFD_CLOEXEC));
+  if (!memory.is_open()) return errno;
+  const auto path_of = [](const FileDescriptor& file) { return fmt::format("/proc/self/fd/{}", file.get()); };
+  const bool has_proc = ::access(path_of(memory).c_str(), F_OK) == 0;  // without it, LMDB makes a file beside the link
+  const auto data = (has_proc ? std::filesystem::path(path_of(store)) : absolute(directory)) / kDataFile;
 
-bool may_write_lock_file(const std::filesystem::path& directory) {
-  struct stat file{};
-  if (::lstat((directory / kLockFile).c_str(), &file) != 0) return errno == ENOENT;  // LMDB makes one
-  return S_ISREG(file.st_mode) && file.st_nlink == 1 && file.st_size <= (1 << 20);
+  std::error_code error, ignored;
+  for (const char* const parent : {"/dev/shm", "/tmp", directory.c_str()}) {
+    std::string name = fmt::format("{}/breakwater-links-XXXXXX", parent);
+    if (::mkdtemp(name.data()) == nullptr) {
+      error.assign(errno, std::generic_category());
+      continue;
+    }
+    const std::filesystem::path links = name;
+    create_symlink(data, links / kDataFile, error);
+    if (!error && has_proc) create_symlink(path_of(memory), links / kLockFile, error);
+    // Default durability. NOTLS: read transactions belong to their object, not to the thread.
+    const int status = error ? 0 : mdb_env_open(env, links.c_str(), MDB_NOTLS, 0600);
+    for (const auto& made : {links / kDataFile, links / kLockFile, links}) remove(made, ignored);
+    if (!error) return status;
+  }
+  return error.value();
 }
 
 int create_data_file(const std::filesystem::path& directory) {
@@ -53,11 +69,6 @@ std::uint64_t last_transaction(MDB_env* env) {
   MDB_envinfo info;
   mdb_env_info(env, &info);
   return info.me_last_txnid;
-}
-
-bool has_stale_lock_file(MDB_env* env) {
-  const Transaction next(env, 0);
-  return next.status() == 0 && mdb_txn_id(next.get()) != last_transaction(env) + 1;
 }
 
 std::optional<StoreError> lmdb_version_error() {

@@ -1,4 +1,4 @@
-// The two files of an LMDB environment, data.mdb and lock.mdb, and the checks before LMDB may open them.
+// The files of an LMDB environment, and the checks before LMDB may open them.
 #pragma once
 
 #include <cstdint>
@@ -20,21 +20,15 @@ std::optional<FileIdentity> identity_of(int fd, const std::filesystem::path& pat
 
 StoreError store_in_use(const std::filesystem::path& directory);
 
-// A reader writes only to a lock file that is small, regular, and has no other name.
-bool may_write_lock_file(const std::filesystem::path& directory);
-
-// LMDB tells its readers apart by their pids, but processes in two containers can have the same one. Each would then
-// release the other's pages. A process that finds its pid taken can continue in a child.
-bool is_own_pid_taken(const std::filesystem::path& directory);
+// Opens the store in `directory` for writing. LMDB's lock file is in this process's memory, because a write to a mapped
+// file can need disk space. So the caller must keep other writers out. Returns an LMDB or system error code.
+int open_with_private_lock_file(MDB_env* env, const std::filesystem::path& directory);
 
 // Creates an empty store atomically: after a power failure, the file is either complete or absent.
 int create_data_file(const std::filesystem::path& directory);
 
 // Returns the id of the last transaction that was committed to the data file.
 std::uint64_t last_transaction(MDB_env* env);
-
-// A writer uses a lock file only if it agrees with the data file on the last transaction.
-bool has_stale_lock_file(MDB_env* env);
 
 // Returns an error unless the library is LMDB 0.9. Another version may write files that store/lmdb/lmdb_pages.hpp
 // cannot read, so a replica would refuse its own store at the next start.

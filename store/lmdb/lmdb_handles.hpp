@@ -8,6 +8,7 @@
 #include <memory>
 #include <optional>
 #include <utility>
+#include <cerrno>
 
 #include "core/engine/record.hpp"
 #include "store/layout.hpp"
@@ -17,6 +18,13 @@ namespace breakwater {
 inline MDB_val view_of(ByteView bytes) { return {bytes.size(), const_cast<std::uint8_t*>(bytes.data())}; }
 inline ByteView bytes_of(const MDB_val& value) {
   return {static_cast<const std::uint8_t*>(value.mv_data), value.mv_size};
+}
+
+// LMDB's own descriptor of data.mdb.
+inline int descriptor_of(MDB_env* env) {
+  int file = -1;
+  mdb_env_get_fd(env, &file);
+  return file;
 }
 
 // A transaction that aborts unless it was committed.
@@ -30,7 +38,12 @@ class Transaction {
   Transaction& operator=(const Transaction&) = delete;
   int status() const { return status_; }
   MDB_txn* get() const { return txn_; }
-  int commit() { return mdb_txn_commit(std::exchange(txn_, nullptr)); }  // LMDB frees it, whatever the outcome
+  // LMDB frees it, whatever the outcome. It reports a write that a full disk has cut short as EIO, without an errno.
+  int commit() {
+    errno = 0;
+    const int status = mdb_txn_commit(std::exchange(txn_, nullptr));
+    return status == EIO && (errno == 0 || errno == ENOSPC) ? ENOSPC : status;
+  }
 
  private:
   MDB_txn* txn_ = nullptr;

@@ -1,15 +1,41 @@
 #include "store/lmdb/preallocator.hpp"
 
 #include <fcntl.h>
-#include <sys/stat.h>
 #include <unistd.h>
+#include <linux/fiemap.h>
+#include <linux/fs.h>
+#include <linux/magic.h>
+#include <sys/ioctl.h>
+#include <sys/vfs.h>
 
 #include <algorithm>
 #include <cerrno>
+#include <vector>
 
 #include "store/files/system_errors.hpp"
 
 namespace breakwater {
+
+namespace {
+
+bool has_shared_blocks(int file) {
+  constexpr std::uint32_t kExtents = 256;
+  std::vector<std::uint64_t> buffer((sizeof(fiemap) + kExtents * sizeof(fiemap_extent)) / sizeof(std::uint64_t));
+  auto* const map = reinterpret_cast<fiemap*>(buffer.data());
+  map->fm_length = FIEMAP_MAX_OFFSET;
+  map->fm_extent_count = kExtents;
+  while (::ioctl(file, FS_IOC_FIEMAP, map) == 0 && map->fm_mapped_extents > 0) {
+    for (std::uint32_t i = 0; i < map->fm_mapped_extents; ++i) {
+      const fiemap_extent& extent = map->fm_extents[i];
+      if ((extent.fe_flags & FIEMAP_EXTENT_SHARED) != 0) return true;
+      if ((extent.fe_flags & FIEMAP_EXTENT_LAST) != 0) return false;
+      map->fm_start = extent.fe_logical + extent.fe_length;
+    }
+  }
+  return false;
+}
+
+}  // namespace
 
 Preallocator::Preallocator(int file)
     : file_(file), bytes_(static_cast<std::size_t>(std::max<off_t>(0, ::lseek(file, 0, SEEK_END)))) {}
@@ -35,14 +61,12 @@ std::expected<bool, int> Preallocator::grow_to(std::size_t bytes) {
   return true;
 }
 
-int preallocate_lock_file(const std::filesystem::path& file) {
-  constexpr off_t kLockFileBytes = 8192;  // with LMDB's usual 126 readers
-  struct stat found{};
-  if (::lstat(file.c_str(), &found) == 0 && found.st_blocks > 0) return 0;  // closing it would drop its locks
-  const int lock = ::open(file.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
-  const int error = lock < 0 ? errno : ::posix_fallocate(lock, 0, kLockFileBytes);
-  if (lock >= 0) ::close(lock);
-  return is_no_space_errno(error) ? ENOSPC : 0;
+bool lacks_space_to_overwrite(int file, std::size_t bytes) {
+  constexpr std::uint32_t kZfsMagic = 0x2fc12fc1;
+  struct statfs volume{};
+  if (::fstatfs(file, &volume) != 0 || volume.f_bavail * static_cast<std::uint64_t>(volume.f_bsize) >= bytes) return false;
+  const auto kind = static_cast<std::uint32_t>(volume.f_type);
+  return kind == BTRFS_SUPER_MAGIC || kind == kZfsMagic || has_shared_blocks(file);
 }
 
 }  // namespace breakwater

@@ -4,7 +4,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <expected>
-#include <filesystem>
 
 namespace breakwater {
 
@@ -31,8 +30,8 @@ class Preallocator {
   std::size_t without_holes_ = 0;  // allocated up to here; a sparse copy may have holes after that
 };
 
-// Allocates the space for a new lock file before LMDB opens it.
-// Returns 0 or ENOSPC; LMDB reports any other failure.
-int preallocate_lock_file(const std::filesystem::path& file);
+// A copy-on-write file system needs free space even to overwrite a block, and so does a file that shares its blocks
+// with a copy. Returns whether that holds for `file`, and fewer than `bytes` are free.
+bool lacks_space_to_overwrite(int file, std::size_t bytes);
 
 }  // namespace breakwater

@@ -5,23 +5,43 @@
 #include <unistd.h>
 
 #include <fmt/format.h>
+#include <sys/mman.h>
 #include <cerrno>
-#include <cstdlib>
 #include <cstring>
-#include <memory>
+#include <algorithm>
+#include <mutex>
 
 #include "store/files/durable_file.hpp"
 #include "store/files/file_descriptor.hpp"
 #include "store/files/system_errors.hpp"
 #include "store/layout.hpp"
+#include "store/files/bad_sectors.hpp"
+#include "store/lmdb/lmdb_check.hpp"
+#include "store/lmdb/lmdb_files.hpp"
 
 namespace breakwater {
 
 namespace {
 
 namespace fs = std::filesystem;
-constexpr std::size_t kBlock = std::size_t{1} << 20;
-constexpr std::size_t kAlignment = 4096;
+
+// The marks that found no space. They must outlive the disk that failed.
+struct OwedMark {
+  FileIdentity data_file;
+  std::optional<std::uint64_t> last_good;
+};
+std::mutex owed_marks_mutex;
+std::vector<OwedMark> owed_marks;
+
+std::optional<OwedMark> take_owed_mark(const fs::path& data_file) {
+  const std::optional<FileIdentity> file = identity_of(AT_FDCWD, data_file);
+  const std::lock_guard lock(owed_marks_mutex);
+  const auto found = std::ranges::find_if(owed_marks, [&](const OwedMark& mark) { return file && mark.data_file.is_same_file(*file); });
+  if (found == owed_marks.end()) return std::nullopt;
+  const OwedMark mark = *found;
+  owed_marks.erase(found);
+  return mark;
+}
 
 FileDescriptor open_file(const fs::path& path, int flags) {
   return FileDescriptor(::open(path.c_str(), flags | O_CLOEXEC, 0600));
@@ -43,28 +63,31 @@ FileDescriptor open_past_cache(const fs::path& path) {
   return file;
 }
 
+bool has_all_records(int file, std::size_t bytes, std::optional<std::uint64_t> last_good) {
+  void* const at = ::mmap(nullptr, bytes, PROT_READ, MAP_SHARED, file, 0);
+  if (at == MAP_FAILED) return false;
+  const FileCheck check = check_file({static_cast<std::uint8_t*>(at), bytes}, last_good);
+  ::munmap(at, bytes);
+  return !check.fault && std::ranges::all_of(check.content.tables, [](const auto& table) { return table.damaged == 0; });
+}
+
 std::expected<std::size_t, StoreError> copy_file_past_cache(const fs::path& from, const fs::path& to) {
   const FileDescriptor in = open_past_cache(from);
   if (!in.is_open()) return std::unexpected(failure(from, "cannot be read", errno));
-  const FileDescriptor out = open_file(to, O_WRONLY | O_CREAT | O_TRUNC);
+  const StoreError no_space = StoreError::transient(
+      fmt::format("{}: no space for a sound copy of the store; free space on this disk", to.string()));
+  std::error_code is_unknown;
+  if (fs::space(from, is_unknown).available < fs::file_size(from, is_unknown)) return std::unexpected(no_space);
+
+  const FileDescriptor out = open_file(to, O_RDWR | O_CREAT | O_TRUNC);
   if (!out.is_open()) return std::unexpected(failure(to, "cannot be made", errno));
-  const std::unique_ptr<void, decltype(&std::free)> block(std::aligned_alloc(kAlignment, kBlock), &std::free);
-  std::size_t done = 0;
-  for (;;) {
-    const ssize_t got = ::pread(in.get(), block.get(), kBlock, static_cast<off_t>(done));
-    if (got < 0) return std::unexpected(failure(from, "cannot be read", errno));
-    if (got == 0) break;
-    const ssize_t written = ::pwrite(out.get(), block.get(), static_cast<std::size_t>(got), static_cast<off_t>(done));
-    if (written < 0 && errno != ENOSPC && errno != EDQUOT)
-      return std::unexpected(failure(to, "cannot be written", errno));
-    if (written != got) {
-      return std::unexpected(StoreError::transient(
-          fmt::format("{}: no space for a sound copy of the store; free space on this disk", to.string())));
-    }
-    done += static_cast<std::size_t>(got);
-  }
+  const auto copied = copy_sectors(in.get(), out.get(), 0, SIZE_MAX);
+  if (!copied) return std::unexpected(copied.error() == ENOSPC ? no_space : failure(from, "cannot be copied", copied.error()));
   if (::fsync(out.get()) != 0) return std::unexpected(failure(to, "cannot be synced", errno));
-  return done;
+  // The disk may read that sector again later. So a copy that lacks a record must not replace the original.
+  if (copied->has_bad_sector && !has_all_records(out.get(), copied->bytes, last_good_transaction(from.parent_path())))
+    return std::unexpected(failure(from, "is damaged", EIO));
+  return copied->bytes;
 }
 
 // Returns false if a write by any process has failed, and this process is the first to learn of it.
@@ -82,7 +105,15 @@ fs::path write_failure_marker(const fs::path& directory) {
 
 // If the content is lost, the mark names no transaction. That only makes the check stricter.
 bool mark_write_failure(const fs::path& directory, std::optional<std::uint64_t> last_good) {
-  return write_mark(write_failure_marker(directory), last_good ? Writer().u64(*last_good).take() : Bytes());
+  const std::optional<FileIdentity> file = identity_of(AT_FDCWD, directory / kDataFile);
+  const bool exists = write_mark(write_failure_marker(directory), last_good ? Writer().u64(*last_good).take() : Bytes());
+  const int error = errno;
+  if (file && (!exists || (last_good && last_good_transaction(directory) != last_good))) {
+    const std::lock_guard lock(owed_marks_mutex);
+    owed_marks.push_back({*file, last_good});
+  }
+  errno = error;
+  return exists;
 }
 
 std::optional<std::uint64_t> last_good_transaction(const fs::path& directory) {
@@ -99,6 +130,10 @@ std::expected<std::optional<Salvaged>, StoreError> salvage_if_marked(const fs::p
   std::error_code ignored;
   fs::remove(fresh, ignored);  // left by an unfinished copy
   if (!fs::exists(data, ignored)) return std::nullopt;
+  if (const auto owed = take_owed_mark(data)) {
+    if (!mark_write_failure(directory, owed->last_good)) return std::unexpected(failure(mark, "cannot be made", errno));
+    if (owed->last_good && !last_good_transaction(directory)) return std::unexpected(failure(mark, "cannot be written", ENOSPC));
+  }
   if (!fs::exists(mark, ignored)) {
     if (syncs(data)) return std::nullopt;
     if (!mark_write_failure(directory)) return std::unexpected(failure(mark, "cannot be made", errno));

@@ -20,6 +20,7 @@
 #include "store/files/system_errors.hpp"
 #include "store/lmdb/lmdb_files.hpp"
 #include "store/repair.hpp"
+#include "store/mapping_faults.hpp"
 
 namespace breakwater {
 
@@ -49,6 +50,7 @@ std::expected<GuardVerdict, StoreError> check_locked(const std::filesystem::path
   if (file.get() < 0) return cannot("open");
   if (::fstat(file.get(), &status) != 0) return cannot("read");
   const auto size = static_cast<std::size_t>(status.st_size);
+  handle_mapping_faults();
   void* const at = ::mmap(nullptr, size, PROT_READ, MAP_SHARED, file.get(), 0);
   if (at == MAP_FAILED) return cannot("read");
   const std::shared_ptr<void> mapping(at, [size](void* begin) { ::munmap(begin, size); });
@@ -154,7 +156,6 @@ std::expected<GuardVerdict, StoreError> run_in_child(Check check, const std::fil
 
 // Tests only whether the store can be read. The caller finds any other problems.
 std::expected<GuardVerdict, StoreError> read_as_a_reader(const std::filesystem::path& directory) {
-  if (is_own_pid_taken(directory)) return run_in_child(read_as_a_reader, directory);
   if (const auto disk = WalDisk::open(directory, OpenMode::read_only)) {
     for (std::size_t t = 0; t < kTableCount; ++t) {
       static_cast<void>((*disk)->scan(static_cast<Table>(t), {}, [](ByteView, ByteView) { return true; }));

@@ -8,6 +8,7 @@
 
 #include "store/files/durable_file.hpp"
 #include "store/files/system_errors.hpp"
+#include "store/files/bad_sectors.hpp"
 
 namespace breakwater {
 
@@ -23,16 +24,30 @@ std::size_t offset_of(WalPosition at) {
   return (at.generation % 2 * WalFile::kBlocksPerHalf + at.block) * WalFile::kBlockBytes;
 }
 
-// Calls pread() or pwrite() until all is done. Some file systems accept O_DIRECT, but then refuse our alignment.
-bool transfer_all(auto call, int file, std::span<std::uint8_t> bytes, std::size_t offset) {
+// Some file systems accept O_DIRECT, but then refuse our alignment. Returns whether to try again without it.
+bool leaves_direct_io(int file, int error) {
+  return error == EINVAL && (::fcntl(file, F_GETFL) & O_DIRECT) != 0 && ::fcntl(file, F_SETFL, 0) == 0;
+}
+
+// These two return false, and set errno, if they fail.
+
+bool write_at(int file, ByteView bytes, std::size_t offset) {
   for (std::size_t done = 0; done < bytes.size();) {
-    const ssize_t count = call(file, bytes.data() + done, bytes.size() - done, static_cast<off_t>(offset + done));
+    const ssize_t count = ::pwrite(file, bytes.data() + done, bytes.size() - done, static_cast<off_t>(offset + done));
     if (count == 0) errno = EIO;
     if (count > 0) done += static_cast<std::size_t>(count);
-    else if (errno == EINVAL && (::fcntl(file, F_GETFL) & O_DIRECT) != 0) ::fcntl(file, F_SETFL, 0);
-    else if (errno != EINTR) return false;
+    else if (errno != EINTR && !leaves_direct_io(file, errno)) return false;
   }
   return true;
+}
+
+// An unreadable sector is no failure: it is not intact, like one with a wrong checksum.
+bool read_at(int file, std::span<std::uint8_t> bytes, std::size_t offset) {
+  auto read = read_sectors(file, bytes, offset);
+  if (!read && leaves_direct_io(file, read.error())) read = read_sectors(file, bytes, offset);
+  if (read && read->bytes == bytes.size()) return true;
+  errno = read ? EIO : read.error();
+  return false;
 }
 
 }  // namespace
@@ -123,7 +138,7 @@ std::uint64_t WalFile::newest_generation(const std::filesystem::path& directory)
   for (const std::size_t offset : {std::size_t{0}, kFileBytes / 2}) {
     Block block{};
     const auto generation_at = [&](std::size_t at) { return Reader(ByteView(block.bytes).subspan(at + 8)).u64(); };
-    if (transfer_all(::pread, log.descriptor(), block.bytes, offset) && generation_at(0) == generation_at(kSectorBytes))
+    if (read_at(log.descriptor(), block.bytes, offset) && generation_at(0) == generation_at(kSectorBytes))
       newest = std::max(newest, generation_at(0));
   }
   return newest;
@@ -148,14 +163,14 @@ bool WalFile::write_blocks(std::size_t offset, std::size_t count, WalPosition at
     std::copy(data.begin(), data.end(), std::ranges::copy(header.bytes(), sector.begin()).out);
     std::ranges::copy(Writer().u64(checksum_of(sector, offset + done)).bytes(), sector.begin());
   }
-  return transfer_all(::pwrite, descriptor(), bytes, offset);
+  return write_at(descriptor(), bytes, offset);
 }
 
 std::expected<void, StoreError> WalFile::read_blocks(std::size_t offset, std::size_t count,
                                                      const std::function<void(const Sector&)>& visit_intact) const {
   std::vector<Block> blocks(count);
   const std::span bytes(reinterpret_cast<std::uint8_t*>(blocks.data()), count * kBlockBytes);
-  if (!transfer_all(::pread, descriptor(), bytes, offset)) return std::unexpected(failed_call("read it"));
+  if (!read_at(descriptor(), bytes, offset)) return std::unexpected(failed_call("read it"));
   for (std::size_t done = 0; done < bytes.size(); done += kSectorBytes) {
     const ByteView sector = bytes.subspan(done, kSectorBytes);
     Reader in(sector);

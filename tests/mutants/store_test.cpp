@@ -64,6 +64,7 @@ std::uintmax_t size_beside_a_reader(const std::filesystem::path& directory, bool
     TrustedStore trusted = opened(directory);
     BOOST_REQUIRE((::write(to_reader[1], "b", 1) == 1 && ::read(to_writer[0], &byte, 1) == 1));
     if (is_killed) {
+      BOOST_REQUIRE(trusted.store.commit(std::array{Record{Table::leaves, Bytes{1}, Bytes{1}}}));  // it sees the reader
       ::kill(reader, SIGKILL);
       ::waitpid(reader, nullptr, 0);
     }

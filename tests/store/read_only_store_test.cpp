@@ -1,5 +1,4 @@
-// Reading a read-only copy of a store. LMDB would normally have to write its lock file.
-#include <fcntl.h>
+// Reading a read-only copy of a store.
 #include <unistd.h>
 
 #include <boost/test/unit_test.hpp>
@@ -35,7 +34,7 @@ BOOST_AUTO_TEST_CASE(a_store_that_may_not_be_written_can_be_read) {
   const testing::Scratch scratch;
   const Record record{Table::meta, to_bytes("a"), to_bytes("1")};
   BOOST_REQUIRE(LmdbDisk::open(scratch.path(), OpenMode::read_write).value()->commit({&record, 1}).has_value());
-  for (const char* const file : {"data.mdb", "lock.mdb"}) permit(scratch.path() / file, false);
+  permit(scratch.path() / "data.mdb", false);
   permit(scratch.path(), true);
   {
     const Nobody nobody;
@@ -51,10 +50,8 @@ BOOST_AUTO_TEST_CASE(a_reader_of_a_replaced_file_costs_no_transaction) {
   for (const int transactions : {1, 2}) {
     const testing::Scratch directory, elsewhere;
     auto writer = LmdbDisk::open(directory.path(), OpenMode::read_write).value();
-    const int reader = ::open((directory.path() / "lock.mdb").c_str(), O_RDONLY | O_CLOEXEC);
-    const struct flock shared{F_RDLCK, SEEK_SET, 0, 1, 0};
-    BOOST_REQUIRE(::fcntl(reader, F_OFD_SETLK, &shared) == 0);
-    writer.reset();  // only now: newer LMDB destroys its locks if nobody else has the file open
+    const auto reader = LmdbDisk::open(directory.path(), OpenMode::read_only).value();
+    writer.reset();
     fs::copy_file(directory.path() / "data.mdb", elsewhere.path() / "data.mdb");
     Record record{Table::meta, to_bytes("a"), {}};
     for (int i = 0; i < transactions; ++i) {
@@ -63,7 +60,6 @@ BOOST_AUTO_TEST_CASE(a_reader_of_a_replaced_file_costs_no_transaction) {
     }
     fs::rename(elsewhere.path() / "data.mdb", directory.path() / "data.mdb");
     const auto disk = LmdbDisk::open(directory.path(), OpenMode::read_write);
-    ::close(reader);
     BOOST_TEST((disk.value()->get(Table::meta, record.key).value() == record.value));
   }
 }
@@ -116,7 +112,6 @@ BOOST_AUTO_TEST_CASE(a_scan_requires_rising_keys) {
   BOOST_TEST((!scanned && scanned.error().message.contains("are out of order")));
 }
 
-// A reader writes only to a lock file that belongs to the store.
 BOOST_AUTO_TEST_CASE(nothing_is_written_through_a_link_in_a_store) {
   const testing::Scratch scratch, elsewhere;
   const Record record{Table::meta, to_bytes("a"), to_bytes("1")};

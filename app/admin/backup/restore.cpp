@@ -23,6 +23,7 @@
 #include "sdk/config/key_files.hpp"
 #include "store/files/durable_file.hpp"
 #include "store/wal/store_guard.hpp"
+#include "store/files/durable_tree.hpp"
 
 namespace breakwater {
 
@@ -235,7 +236,7 @@ RestorePlan plan_restore(const ClusterDir& old, const RestoreInput& input, const
   manifest.toml = to_toml(next);
   manifest.group("the new cluster.toml");
 
-  if (!made.empty() && std::filesystem::create_directories(input.into))
+  if (!made.empty() && create_directories_durably(input.into))
     std::filesystem::permissions(input.into, std::filesystem::perms::owner_all);
   for (ReplicaId id; id.value < made.size(); id = id.next()) make_founder_dir({input.into, {}}, id, made[id.value]);
   or_throw(write_new_file(input.manifest, as_bytes(manifest.text())));
@@ -288,15 +289,14 @@ ClusterDir apply_restore(const ClusterDir& old, const RestoreInput& input) {
   if (audit::root_of(first.leaves) != first.root)
     throw refused(input.manifest + " names another first state than its exports lead to; make a new plan");
 
-  if (std::filesystem::create_directories(cluster.dir))
+  if (create_directories_durably(cluster.dir))
     std::filesystem::permissions(cluster.dir, std::filesystem::perms::owner_all);
   act_as_owner_of(cluster.dir);
   for (const ReplicaId id : members_to_fill(cluster)) fill_store(cluster, id, first, true);
   if (std::filesystem::exists(cluster.cluster_file())) return cluster;
   for (const char* name : {"clients", "gateway-token"}) {
     if (::access((old.dir / name).c_str(), R_OK) != 0) continue;
-    std::filesystem::copy(old.dir / name, cluster.dir / name,
-                          std::filesystem::copy_options::recursive | std::filesystem::copy_options::skip_existing);
+    copy_durably(old.dir / name, cluster.dir / name);
   }
   or_throw(save_cluster_config(cluster.cluster_file(), cluster.config));
   return cluster;

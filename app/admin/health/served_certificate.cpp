@@ -8,6 +8,7 @@
 
 #include "core/text/printable.hpp"
 #include "store/files/file_descriptor.hpp"
+#include "store/files/durable_tree.hpp"
 
 namespace breakwater {
 
@@ -19,7 +20,7 @@ std::filesystem::path certificate_record(const std::filesystem::path& cluster_di
 
 ServedCertificate::ServedCertificate(const std::filesystem::path& cluster_dir) {
   try {
-    std::filesystem::create_directories(cluster_dir / "followers");
+    create_directories_durably(cluster_dir / "followers");
     for (unsigned number = 1; !lock_ || !lock_->take(); ++number)
       lock_.emplace(file_ = certificate_record(cluster_dir, number));
   } catch (const std::runtime_error&) {  // the log and the metrics still show the end

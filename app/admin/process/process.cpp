@@ -17,6 +17,7 @@
 #include "app/node/monitoring/health.hpp"
 #include "app/node/os/replica_lock.hpp"
 #include "core/text/printable.hpp"
+#include "store/files/durable_tree.hpp"
 
 namespace breakwater {
 
@@ -119,7 +120,7 @@ pid_t spawn_program(std::vector<std::string> words, const std::filesystem::path&
 pid_t spawn_replica(const ClusterDir& cluster, ReplicaId id, const std::string& byzantine) {
   std::vector<std::string> words = {"replica", "--dir", cluster.dir.string(), "--id", std::to_string(id.value)};
   if (!byzantine.empty()) words.insert(words.end(), {"--byzantine", byzantine});
-  std::filesystem::create_directories(cluster.replica_dir(id));
+  create_directories_durably(cluster.replica_dir(id));
   const pid_t pid = spawn_program(std::move(words), cluster.replica_dir(id) / "log");
   for (int tries = 1000; tries > 0 && !is_running(cluster, id); --tries) {
     if (wait_for_end(pid, std::chrono::milliseconds(5))) break;

@@ -8,6 +8,7 @@
 #include "app/admin/reconfig/key_request.hpp"
 #include "app/admin/temporary_directory.hpp"
 #include "sdk/config/key_files.hpp"
+#include "store/files/durable_tree.hpp"
 
 namespace breakwater {
 
@@ -139,7 +140,7 @@ bool finish_own_rotation(const ClusterDir& cluster, const std::string& name, std
   // A client's constructor makes a spare current. So the trial runs on a copy of the keys.
   const TemporaryDirectory scratch(cluster.dir / ("trial-" + to_hex(random_bytes(4))));
   ClusterDir assumed{scratch.path(), cluster.config};
-  std::filesystem::create_directories(assumed.client_dir(name));
+  create_directories_durably(assumed.client_dir(name));
   or_throw(write_secret_keys(assumed.client_dir(name) / "key", *spare));
   const ClientEntry client = assumed.config.clients[known->first] = rotated(known->second, spare->public_keys());
   constexpr std::chrono::seconds kTimeout{2};

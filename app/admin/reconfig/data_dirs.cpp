@@ -25,6 +25,7 @@
 #include "store/lmdb/blank_store.hpp"
 #include "store/lmdb/salvage.hpp"
 #include "store/wal/wal_disk.hpp"
+#include "store/files/durable_tree.hpp"
 
 namespace breakwater {
 
@@ -71,7 +72,7 @@ PublicKeys newcomer_keys(const ClusterDir& cluster, ReplicaId id) {
   if (!has_store_file(store)) {
     KeyFiles files = keys_to_change(cluster, data_dir);
     for (const SecretKeys& spare : files.spares()) or_throw(files.erase(spare));
-    std::filesystem::create_directories(data_dir);
+    create_directories_durably(data_dir);
     clear_old_copy_mark(store);
     if (!files.current()) clear_lost_store_mark(data_dir);
     clear_last_error(data_dir);
@@ -153,7 +154,7 @@ Member prepare_founding_request(const std::filesystem::path& dir, ReplicaId id, 
   const ClusterDir cluster{dir, {}};
   if (std::filesystem::exists(cluster.cluster_file()))
     throw UserError(dir.string() + " belongs to a group already; leave --new out, or name another --dir");
-  std::filesystem::create_directories(dir);
+  create_directories_durably(dir);
   act_as_owner_of(dir);
   std::optional<SecretKeys> keys = KeyFiles(cluster.replica_dir(id)).current();
   if (keys || cluster.has_store(id)) expect_blank_store(cluster, id);

@@ -12,6 +12,7 @@
 #include "app/node/monitoring/log.hpp"
 #include "sdk/config/key_files.hpp"
 #include "store/lmdb/blank_store.hpp"
+#include "store/files/durable_tree.hpp"
 
 namespace breakwater {
 
@@ -161,9 +162,9 @@ void prepare_first_start(const ReplicaOptions& replica, const FirstStartOptions&
   FirstStart start{options, replica.id, {replica.cluster, {}}};
   start.cluster.config = load_cluster_config(start.cluster.cluster_file()).value_or(ClusterConfig());
   if (!exists(start.data_dir) && options.cluster_file.empty()) start.address();  // so that a mistake leaves no files
-  create_directories(replica.cluster);
+  create_directories_durably(replica.cluster);
   act_as_owner_of(replica.cluster);
-  if (create_directory(start.data_dir)) permissions(start.data_dir, std::filesystem::perms::owner_all);
+  if (create_directories_durably(start.data_dir)) permissions(start.data_dir, std::filesystem::perms::owner_all);
   const auto log = make_log(replica.id, {replica.logs_json ? "json" : start.cluster.config.log.format, "info"});
   HostWaiter waiter(*log);
   HealthListener health(start.data_dir);

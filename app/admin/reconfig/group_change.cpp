@@ -16,6 +16,7 @@
 #include "core/text/named_replicas.hpp"
 #include "replica/reconfig/proof_of_possession.hpp"
 #include "sdk/config/key_files.hpp"
+#include "store/files/durable_tree.hpp"
 
 namespace breakwater {
 
@@ -383,7 +384,7 @@ std::optional<ChangeResult> make_change(OperatorSession& session, const ChangeOp
 
 }  // namespace
 
-void forget_change(const ClusterDir& cluster) { std::filesystem::remove(cluster.dir / kResumeFileName); }
+void forget_change(const ClusterDir& cluster) { remove_durably(cluster.dir / kResumeFileName); }
 
 std::optional<ChangeResult> change_group(OperatorSession& session, const ChangeOptions& options,
                                          const std::function<bool(const PlannedChange&)>& on_plan) {

@@ -5,6 +5,7 @@
 #include <filesystem>
 
 #include "core/bytes.hpp"
+#include "store/files/durable_tree.hpp"
 
 namespace breakwater {
 
@@ -18,7 +19,7 @@ class ResumeFile {
   Bytes read() const;
   // Replaces the file in one step. Throws UserError.
   void write(ByteView content) const;
-  void remove() const { std::filesystem::remove(file_); }
+  void remove() const { remove_durably(file_); }
   // The caller guarantees that the file exists.
   auto age() const { return std::filesystem::file_time_type::clock::now() - std::filesystem::last_write_time(file_); }
 

@@ -13,6 +13,7 @@
 #include "crypto/hash/digest.hpp"
 #include "replica/reconfig/proof_envelope.hpp"
 #include "store/wal/store_guard.hpp"
+#include "store/files/durable_tree.hpp"
 
 namespace breakwater {
 
@@ -194,7 +195,10 @@ std::vector<EvidenceFile> write_evidence(const ClusterDir& cluster, const audit:
     throw UserError(directory.string() + " is a link, which root does not follow; run this as the cluster's owner");
   }
   // An audit takes long. If the cluster directory was moved meanwhile, this must not create it again.
-  if (std::filesystem::create_directory(directory)) chown_like(cluster.dir, directory);
+  if (std::filesystem::create_directory(directory)) {
+chown_like(cluster.dir, directory);
+sync_tree(directory);
+}
   for (const EvidenceSummary& evidence : report.evidence) {
     const Chain& chain = *report.chain;
     const Bytes bytes = with_reconfigurations(chain, *chain.named(evidence.first.statement.cluster), evidence.encoded);

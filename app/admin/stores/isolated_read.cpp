@@ -15,7 +15,6 @@
 #include "app/admin/stores/supported_lmdb.hpp"
 #include "core/assert.hpp"
 #include "sdk/config/user_error.hpp"
-#include "store/lmdb/lmdb_files.hpp"
 
 namespace breakwater {
 
@@ -23,15 +22,9 @@ namespace {
 
 constexpr std::array kCrashSignals{SIGBUS, SIGSEGV, SIGABRT, SIGFPE, SIGILL};
 
-bool has_pid_of_a_reader(const std::filesystem::path& cluster) {
-  std::error_code reported_later;
-  return std::ranges::any_of(std::filesystem::directory_iterator(cluster, reported_later),
-                             [](const auto& entry) { return is_own_pid_taken(entry.path() / "store"); });
-}
-
 }  // namespace
 
-void continue_in_child_process(const std::filesystem::path& cluster) {
+void continue_in_child_process() {
   expect_supported_lmdb();
   const pid_t parent = ::getpid();
   const pid_t child = ::fork();
@@ -41,7 +34,6 @@ void continue_in_child_process(const std::filesystem::path& cluster) {
     if (::getppid() != parent) ::_exit(EXIT_FAILURE);
     const rlimit no_core{0, 0};
     ::setrlimit(RLIMIT_CORE, &no_core);
-    if (has_pid_of_a_reader(cluster)) continue_in_child_process(cluster);
     return;
   }
   int ended = 0;

@@ -8,6 +8,8 @@
 #include "store/files/durable_file.hpp"
 #include "store/files/system_errors.hpp"
 #include "store/wal/store_guard.hpp"
+#include "store/files/durable_tree.hpp"
+#include "store/files/bad_sectors.hpp"
 
 namespace breakwater {
 
@@ -19,9 +21,12 @@ bool is_plain_file(const std::filesystem::path& file) {
   return std::filesystem::is_regular_file(std::filesystem::symlink_status(file));
 }
 
+// What the replica did during a copy.
+enum class Meanwhile { nothing, flushed, reused_pages };
+
 // Copies a store whose replica may run. LMDB's snapshot begins directly after the log is in memory, because the two
-// do not match if the replica flushes in between. Returns whether it has flushed at all during the copy.
-bool copy_live_files(const std::filesystem::path& from, const std::filesystem::path& to) {
+// do not match if the replica flushes in between.
+Meanwhile copy_live_files(const std::filesystem::path& from, const std::filesystem::path& to) {
   const auto disk = or_throw(LmdbDisk::open(from, OpenMode::read_only));
   const auto manifest = [&] { return disk->get(Table::meta, as_bytes(kWalManifestKey)).value_or(std::nullopt); };
   const auto failure = [](const std::filesystem::path& store, int error) {
@@ -31,22 +36,23 @@ bool copy_live_files(const std::filesystem::path& from, const std::filesystem::p
   Bytes content(WalFile::kFileBytes);
   const std::optional<Bytes> before = manifest();
   const FileDescriptor log(::open((from / kWalFile).c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
-  const ssize_t bytes = log.is_open() ? ::read(log.get(), content.data(), content.size()) : -1;
-  if (bytes < 0 && errno != ENOENT) throw failure(from, errno);
-  or_throw(disk->copy_to(to));
-  if (bytes > 0) {
+  if (!log.is_open() && errno != ENOENT) throw failure(from, errno);
+  const auto read = log.is_open() ? read_sectors(log.get(), content, 0) : SectorRead();
+  if (!read) throw failure(from, read.error());
+  if (!or_throw(disk->copy_to(to))) return Meanwhile::reused_pages;
+  if (read->bytes > 0) {
     // The copy must hold no vote that a power loss could still take back, or it might convict an honest replica.
     if (::fdatasync(log.get()) != 0 && errno == EIO) throw failure(from, errno);
-    const auto written = write_durably(to / kWalFile, ByteView(content).first(static_cast<std::size_t>(bytes)));
+    const auto written = write_durably(to / kWalFile, ByteView(content).first(read->bytes));
     if (!written) throw failure(to, written.error());
   }
-  return manifest() != before;
+  return manifest() != before ? Meanwhile::flushed : Meanwhile::nothing;
 }
 
 // Creates the directory for a copy. Returns false if there is no store to copy.
 bool prepare_copy(const std::filesystem::path& from, const std::filesystem::path& to) {
   if (!is_plain_file(from / kDataFile)) return false;
-  std::filesystem::create_directory(to);
+  create_directories_durably(to);
   mark_old_copy(to);
   return true;
 }
@@ -54,8 +60,13 @@ bool prepare_copy(const std::filesystem::path& from, const std::filesystem::path
 void copy_former_store(const std::filesystem::path& from, const std::filesystem::path& to) {
   if (!prepare_copy(from, to)) return;
   for (const char* const file : kStoreFiles) {
-    if (is_plain_file(from / file)) std::filesystem::copy_file(from / file, to / file);
+    if (!is_plain_file(from / file)) continue;
+    const FileDescriptor in(::open((from / file).c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+    const FileDescriptor out(::open((to / file).c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+    const auto copied = in.is_open() && out.is_open() ? copy_sectors(in.get(), out.get(), 0, SIZE_MAX) : std::unexpected(errno);
+    if (!copied) throw std::filesystem::filesystem_error("cannot copy", from / file, to / file, {copied.error(), std::generic_category()});
   }
+  sync_tree(to);
 }
 
 // Damage is copied too, so that the audit sees it.
@@ -63,12 +74,12 @@ void copy_live_store(const std::filesystem::path& from, const std::filesystem::p
   if (!prepare_copy(from, to)) return;
   for (int attempt = 1; attempt <= kCopyAttempts; ++attempt) {
     for (const char* const file : kStoreFiles) std::filesystem::remove(to / file);
-    const bool has_flushed = copy_live_files(from, to);
-    const auto copy = or_throw(check_in_child(to));
-    if (!copy.check.fault) return;
-    if (has_flushed && attempt == kCopyAttempts) {
+    const Meanwhile meanwhile = copy_live_files(from, to);
+    const std::optional<std::string> fault = meanwhile == Meanwhile::reused_pages ? "its pages were reused" : or_throw(check_in_child(to)).check.fault;
+    if (!fault) return;
+    if (meanwhile != Meanwhile::nothing && attempt == kCopyAttempts) {
       throw UserError(fmt::format("{} kept changing, and gave no sound copy: {}; try again, or stop its replica first",
-                                  from.string(), *copy.check.fault));
+                                  from.string(), *fault));
     }
   }
 }
@@ -85,13 +96,12 @@ void copy_stores(const ClusterDir& cluster, ReplicaId id, const std::filesystem:
   if (std::filesystem::exists(target))
     throw UserError(fmt::format("{} exists; remove it, or name another directory", target.string()));
   if (std::filesystem::exists(copy.cluster_file())) open_cluster(to, cluster.id());  // it must not be another group's
-  std::filesystem::create_directories(target);
+  create_directories_durably(target);
   try {
     std::filesystem::permissions(target, std::filesystem::perms::owner_all);  // a store holds all bookings
     copy_live_store(from / "store", target / "store");
     for (const std::filesystem::path& store : former.found) copy_former_store(store, target / store.filename());
-    std::filesystem::copy_file(cluster.cluster_file(), copy.cluster_file(),
-                               std::filesystem::copy_options::skip_existing);
+    copy_durably(cluster.cluster_file(), copy.cluster_file());
   } catch (const std::runtime_error&) {   // UserError, or a file
     std::filesystem::remove_all(target);  // an audit would call half a copy damaged
     throw;

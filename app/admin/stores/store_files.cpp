@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include "app/admin/ownership.hpp"
 #include "app/admin/process/process.hpp"
 #include "app/node/host/store_identity.hpp"
 #include "store/layout.hpp"
@@ -46,10 +45,7 @@ std::unique_ptr<StoreFile> StoreFile::open(const ClusterDir& cluster, ReplicaId 
 std::unique_ptr<StoreFile> StoreFile::open(const ClusterDir& cluster, ReplicaId id,
                                            const std::filesystem::path& directory) {
   if (!std::filesystem::exists(directory / kDataFile)) return nullptr;
-  const bool had_lock_file = std::filesystem::exists(std::filesystem::symlink_status(directory / kLockFile));
   auto disk = WalDisk::open(directory, OpenMode::read_only);
-  // LMDB creates a missing lock file, which then belongs to the user of this process.
-  if (!had_lock_file) chown_like(directory, directory / kLockFile);
   if (!disk) throw UnreadableStore(disk.error().message);
   StoreIdentity identity = store_identity(cluster.config, id);
   auto store = Store::open(**disk, identity);

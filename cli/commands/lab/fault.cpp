@@ -65,7 +65,7 @@ void warn_beyond_fault_bound(const ClusterDir& cluster, ReplicaId id) {
 
 int reset_cluster(const GlobalOptions& options) {
   expect_fault_injection(open_cluster(options.cluster()), "'fault reset'");
-  continue_in_child_process(options.cluster());  // for the audit
+  continue_in_child_process();  // for the audit
   return as_operator(options, "", [&](OperatorSession& session) {
     const std::set<ReplicaId> pardoned = reset_faults(session, options.program);
     const Configuration& now = session.cluster().config;

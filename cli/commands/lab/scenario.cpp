@@ -23,6 +23,7 @@
 #include "faults/scenario/search.hpp"
 #include "faults/scenario/simulate.hpp"
 #include "faults/sim/workers.hpp"
+#include "store/files/durable_tree.hpp"
 
 namespace breakwater::cli {
 
@@ -122,8 +123,11 @@ scenario::RecordedRun play_once(const scenario::Scenario& played, const Scenario
   if (a.live) {
     scenario::switch_mutant(played.mutant);           // for the clients and the audit
     ::setenv("BW_MUTANT", played.mutant.c_str(), 1);  // for the replicas
-    return scenario::play_live(played, {a.keep, !a.report.empty(), a.steps},
+    scenario::RecordedRun run = scenario::play_live(played, {a.keep, !a.report.empty(), a.steps},
                                [](const std::string& line) { std::cerr << "  ... " << line << "\n"; });
+    sync_tree(a.keep);
+    sync_tree(a.steps);
+    return run;
   }
   scenario::RecordedRun run;
   scenario::SimTracer tracer([&](const events::Event& event) { run.events.push_back(event); });
@@ -134,6 +138,7 @@ scenario::RecordedRun play_once(const scenario::Scenario& played, const Scenario
   scenario::Simulation simulation = scenario::simulate(played, prepare, [&](const std::string& line) {
     if (!a.report.empty()) tracer.note(line);
   });
+  sync_tree(a.steps);
   more["seed"] = played.options.seed;
   more["trace_hash"] = fmt::format("{:016x}", simulation.outcome.trace_hash);
   run.verdict = std::move(simulation.verdict);

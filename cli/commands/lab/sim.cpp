@@ -20,6 +20,7 @@
 #include "faults/scenario/simulate.hpp"
 #include "faults/sim/workers.hpp"
 #include "sdk/config/suggested_commands.hpp"
+#include "store/files/durable_tree.hpp"
 
 namespace breakwater::cli {
 
@@ -167,15 +168,18 @@ void show_faults(const sim::FaultCounts& faults) {
 
 void make_steps_directory(const std::string& dir) {
   std::error_code failure;
-  std::filesystem::create_directories(dir, failure);
+  create_directories_durably(dir, failure);
   if (!failure && ::access(dir.c_str(), W_OK) != 0) failure.assign(errno, std::generic_category());
   if (failure) throw UserError(fmt::format("--steps {}: {}; name another directory", dir, failure.message()));
 }
 
 sim::RunResult simulate_seed(const SimArguments& a, std::uint64_t seed, const sim::Plan& plan) {
-  return sim::run(plan, [&](sim::Cluster& world) {
-    if (!a.steps.empty()) scenario::record_steps(world, fmt::format("{}/seed-{}.jsonl", a.steps, seed));
+  const std::string steps = fmt::format("{}/seed-{}.jsonl", a.steps, seed);
+  sim::RunResult result = sim::run(plan, [&](sim::Cluster& world) {
+    if (!a.steps.empty()) scenario::record_steps(world, steps);
   });
+  if (!a.steps.empty()) sync_tree(steps);
+  return result;
 }
 
 // Runs one seed. Shrinks its schedule if it fails, unless the user saves it. Writes its trace if the user asks for one.

@@ -135,7 +135,6 @@ std::expected<std::optional<Restart::RecoveredState>, std::string> Restart::run(
 // An empty error is a refusal to start.
 std::expected<Restart::RecoveredState, std::string> Restart::start(ByteView file,
                                                                    const std::optional<SequenceNumber>& drop) {
-  std::filesystem::remove(scratch_ / "lock.mdb");
   if (auto failed = put_in_place(scratch_ / "data.mdb", file, held_)) return std::unexpected(*failed);
   auto disk = LmdbDisk::open(scratch_, OpenMode::read_write, StoreSize{kMapBytes});
   if (!disk) return std::unexpected(disk.error().message);

@@ -139,6 +139,24 @@ BOOST_DATA_TEST_CASE(hazard_25_no_space_at_every_call, boost::unit_test::data::m
   BOOST_TEST_MESSAGE(calls << " calls, " << paused << " lives paused, " << stopped << " stopped");
 }
 
+// The process remembers a mark that it cannot make, and does not open the store without it.
+BOOST_AUTO_TEST_CASE(a_failed_sync_is_not_forgotten_if_its_mark_cannot_be_made) {
+  Scratch scratch;
+  const std::filesystem::path mark = write_failure_marker(scratch.store());
+  auto disk = LmdbDisk::open(scratch.store(), OpenMode::read_write).value();
+  std::filesystem::create_symlink("nowhere", mark);
+  on_disk_call = [](const DiskCall& call) { return call.kind == Kind::sync ? ENOSPC : 0; };
+  const auto done = disk->commit(history().transactions[0]);
+  on_disk_call = nullptr;
+  BOOST_REQUIRE(!done);
+  BOOST_TEST(done.error().is_transient);
+
+  disk.reset();
+  BOOST_TEST(!LmdbDisk::open(scratch.store(), OpenMode::read_write));
+  std::filesystem::remove(mark);
+  BOOST_TEST(LmdbDisk::open(scratch.store(), OpenMode::read_write).value()->salvaged().has_value());
+}
+
 // A long file costs nothing, but allocating space for its whole length would fill the disk.
 BOOST_AUTO_TEST_CASE(a_file_takes_the_space_that_it_needs_not_its_length) {
   Scratch scratch;

@@ -1,6 +1,7 @@
 """Real processes on a disk that is full, whose sync fails, or that cannot be read. The disk is that of replica 3."""
 
 import contextlib
+import fcntl
 import itertools
 import pathlib
 import shutil
@@ -134,6 +135,26 @@ class RealDisk(ClusterTest):
         self.assertIn("pid cannot be written", self.cluster.log(3))
         self.book()
         self.expect_safe()
+
+    @mounts
+    def test_the_doctor_warns_of_a_store_in_memory(self):
+        self.move_to_small_disk(self.home / "store", "size=64m")
+        self.start_all()
+        warnings = {warning["replica"]: warning for warning in self.cluster.ask("doctor", expect=None)["warnings"]}
+        self.assertEqual(warnings[3]["cause"], "unfit_volume")
+        self.assertIn("warning: the store of replica 3 is on tmpfs", self.cluster.run("doctor", expect=None).stdout)
+
+    def test_no_reader_waits_for_a_process_that_was_suspended_while_it_opened_the_store(self):
+        self.start_all()
+        self.book()
+        self.cluster.wait_for_agreement()
+        self.kill()
+        with open(self.home / "store/lock.mdb", "a") as lock:
+            fcntl.lockf(lock, fcntl.LOCK_EX, 1)  # as LMDB does at that moment
+            self.cluster.run("log", "--replica", 3)
+            self.cluster.export(3)
+            self.cluster.run("store", "copy", "--replica", 3, self.cluster.tmp / "copy")
+            self.cluster.expect_safe()
 
     def restart_after_failed_sync(self, file, number):
         self.start_all(env=preload("failing_sync") | {"BW_FAILING_FILE": file, "BW_FAILING_SYNC": str(number)})

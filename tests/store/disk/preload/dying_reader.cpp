@@ -1,5 +1,5 @@
-// For LD_PRELOAD: the child that tries to read a store raises SIGBUS before it opens anything. An unreadable sector in
-// a mapped file would end it with the same signal.
+// For LD_PRELOAD: the child that tries to read a store raises SIGBUS before it opens anything. A mapped file that
+// shrinks would end it with the same signal.
 #include <dlfcn.h>
 #include <sys/prctl.h>
 

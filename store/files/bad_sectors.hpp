@@ -1,0 +1,23 @@
+// Reads a file whose disk refuses some sectors.
+#pragma once
+
+#include <cstdint>
+#include <expected>
+#include <span>
+
+namespace breakwater {
+
+struct SectorRead {
+  std::size_t bytes = 0;  // fewer than were asked for only at the end of the file
+  bool has_bad_sector = false;
+};
+
+// Like pread(), but each unreadable sector gets bytes that pass no checksum, and are no page of LMDB. The error is any
+// other errno. `offset` is a multiple of 512.
+std::expected<SectorRead, int> read_sectors(int file, std::span<std::uint8_t> into, std::size_t offset);
+
+// Copies the bytes from `begin` up to `end` to the same place in `to`, as read_sectors() shows them. It stops at the
+// end of the file, and does not sync. Returns the offset that it has reached, or an errno.
+std::expected<SectorRead, int> copy_sectors(int from, int to, std::size_t begin, std::size_t end);
+
+}  // namespace breakwater

@@ -1,0 +1,51 @@
+// How a reader in another process keeps the writer from reusing its pages (docs/disk.md, "Readers"). Both sides lock
+// single bytes of data.mdb. Such a lock needs no disk space, ends with its process, and nobody waits for it.
+#pragma once
+
+#include <map>
+#include <set>
+
+#include "store/lmdb/lmdb_handles.hpp"
+
+namespace breakwater {
+
+// A read transaction. One thread. It must not outlive `env` or `locked`.
+class ReadSnapshot {
+ public:
+  // `locked` has the transaction ids of a reader's live snapshots. The writer passes nullptr: LMDB knows its snapshots.
+  ReadSnapshot(MDB_env* env, std::multiset<std::uint64_t>* locked);
+  ~ReadSnapshot() { end(); }
+  Transaction& operator*() const { return *txn_; }
+  Transaction* operator->() const { return txn_.get(); }
+  // Returns false if the writer may have reused its pages, so that what was read must not be used. That happens only
+  // if the writer has restarted or ended meanwhile, or runs version 2.0.0.
+  bool is_intact() const;
+
+ private:
+  void end();
+
+  MDB_env* env_;
+  std::multiset<std::uint64_t>* locked_;
+  std::uint64_t id_ = 0;
+  std::unique_ptr<Transaction> txn_;
+};
+
+// The read transactions that the writer keeps open for other processes. They never read a page, so the map may move.
+// One thread. It must not outlive `env`, or the descriptor of the store's directory.
+class SnapshotPins {
+ public:
+  SnapshotPins(MDB_env* env, int directory) : env_(env), directory_(directory) {}
+  // Call it after each commit, with a read transaction that began just before that commit.
+  void keep_if_locked(std::unique_ptr<Transaction> before);
+  // Ends those whose readers have left or died. Returns whether there was one.
+  bool release_unlocked();
+
+ private:
+  bool has_lmdb_tool() const;
+
+  MDB_env* env_;
+  int directory_;
+  std::map<std::uint64_t, std::unique_ptr<Transaction>> pins_;  // by transaction id; each also protects later ids
+};
+
+}  // namespace breakwater
