@@ -2,9 +2,9 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <sys/file.h>
 #include <unistd.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <array>
@@ -21,11 +21,11 @@
 #include "crypto/hash/digest.hpp"
 #include "sdk/engines.hpp"
 #include "store/files/durable_file.hpp"
+#include "store/files/durable_tree.hpp"
 #include "store/files/file_descriptor.hpp"
 #include "store/files/file_modes.hpp"
-#include "store/lmdb/blank_store.hpp"
-#include "store/files/durable_tree.hpp"
 #include "store/files/system_errors.hpp"
+#include "store/lmdb/blank_store.hpp"
 
 namespace breakwater {
 
@@ -200,8 +200,7 @@ std::vector<std::uint16_t> free_ports(std::size_t count) {
 // The key comes last, so a key always has its store.
 void make_founder_dir(const ClusterDir& cluster, ReplicaId id, const SecretKeys& keys) {
   const std::filesystem::path data_dir = cluster.replica_dir(id);
-  if (create_directories_durably(data_dir))
-    std::filesystem::permissions(data_dir, std::filesystem::perms::owner_all);
+  if (create_directories_durably(data_dir)) std::filesystem::permissions(data_dir, std::filesystem::perms::owner_all);
   or_throw(create_blank_store(data_dir / "store", id));
   write_keys(data_dir, keys);
 }

@@ -17,10 +17,10 @@
 #include "core/text/printable.hpp"
 #include "sdk/config/key_files.hpp"
 #include "store/files/durable_file.hpp"
+#include "store/files/durable_tree.hpp"
 #include "store/files/system_errors.hpp"
 #include "store/repair.hpp"
 #include "store/wal/store_guard.hpp"
-#include "store/files/durable_tree.hpp"
 
 namespace breakwater::feed {
 
@@ -66,8 +66,9 @@ class EmbeddedLearner::Inner final : public ReplicaObserver {
       disk_ = std::move(opened->disk);
       store_.emplace(opened->store);
     }
-    booking_state_.listen(
-        [this](booking::Event event) { events_.push_back({{}, booking_state_.now(), std::move(event)}); });
+    booking_state_.listen([this](booking::Event event) {
+      events_.push_back({{}, booking_state_.now(), std::move(event)});
+    });
   }
   ~Inner() override {
     is_stopping_ = true;

@@ -34,7 +34,8 @@ class Sqlite final : public Database {
       return true;
     });
     run("PRAGMA schema_version", {}, nullptr);  // the first read maps the index
-    if (has_log) sqlite3_file_control(connection_.get(), "main", SQLITE_FCNTL_FILE_POINTER, static_cast<void*>(&indexed_file_));
+    if (has_log)
+      sqlite3_file_control(connection_.get(), "main", SQLITE_FCNTL_FILE_POINTER, static_cast<void*>(&indexed_file_));
   }
 
   void run(const std::string& sql, const std::vector<Value>& parameters, const OnRow& on_row) override {
@@ -78,9 +79,11 @@ class Sqlite final : public Database {
     constexpr int kRegionBytes = 32768, kPopulateWrite = 23;  // older headers lack MADV_POPULATE_WRITE
     for (int region = 0; indexed_file_ != nullptr; ++region) {
       volatile void* at = nullptr;
-      if (indexed_file_->pMethods->xShmMap(indexed_file_, region, kRegionBytes, 0, &at) != SQLITE_OK || at == nullptr) return;
+      if (indexed_file_->pMethods->xShmMap(indexed_file_, region, kRegionBytes, 0, &at) != SQLITE_OK || at == nullptr)
+        return;
       if (::madvise(const_cast<void*>(at), kRegionBytes, kPopulateWrite) != 0 && errno == EFAULT)
-        throw DatabaseError(DatabaseError::Kind::transient, file_ + ": database or disk is full", fix_for_errno(ENOSPC));
+        throw DatabaseError(DatabaseError::Kind::transient, file_ + ": database or disk is full",
+                            fix_for_errno(ENOSPC));
     }
   }
 

@@ -10,12 +10,12 @@
 #include "app/admin/health/diagnosis.hpp"
 #include "app/admin/health/discarded_events.hpp"
 #include "app/admin/health/served_certificate.hpp"
+#include "app/admin/health/unfit_volumes.hpp"
 #include "app/admin/stores/proof_file.hpp"
 #include "breakwater/version.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/output/status_output.hpp"
 #include "core/text/named_replicas.hpp"
-#include "app/admin/health/unfit_volumes.hpp"
 
 namespace breakwater::cli {
 
@@ -65,7 +65,7 @@ Json diagnosis_json(const HealthCheck& health_check, const Diagnosis& diagnosis)
           {"configuration_on_file", health_check.configuration_on_file},
           {"open_slot", std::move(open)},
           {"findings", findings_json(diagnosis.findings)},
-{"warnings", findings_json(unfit_volumes(health_check.cluster))}};
+          {"warnings", findings_json(unfit_volumes(health_check.cluster))}};
 }
 
 // A replica's user could make its log a link to a secret.

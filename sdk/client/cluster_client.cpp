@@ -19,8 +19,11 @@ std::unique_ptr<RoutingPolicy> routing_policy_of(const Configuration& configurat
 }
 
 std::shared_ptr<NumberSource> numbers_from(const std::filesystem::path& client_dir, std::uint64_t at_a_time) {
-  // A directory that is mounted as a secret cannot hold a counter.
-  if (::access(client_dir.c_str(), W_OK) != 0) return std::make_shared<PrivateNumbers>(random_u64);
+  // A directory that is mounted as a secret cannot hold a counter. Nor can a full disk, which `doctor` must report.
+  constexpr std::uintmax_t kMinFreeBytes = std::uintmax_t{4} << 20;
+  std::error_code is_unknown;
+  const bool is_full = std::filesystem::space(client_dir, is_unknown).available < kMinFreeBytes;
+  if (is_full || ::access(client_dir.c_str(), W_OK) != 0) return std::make_shared<PrivateNumbers>(random_u64);
   return std::make_shared<RequestNumbers>(client_dir, at_a_time);
 }
 }  // namespace

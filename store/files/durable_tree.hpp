@@ -17,8 +17,8 @@ void copy_durably(const std::filesystem::path& from, const std::filesystem::path
 // Removes a file or an empty directory, if it exists.
 void remove_durably(const std::filesystem::path& path);
 
-// Syncs a file, or a directory with all that is in it, and then its name. It skips a missing path, devices, pipes, and the links within
-// a directory. Use it for what a stream or a library has written.
+// Syncs a file, or a directory with all that is in it, and then its name. It skips a missing path, devices, pipes, and
+// the links within a directory. Use it for what a stream or a library has written.
 void sync_tree(const std::filesystem::path& path);
 
 }  // namespace breakwater

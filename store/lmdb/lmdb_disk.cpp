@@ -13,7 +13,9 @@
 #include <set>
 #include <utility>
 
+#include "store/files/bad_sectors.hpp"
 #include "store/files/durable_file.hpp"
+#include "store/files/durable_tree.hpp"
 #include "store/files/file_descriptor.hpp"
 #include "store/files/system_errors.hpp"
 #include "store/layout.hpp"
@@ -21,10 +23,8 @@
 #include "store/lmdb/lmdb_handles.hpp"
 #include "store/lmdb/mapped_pages.hpp"
 #include "store/lmdb/preallocator.hpp"
-#include "store/lmdb/transaction_size.hpp"
-#include "store/files/bad_sectors.hpp"
-#include "store/files/durable_tree.hpp"
 #include "store/lmdb/snapshot_locks.hpp"
+#include "store/lmdb/transaction_size.hpp"
 #include "store/mapping_faults.hpp"
 
 namespace breakwater {
@@ -50,8 +50,8 @@ struct LmdbDisk::Environment {
   MDB_env* env = nullptr;
   int data_fd = -1;  // LMDB's; set for a writer, as are the next two
   std::optional<FileIdentity> identity;
-  std::uint64_t transaction = 0;  // the last one that this process has seen
-  int lock_fd = -1;               // held by a writer
+  std::uint64_t transaction = 0;     // the last one that this process has seen
+  int lock_fd = -1;                  // held by a writer
   std::optional<SnapshotPins> pins;  // set for a writer, as is the next
   std::optional<ExitOnUnreadablePage> exit_on_unreadable_page;
   mutable std::multiset<std::uint64_t> locked_snapshots;  // a reader's
@@ -61,12 +61,12 @@ struct LmdbDisk::Environment {
   mutable std::size_t read_since_cleanup = 0;
   std::array<std::uint64_t, kTableCount> changes{};  // committed changes, per table
   StoreSize size;
-  Preallocator preallocator;     // for data.mdb: LMDB's pages and the space reserved after them
-  bool is_disk_full = false;     // the disk is full: the map ends where the file does
-  std::size_t wanted = 0;        // the most bytes that the last commit could need
-  bool is_out_of_space = false;  // the last commit found no space, and none was freed since
+  Preallocator preallocator;      // for data.mdb: LMDB's pages and the space reserved after them
+  bool is_disk_full = false;      // the disk is full: the map ends where the file does
+  std::size_t wanted = 0;         // the most bytes that the last commit could need
+  bool is_out_of_space = false;   // the last commit found no space, and none was freed since
   bool cannot_overwrite = false;  // the last commit found no space for copy-on-write
-  bool failed = false;           // a commit failed: nothing more may be written
+  bool failed = false;            // a commit failed: nothing more may be written
   std::optional<Salvaged> salvaged;
   bool is_marked = false;    // nothing could be written since it was salvaged
   std::set<Frozen*> frozen;  // the live snapshots
@@ -80,7 +80,8 @@ struct LmdbDisk::Environment {
   ReadSnapshot snapshot() const { return {env, locks()}; }
   std::expected<void, StoreError> scan(MDB_txn* txn, Table table, ByteView from, const RecordVisitor& visit) const;
   // These two return false if a reader must discard what it has visited (ReadSnapshot::is_intact).
-  std::expected<bool, StoreError> scan_in(const ReadSnapshot& txn, Table table, ByteView from, const RecordVisitor& visit) const;
+  std::expected<bool, StoreError> scan_in(const ReadSnapshot& txn, Table table, ByteView from,
+                                          const RecordVisitor& visit) const;
   std::expected<bool, StoreError> scan_at_once(Table table, ByteView from, const RecordVisitor& visit) const;
   bool lock_directory();
   // Opens LMDB's files, and the tables in them.
@@ -111,7 +112,8 @@ struct LmdbDisk::Environment {
     rlimit files{};
     if (::getrlimit(RLIMIT_FSIZE, &files) == 0 && preallocator.bytes() + Preallocator::kStep > files.rlim_cur)
       return reached(WaitCause::file_size_limit, fmt::format("{}: {}", fix_for_errno(EFBIG), directory.string()));
-    if (is_disk_full || cannot_overwrite) return {fmt::format("{}: the disk is full; free space on it", directory.string()), true};
+    if (is_disk_full || cannot_overwrite)
+      return {fmt::format("{}: the disk is full; free space on it", directory.string()), true};
     return reached(WaitCause::full_store, fmt::format("{}: the store has reached its greatest size of {} MiB",
                                                       directory.string(), size.max_map_bytes >> 20));
   }
@@ -140,7 +142,8 @@ class LmdbDisk::Frozen final : public FrozenTable {
   void release() { txn_.reset(); }
   std::expected<bool, StoreError> scan(ByteView from, const RecordVisitor& visit) const override {
     if (txn_ == nullptr && changes_ != changes()) return false;
-    return txn_ != nullptr ? environment_.scan_in(*txn_, table_, from, visit) : environment_.scan_at_once(table_, from, visit);
+    return txn_ != nullptr ? environment_.scan_in(*txn_, table_, from, visit)
+                           : environment_.scan_at_once(table_, from, visit);
   }
 
  private:
@@ -236,7 +239,7 @@ std::uint64_t LmdbDisk::bytes_in(Table table) const {
 
 // True when less than 1/32 of the file system is free.
 bool LmdbDisk::is_low_on_space() const {
-  struct statvfs disk{};
+  struct statvfs disk {};
   return ::fstatvfs(environment_->data_fd, &disk) == 0 && disk.f_bavail < disk.f_blocks / 32;
 }
 
@@ -312,7 +315,9 @@ std::expected<std::unique_ptr<LmdbDisk>, StoreError> LmdbDisk::open(const std::f
     create_directories_durably(directory, failure);
     if (!failure) std::filesystem::permissions(directory, std::filesystem::perms::owner_all, failure);
     if (failure)
-      return std::unexpected(StoreError{.message = fmt::format("{}: cannot create: {}", directory.string(), failure.message()), .is_transient = is_transient_errno(failure.value())});
+      return std::unexpected(
+          StoreError{.message = fmt::format("{}: cannot create: {}", directory.string(), failure.message()),
+                     .is_transient = is_transient_errno(failure.value())});
   }
   if (!writes && !has_file) {
     return std::unexpected(
@@ -441,7 +446,8 @@ std::expected<void, StoreError> LmdbDisk::commit_all(std::span<const Record* con
   StoreError failure = e.error("a transaction failed", status);
   if (e.lock_fd >= 0 && !mark_write_failure(e.path, last_good)) {  // a reader's commit was refused, and wrote nothing
     failure.message += fmt::format(
-        "; {} cannot be written: if this process ends before it is, restart this machine before this replica, or it may trust what is not on disk",
+        "; {} cannot be written: if this process ends before it is, restart this machine before this replica, or it "
+        "may trust what is not on disk",
         write_failure_marker(e.directory).string());
   }
   return std::unexpected(std::move(failure));
@@ -455,7 +461,8 @@ bool LmdbDisk::may_have_space() {
   if (!e.is_out_of_space) return true;
   const std::size_t had = e.preallocator.bytes();
   const int status = e.reserve_space(e.wanted);
-  e.is_out_of_space = status == 0 && e.is_disk_full && e.preallocator.bytes() == had && !(e.pins && e.pins->release_unlocked());
+  e.is_out_of_space =
+      status == 0 && e.is_disk_full && e.preallocator.bytes() == had && !(e.pins && e.pins->release_unlocked());
   return !e.is_out_of_space;
 }
 
@@ -505,11 +512,13 @@ std::expected<void, StoreError> LmdbDisk::scan(Table table, ByteView from, const
   }
 }
 
-std::expected<bool, StoreError> LmdbDisk::Environment::scan_at_once(Table table, ByteView from, const RecordVisitor& visit) const {
+std::expected<bool, StoreError> LmdbDisk::Environment::scan_at_once(Table table, ByteView from,
+                                                                    const RecordVisitor& visit) const {
   return present[static_cast<std::size_t>(table)] ? scan_in(snapshot(), table, from, visit) : true;
 }
 
-std::expected<bool, StoreError> LmdbDisk::Environment::scan_in(const ReadSnapshot& txn, Table table, ByteView from, const RecordVisitor& visit) const {
+std::expected<bool, StoreError> LmdbDisk::Environment::scan_in(const ReadSnapshot& txn, Table table, ByteView from,
+                                                               const RecordVisitor& visit) const {
   if (txn->status() != 0) return std::unexpected(error("cannot read", txn->status()));
   if (!txn.is_intact()) return false;
   const auto done = scan(txn->get(), table, from, visit);

@@ -4,11 +4,11 @@
 #include <lmdb.h>
 
 #include <array>
+#include <cerrno>
 #include <filesystem>
 #include <memory>
 #include <optional>
 #include <utility>
-#include <cerrno>
 
 #include "core/engine/record.hpp"
 #include "store/layout.hpp"

@@ -1,12 +1,12 @@
 #include "store/lmdb/preallocator.hpp"
 
 #include <fcntl.h>
-#include <unistd.h>
 #include <linux/fiemap.h>
 #include <linux/fs.h>
 #include <linux/magic.h>
 #include <sys/ioctl.h>
 #include <sys/vfs.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -63,8 +63,9 @@ std::expected<bool, int> Preallocator::grow_to(std::size_t bytes) {
 
 bool lacks_space_to_overwrite(int file, std::size_t bytes) {
   constexpr std::uint32_t kZfsMagic = 0x2fc12fc1;
-  struct statfs volume{};
-  if (::fstatfs(file, &volume) != 0 || volume.f_bavail * static_cast<std::uint64_t>(volume.f_bsize) >= bytes) return false;
+  struct statfs volume {};
+  if (::fstatfs(file, &volume) != 0 || volume.f_bavail * static_cast<std::uint64_t>(volume.f_bsize) >= bytes)
+    return false;
   const auto kind = static_cast<std::uint32_t>(volume.f_type);
   return kind == BTRFS_SUPER_MAGIC || kind == kZfsMagic || has_shared_blocks(file);
 }

@@ -6,16 +6,16 @@
 
 #include <fmt/format.h>
 #include <sys/mman.h>
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
-#include <algorithm>
 #include <mutex>
 
+#include "store/files/bad_sectors.hpp"
 #include "store/files/durable_file.hpp"
 #include "store/files/file_descriptor.hpp"
 #include "store/files/system_errors.hpp"
 #include "store/layout.hpp"
-#include "store/files/bad_sectors.hpp"
 #include "store/lmdb/lmdb_check.hpp"
 #include "store/lmdb/lmdb_files.hpp"
 
@@ -36,7 +36,8 @@ std::vector<OwedMark> owed_marks;
 std::optional<OwedMark> take_owed_mark(const fs::path& data_file) {
   const std::optional<FileIdentity> file = identity_of(AT_FDCWD, data_file);
   const std::lock_guard lock(owed_marks_mutex);
-  const auto found = std::ranges::find_if(owed_marks, [&](const OwedMark& mark) { return file && mark.data_file.is_same_file(*file); });
+  const auto found = std::ranges::find_if(
+      owed_marks, [&](const OwedMark& mark) { return file && mark.data_file.is_same_file(*file); });
   if (found == owed_marks.end()) return std::nullopt;
   const OwedMark mark = *found;
   owed_marks.erase(found);
@@ -68,7 +69,8 @@ bool has_all_records(int file, std::size_t bytes, std::optional<std::uint64_t> l
   if (at == MAP_FAILED) return false;
   const FileCheck check = check_file({static_cast<std::uint8_t*>(at), bytes}, last_good);
   ::munmap(at, bytes);
-  return !check.fault && std::ranges::all_of(check.content.tables, [](const auto& table) { return table.damaged == 0; });
+  return !check.fault &&
+         std::ranges::all_of(check.content.tables, [](const auto& table) { return table.damaged == 0; });
 }
 
 std::expected<std::size_t, StoreError> copy_file_past_cache(const fs::path& from, const fs::path& to) {
@@ -82,7 +84,8 @@ std::expected<std::size_t, StoreError> copy_file_past_cache(const fs::path& from
   const FileDescriptor out = open_file(to, O_RDWR | O_CREAT | O_TRUNC);
   if (!out.is_open()) return std::unexpected(failure(to, "cannot be made", errno));
   const auto copied = copy_sectors(in.get(), out.get(), 0, SIZE_MAX);
-  if (!copied) return std::unexpected(copied.error() == ENOSPC ? no_space : failure(from, "cannot be copied", copied.error()));
+  if (!copied)
+    return std::unexpected(copied.error() == ENOSPC ? no_space : failure(from, "cannot be copied", copied.error()));
   if (::fsync(out.get()) != 0) return std::unexpected(failure(to, "cannot be synced", errno));
   // The disk may read that sector again later. So a copy that lacks a record must not replace the original.
   if (copied->has_bad_sector && !has_all_records(out.get(), copied->bytes, last_good_transaction(from.parent_path())))
@@ -106,7 +109,8 @@ fs::path write_failure_marker(const fs::path& directory) {
 // If the content is lost, the mark names no transaction. That only makes the check stricter.
 bool mark_write_failure(const fs::path& directory, std::optional<std::uint64_t> last_good) {
   const std::optional<FileIdentity> file = identity_of(AT_FDCWD, directory / kDataFile);
-  const bool exists = write_mark(write_failure_marker(directory), last_good ? Writer().u64(*last_good).take() : Bytes());
+  const bool exists =
+      write_mark(write_failure_marker(directory), last_good ? Writer().u64(*last_good).take() : Bytes());
   const int error = errno;
   if (file && (!exists || (last_good && last_good_transaction(directory) != last_good))) {
     const std::lock_guard lock(owed_marks_mutex);
@@ -132,7 +136,8 @@ std::expected<std::optional<Salvaged>, StoreError> salvage_if_marked(const fs::p
   if (!fs::exists(data, ignored)) return std::nullopt;
   if (const auto owed = take_owed_mark(data)) {
     if (!mark_write_failure(directory, owed->last_good)) return std::unexpected(failure(mark, "cannot be made", errno));
-    if (owed->last_good && !last_good_transaction(directory)) return std::unexpected(failure(mark, "cannot be written", ENOSPC));
+    if (owed->last_good && !last_good_transaction(directory))
+      return std::unexpected(failure(mark, "cannot be written", ENOSPC));
   }
   if (!fs::exists(mark, ignored)) {
     if (syncs(data)) return std::nullopt;

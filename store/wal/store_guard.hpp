@@ -16,9 +16,9 @@ struct GuardVerdict {
 };
 
 // Checks the store's files in `directory` (store/lmdb/lmdb_check.hpp) in a child process. An unreadable sector
-// is like a damaged one. A crash ends only the child and counts as damage. Refuses a store that a process has open, and locks
-// others out while it reads. The function forks, so this process must have no LMDB environment open, and no thread
-// but the one that logs. The child ends with this process.
+// is like a damaged one. A crash ends only the child and counts as damage. Refuses a store that a process has open, and
+// locks others out while it reads. The function forks, so this process must have no LMDB environment open, and no
+// thread but the one that logs. The child ends with this process.
 std::expected<GuardVerdict, StoreError> check_in_child(const std::filesystem::path& directory);
 
 // Reads the whole store of a running replica in a child process, before the caller reads it. The replica checked the

@@ -22,8 +22,8 @@
 #include "sdk/audit/store_report.hpp"
 #include "sdk/config/key_files.hpp"
 #include "store/files/durable_file.hpp"
-#include "store/wal/store_guard.hpp"
 #include "store/files/durable_tree.hpp"
+#include "store/wal/store_guard.hpp"
 
 namespace breakwater {
 

@@ -7,8 +7,8 @@
 #include <fstream>
 
 #include "core/text/printable.hpp"
-#include "store/files/file_descriptor.hpp"
 #include "store/files/durable_tree.hpp"
+#include "store/files/file_descriptor.hpp"
 
 namespace breakwater {
 

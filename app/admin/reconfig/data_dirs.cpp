@@ -20,12 +20,12 @@
 #include "replica/reconfig/membership/membership_record.hpp"
 #include "sdk/config/key_files.hpp"
 #include "store/files/durable_file.hpp"
+#include "store/files/durable_tree.hpp"
 #include "store/files/file_descriptor.hpp"
 #include "store/files/system_errors.hpp"
 #include "store/lmdb/blank_store.hpp"
 #include "store/lmdb/salvage.hpp"
 #include "store/wal/wal_disk.hpp"
-#include "store/files/durable_tree.hpp"
 
 namespace breakwater {
 

@@ -11,8 +11,8 @@
 #include "app/node/host_waiter.hpp"
 #include "app/node/monitoring/log.hpp"
 #include "sdk/config/key_files.hpp"
-#include "store/lmdb/blank_store.hpp"
 #include "store/files/durable_tree.hpp"
+#include "store/lmdb/blank_store.hpp"
 
 namespace breakwater {
 

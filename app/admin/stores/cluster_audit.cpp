@@ -12,8 +12,8 @@
 #include "app/admin/stores/store_files.hpp"
 #include "crypto/hash/digest.hpp"
 #include "replica/reconfig/proof_envelope.hpp"
-#include "store/wal/store_guard.hpp"
 #include "store/files/durable_tree.hpp"
+#include "store/wal/store_guard.hpp"
 
 namespace breakwater {
 
@@ -196,9 +196,9 @@ std::vector<EvidenceFile> write_evidence(const ClusterDir& cluster, const audit:
   }
   // An audit takes long. If the cluster directory was moved meanwhile, this must not create it again.
   if (std::filesystem::create_directory(directory)) {
-chown_like(cluster.dir, directory);
-sync_tree(directory);
-}
+    chown_like(cluster.dir, directory);
+    sync_tree(directory);
+  }
   for (const EvidenceSummary& evidence : report.evidence) {
     const Chain& chain = *report.chain;
     const Bytes bytes = with_reconfigurations(chain, *chain.named(evidence.first.statement.cluster), evidence.encoded);

@@ -5,11 +5,11 @@
 
 #include "app/admin/stores/former_stores.hpp"
 #include "app/node/old_copy.hpp"
+#include "store/files/bad_sectors.hpp"
 #include "store/files/durable_file.hpp"
+#include "store/files/durable_tree.hpp"
 #include "store/files/system_errors.hpp"
 #include "store/wal/store_guard.hpp"
-#include "store/files/durable_tree.hpp"
-#include "store/files/bad_sectors.hpp"
 
 namespace breakwater {
 
@@ -63,8 +63,11 @@ void copy_former_store(const std::filesystem::path& from, const std::filesystem:
     if (!is_plain_file(from / file)) continue;
     const FileDescriptor in(::open((from / file).c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
     const FileDescriptor out(::open((to / file).c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
-    const auto copied = in.is_open() && out.is_open() ? copy_sectors(in.get(), out.get(), 0, SIZE_MAX) : std::unexpected(errno);
-    if (!copied) throw std::filesystem::filesystem_error("cannot copy", from / file, to / file, {copied.error(), std::generic_category()});
+    const auto copied =
+        in.is_open() && out.is_open() ? copy_sectors(in.get(), out.get(), 0, SIZE_MAX) : std::unexpected(errno);
+    if (!copied)
+      throw std::filesystem::filesystem_error("cannot copy", from / file, to / file,
+                                              {copied.error(), std::generic_category()});
   }
   sync_tree(to);
 }
@@ -75,7 +78,8 @@ void copy_live_store(const std::filesystem::path& from, const std::filesystem::p
   for (int attempt = 1; attempt <= kCopyAttempts; ++attempt) {
     for (const char* const file : kStoreFiles) std::filesystem::remove(to / file);
     const Meanwhile meanwhile = copy_live_files(from, to);
-    const std::optional<std::string> fault = meanwhile == Meanwhile::reused_pages ? "its pages were reused" : or_throw(check_in_child(to)).check.fault;
+    const std::optional<std::string> fault =
+        meanwhile == Meanwhile::reused_pages ? "its pages were reused" : or_throw(check_in_child(to)).check.fault;
     if (!fault) return;
     if (meanwhile != Meanwhile::nothing && attempt == kCopyAttempts) {
       throw UserError(fmt::format("{} kept changing, and gave no sound copy: {}; try again, or stop its replica first",

@@ -123,8 +123,9 @@ scenario::RecordedRun play_once(const scenario::Scenario& played, const Scenario
   if (a.live) {
     scenario::switch_mutant(played.mutant);           // for the clients and the audit
     ::setenv("BW_MUTANT", played.mutant.c_str(), 1);  // for the replicas
-    scenario::RecordedRun run = scenario::play_live(played, {a.keep, !a.report.empty(), a.steps},
-                               [](const std::string& line) { std::cerr << "  ... " << line << "\n"; });
+    scenario::RecordedRun run =
+        scenario::play_live(played, {a.keep, !a.report.empty(), a.steps},
+                            [](const std::string& line) { std::cerr << "  ... " << line << "\n"; });
     sync_tree(a.keep);
     sync_tree(a.steps);
     return run;

@@ -5,7 +5,7 @@ import re
 import subprocess
 import unittest
 
-from rig import FREQUENT_CHECKPOINTS, ROOT, Cluster, needs
+from rig import FREQUENT_CHECKPOINTS, ROOT, Cluster, full_tier, needs
 from rig.replay import reserve_many
 from store.disk.unsynced import STRACE, unsynced
 
@@ -48,6 +48,8 @@ class DurableCommands(unittest.TestCase):
         run("client", "add", "night", "--role", "desk")
         run("client", "rotate", "night")
         run("client", "revoke", "night")
+        run("client", "request", "remote", self.new_path())
+        run("stop", "--id", 3)
         cluster.change("--replace", 3)
         run("changes", "--to", f"sqlite:{self.new_path()}")
         run("doctor", "--report", self.new_path(), expect=None)
@@ -60,9 +62,10 @@ class DurableCommands(unittest.TestCase):
         run("store", "import", exports[0], "--replica", 3)
         cluster.restore(exports)
 
+    @full_tier
     def test_the_evidence_against_a_liar(self):
         self.cluster.launch("--fault-injection", start=("--byzantine", "0=equivocate"))
-        reserve_many(self.cluster, 20)
+        reserve_many(self.cluster, 20, "--desks", 4)
         self.cluster.run("audit", expect=None)
         self.assertTrue(list(self.cluster.dir.glob("evidence/*")))
         self.cluster.run("fault", "reset")
@@ -75,6 +78,7 @@ class DurableCommands(unittest.TestCase):
         options = [word for file in requests for word in ("--request", file)]
         self.cluster.run("init", *options, "--publish", self.new_path(), dir=self.new_path() / "far/below")
 
+    @full_tier
     def test_the_files_of_the_lab(self):
         run, trace = self.cluster.run, self.new_path()
         run("sim", "--seed", 1, "--trace", trace, "--save", self.new_path())

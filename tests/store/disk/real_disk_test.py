@@ -9,7 +9,7 @@ import signal
 import subprocess
 import unittest
 
-from rig import FREQUENT_CHECKPOINTS, PROGRAM, TIMEOUT_S, ClusterTest, Gateway, get, wait_until
+from rig import FREQUENT_CHECKPOINTS, PROGRAM, TIMEOUT_S, ClusterTest, Gateway, full_tier, get, wait_until
 from rig.namespaces import enter_namespaces
 from rig.replay import executed, reserve_many
 
@@ -175,6 +175,19 @@ class RealDisk(ClusterTest):
     def test_a_failed_sync_of_a_checkpoint_stops_a_replica_which_then_copies_its_store(self):
         self.restart_after_failed_sync("data.mdb", 3)
         self.assertIn("an earlier write or sync of the store failed: copied", self.cluster.log(3))
+
+    @full_tier
+    def test_a_replica_and_a_gateway_go_on_after_a_sync_that_found_no_space(self):
+        env = preload("failing_sync") | {"BW_FAILING_FILE": "data.mdb", "BW_FAILING_SYNC": "5", "BW_NO_SPACE": "1"}
+        self.start_all(env=env)
+        with open(log := self.cluster.tmp / "gateway", "w") as out:
+            gateway = Gateway(self.cluster, env=env, stderr=out)
+        wait_until(
+            lambda: self.book() or ("No space" in log.read_text() and "No space" in self.cluster.log(3)), "syncs fail"
+        )
+        self.book()
+        wait_until(lambda: get(gateway.url + "/readyz")[0] == 200, "the gateway has recovered")
+        self.expect_safe()
 
     def test_the_death_of_the_child_that_first_reads_a_store_counts_as_damage(self):
         self.start_all()

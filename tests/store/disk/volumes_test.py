@@ -5,12 +5,18 @@ import re
 import sqlite3
 import unittest
 
-from rig import FREQUENT_CHECKPOINTS, ClusterTest, Gateway, for_each_engine, full_tier, get, wait_until
+from rig import FREQUENT_CHECKPOINTS, ClusterTest, Gateway, for_each_engine, full_tier, get, needs, wait_until
 from rig.namespaces import enter_namespaces
 from rig.replay import executed, reserve_many
 from store.disk.volume import Volume, shell
 
 PAGE = 4096
+
+
+def slot_in(database):
+    with contextlib.suppress(sqlite3.Error), contextlib.closing(sqlite3.connect(database)) as books:
+        return books.execute("SELECT slot FROM progress").fetchone()[0]
+    return 0
 
 
 @unittest.skipUnless(enter_namespaces("--mount"), "this user may not mount anything")
@@ -37,12 +43,9 @@ class FullVolume(OnVolume):
         cluster, database, printed = self.cluster, self.volume.path / "books.db", self.cluster.tmp / "events"
         gateway = Gateway(cluster)
         with open(printed, "w") as out:
-            feeds = [cluster.begin("changes", "--follow", *to, stdout=out) for to in ((), ("--to", f"sqlite:{database}"))]
-
-        def slot_in_database():
-            with contextlib.suppress(sqlite3.Error), contextlib.closing(sqlite3.connect(database)) as books:
-                return books.execute("SELECT slot FROM progress").fetchone()[0]
-            return 0
+            feeds = [
+                cluster.begin("changes", "--follow", *to, stdout=out) for to in ((), ("--to", f"sqlite:{database}"))
+            ]
 
         def expect_all_to_follow(booking):
             self.assertEqual([process.poll() for process in (gateway.process, *feeds)], [None] * 3)
@@ -50,7 +53,7 @@ class FullVolume(OnVolume):
             cluster.reserve(booking, "--timeout", 60)
             slot = executed(cluster)
             wait_until(lambda: get(gateway.url + "/readyz")[0] == 200, "the gateway is ready")
-            wait_until(lambda: booking in printed.read_text() and slot_in_database() >= slot, "the feeds follow")
+            wait_until(lambda: booking in printed.read_text() and slot_in(database) >= slot, "the feeds follow")
 
         def is_paused():
             cluster.run("doctor", "--timeout", 0.5, dir=self.remote, expect=None)  # its probe takes a slot
@@ -65,6 +68,7 @@ class FullVolume(OnVolume):
             get(gateway.url + "/readyz")
             cluster.run("log", "--replica", 1)
             cluster.export(1)
+            self.assertIn("verdict", cluster.ask("doctor", "--timeout", 0.5, expect=None))
             cluster.run("store", "copy", "--replica", 1, cluster.tmp / "copy")
             self.assertIn("space", cluster.run("init", "--desks", 500, dir=self.volume.path / "new", expect=2).stderr)
         expect_all_to_follow("after-it")
@@ -86,6 +90,25 @@ class FullVolume(OnVolume):
 
     def test_btrfs(self):
         self.expect_all_to_resume("btrfs", must_pause=True)
+
+
+@full_tier
+@needs("strace")
+class FullVolumeOfADatabase(OnVolume):
+    def test_a_write_to_the_mapped_index_waits_if_nothing_has_checked_for_space(self):
+        self.cluster.launch()
+        volume, log = Volume("btrfs", self.cluster.tmp / "volume"), self.cluster.tmp / "feed"
+        self.addCleanup(volume.close)
+        database = volume.path / "books.db"
+        old_kernel = ("strace", "-o", "/dev/null", "-e", "trace=madvise", "-e", "inject=madvise:error=EINVAL")
+        with open(log, "w") as out:
+            self.cluster.begin("changes", "--follow", "--to", f"sqlite:{database}", prefix=old_kernel, stderr=out)
+        wait_until(lambda: slot_in(database) > 0, "the feed has begun")
+        shell("sync", "--file-system", volume.path)
+        with volume.full():
+            self.cluster.reserve("meanwhile")
+            wait_until(lambda: re.search("waiting for free space|is full", log.read_text()), "the feed waits")
+        wait_until(lambda: slot_in(database) >= executed(self.cluster), "the feed resumes")
 
 
 @full_tier
@@ -129,7 +152,7 @@ class UnreadableSector(OnVolume):
     def setUp(self):
         super().setUp()
         self.launch("btrfs")
-        reserve_many(self.cluster, 500, "--desks", 1, "--bundle", 500)  # a slot that takes several pages
+        reserve_many(self.cluster, 256, "--desks", 1, "--bundle", 256)  # a slot that takes several pages
         for _ in range(3):
             self.pass_a_checkpoint()
         self.cluster.reserve("the-last-booking")

@@ -1,4 +1,5 @@
-// For LD_PRELOAD: sync number BW_FAILING_SYNC of the file BW_FAILING_FILE fails once with EIO.
+// For LD_PRELOAD: sync number BW_FAILING_SYNC of the file BW_FAILING_FILE fails once with EIO, or with ENOSPC if
+// BW_NO_SPACE is set.
 #include <dlfcn.h>
 #include <unistd.h>
 
@@ -20,7 +21,7 @@ bool is_store(int fd) {
 extern "C" int fdatasync(int fd) {
   static long left = std::getenv("BW_FAILING_SYNC") == nullptr ? -1 : std::atol(std::getenv("BW_FAILING_SYNC"));
   if (left >= 0 && is_store(fd) && left-- == 0) {
-    errno = EIO;
+    errno = std::getenv("BW_NO_SPACE") == nullptr ? EIO : ENOSPC;
     return -1;
   }
   static const auto real = reinterpret_cast<int (*)(int)>(::dlsym(RTLD_NEXT, "fdatasync"));
