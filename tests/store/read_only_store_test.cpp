@@ -1,4 +1,4 @@
-// Reading a read-only copy of a store.
+// Reading a store without writing to it: a read-only copy, or one that its writer has open.
 #include <unistd.h>
 
 #include <boost/test/unit_test.hpp>
@@ -43,6 +43,37 @@ BOOST_AUTO_TEST_CASE(a_store_that_may_not_be_written_can_be_read) {
     BOOST_TEST(((*disk)->get(Table::meta, to_bytes("a")).value() == record.value));
   }
   fs::permissions(scratch.path(), fs::perms::owner_all);
+}
+
+BOOST_AUTO_TEST_CASE(a_reader_keeps_its_snapshot_until_the_writer_restarts) {
+  const testing::Scratch scratch;
+  auto writer = LmdbDisk::open(scratch.path(), OpenMode::read_write).value();
+  const auto overwrite = [&](char letter) {
+    const Record record{Table::leaves, Bytes{1}, to_bytes(std::string(9000, letter))};
+    for (int i = 0; i < 5; ++i) BOOST_REQUIRE(writer->commit({&record, 1}));
+  };
+  const auto letter_in = [](const FrozenTable& frozen) {
+    char letter = '?';
+    const auto note = [&](ByteView, ByteView value) { return (letter = as_text(value).back()) != 0; };
+    return frozen.scan({}, note).value() ? letter : '-';
+  };
+  overwrite('a');
+  const auto reader = LmdbDisk::open(scratch.path(), OpenMode::read_only).value();
+  auto first = reader->freeze(Table::leaves).value();
+  BOOST_TEST(reader->get(Table::leaves, Bytes{1}).value().value().back() == 'a');  // this read shares the lock
+  overwrite('b');
+  const auto second = reader->freeze(Table::leaves).value();
+  overwrite('c');
+  BOOST_TEST(letter_in(*first) == 'a');
+  first.reset();
+  overwrite('d');
+  BOOST_TEST(letter_in(*second) == 'b');
+
+  writer.reset();
+  writer = LmdbDisk::open(scratch.path(), OpenMode::read_write).value();
+  overwrite('e');
+  BOOST_TEST(letter_in(*second) == '-');
+  BOOST_TEST(reader->get(Table::leaves, Bytes{1}).value().value().back() == 'e');
 }
 
 // A salvage replaces the data file, and a reader may be at work meanwhile.

@@ -582,36 +582,6 @@ BOOST_AUTO_TEST_CASE(a_reader_finds_the_last_key_after_the_map_grew) {
   BOOST_TEST(last->has_value());
 }
 
-BOOST_AUTO_TEST_CASE(a_reader_keeps_its_snapshot_until_the_writer_restarts) {
-  Scratch scratch;
-  auto writer = open_lmdb(scratch.path());
-  const auto overwrite = [&](char letter) {
-    for (int i = 0; i < 5; ++i) BOOST_REQUIRE(commit(*writer, {put(Table::leaves, "k", std::string(9000, letter))}));
-  };
-  const auto letter_in = [](const FrozenTable& frozen) {
-    char letter = '?';
-    const auto note = [&](ByteView, ByteView value) { return (letter = as_text(value).back()) != 0; };
-    return frozen.scan({}, note).value() ? letter : '-';
-  };
-  overwrite('a');
-  const auto reader = open_lmdb(scratch.path(), OpenMode::read_only);
-  auto first = reader->freeze(Table::leaves).value();
-  BOOST_TEST(value_of(*reader, Table::leaves, "k") == std::string(9000, 'a'));  // this read shares the lock
-  overwrite('b');
-  const auto second = reader->freeze(Table::leaves).value();
-  overwrite('c');
-  BOOST_TEST(letter_in(*first) == 'a');
-  first.reset();
-  overwrite('d');
-  BOOST_TEST(letter_in(*second) == 'b');
-
-  writer.reset();
-  writer = open_lmdb(scratch.path());
-  overwrite('e');
-  BOOST_TEST(letter_in(*second) == '-');
-  BOOST_TEST(value_of(*reader, Table::leaves, "k") == std::string(9000, 'e'));
-}
-
 BOOST_AUTO_TEST_CASE(a_reader_never_writes) {
   Scratch scratch;
   BOOST_REQUIRE(commit(*open_lmdb(scratch.path()), {put(Table::meta, "k", "v")}));

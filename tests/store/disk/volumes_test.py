@@ -119,7 +119,6 @@ class PowerCut(OnVolume):
         self.pass_a_checkpoint()
         cluster.reserve("confirmed")
         cluster.wait_for_agreement()
-        self.assertEqual(cluster.ask("doctor", expect=None)["warnings"], [])
         cluster.run("store", "copy", "--replica", 1, copy)
         cluster.end_processes()
         self.volume.cut_power()
@@ -133,6 +132,7 @@ class PowerCut(OnVolume):
         cluster.start()
         cluster.reserve("later")
         self.assertIn("booking=confirmed", cluster.run("changes", "--checkpoint").stdout)
+        self.assertEqual(cluster.ask("doctor", expect=None)["warnings"], [])
 
     def test_ext4(self):
         self.expect_nothing_lost("ext4")
@@ -155,8 +155,6 @@ class UnreadableSector(OnVolume):
         reserve_many(self.cluster, 256, "--desks", 1, "--bundle", 256)  # a slot that takes several pages
         for _ in range(3):
             self.pass_a_checkpoint()
-        self.cluster.reserve("the-last-booking")
-        self.cluster.wait_for_agreement()
         self.cluster.end_processes()
         self.store = self.cluster.replica_dir(1) / "store"
 
@@ -185,8 +183,9 @@ class UnreadableSector(OnVolume):
         self.assertIn("were dropped from its archive", self.cluster.log(1))
 
     def test_a_lost_vote_or_meta_page_keeps_the_replica_from_voting(self):
-        vote = (self.store / "wal").read_bytes().index(b"the-last-booking")
-        for name, offset, damage in (("wal", vote // PAGE * PAGE, "write-ahead log"), ("data.mdb", PAGE, "page 1")):
-            self.volume.make_unreadable(self.store / name, offset)
+        halves = (0, (self.store / "wal").stat().st_size // 2)  # the last generation begins at one of them
+        for name, offsets, damage in (("wal", halves, "write-ahead log"), ("data.mdb", [PAGE], "page 1")):
+            for offset in offsets:
+                self.volume.make_unreadable(self.store / name, offset)
             refusal = self.cluster.run("replica", "--id", 1, expect=2).stderr
             self.assertRegex(refusal, f"is damaged: .*{damage}.*must not vote")
