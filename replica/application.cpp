@@ -32,13 +32,14 @@ struct Application::Execution {
     charge(applied.extra_work);
     results.blob(applied.result);
   }
-  Done finish() const { return {Results::from_encoded(results.bytes()), work}; }
+  Done finish() const { return {Results::from_encoded(results.bytes()), work, ran}; }
 
   CommandContext context;
   SequenceNumber slot;
   Writer results;           // in the layout of Results
   std::size_t charged = 0;  // commands, with the headers
   std::uint64_t work = 0;
+  std::size_t ran = 0;  // commands that the service or the group has applied
 };
 
 std::vector<Application::Answer> Application::apply(const Committed& slot) {
@@ -74,7 +75,7 @@ std::vector<Application::Answer> Application::apply(const Committed& slot) {
     unhashed_work_ += done.work;
     for (const RequestNumber number : acknowledged_by(*request)) sessions_.acknowledge(request->client, number);
     remember(*request, done.results, slot.sequence);
-    answers.push_back({request, SessionVerdict::fresh, slot.sequence, done.results, done.work});
+    answers.push_back({request, SessionVerdict::fresh, slot.sequence, done.results, done.work, done.commands});
   }
   if (unhashed_work_ >= kWorkBetweenHashes) refresh_tables();
   return answers;
@@ -87,9 +88,12 @@ Application::Done Application::execute(const Request& request, const CommandCont
   if (commands->size() > (call_at(*commands) ? 2 : 1)) machine_.prefetch(*commands);
   while (execution.charged < commands->size()) {
     const auto rest = std::span(*commands).subspan(execution.charged);
-    if (const std::optional<CallHeader> header = call_at(rest))
+    if (const std::optional<CallHeader> header = call_at(rest)) {
       execute_call(*header, rest.subspan(1, header->commands), execution);
-    else execution.add(execute_command(rest.front(), execution));
+    } else {
+      execution.add(execute_command(rest.front(), execution));
+      ++execution.ran;
+    }
   }
   return execution.finish();
 }
@@ -119,6 +123,7 @@ void Application::execute_call(const CallHeader& header, std::span<const ByteVie
   if (is_busy) return execution.add({{}, first.extra_work});
   execution.add(first);
   for (const ByteView command : commands.subspan(1)) execution.add(execute_command(command, execution));
+  execution.ran += commands.size();
   if (!attempt.key) return;
   Writer repeated;
   write_repeated(repeated, execution.slot, commands.size(), execution.results.bytes().subspan(own));

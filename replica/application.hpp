@@ -35,7 +35,8 @@ class Application {
     SessionVerdict verdict;
     SequenceNumber sequence;  // the slot that executed it
     Results results;
-    std::uint64_t work = 0;  // the work done just now, in the units of breakwater/state_machine.hpp
+    std::uint64_t work = 0;    // the work done just now, in the units of breakwater/state_machine.hpp
+    std::size_t commands = 0;  // how many ran just now; call headers and repeated calls do not count
   };
   // The caller guarantees that slots come in order, each once. Throws CommandFailure.
   std::vector<Answer> apply(const Committed& slot);
@@ -70,6 +71,7 @@ class Application {
   struct Done {
     Results results;
     std::uint64_t work = 0;
+    std::size_t commands = 0;
   };
   Done read(const Request& request) const { return read(request, now_); }
 

@@ -99,9 +99,12 @@ struct EngineDescriptor {
   bool has(const Setting& setting) const {
     return !setting.is_optional || std::ranges::count(settings, setting.name, &EngineSetting::name) > 0;
   }
-  // "1 of 3 may crash; none may lie".
+  // "1 of 3 may crash; none may lie". Some sizes survive more crashes than liars.
   std::string survives(const Quorums& group) const {
-    return std::to_string(group.f) + " of " + std::to_string(group.n) + " " + std::string(fault_model_text);
+    std::string text = std::to_string(group.f) + " of " + std::to_string(group.n) + " " + std::string(fault_model_text);
+    const std::uint32_t crashes = group.n - group.live_quorum();
+    if (crashes > group.f) text += ", and " + std::to_string(crashes - group.f) + " more may crash";
+    return text;
   }
   std::unique_ptr<RoutingPolicy> routing_policy(const Quorums& group) const {
     return make_routing_policy != nullptr ? make_routing_policy(group) : std::make_unique<RoutingPolicy>(group, signs);

@@ -322,8 +322,10 @@ Execution Replica::execute(const Committed& slot) {
   executed_ = slot.sequence;
   history_digests_.add_slot(slot);
   ++counters_.slots;
-  counters_.requests += answers.size();
-  for (const Application::Answer& a : answers) counters_.commands += a.results.size();
+  for (const Application::Answer& answer : answers) {
+    if (answer.verdict == SessionVerdict::fresh) ++counters_.requests;
+    counters_.commands += answer.commands;
+  }
   notify(&ReplicaObserver::on_execute, slot, answers);
   reply_to(answers, slot.sequence);
   Execution execution;

@@ -6,8 +6,9 @@
 
 namespace breakwater {
 
-// Starts the stopped replicas of this machine, ends all lies, and heals all links. Then it begins a new configuration,
-// which pardons every member and is led by the first. Returns the members that were convicted.
+// Starts the stopped replicas of this machine, restarts its mutants, ends all lies, and heals all links. Then it begins
+// a new configuration, which replaces quarantined members, pardons the others, and is led by the first of those.
+// Returns the members that were convicted.
 //
 // The caller holds the ClusterLock, and has no store open. Throws UserError or GroupCommandError. It refuses a group
 // that has forked, and then pardons nobody. After any error, it may be called again.

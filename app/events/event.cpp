@@ -66,7 +66,8 @@ const std::map<std::string, Type, std::less<>>& types() {
                                {"faults", number}}}},
     {"audited", {watcher, false, {{"verdict", text}, {"from", number}, {"to", number}, {"sold_twice", number},
                                   {"accused", numbers}, {"detail", text}}}},
-    {"verdict", {watcher, false, {{"verdict", text}, {"summary", text}, {"findings", texts}, {"convicted", numbers}}}},
+    {"verdict", {watcher, false, {{"verdict", text}, {"summary", text}, {"findings", texts}, {"convicted", numbers},
+                                  {"liars", numbers}}}},
     {"contrast", {watcher, true, engines_with({{"strategy", text}, {"state", text}, {"detail", text}})}},
     {"note", {watcher, false, {{"text", text}}}},
   };

@@ -67,9 +67,12 @@ class MetricsWriter : PrometheusWriter {
     begin("verdict", "gauge", "1 for the group's present verdict, and 0 for the others.");
     for (const std::string_view name : kVerdictNames)
       put(label("verdict", std::string(name)), name == name_of(diagnosis_.verdict));
-    begin("faults_left", "gauge", "How many more replicas may fail. -1 if no working quorum is seen, or after a fork.");
+    begin("faults_left", "gauge",
+          "How many more replicas may crash. -1 if no working quorum is seen, or after a fork.");
     put("", diagnosis_.faults_left ? std::to_string(*diagnosis_.faults_left) : "-1");
-    begin("faults_tolerated", "gauge", "How many replicas of a whole group may fail.");
+    begin("liars_left", "gauge", "How many more replicas may lie. -1 if no working quorum is seen, or after a fork.");
+    put("", diagnosis_.liars_left ? std::to_string(*diagnosis_.liars_left) : "-1");
+    begin("faults_tolerated", "gauge", "How many replicas of a whole group may crash.");
     put("", quorums_.n - quorums_.live_quorum());
     begin("configuration", "gauge", "The number of the group's latest configuration.");
     put(label("engine", configuration_.engine), configuration_.number);
@@ -79,7 +82,7 @@ class MetricsWriter : PrometheusWriter {
     of_members("up", "1 if the replica answered the gateway.", group_.reports);
     of_members("voting", "1 if the replica takes part in decisions.", group_.voting());
     of_members("convicted", "1 if the replica is convicted of lying.", group_.convicted(configuration_));
-    of_members("distrusted", "1 if the replica is convicted, or its state has differed from the others'.",
+    of_members("distrusted", "1 if the replica is convicted, has had a wrong state, or has an injected fault.",
                diagnosis_.distrusted);
     of_members("clock_skewed", "1 if the replica's clock is too far from the others'.", group_.skewed_clocks);
     begin("replica_info", "gauge", "The replica's role and its program's version.");

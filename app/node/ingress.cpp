@@ -36,7 +36,9 @@ void Node::on_hint(const Principal& principal, const Hint& hint, const ClientRou
 }
 
 void Node::enqueue(const Principal& principal, ByteView frame, ClientRoute route) {
-  const std::int64_t now = nanoseconds(parts_.clocks.steady().time_since_epoch());
+  const Clock::time_point arrival = parts_.clocks.steady();
+  if (principal.is_replica && quorums_.has(ReplicaId(principal.id))) member_heard_at_ = arrival;
+  const std::int64_t now = nanoseconds(arrival.time_since_epoch());
   if (!admission_queue_.admits(principal, frame.size(), now)) return;
   if (const std::optional<Hint> hint = decode_hint_frame(frame)) {
     on_hint(principal, *hint, route);

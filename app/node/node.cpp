@@ -26,6 +26,8 @@ constexpr auto kMaxRoundTime = std::chrono::milliseconds(20), kMaxWastedTime = s
 
 // Replicas of a PBFT group say something every second.
 constexpr auto kSilenceTimeout = std::chrono::seconds(3);
+// Under any engine and settings, members send each other echoes in turn.
+constexpr auto kIsolationTimeout = std::chrono::seconds(5);
 
 constexpr auto kHealthCheckInterval = std::chrono::milliseconds(100);
 
@@ -265,8 +267,9 @@ void Node::report_health() {
   if (parts_.host.latest().descriptor().broadcasts_votes) report.silent_peers = silent_peers();
   states_.report(report);
   report.chosen = std::max(report.chosen, states_.reached_by(quorums_.weak));
-  if (votes() && last_heard_.empty() && report.cause <= WaitCause::leader)  // the later causes are its own faults
-    std::tie(report.cause, report.waiting_for) = std::pair(WaitCause::members, "a first message from another member");
+  const bool hears_nobody = last_heard_.empty() || now - member_heard_at_ > kIsolationTimeout;
+  if (votes() && hears_nobody && report.cause <= WaitCause::clock)  // with the later causes, it is not ready anyway
+    std::tie(report.cause, report.waiting_for) = std::pair(WaitCause::members, "a message from another member");
   events_.observe_silence(report.silent_peers);
   events_.observe_host(report.has_host_problem() ? report.waiting_for : "");
   if (parts_.health != nullptr) parts_.health->answer(report);

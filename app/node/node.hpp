@@ -123,6 +123,7 @@ class Node final : public Ingress, private ReplicaObserver {
   Clock::time_point next_digest_;
   AdmissionQueue<Input> admission_queue_;
   std::map<ReplicaId, Clock::time_point> last_heard_;  // only peers that were heard at least once
+  Clock::time_point member_heard_at_;                  // the last frame or echo from any other member
   std::set<ReplicaId> with_other_settings_;            // peers already reported in the log
   bool are_settings_saved_ = false;
   Clock::time_point charged_to_;  // the time before this is already charged, or is free

@@ -1,10 +1,10 @@
 // Fault injection into a running replica: its strategy, the rules of a scenario, and the twins of its peers.
 
 #include <algorithm>
-#include <fstream>
 
 #include "app/node/faults/rule_counts.hpp"
 #include "app/node/host/process_host.hpp"
+#include "core/mutant.hpp"
 #include "faults/scenario/file.hpp"
 #include "store/files/durable_file.hpp"
 
@@ -14,17 +14,22 @@ namespace breakwater {
 void ProcessHost::apply_strategy() {
   const auto strategy = adversary::parse_strategy(strategy_, latest());
   faults_->set_strategy(strategy ? std::optional(*strategy) : std::nullopt);
-  update_was_byzantine(strategy.has_value());
+  was_byzantine_ = update_mark(kByzantineMark, is_lying_strategy(byzantine()));
+  was_mutant_ = update_mark(kMutantMark, is_any_mutant_active());
 }
 
-// The file holds the number of the last configuration in which the replica was told to lie.
-void ProcessHost::update_was_byzantine(bool is_byzantine_now) {
-  const std::filesystem::path file = options_.data_dir / "byzantine";
-  std::uint32_t byzantine_in = 0;
-  std::ifstream(file) >> byzantine_in;
-  was_byzantine_ = is_byzantine_now || byzantine_in == latest().number;
-  if (is_byzantine_now && !write_durably(file, as_bytes(std::to_string(latest().number)), {.replaces = true}))
-    log_.warn("{} cannot be written, so this replica may later take its store for an old copy", file.string());
+// Returns whether the mark applies to this configuration.
+bool ProcessHost::update_mark(std::string_view name, bool applies_now) {
+  const std::filesystem::path file = options_.data_dir / name;
+  if (marks_configuration(file, latest().number)) return true;
+  if (applies_now && !write_durably(file, as_bytes(std::to_string(latest().number)), {.replaces = true}))
+    log_.warn("{} cannot be written, so this replica will forget that it was faulty", file.string());
+  return applies_now;
+}
+
+InjectedFaults ProcessHost::injected_faults() const {
+  return {.mutant = std::string(is_any_mutant_active() ? requested_mutant() : ""),
+          .is_marked = was_byzantine_ || was_mutant_};
 }
 
 std::expected<void, RejectReason> ProcessHost::set_faults(const SetFaults& faults) {
@@ -45,7 +50,7 @@ std::expected<void, RejectReason> ProcessHost::set_faults(const SetFaults& fault
   }
   if (faults.scenario && std::exchange(scenario_, text) != text) {
     const bool is_byzantine = rules->byzantine.contains(options_.self);
-    update_was_byzantine(is_byzantine);
+    was_byzantine_ = update_mark(kByzantineMark, is_byzantine);
     const auto counts =
         options_.is_controlled ? map_rule_counts(options_.data_dir.parent_path(), rules->rules.size()) : nullptr;
     if (text.empty()) faults_->end_rules();

@@ -6,6 +6,7 @@
 #include <iostream>
 #include <ranges>
 
+#include "app/admin/health/health_check.hpp"
 #include "app/admin/progress.hpp"
 #include "app/admin/stores/cluster_audit.hpp"
 #include "app/admin/stores/isolated_read.hpp"
@@ -14,6 +15,7 @@
 #include "cli/output/output.hpp"
 #include "core/text/plural.hpp"
 #include "core/text/printable.hpp"
+#include "sdk/audit/convictions.hpp"
 
 namespace breakwater::cli {
 
@@ -146,6 +148,7 @@ Json report_json(const audit::Report& report, const std::vector<EvidenceFile>& f
       {"evidence", std::move(evidence)},
       {"evidence_rejected", report.signatures.evidence_rejected},
       {"accused", events::numbers_of(report.accused)},
+      {"liars", events::numbers_of(report.liars)},
       {"accused_before", events::numbers_of(report.accused_before)},
       {"accused_under_replaced_keys", std::move(replaced)},
       {"accountability", accountability_json(report)},
@@ -215,7 +218,7 @@ void print_not_covered(const audit::Report& report) {
   }
   for (const audit::FaultBoundExceeded& o : report.fault_bound_exceeded) {
     std::cout << "  not covered: slots 1 to " << o.to.value
-              << " and the change after them, because more keys of configuration " << o.configuration
+              << " and the change after them, because more members of configuration " << o.configuration
               << " are convicted than it could tolerate; either those replicas lied, or their old keys leaked\n";
   }
 }
@@ -266,6 +269,9 @@ void print_accused(const audit::Report& report, const std::vector<EvidenceFile>&
               << (report.chain->is_cleared_after(number, id) ? ", which has been replaced, removed or pardoned since\n"
                                                              : "\n");
   }
+  for (const ReplicaId id : report.liars) {
+    if (!report.accused.contains(id)) std::cout << "  counts as a liar: replica " << id.value << "\n";
+  }
   if (files.empty() || files.front().file.empty()) return;
   std::set<std::pair<ReplicaId, std::string_view>> shown;  // a liar may tell the same kind of lie in every slot
   for (const EvidenceFile& file : files) {
@@ -314,7 +320,8 @@ int audit_cluster(const GlobalOptions& options) {
     if (now.slots_read == 1) line.emplace("slots", 1 + now.slots_left);
     if (now.slots_read % 64 == 0) line->show(now.slots_read, fmt::format("in the store of replica {}", id.value));
   };
-  const audit::Report report = audit_stores(cluster, progress, options.program);
+  audit::Report report = audit_stores(cluster, progress, options.program);
+  audit::add_known_liars(report, marked_liars(cluster, latest_of(report)));
   line.reset();
   std::vector<EvidenceFile> evidence;
   try {

@@ -8,10 +8,9 @@
 #include <memory>
 
 #include "app/admin/health/diagnosis.hpp"
-#include "app/admin/health/discarded_events.hpp"
-#include "app/admin/health/served_certificate.hpp"
 #include "app/admin/health/unfit_volumes.hpp"
 #include "app/admin/stores/proof_file.hpp"
+#include "app/events/event.hpp"
 #include "breakwater/version.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/output/status_output.hpp"
@@ -61,6 +60,8 @@ Json diagnosis_json(const HealthCheck& health_check, const Diagnosis& diagnosis)
   return {{"verdict", name_of(diagnosis.verdict)},
           {"summary", diagnosis.summary},
           {"faults_left", or_null(diagnosis.faults_left)},
+          {"liars_left", or_null(diagnosis.liars_left)},
+          {"liars", events::numbers_of(diagnosis.liars)},
           {"configuration", health_check.cluster.config.number},
           {"configuration_on_file", health_check.configuration_on_file},
           {"open_slot", std::move(open)},
@@ -118,12 +119,7 @@ int doctor(const GlobalOptions& options, const std::string& report) {
   const ClusterConfig config = open_cluster(options.cluster()).config;
   const double timeout_s = std::clamp(3e-3 * config.protocol.*config.descriptor().leader_timeout_ms, 6.0, 60.0);
   const HealthCheck health_check = run_health_check(options.cluster(), options.timeout_or(timeout_s));
-  Diagnosis diagnosis = diagnose(health_check);
-  const std::size_t findings_of_group = diagnosis.findings.size();
-  add_certificate_findings(health_check.cluster.dir, diagnosis);
-  add_discarded_events_findings(health_check.cluster.dir, diagnosis);
-  if (diagnosis.findings.size() > findings_of_group && diagnosis.verdict == Diagnosis::Verdict::healthy)
-    diagnosis.verdict = Diagnosis::Verdict::degraded;
+  const Diagnosis diagnosis = diagnose(health_check);
   if (options.json) print_json(diagnosis_json(health_check, diagnosis));
   else print_diagnosis(health_check, diagnosis);
   if (!report.empty()) write_report(report, health_check, diagnosis);

@@ -86,7 +86,7 @@ int check_health(const GlobalOptions& options, std::optional<std::uint32_t> only
     if (const auto report = group.reports.find(id); report != group.reports.end()) {
       auto problem = probe.empty() ? problem_of(report->second, diagnosis, cluster.quorums()) : std::nullopt;
       if (probe == "ready") problem = why_not_ready(report->second, cluster.replica_dir(id), options.timeout_or(3));
-      if (needs_peer && !problem && report->second.cause == WaitCause::members) problem = "it has heard no peer yet";
+      if (needs_peer && !problem && report->second.cause == WaitCause::members) problem = "it hears no peer";
       is_healthy = !problem;
       line = describe_replica(report->second) + (problem ? "; " + *problem : "");
     }
@@ -109,7 +109,7 @@ void add_health_command(Subcommand app, const GlobalOptions& options) {
   command.add_option("--id", *id, "check only this replica");
   command.add_option("--probe", *probe, "needs no quorum; live: its loop runs; ready: it has a store and is not behind")
       .one_of({"live", "ready"});
-  command.add_flag("--needs-peer", *needs_peer, "also fail until it has heard another member, as for a rollout");
+  command.add_flag("--needs-peer", *needs_peer, "also fail while it hears no other member, as for a rollout");
   command.runs([=, &options] { return check_health(options, *id, *probe, *needs_peer); });
 }
 

@@ -6,6 +6,7 @@
 #include "app/admin/process/hosts.hpp"
 #include "app/admin/process/process.hpp"
 #include "app/events/event.hpp"
+#include "app/node/faults/injected_faults.hpp"
 #include "core/text/named_replicas.hpp"
 
 namespace breakwater::cli {
@@ -66,7 +67,7 @@ Json replica_json(const ClusterDir& cluster, const Member& replica, const GroupS
             {"state_digest", nullptr}, {"suspects", Json::array()},
             {"byzantine", nullptr},    {"cut_off", Json::array()},
             {"slowed", Json::array()}, {"uptime_s", nullptr},
-            {"rss_bytes", nullptr}};
+            {"rss_bytes", nullptr},    {"mutant", nullptr}};
   }
   const StatusReport& r = it->second;
   return {{"id", id.value},
@@ -84,6 +85,7 @@ Json replica_json(const ClusterDir& cluster, const Member& replica, const GroupS
           {"state_digest", to_hex(r.state_digest.view())},
           {"suspects", events::numbers_of(r.suspects)},
           {"byzantine", or_null(r.byzantine)},
+          {"mutant", or_null(InjectedFaults::of(r).mutant)},
           {"cut_off", events::numbers_of(r.cut_off)},
           {"slowed", events::numbers_of(r.slowed)},
           {"uptime_s", r.uptime_s},
@@ -126,10 +128,11 @@ std::size_t view_column_width(const GroupStatus& group) { return column_width(gr
 std::size_t slot_column_width(const GroupStatus& group) { return column_width(group, &StatusReport::chosen, 10); }
 
 void print_replica(std::ostream& out, const ClusterDir& cluster, const StatusReport& r, const GroupStatus& group) {
-  out << fmt::format("{0:<13}{1:>{8}}{2:>{7}}{3:>{7}}{4:>{7}}  {5}  {6}\n", name_of(r.role), r.view.value,
-                     r.chosen.value, r.executed.value, r.stable_checkpoint.value,
-                     to_hex(r.state_digest.view()).substr(0, 8), r.version.empty() ? "older" : r.version,
-                     slot_column_width(group), view_column_width(group));
+  constexpr std::size_t kRoleWidth = 13;  // a longer role takes a space from the next column
+  const std::size_t view_width = kRoleWidth + view_column_width(group) - name_of(r.role).size();
+  out << fmt::format("{0}{1:>{8}}{2:>{7}}{3:>{7}}{4:>{7}}  {5}  {6}\n", name_of(r.role), r.view.value, r.chosen.value,
+                     r.executed.value, r.stable_checkpoint.value, to_hex(r.state_digest.view()).substr(0, 8),
+                     r.version.empty() ? "older" : r.version, slot_column_width(group), view_width);
   const auto note = [&](const std::string& text) { out << "      " << text << "\n"; };
   if (!group.voting().contains(r.replica))
     note(group.behind.contains(r.replica) ? "does not vote, because it has fallen behind the others" : "does not vote");
@@ -145,6 +148,9 @@ void print_replica(std::ostream& out, const ClusterDir& cluster, const StatusRep
     note(fmt::format("it and {} have heard nothing from each other for some seconds", named_replicas(others->second)));
   }
   if (!r.byzantine.empty()) note("BYZANTINE: " + r.byzantine);
+  const InjectedFaults injected = InjectedFaults::of(r);
+  if (!injected.mutant.empty()) note("MUTANT: " + injected.mutant);
+  else if (injected.is_marked && !is_lying_strategy(r.byzantine)) note("counts as a liar until it has new keys");
   if (!r.cut_off.empty()) note("CUT OFF from " + named_replicas(r.cut_off));
   if (!r.slowed.empty()) note("SLOWED to " + named_replicas(r.slowed));
   const std::set<ReplicaId> all_convicted = group.convicted(cluster.config);
@@ -223,6 +229,8 @@ Json status_json(const HealthCheck& health_check, const Diagnosis& diagnosis) {
           {"voting", group.voting().size()},
           {"absent", group.absent(q)},
           {"spare", or_null(diagnosis.faults_left)},
+          {"liars_left", or_null(diagnosis.liars_left)},
+          {"liars", events::numbers_of(diagnosis.liars)},
           {"convicted", events::numbers_of(group.convicted(cluster.config))},
           {"insecure", or_null(cluster.config.bench.warning())},
           {"replicas", std::move(replicas)}};

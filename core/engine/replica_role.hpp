@@ -13,7 +13,7 @@ enum class ReplicaRole : std::uint8_t {
   backup,
   view_changing,
   quarantined,     // its state is known to be wrong
-  rollback_check,  // it waits to hear that its store is not an old copy; it is printed as "silent"
+  rollback_check,  // it waits to hear that its store is not an old copy
   leader,
   follower,
   candidate,
@@ -22,7 +22,7 @@ enum class ReplicaRole : std::uint8_t {
   paused,  // its disk is full
 };
 inline constexpr std::array<std::string_view, 11> kReplicaRoleNames = {
-    "primary",  "backup",    "view-changing", "quarantined", "silent", "leader",
+    "primary",  "backup",    "view-changing", "quarantined", "rollback-check", "leader",
     "follower", "candidate", "learner",       "left",        "paused"};
 
 constexpr std::string_view name_of(ReplicaRole role) { return kReplicaRoleNames[static_cast<std::size_t>(role)]; }

@@ -16,7 +16,7 @@ enum class WaitCause : std::uint8_t {
   rollback_check,  // its peers have not confirmed that its store is the latest copy
   repair,
   state_transfer,
-  members,  // no member serves this learner
+  members,  // no member serves this learner, or this member hears no other
   full_disk,
   file_size_limit,  // of its process
   full_store,       // the store has its greatest size

@@ -8,6 +8,7 @@
 #include "replica/reconfig/membership/past_memberships.hpp"
 #include "replica/superseded_history.hpp"
 #include "sdk/audit/blame.hpp"
+#include "sdk/audit/convictions.hpp"
 #include "sdk/audit/models/sales.hpp"
 #include "sdk/audit/state_comparator.hpp"
 #include "sdk/audit/store_report.hpp"
@@ -44,6 +45,7 @@ class Auditor {
     compare_sales();
     compare_certified_states();
     if (group_.ever_signs()) verify_signatures();
+    exceeds_fault_bound_ = count_convictions(group_, held_convictions_, report_);
     account_for_conflicts(group_, report_);
     compare_roots();
     compare_installed_states();
@@ -239,7 +241,8 @@ class Auditor {
   void verify_signatures() {
     std::vector<const Store*> stores;
     for (const Source& source : sources_) {
-      signatures_.read_evidence(group_, *source.store, source.summary->findings);
+      held_convictions_[source.replica].merge(
+          signatures_.read_evidence(group_, *source.store, source.summary->findings));
       stores.push_back(source.store);
     }
     for (const Period& period : group_.periods()) {
@@ -247,18 +250,6 @@ class Auditor {
     }
     report_.signatures = signatures_.counts();
     report_.evidence = signatures_.evidence();
-    for (const Period& period : group_.periods()) count_convicted(period);
-  }
-
-  void count_convicted(const Period& period) {
-    std::set<ReplicaId> convicted;
-    for (const EvidenceSummary& proof : report_.evidence) {
-      if (proof.first.statement.cluster == period.name()) convicted.insert(proof.accused());
-    }
-    (period.end == nullptr ? report_.accused : report_.accused_before).insert(convicted.begin(), convicted.end());
-    if (!period.signatures || convicted.size() < period.signatures->quorums().weak) return;
-    if (period.end == nullptr) exceeds_fault_bound_ = true;
-    else report_.fault_bound_exceeded.push_back({period.chain_entry->configuration.number, period.end->slot});
   }
 
   // A quorum vouches for the state of each stable checkpoint and each reconfiguration. That state must be unique, and
@@ -558,6 +549,7 @@ class Auditor {
   const std::map<ReplicaId, AuditedStore>& stores_;
   const OnProgress& progress_;
   Signatures signatures_;
+  HeldConvictions held_convictions_;
   Report report_;
   std::map<ReplicaId, StoreSummary> summaries_;  // of the members' present stores
   std::list<StoreSummary> former_summaries_;

@@ -58,7 +58,7 @@ struct LaggingStore {
   bool is_old_copy() const { return voted > known; }
 };
 
-// An ended configuration with more than f convicted keys. Nothing guarantees its slots or its reconfiguration.
+// An ended configuration with more convicted members than it tolerates. Nothing guarantees its slots or its end.
 struct FaultBoundExceeded {
   std::uint32_t configuration;
   SequenceNumber to;  // its last slot
@@ -89,6 +89,7 @@ struct Report {
   std::vector<EvidenceSummary> evidence;            // valid evidence, each contradiction once, in order
   std::set<ReplicaId> accused;                      // convicted in the latest configuration
   std::set<ReplicaId> accused_before;               // convicted in one that has ended; its keys may have leaked since
+  std::set<ReplicaId> liars;                        // the members that count against the latest fault bound
   std::optional<SequenceNumber> common_checkpoint;  // the highest that all compared stores hold
   std::optional<SequenceNumber> states_differ_at;   // the first checkpoint of which stores hold different states
   std::vector<Damage> damage;                       // in the stores that are here
@@ -118,7 +119,8 @@ using OnProgress = std::function<void(ReplicaId owner, Progress)>;
 //
 // The verdict is "safe" if there is no contradiction, and every member that is not a proven liar has an intact store
 // here. Such a store would show any different decision by its member. A member with a missing or damaged store may be
-// the one that the liars deceived. With more than f proven liars, nothing is guaranteed.
+// the one that the liars deceived. With more than f proven liars, nothing is guaranteed. A conviction counts
+// in later configurations too, until its member is replaced or pardoned.
 //
 // Each slot is checked against the configuration that decided it. The members above are those of the latest one. After
 // a change, their stores may have no slot in common. It is then enough that one intact store replays from slot 1, and

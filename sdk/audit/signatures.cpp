@@ -29,23 +29,32 @@ bool Signatures::requests_hold(const Period& period, const Batch& batch) {
   return known->second = forged == 0;
 }
 
-void Signatures::read_evidence(const AuditedGroup& group, const Store& store, Findings& findings) {
+std::set<Signatures::Conviction> Signatures::read_evidence(const AuditedGroup& group, const Store& store,
+                                                           Findings& findings) {
   std::size_t left = 0;
   for (const Period& period : group.periods()) {
     if (period.signatures) left += period.signatures->quorums().n * period.replay.format.evidence_per_accused;
   }
+  const auto conviction_by = [&](ByteView value) -> std::optional<Conviction> {
+    const std::optional<EvidenceSummary> evidence = audit::read_evidence(value);
+    const Period* const made_in = evidence ? group.named(evidence->first.statement.cluster) : nullptr;
+    if (made_in == nullptr || !made_in->signatures) ++counts_.evidence_rejected;
+    else if (add_evidence(*made_in->signatures, *evidence)) return Conviction{evidence->accused(), made_in->name()};
+    return std::nullopt;
+  };
+
+  std::set<Conviction> convictions;
   read_records(store, Table::evidence, findings, [&](ByteView, ByteView value) {
     if (left-- == 0) {
       findings.add(fmt::format("{} holds more evidence than a replica keeps; the rest was not read", store.where()));
       return false;
     }
-    if (!verified_evidence_.insert(hash("evidence", value)).second) return true;
-    const std::optional<EvidenceSummary> evidence = audit::read_evidence(value);
-    const Period* const made_in = evidence ? group.named(evidence->first.statement.cluster) : nullptr;
-    if (made_in != nullptr && made_in->signatures) add_evidence(*made_in->signatures, *evidence);
-    else ++counts_.evidence_rejected;
+    const auto [checked, is_new] = verified_evidence_.try_emplace(hash("evidence", value));
+    if (is_new) checked->second = conviction_by(value);
+    if (checked->second) convictions.insert(*checked->second);
     return true;
   });
+  return convictions;
 }
 
 bool Signatures::add_evidence(const ProofChecker& checker, const EvidenceSummary& evidence) {

@@ -17,8 +17,10 @@ class Signatures {
   // Checks the slot against the keys of `period`, and each request under the key that it names. A request whose key is
   // not its client's does not execute.
   SlotValidity verify(const Period& period, const StoredSlot& slot);
-  // Reads a store's evidence, but no more than a correct replica would keep.
-  void read_evidence(const AuditedGroup& group, const Store& store, Findings& findings);
+  // A replica, and the name of the configuration in which it lied.
+  using Conviction = std::pair<ReplicaId, Digest>;
+  // Reads a store's evidence, but no more than a correct replica would keep. Returns what that evidence proves.
+  std::set<Conviction> read_evidence(const AuditedGroup& group, const Store& store, Findings& findings);
   // Returns true if the evidence convicts a replica.
   bool add_evidence(const ProofChecker& checker, const EvidenceSummary& evidence);
 
@@ -35,9 +37,9 @@ class Signatures {
   bool requests_hold(const Period& period, const Batch& batch);
 
   Counts counts_;
-  std::map<Digest, bool> batches_;             // whether all their requests verify
-  std::set<Digest> verified_evidence_;         // digests of the stored evidence that was checked
-  std::map<Bytes, EvidenceSummary> evidence_;  // by canonical bytes
+  std::map<Digest, bool> batches_;                                 // whether all their requests verify
+  std::map<Digest, std::optional<Conviction>> verified_evidence_;  // by the digest of the stored evidence
+  std::map<Bytes, EvidenceSummary> evidence_;                      // by canonical bytes
 };
 
 }  // namespace breakwater::audit

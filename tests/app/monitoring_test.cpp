@@ -278,6 +278,16 @@ BOOST_FIXTURE_TEST_CASE(a_group_is_stuck_if_nobody_hears_a_quorum_or_too_many_wa
   BOOST_TEST((after_cut(1, 2) == Verdict::degraded && after_cut(0, 3) == Verdict::stuck));
 }
 
+BOOST_FIXTURE_TEST_CASE(one_backup_that_hears_a_quorum_cannot_replace_the_primary, HealthCheckFixture) {
+  for (const auto& [a, b] : {std::pair(0u, 1u), {0, 2}, {0, 3}, {1, 2}}) {
+    report(a).silent_peers.emplace(b);
+    report(b).silent_peers.emplace(a);
+  }
+  BOOST_TEST(name_of(verdict_from_reports()) == "stuck");
+  for (const std::uint32_t id : {1, 2, 3}) report(id).view = ViewNumber(3);
+  BOOST_TEST(name_of(verdict_from_reports()) == "degraded");
+}
+
 BOOST_FIXTURE_TEST_CASE(a_full_idempotency_table_is_a_finding, HealthCheckFixture) {
   report(0).call_table_used_percent = report(1).call_table_used_percent = 100;
   BOOST_TEST(diagnose(health_check).findings.at(0).cause == "idempotency_table_full");

@@ -7,6 +7,7 @@
 #include "crypto/batch.hpp"
 #include "replica/application.hpp"
 #include "replica/leaf_keys.hpp"
+#include "sdk/audit/models/calls.hpp"
 #include "store/layout.hpp"
 
 namespace breakwater::call_table_test {
@@ -271,6 +272,41 @@ BOOST_AUTO_TEST_CASE(a_header_without_its_commands_or_inside_a_call_is_an_ordina
   BOOST_TEST(send({of_two, to_bytes("x")}) == "executed:1 executed:2 ");
   for (const char* expected : {"executed:3 executed:4 ", "repeated:3 repeated:4 "})
     BOOST_TEST(send(Commands{of_two} + call("inner")) == expected);
+}
+
+BOOST_AUTO_TEST_CASE(the_audit_accepts_the_table_while_its_settings_go_up_and_down) {
+  for (std::uint64_t seed = 1; seed <= 40; ++seed) {
+    Random random(seed);
+    Group group;
+    audit::CallModel model;
+    std::uint64_t counted = 0;
+    group.execution.version = kProtocolVersionOfRelease2 - 1;
+    group.restart();
+
+    for (SequenceNumber slot(1); slot.value <= 1000; slot = slot.next()) {
+      if (random.below(40) == 0) {
+        if (group.execution.version < kLatestProtocolVersion && random.below(4) == 0) ++group.execution.version;
+        group.execution.service.set(kIdempotencyTableBytes, std::uint64_t{256} << random.below(10));
+        group.set_window(std::uint64_t{1} << random.below(8));
+      }
+      group.now = group.in(random.below(3));
+      const std::uint64_t offset_us = random.below(std::uint64_t{2} << random.below(8)) * kSecond;
+      const AgreedTime deadlines[] = {
+          {}, group.now.plus(offset_us), AgreedTime(group.now.value - std::min(group.now.value, offset_us))};
+      const std::uint64_t key = random.below(30);
+      const char* const commands[] = {"x", "f", "c", "r2000"};
+      const char* const command = commands[(key + (random.below(20) == 0)) % 4];
+      const Bytes body = encode_commands(call(std::to_string(key), command, deadlines[random.below(3)]));
+      const auto request = std::make_shared<const Request>(make_request(kOne, RequestNumber(slot.value), body, {}));
+
+      const auto answer = group.application->apply({slot, {}, make_batch(group.now, {request}), false}).at(0);
+      counted += answer.commands;
+      model.at_slot(slot, group.now, group.execution.service, group.execution.version);
+      for (const audit::CallViolation& violation : model.note(answer, ClientRole::writer))
+        BOOST_FAIL("seed " << seed << ", slot " << slot.value << ": " << violation.what);
+    }
+    BOOST_TEST(counted == static_cast<std::uint64_t>(group.machine.count));
+  }
 }
 
 BOOST_AUTO_TEST_CASE(golden_bytes) {

@@ -6,9 +6,11 @@
 
 #include "app/admin/health/disputes.hpp"
 #include "app/admin/process/hosts.hpp"
+#include "app/node/faults/injected_faults.hpp"
 #include "app/node/monitoring/shared_settings.hpp"
 #include "core/text/named_replicas.hpp"
 #include "core/text/plural.hpp"
+#include "sdk/audit/fault_margin.hpp"
 #include "store/files/system_errors.hpp"
 
 namespace breakwater {
@@ -21,7 +23,7 @@ std::string named(ReplicaId id) { return fmt::format("replica {}", id.value); }
 std::string quoted_claim(std::string text) {
   std::ranges::replace_if(text, [](char c) { return c == ':' || c == ';'; }, ',');
   std::erase_if(text, [](unsigned char c) {
-    return std::isalnum(c) == 0 && !std::string_view(" ,.%").contains(static_cast<char>(c));
+    return std::isalnum(c) == 0 && !std::string_view(" ,.%-").contains(static_cast<char>(c));
   });
   return fmt::format("'{}'", text);
 }
@@ -45,6 +47,7 @@ class Diagnoser {
       if (report == group_.reports.end()) check_silent_replica(member);
       else check_report(member, report->second);
       check_accusations(member);
+      check_injected_behavior(id);
     }
     check_clocks();
     check_tables();
@@ -52,24 +55,37 @@ class Diagnoser {
     check_injected_faults(&StatusReport::slowed, "slow_link", "slows down, or loses messages on,");
     check_injected_faults(&StatusReport::cut_off, "link", "has cut");
     const std::uint32_t slow = check_laggards();
+    findings_.insert(findings_.end(), health_check_.local_findings.begin(), health_check_.local_findings.end());
+    return judge(slow, is_other_group);
+  }
+
+ private:
+  using Verdict = Diagnosis::Verdict;
+
+  // The only place that chooses a verdict. `slow` replicas vote, but too late to count as spare.
+  Diagnosis judge(std::uint32_t slow, bool is_other_group) {
     if (is_forked_) return conclude(Verdict::forked, describe_fork());
+
     std::set<ReplicaId> distrusted;
     for (const auto& [id, why] : distrusted_) distrusted.insert(id);
     const std::optional<std::uint32_t> spare = group_.spare(quorums_, distrusted);
     const ProbeResult probe = health_check_.probe;
     const bool works = probe == ProbeResult::answered || (probe == ProbeResult::not_tried && spare);
-    if (disputes_.exceed_fault_bound()) {
-      const std::string summary = "more replicas are faulty than the group tolerates, but no fork was found";
-      return works ? conclude(Verdict::compromised, summary + "; the group works", 0)
+    const bool signs = cluster_.config.descriptor().signs && !cluster_.config.bench.insecure_unsigned_votes &&
+                       !cluster_.config.bench.insecure_unsigned_requests;
+    const std::uint32_t prompt_spare = std::max(spare.value_or(0), slow) - slow;
+    const FaultMargin margin = fault_margin(quorums_, signs, disputes_.fewest_liars(liars_), prompt_spare);
+
+    if (margin.is_compromised) {
+      const std::string summary = "more replicas count as liars than the group tolerates, but no fork was found";
+      return works ? conclude(Verdict::compromised, summary + "; the group works", margin)
                    : conclude(Verdict::compromised, summary + "; the group does not answer");
     }
     if (works) {
       if (findings_.empty() && spare != quorums_.n - quorums_.live_quorum())
         find("changing", {}, "the replicas were not all in one view just now", "run this command again");
-      const std::uint32_t left = spare.value_or(0) - std::min(spare.value_or(0), slow);
-      const std::string faults = left == 0 ? "no further fault" : plural(left, "more fault");
       return conclude(findings_.empty() ? Verdict::healthy : Verdict::degraded,
-                      "the group works, and survives " + faults, left);
+                      "the group works, and survives " + margin_text(margin), margin);
     }
     if (probe == ProbeResult::not_tried && is_electing()) {
       find("changing", {}, "the replicas have no leader just now", "run this command again");
@@ -86,12 +102,19 @@ class Diagnoser {
     return conclude(Verdict::cannot_tell, "the group did not answer, but it may work for others");
   }
 
- private:
-  using Verdict = Diagnosis::Verdict;
-
-  Diagnosis conclude(Verdict verdict, std::string summary, std::optional<std::uint32_t> faults_left = {}) const {
-    return {verdict,   std::move(summary), faults_left, verdict == Verdict::stuck ? open_slot() : std::nullopt,
-            findings_, distrusted_};
+  Diagnosis conclude(Verdict verdict, std::string summary, std::optional<FaultMargin> margin = {}) const {
+    return {.verdict = verdict,
+            .summary = std::move(summary),
+            .faults_left = margin ? std::optional(margin->crashes) : std::nullopt,
+            .liars_left = margin ? std::optional(margin->liars) : std::nullopt,
+            .open = verdict == Verdict::stuck ? open_slot() : std::nullopt,
+            .findings = findings_,
+            .distrusted = distrusted_,
+            .liars = liars_};
+  }
+  void count_as_liar(ReplicaId id, std::string why) {
+    liars_.insert(id);
+    distrusted_[id] = std::move(why);
   }
   void find(std::string cause, std::optional<ReplicaId> id, std::string what, std::string fix) {
     findings_.push_back({std::move(cause), id, std::move(what), std::move(fix)});
@@ -138,7 +161,7 @@ class Diagnoser {
     for (const ReplicaId id : quorums_.ids()) {
       std::set<ReplicaId> others = disputes_.differing_from(id);
       if (!is_forked_ && disputes_.is_outvoted(id)) {
-        distrusted_[id] = "its state has differed from the others'";
+        count_as_liar(id, "its state has differed from the others'");
         find("state_differs", id,
              fmt::format("the state of {} has differed from the others': it is faulty, or they have deceived it",
                          named(id)),
@@ -162,7 +185,7 @@ class Diagnoser {
     const std::string fix = "copy cluster.toml from a replica's host to " + cluster_.dir.string();
     const bool has_open_ports =
         group_.reports.empty() && std::ranges::any_of(health_check_.listening, [&](ReplicaId id) {
-          return health_check_.processes.at(id) == ReplicaProcess::elsewhere;
+          return health_check_.processes.at(id) == ReplicaProcess::elsewhere && !health_check_.hanging.contains(id);
         });
     if (health_check_.probe == ProbeResult::key_refused) {
       find("key", {}, "the group no longer takes the key of " + health_check_.client,
@@ -237,6 +260,11 @@ class Diagnoser {
     } else if (health_check_.unresolved.contains(id)) {
       find("name", id, fmt::format("the name {} of {} has no address on this machine", member.host, named(id)),
            "check its spelling, the name server and /etc/hosts: getent ahosts " + shell_word(member.host));
+    } else if (health_check_.hanging.contains(id)) {
+      find("hangs", id, named(id) + " hangs: it accepts a connection, but does not read it",
+           fmt::format(
+               "on {}: see if its disk is frozen or has stalled (dmesg, iostat -x 1), or its process is suspended",
+               member.host));
     } else if (process == ReplicaProcess::runs) {
       find("no_answer", id, named(id) + " runs, but does not answer",
            fmt::format("check that port {} is open; {}", member.client_port, log_of(member)));
@@ -330,7 +358,7 @@ class Diagnoser {
     const ReplicaId id = member.id;
     const std::size_t accusers = count([&](const StatusReport& report) { return report.suspects.contains(id); });
     if (group_.convicted(cluster_.config).contains(id)) {
-      distrusted_[id] = "it is convicted of lying";
+      count_as_liar(id, "it is convicted of lying");
       find("liar", id, named(id) + " is convicted of lying",
            cluster_.config.fault_injection && !is_forked_
                ? "to end the experiment, and pardon the convicted: " + command_for(cluster_.dir, "fault reset")
@@ -345,6 +373,33 @@ class Diagnoser {
            fmt::format("on {}: take the group's cluster.toml, and restart the replica", member.host));
     }
   }
+
+  // A replica that is known to lie counts as a liar, whether or not anybody can prove it.
+  void check_injected_behavior(ReplicaId id) {
+    const StatusReport none;
+    const StatusReport& report = group_.reports.contains(id) ? group_.reports.at(id) : none;
+    const InjectedFaults faults = InjectedFaults::of(report);
+    const bool is_marked = health_check_.marked.contains(id) || (faults.is_marked && is_about(cluster_.config, report));
+    const std::string fix =
+        cluster_.config.fault_injection
+            ? "to end the experiment: " + command_for(cluster_.dir, "fault reset")
+            : "this group has no fault injection, so replace the replica by one on a host that you trust";
+    const auto add = [&](const char* cause, const std::string& what, bool lies) {
+      find(cause, id, fmt::format("{} {}", named(id), what), fix);
+      distrusted_.emplace(id, "it " + what);
+      if (lies) liars_.insert(id);
+    };
+
+    if (!faults.mutant.empty()) add("mutant", "runs the mutant " + quoted_claim(faults.mutant), true);
+    if (liars_.contains(id)) return;  // it has a graver finding
+    if (!report.byzantine.empty()) {
+      const std::string strategy = report.byzantine.substr(0, report.byzantine.find(':'));
+      add("injected_fault", "was told to play " + quoted_claim(strategy), is_marked || is_lying_strategy(strategy));
+    } else if (is_marked) {
+      add("injected_fault", "was told to lie or ran a mutant, and counts as a liar until it has new keys", true);
+    }
+  }
+
   bool has_other_settings(ReplicaId id) const {
     return count([&](const StatusReport& report) { return report.with_other_settings.contains(id); }) >= quorums_.weak;
   }
@@ -435,7 +490,7 @@ class Diagnoser {
     std::uint32_t lost = 0;
     for (const auto& [id, process] : health_check_.processes) {
       lost += process == ReplicaProcess::gone || process == ReplicaProcess::suspended || is_missed(id) ||
-              cluster_.config.replicas.at(id).is_vacant();
+              health_check_.hanging.contains(id) || cluster_.config.replicas.at(id).is_vacant();
     }
     const bool are_all_known = lost == health_check_.processes.size();
     lost += static_cast<std::uint32_t>(count([&](const StatusReport& r) {
@@ -474,6 +529,7 @@ class Diagnoser {
   const bool is_forked_;
   std::vector<Finding> findings_;
   std::map<ReplicaId, std::string> distrusted_;
+  std::set<ReplicaId> liars_;
 };
 
 }  // namespace

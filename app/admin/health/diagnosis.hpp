@@ -8,21 +8,17 @@
 
 namespace breakwater {
 
-struct Finding {
-  std::string cause;  // one word for scripts; docs/operations.md, "When something is wrong", lists them
-  std::optional<ReplicaId> replica;
-  std::string what, fix;
-};
-
 struct Diagnosis {
-  // `forked`: a contradiction was found. `compromised`: none was, but more replicas are convicted or have had a wrong
-  // state than the group tolerates. In both cases it may still answer.
+  // `forked`: a contradiction was found. `compromised`: none was, but more replicas count as liars than the group
+  // tolerates. In both cases it may still answer.
   enum class Verdict { healthy, degraded, stuck, cannot_tell, forked, compromised } verdict;
-  std::string summary;                       // one sentence, without the verdict
-  std::optional<std::uint32_t> faults_left;  // set if the group works, and has not forked
-  std::optional<OpenSlot> open;              // of a stuck group, if a weak quorum names the same one
+  std::string summary;  // one sentence, without the verdict
+  // How many more replicas may fail, and how many of those may lie. Set if the group works, and has not forked.
+  std::optional<std::uint32_t> faults_left, liars_left;
+  std::optional<OpenSlot> open;  // of a stuck group, if a weak quorum names the same one
   std::vector<Finding> findings;
-  std::map<ReplicaId, std::string> distrusted;  // why: it is convicted, or its state was outvoted
+  std::map<ReplicaId, std::string> distrusted;  // why the group cannot rely on it
+  std::set<ReplicaId> liars;                    // those of them that are convicted, outvoted, told to lie, or mutants
 };
 inline constexpr std::array<std::string_view, 6> kVerdictNames = {"healthy",     "degraded", "stuck",
                                                                   "cannot_tell", "forked",   "compromised"};

@@ -28,10 +28,10 @@ std::filesystem::path unused_name_for_discarded_events(const std::filesystem::pa
   }
 }
 
-void add_discarded_events_findings(const std::filesystem::path& cluster_dir, Diagnosis& diagnosis) {
+void add_discarded_events_findings(const std::filesystem::path& cluster_dir, std::vector<Finding>& findings) {
   for (const std::filesystem::path& follower : entries_with_prefix(cluster_dir / "followers", "")) {
     for (const std::filesystem::path& file : discarded_events_in(follower)) {
-      diagnosis.findings.push_back(
+      findings.push_back(
           {"history_discarded", std::nullopt,
            "a gateway or feed had a history that the group contradicts, so the group may have lost bookings",
            fmt::format("compare the events in {} with the group's, and then move that file away",

@@ -5,7 +5,7 @@
 #include <filesystem>
 #include <vector>
 
-#include "app/admin/health/diagnosis.hpp"
+#include "app/admin/health/finding.hpp"
 
 namespace breakwater {
 
@@ -14,6 +14,6 @@ std::vector<std::filesystem::path> discarded_events_in(const std::filesystem::pa
 std::filesystem::path unused_name_for_discarded_events(const std::filesystem::path& follower);
 
 // Adds one finding for each such file.
-void add_discarded_events_findings(const std::filesystem::path& cluster_dir, Diagnosis& diagnosis);
+void add_discarded_events_findings(const std::filesystem::path& cluster_dir, std::vector<Finding>& findings);
 
 }  // namespace breakwater

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "sdk/audit/fault_margin.hpp"
+
 namespace breakwater {
 
 namespace {
@@ -19,7 +21,7 @@ bool has_cover(const std::set<Disputes::Pair>& pairs, std::uint32_t size) {
 }  // namespace
 
 Disputes::Disputes(const GroupStatus& group, const Configuration& configuration)
-    : tolerated(configuration.descriptor().signs ? configuration.quorums().f : 0) {
+    : tolerated(tolerated_liars(configuration.quorums(), configuration.descriptor().signs)) {
   for (const ReplicaId id : group.convicted(configuration)) accusations.emplace(id, id);
   const auto has_state = [&](const StatusReport& r) {
     return is_about(configuration, r) && r.state_digest != Digest{};
@@ -42,10 +44,14 @@ Disputes::Disputes(const GroupStatus& group, const Configuration& configuration)
   }
 }
 
-bool Disputes::exceed_fault_bound() const {
+std::uint32_t Disputes::fewest_liars(const std::set<ReplicaId>& known) const {
   std::set<Pair> all = accusations;
   for (const auto& [pair, slot] : states) all.insert(pair);
-  return !has_cover(all, tolerated);
+  for (const ReplicaId id : known) all.emplace(id, id);
+
+  std::uint32_t size = 0;
+  while (size <= tolerated && !has_cover(all, size)) ++size;
+  return size;
 }
 
 bool Disputes::show_fork() const {
@@ -57,7 +63,7 @@ bool Disputes::show_fork() const {
     return !accusations.contains({pair.first, pair.first}) && !accusations.contains({pair.second, pair.second});
   };
   return !has_cover(differing, tolerated) ||
-         (exceed_fault_bound() && std::ranges::any_of(differing, is_between_unconvicted));
+         (fewest_liars() > tolerated && std::ranges::any_of(differing, is_between_unconvicted));
 }
 
 std::set<ReplicaId> Disputes::differing_from(ReplicaId id) const {

@@ -13,8 +13,9 @@ struct Disputes {
   // Takes the reports that are about `configuration`.
   Disputes(const GroupStatus& group, const Configuration& configuration);
 
-  // True if no set of replicas that the group tolerates has a party to each dispute.
-  bool exceed_fault_bound() const;
+  // The size of the smallest set of replicas that includes `known`, and has a party to each dispute. It counts no
+  // further than `tolerated` + 1.
+  std::uint32_t fewest_liars(const std::set<ReplicaId>& known = {}) const;
   // True if states differ, and neither convicted members nor those that the group tolerates explain it.
   bool show_fork() const;
   // The other replicas whose states have differed from this one's.

@@ -49,8 +49,22 @@ std::set<ReplicaId> able_to_vote(const GroupStatus& group, const Quorums& quorum
   return ids;
 }
 
+// `collectors` hear a quorum, and `deciding` are the replicas that they hear. A primary can go on through a collector,
+// but only a collector can begin a view. Only collectors give up on a view that does not begin, and it takes a weak
+// quorum of them to move the others along.
+bool can_have_primary(const GroupStatus& group, const Quorums& quorums, const std::set<ReplicaId>& collectors,
+                      const std::set<ReplicaId>& deciding) {
+  if (collectors.size() >= quorums.weak) return true;
+  const ViewNumber view = group.reached(quorums, &StatusReport::view);
+  const ReplicaId primary = quorums.in_turn(view.value), next_primary = quorums.in_turn(view.value + 1);
+  const auto changing =
+      std::ranges::count(std::views::values(group.reports), ReplicaRole::view_changing, &StatusReport::role);
+  if (changing >= quorums.weak) return collectors.contains(primary);
+  return deciding.contains(primary) || collectors.contains(next_primary);
+}
+
 // Returns the members of every quorum whose votes reach one replica. If the engine needs a leader, they must reach it.
-// Otherwise any replica will do, because replicas pass on requests, votes and decisions.
+// Otherwise any replica will do, because replicas pass on requests, votes and decisions; but some primary must propose.
 std::set<ReplicaId> deciding_replicas(const Configuration& configuration, const GroupStatus& group) {
   const Quorums quorums = configuration.quorums();
   const EngineDescriptor& engine = configuration.descriptor();
@@ -68,13 +82,16 @@ std::set<ReplicaId> deciding_replicas(const Configuration& configuration, const 
     const StatusReport* const follower = in_latest_term(group, engine.following_role);
     return !group.reports.contains(id) && follower != nullptr && follower->cause != WaitCause::leader;
   };
-  std::set<ReplicaId> deciding;
+  std::set<ReplicaId> deciding, collectors;
   for (const ReplicaId collector : able) {
     std::set<ReplicaId> heard = able;
     std::erase_if(heard,
                   [&](ReplicaId id) { return !hears(collector, id) || (engine.broadcasts_votes && !is_linked(id)); });
-    if (heard.size() >= quorums.quorum && (engine.broadcasts_votes || may_lead(collector))) deciding.merge(heard);
+    if (heard.size() < quorums.quorum || !(engine.broadcasts_votes || may_lead(collector))) continue;
+    collectors.insert(collector);
+    deciding.merge(heard);
   }
+  if (engine.broadcasts_votes && !can_have_primary(group, quorums, collectors, deciding)) return {};
   return deciding;
 }
 

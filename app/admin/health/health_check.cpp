@@ -1,14 +1,20 @@
 #include "app/admin/health/health_check.hpp"
 
 #include <algorithm>
+#include <future>
 #include <thread>
 
 #include "app/admin/health/conflict_search.hpp"
+#include "app/admin/health/discarded_events.hpp"
+#include "app/admin/health/served_certificate.hpp"
 #include "app/admin/interrupts.hpp"
 #include "app/admin/process/hosts.hpp"
 #include "app/admin/process/process.hpp"
+#include "app/node/faults/injected_faults.hpp"
 #include "app/node/last_error.hpp"
+#include "app/node/os/ports.hpp"
 #include "breakwater/booking.hpp"
+#include "net/transport/resolver.hpp"
 #include "sdk/client/cluster_client.hpp"
 
 namespace breakwater {
@@ -42,6 +48,32 @@ static std::set<ReplicaId> laggards_after(GroupStatus& group, SequenceNumber slo
   }
 }
 
+// Tells a blocked event loop from a closed port or a refused key. All three look like silence to a client.
+static std::set<ReplicaId> hanging_replicas(const ClusterDir& cluster, const std::set<ReplicaId>& silent) {
+  constexpr std::chrono::seconds kTimeout{2};
+  std::multimap<ReplicaId, std::future<bool>> checks;
+  for (const ReplicaId id : silent) {
+    const Member& member = cluster.config.replicas.at(id);
+    for (const std::string& address : known_addresses(member.host))
+      checks.emplace(id, std::async(accepts_without_reading, address, member.client_port, kTimeout));
+  }
+
+  std::set<ReplicaId> hanging;
+  for (auto& [id, hangs] : checks) {
+    if (hangs.get()) hanging.insert(id);
+  }
+  return hanging;
+}
+
+std::set<ReplicaId> marked_liars(const ClusterDir& cluster, const Configuration& configuration) {
+  std::set<ReplicaId> ids;
+  for (const auto& [id, member] : configuration.replicas) {
+    if (cluster.config.fault_injection && is_marked_as_liar(cluster.replica_dir(id), configuration.number))
+      ids.insert(id);
+  }
+  return ids;
+}
+
 HealthCheck HealthChecker::check(const ClusterDir& cluster, GroupStatus group, std::chrono::milliseconds timeout) {
   if (configuration_ != cluster.config.number) *this = {};
   configuration_ = cluster.config.number;
@@ -64,6 +96,10 @@ HealthCheck HealthChecker::check(const ClusterDir& cluster, GroupStatus group, s
     if (is_known_to_have_no_address(member.host)) health_check.unresolved.insert(id);
     if (is_known_to_be_local(member.host) && is_listening(member)) health_check.listening.insert(id);
   }
+
+  health_check.marked = marked_liars(cluster, cluster.config);
+  add_certificate_findings(cluster.dir, health_check.local_findings);
+  add_discarded_events_findings(cluster.dir, health_check.local_findings);
   return health_check;
 }
 
@@ -84,6 +120,7 @@ HealthCheck run_health_check(const std::filesystem::path& dir, std::chrono::mill
   health_check.probe = probe;
   health_check.has_progressed = has_progressed;
   health_check.laggards = laggards;
+  health_check.hanging = hanging_replicas(cluster, health_check.group.late);
   return health_check;
 }
 

@@ -1,6 +1,7 @@
 // Examines a running group: collects what its replicas say, and may send it a harmless command.
 #pragma once
 
+#include "app/admin/health/finding.hpp"
 #include "app/admin/health/group_status.hpp"
 
 namespace breakwater {
@@ -27,7 +28,14 @@ struct HealthCheck {
   std::map<ReplicaId, std::string> waits = {};    // what silent replicas of this machine wait for on their host
   std::map<ReplicaId, std::string> errors = {};   // why replicas of this machine have stopped
   std::set<ReplicaId> unresolved = {};            // silent replicas whose host name has no address here
+  std::set<ReplicaId> hanging = {};               // silent replicas that do not read their port; only with a probe
+  std::set<ReplicaId> marked = {};                // see marked_liars()
+  std::vector<Finding> local_findings = {};       // about what else runs from this cluster directory
 };
+
+// The members whose data directories on this machine say that they were told to lie in `configuration`, or ran a
+// mutant.
+std::set<ReplicaId> marked_liars(const ClusterDir& cluster, const Configuration& configuration);
 
 // Turns the replicas' reports into a check without a probe. If states differ, it also searches for proof of a fork. It
 // keeps that proof, and spends at most a twentieth of its time on searches that find none. One thread.

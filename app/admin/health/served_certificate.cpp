@@ -36,13 +36,13 @@ std::optional<Finding> certificate_finding(const std::filesystem::path& chain_fi
   constexpr std::time_t kWarningSeconds = std::time_t{14} * 24 * 3600;
   const std::time_t now = std::time(nullptr);
   if (end > now + kWarningSeconds) return std::nullopt;
-  return Finding{end < now ? "certificate_expired" : "certificate_expiring", std::nullopt,
-                 fmt::format("the gateway's certificate from {} {} at {:%F %R} UTC", printable(chain_file.string()),
-                             end < now ? "expired" : "expires", fmt::gmtime(end)),
-                 "put a renewed certificate and its key in place; the gateway needs no restart"};
+  return Finding{
+      end < now ? "certificate_expired" : "certificate_expiring", std::nullopt,
+      fmt::format("the gateway's certificate {} at {:%F %R} UTC", end < now ? "expired" : "expires", fmt::gmtime(end)),
+      fmt::format("renew {} and its key; the gateway needs no restart", printable(chain_file.string()))};
 }
 
-void add_certificate_findings(const std::filesystem::path& cluster_dir, Diagnosis& diagnosis) {
+void add_certificate_findings(const std::filesystem::path& cluster_dir, std::vector<Finding>& findings) {
   for (unsigned number = 1;; ++number) {
     const std::filesystem::path file = certificate_record(cluster_dir, number);
     const FileDescriptor record(::open(file.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
@@ -52,7 +52,7 @@ void add_certificate_findings(const std::filesystem::path& cluster_dir, Diagnosi
     std::filesystem::path chain_file;
     if (!(std::ifstream(file) >> end >> chain_file)) continue;
     if (std::optional<Finding> finding = certificate_finding(chain_file, end)) {
-      diagnosis.findings.push_back(std::move(*finding));
+      findings.push_back(std::move(*finding));
     }
   }
 }

@@ -2,9 +2,10 @@
 #pragma once
 
 #include <ctime>
+#include <vector>
 
 #include "app/admin/file_lock.hpp"
-#include "app/admin/health/diagnosis.hpp"
+#include "app/admin/health/finding.hpp"
 
 namespace breakwater {
 
@@ -23,6 +24,6 @@ class ServedCertificate {
 // Returns a finding if the certificate has expired, or ends within 14 days.
 std::optional<Finding> certificate_finding(const std::filesystem::path& chain_file, std::time_t end);
 // Adds those of the gateways that run from this directory.
-void add_certificate_findings(const std::filesystem::path& cluster_dir, Diagnosis& diagnosis);
+void add_certificate_findings(const std::filesystem::path& cluster_dir, std::vector<Finding>& findings);
 
 }  // namespace breakwater

@@ -7,6 +7,7 @@
 #include "app/gateway/dashboard/audit_runner.hpp"
 #include "app/gateway/dashboard/report_reader.hpp"
 #include "app/gateway/http/server.hpp"
+#include "app/node/faults/injected_faults.hpp"
 
 namespace breakwater::gateway {
 
@@ -125,7 +126,8 @@ class StatusPoller {
     const SequenceNumber reached = group_.reached(cluster_.quorums(), &StatusReport::executed);
     for (const auto& [id, report] : group_.reports) {
       const auto suspects_it = [&, it = id](const auto& other) { return other.second.suspects.contains(it); };
-      ranked.emplace(std::ranges::count_if(group_.reports, suspects_it) + (report.byzantine.empty() ? 0 : 1),
+      ranked.emplace(std::ranges::count_if(group_.reports, suspects_it) +
+                         (report.byzantine.empty() && !admits_lying(report) ? 0 : 1),
                      report.executed.plus(AuditRunner::kBusySlotsPerPoll) < reached || !report.cut_off.empty(), id);
     }
     return ranked.empty() ? std::nullopt : std::optional(std::get<ReplicaId>(*ranked.begin()));
@@ -185,7 +187,8 @@ class StatusPoller {
     const std::map<std::string, events::Value> fields = {{"verdict", std::string(name_of(diagnosis.verdict))},
                                                          {"summary", diagnosis.summary},
                                                          {"findings", std::move(findings)},
-                                                         {"convicted", events::numbers_of(convicted)}};
+                                                         {"convicted", events::numbers_of(convicted)},
+                                                         {"liars", events::numbers_of(diagnosis.liars)}};
     if (std::exchange(verdict_, fields) == fields && Clock::now() < repeat_verdict_at_) return;
     repeat_verdict_at_ = Clock::now() + std::chrono::minutes(1);
     if (health_check.group.conflict) emit_evidence(*health_check.group.conflict, convicted);

@@ -14,7 +14,7 @@ function warningOf(model, requests) {
   const engine = action === "engine" ? nextEngineOf(model.group) : model.engine,
     members = model.members.filter(({ id }) => !targets("remove").includes(id));
   const byzantine = members.filter(
-    ({ id }) => model.withStrategy.includes(id) || model.isConvicted(id) || targets("lie").includes(id),
+    ({ id }) => model.withStrategy.includes(id) || model.liars.includes(id) || targets("lie").includes(id),
   );
   if (!engine.signs && byzantine.length > 0 && ["lie", "engine"].includes(action)) {
     const liars = capital(replicas(byzantine.map(({ id }) => id)));
@@ -29,11 +29,13 @@ function warningOf(model, requests) {
     )
     .map(({ id }) => id);
   const size = Math.max(engine.minReplicas, members.length),
-    limit = engine.sizes[size].faults;
-  if (faulty.length <= limit) return "";
+    { faults: limit, quorum } = engine.sizes[size];
+  const crashes = limit === 0 ? 0 : size - quorum;
+  if (faulty.length <= crashes && byzantine.length <= limit) return "";
+  const tolerated = crashes > limit ? `${counted(limit, "liar")} or ${crashes} crashes` : counted(limit, "fault");
   return (
     `${capital(replicas(faulty))} would be faulty, ` +
-    `but ${engine.title} with ${size} replicas tolerates only ${counted(limit, "fault")}. ` +
+    `but ${engine.title} with ${size} replicas tolerates only ${tolerated}. ` +
     (byzantine.length > limit ? "Bookings may stop, and the liars could sell a suite twice." : "Bookings may stop.")
   );
 }

@@ -116,6 +116,10 @@ export class Model {
   get convicted() {
     return this.group.members.filter((id) => this.isConvicted(id));
   }
+  // The members that the verdict counts as liars, with or without proof. An older recording has only convictions.
+  get liars() {
+    return this.group.members.filter((id) => this.isConvicted(id) || this.verdict?.liars?.includes(id));
+  }
   // The latest lie of each convicted member, if the page has its proof. A desk's key gets no proofs.
   get convictions() {
     const lies = [...this.lies.values()]

@@ -40,9 +40,11 @@ function positionsOf({ members }) {
 function replicaBox(model, member, [x, y]) {
   const { id, status, isDown } = member,
     isConvicted = model.isConvicted(id);
-  const fault = isConvicted
-    ? "convicted"
-    : !isDown && (status?.strategy ? "told to lie" : model.cutOff.includes(id) && "cut off");
+  const fault =
+    (isConvicted && "convicted") ||
+    (!isDown && status?.strategy && "told to lie") ||
+    (model.liars.includes(id) && "distrusted") ||
+    (!isDown && model.cutOff.includes(id) && "cut off");
   const looks = ["replica", isConvicted && "byzantine", isDown && "down", model.leader === id && !isDown && "leads"]
     .filter(Boolean)
     .join(" ");

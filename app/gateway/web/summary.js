@@ -18,6 +18,13 @@ function aboutLies(model) {
   return `${capital(who)} lied and is convicted.${isReplaced ? ` Replica ${leader} leads now.` : ""}`;
 }
 
+function aboutUnprovenLiars(model) {
+  const unproven = model.liars.filter((id) => !model.isConvicted(id));
+  if (unproven.length === 0) return "";
+  return `${capital(replicas(unproven))} ${unproven.length === 1 ? "counts as a liar" : "count as liars"}.`;
+}
+
+// It says who is absent. Whether the group still decides is for the verdict to say.
 function aboutFaults(model) {
   const {
       members,
@@ -32,8 +39,9 @@ function aboutFaults(model) {
   if (up.length < quorum)
     return `Only ${up.length} of ${n} replicas ${up.length === 1 ? "answers" : "answer"}, but ${quorum} must agree.`;
   const inTouch = up.filter((member) => model.peersOf(member).length >= quorum);
+  const isStuck = model.verdict?.verdict === "stuck";
   if (inTouch.length < quorum)
-    return `Links are cut, and no ${quorum} replicas hear each other. Nothing can be decided.`;
+    return `Links are cut, and no ${quorum} replicas hear each other.${isStuck ? " Nothing can be decided." : ""}`;
   const are = (those, what) =>
     those.length > 0 && `${replicas(those.map((m) => m.id))} ${those.length === 1 ? "is" : "are"} ${what}`;
   const absent = capital(
@@ -51,8 +59,9 @@ function aboutFaults(model) {
       .join(" and "),
   );
   if (leader === null) return `${absent ? `${absent}. ` : ""}No replica leads just now.`;
+  if (isStuck) return `${absent ? `${absent}. ` : ""}Nothing can be decided.`;
   if (!absent) return "";
-  if (inTouch.filter((member) => !model.isConvicted(member.id)).length < quorum)
+  if (inTouch.filter((member) => !model.liars.includes(member.id)).length < quorum)
     return `${absent}, so the others need a liar's vote.`;
   return `${absent}, but ${quorum} of ${n} are enough.`;
 }
@@ -88,10 +97,12 @@ export function drawSummary(model, staleWarning) {
   const trouble = [
     model.isForked && "Agreement is broken.",
     aboutLies(model),
+    !model.isForked && aboutUnprovenLiars(model),
     !model.isForked && aboutFaults(model),
     isViolated && aboutSales(model),
   ].filter(Boolean);
-  const finding = trouble.length === 0 && model.verdict?.findings[0];
+  const needsCause = trouble.length === 0 || trouble[0] === aboutUnprovenLiars(model);
+  const finding = needsCause && model.verdict?.findings[0];
   byId("verdict").className = LOOKS[verdict] ?? "bad";
   show(byId("verdict"), verdict && sentence(verdict.replace("_", " ")));
   show(
@@ -99,8 +110,9 @@ export function drawSummary(model, staleWarning) {
     staleWarning || trouble.join(" ") || `All ${members.length} replicas are up, and replica ${model.leader} leads.`,
   );
   const now = staleWarning ? [] : [model.verdict?.summary, finding, !isViolated && aboutSales(model)];
+  const crashes = members.length - quorum;
   const limit = model.engine.signs
-    ? counted(faults, "liar")
+    ? `${counted(faults, "liar")}${crashes > faults ? ` or ${crashes} crashes` : ""}`
     : `${faults} ${faults === 1 ? "crash" : "crashes"} but no liar`;
   show(
     byId("summary"),

@@ -3,6 +3,7 @@
 
 #include <spdlog/logger.h>
 
+#include "app/node/faults/injected_faults.hpp"
 #include "app/node/host/client_routes.hpp"
 #include "app/node/host/net_sender.hpp"
 #include "replica/reconfig/membership/reconfigurator.hpp"
@@ -61,9 +62,9 @@ class ProcessHost final : public ReplicaHost {
   // a repeated one.
   std::expected<void, RejectReason> set_faults(const SetFaults& faults);
   std::string byzantine() const { return faults_ && faults_->strategy() ? faults_->strategy()->text : ""; }
-  // True once the replica has had a strategy in this configuration, or a scenario has called it Byzantine. It outlasts
-  // a restart.
+  // True once the replica was told to lie in this configuration, by a strategy or a scenario. It outlasts a restart.
   bool was_byzantine() const { return was_byzantine_; }
+  InjectedFaults injected_faults() const;
   adversary::ReplicaFaults* faults() { return faults_.get(); }  // null without fault injection
 
   // Called once the engine and the connections are those of the next configuration.
@@ -74,7 +75,7 @@ class ProcessHost final : public ReplicaHost {
   std::map<ClientId, TransportPublicKey> admitted() const;
   std::expected<void, std::string> connect(ByteView final_frame);
   void apply_strategy();
-  void update_was_byzantine(bool is_byzantine_now);
+  bool update_mark(std::string_view name, bool applies_now);
   void announce(const Assignment& assignment, std::optional<MemberRole> before, bool has_reconfigured) const;
 
   const ClusterConfig& cluster_;
@@ -95,7 +96,7 @@ class ProcessHost final : public ReplicaHost {
 
   const std::unique_ptr<adversary::ReplicaFaults> faults_;  // null without fault injection
   std::string strategy_, scenario_;                         // as they were last set
-  bool was_byzantine_ = false;
+  bool was_byzantine_ = false, was_mutant_ = false;
 
   std::unique_ptr<ReplicaTransport> transport_;
   std::optional<TransportError> transport_error_;

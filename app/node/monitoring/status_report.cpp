@@ -63,6 +63,8 @@ StatusReport make_brief_report(const NodeParts& parts) {
   report.executed = parts.reconfigurator.replica().executed();
   report.stable_checkpoint = status.stable_checkpoint;
   report.suspects = {status.suspects.begin(), status.suspects.end()};
+  report.byzantine = parts.host.byzantine();
+  parts.host.injected_faults().add_to(report);
   report.settled = parts.metrics.settled();
   if (!FileDescriptor(::fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0)).is_open() && errno == EMFILE)
     status.wait_for(WaitCause::descriptors,
@@ -81,9 +83,8 @@ StatusReport make_status_report(const NodeParts& parts, bool with_state_digest) 
   report.open = replica.status(Detail::full).open_slot;
   if (with_state_digest) {
     report.state_digest = replica.state_digest();
-    report.settings = shared_settings(parts.cluster, parts.host.latest());
+    report.settings.merge(shared_settings(parts.cluster, parts.host.latest()));
   }
-  report.byzantine = parts.host.byzantine();
   report.uptime_s = (parts.clocks.steady() - parts.started) / std::chrono::seconds(1);
   report.rss_bytes = resident_bytes();
   report.cut_off = parts.host.links().peers(true);

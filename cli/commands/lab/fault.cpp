@@ -5,6 +5,7 @@
 #include <memory>
 
 #include "app/admin/fault_reset.hpp"
+#include "app/admin/health/diagnosis.hpp"
 #include "app/admin/health/group_status.hpp"
 #include "app/admin/process/link_faults.hpp"
 #include "app/admin/stores/isolated_read.hpp"
@@ -45,22 +46,28 @@ int list_strategies(const GlobalOptions& options) {
   return kDone;
 }
 
-// `id` has just been told to lie.
-void warn_beyond_fault_bound(const ClusterDir& cluster, ReplicaId id) {
-  const GroupStatus group = ask_group(cluster, std::chrono::seconds(2), false);
-  std::set<ReplicaId> faulty = group.convicted(cluster.config);
-  for (const ReplicaId other : cluster.quorums().ids()) {
-    const auto report = group.reports.find(other);
-    const bool is_down = report == group.reports.end();
-    if (other == id || is_down || !report->second.byzantine.empty() ||
-        report->second.cut_off.size() > cluster.quorums().f)
+// `id` has just been given a strategy.
+void warn_beyond_fault_bound(ClusterDir cluster, ReplicaId id) {
+  constexpr std::chrono::seconds kTimeout{2};
+  GroupStatus group = ask_and_follow_group(cluster, kTimeout, false);
+  const HealthCheck check = HealthChecker().check(cluster, std::move(group), kTimeout);
+  const Diagnosis diagnosis = diagnose(check);
+  const Quorums quorums = cluster.quorums();
+  std::set<ReplicaId> faulty{id};
+  for (const ReplicaId other : quorums.ids()) {
+    const auto report = check.group.reports.find(other);
+    if (diagnosis.distrusted.contains(other) || report == check.group.reports.end() ||
+        report->second.cut_off.size() > quorums.f)
       faulty.insert(other);
   }
-  if (faulty.size() <= cluster.quorums().f) return;
+
+  const bool may_fork = diagnosis.verdict == Diagnosis::Verdict::compromised;
+  if (!may_fork && faulty.size() <= quorums.n - quorums.live_quorum()) return;
   std::cerr << fmt::format(
-      "breakwater: warning: {} are now faulty (lying, convicted, down or cut off), and the group tolerates only {}, "
-      "so it may stop or fork; to start afresh, run: {}\n",
-      named_replicas(faulty), cluster.quorums().f, command_for(cluster.dir, "fault reset"));
+      "breakwater: warning: {} {} now faulty (lying, convicted, down or cut off), so the group may stop{} ({}); "
+      "to start afresh, run: {}\n",
+      named_replicas(faulty), faulty.size() == 1 ? "is" : "are", may_fork ? " or fork" : "",
+      cluster.config.descriptor().survives(quorums), command_for(cluster.dir, "fault reset"));
 }
 
 int reset_cluster(const GlobalOptions& options) {

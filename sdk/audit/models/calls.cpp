@@ -6,14 +6,6 @@ namespace breakwater::audit {
 
 namespace {
 
-// Any table needs so much to tell keys apart. It may drop long results, so only short ones count.
-std::uint64_t min_table_bytes(std::span<const Bytes> results) {
-  constexpr std::uint64_t kKeyDigestBytes = 16, kShortResultBytes = 4096;
-  std::uint64_t bytes = 0;
-  for (const Bytes& result : results) bytes += result.size();
-  return kKeyDigestBytes + (bytes <= kShortResultBytes ? bytes : 0);
-}
-
 Digest digest_of_parts(const auto& parts) {
   Writer out;
   for (const auto& part : parts) out.blob(part);
@@ -28,7 +20,6 @@ void CallModel::at_slot(SequenceNumber sequence, AgreedTime now, const ServiceSe
   sequence_ = sequence;
   now_ = now;
   window_us_ = settings.get(kIdempotencyWindow) * 1'000'000;
-  max_bytes_ = 2 * settings.get(kIdempotencyTableBytes);  // with the reserve
   while (!by_allowed_us_.empty() && by_allowed_us_.begin()->first < now.value) forget(by_allowed_us_.begin()->second);
 }
 
@@ -36,13 +27,11 @@ void CallModel::keep(const CallId& id, const Attempt& outcome) {
   forget(id);
   calls_.emplace(id, outcome);
   by_allowed_us_.emplace(outcome.allowed_us, id);
-  bytes_ += outcome.bytes;
 }
 
 void CallModel::forget(const CallId& id) {
   const auto known = calls_.extract(id);
   if (!known) return;
-  bytes_ -= known.mapped().bytes;
   by_allowed_us_.erase({known.mapped().allowed_us, known.key()});
 }
 
@@ -69,8 +58,7 @@ std::vector<CallViolation> CallModel::note(const Application::Answer& answer, Cl
     if (header->key.empty() || role == ClientRole::reader || result->status == CallStatus::busy) continue;
     const std::span<const Bytes> own_results = std::span(results).subspan(first, header->commands);
     const Attempt attempt{digest_of_parts(commands.subspan(first, header->commands)),
-                          ran ? std::optional(digest_of_parts(own_results)) : std::nullopt, sequence_,
-                          min_table_bytes(own_results)};
+                          ran ? std::optional(digest_of_parts(own_results)) : std::nullopt, sequence_};
     if (const auto wrong = note_attempt({client, header->key}, attempt, header->deadline, *result)) report(*wrong);
   }
   return violations;
@@ -97,17 +85,14 @@ std::optional<std::string> CallModel::note_attempt(const CallId& id, Attempt att
     Attempt first = known->second;
     if (is_promised && result.status != key_reused) first.promised_us = std::max(promised_us, deadline_us);
     if (deadline_us > 0) first.allowed_us = std::max(first.allowed_us, end_us + (is_far ? 2 * window_us_ : 0));
-    if (first.allowed_us > first.promised_us) first.bytes = 0;
     keep(id, first);
     return is_promised ? compare(first, attempt, result) : std::nullopt;
   }
   if (result.status != executed && result.status != deadline_passed)
     return fmt::format("got '{}' without an earlier attempt", name_of(result.status));
   if (is_far) return "was accepted with a deadline beyond the window";
-  const bool was_full = bytes_ >= max_bytes_;
   attempt.promised_us = attempt.allowed_us = end_us;
   keep(id, attempt);
-  if (was_full) return fmt::format("was added to a full table of {} bytes", max_bytes_);
   return std::nullopt;
 }
 

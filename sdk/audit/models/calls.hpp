@@ -27,8 +27,8 @@ struct CallViolation {
 // - a call executes after its deadline;
 // - until a window after its deadline, a call executes twice, or an attempt gets another outcome than the first;
 // - a deadline beyond the window is accepted, or a call is refused for a deadline within it;
-// - an attempt gets the outcome of a call that its client never made;
-// - the table takes a call although those within the window need all of its bytes and its reserve already.
+// - an attempt gets the outcome of a call that its client never made.
+// The size of the table is no promise to a caller, so the model does not check it.
 // A reader changes nothing, so its calls may execute again. One thread.
 class CallModel {
  public:
@@ -44,7 +44,6 @@ class CallModel {
     Digest commands;
     std::optional<Digest> results;  // nothing if the deadline had passed
     SequenceNumber sequence;
-    std::uint64_t bytes;            // the least that a table needs to remember it
     std::uint64_t promised_us = 0;  // the table must remember it until this time
     std::uint64_t allowed_us = 0;   // and may until this one
   };
@@ -58,7 +57,7 @@ class CallModel {
   SequenceNumber sequence_;
   AgreedTime now_;
   bool keeps_deadlines_ = true;
-  std::uint64_t window_us_ = 0, max_bytes_ = 0, bytes_ = 0;
+  std::uint64_t window_us_ = 0;
   std::map<CallId, Attempt> calls_;  // the first of each
   std::set<std::pair<std::uint64_t, CallId>> by_allowed_us_;
 };

@@ -88,7 +88,7 @@ class Doctor(DoctorTest):
 
     def test_a_silent_primary(self):
         self.cluster.launch("--fault-injection", start=("--byzantine", "0=silent:from=2"))
-        self.expect("degraded", ("silent", 0))
+        self.expect("degraded", ("silent", 0), ("injected_fault", 0))
 
     def test_a_replica_that_fetches_state(self):
         """It has missed a reconfiguration, and no donor runs. So it goes on trying for as long as the test needs."""

@@ -176,7 +176,7 @@ class OnVolumes(ClusterTest):
         pods[1].start()
         pods[1].gets_ready()  # without a quorum
         self.assertIn(
-            "heard no peer",
+            "hears no peer",
             self.cluster.run("health", "--probe", "ready", "--needs-peer", dir=pods[1].dir, expect=1).stdout,
         )
         self.assertEqual((pods[1].home / "key").stat().st_mode & 0o777, 0o600)

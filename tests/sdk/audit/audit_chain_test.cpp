@@ -132,6 +132,19 @@ BOOST_AUTO_TEST_CASE(evidence_of_an_ended_configuration_accuses_no_present_membe
   BOOST_TEST(names(report.accused_before) == "1 2 ");
 }
 
+BOOST_AUTO_TEST_CASE(a_conviction_that_a_weak_quorum_holds_counts_in_later_configurations) {
+  ChangingGroup group("pbft");
+  group.change_to("pbft");
+  group.decide();
+  group[0].keep_evidence(contradiction_in(group.chain.latest(), 3));
+  for (const std::uint32_t holder : {0u, 2u}) {
+    BOOST_TEST(objections(group.run_audit()) == "");
+    group[holder].keep_evidence(contradiction_in(group.first.latest(), 1));
+  }
+  BOOST_TEST(group.run_audit().verdict == Verdict::indeterminate);
+  BOOST_TEST(names(group.run_audit().liars) == "1 3 ");
+}
+
 BOOST_AUTO_TEST_CASE(too_many_liars_are_counted_in_each_configuration) {
   for (const char* after : kEngines) {
     ChangingGroup group("pbft");

@@ -83,10 +83,8 @@ BOOST_AUTO_TEST_CASE(a_key_lasts_beyond_its_deadline) {
   BOOST_TEST(judge({{.result = {deadline_too_far}, .deadline_us = 1 + kWindowUs}}) != "");
 }
 
-BOOST_AUTO_TEST_CASE(the_table_stays_within_its_bytes) {
-  BOOST_TEST(judge({{}, {.key = "other"}}, 10) == "the call \"other\" was added to a full table of 20 bytes");
-  BOOST_TEST(judge({{}, {.key = "other"}}, 15) == "");
-  BOOST_TEST(judge({{}, {.at_us = 2 + kWindowUs, .key = "other"}}, 10) == "");
+BOOST_AUTO_TEST_CASE(a_table_beyond_its_bytes_breaks_no_promise) {
+  BOOST_TEST(judge({{}, {.key = "other"}}, 10) == "");
 }
 
 BOOST_AUTO_TEST_SUITE_END()
