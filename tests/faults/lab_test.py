@@ -2,9 +2,10 @@
 
 import itertools
 import os
+import shutil
 import signal
 
-from rig import ClusterTest, for_each_engine, wait_until
+from rig import ClusterTest, for_each_engine, full_tier, wait_until
 
 
 class Lab(ClusterTest):
@@ -48,7 +49,7 @@ class FormerlyByzantine(Lab):
         self.cluster.kill(0)
         self.book()
 
-    def test_a_reset_brings_back_a_replica_that_two_flooders_have_left_in_a_far_view(self):
+    def leave_replica_3_in_a_far_view(self):
         cluster = self.cluster
         self.book()
         cluster.run("links", "--loss", 1, "--between", "0:1,2,3")
@@ -64,8 +65,18 @@ class FormerlyByzantine(Lab):
         cluster.start()
 
         wait_until(lambda: "far ahead of the others" in cluster.run("doctor", expect=None).stdout, "doctor names it")
-        cluster.run("fault", "reset")
+
+    def test_a_reset_brings_back_a_replica_that_two_flooders_have_left_in_a_far_view(self):
+        self.leave_replica_3_in_a_far_view()
+        self.cluster.run("fault", "reset")
         self.expect_as_good_as_new()
+
+    @full_tier
+    def test_a_reset_says_when_only_a_restore_can_help(self):
+        self.leave_replica_3_in_a_far_view()
+        self.cluster.kill(0)
+        shutil.rmtree(self.cluster.replica_dir(0) / "store")
+        self.assertIn("group restore", self.cluster.run("fault", "reset", "--timeout", 5, expect=3).stderr)
 
 
 class Convictions(Lab):

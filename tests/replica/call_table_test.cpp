@@ -283,7 +283,7 @@ BOOST_AUTO_TEST_CASE(the_audit_accepts_the_table_while_its_settings_go_up_and_do
     group.execution.version = kProtocolVersionOfRelease2 - 1;
     group.restart();
 
-    for (SequenceNumber slot(1); slot.value <= 1000; slot = slot.next()) {
+    for (SequenceNumber n(1); n.value <= 1000; n = n.next()) {
       if (random.below(40) == 0) {
         if (group.execution.version < kLatestProtocolVersion && random.below(4) == 0) ++group.execution.version;
         group.execution.service.set(kIdempotencyTableBytes, std::uint64_t{256} << random.below(10));
@@ -297,13 +297,13 @@ BOOST_AUTO_TEST_CASE(the_audit_accepts_the_table_while_its_settings_go_up_and_do
       const char* const commands[] = {"x", "f", "c", "r2000"};
       const char* const command = commands[(key + (random.below(20) == 0)) % 4];
       const Bytes body = encode_commands(call(std::to_string(key), command, deadlines[random.below(3)]));
-      const auto request = std::make_shared<const Request>(make_request(kOne, RequestNumber(slot.value), body, {}));
+      const auto request = std::make_shared<const Request>(make_request(kOne, RequestNumber(n.value), body, {}));
 
-      const auto answer = group.application->apply({slot, {}, make_batch(group.now, {request}), false}).at(0);
+      const auto answer = group.application->apply({n, {}, make_batch(group.now, {request}), false}).at(0);
       counted += answer.commands;
-      model.at_slot(slot, group.now, group.execution.service, group.execution.version);
+      model.at_slot(n, group.now, group.execution.service, group.execution.version);
       for (const audit::CallViolation& violation : model.note(answer, ClientRole::writer))
-        BOOST_FAIL("seed " << seed << ", slot " << slot.value << ": " << violation.what);
+        BOOST_FAIL("seed " << seed << ", slot " << n.value << ": " << violation.what);
     }
     BOOST_TEST(counted == static_cast<std::uint64_t>(group.machine.count));
   }

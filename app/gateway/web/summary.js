@@ -79,7 +79,8 @@ function aboutSales(model) {
     return `${counted(audit.sold_twice, "suite")} ${audit.sold_twice === 1 ? "was" : "were"} sold twice.`;
   if (audit.verdict === "violated") return "The audit has found a violation.";
   if (model.isForked) return ""; // the audit may be older than the fork
-  if (audit.verdict !== "safe") return "The audit cannot tell if a suite was sold twice.";
+  if (audit.verdict !== "safe" || model.verdict?.verdict === "compromised")
+    return "The audit cannot tell if a suite was sold twice.";
   if (audit.to < audit.from) return "";
   if (audit.from > 1 && audit.from === audit.to) return `No suite was sold twice in slot ${number(audit.to)}.`;
   if (audit.from > 1) return `No suite was sold twice in slots ${number(audit.from)} to ${number(audit.to)}.`;

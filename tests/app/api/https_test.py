@@ -164,7 +164,7 @@ class Https(SharedApiTest):
             return [
                 finding["cause"]
                 for finding in self.cluster.ask("doctor", expect=None)["findings"]
-                if "dates.crt" in finding["what"]
+                if "dates.crt" in finding["fix"]
             ]
 
         (chain, key), now, day, log = (
