@@ -19,6 +19,9 @@ inline constexpr std::size_t kMaxWaitingPerVoyage = 10000;
 inline constexpr std::size_t kMaxJobs = 10000;
 inline constexpr std::size_t kMaxShards = 10000;
 
+// A refusal sells nothing, but the group keeps it under its idempotency key. So it leaves out a longer split.
+inline constexpr std::size_t kMaxSplitBytes = std::size_t{16} * 1024;
+
 // Costs in addition to kWorkPerCommand.
 inline constexpr std::uint64_t kWorkPerSuiteListed = 10;  // so a client gets two pages in a slot
 inline constexpr std::uint64_t kWorkPerSuiteOpened = 2;   // named, looked up and sorted

@@ -147,7 +147,11 @@ Result BookingMachine::refuse_class(Reason reason, std::span<const BookingId> id
   if (!split) return refused(split.error());
   // If other commands have used most of the budget, a later slot can give a better answer.
   if (!split->is_fewest && context.extra_work_left < kMaxExtraWork / 2) return refused(Reason::too_much_at_once);
-  return {false, Reason::no_single_suite, std::move(*split)};
+
+  Result result{false, Reason::no_single_suite, std::move(*split)};
+  if (context.protocol_version >= kProtocolVersionOfRelease21 && encode(result).size() > kMaxSplitBytes)
+    return refused(Reason::no_single_suite);
+  return result;
 }
 
 // The refusal shows the bookings only if the command repeats what made them.

@@ -12,6 +12,7 @@ namespace {
 
 constexpr std::size_t kFingerprintBytes = 16;
 constexpr std::string_view kWindowsKey = "w";
+constexpr std::uint64_t kWorkPerRewrittenPage = 256;
 
 Applied refusal(CallStatus status) { return {encode(CallResult{status})}; }
 
@@ -24,6 +25,15 @@ bool is_late(AgreedTime deadline, AgreedTime now) { return deadline != AgreedTim
 
 bool is_too_far(AgreedTime deadline, const CommandContext& context) {
   return deadline > context.now.plus(idempotency_window_us(context.settings));
+}
+
+// No setting would admit this deadline, and no record lasts until it.
+bool is_beyond_any_window(AgreedTime deadline, AgreedTime now) {
+  return deadline > now.plus(kLongestIdempotencyWindow * 1'000'000);
+}
+
+Digest key_with_deadline(const CallTable::Attempt& attempt) {
+  return hash("call-deadline", Writer().fixed(attempt.key.value()).u64(attempt.deadline.value).bytes());
 }
 
 }  // namespace
@@ -45,6 +55,7 @@ void CallTable::begin_slot(AgreedTime before, const CommandContext& context) {
   while (has_dropped && records_.demand() >= capacity_of(context))
     has_dropped = records_.drop_expired_page(context.now);
   reserve_.drop_expired_page(context.now);
+  far_deadlines_.drop_expired_page(context.now);
   if (windows_.note(idempotency_window_us(context.settings), before, context.now)) are_windows_changed_ = true;
 }
 
@@ -57,8 +68,9 @@ std::optional<Applied> CallTable::admit(const Attempt& attempt, const StateMachi
     if (!first) first = reserve_.find(*attempt.key, context.now);
     if (first && !mutant(Mutant::call_forgotten)) return repeat(*first, attempt, context);
     if (attempt.deadline != AgreedTime() && !has_older_protocol(context)) {
-      if (is_too_far(attempt.deadline, context)) return refusal(CallStatus::deadline_too_far);
-      if (windows_.may_have_forgotten(attempt.deadline, context.now)) return refusal(CallStatus::too_old);
+      if (was_too_far(attempt, context.now)) return refusal(CallStatus::deadline_too_far);
+      if (is_too_far(attempt.deadline, context)) return refuse_as_too_far(attempt, context);
+      if (may_have_forgotten(attempt.deadline, context)) return refusal(CallStatus::too_old);
     }
     if (!make_room(attempt, service, context) && !mutant(Mutant::full_table_forgets))
       return refusal(CallStatus::table_full);
@@ -75,17 +87,45 @@ Applied CallTable::repeat(const ExpiringTable::Entry& first, const Attempt& atte
     return refusal(CallStatus::key_reused);
   // Long results cost work each time that they are repeated. So the answer to a request stays bounded.
   constexpr std::size_t kFreeBytes = 1024, kBytesPerUnit = 32;
-  static_assert(kMaxResultBytes / kBytesPerUnit <= kMaxExtraWork);
+  static_assert(kMaxResultBytes / kBytesPerUnit + kWorkPerRewrittenPage <= kMaxExtraWork);
   const ByteView result = first.value.subspan(kFingerprintBytes);
   const std::uint64_t work = (std::max(result.size(), kFreeBytes) - kFreeBytes) / kBytesPerUnit;
   if (work > context.extra_work_left) return refusal(CallStatus::busy);
   Applied answer{Bytes(result.begin(), result.end()), work};
   if (attempt.deadline == AgreedTime() || has_older_protocol(context)) return answer;
   // A stored refusal says nothing about an earlier deadline, whose record had already ended.
-  if (windows_.may_have_forgotten(attempt.deadline, context.now) &&
-      answer.result == refusal(CallStatus::deadline_passed).result)
+  if (may_have_forgotten(attempt.deadline, context) && answer.result == refusal(CallStatus::deadline_passed).result)
     return refusal(CallStatus::too_old);
+  if (context.protocol_version < kProtocolVersionOfRelease21)
+    return renew_as_version_6(std::move(answer), first, attempt, context);
+  return renew(std::move(answer), first, attempt, context);
+}
 
+// This attempt may have a later deadline than the first. The record must last for a window beyond it, or a copy of this
+// attempt would get deadline_passed. To refuse the attempt would not prevent that.
+Applied CallTable::renew(Applied answer, const ExpiringTable::Entry& first, const Attempt& attempt,
+                         const CommandContext& context) {
+  if (is_beyond_any_window(attempt.deadline, context.now)) return refusal(CallStatus::deadline_too_far);
+  if (is_too_far(attempt.deadline, context)) {
+    windows_.note_deadline(attempt.deadline);
+    are_windows_changed_ = true;
+  }
+
+  const AgreedTime expiry = attempt.deadline.plus(idempotency_window_us(context.settings));
+  if (expiry <= first.expiry) return answer;
+  if (records_.make_room(context.client, capacity_of(context), context.now)) {
+    records_.add(*attempt.key, Bytes(first.value.begin(), first.value.end()), expiry, context);
+    return answer;
+  }
+
+  answer.extra_work += kWorkPerRewrittenPage;
+  if (answer.extra_work > context.extra_work_left) return refusal(CallStatus::busy);
+  (records_.find(*attempt.key, context.now) ? records_ : reserve_).postpone(*attempt.key, expiry, context);
+  return answer;
+}
+
+Applied CallTable::renew_as_version_6(Applied answer, const ExpiringTable::Entry& first, const Attempt& attempt,
+                                      const CommandContext& context) {
   // This attempt may have a later deadline than the first. If a copy of it could outlive the record, then the record
   // must last longer, or the attempt is refused.
   const bool outlives_record = attempt.deadline > first.expiry;
@@ -98,6 +138,27 @@ Applied CallTable::repeat(const ExpiringTable::Entry& first, const Attempt& atte
     return outlives_record ? refusal(CallStatus::table_full) : answer;
   records_.add(*attempt.key, Bytes(first.value.begin(), first.value.end()), expiry, context);
   return answer;
+}
+
+bool CallTable::was_too_far(const Attempt& attempt, AgreedTime now) const {
+  return !far_deadlines_.is_empty() && far_deadlines_.find(key_with_deadline(attempt), now).has_value();
+}
+
+// A copy of this attempt must not execute when its deadline has come within the window. These records may last for
+// days. So they have a small table of their own, and a caller with a wrong clock takes no room from other calls.
+Applied CallTable::refuse_as_too_far(const Attempt& attempt, const CommandContext& context) {
+  constexpr std::uint64_t kShareOfCapacity = 16;
+  const bool is_kept =
+      context.protocol_version >= kProtocolVersionOfRelease21 && !is_beyond_any_window(attempt.deadline, context.now);
+  if (is_kept && far_deadlines_.make_room(context.client, capacity_of(context) / kShareOfCapacity, context.now))
+    far_deadlines_.add(key_with_deadline(attempt), {}, attempt.deadline, context);
+  return refusal(CallStatus::deadline_too_far);
+}
+
+// No call has executed with a deadline before the group's first slot, but a repeat of a call may have such a deadline.
+bool CallTable::may_have_forgotten(AgreedTime deadline, const CommandContext& context) const {
+  if (context.protocol_version >= kProtocolVersionOfRelease21) deadline = std::max(deadline, windows_.first_slot());
+  return windows_.may_have_forgotten(deadline, context.now);
 }
 
 bool CallTable::make_room(const Attempt& attempt, const StateMachine& service, const CommandContext& context) {
@@ -129,23 +190,26 @@ double CallTable::usage(const ServiceSettings& settings, AgreedTime now) const {
 }
 
 bool CallTable::owns(ByteView key) const {
-  return records_.owns(key) || reserve_.owns(key) || as_text(key) == kWindowsKey;
+  return records_.owns(key) || reserve_.owns(key) || far_deadlines_.owns(key) || as_text(key) == kWindowsKey;
 }
 
 std::vector<Bytes> CallTable::take_changed() {
   std::vector<Bytes> keys = records_.take_changed();
   for (Bytes& key : reserve_.take_changed()) keys.push_back(std::move(key));
+  for (Bytes& key : far_deadlines_.take_changed()) keys.push_back(std::move(key));
   if (std::exchange(are_windows_changed_, false)) keys.push_back(to_bytes(kWindowsKey));
   return keys;
 }
 
 std::optional<Bytes> CallTable::leaf(ByteView key) const {
   if (as_text(key) == kWindowsKey) return windows_.encoded();
+  if (far_deadlines_.owns(key)) return far_deadlines_.leaf(key);
   return (reserve_.owns(key) ? reserve_ : records_).leaf(key);
 }
 
 bool CallTable::load_leaf(ByteView key, ByteView value) {
   if (as_text(key) == kWindowsKey) return windows_.load(value);
+  if (far_deadlines_.owns(key)) return far_deadlines_.load_leaf(key, value);
   return (reserve_.owns(key) ? reserve_ : records_).load_leaf(key, value);
 }
 

@@ -9,7 +9,8 @@
 namespace breakwater {
 
 // A record holds the fingerprint of the call's commands, then the CallResult that later attempts get. The leaves of the
-// records begin with "c", those of the reserve with "r", and "w" holds the WindowHistory. Deterministic; one thread.
+// records begin with "c", those of the reserve with "r", and those of refused deadlines with "d". "w" holds the
+// WindowHistory. Deterministic; one thread.
 class CallTable {
  public:
   // Longer results are not kept, so that no leaf grows large. A later attempt then learns only that the call executed.
@@ -43,9 +44,18 @@ class CallTable {
 
  private:
   Applied repeat(const ExpiringTable::Entry& first, const Attempt& attempt, const CommandContext& context);
+  // Each takes the first outcome, and returns it, or the refusal that replaces it.
+  Applied renew(Applied answer, const ExpiringTable::Entry& first, const Attempt& attempt,
+                const CommandContext& context);
+  Applied renew_as_version_6(Applied answer, const ExpiringTable::Entry& first, const Attempt& attempt,
+                             const CommandContext& context);
+  bool was_too_far(const Attempt& attempt, AgreedTime now) const;
+  Applied refuse_as_too_far(const Attempt& attempt, const CommandContext& context);
+  bool may_have_forgotten(AgreedTime deadline, const CommandContext& context) const;
   bool make_room(const Attempt& attempt, const StateMachine& service, const CommandContext& context);
 
   ExpiringTable records_{"c"}, reserve_{"r"};
+  ExpiringTable far_deadlines_{"d"};  // an empty record for each key and deadline that got deadline_too_far
   WindowHistory windows_;
   bool are_windows_changed_ = false;
 };

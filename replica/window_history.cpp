@@ -8,9 +8,14 @@ namespace breakwater {
 bool WindowHistory::note(std::uint64_t window_us, AgreedTime before, AgreedTime now) {
   if (window_us == window_us_) return false;
   if (before == AgreedTime()) first_slot_ = now;
-  else last_deadlines_[window_us_] = before.plus(window_us_ == 0 ? window_us : window_us_);
+  else note_deadline(before.plus(window_us_ == 0 ? window_us : window_us_));
   window_us_ = window_us;
   return true;
+}
+
+void WindowHistory::note_deadline(AgreedTime deadline) {
+  AgreedTime& last = last_deadlines_[window_us_];
+  last = std::max(last, deadline);
 }
 
 bool WindowHistory::may_have_forgotten(AgreedTime deadline, AgreedTime now) const {

@@ -35,8 +35,8 @@ enum class CallStatus : std::uint8_t {
   key_reused,        // the key belongs to other commands
   table_full,        // this attempt did nothing, and is not remembered
   busy,              // the same, because the client has used up its work for this slot
-  deadline_too_far,  // the same, because the key would have to be kept for too long
-  too_old,           // the same, and the table no longer knows whether an earlier attempt executed
+  deadline_too_far,  // this attempt did nothing, because the key would have to be kept for too long
+  too_old,           // it did nothing, and the table no longer knows whether an earlier attempt executed
 };
 std::string_view name_of(CallStatus status);
 

@@ -81,6 +81,42 @@ void ExpiringTable::add(const Digest& key, ByteView value, AgreedTime expiry, co
   changed_.insert(number);
 }
 
+void ExpiringTable::postpone(const Digest& key, AgreedTime expiry, const CommandContext& context) {
+  const Location old = look_up(key_of(key)).newest.value();
+  const ByteView value = record_at(old).value;
+  add(key, Bytes(value.begin(), value.end()), expiry, context);
+  erase_superseded(old);
+}
+
+// The index must not point to that record. Afterwards the page is exactly as load_leaf() would make it.
+void ExpiringTable::erase_superseded(const Location& location) {
+  Page& page = pages_.at(location.page());
+  const Record erased = record_at(location);
+  const auto size = static_cast<std::uint32_t>(erased.memory() - kIndexBytes);
+  memory_of_[erased.owner] -= erased.memory();
+  memory_ -= erased.memory();
+
+  std::vector<std::pair<std::uint64_t, Location>> shifted;  // a lookup reads the page, so the index changes later
+  page.expiry = AgreedTime();
+  for (Reader in(page.records); in.remaining() > 0;) {
+    const Location at{location.high, location.low, static_cast<std::uint32_t>(page.records.size() - in.remaining())};
+    const Record record = read_record(in);
+    if (at != location) page.expiry = std::max(page.expiry, record.expiry);
+    if (at <= location) continue;
+    if (const auto [hash, newest] = look_up(record.key); newest == at) shifted.emplace_back(hash, at);
+  }
+  for (const auto& [hash, at] : shifted) {
+    index_.erase(hash, at);
+    index_.insert(hash, Location{at.high, at.low, at.offset - size});
+  }
+
+  const auto begin = page.records.begin() + location.offset;
+  page.records.erase(begin, begin + size);
+  page.records.shrink_to_fit();
+  changed_.insert(location.page());
+  if (page.records.empty()) pages_.erase(location.page());
+}
+
 // Pages load in any order, so a newer record of the key may be known already.
 void ExpiringTable::index(const Record& record, const Lookup& known, std::uint64_t page, std::size_t offset) {
   const Location location{static_cast<std::uint32_t>(page >> 32), static_cast<std::uint32_t>(page),

@@ -50,6 +50,10 @@ class ExpiringTable {
   double usage(std::uint64_t capacity, AgreedTime now) const;
   // Adds a record of the context's client, also if it has no room.
   void add(const Digest& key, ByteView value, AgreedTime expiry, const CommandContext& context);
+  // Moves the newest record of `key`, which must exist, to a later expiry. Unlike add(), that takes no more memory, but
+  // it rewrites the record's old page.
+  void postpone(const Digest& key, AgreedTime expiry, const CommandContext& context);
+  bool is_empty() const { return pages_.empty(); }
   // Drops at most one page, so that it is always quick. Returns false if the first page has not expired.
   bool drop_expired_page(AgreedTime now);
 
@@ -90,6 +94,7 @@ class ExpiringTable {
   std::optional<std::uint64_t> page_number(ByteView key) const;
   std::uint64_t page_for(AgreedTime expiry, const Lookup& older, const CommandContext& context);
   void index(const Record& record, const Lookup& known, std::uint64_t page, std::size_t offset);
+  void erase_superseded(const Location& location);
 
   std::string_view prefix_;
   std::map<std::uint64_t, Page> pages_;

@@ -50,6 +50,8 @@ struct ServiceSetting {
 // follow-ups when they are used up: see FollowUp. Both settings apply to every service.
 inline constexpr ServiceSetting kIdempotencyWindow{"idempotency_window", 15 * 60};
 inline constexpr ServiceSetting kIdempotencyTableBytes{"idempotency_table_bytes", std::uint64_t{512} << 20};
+// The largest value of idempotency_window, in seconds.
+inline constexpr std::uint64_t kLongestIdempotencyWindow = std::uint64_t{7} * 24 * 3600;
 
 // The values that the group has set. They may affect results, so they change only with the group's configuration.
 // It is a plain value that never allocates. A service cannot add keys to cluster.toml: other names keep their defaults.

@@ -7,9 +7,11 @@ namespace breakwater {
 
 // The oldest and the latest protocol version that this build runs. It decides the results of commands. Each
 // configuration of a cluster names one version, and a program refuses a version that it does not run.
-inline constexpr std::uint32_t kOldestProtocolVersion = 5, kLatestProtocolVersion = 6;
+inline constexpr std::uint32_t kOldestProtocolVersion = 5, kLatestProtocolVersion = 7;
 // The version of release 2.0. A group that release 1.0.0 made has an older one until an operator switches it.
 inline constexpr std::uint32_t kProtocolVersionOfRelease2 = 6;
+// The version of release 2.1.
+inline constexpr std::uint32_t kProtocolVersionOfRelease21 = 7;
 
 // Returns the release as "MAJOR.MINOR.PATCH". The text is static. Never fails; any thread.
 const char* version();

@@ -39,7 +39,7 @@ constexpr Setting kSettings[] = {
     service_setting<booking::kMaxHoldSeconds>(1, booking::kMaxTtlSeconds),
     service_setting<booking::kMaxHoldsPerClient>(1, 1000000),
     service_setting<booking::kMaxSuites>(1, 1000000000),
-    service_setting<kIdempotencyWindow>(1, 7 * 24 * 3600),
+    service_setting<kIdempotencyWindow>(1, kLongestIdempotencyWindow),
     service_setting<kIdempotencyTableBytes>(65536, std::uint64_t{1} << 40),
     BREAKWATER_SETTING(operators_needed, kCommon, 1, 64),
     BREAKWATER_SETTING(view_change_timeout_ms, kOptional, 50, 600000),

@@ -236,8 +236,15 @@ BOOST_AUTO_TEST_CASE(a_split_stays_within_the_budget) {
   BOOST_TEST(apply(stay).extra_work > 127 * 90 / kSearchStepsPerWork);
   BOOST_TEST(apply(stay, 1, 1000).is_over_budget);
   const Applied party = apply(Party{stay.target.voyages, nights(1, 16), "C", {}, {}});
-  const SplitView split = std::get<SplitView>(decode_result(party.result).value().view);
-  BOOST_TEST((party.extra_work == kMaxExtraWork && !split.is_fewest && split.parts.size() == 16 * 128));
+  BOOST_TEST(party.extra_work == kMaxExtraWork);
+  BOOST_TEST(party.result == encode(Result{false, Reason::no_single_suite, {}}));  // the split is too long to keep
+
+  CommandContext older{ClientId(1), ClientRole::writer, now};
+  older.protocol_version = kProtocolVersionOfRelease2;
+  const Bytes whole = machine.apply(encode(Party{stay.target.voyages, nights(1, 16), "C", {}, {}}), older).result;
+  const SplitView split = std::get<SplitView>(decode_result(whole).value().view);
+  BOOST_TEST(!split.is_fewest);
+  BOOST_TEST(split.parts.size() == 16 * 128);
 }
 
 BOOST_AUTO_TEST_CASE(only_a_command_that_will_change_a_booking_is_a_follow_up) {

@@ -53,6 +53,9 @@ class BothEngines:
             self.assertIn("sold_out", self.book(*stay, expect=1))
             self.cluster.change("--protocol-version", "latest")
         self.assertIn("no_single_suite", self.book(*stay, expect=1))
+        if self.release == "2.0.0":
+            self.cluster.change("--protocol-version", "latest")
+            self.book("cancel", "--booking", "waiting")
         self.cluster.stop()
         self.assertEqual(self.cluster.ask("audit")["verdict"], "safe")
 

@@ -65,7 +65,13 @@ struct Group {
     ++slot;
     const auto request =
         std::make_shared<const Request>(make_request(client, RequestNumber(slot), encode_commands(commands), {}));
-    last = application->apply({SequenceNumber(slot), ViewNumber(0), make_batch(now, {request}), false}).at(0).results;
+    const auto answer =
+        application->apply({SequenceNumber(slot), ViewNumber(0), make_batch(now, {request}), false}).at(0);
+    last = answer.results;
+    if (model) {
+      model->at_slot(SequenceNumber(slot), now, execution.service, execution.version);
+      for (const auto& violation : model->note(answer, ClientRole::writer)) BOOST_FAIL(violation.what);
+    }
     std::string text;
     for (const CommandOutcome& one : outcomes_of(*decode_commands(request->body), last.list()))
       text += std::string(name_of(one.status)) + ":" + std::string(as_text(one.result).substr(0, 8)) + " ";
@@ -101,6 +107,7 @@ struct Group {
   ExecutionSettings execution;
   Counter machine;
   std::optional<Application> application;
+  std::optional<audit::CallModel> model;  // if set, it judges each answer
   AgreedTime now{kSecond};
   std::uint64_t slot = 0;
   Results last;
@@ -164,7 +171,9 @@ BOOST_AUTO_TEST_CASE(a_key_lasts_a_window_beyond_its_deadline_and_is_then_too_ol
   BOOST_TEST(send(call("k", "x", deadline) + call("new", "x", later)) == "call_too_old: deadline_passed: ");
 }
 
-BOOST_AUTO_TEST_CASE(a_repeat_with_a_later_deadline_keeps_the_key_or_is_refused) {
+BOOST_AUTO_TEST_CASE(version_6_keeps_the_key_of_a_later_deadline_or_refuses_it) {
+  execution.version = kProtocolVersionOfRelease2;
+  restart();
   send(call("k") + call("other"));
   now = in(kWindow - 1);
   const AgreedTime deadline = in(kWindow);
@@ -183,6 +192,70 @@ BOOST_AUTO_TEST_CASE(no_deadline_of_a_call_that_ran_gets_deadline_passed) {
   now = in(2 * kWindow + 1);
   BOOST_TEST(send(call("k", "x", second)) == "repeated:1 ");
   BOOST_TEST(send(call("j", "x", second) + call("j", "x", first)) == "deadline_passed: call_too_old: ");
+}
+
+BOOST_AUTO_TEST_CASE(a_repeat_renews_its_record_in_a_full_table_and_in_the_reserve) {
+  model.emplace();
+  const Commands first = call("k") + call("next");
+  send(first);
+  fill(kOne, "a");
+  send(call("follow-up", "f"));
+  const Commands repeats = call("k", "x", in(kWindow)) + call("follow-up", "f", in(5 * kWindow));
+  const std::string outcomes = send(repeats);
+  BOOST_TEST(outcomes == "repeated:1 repeated:" + std::to_string(machine.count) + " ");
+  BOOST_TEST(send(first) == "repeated:1 repeated:2 ");
+
+  restart();
+  now = in(2 * kWindow);
+  BOOST_TEST(send(repeats) == outcomes);
+  set_window(100 * kWindow);
+  now = in(5 * kWindow);
+  BOOST_TEST(send(repeats) == "call_too_old: call_too_old: ");
+}
+
+BOOST_AUTO_TEST_CASE(a_deadline_that_was_too_far_stays_refused_and_takes_no_room) {
+  model.emplace();
+  const AgreedTime far = in(9 * kWindow);
+  for (int i = 0; i < 5000; ++i) BOOST_REQUIRE(send(call(std::to_string(i), "x", far)) == "deadline_too_far: ");
+  restart();
+  now = far;
+  BOOST_TEST(send(call("0", "x", far) + call("1", "x", in(1))) == "deadline_too_far: executed:1 ");
+  now = now.next();
+  BOOST_TEST(send(call("0", "x", far)) == "deadline_passed: ");
+}
+
+// The table is often full. Only one of the two replicas restarts between the changes of the window.
+BOOST_AUTO_TEST_CASE(no_attempt_of_a_call_that_ran_is_later_told_that_it_did_not) {
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    BOOST_TEST_INFO_SCOPE("seed " << seed);
+    Random random(seed);
+    Group one, other;
+    one.model.emplace();
+    one.now = AgreedTime(1000 * kSecond);
+    std::vector<Commands> answered;
+    for (std::uint64_t step = 0; step < 1500; ++step) {
+      if (step % 150 == 0) {
+        const std::uint64_t window = 5 << random.below(6), bytes = 65536 << random.below(2);
+        for (Group* group : {&one, &other}) {
+          group->execution.service.set(kIdempotencyTableBytes, bytes);
+          group->set_window(window);
+        }
+      }
+      if (random.below(100) == 0) other.restart();
+      other.now = one.now = one.now.plus(random.below(kSecond));
+
+      const std::uint64_t key = step / 4 + random.below(30);
+      const AgreedTime deadline(one.in(random.below(20 << random.below(4))).value - 5 * kSecond);
+      const bool is_copy = !answered.empty() && random.below(3) == 0;
+      const Commands attempt = is_copy ? answered[random.below(answered.size())]
+                                       : call(std::to_string(key), key % 4 == 0 ? "f" : "r3000", deadline);
+      const std::string answer = one.send(attempt);
+      BOOST_REQUIRE_EQUAL(other.send(attempt), answer);
+      if (is_copy) BOOST_REQUIRE_MESSAGE(answer.starts_with("repeated") || answer.starts_with("call_too_old"), answer);
+      else if (answer.starts_with("executed") || answer.starts_with("repeated")) answered.push_back(attempt);
+    }
+    BOOST_TEST(to_hex(one.application->root().view()) == to_hex(other.application->root().view()));
+  }
 }
 
 BOOST_AUTO_TEST_CASE(what_an_older_version_forgot_is_too_old) {

@@ -26,15 +26,16 @@ std::pair<unsigned, const char*> meaning_of(booking::Reason reason) {
     case suite_taken: return {409, "another booking has that suite"};
     case sold_out: return {409, "too few suites of that class are free"};
     case no_single_suite:
-      return {409, "each voyage has room in that class, but only with a change of suite; see split"};
+      return {409,
+              "each voyage has room in that class, but only with a change of suite; split shows how, unless that is "
+              "too long"};
     case too_many_holds: return {409, "the gateway's client has as many holds as max_holds_per_client allows"};
     case voyage_exists: return {409, "the class has other suites already, and a class never loses a suite"};
     case voyage_closed: return {409, "that voyage is closed for good"};
     case suite_closed: return {409, "that suite is closed"};
     case still_waiting: return {409, "the booking is on a waitlist, and has no suite yet"};
     case waitlist_full: return {409, "the waitlists of that voyage are full"};
-    case capacity_reached:
-      return {409, "the group has max_suites suites, or a million voyages; close old voyages, or raise that setting"};
+    case capacity_reached: return {409, "the group has max_suites suites, or a million voyages; close old voyages"};
     case too_many_tombstones:
       return {409, "this client has cancelled too many bookings recently; make a new call later"};
     case too_much_at_once: return {503, "the group had no time for it, and did nothing; try again later"};

@@ -17,6 +17,8 @@ Digest digest_of_parts(const auto& parts) {
 void CallModel::at_slot(SequenceNumber sequence, AgreedTime now, const ServiceSettings& settings,
                         std::uint32_t version) {
   keeps_deadlines_ = version >= kProtocolVersionOfRelease2;
+  always_renews_ = version >= kProtocolVersionOfRelease21;
+  refused_deadlines_.erase(refused_deadlines_.begin(), refused_deadlines_.lower_bound({now.value, {}}));
   sequence_ = sequence;
   now_ = now;
   window_us_ = settings.get(kIdempotencyWindow) * 1'000'000;
@@ -72,8 +74,14 @@ std::optional<std::string> CallModel::note_attempt(const CallId& id, Attempt att
   const std::uint64_t promised_us = known == calls_.end() ? 0 : known->second.promised_us;
   const bool is_promised = known != calls_.end() && now_.value <= promised_us;
   const bool is_far = deadline_us > now_.value + window_us_;
+  if (always_renews_ && result.status == deadline_too_far) {
+    if (deadline_us > now_.value + kLongestIdempotencyWindow * 1'000'000) return std::nullopt;
+    if (is_far) refused_deadlines_.emplace(deadline_us, id);
+    if (!is_promised && refused_deadlines_.contains({deadline_us, id})) return std::nullopt;
+  }
   if (result.status == table_full || result.status == deadline_too_far || result.status == too_old) {
-    if (is_promised && deadline_us <= promised_us && (result.status != too_old || known->second.results))
+    if (is_promised && (always_renews_ || deadline_us <= promised_us) &&
+        (result.status != too_old || known->second.results))
       return compare(known->second, attempt, result);
     const bool is_late = deadline_us > 0 && deadline_us < now_.value;
     if (result.status == table_full || (result.status == too_old ? is_late : is_far)) return std::nullopt;
@@ -81,10 +89,12 @@ std::optional<std::string> CallModel::note_attempt(const CallId& id, Attempt att
   }
   const std::uint64_t end_us = std::max(now_.value, is_far ? 0 : deadline_us) + window_us_;
   if (known != calls_.end() && (is_promised || result.status != executed)) {
-    // A repeat with a later deadline renews the record if there is room. Its answer does not show whether there was.
+    // A repeat with a later deadline renews the record. Version 6 needs room for that, which the answer does not show.
+    const std::uint64_t renewed_us = always_renews_ && deadline_us > 0 ? deadline_us + window_us_ : deadline_us;
     Attempt first = known->second;
-    if (is_promised && result.status != key_reused) first.promised_us = std::max(promised_us, deadline_us);
+    if (is_promised && result.status != key_reused) first.promised_us = std::max(promised_us, renewed_us);
     if (deadline_us > 0) first.allowed_us = std::max(first.allowed_us, end_us + (is_far ? 2 * window_us_ : 0));
+    if (result.status != key_reused) first.allowed_us = std::max(first.allowed_us, renewed_us);
     keep(id, first);
     return is_promised ? compare(first, attempt, result) : std::nullopt;
   }

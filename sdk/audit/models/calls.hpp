@@ -26,7 +26,7 @@ struct CallViolation {
 // Takes the executed requests of one history, in order. It reports these violations:
 // - a call executes after its deadline;
 // - until a window after its deadline, a call executes twice, or an attempt gets another outcome than the first;
-// - a deadline beyond the window is accepted, or a call is refused for a deadline within it;
+// - a deadline beyond the window is accepted, or a call is refused for a deadline that never was beyond it;
 // - an attempt gets the outcome of a call that its client never made.
 // The size of the table is no promise to a caller, so the model does not check it.
 // A reader changes nothing, so its calls may execute again. One thread.
@@ -56,10 +56,11 @@ class CallModel {
 
   SequenceNumber sequence_;
   AgreedTime now_;
-  bool keeps_deadlines_ = true;
+  bool keeps_deadlines_ = true, always_renews_ = true;
   std::uint64_t window_us_ = 0;
   std::map<CallId, Attempt> calls_;  // the first of each
   std::set<std::pair<std::uint64_t, CallId>> by_allowed_us_;
+  std::set<std::pair<std::uint64_t, CallId>> refused_deadlines_;  // they were too far, and may be refused again
 };
 
 }  // namespace breakwater::audit

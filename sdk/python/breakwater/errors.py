@@ -15,7 +15,8 @@ class Refused(Error):
     """The call was refused, and no attempt of it takes effect. `reason` is a word such as "sold_out".
 
     With "no_single_suite", `split` shows how the stay fits with the fewest changes of suite. Each part is
-    {"booking": id, "suite": name, "voyages": [names]}. For other reasons it is empty. `problem` is the whole answer.
+    {"booking": id, "suite": name, "voyages": [names]}. It is empty for other reasons, and if it would exceed 16 KiB.
+    `problem` is the whole answer.
     """
 
     def __init__(self, problem: Json) -> None:

@@ -25,7 +25,7 @@ class Upgrade(ClusterTest):
         self.assertIn("replicas 0, 3", self.cluster.change("--protocol-version", "latest", expect=1)["reason"])
         self.upgrade(0)
         self.cluster.reserve(13)  # new programs run the old protocol version
-        self.assertEqual(self.cluster.change("--protocol-version", "latest")["rules"], 7)
+        self.assertEqual(self.cluster.change("--protocol-version", "latest")["rules"], 8)
         self.assertEqual(self.cluster.reserve(13, expect=1)["reason"], "malformed")
         wait_until(
             lambda: "install the newer program" in self.cluster.log(3).splitlines()[-1], "the old program has stopped"

@@ -71,6 +71,14 @@ BOOST_AUTO_TEST_CASE(nothing_executes_after_its_deadline) {
   BOOST_TEST(judge({{}, {.result = kRepeated, .at_us = 6, .deadline_us = 5}}) == "");
 }
 
+BOOST_AUTO_TEST_CASE(a_repeat_always_renews_the_key) {
+  constexpr std::uint64_t kLaterUs = 3 * kWindowUs;
+  for (const CallStatus status : {table_full, deadline_too_far})
+    BOOST_TEST(judge({{}, {.result = {status}, .deadline_us = kLaterUs}}) != "");
+  const Attempt repeat{.result = kRepeated, .deadline_us = kLaterUs};
+  BOOST_TEST(judge({{}, repeat, {.result = {deadline_passed}, .at_us = kLaterUs + 1, .deadline_us = kLaterUs}}) != "");
+}
+
 BOOST_AUTO_TEST_CASE(a_key_lasts_beyond_its_deadline) {
   const Attempt first{.deadline_us = 5};
   for (const CallStatus status : {deadline_passed, too_old})
