@@ -60,6 +60,9 @@ class ChangeReader {
         model_(open_model(cluster, a_, options.timeout_or(30))),
         learner_(cluster, {model_ ? "database-" + model_->name() : "changes", a_.as, a_.follow}) {
     if (model_) at_ = {model_->position()};
+    if (model_ && a_.checkpoint && at_.slot > 0)
+      std::cerr << fmt::format(
+          "breakwater: --checkpoint counts only for an empty database; this one continues after slot {}\n", at_.slot);
   }
 
   // Returns the exit code, or nothing if the database was emptied, and a new reader must fill it.

@@ -10,6 +10,7 @@
 
 #include "app/admin/health/group_status.hpp"
 #include "app/admin/interrupts.hpp"
+#include "app/admin/reconfig/published_file.hpp"
 #include "app/gateway/api/booking_api.hpp"
 #include "app/gateway/certificate_monitor.hpp"
 #include "app/gateway/dashboard/page.hpp"
@@ -114,15 +115,9 @@ std::string token_file_of(const GatewayArguments& a, const ClusterDir& cluster, 
 
 int serve_group(const GlobalOptions& options, GatewayArguments& a) {
   prefer_throughput();  // each write passes through several threads
-  if (const auto own = options.cluster() / "cluster.toml"; !a.cluster_file.empty() && !exists(own)) {
-    if (!std::filesystem::exists(a.cluster_file)) throw UserError(a.cluster_file + " is missing").passing_if(true);
-    const ClusterConfig published = or_throw(load_cluster_config(a.cluster_file));
-    for (const std::string& name : {a.as, a.reader, a.operator_client}) {
-      if (!name.empty() && published.client_named(name) == nullptr)
-        throw UserError(fmt::format("{} has no client '{}' yet", a.cluster_file, name)).passing_if(true);
-    }
-    if (!exists(own)) or_throw(save_cluster_config(own, published));  // both may be one file
-  }
+  const std::filesystem::path own_file = options.cluster() / "cluster.toml";
+  if (!a.cluster_file.empty())
+    prepare_from_published_file(own_file, a.cluster_file, {a.as, a.reader, a.operator_client});
   const ClusterDir cluster = open_cluster(options.cluster());
   keys_of_client(cluster, asking_client(cluster));  // report a missing key now, and not to each caller
   expect_files_for(cluster);
@@ -138,6 +133,8 @@ int serve_group(const GlobalOptions& options, GatewayArguments& a) {
   gateway::Monitoring monitoring(server, cluster, booking_api ? &*booking_api : nullptr, options.timeout_or(2));
   gateway::EventBuffer event_buffer;
   const std::jthread poller(gateway::poll_status, cluster, std::ref(monitoring.group()), std::ref(event_buffer));
+  std::jthread file_follower;
+  if (!a.cluster_file.empty()) file_follower = std::jthread(follow_published_file, own_file, a.cluster_file);
   std::optional<gateway::FaultInjector> fault_injector;
   if (cluster.config.fault_injection) fault_injector.emplace(cluster, event_buffer);
   if (a.certificate) a.certificate->record_in(cluster.dir);
@@ -214,7 +211,8 @@ void add_gateway_command(Subcommand app, const GlobalOptions& options) {
       .excludes(name)
       .excludes(tls_cert)
       .excludes(no_auth);
-  command.add_option("--cluster-file", a->cluster_file, "a cluster.toml to wait for, if DIR has none").excludes(play);
+  command.add_option("--cluster-file", a->cluster_file, "a cluster.toml to wait for; DIR's copy follows its changes")
+      .excludes(play);
   const auto add_for_bookings = [&](const char* option, std::string& value, const char* help) {
     if (options.program.books()) command.add_option(option, value, help).excludes(play);
   };

@@ -1,6 +1,7 @@
 // init: creates the keys and cluster.toml.
 #include <fmt/format.h>
 #include <algorithm>
+#include <array>
 #include <iostream>
 #include <memory>
 #include <thread>
@@ -66,6 +67,39 @@ ClusterConfig form_group(const std::filesystem::path& dir, InitOptions& a) {
   return init_cluster(dir, static_cast<const InitArguments&>(a));
 }
 
+// Whether the group has ever had the keys of that request, at its address.
+bool was_granted(const std::string& request, const ClusterDir& cluster) {
+  const auto has_had = [chain = cluster.config.chain()](const Member& asked) {
+    return std::ranges::any_of(chain.entries(), [&](const ChainEntry& entry) {
+      const Member* const member = entry.configuration.member(asked.id);
+      return member != nullptr && member->keys() == asked.keys() && member->host == asked.host &&
+             member->replica_port == asked.replica_port;
+    });
+  };
+  return std::ranges::any_of(std::array<std::string, 2>{kNewCluster, cluster.id()}, [&](const std::string& group) {
+    try {
+      return has_had(read_member_request(request, group));
+    } catch (const UserError&) {
+      return false;
+    }
+  });
+}
+
+// A container repeats its command for ever, also after the group has changed. So a difference is only a warning.
+ClusterConfig keep_group(const std::filesystem::path& dir, const InitOptions& a) {
+  const ClusterDir cluster = open_cluster(dir);
+  std::string unused = conflicting_options(a, cluster.config);
+  for (const std::string& file : a.requests) {
+    if (!was_granted(file, cluster)) unused += fmt::format("{}--request {}", unused.empty() ? "" : ", ", file);
+  }
+  if (!unused.empty())
+    std::cerr << fmt::format(
+        "breakwater: the cluster exists already, so this is not used: {}; see 'breakwater group change', or name a new "
+        "--dir\n",
+        unused);
+  return cluster.config;
+}
+
 }  // namespace
 
 std::vector<Option> add_init_options(Subcommand command, InitArguments& a) {
@@ -98,7 +132,7 @@ void add_init_command(Subcommand app, const GlobalOptions& options) {
   command.add_option("--publish", a->publish, "also write cluster.toml to this file, for 'replica --cluster-file'");
   command.runs([&options, a] {
     const bool keeps = a->if_missing && exists(options.cluster() / "cluster.toml");
-    const ClusterConfig made = keeps ? open_cluster(options.cluster()).config : form_group(options.cluster(), *a);
+    const ClusterConfig made = keeps ? keep_group(options.cluster(), *a) : form_group(options.cluster(), *a);
     if (!a->publish.empty()) or_throw(save_cluster_config(a->publish, made));
     const std::size_t replicas = made.replicas.size(), desks = made.clients.size() - 1;  // without the operator
     if (options.json) {

@@ -83,6 +83,9 @@ int run_one(const GlobalOptions& options, const ReplicaArguments& a) {
       throw UserError(fmt::format("--id {} belongs to a member; give the learner another id", replica.id.value));
     }
     if (files.spares().empty() && a.listen) throw UserError("a learner opens no port; leave --listen out");
+    if (!files.spares().empty() && !a.as.empty())
+      throw UserError(
+          fmt::format("replica {} has asked to join, and learns with its own keys; leave --as out", replica.id.value));
     if (files.spares().empty()) replica.reader = reader_keys(options, a.as);  // a newcomer learns under its own keys
     create_directories_durably(cluster.replica_dir(replica.id));
   }
@@ -108,7 +111,8 @@ void add_replica_command(Subcommand app, const GlobalOptions& options) {
   auto& [host, cluster_file, request_file] = a->first_start;
   if (const char* const variable = std::getenv("BREAKWATER_HOST")) host = variable;
   command.add_option("--host", host, "HOST:PORT for the request (default: $BREAKWATER_HOST)").needs(first);
-  command.add_option("--cluster-file", cluster_file, "a cluster.toml to wait for, if DIR has none").needs(first);
+  command.add_option("--cluster-file", cluster_file, "a cluster.toml to wait for; it updates DIR's copy at each start")
+      .needs(first);
   command.add_option("--request-file", request_file, "where to write it (default: DIR/replica-N.request)").needs(first);
   command.add_option("--as", a->as, "the reader whose key a learner uses (default: one whose key is here)");
   command.add_option("--byzantine", a->byzantine, "STRATEGY[:key=value,...]: make this replica lie");

@@ -8,9 +8,11 @@
 #include "app/admin/reconfig/data_dirs.hpp"
 #include "app/admin/reconfig/discovery.hpp"
 #include "app/admin/reconfig/key_request.hpp"
+#include "app/admin/reconfig/published_file.hpp"
 #include "app/node/host_waiter.hpp"
 #include "app/node/monitoring/log.hpp"
 #include "sdk/config/key_files.hpp"
+#include "store/files/durable_file.hpp"
 #include "store/files/durable_tree.hpp"
 #include "store/lmdb/blank_store.hpp"
 
@@ -50,6 +52,63 @@ struct FirstStart {
   KeyFiles keys{data_dir};
   std::optional<PublicKeys> announced = {};
   bool has_lacked_store = false;
+
+  // Brings the directory's cluster.toml in line with --cluster-file, or logs why not.
+  void take_cluster_file(spdlog::logger& log) {
+    if (options.cluster_file.empty() || !exists(own_file)) return;
+    if (is_of_other_group(own_file, options.cluster_file)) {
+      FileLock lock(cluster.dir / kKeysLock);
+      if (lock.take() && has_only_asked_to_join()) return leave_group(log);
+    }
+    if (const auto unused = take_published_file(own_file, options.cluster_file, TakenFromFile::configurations))
+      log.warn("{}", *unused);
+  }
+
+  // Whether the group in cluster.toml has not admitted this replica, and nothing else in the directory needs that file.
+  bool has_only_asked_to_join() const {
+    const auto is_neighbour = [&](ReplicaId other) { return other != id && exists(cluster.replica_dir(other)); };
+    if (exists(cluster.dir / "clients") || std::ranges::any_of(cluster.data_dir_ids(), is_neighbour)) return false;
+    if (is_locked(data_dir) || exists(symlink_status(data_dir / "key"))) return false;
+
+    const auto is_admitted = [chain = cluster.config.chain()](const SecretKeys& spare) {
+      return chain.entry_with_key(spare.public_keys().transport_key) != nullptr;
+    };
+    return keys.spares().empty() ? !has_store_file(store) : std::ranges::none_of(keys.spares(), is_admitted);
+  }
+
+  // Erases nothing, and the keys move with their store. After a crash in between, the next start moves the file.
+  void leave_group(spdlog::logger& log) {
+    const std::filesystem::path aside = cluster.dir / ("other-group-" + to_hex(random_bytes(4)));
+    create_directory(aside);
+    for (const std::filesystem::path& old : {data_dir, own_file}) {
+      std::error_code error;
+      if (exists(old)) rename(old, aside / old.filename(), error);
+      if (!error && sync_directory(aside) && sync_directory(cluster.dir)) continue;
+      remove(aside, error);  // only if it is empty
+      throw UserError(
+          fmt::format("{} is of another group than --cluster-file, and cannot be moved aside; start with a new --dir",
+                      old.string()));
+    }
+    log.warn("--cluster-file {} is of another group than the one that it had asked to join; its old files are in {}",
+             options.cluster_file, aside.string());
+  }
+
+  // Only the group can change a member's address. It may have done that, so an old --host must not stop the replica.
+  void report_unused_host(spdlog::logger& log) const {
+    const Member* const member = cluster.config.member(id);
+    if (options.host.empty() || member == nullptr) return;
+    if (!keys.current() && !keys.has_spare(member->keys())) return;  // its request has the address
+
+    const Member given = parse_address(id, options.host, "--host");
+    if (given.host == member->host && (given.replica_port == 0 || given.replica_port == member->replica_port)) return;
+    const std::string request =
+        fmt::format("group request {} --id {} --host {} --lost", shell_word(data_dir.string() + ".request"), id.value,
+                    shell_word(options.host));
+    log.warn(
+        "--host or BREAKWATER_HOST says {}, which is not used: the group has this replica at {}, port {}. If the group "
+        "is right, correct the option. If not, stop this replica, and let it join again with new keys: {}",
+        options.host, member->host, member->replica_port, command_for(cluster.dir, request));
+  }
 
   // Returns what the replica waits for, or nothing if it can run.
   std::optional<std::string> step(spdlog::logger& log) {
@@ -164,11 +223,14 @@ void prepare_first_start(const ReplicaOptions& replica, const FirstStartOptions&
   if (!exists(start.data_dir) && options.cluster_file.empty()) start.address();  // so that a mistake leaves no files
   create_directories_durably(replica.cluster);
   act_as_owner_of(replica.cluster);
-  if (create_directories_durably(start.data_dir)) permissions(start.data_dir, std::filesystem::perms::owner_all);
   const auto log = make_log(replica.id, {replica.logs_json ? "json" : start.cluster.config.log.format, "info"});
+  start.take_cluster_file(*log);
+  if (create_directories_durably(start.data_dir)) permissions(start.data_dir, std::filesystem::perms::owner_all);
+
   HostWaiter waiter(*log);
   HealthListener health(start.data_dir);
   while (const auto cause = start.step(*log)) waiter.pause(*cause, health);
+  start.report_unused_host(*log);
 }
 
 }  // namespace breakwater

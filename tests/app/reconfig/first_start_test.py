@@ -67,10 +67,11 @@ class FirstStart(ClusterTest):
 class Pod:
     """A replica on a volume of its own, which always starts with the same command."""
 
-    def __init__(self, cluster, number):
+    def __init__(self, cluster, number, host=None):
         self.cluster, self.number, self.dir = cluster, number, cluster.tmp / f"volume-{number}"
         self.home, self.request = self.dir / f"replica-{number}", self.dir / f"replica-{number}.request"
         self.log = self.dir.with_suffix(".log")
+        self.host = host or f"127.0.0.1:{cluster.first_port + 2 * number}"
         self.start()
 
     def start(self):
@@ -83,7 +84,7 @@ class Pod:
                 "--cluster-file",
                 self.cluster.tmp / "published",
                 "--host",
-                f"127.0.0.1:{self.cluster.first_port + 2 * self.number}",
+                self.host,
                 dir=self.dir,
                 stderr=log,
             )
