@@ -70,6 +70,8 @@ std::expected<void, std::string> verify(const DecodedProof<Receipt>& receipt, co
     return std::unexpected(
         fmt::format("{} signed it, but slot {} belongs to {}", name_of(chain_entry), slot.value, name_of(deciding)));
   }
+  if (slot <= chain_entry.base)
+    return std::unexpected(fmt::format("slot {} is from before the restore that made this group", slot.value));
   return {};
 }
 

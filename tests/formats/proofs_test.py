@@ -1,21 +1,19 @@
-"""The program and a verifier that follows docs/proofs.md give the same verdicts, on saved proofs and on proofs of every
-kind.
+"""The program and a verifier that follows docs/proofs.md give the same verdicts, on saved proofs and on evidence of
+every kind. verifiers_test.py has more receipts.
 """
 
-import ctypes
 import re
 import struct
 import tomllib
 
+from formats.forger import COMMAND, blob, listed, sign_with
 from formats.verifier import (
     CHECKPOINT,
     COMMIT,
     NEW_VIEW,
     PRE_PREPARE,
     PREPARE,
-    REPLY,
     REQUEST,
-    SODIUM,
     STATEMENT_KINDS,
     VIEW_CHANGE,
     H,
@@ -32,23 +30,11 @@ GROUP, CONFIG = VERIFIER.chain
 ENVELOPE = b"breakwater-chain/1\n\1\0\0\0" + bytes.fromhex(tomllib.loads(ROSTER)["chain"]["links"][1])
 A, B, SLOT = b"a" * 32, b"b" * 32, 10
 LIAR = CONFIG.primary(2)
-COMMAND, RESULT = b"\1\0\0\0" + b"\1\0\0\0x", b"\1\0\0"
-
-
-def blob(data):
-    return struct.pack("<I", len(data)) + data
-
-
-def listed(*items):
-    return struct.pack("<I", len(items)) + b"".join(items)
 
 
 def sign(statement, owner):
     seed = bytes.fromhex(re.search(r"[0-9a-f]{64}", (SAVED / owner / "key").read_text())[0])
-    public, secret, signature = (ctypes.create_string_buffer(64) for _ in range(3))
-    SODIUM.crypto_sign_seed_keypair(public, secret, seed)
-    SODIUM.crypto_sign_detached(signature, None, statement.text(), ctypes.c_ulonglong(102), secret)
-    return signature.raw
+    return sign_with(seed, statement)
 
 
 def signed(kind, digest, view=2, slot=SLOT, by=LIAR):
@@ -126,14 +112,6 @@ def evidence_cases():
     yield True, 12, *new_view(bytes(32), B, senders=2)
 
 
-def receipt(signers=(1, 3), slot=SLOT):
-    """The fifth of six results, which goes left, up without a sibling, and right."""
-    caller, results, place = struct.pack("<IQ", 1, 7), listed(blob(RESULT)), struct.pack("<II", 4, 6)
-    leaf = H("merkle-leaf", place, H("result", caller + H("request", COMMAND) + results))
-    votes = certificate(signers, REPLY, H("merkle-node", B, H("merkle-node", leaf, A)), 0, slot)
-    return ENVELOPE + b"breakwater-receipt/1\n" + caller + blob(COMMAND) + results + place + listed(A, B) + votes
-
-
 class Proofs(ClusterTest):
     def check(self, what, data, is_valid=True):
         """Returns what the verifier and the program say of a valid proof."""
@@ -154,17 +132,6 @@ class Proofs(ClusterTest):
         (_, results), _ = self.check("receipt", bytes.fromhex((SAVED / "receipt.hex").read_text()))
         self.assertRegex(results[-1], b"(?s)^\1.\2\4long.*\3A-1\1A\1\0\0\0")
         self.assertEqual(self.check("evidence", bytes.fromhex((SAVED / "evidence.hex").read_text()))[0], 0)
-
-    def test_a_receipt_needs_its_envelope_its_signers_and_a_slot_of_theirs(self):
-        self.assertEqual(self.check("receipt", receipt())[0], (SLOT, [RESULT]))
-        for wrong in (
-            receipt([1]),
-            receipt([1, 1]),
-            receipt([0, 1, 2]),
-            receipt(slot=CONFIG.base),
-            receipt().removeprefix(ENVELOPE),
-        ):
-            self.check("receipt", wrong, False)
 
     def test_each_kind_of_evidence_convicts_a_liar_and_spares_a_correct_replica(self):
         names = {}

@@ -27,6 +27,8 @@ STATEMENT_KINDS = {
     11: [6],
     12: [7],
 }
+FEWEST_MEMBERS = {b"pbft": 4, b"raft": 3}
+Member = collections.namedtuple("Member", "id standing host ports key transport_key")
 
 
 class Refused(Exception):
@@ -104,10 +106,16 @@ class Reader:
         need((s.role, s.signer) == (1, 0) and not any(zero for _, zero, _ in entries))
         return [s._replace(signer=signer, signature=signature) for signer, _, signature in entries]
 
+    def member(self):
+        return Member(self.number(1), self.number(3), self.blob(), self.raw(4), self.raw(32), self.raw(32))
+
     def configuration(self):
         number, engine, _, first = self.number(), self.blob(), self.raw(4 + 160), self.number()
-        members = self.list(lambda: (self.raw(4)[0], self.blob(), self.raw(4), self.raw(32), self.raw(32)))
-        return number, engine, first, {member[0]: member[3] for member in members}
+        members = self.list(self.member)
+        ids, keys = [member.id for member in members], [member.key for member in members if any(member.key)]
+        need(engine in FEWEST_MEMBERS and len(members) >= FEWEST_MEMBERS[engine] and first in ids)
+        need(ascends([*ids, 64]) and len(set(keys)) == len(keys) and all(member.standing <= 2 for member in members))
+        return number, engine, first, {member.id: member.key for member in members}
 
     def request(self):
         """Returns the commands, the key's version and the key."""

@@ -62,7 +62,7 @@ function blake2b(bytes) {
   return join(...[...state.slice(0, 4)].map((word) => number(word, 8)));
 }
 
-// --- bytes; crypto/receipt.hpp and replica/reconfig/chain.cpp have the layouts
+// --- bytes; docs/proofs.md has the layouts
 
 const utf8 = (text) => new TextEncoder().encode(text);
 const hex = (bytes) => [...bytes].map((byte) => byte.toString(16).padStart(2, "0")).join("");
@@ -134,7 +134,7 @@ const quorumsOf = (config) => engineOf(config).sizes[Object.keys(config.keys).le
 
 async function needSigned(config, votes, kind, slot, digest) {
   for (const [i, [signer, signature]] of votes.entries()) {
-    need(config.keys[signer] && /[^0]/.test(config.keys[signer]) && (i === 0 || signer > votes[i - 1][0]));
+    need(isKey(config.keys[signer]) && (i === 0 || signer > votes[i - 1][0]));
     const key = await crypto.subtle.importKey("raw", unhex(config.keys[signer]), "Ed25519", false, ["verify"]);
     need(
       await crypto.subtle.verify("Ed25519", key, signature, statement(kind, config.name, signer, slot, digest)),
@@ -143,19 +143,41 @@ async function needSigned(config, votes, kind, slot, digest) {
   }
 }
 
+const ID_LIMIT = 64,
+  LAST_STANDING = 2;
+const isKey = (key) => key !== undefined && /[^0]/.test(key); // a vacant place has zeros
+
+function readMember(input) {
+  const id = input.u8(),
+    standing = input.big(3);
+  need(id < ID_LIMIT && standing <= LAST_STANDING);
+  input.blob(); // the host
+  input.raw(4); // its ports
+  const key = hex(input.raw(32));
+  input.raw(32); // the transport key
+  return [id, key];
+}
+
+function readConfiguration(input) {
+  const config = { number: input.u32(), engine: input.text() };
+  input.raw(4 + 8 * TRUST.settings); // with the protocol version
+  const firstLeader = input.u32(),
+    members = input.list(() => readMember(input));
+  config.keys = Object.fromEntries(members);
+
+  const keys = Object.values(config.keys).filter(isKey);
+  need(members.every(([id], i) => i === 0 || id > members[i - 1][0]));
+  need(firstLeader in config.keys && new Set(keys).size === keys.length);
+  return config;
+}
+
 // The servers of each configuration sign who follows them.
 async function followReconfiguration(input, config, known) {
   const from = input.at,
     previous = hex(input.raw(32)),
     base = input.big(8);
   input.raw(32);
-  const next = { number: input.u32(), engine: input.text(), base, keys: {} };
-  input.raw(4 + 8 * TRUST.settings + 4);
-  input.list(() => {
-    const id = input.u32();
-    input.blob();
-    next.keys[id] = hex(input.raw(4 + 64).subarray(4, 36));
-  });
+  const next = { ...readConfiguration(input), base };
   next.name = hex(hash("configuration", input.since(from)));
   const votes = input.list(() => [input.u32(), input.raw(64)]);
   need(
@@ -292,14 +314,23 @@ function linesOf(command, result) {
   ];
 }
 
+function commandsOf(body) {
+  const request = new Reader(body),
+    head = request.u32(),
+    hasBit = (bit) => (head >>> bit) & 1;
+  if (hasBit(31)) need(request.big(8) > 0); // the nonce
+  if (hasBit(30)) need(request.u32() > 0 && request.raw(32)); // the version of the key, and the key
+  if (hasBit(29)) need(request.raw(request.u8()).length > 0); // the requests that it acknowledges
+
+  const commands = request.list(() => request.blob(), head & 0x1fffffff);
+  need(request.at === body.length);
+  return commands;
+}
+
 // A repeated call shows the results of its first attempt, and so an earlier slot.
 function outcomesOf(body, results, slot) {
-  const request = new Reader(body),
-    count = request.u32(),
+  const commands = commandsOf(body),
     lines = [];
-  request.raw((count >>> 31) * 8 + ((count >>> 30) & 1) * (4 + 32)); // the nonce; the version of the key, and the key
-  if ((count >>> 29) & 1) request.raw(request.u8()); // the requests that it acknowledges
-  const commands = request.list(() => request.blob(), count & 0x1fffffff);
   need(commands.length === results.length && commands.length > 0);
   for (let at = 0; at < commands.length; ++at) {
     const size = sizeOfCall(commands[at], commands.length - at - 1),
@@ -327,7 +358,7 @@ function outcomesOf(body, results, slot) {
 
 const verdict = document.getElementById("verdict"),
   chooser = document.getElementById("file");
-const MAX_BYTES = 4 << 20;
+const MAX_BYTES = 16 << 20;
 
 function show(title, look, lines) {
   const element = (tag, textContent) => Object.assign(document.createElement(tag), { textContent });

@@ -2,6 +2,7 @@
 
 from app.api.case import ApiTest
 from app.observability.browser import Browser
+from formats.receipt_page import verdicts_of_page
 from formats.verifier import Verifier
 from rig import IS_FULL_TIER, needs
 
@@ -37,36 +38,12 @@ class Receipts(ApiTest):
         self.cluster.stop()
         browser = self.enterContext(Browser())
         browser.open((self.cluster.tmp / "page.html").as_uri())
-        browser.call("/timeouts", {"script": None})
-        script = """
-            const [files, done] = arguments;
-            const verdict = document.getElementById("verdict"), chooser = document.getElementById("file");
-            const verdictOn = (content) => new Promise((told) => {
-              const seen = new MutationObserver(() =>
-                verdict.textContent && (seen.disconnect(), told(verdict.textContent)));
-              seen.observe(verdict, { childList: true });
-              const chosen = new DataTransfer();
-              chosen.items.add(new File([Uint8Array.from(content.match(/../g), (pair) => parseInt(pair, 16))], "r"));
-              chooser.files = chosen.files;
-              chooser.dispatchEvent(new Event("change"));
-            });
-            (async () => {
-              const told = [];
-              for (const one of files) told.push(await verdictOn(one));
-              done(told);
-            })();"""
         files = [receipt, receipt + b"\0", receipt[:-1]]
         files += [
             receipt[:at] + bytes([receipt[at] ^ 1 << at % 8]) + receipt[at + 1 :]
             for at in range(0, len(receipt), 1 if IS_FULL_TIER else 7)
         ]
-        good, *changed = [
-            verdict
-            for at in range(0, len(files), 50)  # each call is short, however long the receipt is
-            for verdict in browser.call(
-                "/execute/async", {"script": script, "args": [[file.hex() for file in files[at : at + 50]]]}
-            )
-        ]
+        good, *changed = verdicts_of_page(browser, files)
         for words in (
             "is genuine",
             "Booking 8841: voyage V, suite C-1, reserved",
