@@ -287,7 +287,7 @@ class Requests(TwoGateways):
                 self.call(400, "GET", path.split("?")[0] + "?" + query)
         self.call(404, "GET", "/v1/bookings/nobody", If_Match='"x"')
 
-    def test_the_schema_allows_exactly_the_bodies_that_are_understood(self):
+    def test_the_schema_and_the_gateway_agree_on_each_member(self):
         # None of these voyages is open, so nothing changes.
         def names(count):
             return [f"{number:064}" for number in range(count)]
@@ -297,7 +297,7 @@ class Requests(TwoGateways):
             "POST /v1/bookings/{booking}/change",
             "POST /v1/bookings/{booking}/prolong",
             "POST /v1/parties",
-            "PUT /v1/voyages/{voyage}/classes/{class}",
+            "PUT /v1/voyages/{voyage}/classes/{suite_class}",
         )
         base = dict(
             zip(
@@ -306,7 +306,7 @@ class Requests(TwoGateways):
                     {"voyage": "X", "class": "C"},
                     {"class": "C"},
                     {"hold_s": 1},
-                    {"voyage": "X", "class": "C", "bookings": [0]},
+                    {"voyage": "X", "class": "C", "bookings": ["0"]},
                     {"suites": 1},
                 ),
                 strict=True,
@@ -326,51 +326,49 @@ class Requests(TwoGateways):
             change: [{"voyage": "X"}, {"voyages": ["X", "Y"]}, {"class": None, "suite": "S"}],
             prolong: [{"hold_s": 1e3}],
             party: [
-                {"bookings": [2**53 - 1, 1.0]},
                 {"voyage": None, "class": None, "voyages": names(128), "bookings": names(16), "suites": names(16)},
             ],
             of_class: [{"suites": 1e4}, {"suites": None, "names": names(48)}],
         }
-        bad = {
+        # Generators need flat schemas, so only the descriptions mention these two kinds.
+        tolerated = {party: [{"bookings": [2**53 - 1, 1.0]}]}
+        bad_together = {
             put: [
                 {"class": None},
                 {"suite": "S"},
                 {"voyage": None},
                 {"voyages": ["X"]},
-                {"voyage": None, "voyages": ["X", "X"]},
-                {"voyage": None, "voyages": names(129)},
-                {"hold_s": 0},
-                {"hold_s": 1.5},
-                {"hold_s": "1"},
-                {"hold_s": 31622401},
-                {"hold": 1},
-                {"wait": 1},
                 {"wait": True, "hold_s": 1},
                 {"wait": True, "class": None, "suite": "S"},
+                {"wait": True, "voyage": None, "voyages": ["X", "Y"]},
+            ],
+            change: [{"class": None}, {"suite": "S"}, {"voyage": "X", "voyages": ["X"]}],
+            party: [{"suites": ["S"]}, {"class": None, "suites": ["S", "T"]}],
+            of_class: [{"suites": None}, {"names": ["S"]}],
+        }
+        bad = {
+            put: [
+                {"voyage": None, "voyages": ["X", "X"]},
+                {"voyage": None, "voyages": names(129)},
+                *({"hold_s": seconds} for seconds in (0, 1.5, "1", 31622401)),
+                {"hold": 1},
+                {"wait": 1},
                 {"voyage": {}},
                 {"voyage": [[]]},
-                {"wait": True, "voyage": None, "voyages": ["X", "Y"]},
                 *({"class": name} for name in ("", "C\n", "\x85", "c" * 65, "\u00e9" * 33, 1)),
             ],
-            change: [{"class": None}, {"suite": "S"}, {"voyages": []}, {"voyage": "X", "voyages": ["X"]}],
+            change: [{"voyages": []}],
             prolong: [{"hold_s": None}, {"hold_s": -1}],
             party: [
                 *(
                     {"bookings": ids}
-                    for ids in (None, [], [1, 1], [1, "1"], [2**53], [-1], ["a b"], ["a\n"], names(17))
+                    for ids in (None, [], ["1", "1"], [1, "1"], [2**53], [-1], ["a b"], ["a\n"], names(17))
                 ),
-                {"suites": ["S"]},
-                {"class": None, "suites": ["S", "T"]},
-                {"class": None, "bookings": [1, 2], "suites": ["S", "S"]},
+                {"class": None, "bookings": ["1", "2"], "suites": ["S", "S"]},
             ],
-            of_class: [
-                {"suites": None},
-                {"suites": 10001},
-                {"names": ["S"]},
-                {"suites": None, "names": []},
-                {"suites": None, "names": ["S", "S"]},
-            ],
+            of_class: [{"suites": 10001}, {"suites": None, "names": []}, {"suites": None, "names": ["S", "S"]}],
         }
+        tables = (True, True, good), (True, False, tolerated), (False, True, bad_together), (False, False, bad)
         self.offer(1, "s")
         self.call(200, "POST", "/v1/voyages/s/close")
         api = self.call(200, "GET", "/openapi.json")
@@ -382,9 +380,9 @@ class Requests(TwoGateways):
                 "scripts/setup --test-tools)",
                 file=sys.stderr,
             )
-        for route, (is_good, table) in itertools.product(routes, ((True, good), (False, bad))):
+        for route, (is_good, fits, table) in itertools.product(routes, tables):
             method, path = route.split()
-            for body in ({**base[route], **members} for members in table[route]):
+            for body in ({**base[route], **members} for members in table.get(route, [])):
                 with self.subTest(route=route, body=body):
                     # The largest body must fit even if each of its letters and digits is escaped.
                     parts = json.dumps(body).split('"')
@@ -392,14 +390,14 @@ class Requests(TwoGateways):
                         "".join(f"\\u{ord(c):04x}" for c in part) if part.isalnum() else part for part in parts[1::2]
                     ]
                     status, _ = self.exchange(
-                        method, path.format(booking="s", voyage="s", **{"class": "C"}), '"'.join(parts)
+                        method, path.format(booking="s", voyage="s", suite_class="C"), '"'.join(parts)
                     )
                     self.assertIn(status, (404, 409) if is_good else (400,))
                     if Validator:
                         schema = api["paths"][path][method.lower()]["requestBody"]["content"]["application/json"][
                             "schema"
                         ]
-                        self.assertEqual(Validator({**schema, "components": api["components"]}).is_valid(body), is_good)
+                        self.assertEqual(Validator({**schema, "components": api["components"]}).is_valid(body), fits)
         for text in ("", "[]", "null", '{"voyage":"X","class":"C","class":"D"}', '{"voyage":"X","class":"C"}{}'):
             self.assertEqual(self.call(400, "PUT", "/v1/bookings/s", text), "malformed")
 
