@@ -68,9 +68,9 @@ struct Group {
     const auto answer =
         application->apply({SequenceNumber(slot), ViewNumber(0), make_batch(now, {request}), false}).at(0);
     last = answer.results;
-    if (model) {
-      model->at_slot(SequenceNumber(slot), now, execution.service, execution.version);
-      for (const auto& violation : model->note(answer, ClientRole::writer)) BOOST_FAIL(violation.what);
+    if (auditor) {
+      auditor->at_slot(SequenceNumber(slot), now, execution.service, execution.version);
+      for (const auto& violation : auditor->note(answer, ClientRole::writer)) BOOST_FAIL(violation.what);
     }
     std::string text;
     for (const CommandOutcome& one : outcomes_of(*decode_commands(request->body), last.list()))
@@ -107,7 +107,7 @@ struct Group {
   ExecutionSettings execution;
   Counter machine;
   std::optional<Application> application;
-  std::optional<audit::CallModel> model;  // if set, it judges each answer
+  std::optional<audit::CallModel> auditor;  // if set, it judges each answer
   AgreedTime now{kSecond};
   std::uint64_t slot = 0;
   Results last;
@@ -195,7 +195,7 @@ BOOST_AUTO_TEST_CASE(no_deadline_of_a_call_that_ran_gets_deadline_passed) {
 }
 
 BOOST_AUTO_TEST_CASE(a_repeat_renews_its_record_in_a_full_table_and_in_the_reserve) {
-  model.emplace();
+  auditor.emplace();
   const Commands first = call("k") + call("next");
   send(first);
   fill(kOne, "a");
@@ -214,7 +214,7 @@ BOOST_AUTO_TEST_CASE(a_repeat_renews_its_record_in_a_full_table_and_in_the_reser
 }
 
 BOOST_AUTO_TEST_CASE(a_deadline_that_was_too_far_stays_refused_and_takes_no_room) {
-  model.emplace();
+  auditor.emplace();
   const AgreedTime far = in(9 * kWindow);
   for (int i = 0; i < 5000; ++i) BOOST_REQUIRE(send(call(std::to_string(i), "x", far)) == "deadline_too_far: ");
   restart();
@@ -230,7 +230,7 @@ BOOST_AUTO_TEST_CASE(no_attempt_of_a_call_that_ran_is_later_told_that_it_did_not
     BOOST_TEST_INFO_SCOPE("seed " << seed);
     Random random(seed);
     Group one, other;
-    one.model.emplace();
+    one.auditor.emplace();
     one.now = AgreedTime(1000 * kSecond);
     std::vector<Commands> answered;
     for (std::uint64_t step = 0; step < 1500; ++step) {
