@@ -1,5 +1,6 @@
 #include "booking/control_plane.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "booking/limits.hpp"
@@ -17,6 +18,7 @@ bool is_ttl(std::uint64_t seconds) { return seconds > 0 && seconds <= kMaxTtlSec
 Bytes job_key(const std::string& job) { return Writer().u8('b').u8('j').text(job).take(); }
 Bytes shard_key(const std::string& shard) { return Writer().u8('b').u8('s').text(shard).take(); }
 Bytes epoch_key() { return Writer().u8('b').u8('e').take(); }
+Bytes floor_key() { return to_bytes("bef"); }
 
 // Returns the name in the rest of a key. Returns nothing if the name is invalid, or if more bytes follow it.
 std::optional<std::string> name_in(ByteView key) {
@@ -33,9 +35,9 @@ Result ControlPlane::on(const AssignShard& assign, AgreedTime) {
   if (known == shards_.end() && shards_.size() >= kMaxShards) return refused(Reason::malformed);
   const Epoch current = known == shards_.end() ? 0 : known->second.epoch;
   if (assign.expect_epoch != current) return refused(Reason::stale_epoch);
-  shards_[assign.shard] = {assign.owner, current + 1};
+  shards_[assign.shard] = {assign.owner, next_after(current)};
   changed_.insert(shard_key(assign.shard));
-  return accepted(ShardView{assign.shard, assign.owner, current + 1});
+  return accepted(ShardView{assign.shard, assign.owner, next_after(current)});
 }
 
 Result ControlPlane::on(const Acquire& acquire, AgreedTime now) {
@@ -44,7 +46,7 @@ Result ControlPlane::on(const Acquire& acquire, AgreedTime now) {
   if (known == jobs_.end() && jobs_.size() >= kMaxJobs) return refused(Reason::malformed);
   if (known != jobs_.end() && runs(known->second, now)) return refused(Reason::lease_held);
   Job& job = jobs_[acquire.job];
-  job.token = mutant(Mutant::token_reset) ? 1 : job.token + 1;
+  job.token = mutant(Mutant::token_reset) ? 1 : next_after(job.token);
   job.candidate = acquire.candidate;
   start_lease(job, acquire.ttl_seconds, now);
   changed_.insert(job_key(acquire.job));
@@ -76,7 +78,7 @@ Result ControlPlane::on(const CheckFence& check, AgreedTime now) {
 
 Result ControlPlane::on(const BumpEpoch& bump, AgreedTime) {
   if (bump.expect != epoch_) return refused(Reason::stale_epoch);
-  ++epoch_;
+  epoch_ = next_after(epoch_);
   changed_.insert(epoch_key());
   return accepted(EpochView{epoch_});
 }
@@ -120,6 +122,30 @@ bool ControlPlane::is_stale(const Fence& fence, AgreedTime now) const {
   return job == jobs_.end() || job->second.token != fence.token || !runs(job->second, now);
 }
 
+// --- restores
+
+std::uint64_t ControlPlane::next_after(std::uint64_t token_or_epoch) const {
+  return std::max(token_or_epoch, floor_) + 1;
+}
+
+void ControlPlane::raise_floor(std::uint64_t floor) {
+  floor_ = std::max(floor_, floor);
+  changed_.insert(floor_key());
+}
+
+void ControlPlane::fence_all() {
+  for (auto& [name, job] : jobs_) {
+    job.expires_us = 0;
+    changed_.insert(job_key(name));
+  }
+  for (auto& [name, shard] : shards_) {
+    shard.epoch = next_after(shard.epoch);
+    changed_.insert(shard_key(name));
+  }
+  epoch_ = next_after(epoch_);
+  changed_.insert(epoch_key());
+}
+
 // --- leaves
 
 bool ControlPlane::owns(ByteView key) {
@@ -129,6 +155,7 @@ bool ControlPlane::owns(ByteView key) {
 std::set<Bytes> ControlPlane::take_changed() { return std::exchange(changed_, {}); }
 
 std::optional<Bytes> ControlPlane::leaf(ByteView key) const {
+  if (floor_ > 0 && std::ranges::equal(key, floor_key())) return Writer().u64(floor_).take();
   if (key[1] == 'e') {
     return key.size() == 2 && epoch_ > 0 ? std::optional(Writer().u64(epoch_).take()) : std::nullopt;
   }
@@ -146,6 +173,10 @@ std::optional<Bytes> ControlPlane::leaf(ByteView key) const {
 }
 
 bool ControlPlane::load_leaf(ByteView key, ByteView value) {
+  if (std::ranges::equal(key, floor_key())) {
+    Reader in(value);
+    return std::exchange(floor_, in.u64()) == 0 && in.finished() && floor_ > 0;
+  }
   switch (key[1]) {
     case 'j': return load_job(key.subspan(2), value);
     case 's': return load_shard(key.subspan(2), value);

@@ -21,8 +21,9 @@ namespace breakwater::booking {
 // - `renew` counts from now. Without a ttl, it uses the previous ttl.
 // - An epoch that differs from the expected one gives `stale_epoch`.
 // - A ttl of 0 or above kMaxTtlSeconds gives `malformed`. So does exceeding the limit on jobs or shards.
+// - In a restored group, each new token and epoch is above the floor that the restore has set.
 // One thread. Leaves: "bj" + job: token u64, the last lease's candidate, ttl in seconds u64, expiry u64 (0: released);
-// "bs" + shard: owner, epoch u64; "be": the epoch u64. Nothing that was never written has a leaf.
+// "bs" + shard: owner, epoch u64; "be": the epoch u64; "bef": the floor u64. Nothing that was never written has a leaf.
 class ControlPlane {
  public:
   Result on(const AssignShard& assign, AgreedTime now);
@@ -37,6 +38,12 @@ class ControlPlane {
 
   // Returns the reason to refuse a command with this guard now, or Reason::none.
   Reason check_guard(const Guard& guard, AgreedTime now) const;
+
+  // Only a restore calls these two, for the first state of its group. `floor` must be above every token and epoch that
+  // an abandoned history may have granted.
+  void raise_floor(std::uint64_t floor);
+  // Ends all leases and all present epochs, because lost slots may have ended them. Shards keep their owners.
+  void fence_all();
 
   // See StateMachine. `owns` is true for any key of a control plane leaf, even a malformed one.
   static bool owns(ByteView key);
@@ -57,6 +64,7 @@ class ControlPlane {
   };
   using Jobs = std::map<std::string, Job, std::less<>>;
 
+  std::uint64_t next_after(std::uint64_t token_or_epoch) const;
   static bool runs(const Job& job, AgreedTime now) { return job.expires_us > now.value; }
   static JobView view_of(const std::string& name, const Job& job, AgreedTime now);
   void start_lease(Job& job, std::uint64_t ttl_seconds, AgreedTime now);
@@ -70,6 +78,7 @@ class ControlPlane {
   Jobs jobs_;                                         // at most kMaxJobs
   std::map<std::string, Shard, std::less<>> shards_;  // at most kMaxShards
   Epoch epoch_ = 0;
+  std::uint64_t floor_ = 0;  // 0 unless the group was restored; no command changes it
   std::set<Bytes> changed_;
 };
 

@@ -8,6 +8,7 @@
 
 #include "app/admin/file_lock.hpp"
 #include "app/admin/health/discarded_events.hpp"
+#include "app/admin/stores/former_stores.hpp"
 #include "app/node/host/store_identity.hpp"
 #include "app/node/monitoring/log.hpp"
 #include "app/node/node.hpp"
@@ -62,7 +63,8 @@ class EmbeddedLearner::Inner final : public ReplicaObserver {
     }
     auto opened = open_trusted(data_dir_ / "store", store_identity(cluster_.config, kSelf));
     if (!opened && opened.error().is_transient) throw UserError(opened.error().message).passing_if(true);
-    if (opened && !opened->store.is_empty()) {  // otherwise the journal may be of another group
+    is_store_unused_ = opened && opened->store.is_empty();
+    if (opened && !is_store_unused_) {  // otherwise the journal may be of another group
       disk_ = std::move(opened->disk);
       store_.emplace(opened->store);
     }
@@ -243,6 +245,26 @@ class EmbeddedLearner::Inner final : public ReplicaObserver {
     booking_state_.commit_slot(0);
   }
 
+  // After a disaster, even a damaged copy may be the only record of some bookings.
+  void move_copy_aside() {
+    const std::filesystem::path store = data_dir_ / "store", aside = path_for_former_store(data_dir_);
+    const bool has_store = !is_store_unused_ && std::filesystem::exists(store / kDataFile);
+    const bool has_events = !must_discard_ && journal_->span().last > 0;  // discarded events have a file already
+    if (!has_store && !has_events) return;
+
+    if (has_events) {
+      create_directories_durably(store);
+      std::filesystem::remove(store / "events.sqlite");  // of an attempt that failed
+      journal_->copy_to(store / "events.sqlite");
+    }
+    if (const auto moved = rename_durably(store, aside); !moved)
+      throw UserError(fmt::format("{} cannot be moved aside; {}", store.string(), fix_for_errno(moved.error())));
+    std::cerr << fmt::format(
+        "breakwater: the old copy of the bookings is damaged or of another history, and was moved to {}; 'breakwater "
+        "store export --from' reads it\n",
+        printable(aside.string()));
+  }
+
   // A new file needs no check, so this does not fork.
   void reset_storage() {
     next_.span = {};
@@ -254,6 +276,8 @@ class EmbeddedLearner::Inner final : public ReplicaObserver {
     }
     store_.reset();
     disk_.reset();
+    move_copy_aside();
+    is_store_unused_ = true;
     std::filesystem::remove_all(data_dir_ / "store");
     journal_->clear(next_.span);
     clear_write_failure(data_dir_ / "store");
@@ -356,6 +380,7 @@ class EmbeddedLearner::Inner final : public ReplicaObserver {
       for (const auto& [id, client] : clients) names_[id] = client.name;
     }
     booking_state_.commit_slot(slot.value);
+    if (slot.value > 0) is_store_unused_ = false;
   }
 
   // After a restart, the learner executes some slots again. The journal has their events already.
@@ -396,6 +421,7 @@ class EmbeddedLearner::Inner final : public ReplicaObserver {
     write_journal();
     compare_with_reconfiguration(reconfigurator);
     update_sync_status(reconfigurator, now);
+    save_settings();
     publish();
     if (now < next_try_ || is_stopping_) return !is_stopping_;
     const std::optional<AgreedTime> expiry = booking_state_.next_expiry();
@@ -411,6 +437,13 @@ class EmbeddedLearner::Inner final : public ReplicaObserver {
     if (!next_.is_isolated) return true;
     next_try_ = now + kRetryInterval;
     return has_current_files(reconfigurator.chain());
+  }
+
+  // An export of this copy must name the settings under which its slots ran. Only members with the same ones are heard.
+  void save_settings() {
+    if (!next_.hears_quorum || !store_->identity().settings.empty()) return;
+    const auto saved = store_->save_settings(store_identity(cluster_.config, kSelf).settings);
+    if (!saved) throw UserError(saved.error().message);
   }
 
   bool has_current_files(const Chain& chain) {
@@ -502,7 +535,8 @@ class EmbeddedLearner::Inner final : public ReplicaObserver {
   Clock::time_point heard_at_, connected_at_, advanced_at_, reported_at_, next_try_, next_file_check_;
   Fault fault_on_error_ = Fault::none;  // what an exception means at this step
   bool must_discard_ = false, was_current_ = false;
-  bool must_reopen_ = false;  // a write has failed for lack of space
+  bool must_reopen_ = false;      // a write has failed for lack of space
+  bool is_store_unused_ = false;  // it is known to hold no slot
   SequenceNumber compared_end_;
   std::uint64_t recovered_slot_ = 0;    // from its own store
   SlotAtTime unconfirmed_;              // its own last slot then; it stays while a quorum is behind that slot

@@ -26,6 +26,11 @@ std::expected<void, std::string> refuse_old_copy(const std::filesystem::path& st
                   store.where(), lost_store_command(store_directory, store.identity().replica)));
 }
 
+bool is_marked_as_old_copy(const std::filesystem::path& store_directory) {
+  return std::filesystem::exists(old_copy_mark(store_directory)) ||
+         std::filesystem::exists(lost_store_mark(store_directory.parent_path()));
+}
+
 void clear_old_copy_mark(const std::filesystem::path& store_directory) {
   std::error_code error;
   std::filesystem::remove(old_copy_mark(store_directory), error);

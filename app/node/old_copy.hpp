@@ -17,6 +17,9 @@ void mark_old_copy(const std::filesystem::path& store_directory);
 // The error is one line that includes the fix.
 std::expected<void, std::string> refuse_old_copy(const std::filesystem::path& store_directory, const Store& store);
 
+// Whether mark_old_copy() has marked the store, or mark_lost_store() the directory above it.
+bool is_marked_as_old_copy(const std::filesystem::path& store_directory);
+
 // Call this when the store is gone or put aside, so that its refusal does not apply to the next store.
 void clear_old_copy_mark(const std::filesystem::path& store_directory);
 

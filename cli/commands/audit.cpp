@@ -165,7 +165,7 @@ void print_checks(const audit::Report& report) {
   if (!report.conflicts.empty() || !report.checkpoints_in_conflict.empty() || report.states_differ_at) {
     std::cout << "  the histories differ, so there may be double sales that these stores do not show\n";
   } else if (!report.sales_are_known) {
-    std::cout << "  no store here has all slots from slot 1 on, so the sales are not recomputed\n";
+    std::cout << "  no store here has the whole history of this group, so the sales are not recomputed\n";
   } else if (report.double_sold.empty()) {
     const bool is_a_part = report.from.value > 1 || report.to.value < report.slots;
     std::cout << "  no suite was sold twice"

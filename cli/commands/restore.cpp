@@ -21,6 +21,7 @@ struct RestoreArguments {
   std::vector<std::string> files;  // the exports, and then the manifest
   std::string into, as;
   ChangeOptions change_options;
+  std::optional<std::uint64_t> until;
   bool dry_run = false, trusts_state = false;
 
   RestoreInput input(const GlobalOptions& options) const {
@@ -56,7 +57,8 @@ void print_manifest(const GlobalOptions& options, const RestoreArguments& a, con
     Json json = restore_json(outcome, next);
     json.update({{"sequence", manifest.last_state.slot.value},
                  {"decided", plan.decided.value},
-                 {"uncertainties", plan.uncertainties},
+                 {"nothing_lost", plan.loss.is_nothing_lost},
+                 {"uncertainties", plan.loss.sentences},
                  {"signers", signers},
                  {"operators_needed", needed}});
     return print_json(json);
@@ -76,10 +78,11 @@ void print_manifest(const GlobalOptions& options, const RestoreArguments& a, con
   const SequenceNumber last = manifest.last_state.slot;
   std::cout << "It continues the history up to slot " << last.value;
   std::cout << (plan.time.value == 0 ? "" : ", of " + utc_text(plan.time.value)) << ".\n";
-  if (last > plan.decided)
-    std::cout << "The survivors had only voted for the slots after " << plan.decided.value
-              << ". They count, because callers may have their results.\n";
-  for (const std::string& sentence : plan.uncertainties) std::cout << sentence << "\n";
+  for (const std::string& sentence : plan.loss.sentences) std::cout << sentence << "\n";
+  if (next.service == kBookingService) {
+    std::cout << (manifest.fences_all ? "All leases and epochs end" : "Leases and epochs go on")
+              << ". New fencing tokens and epochs will be above " << next.first_state.slot.value << ".\n";
+  }
   std::cout << fmt::format("{} must sign; {}\n", plural(needed, "operator"),
                            signers.empty() ? "none has" : fmt::format("signed by {}", fmt::join(signers, ", ")));
   if (signers.size() < needed)
@@ -127,7 +130,8 @@ void add_restore_commands(Subcommand group, const GlobalOptions& options) {
 
   Subcommand step =
       add_step("plan", "write the manifest; --dir is the old group", [&options, a](const ClusterDir& old) {
-        print_manifest(options, *a, old, plan_restore(old, a->input(options), a->change_options), "planned");
+        const auto until = a->until ? std::optional(SequenceNumber(*a->until)) : std::nullopt;
+        print_manifest(options, *a, old, plan_restore(old, a->input(options), a->change_options, until), "planned");
       });
   ChangeOptions& changes = a->change_options;
   const Option request = step.add_option("--request", changes.requests,
@@ -138,6 +142,7 @@ void add_restore_commands(Subcommand group, const GlobalOptions& options) {
   request.excludes(step.add_option("--remove", changes.remove, "leave out this replica").one_value_each_time());
   request.excludes(step.add_option("--move", changes.move, "ID=HOST[:PORT]: give this replica another address")
                        .one_value_each_time());
+  step.add_option("--until", a->until, "SLOT: leave out all later slots, such as one whose command stops the service");
   step.add_option("--set", changes.set, "NAME=VALUE: change a setting under [protocol]").one_value_each_time();
 
   step = add_step("sign", "check the manifest, and sign it as an operator", [&options, a](const ClusterDir& old) {

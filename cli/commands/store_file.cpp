@@ -4,7 +4,9 @@
 #include <memory>
 
 #include "app/admin/backup/backup.hpp"
+#include "app/admin/backup/export_store.hpp"
 #include "app/admin/stores/isolated_read.hpp"
+#include "app/node/os/clocks.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/output/output.hpp"
 #include "core/text/plural.hpp"
@@ -18,6 +20,7 @@ using audit::ExportFile;
 struct FileArguments {
   std::uint32_t replica = 0;
   std::string file, roster;
+  ExportSource source;
 };
 
 std::vector<std::uint32_t> signers_of(const ExportFile& file) {
@@ -62,13 +65,57 @@ std::string described(const ExportFile& file, const Chain& chain) {
   return text + "; unsigned: its configuration's replicas sign nothing, so nothing proves it";
 }
 
+constexpr std::uint64_t kSecondsPerDay = 86'400;
+
+std::uint64_t seconds_ago(AgreedTime time) {
+  return (std::max(kSystemClocks.wall_time(), time).value - time.value) / 1'000'000;
+}
+
+std::string time_and_age(AgreedTime time) {
+  const std::uint64_t seconds = seconds_ago(time);
+  std::string age = plural(seconds, "second");
+  if (seconds >= 120) age = plural(seconds / 60, "minute");
+  if (seconds >= 7200) age = plural(seconds / 3600, "hour");
+  if (seconds >= 2 * kSecondsPerDay) age = plural(seconds / kSecondsPerDay, "day");
+  return fmt::format("{}, {} ago", utc_text(time.value), age);
+}
+
+// Each line continues the name of the file.
+std::vector<std::string> export_warnings(const ExportFile& file) {
+  if (!file.origin) return {};
+  const audit::Origin& origin = *file.origin;
+  std::vector<std::string> lines;
+  if (origin.is_incomplete)
+    lines.emplace_back(
+        "is incomplete: its store is damaged, and it holds only what still verifies; export all other stores too");
+  if (origin.group_slot > file.last_decided().plus(file.undecided.size())) {
+    lines.push_back(fmt::format("is stale: its store was behind, at slot {} of at least {}; export another store too",
+                                file.last_decided().value, origin.group_slot.value));
+  } else if (origin.was_cut_off) {
+    lines.emplace_back(
+        "may be stale: the owner of its store was stopped, silent or cut off from a quorum; export another store too");
+  } else if (origin.is_old_copy) {
+    lines.emplace_back("may be stale: its store is an old copy; export another store too");
+  } else if (seconds_ago(origin.made_at) >= 2 * kSecondsPerDay) {
+    lines.push_back(fmt::format("may be stale: it was made at {}; make a new export", time_and_age(origin.made_at)));
+  }
+  if (!origin.last_root)
+    lines.emplace_back("has slots that its host could not execute; 'group restore plan' may need --until");
+  return lines;
+}
+
 Json file_json(const ExportFile& file, const Chain& chain) {
+  const AgreedTime time = audit::time_of_last_slot(file, chain);
   return {{"format", file.format},
           {"cluster", to_hex(file.cluster.view())},
           {"engine", file.engine},
           {"configuration", file.reconfigurations.empty() ? 1 : file.reconfigurations.back().next.number},
           {"sequence", file.sequence.value},
           {"last_slot", file.last_decided().value},
+          {"last_slot_time_us", time.value == 0 ? Json() : Json(time.value)},
+          {"exported_at_us", file.origin ? Json(file.origin->made_at.value) : Json()},
+          {"incomplete", file.is_incomplete()},
+          {"warnings", export_warnings(file)},
           {"undecided_slots", file.undecided.size()},
           {"root", to_hex(file.root.view())},
           {"leaves", file.leaves.size()},
@@ -76,23 +123,27 @@ Json file_json(const ExportFile& file, const Chain& chain) {
           {"signers", signers_of(file)}};
 }
 
-void print_export(const GlobalOptions& options, const ClusterDir& cluster, const ExportFile& file,
-                  const std::string& done) {
-  const Chain chain = audit::chain_with(file, cluster.config.chain());
+void print_export(const GlobalOptions& options, const Chain& chain, const ExportFile& file, const std::string& done) {
+  for (const std::string& line : export_warnings(file))
+    std::cerr << fmt::format("breakwater: warning: {} {}\n", done, line);
   if (options.json) return print_json(file_json(file, chain));
   std::cout << done << ": " << described(file, chain) << "\n";
   if (!file.decided.empty() && file.sequence.value > 0)
     std::cout << fmt::format("  and {}, up to slot {}\n", plural(file.decided.size(), "later slot"),
                              file.last_decided().value);
   if (!file.undecided.empty()) std::cout << "  and its votes on " << plural(file.undecided.size(), "more slot") << "\n";
+  if (!file.after_gap.empty()) std::cout << "  and " << plural(file.after_gap.size(), "slot") << " after a gap\n";
   if (const EngineDescriptor* const engine = engine_of_unsigned_slot(file, chain))
     std::cout << "  " << engine->title << " signs no slot, so nothing proves those\n";
+  if (const AgreedTime time = audit::time_of_last_slot(file, chain); time.value > 0)
+    std::cout << "  its last slot is from " << time_and_age(time) << "\n";
 }
 
 int run_export(const GlobalOptions& options, const FileArguments& a) {
   continue_in_child_process();
   const ClusterDir cluster = open_cluster(options.cluster());
-  print_export(options, cluster, export_store(cluster, a.replica, a.file, options.timeout_or(10)), a.file);
+  const ExportFile file = export_store(cluster, a.source, a.file, options.program, options.timeout_or(10));
+  print_export(options, audit::chain_with(file, cluster.config.chain()), file, a.file);
   return kDone;
 }
 
@@ -100,15 +151,18 @@ int run_import(const GlobalOptions& options, const FileArguments& a) {
   const ClusterDir cluster = open_cluster(options.cluster());
   ExportFile file = import_checkpoint(cluster.dir, a.replica, a.file, std::cerr);
   file.decided = file.undecided = {};  // the learner fetches them
-  print_export(options, cluster, file, (cluster.replica_dir(ReplicaId(a.replica)) / "store").string());
+  file.after_gap.clear();
+  file.origin.reset();
+  print_export(options, audit::chain_with(file, cluster.config.chain()), file,
+               (cluster.replica_dir(ReplicaId(a.replica)) / "store").string());
   return kDone;
 }
 
 int run_verify(const GlobalOptions& options, const FileArguments& a) {
   const auto config = or_throw(load_cluster_config(options.roster(a.roster)));
   const ClusterDir cluster{options.cluster(), config};
-  const ExportFile file = std::move(read_exports({a.file}, cluster, audit::Uncertified::refuse).files.at(a.file));
-  print_export(options, cluster, file, a.file);
+  const auto [chain, files] = read_exports({a.file}, cluster, audit::Uncertified::refuse);
+  print_export(options, chain, files.at(a.file), a.file);
   return kDone;
 }
 
@@ -122,9 +176,12 @@ void add_store_file_commands(Subcommand store, const GlobalOptions& options) {
     command.runs([&options, a, run] { return run(options, *a); });
     return command;
   };
-  add("export", "write a replica's checkpoint and all its later slots to a file", run_export)
-      .add_option("--replica", a->replica, "the replica to export from")
-      .required();
+  const Subcommand exporting =
+      add("export", "write a store's checkpoint and all its later slots to a file", run_export);
+  exporting.add_option("--replica", a->source.replica,
+                       "the replica to export from (default: the latest copy of a gateway or a feed)");
+  exporting.add_option("--from", a->source.directory,
+                       "DIR: the store to read, such as followers/gateway-1/store.former");
   add("import", "load an export's checkpoint into the empty store of a learner", run_import)
       .add_option("--replica", a->replica, "the replica to import into")
       .required();

@@ -48,6 +48,41 @@ def no_bad_new_view(r: Replica):
     return all(primary(v) == r and is_valid_new_view(m, v) for v, m in new_views[r])
 
 
+def restore_keeps_decisions(survivors: Signers, r: Replica, n: Slot):
+    """A restore from enough survivors chooses each decided batch, whatever other exports it gets.
+
+    A survivor has a prepared certificate for that batch. Nobody, not even a liar, can show one for another batch from
+    the same or a higher view. sdk/audit/export/survivors.cpp decides who counts.
+    """
+    return not are_enough(survivors) or all(
+        any(has_certificate(s, v, n, d) and is_unrivalled(v, n, d) for s in members[survivors] for v in View)
+        for d in decided[r, n]
+    )
+
+
+def are_enough(survivors):
+    """Each quorum has a correct survivor. That is so for any n - q + 1 correct members."""
+    return all(
+        any(members(quorum, s) and not is_byzantine(s) for s in members[survivors])
+        for quorum in Signers
+        if is_quorum(quorum)
+    )
+
+
+def has_certificate(r, v, n, d):
+    return not is_byzantine(r) and any(True for signers in certificates[r, v, n, d])
+
+
+def is_unrivalled(v, n, d):
+    return all(
+        other == d
+        for later in View
+        for other in Digest
+        for signers in Signers
+        if later >= v and is_quorum(signers) and all_voted(signers, later, n, other)
+    )
+
+
 def has_signed(r, v, n, d):
     return pre_prepares(r, v, n, d) or prepares(r, v, n, d) or commits(r, v, n, d)
 
@@ -261,6 +296,16 @@ def votes_are_safe(r: Replica):
     )
 
 
+def commits_have_certificates(r: Replica):
+    """A replica saves the prepared certificate with each commit."""
+    return all(has_certificate(r, v, n, d) for v, n, d in commits[r])
+
+
+def committed_batches_are_unrivalled(quorum: Signers, v: View, n: Slot, d: Digest):
+    """Once a quorum has committed a batch, no other one is prepared in that slot, in that view or a later one."""
+    return not (is_quorum(quorum) and all_committed(quorum, v, n, d)) or is_unrivalled(v, n, d)
+
+
 THEOREMS = [
     agreement,
     checkpoint_agreement,
@@ -269,6 +314,7 @@ THEOREMS = [
     no_hidden_prepared,
     no_bad_view_change,
     no_bad_new_view,
+    restore_keeps_decisions,
 ]
 
 # The induction proves all of these together. To show that an action keeps one true, z3 gets that one and those on its
@@ -310,6 +356,9 @@ INVARIANTS = {
     new_views_follow_commits: [senders_have_left, no_hidden_prepared, commits_are_prepared, no_conflicting_votes],
     new_views_allow_only_safe_batches: [senders_have_left, new_views_follow_commits, votes_are_safe],
     votes_are_safe: [new_views_are_entered, new_views_allow_only_safe_batches],
+    commits_have_certificates: [],
+    committed_batches_are_unrivalled: [votes_are_safe, no_conflicting_votes],
+    restore_keeps_decisions: [decisions_are_certified, commits_have_certificates, committed_batches_are_unrivalled],
 }
 
 # z3 gets lost among guards that an invariant does not need, and a proof with fewer guards holds all the more. So it
@@ -340,7 +389,12 @@ def a_repeated_decision(r: Replica, v: View, n: Slot, d: Digest):
     )
 
 
-WITNESSES = [a_decision, a_repeated_decision]
+def a_decision_that_one_survivor_lacks(r: Replica, s: Replica, n: Slot, d: Digest):
+    """So a restore needs more than n - q survivors, and a liar, who can hide its certificate, does not count."""
+    return decided(r, n, d) and not is_byzantine(s) and not any(has_certificate(s, v, n, d) for v in View)
+
+
+WITNESSES = [a_decision, a_repeated_decision, a_decision_that_one_survivor_lacks]
 
 
 def two_decisions(a: Replica, b: Replica, n: Slot):

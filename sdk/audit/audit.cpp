@@ -162,6 +162,7 @@ class Auditor {
   }
 
   void note_calls(const HistorySlot& at, CallModel& calls) {
+    if (group_.periods().front().base().value > 0) return;  // the model cannot know the calls before a restore
     calls.at_slot(at.slot.sequence, at.now, at.period.replay.execution.service, at.period.replay.execution.version);
     for (const Application::Answer& answer : *at.answers) {
       const ClientEntry* const client = at.group.client(answer.request->client);
@@ -222,7 +223,9 @@ class Auditor {
     if (report_.conflicts.empty()) return;
     std::list<SalesHistory> histories;
     for (const Source& source : sources_) {
-      if (!begins_with_the_first_slot(*source.store) || disputed_.contains(source.store)) continue;
+      if (!begins_with_the_first_slot(*source.store, group_.periods().front().base()) ||
+          disputed_.contains(source.store))
+        continue;
       SalesHistory& history = histories.emplace_back();
       Signatures uncounted;  // all this was read before
       Findings known;

@@ -155,7 +155,7 @@ class HistoryWalker {
       is_whole_ = can_apply_ = false;
       return;
     }
-    if (!std::exchange(has_begun_, true)) can_apply_ = n.value == 1;
+    if (!std::exchange(has_begun_, true)) can_apply_ = replay_.begin_at(n, store_);
     else if (n != previous_.next()) note_gap(n);
     if (is_over_) return;
     if (is_archived && !report_.first) report_.first = n;  // abandoned slots may be much older than the archive
@@ -178,6 +178,7 @@ class HistoryWalker {
     const SequenceNumber n = visited.slot.sequence;
     Replay::AppliedSlot outcome = replay_.apply(visited.slot, abandoned_at_.contains(n));
     visited.answers = std::move(outcome.answers);
+    visited.inherited = std::move(outcome.inherited);
     visited.state = outcome.state;
     visited.now = replay_.application().now();
     const Reconfiguration* const end = visited.period.end;

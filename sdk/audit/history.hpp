@@ -16,6 +16,7 @@ struct HistorySlot {
   std::optional<Digest> state;  // recomputed, at a checkpoint, at a reconfiguration, or where a state was given up
   AgreedTime now;               // after the slot
   const GroupState& group;      // the same; meaningless unless the answers are known
+  std::vector<booking::Event> inherited = {};  // see Replay::AppliedSlot
 };
 
 // A summary of a store's history.

@@ -1,9 +1,12 @@
 #include "sdk/audit/replay.hpp"
 
+#include <algorithm>
 #include <utility>
 
+#include "booking/state_events.hpp"
 #include "replica/reconfig/membership/past_memberships.hpp"
 #include "replica/superseded_history.hpp"
+#include "sdk/audit/first_state.hpp"
 
 namespace breakwater::audit {
 
@@ -12,7 +15,29 @@ Replay::Replay(const AuditedGroup& group)
     : group_(group),
       machine_(group.make_service()),
       clients_(initial_roster(group.latest().replay.roster.group(), group.latest().replay.roster.clients())),
-      application_(*machine_, clients_, group.periods().front().replay.execution) {}
+      application_(*machine_, clients_, group.periods().front().replay.execution),
+      first_(group.chain() == nullptr ? FirstState{} : group.chain()->first_state()),
+      has_first_state_(first_.slot.value == 0) {}
+
+bool Replay::begin_at(SequenceNumber n, const Store& store) {
+  if (n != first_.slot.next()) return false;
+  if (has_first_state_) return true;
+
+  const std::optional<Leaves> leaves = first_leaves_in(store, first_);
+  if (!leaves) return false;
+  const auto load = [&](const auto& leaf) { return application_.load(leaf.first, leaf.second); };
+  if (!std::ranges::all_of(*leaves, load) || !application_.finish_loading()) {
+    application_.clear();
+    return false;
+  }
+
+  if (const auto* const bookings = dynamic_cast<const booking::BookingMachine*>(machine_.get())) {
+    booking::StateEvents events(*bookings);
+    while (auto event = events.next()) inherited_.push_back(std::move(*event));
+  }
+  has_first_state_ = true;
+  return true;
+}
 
 bool Replay::can_continue_with(const Store& store) const {
   const auto installed = installed_checkpoints(store);
@@ -23,7 +48,7 @@ bool Replay::can_continue_with(const Store& store) const {
   if (!read || !agrees) return false;
   read = store.scan(Table::archive, {}, [&](ByteView key, ByteView record) {
     const SequenceNumber n = sequence_of_key(key).value_or(SequenceNumber(0));
-    if (n.value > batches_.size()) return false;
+    if (n > first_.slot.plus(batches_.size())) return false;
     const std::optional<StoredSlot> slot = group_.of_slot(n).replay.format.decode_slot(record);
     return agrees = slot && agrees_with(*slot);
   });
@@ -31,14 +56,15 @@ bool Replay::can_continue_with(const Store& store) const {
 }
 
 bool Replay::agrees_with(const StoredSlot& slot) const {
-  const std::uint64_t index = slot.sequence.value - 1;
+  const std::uint64_t index = slot.sequence.value - first_.slot.value - 1;
   return index >= batches_.size() || batches_[index] == slot.batch_digest();
 }
 
 Replay::AppliedSlot Replay::apply(const StoredSlot& slot, bool wants_state) {
   const SequenceNumber n = slot.sequence;
   AppliedSlot outcome;
-  if (n.value > batches_.size()) {
+  if (n > first_.slot.plus(batches_.size())) {
+    outcome.inherited = std::exchange(inherited_, {});
     batches_.push_back(slot.batch_digest());
     const Period& period = group_.of_slot(n);
     if (std::exchange(entered_, &period) != &period && period.chain_entry != nullptr)

@@ -4,17 +4,21 @@
 #include <map>
 #include <vector>
 
+#include "booking/event.hpp"
 #include "replica/application.hpp"
 #include "sdk/audit/audited_group.hpp"
 
 namespace breakwater::audit {
 
-// Execution is deterministic, so equal batches from slot 1 on lead to equal states. One thread; `group` must outlive
-// it.
+// Execution is deterministic, so equal batches on one first state lead to equal states. One thread; `group` must
+// outlive it.
 class Replay {
  public:
   explicit Replay(const AuditedGroup& group);
 
+  // True if `n` is the group's first slot, and the state before it is known. If the group was restored, this loads that
+  // state from the first store that has it.
+  bool begin_at(SequenceNumber n, const Store& store);
   // True if `store` has one history only, and that has the same batch wherever this one has executed a slot.
   bool can_continue_with(const Store& store) const;
   // False if it has executed another batch in that slot.
@@ -23,6 +27,7 @@ class Replay {
   struct AppliedSlot {
     std::vector<Application::Answer> answers;  // none if it had executed the slot before
     std::optional<Digest> state;               // at a checkpoint, at the end of a configuration, or if asked for
+    std::vector<booking::Event> inherited;     // with the first slot of a restored group: its first state
   };
   // The caller guarantees agrees_with(slot), and that all earlier slots were applied.
   AppliedSlot apply(const StoredSlot& slot, bool wants_state);
@@ -37,7 +42,10 @@ class Replay {
   Roster clients_;
   Application application_;
   const Period* entered_ = nullptr;
-  std::vector<Digest> batches_;  // from slot 1 on
+  FirstState first_;
+  bool has_first_state_ = false;
+  std::vector<booking::Event> inherited_;  // until the first slot is applied
+  std::vector<Digest> batches_;            // from the first slot on
   std::map<SequenceNumber, Digest> states_;
 };
 

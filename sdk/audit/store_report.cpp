@@ -130,10 +130,10 @@ std::optional<Certificate> verified_stable_certificate(const Store& store, const
   return stable && period.signatures->certifies_checkpoint(*stable) ? stable : std::nullopt;
 }
 
-bool begins_with_the_first_slot(const Store& store) {
+bool begins_with_the_first_slot(const Store& store, SequenceNumber base) {
   bool is_first = false;
   const auto read = store.scan_keys(Table::archive, [&](ByteView key) {
-    is_first = sequence_of_key(key) == SequenceNumber(1);
+    is_first = sequence_of_key(key) == base.next();
     return false;
   });
   return read && is_first;

@@ -32,8 +32,8 @@ struct StoreEnd {
   SequenceNumber known;    // the last slot for which it holds any record, such as a vote
 };
 std::expected<StoreEnd, StoreError> end_of(const Store& store, const AuditedGroup& group);
-// False also if the archive cannot be read.
-bool begins_with_the_first_slot(const Store& store);
+// The group's first slot follows `base`. False also if the archive cannot be read.
+bool begins_with_the_first_slot(const Store& store, SequenceNumber base);
 
 // True if the checkpoint has valid signatures from a quorum of the configuration that decided its slot.
 bool certifies_checkpoint(const AuditedGroup& group, const Certificate& certificate);

@@ -72,6 +72,38 @@ std::expected<void, StoreError> Wal::catch_up() {
   }
 }
 
+Wal::Remains Wal::read_remains(const std::filesystem::path& directory, ByteView manifest) {
+  Reader in(unseal_value(Table::meta, as_bytes(kWalManifestKey), manifest).value_or(ByteView()));
+  const auto key = in.fixed<ShortHashKey>();
+  const WalPosition flushed{in.u64(), in.u32()};
+  Memtable retained;
+  while (!in.failed() && !in.finished())
+    retained.insert(std::make_shared<Record>(Record{Table::journal, to_bytes(in.text(kMaxValueBytes)), std::nullopt}));
+  auto file = WalFile::open(directory, key, OpenMode::read_only);
+  if (in.failed() || !file) return {retained, retained};
+
+  // A damaged transaction may have replaced any vote before it.
+  Wal log(std::move(*file), key);
+  log.end_ = {flushed.generation, 0};
+  if (log.catch_up() && log.end_ == flushed) {
+    for (const RecordPtr& vote : log.memtable_) {
+      if (retained.erase(vote) > 0) retained.insert(vote);
+    }
+  }
+  log.begin_generation(std::move(retained));
+  return log.remains_of_generation();
+}
+
+Wal::Remains Wal::remains_of_generation() {
+  static_cast<void>(catch_up());
+  Memtable prefix = memtable_;
+  while (end_.block < WalFile::kBlocksPerHalf) {
+    const std::optional<Bytes> transaction = file_.read(end_).value_or(std::nullopt);
+    if (!transaction || !apply(*transaction, LostBatch::skip_record)) ++end_.block;
+  }
+  return {std::move(prefix), memtable_};
+}
+
 bool Wal::has_room_for(std::span<const Record> records) const {
   std::size_t bytes = 0;
   for (const Record& r : records) bytes += kRecordOverheadBytes + r.key.size() + (r.value ? r.value->size() : 0);
@@ -106,7 +138,7 @@ Bytes Wal::encode(std::span<const Record> records) const {
   return out.take();
 }
 
-bool Wal::apply(ByteView transaction) {
+bool Wal::apply(ByteView transaction, LostBatch lost_batch) {
   for (Reader in(transaction); !in.finished();) {
     const std::uint8_t table = in.u8();
     const ByteView key = in.blob(transaction.size());
@@ -116,6 +148,7 @@ bool Wal::apply(ByteView transaction) {
       Bytes& value = record->value.emplace(beginning.begin(), beginning.end());
       if (const std::uint32_t shared = in.u32(); shared > 0) {
         const auto batch = batches_.extract(as_text(in.raw(kTailBytes)));
+        if (!batch && !in.failed() && lost_batch == LostBatch::skip_record) continue;
         if (!batch || shared > batch.mapped()->value->size()) return false;
         value.insert(value.end(), batch.mapped()->value->end() - shared, batch.mapped()->value->end());
       } else if (record->table == Table::journal && value.size() >= kTailBytes) {

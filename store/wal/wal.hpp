@@ -17,6 +17,12 @@ class Wal {
   // may end in a torn record. For a writer, it also checks the end, and makes sure that the last record is durable.
   static std::expected<Wal, StoreError> replay(const std::filesystem::path& directory, ByteView manifest,
                                                OpenMode mode);
+  // What a damaged log still holds. No replica may start from it. A vote that is lost appears as erased.
+  struct Remains {
+    Memtable prefix;  // of the transactions before the first damaged one
+    Memtable all;     // of all intact transactions
+  };
+  static Remains read_remains(const std::filesystem::path& directory, ByteView manifest);
   // Replays what another process has appended since.
   std::expected<void, StoreError> catch_up();
   // Fails if the file shows that a synced write was lost. Nobody may write meanwhile.
@@ -42,7 +48,9 @@ class Wal {
  private:
   Wal(WalFile file, const ShortHashKey& key) : file_(std::move(file)), key_(key) {}
   Bytes encode(std::span<const Record> records) const;
-  bool apply(ByteView transaction);
+  enum class LostBatch { fail, skip_record };
+  bool apply(ByteView transaction, LostBatch lost_batch = LostBatch::fail);
+  Remains remains_of_generation();
 
   WalFile file_;
   ShortHashKey key_;

@@ -93,8 +93,15 @@ class Release2:
 
     def test_the_store_with_a_log_gives_the_saved_export(self):
         export = self.cluster.export(1)
-        self.assertEqual(export.read_bytes(), bytes.fromhex((self.cluster.dir / "export.hex").read_text()))
+        saved = bytes.fromhex((self.cluster.dir / "export.hex").read_text())
+        content = slice(len(b"breakwater checkpoint\n") + 4, len(saved) - 32)  # a later format only adds to it
+        self.assertEqual(export.read_bytes()[content], saved[content])
         self.cluster.run("store", "verify", export)
+        export.write_bytes(saved)
+        self.cluster.run("store", "verify", export)
+        tmp = self.cluster.tmp
+        plan = self.cluster.ask("group", "restore", "plan", export, tmp / "manifest", "--into", tmp / "new")
+        self.assertFalse(plan["nothing_lost"])
 
 
 class Raft2(Release2, Raft):

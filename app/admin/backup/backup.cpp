@@ -3,17 +3,16 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include <thread>
 #include <utility>
 
 #include "app/admin/file_lock.hpp"
 #include "app/admin/ownership.hpp"
-#include "app/admin/process/process.hpp"
 #include "app/admin/stores/former_stores.hpp"
 #include "app/admin/stores/proof_file.hpp"
 #include "app/admin/stores/store_files.hpp"
 #include "app/node/host/store_identity.hpp"
 #include "app/node/old_copy.hpp"
+#include "core/text/printable.hpp"
 #include "store/lmdb/salvage.hpp"
 #include "store/wal/store_guard.hpp"
 
@@ -23,25 +22,6 @@ namespace {
 
 using audit::ExportFile;
 using audit::Uncertified;
-
-constexpr std::chrono::milliseconds kExportPause(2);
-
-void expect_secure(const ClusterConfig& config) {
-  if (const std::string warning = config.bench.warning(); !warning.empty()) throw UserError("this group is " + warning);
-}
-
-std::unique_ptr<StoreFile> open_for_export(const ClusterDir& cluster, ReplicaId id, bool runs) {
-  const std::filesystem::path directory = cluster.replica_dir(id) / "store";
-  if (runs) {
-    or_throw(try_reading(directory));
-  } else if (const FileCheck found = check_offline(cluster, id); !found.sound()) {
-    throw UserError(
-        fmt::format("{} is damaged: {}; export another replica's", directory.string(), found.problems().front()));
-  }
-  auto file = StoreFile::open(cluster, id);
-  if (file == nullptr) throw UserError(directory.string() + " holds no store yet; export another replica's");
-  return file;
-}
 
 // The new store remembers none of the promises that were made under the member's key.
 void expect_no_member_key(const ClusterDir& cluster, ReplicaId id, const Configuration& latest) {
@@ -67,16 +47,28 @@ ExportFile read_unverified(const std::string& path) {
   return std::move(*file);
 }
 
-// Returns only a file that others will accept.
-std::expected<ExportFile, std::string> try_export(Store& store, const Chain& chain, Uncertified uncertified) {
-  auto file = audit::make_export(store, chain, uncertified);
-  if (!file) return std::unexpected(file.error().message);
-  if (const auto refusal = audit::refusal_of(*file, chain, uncertified))
-    return std::unexpected(fmt::format("{} is not valid: {}; export another replica's", store.where(), *refusal));
-  return std::move(*file);
+// Nobody signs the settings of the first configuration, so each copy of cluster.toml may have its own.
+void expect_same_settings(const std::string& path, const ExportFile& file, const ClusterConfig& config) {
+  const bool needs_first_settings = file.reconfigurations.empty() || file.sequence < file.reconfigurations.front().slot;
+  if (!file.origin || !needs_first_settings) return;
+
+  SharedSettings theirs = file.origin->settings, ours = store_identity(config, file.replica).settings;
+  for (const auto& [name, value] : ours) theirs.try_emplace(name, "nothing");
+  theirs.erase("engines");  // a restore may move a group to a program with other engines
+  for (const auto& [name, value] : theirs) {
+    const std::string& own = ours.try_emplace(name, "nothing").first->second;
+    if (own == value) continue;
+    throw UserError(fmt::format(
+        "{}: its group ran with {} = {}, but this cluster.toml has {}; take a host's cluster.toml, or correct this one",
+        path, printable(name), printable(value), own));
+  }
 }
 
 }  // namespace
+
+void expect_secure(const ClusterConfig& config) {
+  if (const std::string warning = config.bench.warning(); !warning.empty()) throw UserError("this group is " + warning);
+}
 
 VerifiedExports read_exports(const std::vector<std::string>& paths, const ClusterDir& cluster,
                              Uncertified uncertified) {
@@ -86,7 +78,10 @@ VerifiedExports read_exports(const std::vector<std::string>& paths, const Cluste
     exports.files[path] = read_unverified(path);
     exports.chain = audit::chain_with(exports.files[path], std::move(exports.chain));
   }
-  for (const auto& [path, file] : exports.files) expect_valid(path, file, exports.chain, uncertified);
+  for (const auto& [path, file] : exports.files) {
+    expect_valid(path, file, exports.chain, uncertified);
+    expect_same_settings(path, file, cluster.config);
+  }
   return exports;
 }
 
@@ -101,27 +96,6 @@ void fill_store(const ClusterDir& cluster, ReplicaId id, const ExportFile& file,
   if (!store.is_empty()) throw UserError(fmt::format("{} holds a store already{}", directory.string(), remedy));
   clear_old_copy_mark(directory);
   or_throw(audit::fill(store, file, cluster.config.chain(), votes));
-}
-
-ExportFile export_store(const ClusterDir& cluster, std::uint32_t replica, const std::string& path,
-                        std::chrono::milliseconds timeout) {
-  expect_secure(cluster.config);
-  const ReplicaId id = known_replica(cluster, replica);
-  or_throw(can_write_new_file(path));
-  const bool runs = is_running(cluster, id);
-  const auto store = open_for_export(cluster, id, runs);
-  const Chain chain = cluster.config.chain();
-  const auto began = std::chrono::steady_clock::now();
-  const auto has_time = [&](auto limit) { return runs && std::chrono::steady_clock::now() < began + limit; };
-  // The certificate of a running replica usually comes at once. It never comes if the group has lost its quorum.
-  for (;; std::this_thread::sleep_for(kExportPause)) {
-    const bool is_last_attempt = !has_time(timeout);
-    auto file = try_export(store->store(), chain, has_time(timeout / 2) ? Uncertified::refuse : Uncertified::accept);
-    if (!file && is_last_attempt) throw UserError(file.error());
-    if (!file) continue;
-    or_throw(write_new_file(path, audit::encode(*file), cluster.dir));
-    return std::move(*file);
-  }
 }
 
 ExportFile import_checkpoint(const std::filesystem::path& dir, std::uint32_t replica, const std::string& path,

@@ -19,7 +19,7 @@ void read_hex_word(std::istream& in, auto& value) {
 }  // namespace
 
 Digest Manifest::id() const {
-  return hash("restored group", as_bytes(Manifest{replaces, last_state, {}, toml}.text()));
+  return hash("restored group", as_bytes(Manifest{replaces, last_state, {}, toml, is_cut, fences_all}.text()));
 }
 
 // Members sign the same statement when a configuration ends. The signer's role tells the two apart.
@@ -48,6 +48,8 @@ ClusterConfig Manifest::group(const std::string& file) const {
 std::string Manifest::text() const {
   std::string out = fmt::format("breakwater-restore 1\nreplaces {}\nsnapshot {} {}\n", to_hex(replaces.view()),
                                 last_state.slot.value, to_hex(last_state.root.view()));
+  if (is_cut) out += "until\n";
+  if (fences_all) out += "fence\n";
   for (const auto& [id, signature] : signatures) out += fmt::format("signature {} {}\n", id, to_hex(signature.view()));
   return out + "\n" + toml;
 }
@@ -64,7 +66,11 @@ Manifest read_manifest(const std::string& file) {
   std::string word;
   read_hex_word(in >> word >> word >> word, manifest.replaces);
   read_hex_word(in >> word >> manifest.last_state.slot.value, manifest.last_state.root);
-  for (std::uint32_t id = 0; in >> word >> id;) read_hex_word(in, manifest.signatures[id]);
+  while (in >> word) {
+    if (word == "until") manifest.is_cut = true;
+    else if (word == "fence") manifest.fences_all = true;
+    else if (std::uint32_t id = 0; in >> id) read_hex_word(in, manifest.signatures[id]);
+  }
   if (manifest.text() != text)
     throw UserError(file + " is not a manifest, or it is damaged; give the file from 'breakwater group restore plan'");
   return manifest;

@@ -16,90 +16,35 @@
 #include "app/admin/stores/store_files.hpp"
 #include "app/admin/stores/supported_lmdb.hpp"
 #include "app/node/os/clocks.hpp"
-#include "core/text/named_replicas.hpp"
-#include "core/text/plural.hpp"
-#include "sdk/audit/export/longest_history.hpp"
-#include "sdk/audit/store_report.hpp"
+#include "booking/control_plane.hpp"
 #include "sdk/config/key_files.hpp"
 #include "store/files/durable_file.hpp"
 #include "store/files/durable_tree.hpp"
-#include "store/wal/store_guard.hpp"
 
 namespace breakwater {
 
 namespace {
 
-// What the exports of the old group lead to.
-struct Survivors {
-  ClusterConfig known;  // they may know later configurations and clients than cluster.toml
-  audit::LongestHistory history;
-  std::set<ReplicaId> members;  // the present members whose exports reach the latest configuration
-};
-
-Survivors read_survivors(const ClusterDir& old, const RestoreInput& input) {
+MergedExports merge_exports(const ClusterDir& old, const RestoreInput& input, std::optional<SequenceNumber> until) {
   const auto [chain, exports] = read_exports(input.exports, old, audit::Uncertified::accept);
-  auto history = audit::longest_history(exports, audit_group(chain, old.config.clients, input.program));
-  if (!history) throw refused(history.error() + "; audit the stores, and give only the exports of the history to keep");
+  const audit::AuditedGroup group = audit_group(chain, old.config.clients, input.program);
+  auto history = audit::longest_history(exports, group, until);
+  if (!history) throw refused(history.error());
   if (!history->unproven.empty() && !input.trusts_state) {
     throw refused(
         fmt::format("nothing proves the state in {}, which claims the latest slots; add the exports of other "
                     "survivors, or leave that file out, or give --trust-state if its replica does not lie",
                     history->unproven));
   }
-  Survivors survivors{old.config, std::move(*history), {}};
-  survivors.known.move_to(chain);
-  merge(survivors.known.clients, survivors.history.clients);
-  for (const auto& [path, file] : exports) {
-    const bool is_current = file.format >= 3 && file.last_decided() >= chain.latest().base;
-    if (is_current && survivors.known.member(file.replica) != nullptr) survivors.members.insert(file.replica);
-  }
-  return survivors;
+  audit::Survivors survivors = audit::survivors_among(exports, group, *history, kSystemClocks.wall_time());
+  MergedExports merged{old.config, std::move(*history), std::move(survivors)};
+  merged.known.move_to(chain);
+  merge(merged.known.clients, merged.history.clients);
+  return merged;
 }
 
-// False also if the store is not here, or cannot be read.
-bool has_slots_after(SequenceNumber last, const ClusterDir& old, ReplicaId id) try {
-  if (!old.has_store(id) || !try_reading(old.replica_dir(id) / "store")) return false;
-  const auto file = StoreFile::open(old, id);
-  return file && audit::end_of(file->store(), {old.config.chain(), {}}).value_or(audit::StoreEnd{}).decided > last;
-} catch (const std::runtime_error&) {
-  return false;
-}
-
-// A store with later slots is no reason to refuse: after a fork, the operators choose one history.
-std::string describe_loss(const Survivors& survivors, const ClusterDir& old) {
-  const auto& [known, history, members] = survivors;
-  std::set<ReplicaId> ahead;
-  for (const ReplicaId id : old.data_dir_ids()) {
-    if (has_slots_after(history.last, old, id)) ahead.insert(id);
-  }
-  if (!ahead.empty()) {
-    return fmt::format(
-        "WARNING: this restore loses later slots that are still in {}. To keep them, run 'store export' for {}, and "
-        "make a new plan with those files.",
-        old.dir.string(), named_replicas(ahead));
-  }
-  if (const SequenceNumber changed = known.chain().latest().base; changed > history.last) {
-    return fmt::format("The old group reached at least slot {}. All bookings after slot {} are lost.", changed.value,
-                       history.last.value);
-  }
-  if (const std::uint32_t needed = known.quorums().n - known.quorums().quorum + 1; members.size() < needed) {
-    return fmt::format(
-        "The restore cannot know whether other replicas decided later slots; those would be lost. It has exports of "
-        "{}, and needs {} to be sure.",
-        plural(members.size(), "member"), needed);
-  }
-  return "The restore cannot know whether the group went on after the exports, or whether these replicas hide slots. "
-         "If neither is so, no answered call is lost.";
-}
-
-RestorePlan plan_of(Manifest manifest, const Survivors& survivors, const ClusterDir& old) {
-  const audit::LongestHistory& history = survivors.history;
-  std::vector<std::string> sentences{describe_loss(survivors, old)};
-  if (!history.unproven.empty()) sentences.push_back(fmt::format("Nothing proves the state in {}.", history.unproven));
-  const Chain chain = survivors.known.chain();
-  if (const EngineDescriptor& engine = chain.of_slot(history.last).configuration.descriptor(); !engine.signs)
-    sentences.push_back(fmt::format("{} signs nothing, so take exports only from hosts that you trust.", engine.title));
-  return {std::move(manifest), history.decided, history.time, std::move(sentences)};
+RestorePlan plan_of(Manifest manifest, const MergedExports& merged, LossReport loss) {
+  return {std::move(manifest), merged.history.decided, merged.history.time, std::move(loss)};
 }
 
 // A bare slot number names no group. So the new group's slots begin at the time of the plan, in microseconds since
@@ -115,24 +60,40 @@ SequenceNumber first_slot_after(SequenceNumber last, std::uint64_t checkpoint_in
   return now > last ? now : last.plus(kMaxSlotJump - random_u64() % (kMaxSlotJump / 2));
 }
 
-// The new group's first state is the last one of the old group, with these clients and without pending changes.
-std::vector<std::pair<Bytes, Bytes>> first_leaves(const audit::LongestHistory& history, const Clients& clients) {
-  auto leaves = history.leaves;
+// Tokens and epochs grow more slowly than the clock too, so the first slot is above all that were ever granted.
+void raise_tokens_and_epochs(audit::Leaves& leaves, SequenceNumber slot, bool fences_all) {
+  booking::ControlPlane control;
+  for (const auto& [key, value] : leaves) {
+    if (booking::ControlPlane::owns(key)) control.load_leaf(key, value);  // the history has loaded them before
+  }
+  control.raise_floor(slot.value);
+  if (fences_all) control.fence_all();
+
+  const std::set<Bytes> changed = control.take_changed();
+  std::erase_if(leaves, [&](const auto& leaf) { return changed.contains(leaf.first); });
+  for (const Bytes& key : changed) leaves.emplace_back(key, control.leaf(key).value());
+}
+
+// Turns the last state of the old group into the first one of `next`, with its clients and without pending changes.
+audit::Leaves first_leaves(audit::Leaves leaves, const ClusterConfig& next, const Manifest& manifest) {
   std::erase_if(leaves, [](const auto& leaf) { return GroupState::owns(leaf.first); });
-  std::ranges::move(GroupState::leaves_with(clients), std::back_inserter(leaves));
+  std::ranges::move(GroupState::leaves_with(next.clients), std::back_inserter(leaves));
+  if (next.service == kBookingService) raise_tokens_and_epochs(leaves, next.first_state.slot, manifest.fences_all);
   return leaves;
 }
 
 // A plan chooses only the members, the settings and the first slot. The rest follows from the old group and the
-// exports.
-ClusterConfig successor_of(const Survivors& survivors, const Configuration& chosen, SequenceNumber slot) {
-  ClusterConfig known = survivors.known;
+// exports. This takes the leaves out of `merged`, because they may fill gigabytes.
+ClusterConfig successor_of(MergedExports& merged, const Manifest& manifest, const Configuration& chosen,
+                           SequenceNumber slot) {
+  ClusterConfig known = merged.known;
   ProtocolSettings protocol = chosen.protocol;
   protocol.operators_needed = known.protocol.operators_needed;
   static_cast<Configuration&>(known) = {1,        known.engine,    known.protocol_version,
                                         protocol, chosen.replicas, ReplicaId(0)};
   known.cluster = {};
-  known.first_state = {slot, audit::root_of(first_leaves(survivors.history, known.clients))};
+  known.first_state.slot = slot;
+  known.first_state.root = audit::root_of(first_leaves(std::move(merged.history.leaves), known, manifest));
   known.history.reset();
   known.log = {};
   return known;
@@ -168,14 +129,15 @@ void expect_manifest_for(const Manifest& manifest, const ClusterDir& old, const 
   }
 }
 
-Survivors survivors_for(const Manifest& manifest, const ClusterDir& old, const RestoreInput& input) {
+MergedExports merge_exports_for(const Manifest& manifest, const ClusterDir& old, const RestoreInput& input) {
   expect_manifest_for(manifest, old, input);
-  Survivors survivors = read_survivors(old, input);
-  if (FirstState{survivors.history.last, survivors.history.root} == manifest.last_state) return survivors;
+  const auto until = manifest.is_cut ? std::optional(manifest.last_state.slot) : std::nullopt;
+  MergedExports merged = merge_exports(old, input, until);
+  if (FirstState{merged.history.last, merged.history.root} == manifest.last_state) return merged;
   throw UserError(
       fmt::format("these exports end at slot {}, and {} begins from another state, of slot {}; give the same "
                   "exports as to 'plan', or make a new plan",
-                  survivors.history.last.value, input.manifest, manifest.last_state.slot.value));
+                  merged.history.last.value, input.manifest, manifest.last_state.slot.value));
 }
 
 // Returns the members in `cluster` whose stores are still blank.
@@ -204,7 +166,8 @@ std::vector<ReplicaId> members_to_fill(const ClusterDir& cluster) {
 
 }  // namespace
 
-RestorePlan plan_restore(const ClusterDir& old, const RestoreInput& input, const ChangeOptions& options) {
+RestorePlan plan_restore(const ClusterDir& old, const RestoreInput& input, const ChangeOptions& options,
+                         std::optional<SequenceNumber> until) {
   expect_supported_lmdb();
   if (options.requests.empty() == input.into.empty())
     throw UserError("give --request for each host, or --into NEW_DIR to make all keys on this machine");
@@ -213,8 +176,8 @@ RestorePlan plan_restore(const ClusterDir& old, const RestoreInput& input, const
   or_throw(can_write_new_file(input.manifest));
   if (std::filesystem::exists(input.into) && !std::filesystem::is_empty(input.into))
     throw UserError(fmt::format("--into {} is not empty; name a new directory", input.into.string()));
-  const Survivors survivors = read_survivors(old, input);
-  const ClusterConfig& known = survivors.known;
+  MergedExports merged = merge_exports(old, input, until);
+  const ClusterConfig& known = merged.known;
   ChangeOptions without_requests = options;
   without_requests.requests.clear();
   Configuration chosen = draft_of({old.dir, known}, without_requests).next;
@@ -229,9 +192,12 @@ RestorePlan plan_restore(const ClusterDir& old, const RestoreInput& input, const
     chosen.replicas[id].set_keys(made.emplace_back(SecretKeys::random()).public_keys());
   }
   fit_log_window(chosen, known.limits);
-  Manifest manifest{old.config.cluster, {survivors.history.last, survivors.history.root}, {}, {}};
-  const ClusterConfig next =
-      successor_of(survivors, chosen, first_slot_after(survivors.history.last, chosen.protocol.checkpoint_interval));
+  Manifest manifest{old.config.cluster, {merged.history.last, merged.history.root}, {}, {}};
+  const LossReport loss = report_loss(merged, old);
+  manifest.is_cut = merged.history.available > merged.history.last;
+  manifest.fences_all = !loss.is_nothing_lost;
+  const ClusterConfig next = successor_of(merged, manifest, chosen,
+                                          first_slot_after(merged.history.last, chosen.protocol.checkpoint_interval));
   if (const auto error = validation_error(next)) throw UserError("--request: " + *error);
   manifest.toml = to_toml(next);
   manifest.group("the new cluster.toml");
@@ -240,24 +206,25 @@ RestorePlan plan_restore(const ClusterDir& old, const RestoreInput& input, const
     std::filesystem::permissions(input.into, std::filesystem::perms::owner_all);
   for (ReplicaId id; id.value < made.size(); id = id.next()) make_founder_dir({input.into, {}}, id, made[id.value]);
   or_throw(write_new_file(input.manifest, as_bytes(manifest.text())));
-  return plan_of(std::move(manifest), survivors, old);
+  return plan_of(std::move(manifest), merged, loss);
 }
 
 RestorePlan sign_restore(const ClusterDir& old, const RestoreInput& input, const std::string& as) {
   Manifest manifest = read_manifest(input.manifest);
-  const Survivors survivors = survivors_for(manifest, old, input);
+  MergedExports merged = merge_exports_for(manifest, old, input);
   const ClusterConfig next = manifest.group(input.manifest);
-  const SequenceNumber first = next.first_state.slot, last = survivors.history.last;
+  const SequenceNumber first = next.first_state.slot, last = merged.history.last;
   if (first <= last || first > std::max(last, slot_of_now()).plus(kMaxSlotJump))
     throw refused(input.manifest +
                   " has a first slot that does not fit the time; check the clocks, and make a new plan");
-  if (to_toml(successor_of(survivors, next, first)) != manifest.toml) {
+  if (to_toml(successor_of(merged, manifest, next, first)) != manifest.toml) {
     throw refused(
         fmt::format("{} has other clients or settings than {} leads to, so nothing was signed; plan and sign with "
                     "the latest cluster.toml",
                     input.manifest, old.cluster_file().string()));
   }
-  if (as.empty()) return plan_of(std::move(manifest), survivors, old);
+  const LossReport loss = report_loss(merged, old, manifest.id());
+  if (as.empty()) return plan_of(std::move(manifest), merged, loss);
   const SecretKeys keys = keys_of_client(old, as);
   const auto& [id, signer] = *old.config.client_named(as);
   if (!signer.is_live_operator()) throw UserError(fmt::format("--as {}: only an operator can sign a restore", as));
@@ -265,16 +232,15 @@ RestorePlan sign_restore(const ClusterDir& old, const RestoreInput& input, const
   manifest.signatures[id.value] = SigningKey::from_seed(keys.seed).sign(manifest.statement(id).encode());
   if (!write_durably(input.manifest, as_bytes(manifest.text()), {.replaces = true, .mode = 0644}))
     throw UserError(input.manifest + " cannot be written; copy it to a directory of yours");
-  return plan_of(std::move(manifest), survivors, old);
+  return plan_of(std::move(manifest), merged, loss);
 }
 
 // Only cluster.toml says who may sign: if slots are unsigned, anybody can make an export with other operators.
 ClusterDir apply_restore(const ClusterDir& old, const RestoreInput& input) {
   expect_supported_lmdb();
   const Manifest manifest = read_manifest(input.manifest);
-  const Survivors survivors = survivors_for(manifest, old, input);
-  const std::uint32_t needed =
-      std::max(old.config.protocol.operators_needed, survivors.known.protocol.operators_needed);
+  MergedExports merged = merge_exports_for(manifest, old, input);
+  const std::uint32_t needed = std::max(old.config.protocol.operators_needed, merged.known.protocol.operators_needed);
   if (const std::size_t count = manifest.signers(old.config).size(); count < needed) {
     throw refused(fmt::format(
         "{} of the operators in {} signed {}, and {} must; run 'breakwater group restore sign', or take the old "
@@ -285,7 +251,7 @@ ClusterDir apply_restore(const ClusterDir& old, const RestoreInput& input) {
   cluster.config.log = old.config.log;
   const audit::ExportFile first{.sequence = cluster.config.first_state.slot,
                                 .root = cluster.config.first_state.root,
-                                .leaves = first_leaves(survivors.history, cluster.config.clients)};
+                                .leaves = first_leaves(std::move(merged.history.leaves), cluster.config, manifest)};
   if (audit::root_of(first.leaves) != first.root)
     throw refused(input.manifest + " names another first state than its exports lead to; make a new plan");
 
@@ -293,6 +259,7 @@ ClusterDir apply_restore(const ClusterDir& old, const RestoreInput& input) {
     std::filesystem::permissions(cluster.dir, std::filesystem::perms::owner_all);
   act_as_owner_of(cluster.dir);
   for (const ReplicaId id : members_to_fill(cluster)) fill_store(cluster, id, first, true);
+  mark_as_restored(old, manifest.id());
   if (std::filesystem::exists(cluster.cluster_file())) return cluster;
   for (const char* name : {"clients", "gateway-token"}) {
     if (::access((old.dir / name).c_str(), R_OK) != 0) continue;

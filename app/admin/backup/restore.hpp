@@ -3,6 +3,7 @@
 // checks everything before it writes, and throws UserError or GroupCommandError.
 #pragma once
 
+#include "app/admin/backup/loss_report.hpp"
 #include "app/admin/backup/manifest.hpp"
 #include "app/admin/reconfig/change_options.hpp"
 #include "app/node/program.hpp"
@@ -19,14 +20,16 @@ struct RestoreInput {
 
 struct RestorePlan {
   Manifest manifest;
-  SequenceNumber decided;                  // see audit::LongestHistory
-  AgreedTime time;                         // of the last slot
-  std::vector<std::string> uncertainties;  // what the exports cannot show, in whole sentences
+  SequenceNumber decided;  // see audit::LongestHistory
+  AgreedTime time;         // of the last slot
+  LossReport loss;
 };
 
 // Writes the manifest, without signatures. The new members are those of `options.requests`. Without requests, they have
-// the addresses that the other options leave, and this makes their keys and blank stores in `input.into`.
-RestorePlan plan_restore(const ClusterDir& old, const RestoreInput& input, const ChangeOptions& options);
+// the addresses that the other options leave, and this makes their keys and blank stores in `input.into`. It leaves
+// out the slots after `until`, and the manifest tells the other steps so.
+RestorePlan plan_restore(const ClusterDir& old, const RestoreInput& input, const ChangeOptions& options,
+                         std::optional<SequenceNumber> until);
 
 // Checks the manifest against `old` and the exports. Unless `as` is empty, it then adds the signature of that
 // operator, provided that the old group does not answer.

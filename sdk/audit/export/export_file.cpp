@@ -2,9 +2,9 @@
 
 #include <fmt/format.h>
 #include <algorithm>
+#include <utility>
 
 #include "crypto/hash/digest.hpp"
-#include "crypto/hash/merkle.hpp"
 #include "replica/leaf_keys.hpp"
 #include "replica/reconfig/membership/membership_record.hpp"
 #include "replica/reconfig/proof_envelope.hpp"
@@ -59,7 +59,7 @@ std::expected<Chain, std::string> carried_chain(const ExportFile& file, const Ch
   return carried;
 }
 
-std::optional<std::string> refusal_of_proof(const ExportFile& file, const Period& period) {
+std::optional<std::string> refusal_of_proof(const ExportFile& file, const Period& period, bool needs_slot) {
   const ProofChecker* const signers = period.signatures.get();
   if (!file.slot.empty()) {
     if (!signers && file.reconfiguration() != nullptr)
@@ -68,7 +68,7 @@ std::optional<std::string> refusal_of_proof(const ExportFile& file, const Period
     if (!slot || slot->sequence != file.sequence) return "its last slot is not the checkpoint's";
     if (signers && !signers->certifies(*slot))
       return "its last slot was not decided under the keys in cluster.toml, which may be an old copy";
-  } else if (!signers && file.reconfiguration() == nullptr) {
+  } else if (needs_slot && !signers && file.reconfiguration() == nullptr) {
     return "it lacks its last slot, which is needed to continue the log";
   }
   if (!signers && file.certificate) return "it carries a certificate, but this group signs nothing";
@@ -83,14 +83,23 @@ std::optional<std::string> refusal_of_proof(const ExportFile& file, const Period
   return std::nullopt;
 }
 
+std::optional<std::string> refusal_of_decided(SequenceNumber n, ByteView record, const Period& period) {
+  const std::optional<StoredSlot> slot = period.replay.format.decode_slot(record);
+  if (!slot || slot->sequence != n) return fmt::format("its slot {} is missing or does not decode", n.value);
+  if (period.signatures && !period.signatures->certifies(*slot))
+    return fmt::format("the certificate of its slot {} does not hold", n.value);
+  return std::nullopt;
+}
+
 std::optional<std::string> refusal_of_slots(const ExportFile& file, const AuditedGroup& group) {
   SequenceNumber n = file.sequence;
   for (const Bytes& record : file.decided) {
-    const Period& period = group.of_slot(n = n.next());
-    const std::optional<StoredSlot> slot = period.replay.format.decode_slot(record);
-    if (!slot || slot->sequence != n) return fmt::format("its slot {} is missing or does not decode", n.value);
-    if (period.signatures && !period.signatures->certifies(*slot))
-      return fmt::format("the certificate of its slot {} does not hold", n.value);
+    n = n.next();
+    if (auto refusal = refusal_of_decided(n, record, group.of_slot(n))) return refusal;
+  }
+  for (const auto& [later, record] : file.after_gap) {
+    if (later <= n) return "its slots are out of order";
+    if (auto refusal = refusal_of_decided(later, record, group.latest())) return refusal;
   }
   const auto holds = [&](const Bytes& record) { return verified_undecided(record, group.latest()).has_value(); };
   if (!std::ranges::all_of(file.undecided, holds)) return "the proof of an undecided slot does not hold";
@@ -150,9 +159,9 @@ std::expected<void, StoreError> read_slots(const Store& store, const Chain& chai
   return {};
 }
 
-bool has_small_whole_archive(const Store& store) {
+bool has_small_whole_archive(const Store& store, const Chain& chain) {
   const auto installed = installed_checkpoints(store);
-  return installed && installed->empty() && begins_with_the_first_slot(store) &&
+  return installed && installed->empty() && begins_with_the_first_slot(store, chain.first_state().slot) &&
          store.bytes_in(Table::archive) <= kSmallArchiveBytes;
 }
 
@@ -164,7 +173,7 @@ std::expected<void, StoreError> read_leaves(Store& store, SequenceNumber checkpo
   const auto sequence = checkpoint_of(store);
   if (!sequence) return std::unexpected(sequence.error());
   if (*sequence != checkpoint) return std::unexpected(moved_on);
-  if (file.sequence.value == 0) return {};
+  if (file.sequence.value == 0 || !file.leaves.empty()) return {};  // it begins with the first state
   const auto scanned = frozen->scan({}, [&](ByteView stored, ByteView value) {
     const ByteView key = leaf_key(stored);
     file.leaves.emplace_back(Bytes(key.begin(), key.end()), Bytes(value.begin(), value.end()));
@@ -173,6 +182,54 @@ std::expected<void, StoreError> read_leaves(Store& store, SequenceNumber checkpo
   if (!scanned) return std::unexpected(scanned.error());
   if (!*scanned) return std::unexpected(moved_on);
   return {};
+}
+
+// Returns the beginning of an export that needs no checkpoint.
+std::optional<ExportFile> from_first_state(const Store& store, const Chain& chain) {
+  std::optional<Leaves> leaves = first_leaves_in(store, chain.first_state());
+  if (!leaves) return std::nullopt;
+  return ExportFile{.sequence = chain.first_state().slot, .root = {}, .leaves = std::move(*leaves)};
+}
+
+// Completes a file that has its `sequence` and its proof.
+std::expected<void, StoreError> read_content(Store& store, const Chain& chain, SequenceNumber checkpoint,
+                                             ExportFile& file) {
+  file.cluster = chain.group();
+  file.engine = chain.of_slot(file.sequence).configuration.engine;
+  file.replica = store.identity().replica;
+  if (auto read = read_slots(store, chain, file); !read) return read;
+  if (auto read = read_leaves(store, checkpoint, file); !read) return read;
+  file.root = root_of(file.leaves);
+  std::ranges::sort(file.leaves);  // the store has them by bucket
+  return {};
+}
+
+// Where nothing certifies a state, only the store's own root shows that no leaf is missing.
+bool has_all_leaves(const ExportFile& file, const Store& store, const Chain& chain) {
+  if (file.certificate || file.reconfiguration() != nullptr || file.sequence <= chain.first_state().slot) return true;
+  const auto root = store.get(Table::roots, sequence_key(file.sequence));
+  return root && *root && Digest::from(**root) == file.root;
+}
+
+// Drops the votes whose proof is incomplete. A log ends at its first gap, or it would seem more up to date than it is.
+void drop_broken_votes(ExportFile& file, const Period& period) {
+  for (Bytes& record : std::exchange(file.undecided, {})) {
+    const std::optional<StoredSlot> slot = verified_undecided(record, period);
+    const SequenceNumber next = file.last_decided().plus(file.undecided.size() + 1);
+    if (slot && (period.replay.format.votes_per_slot || slot->sequence == next))
+      file.undecided.push_back(std::move(record));
+  }
+}
+
+// Another export may fill the gap.
+void read_after_gap(const Store& store, const Period& period, ExportFile& file) {
+  static_cast<void>(
+      store.scan(Table::archive, sequence_key(file.last_decided().next()), [&](ByteView key, ByteView record) {
+        const std::optional<SequenceNumber> n = sequence_of_key(key);
+        if (!n || period.ends_before(*n)) return false;
+        if (!refusal_of_decided(*n, record, period)) file.after_gap.try_emplace(*n, record.begin(), record.end());
+        return true;
+      }));
 }
 
 }  // namespace
@@ -184,12 +241,6 @@ const Reconfiguration* ExportFile::reconfiguration() const {
 
 std::optional<StoredSlot> verified_undecided(ByteView record, const Period& period) {
   return period.signatures ? period.signatures->verify_undecided(record) : period.replay.format.decode_slot(record);
-}
-
-Digest root_of(const std::vector<std::pair<Bytes, Bytes>>& leaves) {
-  StateTree tree;
-  for (const auto& [key, value] : leaves) tree.put(key, value);
-  return tree.root();
 }
 
 Bytes encode(const ExportFile& file) {
@@ -208,6 +259,11 @@ Bytes encode(const ExportFile& file) {
       for (const Bytes& record : *records) out.blob(record);
     }
   }
+  if (file.origin) {
+    encode_origin(out, *file.origin);
+    out.u64(file.after_gap.size());
+    for (const auto& [n, record] : file.after_gap) out.u64(n.value).blob(record);
+  }
   out.fixed(sum_of(out.bytes()));
   return out.take();
 }
@@ -216,9 +272,9 @@ std::expected<ExportFile, std::string> decode_export(ByteView bytes) {
   Reader in(bytes);
   if (as_text(in.raw(kMagic.size())) != kMagic) return std::unexpected("it is not a Breakwater checkpoint");
   const std::uint32_t format = in.u32();
-  if (!in.failed() && (format < 1 || format > 3)) {
+  if (!in.failed() && (format < 1 || format > 4)) {
     return std::unexpected(fmt::format(
-        "it has checkpoint format {}, this program knows format 1 to format 3; use the program that wrote it", format));
+        "it has checkpoint format {}, this program knows format 1 to format 4; use the program that wrote it", format));
   }
   if (in.remaining() < Digest::kSize ||
       sum_of(bytes.first(bytes.size() - Digest::kSize)) != Digest::from(bytes.last(Digest::kSize))) {
@@ -245,6 +301,11 @@ std::expected<ExportFile, std::string> decode_export(ByteView bytes) {
       for (auto left = in.u64(); left > 0 && !in.failed(); --left) records->push_back(read_blob());
     }
   }
+  if (format >= 4) {
+    file.origin = decode_origin(in);
+    for (auto left = in.u64(); left > 0 && !in.failed(); --left)
+      file.after_gap.insert({SequenceNumber(in.u64()), read_blob()});
+  }
   in.fixed<Digest>();
   if (!in.finished() || !std::ranges::equal(encode(file), bytes)) return std::unexpected("it does not decode");
   return file;
@@ -268,10 +329,11 @@ std::optional<std::string> refusal_of(const ExportFile& file, const Chain& trust
   }
   if (root_of(file.leaves) != file.root) return "its leaves do not hash to its root";
   const AuditedGroup group(*carried, {});
+  const bool needs_slot = uncertified == Uncertified::refuse || !file.is_incomplete();  // a restore does not
   if (const FirstState& first = trusted.first_state(); file.sequence <= first.slot) {
     const bool is_first = first.slot.value == 0 ? file.leaves.empty() : first == FirstState{file.sequence, file.root};
     if (!is_first || !file.slot.empty() || file.certificate) return "it is not the state with which this group began";
-  } else if (auto refusal = refusal_of_proof(file, group.of_slot(file.sequence))) {
+  } else if (auto refusal = refusal_of_proof(file, group.of_slot(file.sequence), needs_slot)) {
     return refusal;
   }
   if (uncertified == Uncertified::refuse && lacks_certificate(file, chain_with(file, trusted)))
@@ -295,16 +357,48 @@ std::expected<ExportFile, StoreError> make_export(Store& store, Chain trusted, U
     if (uncertified == Uncertified::refuse)
       return std::unexpected(
           StoreError{fmt::format("{} has no certificate for checkpoint {}", store.where(), checkpoint->value)});
-    if (has_small_whole_archive(store)) file = {};
+    if (has_small_whole_archive(store, trusted)) file = from_first_state(store, trusted).value_or(file);
   }
-  file.cluster = trusted.group();
-  file.engine = trusted.of_slot(file.sequence).configuration.engine;
-  file.replica = store.identity().replica;
-  if (auto read = read_slots(store, trusted, file); !read) return std::unexpected(read.error());
-  if (auto read = read_leaves(store, *checkpoint, file); !read) return std::unexpected(read.error());
-  file.root = root_of(file.leaves);
-  std::ranges::sort(file.leaves);  // the store has them by bucket
+  if (auto read = read_content(store, trusted, *checkpoint, file); !read) return std::unexpected(read.error());
   return file;
+}
+
+std::optional<ExportFile> make_incomplete_export(Store& store, Chain trusted) {
+  follow_reconfigurations_in(store, trusted);
+  const AuditedGroup group(trusted, {});
+  const SequenceNumber checkpoint = checkpoint_of(store).value_or(SequenceNumber(0));
+  std::vector<ExportFile> beginnings(1);
+  beginnings.front().sequence = checkpoint;
+  if (!read_proof(store, trusted, beginnings.front())) beginnings.clear();
+  if (auto first = from_first_state(store, trusted)) beginnings.push_back(std::move(*first));
+
+  std::optional<ExportFile> best;
+  const auto rank = [&](const ExportFile& file) {
+    return std::pair(file.last_decided(), !lacks_certificate(file, trusted));
+  };
+  for (ExportFile& file : beginnings) {
+    if (!read_content(store, trusted, checkpoint, file) || !has_all_leaves(file, store, trusted)) continue;
+    const Period& period = group.of_slot(file.last_decided().next());
+    drop_broken_votes(file, period);
+    const Reconfiguration* const ahead = reconfiguration_ahead_of(group, store);
+    if (ahead == nullptr || file.last_decided() < ahead->slot) read_after_gap(store, period, file);
+    Origin origin;
+    origin.is_incomplete = true;
+    file.set_origin(std::move(origin));
+    if (!refusal_of(file, trusted, Uncertified::accept) && (!best || rank(file) > rank(*best))) best = std::move(file);
+  }
+  return best;
+}
+
+AgreedTime time_of_last_slot(const ExportFile& file, const Chain& chain) {
+  const auto leaf = std::ranges::find(file.leaves, to_bytes("t"), &Leaves::value_type::first);  // see Application
+  AgreedTime time(leaf == file.leaves.end() ? 0 : Reader(leaf->second).u64());
+  SequenceNumber n = file.sequence;
+  for (const Bytes& record : file.decided) {
+    const auto slot = chain.of_slot(n = n.next()).configuration.descriptor().proofs.decode_slot(record);
+    if (slot && slot->batch != nullptr) time = std::max(time, slot->batch->time);
+  }
+  return time;
 }
 
 Chain chain_with(const ExportFile& file, Chain trusted) {
@@ -326,6 +420,7 @@ std::expected<void, StoreError> fill(Store& empty, const ExportFile& file, const
   const bool is_needed = reconfiguration_at(file.sequence, chain) == nullptr || file.certificate;
   if (!file.slot.empty() && is_needed) records.push_back({Table::archive, sequence_key(file.sequence), file.slot});
   for (const auto& [key, value] : file.leaves) records.push_back({Table::leaves, stored_leaf_key(key), value});
+  if (votes) std::ranges::move(first_state_records(file.leaves), std::back_inserter(records));
   const std::span<const Record> all(records);
   for (std::size_t done = 0; done < all.size(); done += kRecordsPerTransaction) {
     const auto part = all.subspan(done, std::min(kRecordsPerTransaction, all.size() - done));

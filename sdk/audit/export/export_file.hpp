@@ -2,7 +2,8 @@
 // only the public keys in cluster.toml, and it can become the store of a replica on any machine.
 #pragma once
 
-#include "sdk/audit/audited_group.hpp"
+#include "sdk/audit/export/origin.hpp"
+#include "sdk/audit/first_state.hpp"
 #include "store/store.hpp"
 
 namespace breakwater::audit {
@@ -16,7 +17,7 @@ struct ExportFile {
   Digest root;
   std::optional<Certificate> certificate = {};  // a quorum's signatures on the root, if replicas sign
   Bytes slot = {};                              // the archive's record of slot `sequence`
-  std::vector<std::pair<Bytes, Bytes>> leaves;  // key and value, in key order
+  Leaves leaves;                                // in key order
   // From the first configuration on, all reconfigurations up to last_decided(). One at `sequence` certifies the root.
   std::vector<Reconfiguration> reconfigurations = {};
 
@@ -28,6 +29,15 @@ struct ExportFile {
   // already: the archive is written a little later, and other replicas may have learned of the decision first.
   std::vector<Bytes> undecided = {};
 
+  // Format 4 adds these two.
+  std::optional<Origin> origin = {};
+  std::map<SequenceNumber, Bytes> after_gap = {};  // the archive's intact records after a damaged one
+
+  void set_origin(Origin known) {
+    format = 4;
+    origin = std::move(known);
+  }
+  bool is_incomplete() const { return origin && origin->is_incomplete; }
   SequenceNumber last_decided() const { return sequence.plus(decided.size()); }
   // Null unless the checkpoint is at a reconfiguration.
   const Reconfiguration* reconfiguration() const;
@@ -39,7 +49,8 @@ enum class Uncertified { refuse, accept };
 // Magic "breakwater checkpoint\n" | format u32 | cluster 32 | engine text | sequence u64 | root 32 | certified u8 and
 // the certificate, if so | slot blob | count u64 of leaves, a key blob and a value blob each | from format 2, the
 // reconfigurations | from format 3: replica u32, voted u8 and the signature, if so, then for the decided and the
-// undecided slots a count u64 and a blob each | digest 32 of all before.
+// undecided slots a count u64 and a blob each | from format 4: the origin, and a count u64 of slots after a gap, a
+// number u64 and a blob each | digest 32 of all before.
 Bytes encode(const ExportFile& file);
 // The error says briefly what is wrong with the bytes.
 std::expected<ExportFile, std::string> decode_export(ByteView bytes);
@@ -56,21 +67,25 @@ std::optional<std::string> refusal_of(const ExportFile& file, const Chain& trust
 bool lacks_certificate(const ExportFile& file, const Chain& chain);
 
 // Reads the file from a sound store, whose replica may be running. Before the first checkpoint, it begins with the
-// empty state of slot 0. It also does so in place of an uncertified checkpoint, if the archive is whole and small.
+// group's first state. It also does so in place of an uncertified checkpoint, if the archive is whole and small.
 // Returns an error if the replica has made another checkpoint meanwhile.
 std::expected<ExportFile, StoreError> make_export(Store& store, Chain trusted,
                                                   Uncertified uncertified = Uncertified::refuse);
 
+// Reads what still verifies from a store that may lack any record, and marks it as incomplete. The result passes
+// refusal_of() with Uncertified::accept. Returns nothing if the store has no whole state to begin with.
+std::optional<ExportFile> make_incomplete_export(Store& store, Chain trusted);
+
 // Reads a record of ExportFile::undecided. Returns nothing unless it decodes, and its proof holds in `period`.
 std::optional<StoredSlot> verified_undecided(ByteView record, const Period& period);
-
-// Returns the root of the state that has these leaves.
-Digest root_of(const std::vector<std::pair<Bytes, Bytes>>& leaves);
 
 // For the functions below, the file must have passed refusal_of().
 
 // Returns `trusted` with the reconfigurations that only the file has.
 Chain chain_with(const ExportFile& file, Chain trusted);
+
+// Returns the agreed time of the last decided slot, or 0 if there is none. `chain` is that of chain_with().
+AgreedTime time_of_last_slot(const ExportFile& file, const Chain& chain);
 
 // Fills an empty store with the checkpoint, in transactions of a bounded size. The identity is written last, so a store
 // that a crash left incomplete is refused at the next start. With `votes`, the file must hold the chain's first state,

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <algorithm>
 
+#include "replica/command_failure.hpp"
 #include "replica/leaf_keys.hpp"
 
 namespace breakwater::audit {
@@ -12,6 +13,8 @@ namespace {
 using Exports = std::map<std::string, ExportFile>;
 using Export = Exports::value_type;
 using SlotMap = std::map<SequenceNumber, StoredSlot>;
+
+constexpr std::string_view kChooseHistory = "audit the stores, and give only the exports of the history to keep";
 
 // An export does not know the changes that came after it. What it holds beyond the end of its configuration is void.
 const Period& last_period_of(const ExportFile& file, const AuditedGroup& group) {
@@ -34,11 +37,16 @@ std::expected<SlotMap, std::string> merge_decided(const Exports& exports, const 
   SlotMap merged;
   std::map<SequenceNumber, std::string_view> source;
   for (const auto& [name, file] : exports) {
-    for (const StoredSlot& slot : decided_in(file, group)) {
+    std::vector<StoredSlot> slots = decided_in(file, group);
+    const Period& period = last_period_of(file, group);
+    for (const auto& [n, record] : file.after_gap) {
+      if (!period.ends_before(n)) slots.push_back(period.replay.format.decode_slot(record).value());
+    }
+    for (const StoredSlot& slot : slots) {
       source.try_emplace(slot.sequence, name);
       if (merged.try_emplace(slot.sequence, slot).first->second.digest == slot.digest) continue;
-      return std::unexpected(fmt::format("{} and {} hold different decisions for slot {}, so the group has forked",
-                                         source.at(slot.sequence), name, slot.sequence.value));
+      return std::unexpected(fmt::format("{} and {} hold different decisions for slot {}, so the group has forked; {}",
+                                         source.at(slot.sequence), name, slot.sequence.value, kChooseHistory));
     }
   }
   return merged;
@@ -82,7 +90,7 @@ SequenceNumber end_of_run(const SlotMap& slots, SequenceNumber after) {
 }
 
 // Returns `leaves` with the changes of Application::take_unsaved().
-auto changed_leaves(std::vector<std::pair<Bytes, Bytes>> leaves, const std::vector<Record>& changes) {
+auto changed_leaves(Leaves leaves, const std::vector<Record>& changes) {
   const auto copy_of = [](ByteView bytes) { return Bytes(bytes.begin(), bytes.end()); };
   std::set<Bytes> keys;
   for (const Record& change : changes) keys.insert(copy_of(leaf_key(change.key)));
@@ -94,6 +102,28 @@ auto changed_leaves(std::vector<std::pair<Bytes, Bytes>> leaves, const std::vect
   return leaves;
 }
 
+// Returns an error if an export or the chain names another state after slot `n` than `base` has led to.
+std::optional<std::string> contradiction_at(SequenceNumber n, Application& application, const std::string& base,
+                                            const Exports& exports, const AuditedGroup& group) {
+  for (const auto& [name, file] : exports) {
+    if (file.sequence == n && file.root != application.root())
+      return fmt::format("{} holds another state of slot {} than {} leads to; {}", name, n.value, base, kChooseHistory);
+    const bool ends_here = file.last_decided() == n && !last_period_of(file, group).ends_before(n);
+    if (ends_here && file.origin && file.origin->last_root && *file.origin->last_root != application.root()) {
+      return fmt::format(
+          "{} ends with another state of slot {} than {} leads to here; use the program and the cluster.toml of its "
+          "host, or leave that file out",
+          name, n.value, base);
+    }
+  }
+
+  // Unsigned slots have no proof, but the end of their configuration has.
+  const Reconfiguration* const end = group.of_slot(n).end;
+  if (end == nullptr || end->slot != n || end->root == application.root()) return std::nullopt;
+  return fmt::format("{} does not lead to the state with which configuration {} began; {}", base, end->next.number,
+                     kChooseHistory);
+}
+
 // Executes the slots that follow the checkpoint of `base`, and compares each state that an export holds on the way.
 std::expected<LongestHistory, std::string> execute_from(const Export& base, const SlotMap& slots,
                                                         const Exports& exports, const AuditedGroup& group) {
@@ -102,19 +132,11 @@ std::expected<LongestHistory, std::string> execute_from(const Export& base, cons
   Application application(*machine, founders, group.periods().front().replay.execution);
   const auto load = [&](const auto& leaf) { return application.load(leaf.first, leaf.second); };
   if (!std::ranges::all_of(base.second.leaves, load) || !application.finish_loading())
-    return std::unexpected(fmt::format("the state in {} does not decode", base.first));
+    return std::unexpected(fmt::format("the state in {} does not decode; use the program of that group", base.first));
 
   for (SequenceNumber n = base.second.sequence;; n = n.next()) {
-    for (const auto& [name, file] : exports) {
-      if (file.sequence == n && file.root != application.root())
-        return std::unexpected(
-            fmt::format("{} holds another state of slot {} than {} leads to", name, n.value, base.first));
-    }
-    // Unsigned slots have no proof, but the end of their configuration has.
-    if (const Reconfiguration* const end = group.of_slot(n).end;
-        end != nullptr && end->slot == n && end->root != application.root())
-      return std::unexpected(
-          fmt::format("{} does not lead to the state with which configuration {} began", base.first, end->next.number));
+    if (auto error = contradiction_at(n, application, base.first, exports, group))
+      return std::unexpected(std::move(*error));
     application.enter(*group.of_slot(n.next()).chain_entry);
     const auto next = slots.find(n.next());
     if (next == slots.end() || application.group().end()) {
@@ -123,29 +145,55 @@ std::expected<LongestHistory, std::string> execute_from(const Export& base, cons
                             .root = application.root(),
                             .leaves = changed_leaves(base.second.leaves, application.take_unsaved()),
                             .clients = application.group().clients(),
-                            .time = application.now()};
+                            .time = application.now(),
+                            .ends_configuration = application.group().end().has_value()};
     }
-    application.apply({next->first, next->second.view, next->second.batch, false});
+    try {
+      application.apply({next->first, next->second.view, next->second.batch, false});
+    } catch (const CommandFailure& failure) {
+      return std::unexpected(
+          fmt::format("{}; or leave out that slot and all later ones: plan with --until {}", failure.what(), n.value));
+    }
   }
 }
 
 }  // namespace
 
-std::expected<LongestHistory, std::string> longest_history(const Exports& exports, const AuditedGroup& group) {
-  auto slots = merge_decided(exports, group);
-  if (!slots) return std::unexpected(slots.error());
-  const SequenceNumber decided = slots->empty() ? SequenceNumber(0) : slots->rbegin()->first;
-  for (const Period& period : group.periods()) slots->merge(merge_undecided(exports, group, period));
+std::expected<LongestHistory, std::string> longest_history(const Exports& exports, const AuditedGroup& group,
+                                                           std::optional<SequenceNumber> until) {
+  const auto decided = merge_decided(exports, group);
+  if (!decided) return std::unexpected(decided.error());
+  SlotMap slots = *decided;
+  for (const Period& period : group.periods()) slots.merge(merge_undecided(exports, group, period));
+
+  SequenceNumber available, earliest(UINT64_MAX), reached = group.latest().base();
+  if (!decided->empty()) reached = std::max(reached, decided->rbegin()->first);
+  for (const auto& [name, file] : exports) {
+    available = std::max(available, end_of_run(slots, file.sequence));
+    earliest = std::min(earliest, file.sequence);
+    reached = std::max({reached, file.sequence, file.origin ? file.origin->group_slot : SequenceNumber(0)});
+  }
+  const SequenceNumber limit = until.value_or(available);
+  if (limit < earliest) {
+    return std::unexpected(fmt::format(
+        "--until {}: these exports begin with the state after slot {}; add an older export, or name a later slot",
+        limit.value, earliest.value));
+  }
+  slots.erase(slots.upper_bound(limit), slots.end());
 
   // Of the checkpoints that lead furthest, take a proven one, and of those the latest.
   const auto rank = [&](const Export& one) {
     const ExportFile& file = one.second;
-    return std::tuple(end_of_run(*slots, file.sequence), is_proven(file, exports, group), file.sequence);
+    return std::tuple(file.sequence <= limit, end_of_run(slots, file.sequence), is_proven(file, exports, group),
+                      file.sequence);
   };
   const Export& base = *std::ranges::max_element(exports, {}, rank);
-  auto history = execute_from(base, *slots, exports, group);
+  auto history = execute_from(base, slots, exports, group);
   if (!history) return history;
-  history->decided = std::clamp(decided, base.second.sequence, history->last);
+
+  history->decided = std::min(end_of_run(*decided, base.second.sequence), history->last);
+  history->available = history->ends_configuration ? history->last : available;
+  history->reached = reached;
   if (!is_proven(base.second, exports, group)) history->unproven = base.first;
   return history;
 }

@@ -10,6 +10,22 @@ namespace breakwater::audit {
 
 static_assert(std::variant_size_v<booking::Command> == 23, "a new command: tell note() what it does to a suite");
 
+void OccupancyModel::inherit(const booking::Event& event) {
+  using Type = booking::Event::Type;
+  const std::string& voyage = event.voyages.front();
+  if (event.type == Type::opened) {
+    add_suites({voyage, event.suite_class}, 0, event.suites);
+  } else if (event.type == Type::suite_closed) {
+    closed_.insert({voyage, event.suite});
+  } else if (event.booking && event.type == Type::waitlisted) {
+    waitlists_[waits_for_[*event.booking] = {voyage, event.suite_class}].push_back(*event.booking);
+  } else if (event.booking) {
+    booking::BookingView view{*event.booking, event.voyages, event.suite, {}, {}};
+    if (event.type == Type::held) view.hold_expires_us = event.hold_expires_us;
+    take(view);
+  }
+}
+
 // Holds end in the order of their time, and then of their id. That order says which waiter gets which suite.
 void OccupancyModel::at_time(AgreedTime now) {
   while (!holds_.empty() && holds_.begin()->first <= now.value) free(booking::BookingId(holds_.begin()->second));

@@ -10,6 +10,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "booking/event.hpp"
 #include "breakwater/booking.hpp"
 #include "breakwater/state_table.hpp"
 #include "core/ids.hpp"
@@ -33,6 +34,8 @@ struct DoubleSale {
 // works that out itself. If the suite went to anybody else, that shows as a double sale. One thread.
 class OccupancyModel {
  public:
+  // Takes the first state of a restored group, as booking::StateEvents describes it. Call it before any result.
+  void inherit(const booking::Event& event);
   // Sets the agreed time of the next slot, and frees the expired holds.
   void at_time(AgreedTime now);
   // Records a result. Returns the double sales that it causes, one for each voyage and suite.

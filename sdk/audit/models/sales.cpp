@@ -24,6 +24,7 @@ std::vector<DoubleSale> note_sales(const HistorySlot& slot, OccupancyModel& occu
                                    const std::function<void()>& before_command) {
   std::vector<DoubleSale> twice;
   if (!slot.answers) return twice;
+  for (const booking::Event& event : slot.inherited) occupancy.inherit(event);
   occupancy.at_time(slot.now);
   for (const Application::Answer& answer : *slot.answers) {
     for_each_executed(answer, [&](const booking::Command& command, const booking::Result& result) {

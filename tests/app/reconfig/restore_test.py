@@ -84,6 +84,7 @@ class Restore(RestoreTest):
         first = self.call_with_key()
         self.cluster.run("book", "cancel", "--booking", 1)
         self.assertEqual(self.suite_of(2), "C-1")
+        self.cluster.stop()
         exports = [self.cluster.export(1), self.cluster.export(2)]
         plan = ("plan", "--into", self.cluster.tmp / "new")
         self.assertNotIn("remove", self.step(*plan, snapshot=exports[0], manifest=exports[1], expect=2))

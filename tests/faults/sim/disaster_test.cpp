@@ -4,16 +4,17 @@
 
 #include "faults/sim/oracles/audit_oracle.hpp"
 #include "faults/sim/run.hpp"
-#include "sdk/audit/export/longest_history.hpp"
+#include "sdk/audit/export/survivors.hpp"
 
 namespace breakwater::sim::disaster_test {
 namespace {
 
 using Exports = std::map<std::string, audit::ExportFile>;
 
-// Returns nothing if too few correct members have reached the latest configuration.
+// Returns nothing if too few correct members count as survivors.
 Exports fewest_survivors(Cluster& world, Random& random) {
   const Chain& chain = world.group().history();
+  const audit::AuditedGroup group = audited_group(world);
   Exports exports;
   for (const auto& [id, member] : chain.latest().configuration.replicas) {
     if (member.is_vacant() || world.host(member.id.value).is_faulty(member) || world.host(id.value).condition().is_lost)
@@ -21,10 +22,12 @@ Exports fewest_survivors(Cluster& world, Random& random) {
     auto store = Store::open(world.host(id.value).disk(), {chain.group(), id});
     if (!store || store->is_empty()) continue;
     audit::ExportFile file = audit::make_export(*store, chain, audit::Uncertified::accept).value();
-    if (file.last_decided() >= chain.latest().base) exports[std::to_string(id.value)] = std::move(file);
+    file.set_origin(audit::origin_of(*store, group));
+    exports[std::to_string(id.value)] = std::move(file);
   }
-  const Quorums quorums = chain.latest().configuration.quorums();
-  const std::size_t needed = quorums.n - quorums.quorum + 1;
+  const audit::Survivors survivors = audit::survivors_among(exports, group, {}, AgreedTime());
+  for (const auto& [name, why] : survivors.others) exports.erase(name);
+  const std::size_t needed = survivors.needed;
   while (exports.size() > needed) exports.erase(std::next(exports.begin(), random.below(exports.size())));
   return exports.size() == needed ? exports : Exports{};
 }

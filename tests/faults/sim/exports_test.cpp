@@ -1,7 +1,7 @@
 // Exports that are forged, contradict each other, or lack a certificate.
 #include <boost/test/unit_test.hpp>
 
-#include "sdk/audit/export/longest_history.hpp"
+#include "sdk/audit/export/survivors.hpp"
 #include "tests/support/chain_rig.hpp"
 
 namespace breakwater::audit::testing::exports_test {
@@ -36,7 +36,7 @@ BOOST_AUTO_TEST_SUITE(exports)
 BOOST_AUTO_TEST_CASE(a_later_slot_needs_its_proof_and_its_place) {
   ChangingGroup group("pbft");
   const BatchPtr sale = group.sale(kWriter, 1);
-  const auto refusal = [&](std::vector<Bytes> ExportFile::* list, Bytes record) {
+  const auto refusal = [&](std::vector<Bytes> ExportFile::*list, Bytes record) {
     ExportFile file = export_of(group, 0);
     (file.*list).push_back(std::move(record));
     return refusal_of(file, group.chain).value_or("");
@@ -119,6 +119,54 @@ BOOST_AUTO_TEST_CASE(an_uncertified_state_is_proven_by_slots_or_by_votes) {
   BOOST_TEST(refusal_of(file, group.chain, Uncertified::accept).has_value());
   file.vote.reset();
   BOOST_TEST(!restore(group, {{"a", file}, {"b", earlier}}).has_value());
+}
+
+BOOST_AUTO_TEST_CASE(the_slots_must_lead_to_the_state_that_an_export_names) {
+  ChangingGroup group("pbft");
+  ExportFile file = export_of(group, 0);
+  file.set_origin({});
+  file.origin->last_root = group[0].application.root();
+  BOOST_TEST(restore(group, {{"a", file}}).has_value());
+  file.origin->last_root = Digest{{1}};
+  BOOST_TEST(!restore(group, {{"a", file}}).has_value());
+}
+
+BOOST_AUTO_TEST_CASE(a_slot_that_stops_the_service_can_be_left_out) {
+  struct Failing final : TextStateMachine {
+    std::string run(const std::string&, const CommandContext&) override { throw std::bad_alloc(); }
+  };
+  ChangingGroup group("raft");
+  ExportFile file = export_of(group, 0);
+  const RequestPtr request =
+      std::make_shared<Request>(make_request(kWriter, RequestNumber(1), encode_commands({to_bytes("fail")}), {}));
+  file.decided = {archived_in(group.chain.latest(), SequenceNumber(1), nullptr),
+                  archived_in(group.chain.latest(), SequenceNumber(2), AuditRig::batch(2, {request}))};
+  AuditedGroup failing = group.group(group.chain);
+  failing.replay_with([]() -> std::unique_ptr<StateMachine> { return std::make_unique<Failing>(); });
+
+  const auto whole = longest_history({{"a", file}}, failing);
+  BOOST_REQUIRE(!whole);
+  BOOST_TEST(whole.error().ends_with("--until 1"), whole.error());
+  const LongestHistory cut = longest_history({{"a", file}}, failing, SequenceNumber(1)).value();
+  BOOST_TEST(cut.last.value == 1u);
+  BOOST_TEST(cut.available.value == 2u);
+}
+
+BOOST_AUTO_TEST_CASE(a_survivor_was_exported_after_the_last_slot_and_not_long_ago) {
+  constexpr std::uint64_t kMinuteUs = 60'000'000;
+  ChangingGroup group("pbft");
+  const AuditedGroup audited = group.group(group.chain);
+  LongestHistory history;
+  history.time = AgreedTime(10 * kMinuteUs);
+  const auto counts = [&](std::uint64_t made_in_minute, std::uint64_t planned_in_minute) {
+    ExportFile file = export_of(group, 0);
+    file.set_origin(origin_of(group[0].store, audited));
+    file.origin->made_at = AgreedTime(made_in_minute * kMinuteUs);
+    return !survivors_among({{"a", file}}, audited, history, AgreedTime(planned_in_minute * kMinuteUs)).members.empty();
+  };
+  BOOST_TEST(counts(11, 12));
+  BOOST_TEST(!counts(9, 12));
+  BOOST_TEST(!counts(11, 72));
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -1,0 +1,18 @@
+// Finds the stores in a cluster directory, and how far each has come. No store may be open in this process.
+#pragma once
+
+#include "sdk/config/cluster_dir.hpp"
+
+namespace breakwater {
+
+// The id in the store of every gateway and feed.
+ReplicaId reader_id();
+
+// Returns the directories in followers/ that have a store, in order.
+std::vector<std::filesystem::path> reader_dirs(const ClusterDir& cluster);
+
+// Returns the last decided slot in the store of `id`. Returns nothing if that is missing, unreadable or of another
+// group.
+std::optional<SequenceNumber> last_slot_in(const ClusterDir& cluster, ReplicaId id, const std::filesystem::path& store);
+
+}  // namespace breakwater

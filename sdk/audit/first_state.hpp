@@ -1,0 +1,22 @@
+// The first members of a restored group keep its first state, so that an audit can execute all its slots.
+#pragma once
+
+#include "replica/reconfig/chain.hpp"
+#include "store/store.hpp"
+
+namespace breakwater::audit {
+
+using Leaves = std::vector<std::pair<Bytes, Bytes>>;  // key and value
+
+// Returns the root of the state that has these leaves, in any order.
+Digest root_of(const Leaves& leaves);
+
+// Records of Table::meta. The key is "first state " and a number; the value has a key blob and a value blob for each of
+// some leaves.
+std::vector<Record> first_state_records(const Leaves& leaves);
+
+// Returns the leaves of `first`, in no order, or nothing unless the store has all of them. A group that was not
+// restored began with no leaves.
+std::optional<Leaves> first_leaves_in(const Store& store, const FirstState& first);
+
+}  // namespace breakwater::audit
