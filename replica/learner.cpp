@@ -195,8 +195,10 @@ void Learner::tick(AgreedTime) {
 }
 
 // A member that keeps sending slots gets no polls. So a learner that is far behind asks for checkpoints with the slots.
+// A reader never counts as far behind, and needs a checkpoint only if no slots can help it.
 void Learner::ask(ReplicaId source, std::uint32_t window) {
-  const CatchUpRequest request{taken(), window, needs_checkpoint() && (window == 0 || is_far_behind()), ++requests_,
+  const bool may_ask_for_checkpoint = window == 0 || is_far_behind() || parts_.max_lag == kNever;
+  const CatchUpRequest request{taken(), window, needs_checkpoint() && may_ask_for_checkpoint, ++requests_,
                                subscribes()};
   outbox_.send_now(std::make_shared<ChainMessage>(parts_.self, request), source);
 }
