@@ -81,8 +81,10 @@ audit::Origin stored_origin(const ClusterDir& cluster, const Store& store) {
 std::expected<ExportFile, std::string> try_export(Store& store, const Chain& chain, Uncertified uncertified) {
   auto file = audit::make_export(store, chain, uncertified);
   if (!file) return std::unexpected(file.error().message);
+  if (file->sequence < chain.first_state().slot)
+    return std::unexpected(store.where() + " has not fetched the group's state yet; export another store");
   if (const auto refusal = audit::refusal_of(*file, chain, uncertified))
-    return std::unexpected(fmt::format("{} is not valid: {}; export another replica's", store.where(), *refusal));
+    return std::unexpected(fmt::format("{} is not valid: {}; export another store", store.where(), *refusal));
   return std::move(*file);
 }
 

@@ -9,6 +9,18 @@
 
 namespace breakwater {
 
+namespace {
+
+std::unique_ptr<StoreFile> open_if_readable(const ClusterDir& cluster, ReplicaId id,
+                                            const std::filesystem::path& store) try {
+  return std::filesystem::exists(store / kDataFile) && try_reading(store) ? StoreFile::open(cluster, id, store)
+                                                                          : nullptr;
+} catch (const std::runtime_error&) {
+  return nullptr;
+}
+
+}  // namespace
+
 ReplicaId reader_id() { return ReplicaId(kUnnamedLearner); }
 
 std::vector<std::filesystem::path> reader_dirs(const ClusterDir& cluster) {
@@ -22,13 +34,16 @@ std::vector<std::filesystem::path> reader_dirs(const ClusterDir& cluster) {
 }
 
 std::optional<SequenceNumber> last_slot_in(const ClusterDir& cluster, ReplicaId id,
-                                           const std::filesystem::path& store) try {
-  if (!std::filesystem::exists(store / kDataFile) || !try_reading(store)) return std::nullopt;
-  const auto file = StoreFile::open(cluster, id, store);
+                                           const std::filesystem::path& store) {
+  const auto file = open_if_readable(cluster, id, store);
   if (file == nullptr) return std::nullopt;
-  return or_throw(audit::end_of(file->store(), {cluster.config.chain(), {}})).decided;
-} catch (const std::runtime_error&) {
-  return std::nullopt;
+  const auto end = audit::end_of(file->store(), {cluster.config.chain(), {}});
+  return end ? std::optional(end->decided) : std::nullopt;
+}
+
+bool has_written_since(const ClusterDir& cluster, ReplicaId id, std::uint64_t transactions) {
+  const auto file = open_if_readable(cluster, id, cluster.replica_dir(id) / "store");
+  return file != nullptr && file->store().head().transactions > transactions;
 }
 
 }  // namespace breakwater

@@ -15,4 +15,7 @@ std::vector<std::filesystem::path> reader_dirs(const ClusterDir& cluster);
 // group.
 std::optional<SequenceNumber> last_slot_in(const ClusterDir& cluster, ReplicaId id, const std::filesystem::path& store);
 
+// Whether the store of this replica is here, and has more than so many transactions.
+bool has_written_since(const ClusterDir& cluster, ReplicaId id, std::uint64_t transactions);
+
 }  // namespace breakwater

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "app/admin/backup/backup.hpp"
+#include "app/admin/backup/local_copies.hpp"
 #include "app/admin/health/group_status.hpp"
 #include "app/admin/init.hpp"
 #include "app/admin/ownership.hpp"
@@ -26,7 +27,12 @@ namespace breakwater {
 namespace {
 
 MergedExports merge_exports(const ClusterDir& old, const RestoreInput& input, std::optional<SequenceNumber> until) {
-  const auto [chain, exports] = read_exports(input.exports, old, audit::Uncertified::accept);
+  auto [chain, exports] = read_exports(input.exports, old, audit::Uncertified::accept);
+  for (auto& [path, file] : exports) {
+    if (!file.origin || file.origin->was_live) continue;
+    file.origin->was_live = has_written_since(old, file.replica, file.origin->transactions);
+  }
+
   const audit::AuditedGroup group = audit_group(chain, old.config.clients, input.program);
   auto history = audit::longest_history(exports, group, until);
   if (!history) throw refused(history.error());

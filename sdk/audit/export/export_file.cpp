@@ -211,6 +211,16 @@ bool has_all_leaves(const ExportFile& file, const Store& store, const Chain& cha
   return root && *root && Digest::from(**root) == file.root;
 }
 
+// If the record of a reconfiguration is lost, the slots after it do not verify.
+void drop_unproven_slots(ExportFile& file, const AuditedGroup& group) {
+  for (Bytes& record : std::exchange(file.decided, {})) {
+    const SequenceNumber n = file.last_decided().next();
+    if (refusal_of_decided(n, record, group.of_slot(n))) break;
+    file.decided.push_back(std::move(record));
+  }
+  std::erase_if(file.reconfigurations, [&](const Reconfiguration& end) { return end.slot > file.last_decided(); });
+}
+
 // Drops the votes whose proof is incomplete. A log ends at its first gap, or it would seem more up to date than it is.
 void drop_broken_votes(ExportFile& file, const Period& period) {
   for (Bytes& record : std::exchange(file.undecided, {})) {
@@ -378,6 +388,7 @@ std::optional<ExportFile> make_incomplete_export(Store& store, Chain trusted) {
   };
   for (ExportFile& file : beginnings) {
     if (!read_content(store, trusted, checkpoint, file) || !has_all_leaves(file, store, trusted)) continue;
+    drop_unproven_slots(file, group);
     const Period& period = group.of_slot(file.last_decided().next());
     drop_broken_votes(file, period);
     const Reconfiguration* const ahead = reconfiguration_ahead_of(group, store);

@@ -12,7 +12,7 @@ void encode_origin(Writer& out, const Origin& origin) {
     out.u8(digest->has_value());
     if (*digest) out.fixed(**digest);
   }
-  out.u64(origin.group_slot.value);
+  out.u64(origin.group_slot.value).u64(origin.transactions);
   out.u8(origin.was_live).u8(origin.was_cut_off).u8(origin.is_old_copy).u8(origin.is_incomplete);
   out.u32(static_cast<std::uint32_t>(origin.evidence.size()));
   for (const Bytes& piece : origin.evidence) out.blob(piece);
@@ -30,6 +30,7 @@ Origin decode_origin(Reader& in) {
     if (in.flag()) *digest = in.fixed<Digest>();
   }
   origin.group_slot = SequenceNumber(in.u64());
+  origin.transactions = in.u64();
   for (bool* flag : {&origin.was_live, &origin.was_cut_off, &origin.is_old_copy, &origin.is_incomplete})
     *flag = in.flag();
   for (std::uint32_t left = in.count(kMaxReplicas, 4); left > 0; --left) {
@@ -42,6 +43,7 @@ Origin decode_origin(Reader& in) {
 Origin origin_of(const Store& store, const AuditedGroup& group) {
   Origin origin;
   origin.settings = store.identity().settings;
+  origin.transactions = store.head().transactions;
   if (const auto membership = membership_of(store); membership && membership->votes)
     origin.votes_in = membership->chain_entry;
 

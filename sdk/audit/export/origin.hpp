@@ -13,6 +13,7 @@ struct Origin {
   std::optional<Digest> last_root;  // of the state after the last decided slot; nothing if the service failed before
   std::optional<Digest> votes_in;   // the name of the configuration in which the store votes
   SequenceNumber group_slot;        // the group had decided at least this slot before
+  std::uint64_t transactions = 0;   // in the head of the store
   bool was_live = false;            // the store's owner or a quorum was running
   bool was_cut_off = false;         // the group may have had later slots than `group_slot`
   bool is_old_copy = false;         // it may lack votes of its replica
@@ -21,11 +22,12 @@ struct Origin {
 };
 
 // made_at u64 | count u32 of settings, two texts each | last_root and votes_in: present u8, and 32 if so | group_slot
-// u64 | the four flags, u8 each | count u32 of evidence, a blob each.
+// u64 | transactions u64 | the four flags, u8 each | count u32 of evidence, a blob each.
 void encode_origin(Writer& out, const Origin& origin);
 Origin decode_origin(Reader& in);
 
-// Returns `settings`, `votes_in` and `evidence`, as far as the store has them. `group` must have a chain.
+// Returns `settings`, `votes_in`, `transactions` and `evidence`, as far as the store has them. `group` must have a
+// chain.
 Origin origin_of(const Store& store, const AuditedGroup& group);
 
 // Returns the present member that this evidence convicts, unless it has been replaced or pardoned since.

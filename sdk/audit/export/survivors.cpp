@@ -30,7 +30,7 @@ std::optional<std::string_view> why_votes_may_be_missing(const ExportFile& file,
   if (!is_present || origin.votes_in != group.latest().name())
     return "its store does not vote in the latest configuration";
   if (origin.is_old_copy) return "its store is an old copy";
-  if (origin.was_live || origin.made_at < of_last_slot) return "it was made before the group had stopped";
+  if (origin.was_live || origin.made_at < of_last_slot) return "it was made before the group had stopped for good";
   if (now > origin.made_at && now.value - origin.made_at.value > kMaxSurvivorAgeUs)
     return "it is more than an hour old, and its replica may have run since";
   return std::nullopt;

@@ -7,6 +7,7 @@ import shutil
 from app.api.case import ApiTest
 from app.reconfig.operators import copy_without_replicas
 from rig import for_each_engine, full_tier, wait_until
+from rig.groups import followers, leader
 
 OFTEN = {"checkpoint_interval": 4, "log_window": 16}
 numbers = itertools.count()
@@ -79,8 +80,10 @@ class Claims(ClaimsTest):
     def test_only_stopped_voters_of_the_latest_configuration_count(self):
         self.cluster.launch()
         self.cluster.stop()
-        earlier = self.exports(0)
+        earlier = self.exports(0, 1)
         self.cluster.start()
+        self.cluster.run("book", "cancel", "--booking", "none", expect=1)
+        self.expect_doubt("before the group had stopped", earlier, dir=self.cluster.dir)
         self.cluster.change("--rotate", 1)
         slots = [self.cluster.reserve(number)["sequence"] for number in (1, 2)]
         self.cluster.wait_for_agreement()
@@ -196,6 +199,31 @@ class LongClaims(ClaimsTest):
         shutil.rmtree(self.cluster.dir / "clients")  # as on a replica's own host
         wait_until(lambda: "stale" in self.export("--replica", 2, "--timeout", 1)[1], "it warns without a key")
 
+    def test_the_copy_of_a_gateway_restores_a_restored_group(self):
+        self.cluster.launch(settings=OFTEN)
+        for first in (1, 7):
+            for number in range(first, first + 6):
+                self.cluster.reserve(number)
+            self.start_gateway()  # the members no longer serve the first state
+            self.call(200, "GET", "/v1/voyages/V")
+            wait_until(lambda: self.export()[1] == "", "the running gateway has all slots")
+            self.gateway.kill()
+            self.cluster.restore([self.export()[0]], trusts_state=True)
+            self.cluster.start()
+        self.assertEqual(self.cluster.reserve(13)["result"]["suite"], "C-13")
+
+    def test_a_change_without_its_certificate_is_named(self):
+        self.cluster.launch()
+        before = self.far()
+        self.cluster.change("--rotate", 1)
+        self.cluster.reserve(1)
+        self.cluster.wait_for_agreement()
+        self.cluster.stop()
+        store = self.cluster.replica_dir(1) / "store"
+        damage(store / "data.mdb", places_of("reconfiguration ", store / "data.mdb"))
+        file, _ = self.export("--replica", 1, "--from", store, dir=before)
+        self.expect_doubt("the certificate of that change", [file], dir=before)
+
     def test_no_damaged_page_gives_a_wrong_history(self):
         self.cluster.launch(settings=OFTEN)
         for number in range(9):
@@ -210,6 +238,22 @@ class LongClaims(ClaimsTest):
             exports += self.exports(2)
         together = self.plan(sound + exports)
         self.assertEqual((together["nothing_lost"], together["sequence"]), (True, self.plan(sound)["sequence"]))
+
+
+@full_tier
+class OldLeader(ClaimsTest):
+    engine = "raft"
+
+    def test_an_entry_that_only_it_has_may_have_been_refused(self):
+        self.cluster.launch(timers={"election_timeout_ms": 5000})
+        alone = leader(self.cluster)
+        for number in followers(self.cluster):
+            self.cluster.kill(number)
+        self.cluster.reserve(1, "--timeout", 3, expect=3)
+        self.cluster.stop()
+        exports = self.exports(alone)
+        decided = self.expect_doubt("412 (deadline_passed)", exports)["decided"]
+        self.assertNotIn("deadline_passed", self.plan(exports, "--until", decided)["text"])
 
 
 @full_tier
