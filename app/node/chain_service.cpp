@@ -1,6 +1,5 @@
 #include "app/node/chain_service.hpp"
 
-#include "app/node/os/replica_lock.hpp"
 #include "net/codec/transfer.hpp"
 #include "replica/reconfig/codec/codec.hpp"
 
@@ -119,10 +118,12 @@ void ChainService::run_discovery(Clock::time_point now) {
 void ChainService::save() {
   const Chain& chain = parts_.reconfigurator.chain();
   const std::pair known(chain.reconfigurations().size(), parts_.reconfigurator.replica().group().changes());
-  // Another writer of the file may be suspended, and votes must not wait for it.
-  if (saved_ == known || is_locked(parts_.cluster_file.parent_path())) return;
+  if (saved_ == known) return;
+
+  constexpr std::chrono::seconds kLockTimeout{0};  // votes must not wait for another writer of the file
+  const auto saved = update_cluster_config(parts_.cluster_file, chain, parts_.host.clients(), kLockTimeout);
+  if (!saved && saved.error().is_transient) return;
   saved_ = known;
-  const auto saved = update_cluster_config(parts_.cluster_file, chain, parts_.host.clients());
   if (!saved) parts_.log.warn("{}; this replica goes on, because its store holds the chain", saved.error().message);
 }
 

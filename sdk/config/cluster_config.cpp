@@ -11,6 +11,7 @@
 #include <algorithm>
 #include <fstream>
 #include <set>
+#include <thread>
 
 #include "core/text/printable.hpp"
 #include "crypto/certificate.hpp"
@@ -439,9 +440,21 @@ std::expected<void, ConfigError> save_cluster_config(const std::filesystem::path
 }
 
 std::expected<ClusterConfig, ConfigError> update_cluster_config(const std::filesystem::path& file, const Chain& chain,
-                                                                const Clients& clients) {
+                                                                const Clients& clients,
+                                                                std::chrono::milliseconds lock_timeout) {
+  const auto deadline = std::chrono::steady_clock::now() + lock_timeout;
   const FileDescriptor lock(::open(file.parent_path().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (lock.is_open()) ::flock(lock.get(), LOCK_EX);
+  while (::flock(lock.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
+    if (std::chrono::steady_clock::now() >= deadline) {
+      return std::unexpected(ConfigError{
+          fmt::format(
+              "{} may be out of date, because another process holds its lock; resume or stop the suspended process",
+              file.string()),
+          true});
+    }
+    std::this_thread::sleep_for(std::chrono::milliseconds(2));
+  }
+
   auto config = load_cluster_config(file);
   if (!config) return config;
   Chain known = config->chain();

@@ -1,6 +1,7 @@
 // cluster.toml: the public description of a cluster. Comments in that file explain the settings.
 #pragma once
 
+#include <chrono>
 #include <expected>
 #include <filesystem>
 #include <string>
@@ -17,6 +18,7 @@ inline constexpr std::size_t kMaxClusterFileBytes = std::size_t{8} << 20;  // 10
 // A user's mistake or a broken environment: one line that names the problem and the fix. The exit code is 2.
 struct ConfigError {
   std::string message;
+  bool is_transient = false;  // the same call may succeed later
 };
 
 // Switches safeguards off or on to measure what each costs. Only `breakwater bench` writes this section. It is absent
@@ -72,9 +74,11 @@ std::string to_toml(const ClusterConfig& config);
 std::expected<void, ConfigError> save_cluster_config(const std::filesystem::path& file, const ClusterConfig& config);
 
 // Adds to the file what it lacks of `chain` and `clients`, and returns its content. The file never goes back. Several
-// processes may call this at once.
-std::expected<ClusterConfig, ConfigError> update_cluster_config(const std::filesystem::path& file, const Chain& chain,
-                                                                const Clients& clients = {});
+// processes may call this at once. One of them may be suspended while it has the lock, so the others give up after
+// `lock_timeout`, with a transient error.
+std::expected<ClusterConfig, ConfigError> update_cluster_config(
+    const std::filesystem::path& file, const Chain& chain, const Clients& clients = {},
+    std::chrono::milliseconds lock_timeout = std::chrono::seconds(5));
 
 // A secret key file: two lines, "ed25519 <hex seed>" and "transport <hex seed>"; mode 0600 or it is refused.
 std::expected<SecretKeys, ConfigError> load_secret_keys(const std::filesystem::path& file);

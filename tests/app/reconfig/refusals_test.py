@@ -1,5 +1,7 @@
 """A change that could harm the group is refused, and the group goes on."""
 
+import fcntl
+import os
 import socket
 
 from app.reconfig.operators import copy_without_replicas, launch_with_two_operators, propose
@@ -70,6 +72,16 @@ class Refusals(ClusterTest):
             ]
         self.assertIn("--absent 2", refusal)
         self.cluster.wait_for_votes(2)
+
+    def test_a_suspended_writer_of_the_cluster_file_blocks_nobody(self):
+        self.cluster.launch()
+        lock = os.open(self.cluster.dir, os.O_RDONLY)
+        self.addCleanup(os.close, lock)
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        self.assertIn("holds its lock", self.cluster.run("client", "revoke", "desk-2").stderr)
+        self.cluster.reserve(1)
+        fcntl.flock(lock, fcntl.LOCK_UN)
+        wait_until(lambda: "revoked" in (self.cluster.dir / "cluster.toml").read_text(), "a replica writes the file")
 
     def test_of_two_operators_one_wins_and_the_other_is_told(self):
         self.cluster.launch()
