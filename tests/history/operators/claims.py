@@ -207,7 +207,7 @@ def status(world):
 
 
 # A history makes these true, or this machine does. They are no faults of a member.
-CIRCUMSTANCES = {"history_discarded", "slow_disk", "unfit_volume"}
+CIRCUMSTANCES = {"history_discarded", "slow_disk"}
 
 
 @check(may_lag=True)

@@ -5,6 +5,7 @@ import dataclasses
 import subprocess
 import time
 import traceback
+import unittest
 
 from history.operators import restores  # noqa: F401  # it registers its steps
 from history.operators.claims import CHECKS, TRAFFIC
@@ -13,6 +14,7 @@ from history.operators.ledger import FalseClaim, Ledger
 from history.operators.site import Site
 from history.operators.steps import STEPS
 from rig import Cluster
+from store.disk.volume import Volume
 
 FATAL = ("step", "answers", "state")  # after a failure there, the ledger no longer describes the group
 
@@ -29,20 +31,15 @@ class Failure:
 class World:
     """All that the steps and the checks of one history share."""
 
-    def __init__(self, cluster, browser, mount):
+    def __init__(self, cluster, browser):
         home = cluster.tmp / "home"
         home.mkdir()
         self.group, self.ledger, self.browser = Group(cluster, home), Ledger(), browser
         self.site = Site(self.group, self.ledger)
-        self.mount, self.has_volume = mount, False
+        self.volume = None  # only a history that fills the disk has one
         self.first_receipt = None
         self.renewed = []  # the calls that were last repeated with new deadlines
         self.played, self.failures = [], {}  # the failures are by check
-
-    def use_volume(self, file_system):
-        self.has_volume = self.mount(file_system, self.group.home)
-        if self.has_volume:
-            self.group.note(f"# all files are on one volume with {file_system}")
 
     @contextlib.contextmanager
     def checking(self, check):
@@ -89,16 +86,14 @@ class Player:
             cluster.program = self.program
             cleanups.callback(cluster.close, keeps_files=self.keeps_files)
 
-            def mount(file_system, directory):
-                if not self.can_mount or all(name != "fill_disk" for name, _ in history):
-                    return False
-                image = cluster.tmp / "volume"
-                subprocess.run(f"truncate -s 1G {image}; mkfs.{file_system} -q {image} >/dev/null 2>&1; mount -o loop {image} {directory}", shell=True, check=True)
-                cleanups.callback(subprocess.run, ["umount", "-l", directory])
-                cleanups.callback(cluster.end_processes)
-                return True
+            world = World(cluster, self.browser)
+            if self.can_mount and any(name == "fill_disk" for name, _ in history):
+                try:
+                    world.volume = Volume(history[0][1]["volume"], world.group.home, mib=1024)
+                    cleanups.callback(world.volume.close)
+                except unittest.SkipTest as obstacle:
+                    self.say(f"skipped: full disks: {obstacle}")
 
-            world = World(cluster, self.browser, mount)
             for number, (name, arguments) in enumerate(history, 1):
                 if world.has_ended() or time.monotonic() > end:
                     break

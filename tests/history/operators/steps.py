@@ -1,8 +1,6 @@
 """What operators and callers do. A step works in any state, or does nothing, so any part of a history is a history."""
 
-import contextlib
 import dataclasses
-import os
 import shutil
 import time
 from collections.abc import Callable
@@ -61,7 +59,8 @@ def step(weight=1, needs_quorum=True, **choices):
 def found(world, engine, extra, edits, volume):
     """Each history begins with this. Before the first start, the operator may edit the settings by hand."""
     group = world.group
-    world.use_volume(volume)
+    if world.volume:
+        group.note(f"# all files are on one volume with {volume}")
     replicas = extra + (4 if engine == "pbft" else 3)
     group.run(f"init --fault-injection --engine {engine} --replicas {replicas} --base-port {group.cluster.first_port}")
     group.read_cluster_file()
@@ -379,25 +378,19 @@ def clear_liars(world, pardons):
 @step(copies_first=EITHER)
 def fill_disk(world, copies_first):
     group = world.group
-    if not world.has_volume:
+    if not world.volume:
         return
     if copies_first:  # some file systems then share the blocks
         group.note("cp -a cluster copy")
         group.cluster.finish(group.cluster.spawn("cp", "-a", group.dir, group.home / "copy"), expect=None)
 
     group.note("# the volume is full, while callers try to book for five seconds")
-    with open(group.home / "filler", "wb", buffering=0) as filler:
-        for size in (2**26, 2**20, 2**12):
-            with contextlib.suppress(OSError):
-                while True:
-                    os.posix_fallocate(filler.fileno(), filler.seek(0, os.SEEK_END), size)
-    end = time.monotonic() + 5
-    while time.monotonic() < end:
-        world.site.attempt(world.site.new_booking())
-        time.sleep(0.1)
-    (group.home / "filler").unlink()
+    with world.volume.full():
+        end = time.monotonic() + 5
+        while time.monotonic() < end:
+            world.site.attempt(world.site.new_booking())
+            time.sleep(0.1)
     shutil.rmtree(group.home / "copy", ignore_errors=True)
-    group.cluster.finish(group.cluster.spawn("sync", "-f", group.home))  # btrfs frees the space only then
 
 
 # Stores

@@ -17,13 +17,13 @@ def shell(*words):
 class Volume:
     """Mounts a new file system at `path`, until close(). Raises SkipTest if this machine cannot."""
 
-    def __init__(self, kind, path, sector_bytes=512):
+    def __init__(self, kind, path, sector_bytes=512, mib=400):
         self.path, self.image, self.sector_bytes = path, path.with_suffix(".image"), sector_bytes
         if not tool(f"mkfs.{kind}"):
             raise unittest.SkipTest(f"mkfs.{kind} is not installed (Debian: scripts/setup --test-tools)")
-        path.mkdir()
+        path.mkdir(exist_ok=True)
         self.image.touch()
-        os.truncate(self.image, 400 << 20)
+        os.truncate(self.image, mib << 20)
         sizes = ("-s", f"size={sector_bytes}", "-b", f"size={sector_bytes}") if sector_bytes > 512 else ()
         shell(tool(f"mkfs.{kind}"), "-q", *sizes, self.image)
         try:
