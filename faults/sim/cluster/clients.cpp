@@ -19,6 +19,12 @@ bool Clients::connects(ClientId client, const ChannelEnd& host) {
   return !context_.options.may_change || (host.is_member && host.latest == client_of(client).chain.latest().name);
 }
 
+void Clients::give_next_key(std::uint32_t client, const PublicKey& proposed) {
+  Client& proxy = client_of(ClientId(client));
+  proxy.newest_key = proxy.key.next();
+  proxy.proposed_key = proposed;
+}
+
 void Clients::use_key(std::uint32_t client, KeyVersion version) {
   KeyVersion& key = client_of(ClientId(client)).key;
   key = std::max(key, version);
@@ -26,6 +32,7 @@ void Clients::use_key(std::uint32_t client, KeyVersion version) {
 }
 
 // Operators may have proposed several keys for one version. The client holds the one that was approved.
+// Just after all replicas have restarted, none of them can tell which that is.
 ClientKey Clients::named_key_of(std::uint32_t client) {
   Client& proxy = client_of(ClientId(client));
   if (proxy.key == KeyVersion(0)) return {};
@@ -34,7 +41,7 @@ ClientKey Clients::named_key_of(std::uint32_t client) {
     if (key != nullptr) proxy.public_keys.try_emplace(proxy.key, *key);
   }
   const auto known = proxy.public_keys.find(proxy.key);
-  return {proxy.key, known == proxy.public_keys.end() ? PublicKey{} : known->second};
+  return {proxy.key, known == proxy.public_keys.end() ? proxy.proposed_key : known->second};
 }
 
 void Clients::ask_for_chain(std::uint32_t client) {

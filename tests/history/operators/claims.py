@@ -3,6 +3,7 @@
 import json
 import re
 
+from formats.receipt_page import verdicts_of_page
 from formats.verifier import Refused, Verifier
 from history.operators.group import eventually, expect_success
 from history.operators.ledger import FalseClaim, expect
@@ -51,7 +52,7 @@ def answers(world):
 
     site.complete(site.new_booking())
     repeated = dict.fromkeys([*calls[:: len(calls) // 8 + 1], *world.renewed, *world.ledger.unanswered()[-8:]])
-    site.complete_all([call for call in repeated if call.deadline and call in calls])
+    site.complete_all([call for call in repeated if call in calls])
 
 
 @check(works)
@@ -153,18 +154,11 @@ def receipts(world):
         expect(booking.encode() in results[-1], "the Python verifier shows a receipt", results)
 
         if world.browser:
-            verdict = verdict_of_page(world.browser, page, file)
+            file.with_suffix(".html").write_bytes(page)
+            world.browser.open(file.with_suffix(".html").as_uri())
+            (verdict,) = verdicts_of_page(world.browser, [content])
             is_shown = "is genuine" in verdict and f"{booking}: voyage V, suite {suite}, {state}" in verdict
             expect(is_shown, "the page shows a receipt", verdict)
-
-
-def verdict_of_page(browser, page, file):
-    file.with_name("receipt.html").write_bytes(page)
-    browser.open(file.with_name("receipt.html").as_uri())
-    (chooser,) = browser.call("/element", {"using": "css selector", "value": "#file"}).values()
-    browser.call(f"/element/{chooser}/value", {"text": str(file)})
-    eventually(lambda: expect(browser.text("#verdict"), "the page shows a receipt", "it says nothing"))
-    return browser.text("#verdict")
 
 
 # The group's health
@@ -182,6 +176,9 @@ def expect_verdict(group, source, verdict, spare, said):
         allowed = {"degraded"} if group.doubtful() or group.may_be_full else set()
     if not group.faulty():
         allowed.add("healthy")
+
+    if len(group.mutants | group.convicted) > group.tolerated_liars:
+        allowed.discard("degraded")
 
     truth = {name: sorted(getattr(group, name)) for name in ("down", "cut_off", "liars", "mutants", "suspects")}
     detail = f"{verdict}, {spare} spare, with {len(group.members)} members and {truth}: {said}"

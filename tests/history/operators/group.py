@@ -180,8 +180,6 @@ class Group:
 
     def repair(self):
         """Ends all faults, as the runbook and the lab do."""
-        for number in sorted(self.mutants):
-            self.stop(number)
         self.heal_links()
         if self.suspects or self.convicted:
             self.reset()

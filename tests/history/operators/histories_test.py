@@ -67,7 +67,7 @@ class Coverage(unittest.TestCase):
 class Truth(unittest.TestCase):
     def setUp(self):
         self.ledger = Ledger()
-        self.ledger.calls = [Call(name, name, "PUT", "", {}) for name in ("paid", "unanswered")]
+        self.ledger.calls = [Call(name, name, "PUT", "", {}, [0], 0) for name in ("paid", "unanswered")]
         self.ledger.calls[0].record(201, {"slot": 5, "suite": "C-1", "state": "reserved"})
 
     def test_only_an_unanswered_call_may_go_either_way(self):

@@ -30,8 +30,8 @@ class Call:
     method: str
     path: str
     body: dict | None
-    deadline: float = 0  # of the latest attempt, in seconds since 1970
-    remembered_until: float = 0  # until then, the group has promised to know the key
+    deadlines: list  # in seconds since 1970; an attempt takes the last one
+    remembered_until: float  # until then, the group has promised to know the key
     status: int | None = None
     answer: dict | None = None
 
@@ -52,7 +52,7 @@ class Call:
 
 class Ledger:
     def __init__(self):
-        self.calls = []  # the calls for one booking never overlap, so they are in the order of the log
+        self.calls = []
         self.counters = {}  # by name: the latest fencing token or epoch, also of a history that a restore lost
 
     def last_slot(self):
@@ -63,7 +63,7 @@ class Ledger:
 
     def bookings(self):
         """Returns (suite, state) for each booking that surely exists, and the ids of those that may."""
-        latest = {call.booking: call.answer for call in self.calls if call.slot}
+        latest = {call.booking: call.answer for call in sorted(self.calls, key=lambda call: call.slot) if call.slot}
         unsure = {call.booking for call in self.unanswered()}
         unsure |= {booking for booking, answer in latest.items() if may_have_expired(answer)}
         sure = {
@@ -94,7 +94,7 @@ class Ledger:
         """For a restore that admits a loss. A refusal names no slot, so any of them may be lost too."""
         self.calls = [call for call in self.calls if call.slot <= slot]
         for call in self.calls:
-            call.deadline = call.remembered_until = 0  # the attempt that renewed its key may be lost
+            del call.deadlines[1:]  # the attempt that renewed its key may be lost
             if not call.slot:
                 call.status = call.answer = None
 

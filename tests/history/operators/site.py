@@ -70,23 +70,23 @@ class Site:
     # Callers
 
     def new_call(self, booking, method, action="", body=None):
-        call = Call(self.group.new_name("key"), booking, method, f"/v1/bookings/{booking}{action}", body)
+        path, remembered_until = f"/v1/bookings/{booking}{action}", time.time() + self.window_s()
+        call = Call(self.group.new_name("key"), booking, method, path, body, [self.new_deadline()], remembered_until)
         self.ledger.calls.append(call)
-        self.renew(call)
         return call
 
     def new_booking(self, **wish):
         booking = f"order-{next(self.group.numbers):036}"  # as long as a UUID
         return self.new_call(booking, "PUT", body={"voyage": "V", "class": "C", **wish})
 
-    def renew(self, call):
-        """Gives the call a new deadline, as our libraries do when their user passes an earlier key."""
-        window = self.group.settings["idempotency_window"]
-        call.deadline = time.time() + min(60, 0.8 * window)
-        call.remembered_until = call.remembered_until or time.time() + window
+    def window_s(self):
+        return self.group.settings["idempotency_window"]
+
+    def new_deadline(self):
+        return time.time() + min(60, 0.8 * self.window_s())
 
     def attempt(self, call):
-        deadline = datetime.datetime.fromtimestamp(call.deadline, datetime.UTC).isoformat()
+        deadline = datetime.datetime.fromtimestamp(call.deadlines[-1], datetime.UTC).isoformat()
         headers = {"Idempotency-Key": call.key, "Breakwater-Deadline": deadline}
         status, content = self.request(call.method, call.path, call.body, headers)
         answer = json.loads(content)

@@ -127,7 +127,7 @@ def repeat_with_new_deadlines(world):
     calls = [call for call in world.ledger.calls if call.slot and time.time() < call.remembered_until]
     world.renewed = calls[:: len(calls) // 8 + 1]
     for call in world.renewed:
-        world.site.renew(call)
+        call.deadlines.append(world.site.new_deadline())
     world.site.complete_all(world.renewed)
 
 
