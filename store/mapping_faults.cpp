@@ -117,8 +117,7 @@ void on_bus_error(int, siginfo_t* info, void*) {
 }  // namespace
 
 void handle_mapping_faults() {
-  struct sigaction action {
-  }, previous{};
+  struct sigaction action{}, previous{};
   action.sa_sigaction = on_bus_error;
   action.sa_flags = SA_SIGINFO;
   if (::sigaction(SIGBUS, &action, &previous) == 0 && previous.sa_sigaction != on_bus_error)

@@ -68,9 +68,8 @@ class EmbeddedLearner::Inner final : public ReplicaObserver {
       disk_ = std::move(opened->disk);
       store_.emplace(opened->store);
     }
-    booking_state_.listen([this](booking::Event event) {
-      events_.push_back({{}, booking_state_.now(), std::move(event)});
-    });
+    booking_state_.listen(
+        [this](booking::Event event) { events_.push_back({{}, booking_state_.now(), std::move(event)}); });
   }
   ~Inner() override {
     is_stopping_ = true;

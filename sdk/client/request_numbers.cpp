@@ -59,7 +59,7 @@ bool overwrite_durably(const std::filesystem::path& file, const std::string& tex
 
 // The client's own user must be able to write the files that root creates here. Does nothing for other users.
 void give_to_owner(const std::filesystem::path& directory, int fd) {
-  struct stat owner {};
+  struct stat owner{};
   if (fd < 0 || ::geteuid() != 0 || ::stat(directory.c_str(), &owner) != 0) return;
   std::ignore = ::fchown(fd, owner.st_uid, owner.st_gid);  // root may lack the right to change an owner
 }
@@ -75,7 +75,7 @@ std::expected<void, int> write_counter(const std::filesystem::path& file, std::u
 // A lock belongs to the open file and ends with it, however the process ends. Two separate opens of the file exclude
 // each other, even within one process.
 bool lock_byte(int fd, std::uint64_t byte, short kind) {
-  struct flock lock {};
+  struct flock lock{};
   lock.l_type = kind;
   lock.l_whence = SEEK_SET;
   lock.l_start = static_cast<off_t>(byte);
@@ -87,7 +87,7 @@ bool lock_byte(int fd, std::uint64_t byte, short kind) {
 std::optional<std::uint64_t> lowest_locked(int fd, std::uint64_t first, std::uint64_t below) {
   std::optional<std::uint64_t> lowest;
   while (below > first) {
-    struct flock lock {};
+    struct flock lock{};
     lock.l_type = F_WRLCK;
     lock.l_whence = SEEK_SET;
     lock.l_start = static_cast<off_t>(first);

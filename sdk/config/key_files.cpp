@@ -51,7 +51,7 @@ KeyRing::Changed KeyFiles::can_change() const {
     return std::unexpected(
         fmt::format("{} must take new keys, but cannot be written; {}", directory_.string(), fix_for_errno(errno)));
   }
-  struct statx key {};
+  struct statx key{};
   if (::statx(AT_FDCWD, where().c_str(), AT_SYMLINK_NOFOLLOW, 0, &key) != 0 ||
       (key.stx_attributes & STATX_ATTR_MOUNT_ROOT) == 0)
     return {};

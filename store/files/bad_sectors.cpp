@@ -51,7 +51,7 @@ void read_halves(int file, std::span<std::uint8_t> into, std::size_t offset, std
 }  // namespace
 
 std::expected<SectorRead, int> read_sectors(int file, std::span<std::uint8_t> into, std::size_t offset) {
-  struct stat status {};
+  struct stat status{};
   if (::fstat(file, &status) != 0) return std::unexpected(errno);
   const auto file_bytes = static_cast<std::size_t>(status.st_size);
 

@@ -239,7 +239,7 @@ std::uint64_t LmdbDisk::bytes_in(Table table) const {
 
 // True when less than 1/32 of the file system is free.
 bool LmdbDisk::is_low_on_space() const {
-  struct statvfs disk {};
+  struct statvfs disk{};
   return ::fstatvfs(environment_->data_fd, &disk) == 0 && disk.f_bavail < disk.f_blocks / 32;
 }
 

@@ -15,7 +15,7 @@ namespace breakwater {
 
 // It asks for no times. After such a question, newer kernels update the inode at the next write.
 std::optional<FileIdentity> identity_of(int fd, const std::filesystem::path& path) {
-  struct statx file {};
+  struct statx file{};
   if (::statx(fd, path.c_str(), AT_EMPTY_PATH, STATX_INO | STATX_SIZE, &file) != 0) return std::nullopt;
   return FileIdentity{std::uint64_t{file.stx_dev_major} << 32 | file.stx_dev_minor, file.stx_ino, file.stx_size};
 }
@@ -84,7 +84,7 @@ std::optional<StoreError> lmdb_version_error() {
 std::optional<StoreError> sparse_file_error(const std::filesystem::path& data_file) {
   // A copy may be sparse, and some file systems compress data. Some count new blocks only after a delay.
   constexpr std::uint64_t kMaxPacked = 64, kNotCountedYet = std::uint64_t{1} << 30;
-  struct stat file {};
+  struct stat file{};
   if (::stat(data_file.c_str(), &file) != 0) return std::nullopt;
   const std::uint64_t length = static_cast<std::uint64_t>(file.st_size);
   const std::uint64_t taken = static_cast<std::uint64_t>(file.st_blocks) * 512;

@@ -63,7 +63,7 @@ std::expected<bool, int> Preallocator::grow_to(std::size_t bytes) {
 
 bool lacks_space_to_overwrite(int file, std::size_t bytes) {
   constexpr std::uint32_t kZfsMagic = 0x2fc12fc1;
-  struct statfs volume {};
+  struct statfs volume{};
   if (::fstatfs(file, &volume) != 0 || volume.f_bavail * static_cast<std::uint64_t>(volume.f_bsize) >= bytes)
     return false;
   const auto kind = static_cast<std::uint32_t>(volume.f_type);

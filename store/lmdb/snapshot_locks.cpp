@@ -16,14 +16,12 @@ constexpr std::size_t kMaxPins = 64;  // LMDB has room for 126 read transactions
 
 // If this fails, nothing is pinned, and the reader notices that.
 void set_lock(MDB_env* env, short kind, std::uint64_t base, std::uint64_t id) {
-  const struct flock byte { kind, SEEK_SET, static_cast<off_t>(base + id % kLockableIds), 1, 0 };
+  const struct flock byte{kind, SEEK_SET, static_cast<off_t>(base + id % kLockableIds), 1, 0};
   ::fcntl(descriptor_of(env), F_OFD_SETLK, &byte);
 }
 
 bool is_any_locked(int file, std::uint64_t first, std::uint64_t bytes) {
-  struct flock range {
-    F_WRLCK, SEEK_SET, static_cast<off_t>(first), static_cast<off_t>(bytes), 0
-  };
+  struct flock range{F_WRLCK, SEEK_SET, static_cast<off_t>(first), static_cast<off_t>(bytes), 0};
   return ::fcntl(file, F_OFD_GETLK, &range) == 0 && range.l_type != F_UNLCK;
 }
 

@@ -40,7 +40,7 @@ using Check = std::expected<GuardVerdict, StoreError> (*)(const std::filesystem:
 // Checks a file in a store's directory. The caller has the store's lock.
 std::expected<GuardVerdict, StoreError> check_locked(const std::filesystem::path& path) {
   GuardVerdict verdict;
-  struct stat status {};
+  struct stat status{};
   const bool seen = ::stat(path.c_str(), &status) == 0;
   // A process that dies while creating its store leaves an empty file. LMDB treats that as a new store.
   if (seen ? status.st_size == 0 : errno == ENOENT) return verdict;

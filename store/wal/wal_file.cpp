@@ -80,7 +80,7 @@ std::expected<WalFile, StoreError> WalFile::open(const std::filesystem::path& di
                                                  OpenMode mode) {
   WalFile log(directory, key, mode == OpenMode::read_write ? O_RDWR : O_RDONLY);
   if (!log.file_.is_open() && errno != ENOENT) return std::unexpected(log.failed_call("open it"));
-  struct stat file {};
+  struct stat file{};
   if (::fstat(log.descriptor(), &file) == 0 && S_ISREG(file.st_mode) && file.st_size == kFileBytes) return log;
   return std::unexpected(StoreError{fmt::format("the write-ahead log {} {}", log.path_.string(),
                                                 log.file_.is_open() ? "has a wrong size" : "is missing")});

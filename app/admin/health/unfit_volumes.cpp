@@ -11,7 +11,7 @@ namespace {
 // Returns nullptr if the volume has no known defect, or the file is not on this machine.
 const char* defect_of_volume(const std::filesystem::path& file) {
   constexpr std::uint32_t kFuseMagic = 0x65735546;  // older headers lack it
-  struct statfs volume {};
+  struct statfs volume{};
   if (::statfs(file.c_str(), &volume) != 0) return nullptr;
   switch (static_cast<std::uint32_t>(volume.f_type)) {
     case TMPFS_MAGIC: return "tmpfs, which loses it at a reboot";

@@ -68,7 +68,7 @@ class Clients final : public ClientInbox {
   void restore_counter(std::uint32_t client, std::uint64_t last) { next_number_[ClientId(client)] = last; }
 
   // The client gets its next key. It uses that key when the present one is refused, or after use_key().
-  void give_next_key(std::uint32_t client, const PublicKey& proposed = {});
+  void give_next_key(std::uint32_t client, const PublicKey& proposed);
   void use_key(std::uint32_t client, KeyVersion version);
   KeyVersion key_of(std::uint32_t client) { return client_of(ClientId(client)).key; }
 
@@ -82,7 +82,7 @@ class Clients final : public ClientInbox {
   struct Client {
     Chain chain;
     KeyVersion key = {}, newest_key = {};
-    PublicKey proposed_key = {};  // the last one that an operator has proposed
+    PublicKey proposed_key = {};                       // the last one that an operator has proposed
     std::map<KeyVersion, PublicKey> public_keys = {};  // as the group approved them
     std::uint32_t questions = 0;
   };

@@ -35,7 +35,8 @@ Operator::Operator(Context& context, Hosts& hosts, Clients& clients, ReserveBudg
       proposal_(std::move(proposal)) {
   if (!proposal_) return;
   phase_ = ChangePhase::approval;
-  if (const auto* rotate = std::get_if<RotateClient>(&*proposal_)) clients_.give_next_key(client_id_of(rotate->name), rotate->keys.key);
+  if (const auto* rotate = std::get_if<RotateClient>(&*proposal_))
+    clients_.give_next_key(client_id_of(rotate->name), rotate->keys.key);
 }
 
 void Operator::go_to(ChangePhase phase) {

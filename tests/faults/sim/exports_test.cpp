@@ -36,7 +36,7 @@ BOOST_AUTO_TEST_SUITE(exports)
 BOOST_AUTO_TEST_CASE(a_later_slot_needs_its_proof_and_its_place) {
   ChangingGroup group("pbft");
   const BatchPtr sale = group.sale(kWriter, 1);
-  const auto refusal = [&](std::vector<Bytes> ExportFile::*list, Bytes record) {
+  const auto refusal = [&](std::vector<Bytes> ExportFile::* list, Bytes record) {
     ExportFile file = export_of(group, 0);
     (file.*list).push_back(std::move(record));
     return refusal_of(file, group.chain).value_or("");

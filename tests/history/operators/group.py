@@ -196,5 +196,7 @@ class Group:
 
 def expect_success(command, done):
     name = re.match(r"[a-z]+( [a-z]+(?= |$))?", command)[0]
-    expect(done.returncode == 0, f"'{name}' works", f"exit {done.returncode}: {done.stderr[-600:] or done.stdout[:600]}")
+    expect(
+        done.returncode == 0, f"'{name}' works", f"exit {done.returncode}: {done.stderr[-600:] or done.stdout[:600]}"
+    )
     return done.json

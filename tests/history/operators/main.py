@@ -1,8 +1,8 @@
 """Draws operator histories, plays them on real processes, and checks the program's claims after each step.
 
-A history changes settings, members, keys and the engine, injects faults, fills the disk, and restores the group. The only
-truth is what callers were told, and what the operator did. Each false claim is printed once, with the shortest list of
-commands that showed it, and saved as a file for --replay. The exit code is then 1.
+A history changes settings, members, keys and the engine, injects faults, fills the disk, and restores the group. The
+only truth is what callers were told, and what the operator did. Each false claim is printed once, with the shortest
+list of commands that showed it, and saved as a file for --replay. The exit code is then 1.
 """
 
 import argparse

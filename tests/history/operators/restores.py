@@ -12,7 +12,7 @@ from history.operators.steps import EITHER, MEMBER, go_live, step
 def export(group, store, dir="cluster"):
     """Returns the new file's name, and the finished command."""
     file = group.new_name("export")
-    return file, group.attempt(f"store export {store} {file}", dir=dir)
+    return file, group.attempt(f"store export {file} {store}".strip(), dir=dir)
 
 
 def catch_up(world):
@@ -123,7 +123,7 @@ def strike(world, members, others, kills, damage):
         exports += [Export(file, 0)] * (done.returncode == 0)
     if "gateway" in others:
         with world.checking("the gateway's export"):
-            file, done = export(group, "--from site/followers/gateway-1/store", "site")
+            file, done = export(group, "", "site")
             expect(done.returncode == 0 or not gateway_is_current, "a gateway's copy can be exported", done.stderr)
             exports += [Export(file, last_slot * gateway_is_current)] * (done.returncode == 0)
 

@@ -147,7 +147,7 @@ def restart_gateway(world):
 
 
 def change(world, command):
-    """Returns the JSON of a change. A group with faults may refuse it; the operator then repairs it, and tries again."""
+    """A group with faults may refuse a change; the operator then repairs it, and tries again."""
     group = world.group
     done = group.propose(f"{command} --timeout 15")
     if done.returncode != 0 and group.doubtful():
@@ -157,9 +157,8 @@ def change(world, command):
             group.attempt("group cancel")
         group.repair()
         done = group.propose(command)
-    said = expect_success(command, done)
+    expect_success(command, done)
     group.read_cluster_file()
-    return said
 
 
 @step(6, settings=SETTINGS)

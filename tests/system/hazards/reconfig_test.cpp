@@ -220,7 +220,7 @@ BOOST_AUTO_TEST_CASE(a_request_just_behind_its_keys_rotation_runs_once_under_the
   ReconfigCluster world(changing("pbft"));
   const Approve rotation{
       RotateClient{sim::client_name(ClientId(5)), KeyVersion(0), SecretKeys::random().public_keys()}};
-  world.clients().give_next_key(5);
+  world.clients().give_next_key(5, std::get<RotateClient>(rotation.proposal).keys.key);
   std::size_t sale = 0;
   world.decide_in_reverse([&] { world.clients().submit_to_group(0, rotation); }, [&] { sale = world.reserve(5); });
   BOOST_REQUIRE(world.settles());
@@ -239,7 +239,7 @@ BOOST_AUTO_TEST_CASE(a_refused_client_takes_no_key_that_was_only_proposed) {
   BOOST_TEST((world.ask_group(rotation) == GroupResult{}));
   const std::size_t sale = world.reserve(5);
   world.clients().use_key(5, KeyVersion(1));
-  world.clients().give_next_key(5);
+  world.clients().give_next_key(5, std::get<RotateClient>(rotation.proposal).keys.key);
   BOOST_REQUIRE(world.settles());
   BOOST_TEST(key_version_of(world.clients().submission(sale).request->body).value == 1u);
 }
