@@ -188,6 +188,11 @@ std::expected<LongestHistory, std::string> longest_history(const Exports& export
                       file.sequence);
   };
   const Export& base = *std::ranges::max_element(exports, {}, rank);
+  if (const SequenceNumber end = end_of_run(slots, base.second.sequence); end < std::min(limit, available)) {
+    return std::unexpected(
+        fmt::format("--until {}: no export has slot {}; add one that has it, or name slot {} or an earlier one",
+                    limit.value, end.next().value, end.value));
+  }
   auto history = execute_from(base, slots, exports, group);
   if (!history) return history;
 

@@ -232,7 +232,7 @@ def metrics(world):
 
 @check(lambda group: not group.doubtful())
 def counters(world):
-    """Attempts are counted once. A few more commands may come from probes, or from attempts of an earlier step."""
+    """Each call is counted once. A few more commands may come from probes, or from attempts of an earlier step."""
     series = f'{{replica="{world.group.member(0)}"}}'
 
     def commands():
@@ -245,8 +245,8 @@ def counters(world):
 
         return eventually(read)
 
-    before, call = commands(), world.site.new_booking()
-    statuses = [world.site.attempt(call)[0] for _ in range(10)]
+    before = commands()
+    statuses = [world.site.attempt(world.site.new_booking())[0] for _ in range(10)]
     counted = commands() - before
     expect(counted <= 17, "a command is counted once", f"11 commands count as {counted:.0f}; statuses: {statuses}")
     expect(counted >= statuses.count(201), "every command is counted", f"{statuses} count as {counted:.0f}")
