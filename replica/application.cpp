@@ -10,12 +10,6 @@
 
 namespace breakwater {
 
-namespace {
-
-const Bytes kTimeKey = to_bytes("t");
-
-}  // namespace
-
 // The commands of one request run in order, all within one budget.
 struct Application::Execution {
   Execution(const CommandContext& of_request, SequenceNumber in_slot, std::size_t commands)

@@ -10,6 +10,9 @@ namespace breakwater {
 
 inline constexpr std::size_t kBucketPrefixBytes = 2;
 
+// The own key of the leaf with the agreed time, a u64 of microseconds.
+inline const Bytes kTimeKey = to_bytes("t");
+
 inline Bytes bucket_prefix(std::uint32_t bucket) {
   static_assert(StateTree::kBuckets <= std::numeric_limits<std::uint16_t>::max());
   return {static_cast<std::uint8_t>(bucket >> 8), static_cast<std::uint8_t>(bucket)};

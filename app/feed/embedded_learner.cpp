@@ -6,6 +6,7 @@
 #include <iostream>
 #include <thread>
 
+#include "app/admin/backup/local_copies.hpp"
 #include "app/admin/file_lock.hpp"
 #include "app/admin/health/discarded_events.hpp"
 #include "app/admin/stores/former_stores.hpp"
@@ -63,6 +64,7 @@ class EmbeddedLearner::Inner final : public ReplicaObserver {
     }
     auto opened = open_trusted(data_dir_ / "store", store_identity(cluster_.config, kSelf));
     if (!opened && opened.error().is_transient) throw UserError(opened.error().message).passing_if(true);
+    if (!opened) examine_refused_store(opened.error());
     is_store_unused_ = opened && opened->store.is_empty();
     if (opened && !is_store_unused_) {  // otherwise the journal may be of another group
       disk_ = std::move(opened->disk);
@@ -182,6 +184,16 @@ class EmbeddedLearner::Inner final : public ReplicaObserver {
     }
   }
 
+  // A mistake in cluster.toml must not cost a sound copy. This forks.
+  void examine_refused_store(const StoreError& error) {
+    const std::optional<StoreIdentity> kept = identity_in(data_dir_ / "store");
+    if (!kept) return;
+    const StoreIdentity own = store_identity(cluster_.config, kSelf);
+    is_of_other_group_ = kept->cluster != own.cluster;
+    if (!is_of_other_group_ && !kept->settings.empty() && kept->settings != own.settings)
+      throw UserError(error.message);
+  }
+
   // Opening it salvages it. This process has checked the file before, and cannot fork any more.
   void reopen_failed_store() {
     const std::filesystem::path directory = data_dir_ / "store";
@@ -258,10 +270,14 @@ class EmbeddedLearner::Inner final : public ReplicaObserver {
     }
     if (const auto moved = rename_durably(store, aside); !moved)
       throw UserError(fmt::format("{} cannot be moved aside; {}", store.string(), fix_for_errno(moved.error())));
+
+    std::string_view cause = must_discard_ ? "contradicts most replicas" : "is damaged or incomplete";
+    if (is_of_other_group_) cause = "belongs to another group";
     std::cerr << fmt::format(
-        "breakwater: the old copy of the bookings is damaged or of another history, and was moved to {}; 'breakwater "
-        "store export --from' reads it\n",
-        printable(aside.string()));
+        "breakwater: the old copy of the bookings {}, and was moved to {}; 'breakwater store export --from' reads "
+        "it{}\n",
+        cause, printable(aside.string()), is_of_other_group_ ? " if --dir names that group" : "");
+    is_of_other_group_ = false;
   }
 
   // A new file needs no check, so this does not fork.
@@ -534,8 +550,9 @@ class EmbeddedLearner::Inner final : public ReplicaObserver {
   Clock::time_point heard_at_, connected_at_, advanced_at_, reported_at_, next_try_, next_file_check_;
   Fault fault_on_error_ = Fault::none;  // what an exception means at this step
   bool must_discard_ = false, was_current_ = false;
-  bool must_reopen_ = false;      // a write has failed for lack of space
-  bool is_store_unused_ = false;  // it is known to hold no slot
+  bool must_reopen_ = false;        // a write has failed for lack of space
+  bool is_store_unused_ = false;    // it is known to hold no slot
+  bool is_of_other_group_ = false;  // the store that was found at the start
   SequenceNumber compared_end_;
   std::uint64_t recovered_slot_ = 0;    // from its own store
   SlotAtTime unconfirmed_;              // its own last slot then; it stays while a quorum is behind that slot

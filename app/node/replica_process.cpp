@@ -13,6 +13,7 @@
 #include "app/node/old_copy.hpp"
 #include "app/node/os/scheduling.hpp"
 #include "app/node/os/signals.hpp"
+#include "app/node/restore_marks.hpp"
 #include "breakwater/version.hpp"
 #include "core/mutant.hpp"
 #include "replica/command_failure.hpp"
@@ -99,6 +100,7 @@ Inputs read_inputs(const ReplicaOptions& options) {
   const std::filesystem::path data_dir = options.cluster / fmt::format("replica-{}", options.id.value);
   if (const auto lack = std::filesystem::exists(data_dir) ? std::nullopt : check_keys(options, cluster, data_dir))
     throw UserError(lack->message);
+  expect_not_restored({options.cluster, cluster});
   check_faults(options, cluster);
   return {options, std::move(cluster), data_dir, or_throw(activate_mutant(requested_mutant()))};
 }

@@ -119,11 +119,12 @@ void add_restore_commands(Subcommand group, const GlobalOptions& options) {
   restore.needs_subcommand();
   const auto add_step = [&](const char* name, const char* help, const std::function<void(const ClusterDir&)>& run) {
     const Subcommand step = restore.add_subcommand(name, help);
-    step.add_option("FILES", a->files,
-                    "EXPORT... MANIFEST: a file from 'store export' for each survivor, and then the file that "
-                    "describes the new group")
+    step.add_option(
+            "FILES", a->files,
+            "EXPORT... MANIFEST: a file from 'store export' for each store that is left, and then the file that "
+            "describes the new group")
         .required();
-    step.add_flag("--trust-state", a->trusts_state, "accept a survivor's state although nothing proves it");
+    step.add_flag("--trust-state", a->trusts_state, "accept an export's state although nothing proves it");
     step.runs([&options, run] { return run_group_command(options, [&] { run(open_cluster(options.cluster())); }); });
     return step;
   };

@@ -10,6 +10,7 @@
 #include "cli/commands/commands.hpp"
 #include "cli/output/output.hpp"
 #include "core/text/plural.hpp"
+#include "core/text/printable.hpp"
 
 namespace breakwater::cli {
 
@@ -48,7 +49,10 @@ bool is_certified(const ExportFile& file, const Chain& chain) {
 
 std::string described(const ExportFile& file, const Chain& chain) {
   if (file.sequence.value == 0)
-    return fmt::format("the first {} of cluster {}", plural(file.decided.size(), "slot"),
+    return fmt::format("the first {} of cluster {}",
+                       file.decided.size() == 1 ? "slot"
+                       : file.decided.empty()   ? "state"
+                                                : plural(file.decided.size(), "slot"),
                        to_hex(file.cluster.view().first(8)));
   const std::string text = fmt::format(
       "checkpoint {} of cluster {}, {}, root {}", file.sequence.value, to_hex(file.cluster.view()).substr(0, 16),
@@ -88,9 +92,9 @@ std::vector<std::string> export_warnings(const ExportFile& file) {
   if (origin.is_incomplete)
     lines.emplace_back(
         "is incomplete: its store is damaged, and it holds only what still verifies; export all other stores too");
-  if (origin.group_slot > file.last_decided().plus(file.undecided.size())) {
+  if (origin.group_slot > std::max(file.last_held(), file.last_decided().plus(file.undecided.size()))) {
     lines.push_back(fmt::format("is stale: its store was behind, at slot {} of at least {}; export another store too",
-                                file.last_decided().value, origin.group_slot.value));
+                                file.last_held().value, origin.group_slot.value));
   } else if (origin.was_cut_off) {
     lines.emplace_back(
         "may be stale: the owner of its store was stopped, silent or cut off from a quorum; export another store too");
@@ -115,7 +119,6 @@ Json file_json(const ExportFile& file, const Chain& chain) {
           {"last_slot_time_us", time.value == 0 ? Json() : Json(time.value)},
           {"exported_at_us", file.origin ? Json(file.origin->made_at.value) : Json()},
           {"incomplete", file.is_incomplete()},
-          {"warnings", export_warnings(file)},
           {"undecided_slots", file.undecided.size()},
           {"root", to_hex(file.root.view())},
           {"leaves", file.leaves.size()},
@@ -123,10 +126,21 @@ Json file_json(const ExportFile& file, const Chain& chain) {
           {"signers", signers_of(file)}};
 }
 
-void print_export(const GlobalOptions& options, const Chain& chain, const ExportFile& file, const std::string& done) {
-  for (const std::string& line : export_warnings(file))
-    std::cerr << fmt::format("breakwater: warning: {} {}\n", done, line);
-  if (options.json) return print_json(file_json(file, chain));
+// `written` is null unless this command has made the file.
+void print_export(const GlobalOptions& options, const Chain& chain, const ExportFile& file, const std::string& done,
+                  const WrittenExport* written = nullptr) {
+  Json json = file_json(file, chain);
+  std::vector<std::string> warnings = export_warnings(file);
+  if (written != nullptr) {
+    json["store"] = printable(written->store.string());
+    for (const std::filesystem::path& other : written->unreadable)
+      warnings.push_back("may be stale: an unreadable copy may have later slots; also export with --from " +
+                         printable(other.string()));
+  }
+  json["warnings"] = warnings;
+  for (const std::string& line : warnings) std::cerr << fmt::format("breakwater: warning: {} {}\n", done, line);
+  if (options.json) return print_json(json);
+
   std::cout << done << ": " << described(file, chain) << "\n";
   if (!file.decided.empty() && file.sequence.value > 0)
     std::cout << fmt::format("  and {}, up to slot {}\n", plural(file.decided.size(), "later slot"),
@@ -137,13 +151,14 @@ void print_export(const GlobalOptions& options, const Chain& chain, const Export
     std::cout << "  " << engine->title << " signs no slot, so nothing proves those\n";
   if (const AgreedTime time = audit::time_of_last_slot(file, chain); time.value > 0)
     std::cout << "  its last slot is from " << time_and_age(time) << "\n";
+  if (written != nullptr) std::cout << "  it was read from " << printable(written->store.string()) << "\n";
 }
 
 int run_export(const GlobalOptions& options, const FileArguments& a) {
   continue_in_child_process();
   const ClusterDir cluster = open_cluster(options.cluster());
-  const ExportFile file = export_store(cluster, a.source, a.file, options.program, options.timeout_or(10));
-  print_export(options, audit::chain_with(file, cluster.config.chain()), file, a.file);
+  const WrittenExport written = export_store(cluster, a.source, a.file, options.program, options.timeout_or(10));
+  print_export(options, audit::chain_with(written.file, cluster.config.chain()), written.file, a.file, &written);
   return kDone;
 }
 
@@ -180,8 +195,9 @@ void add_store_file_commands(Subcommand store, const GlobalOptions& options) {
       add("export", "write a store's checkpoint and all its later slots to a file", run_export);
   exporting.add_option("--replica", a->source.replica,
                        "the replica to export from (default: the latest copy of a gateway or a feed)");
-  exporting.add_option("--from", a->source.directory,
-                       "DIR: the store to read, such as followers/gateway-1/store.former");
+  exporting.add_option(
+      "--from", a->source.directory,
+      "DIR: the store to read, such as cluster/followers/gateway-1/store.former; --dir must name its group");
   add("import", "load an export's checkpoint into the empty store of a learner", run_import)
       .add_option("--replica", a->replica, "the replica to import into")
       .required();

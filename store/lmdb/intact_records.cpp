@@ -15,24 +15,13 @@
 #include "store/layout.hpp"
 #include "store/lmdb/lmdb_files.hpp"
 #include "store/lmdb/lmdb_pages.hpp"
+#include "store/mapping_faults.hpp"
 
 namespace breakwater {
 
 namespace {
 
 constexpr std::size_t kMaxIntactArchiveBytes = std::size_t{256} << 20;
-
-// Touching such a page of the mapping would raise SIGBUS. Returns false if one cannot be replaced.
-bool zero_unreadable_pages(int file, std::span<std::uint8_t> mapped) {
-  Bytes page(static_cast<std::size_t>(::getpagesize()));
-  for (std::size_t at = 0; at < mapped.size(); at += page.size()) {
-    if (::pread(file, page.data(), page.size(), static_cast<off_t>(at)) > 0) continue;
-    if (::mmap(&mapped[at], page.size(), PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, -1, 0) ==
-        MAP_FAILED)
-      return false;
-  }
-  return true;
-}
 
 // Replaces the other meta page by a copy of page `kept`, which then counts as the newest.
 void keep_one_meta_page(std::span<std::uint8_t> mapped, std::size_t kept) {
@@ -92,7 +81,7 @@ std::vector<Record> intact_records(const std::filesystem::path& file, LmdbTree t
   if (at == MAP_FAILED) return {};
   const std::shared_ptr<void> mapping(at, [size](void* begin) { ::munmap(begin, size); });
   const std::span mapped(static_cast<std::uint8_t*>(at), size);
-  if (!zero_unreadable_pages(in.get(), mapped)) return {};
+  handle_mapping_faults();
 
   if (const auto pages = lmdb::PageFile::open(mapped))
     return intact_records_of(*pages, tree == LmdbTree::newest ? pages->newest() : pages->older());

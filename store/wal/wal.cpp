@@ -91,7 +91,14 @@ Wal::Remains Wal::read_remains(const std::filesystem::path& directory, ByteView 
     }
   }
   log.begin_generation(std::move(retained));
-  return log.remains_of_generation();
+  Remains remains = log.remains_of_generation();
+
+  // If LMDB has lost its last transaction, the log is one generation ahead of the manifest.
+  log.begin_generation({});
+  Memtable later = log.remains_of_generation().all;
+  std::erase_if(later, [](const RecordPtr& record) { return !record->value; });
+  later.merge(remains.all);
+  return {std::move(remains.prefix), std::move(later)};
 }
 
 Wal::Remains Wal::remains_of_generation() {

@@ -102,6 +102,7 @@ class Release2:
         tmp = self.cluster.tmp
         plan = self.cluster.ask("group", "restore", "plan", export, tmp / "manifest", "--into", tmp / "new")
         self.assertFalse(plan["nothing_lost"])
+        self.assertIn("an older program made it", " ".join(plan["uncertainties"]))
 
 
 class Raft2(Release2, Raft):

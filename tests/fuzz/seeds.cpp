@@ -262,6 +262,15 @@ void add_checkpoint_files(std::vector<Seed>& out) {
       without_signer({StatementKind::checkpoint, file.cluster, {}, ViewNumber(0), file.sequence, file.root}));
   for (const std::uint32_t id : {0u, 2u, 3u}) file.certificate->entries.push_back({ReplicaId(id), {}});
   add("certified");
+
+  audit::Origin origin;
+  origin.settings = {{"engine", "pbft"}};
+  origin.last_root = file.root;
+  origin.evidence = {to_bytes("evidence")};
+  file.set_origin(origin);
+  file.after_gap[SequenceNumber(130)] = to_bytes("later");
+  file.signature.emplace();
+  add("with_origin");
 }
 
 // The adversary starts from random moves, so its corpus holds no attack that somebody has thought of.

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "app/admin/file_lock.hpp"
@@ -13,6 +14,7 @@
 #include "app/node/host/store_identity.hpp"
 #include "app/node/old_copy.hpp"
 #include "core/text/printable.hpp"
+#include "sdk/audit/export/survivors.hpp"
 #include "store/lmdb/salvage.hpp"
 #include "store/wal/store_guard.hpp"
 
@@ -58,9 +60,10 @@ void expect_same_settings(const std::string& path, const ExportFile& file, const
   for (const auto& [name, value] : theirs) {
     const std::string& own = ours.try_emplace(name, "nothing").first->second;
     if (own == value) continue;
-    throw UserError(fmt::format(
-        "{}: its group ran with {} = {}, but this cluster.toml has {}; take a host's cluster.toml, or correct this one",
-        path, printable(name), printable(value), own));
+    throw UserError(
+        fmt::format("{}: its group ran with {} = {}, but this cluster.toml has {}; take a host's cluster.toml, or "
+                    "correct this one, or leave that file out if you do not trust its host",
+                    path, printable(name), printable(value), own));
   }
 }
 
@@ -78,9 +81,23 @@ VerifiedExports read_exports(const std::vector<std::string>& paths, const Cluste
     exports.files[path] = read_unverified(path);
     exports.chain = audit::chain_with(exports.files[path], std::move(exports.chain));
   }
-  for (const auto& [path, file] : exports.files) {
+  for (auto& [path, file] : exports.files) {
     expect_valid(path, file, exports.chain, uncertified);
-    expect_same_settings(path, file, cluster.config);
+    file.is_authentic = audit::is_signed_by_member(file, exports.chain.latest().configuration);
+  }
+
+  const std::set<ReplicaId> convicted =
+      audit::convicted_members(exports.files, {exports.chain, cluster.config.clients});
+  const bool has_other_claims = std::ranges::any_of(exports.files, [&](const auto& named) {
+    return named.second.origin && !convicted.contains(named.second.replica);
+  });
+  for (auto& [path, file] : exports.files) {
+    if (file.origin && has_other_claims && convicted.contains(file.replica)) {
+      file.origin->last_root.reset();
+      file.origin->group_slot = {};
+    } else {
+      expect_same_settings(path, file, cluster.config);
+    }
   }
   return exports;
 }

@@ -15,7 +15,8 @@ struct VerifiedExports {
   Chain chain;  // the cluster's, with the later reconfigurations that the files prove
   std::map<std::string, audit::ExportFile> files;  // by path
 };
-// It also refuses a file whose slots ran under other settings than those of `cluster`.
+// It also refuses a file whose slots ran under other settings than those of `cluster`. Beside the file of another
+// replica, that of a convicted member loses the claims that nothing proves: `settings`, `last_root` and `group_slot`.
 VerifiedExports read_exports(const std::vector<std::string>& paths, const ClusterDir& cluster,
                              audit::Uncertified uncertified);
 

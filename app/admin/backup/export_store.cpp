@@ -14,12 +14,14 @@
 #include "app/admin/process/process.hpp"
 #include "app/admin/stores/proof_file.hpp"
 #include "app/admin/stores/store_files.hpp"
+#include "app/node/faults/injected_faults.hpp"
 #include "app/node/host/store_identity.hpp"
 #include "app/node/old_copy.hpp"
 #include "app/node/os/clocks.hpp"
 #include "app/node/os/replica_lock.hpp"
 #include "sdk/audit/export/longest_history.hpp"
 #include "sdk/audit/store_report.hpp"
+#include "sdk/config/key_files.hpp"
 #include "store/lmdb/intact_records.hpp"
 #include "store/memory_disk.hpp"
 #include "store/wal/store_guard.hpp"
@@ -36,30 +38,60 @@ constexpr std::chrono::milliseconds kExportPause(2);
 struct ExportedStore {
   ReplicaId owner;
   std::filesystem::path directory;
+  bool is_in_place = false;  // it is the present store of a replica in the cluster directory
   bool runs = false;
   std::optional<std::string> damage = {};
+  std::vector<std::filesystem::path> unreadable = {};  // see WrittenExport
 };
 
-std::filesystem::path store_directory_of(const ClusterDir& cluster, const ExportSource& source) {
-  if (source.directory) {
-    const std::filesystem::path given = *source.directory;
-    return std::filesystem::exists(given / "store") ? given / "store" : given;
+ExportedStore furthest_follower(const ClusterDir& cluster) {
+  std::map<std::pair<std::optional<SequenceNumber>, bool>, std::filesystem::path> ranked;
+  std::vector<std::filesystem::path> unreadable;
+  for (const auto& dir : follower_dirs(cluster)) {
+    const std::optional<SequenceNumber> last = last_slot_in(cluster, follower_id(), dir / "store");
+    const bool is_unreadable = !last && is_unreadable_copy(cluster, follower_id(), dir / "store");
+    if (is_unreadable) unreadable.push_back(dir / "store");
+    ranked[{last, is_unreadable}] = dir / "store";
   }
-  if (source.replica) return cluster.replica_dir(known_replica(cluster, *source.replica)) / "store";
-
-  std::map<std::optional<SequenceNumber>, std::filesystem::path> by_last_slot;
-  for (const auto& dir : reader_dirs(cluster))
-    by_last_slot[last_slot_in(cluster, reader_id(), dir / "store")] = dir / "store";
-  if (by_last_slot.empty())
+  if (ranked.empty())
     throw UserError(
         fmt::format("{} has no copy of a gateway or a feed; name a replica with --replica", cluster.dir.string()));
-  return by_last_slot.rbegin()->second;
+
+  const std::filesystem::path& chosen = ranked.rbegin()->second;
+  std::erase(unreadable, chosen);
+  return {.owner = follower_id(), .directory = chosen, .unreadable = std::move(unreadable)};
+}
+
+ExportedStore locate_source(const ClusterDir& cluster, const ExportSource& source) {
+  const auto in_place = [&](ReplicaId id) { return ExportedStore{id, cluster.replica_dir(id) / "store", true}; };
+  if (!source.directory)
+    return source.replica ? in_place(known_replica(cluster, *source.replica)) : furthest_follower(cluster);
+
+  std::filesystem::path given = *source.directory;
+  if (std::filesystem::exists(given / "store")) given /= "store";
+  for (const ReplicaId id : cluster.data_dir_ids()) {
+    std::error_code is_missing;
+    if (source.replica.value_or(id.value) == id.value &&
+        std::filesystem::equivalent(given, in_place(id).directory, is_missing))
+      return in_place(id);
+  }
+  return {ReplicaId(source.replica.value_or(follower_id().value)), given};
+}
+
+// Unless the operator has named a replica, the identity in the store says whose it is.
+ReplicaId owner_by_identity(const ClusterDir& cluster, const ExportedStore& store, const StoreIdentity& found) {
+  if (found.cluster == cluster.config.cluster) return store.owner == follower_id() ? found.replica : store.owner;
+  throw UserError(
+      fmt::format("{} belongs to cluster {}, but this is cluster {}; --dir must name a directory with the cluster.toml "
+                  "of the store's group",
+                  store.directory.string(), to_hex(found.cluster.view().first(8)), cluster.id().substr(0, 16)));
 }
 
 ExportedStore examine_source(const ClusterDir& cluster, const ExportSource& source) {
-  ExportedStore store{source.replica ? ReplicaId(*source.replica) : reader_id(), store_directory_of(cluster, source)};
-  const bool is_in_place = source.replica && !source.directory;
-  store.runs = is_in_place ? is_running(cluster, store.owner) : is_locked(store.directory);
+  ExportedStore store = locate_source(cluster, source);
+  if (const auto found = store.is_in_place ? std::nullopt : identity_in(store.directory))
+    store.owner = owner_by_identity(cluster, store, *found);
+  store.runs = store.is_in_place ? is_running(cluster, store.owner) : is_locked(store.directory);
   if (store.runs) {
     or_throw(try_reading(store.directory));
   } else if (const FileCheck found = or_throw(check_in_child(store.directory)).check; !found.sound()) {
@@ -134,7 +166,7 @@ void copy_intact_records(const std::filesystem::path& directory, LmdbTree tree, 
 }
 
 ExportFile export_damaged(const ClusterDir& cluster, const ExportedStore& source) {
-  const StoreIdentity identity = store_identity(cluster.config, source.owner);
+  StoreIdentity identity = store_identity(cluster.config, source.owner);
   const Chain chain = cluster.config.chain();
   const auto extent = [](const ExportFile& file) {
     return std::pair(file.last_decided(), file.undecided.size() + file.after_gap.size());
@@ -144,6 +176,7 @@ ExportFile export_damaged(const ClusterDir& cluster, const ExportedStore& source
     MemoryDisk disk;
     or_throw(or_throw(Store::open(disk, identity)).claim());  // the store's own identity and head replace these
     copy_intact_records(source.directory, tree, chain, disk);
+    if (const auto any = Store::open_any(disk)) identity.replica = owner_by_identity(cluster, source, any->identity());
     auto store = Store::open(disk, identity);
     if (!store) throw UserError(source.directory.string() + store.error().message.substr(disk.where().size()));
 
@@ -192,10 +225,26 @@ std::optional<Digest> last_root_of(ExportFile& file, const ClusterDir& cluster, 
   return ::read(from.get(), root.bytes.data(), Digest::kSize) == Digest::kSize ? std::optional(root) : std::nullopt;
 }
 
+// Without the key of a present member, the file stays unsigned.
+void sign_as_member(ExportFile& file, const ClusterDir& cluster) {
+  const Configuration latest = audit::chain_with(file, cluster.config.chain()).latest().configuration;
+  const Member* const member = latest.member(file.replica);
+  if (member == nullptr) return;
+  const std::filesystem::path data_dir = cluster.replica_dir(file.replica);
+  file.origin.value().is_marked_as_liar = cluster.config.fault_injection && is_marked_as_liar(data_dir, latest.number);
+
+  const KeyFiles files(data_dir);
+  std::vector<SecretKeys> held = files.spares();  // a crash may come before the new keys are the current ones
+  if (const std::optional<SecretKeys> current = files.current()) held.push_back(*current);
+  for (const SecretKeys& keys : held) {
+    if (keys.public_keys() == member->keys()) audit::sign_export(file, keys);
+  }
+}
+
 }  // namespace
 
-ExportFile export_store(const ClusterDir& cluster, const ExportSource& source, const std::string& path,
-                        const Program& program, std::chrono::milliseconds timeout) {
+WrittenExport export_store(const ClusterDir& cluster, const ExportSource& source, const std::string& path,
+                           const Program& program, std::chrono::milliseconds timeout) {
   expect_secure(cluster.config);
   or_throw(can_write_new_file(path));
   const ExportedStore store = examine_source(cluster, source);
@@ -208,12 +257,13 @@ ExportFile export_store(const ClusterDir& cluster, const ExportSource& source, c
   origin.group_slot = std::max(origin.group_slot, freshness.group_slot);
   origin.was_live = freshness.is_live || is_locked(store.directory);
   origin.was_cut_off = freshness.is_cut_off;
-  origin.is_old_copy = source.replica && (source.directory || is_marked_as_old_copy(store.directory));
+  origin.is_old_copy = store.is_in_place ? is_marked_as_old_copy(store.directory) : file.replica != follower_id();
   origin.is_incomplete = store.damage.has_value();
   origin.last_root = last_root_of(file, cluster, program);
+  if (store.is_in_place) sign_as_member(file, cluster);
 
   or_throw(write_new_file(path, audit::encode(file), cluster.dir));
-  return file;
+  return {std::move(file), store.directory, store.unreadable};
 }
 
 }  // namespace breakwater

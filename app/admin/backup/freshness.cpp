@@ -1,10 +1,12 @@
 #include "app/admin/backup/freshness.hpp"
 
 #include <algorithm>
+#include <thread>
 
 #include "app/admin/health/group_status.hpp"
 #include "app/admin/reconfig/discovery.hpp"
 #include "app/node/monitoring/health.hpp"
+#include "sdk/config/key_files.hpp"
 
 namespace breakwater {
 
@@ -26,7 +28,26 @@ bool reports_no_quorum(const StatusReport& report, const Configuration& configur
          report.cause == WaitCause::leader || report.cause == WaitCause::members;
 }
 
+// A replica that has just started needs a moment to hear the others.
+std::optional<StatusReport> ask_settled_health(const std::filesystem::path& data_dir,
+                                               const Configuration& configuration) {
+  const auto deadline = std::chrono::steady_clock::now() + kFreshnessTimeout;
+  for (;; std::this_thread::sleep_for(kFreshnessGrace)) {
+    std::optional<StatusReport> report = ask_health(data_dir, kFreshnessTimeout);
+    if (!report || !reports_no_quorum(*report, configuration) || std::chrono::steady_clock::now() >= deadline)
+      return report;
+  }
+}
+
 }  // namespace
+
+// Unauthenticated peers may crowd out an anonymous query, so this also asks with a client's key.
+bool group_still_answers(const ClusterDir& cluster) {
+  if (is_stopped(cluster)) return false;
+  if (answers_anonymous_query(cluster, kFreshnessTimeout)) return true;
+  return local_client_name(cluster.dir, cluster.config.clients) &&
+         !ask_group(cluster, kFreshnessTimeout, false).reports.empty();
+}
 
 Freshness ask_freshness(const ClusterDir& cluster, ReplicaId owner, bool runs) {
   const std::optional<GroupStatus> group = ask_group_if_permitted(cluster);
@@ -42,7 +63,7 @@ Freshness ask_freshness(const ClusterDir& cluster, ReplicaId owner, bool runs) {
     return freshness;
   }
 
-  std::optional<StatusReport> own = ask_health(cluster.replica_dir(owner), kFreshnessTimeout);
+  std::optional<StatusReport> own = ask_settled_health(cluster.replica_dir(owner), latest.configuration);
   if (!own && group && group->reports.contains(owner)) own = group->reports.at(owner);
   if (own) freshness.group_slot = std::max(freshness.group_slot, own->chosen);
   freshness.is_cut_off = own ? reports_no_quorum(*own, latest.configuration) : !quorum_answers;

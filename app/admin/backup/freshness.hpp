@@ -15,4 +15,7 @@ struct Freshness {
 // read, or a busy group would always seem to be ahead. Without a client's key on this machine, it learns less.
 Freshness ask_freshness(const ClusterDir& cluster, ReplicaId owner, bool runs);
 
+// Whether any replica answers, or a quorum if this machine has no client's key. It waits a few seconds at most.
+bool group_still_answers(const ClusterDir& cluster);
+
 }  // namespace breakwater

@@ -5,9 +5,10 @@
 
 #include "app/admin/backup/local_copies.hpp"
 #include "app/admin/stores/former_stores.hpp"
+#include "app/node/restore_marks.hpp"
 #include "core/text/plural.hpp"
 #include "core/text/printable.hpp"
-#include "store/files/durable_file.hpp"
+#include "sdk/audit/fault_margin.hpp"
 
 namespace breakwater {
 
@@ -15,26 +16,39 @@ namespace {
 
 using Sentences = std::vector<std::string>;
 
-constexpr std::string_view kRestoredMark = "restored-as-";
+// The options with which 'store export' reads each of them.
+struct StoresToExport {
+  std::vector<std::string> ahead, unreadable;
+};
 
-std::string restored_mark_of(const Digest& id) {
-  return fmt::format("{}{}", kRestoredMark, to_hex(id.view().first(8)));
+StoresToExport stores_to_export(SequenceNumber last, const ClusterDir& old) {
+  StoresToExport found;
+  const auto examine = [&](ReplicaId id, const std::filesystem::path& store, const std::string& option) {
+    const std::optional<SequenceNumber> own = last_slot_in(old, id, store);
+    if (own > last) found.ahead.push_back(option);
+    if (!own && is_unreadable_copy(old, id, store)) found.unreadable.push_back(option);
+  };
+  for (const ReplicaId id : old.data_dir_ids())
+    examine(id, old.replica_dir(id) / "store", fmt::format("--replica {}", id.value));
+  for (const std::filesystem::path& dir : follower_dirs(old)) {
+    std::vector<std::filesystem::path> stores = former_stores(dir).found;
+    stores.push_back(dir / "store");
+    for (const std::filesystem::path& store : stores)
+      examine(follower_id(), store, "--from " + printable(store.string()));
+  }
+  return found;
+}
+
+void name_unreadable_stores(const std::vector<std::string>& options, const ClusterDir& old, Sentences& out) {
+  if (options.empty()) return;
+  out.push_back(
+      fmt::format("The plan cannot read {} in {}. Unless you have done so, run 'store export' with {}, and make a new "
+                  "plan with those files too.",
+                  plural(options.size(), "store"), old.dir.string(), fmt::join(options, ", then with ")));
 }
 
 // A store with later slots is no reason to refuse: after a fork, the operators choose one history.
-void warn_of_stores_ahead(SequenceNumber last, const ClusterDir& old, Sentences& out) {
-  std::vector<std::string> options;
-  for (const ReplicaId id : old.data_dir_ids()) {
-    if (last_slot_in(old, id, old.replica_dir(id) / "store") > last)
-      options.push_back(fmt::format("--replica {}", id.value));
-  }
-  for (const std::filesystem::path& dir : reader_dirs(old)) {
-    std::vector<std::filesystem::path> stores = former_stores(dir).found;
-    stores.push_back(dir / "store");
-    for (const std::filesystem::path& store : stores) {
-      if (last_slot_in(old, reader_id(), store) > last) options.push_back("--from " + printable(store.string()));
-    }
-  }
+void warn_of_stores_ahead(const std::vector<std::string>& options, const ClusterDir& old, Sentences& out) {
   if (options.empty()) return;
   out.push_back(
       fmt::format("WARNING: this restore loses later slots that are still in {}. To keep them, run 'store export' with "
@@ -43,14 +57,11 @@ void warn_of_stores_ahead(SequenceNumber last, const ClusterDir& old, Sentences&
 }
 
 void warn_of_earlier_restores(const ClusterDir& old, const Digest& own_id, Sentences& out) {
-  std::error_code is_unreadable;
-  for (const auto& entry : std::filesystem::directory_iterator(old.dir, is_unreadable)) {
-    const std::string name = entry.path().filename().string();
-    if (!name.starts_with(kRestoredMark) || name == restored_mark_of(own_id)) continue;
+  for (const RestoreMark& mark : restore_marks(old, own_id)) {
     out.push_back(
         fmt::format("WARNING: this group was restored before, as the group {}. Whatever that group has decided is "
                     "lost, unless you restore that one instead.",
-                    printable(name.substr(kRestoredMark.size()))));
+                    mark.successor));
   }
 }
 
@@ -66,6 +77,11 @@ void warn_of_short_history(const audit::LongestHistory& history, Sentences& out)
                     "of that change. The change and all later slots are lost. Look for stores of the new members, and "
                     "for a later cluster.toml.",
                     last));
+  } else if (history.reached > history.available && !history.claimant.empty()) {
+    out.push_back(
+        fmt::format("{} says, without proof, that the old group reached at least slot {}. All bookings after slot {} "
+                    "are then lost. Leave that file out if you do not trust its host.",
+                    history.claimant, history.reached.value, last));
   } else if (history.reached > history.available) {
     out.push_back(fmt::format("The old group reached at least slot {}. All bookings after slot {} are lost.",
                               history.reached.value, last));
@@ -78,20 +94,22 @@ void warn_of_short_history(const audit::LongestHistory& history, Sentences& out)
 
 void warn_of_weak_survivors(const MergedExports& merged, Sentences& out) {
   const audit::Survivors& survivors = merged.survivors;
+  const audit::LongestHistory& history = merged.history;
   if (survivors.members.size() < survivors.needed) {
     out.push_back(
-        fmt::format("The restore cannot know whether the group decided later slots; those would be lost. It counts the "
-                    "exports of {}, and needs {} to be sure.",
-                    plural(survivors.members.size(), "member"), survivors.needed));
-  } else if (survivors.last_known < merged.history.reached) {
+        fmt::format("The restore cannot know whether the group went beyond slot {}; later slots would be lost. It "
+                    "counts the exports of {}, and needs {} to be sure.",
+                    std::max(history.reached, history.available).value, plural(survivors.members.size(), "member"),
+                    survivors.needed));
+  } else if (survivors.last_known < history.reached) {
     out.push_back(
-        fmt::format("No survivor knows slot {}, which the group has decided. So their stores are old copies, and later "
-                    "slots may be lost.",
-                    merged.history.reached.value));
+        fmt::format("No survivor knows slot {}, which the group has decided{}. Their stores are then old copies, and "
+                    "later slots may be lost.",
+                    history.reached.value, history.claimant.empty() ? "" : " according to " + history.claimant));
   }
-  if (survivors.convicted.size() > merged.known.quorums().f)
+  if (fault_margin(merged.known.quorums(), merged.known.descriptor().signs, survivors.liars.size()).is_compromised)
     out.emplace_back(
-        "More replicas are convicted than the group tolerates. It may have forked, and the other history would be "
+        "More replicas count as liars than the group tolerates. It may have forked, and the other history would be "
         "lost.");
 }
 
@@ -109,9 +127,13 @@ void explain_undecided(const audit::LongestHistory& history, bool is_nothing_los
                   decided));
 }
 
-void name_convictions(const MergedExports& merged, Sentences& out) {
+void name_liars(const MergedExports& merged, Sentences& out) {
   for (const auto& [id, member] : merged.known.replicas) {
-    if (!merged.survivors.convicted.contains(id)) continue;
+    if (!merged.survivors.liars.contains(id)) continue;
+    if (!merged.survivors.convicted.contains(id)) {
+      out.push_back(fmt::format("The old replica {} was told to lie or ran a mutant, and counts as a liar.", id.value));
+      continue;
+    }
     out.push_back(
         fmt::format("WARNING: the old replica {} at {}:{} is convicted of lying. The new group begins without "
                     "convictions, so give that host no member unless you have removed the cause.",
@@ -123,7 +145,12 @@ void name_convictions(const MergedExports& merged, Sentences& out) {
 
 LossReport report_loss(const MergedExports& merged, const ClusterDir& old, const Digest& own_id) {
   Sentences out;
-  warn_of_stores_ahead(merged.history.available, old, out);
+  if (merged.group_answers)
+    out.emplace_back(
+        "WARNING: replicas of the old group still answer, and whatever they decide is lost. Stop them all, export them "
+        "again, and make a new plan.");
+  const StoresToExport stores = stores_to_export(merged.history.available, old);
+  warn_of_stores_ahead(stores.ahead, old, out);
   warn_of_earlier_restores(old, own_id, out);
   warn_of_short_history(merged.history, out);
   warn_of_weak_survivors(merged, out);
@@ -131,22 +158,20 @@ LossReport report_loss(const MergedExports& merged, const ClusterDir& old, const
   if (is_nothing_lost) {
     out.push_back(
         fmt::format("Every quorum includes a survivor ({}). So no answered call is lost, unless a survivor lies, has "
-                    "run since its export, or was exported from an older copy of its disk.",
+                    "run since its export, or was exported from an older copy of its disk, or the group was restored "
+                    "before from another directory.",
                     listed(merged.survivors.members)));
   }
 
   for (const auto& [name, why] : merged.survivors.others)
     out.push_back(fmt::format("{} adds its slots, but does not count as a survivor: {}.", name, why));
+  name_unreadable_stores(stores.unreadable, old, out);
   explain_undecided(merged.history, is_nothing_lost, out);
-  name_convictions(merged, out);
+  name_liars(merged, out);
   const Chain chain = merged.known.chain();
   if (const EngineDescriptor& engine = chain.of_slot(merged.history.last).configuration.descriptor(); !engine.signs)
     out.push_back(fmt::format("{} signs nothing, so take exports only from hosts that you trust.", engine.title));
   return {is_nothing_lost, std::move(out)};
-}
-
-void mark_as_restored(const ClusterDir& old, const Digest& id) {
-  static_cast<void>(write_durably(old.dir / restored_mark_of(id), {}, {.owner_of = old.dir}));
 }
 
 }  // namespace breakwater

@@ -11,17 +11,15 @@ struct MergedExports {
   ClusterConfig known;  // they may know later configurations and clients than cluster.toml
   audit::LongestHistory history;
   audit::Survivors survivors;
+  bool group_answers = false;  // the old group was asked, and still runs
 };
 
 struct LossReport {
-  bool is_nothing_lost = false;  // exactly if a sentence says so
-  std::vector<std::string> sentences;
+  bool is_nothing_lost = false;        // exactly if a sentence says so
+  std::vector<std::string> sentences;  // the first one says why
 };
 
 // It also looks for later slots and for earlier restores in `old`. `own_id` is the new group's, if it has one yet.
 LossReport report_loss(const MergedExports& merged, const ClusterDir& old, const Digest& own_id = {});
-
-// Notes in `old` that the group `id` replaces it, so that a second restore warns. A read-only directory is no error.
-void mark_as_restored(const ClusterDir& old, const Digest& id);
 
 }  // namespace breakwater

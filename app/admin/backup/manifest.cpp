@@ -19,7 +19,7 @@ void read_hex_word(std::istream& in, auto& value) {
 }  // namespace
 
 Digest Manifest::id() const {
-  return hash("restored group", as_bytes(Manifest{replaces, last_state, {}, toml, is_cut, fences_all}.text()));
+  return hash("restored group", as_bytes(Manifest{replaces, last_state, {}, toml, has_until, fences_all}.text()));
 }
 
 // Members sign the same statement when a configuration ends. The signer's role tells the two apart.
@@ -48,7 +48,7 @@ ClusterConfig Manifest::group(const std::string& file) const {
 std::string Manifest::text() const {
   std::string out = fmt::format("breakwater-restore 1\nreplaces {}\nsnapshot {} {}\n", to_hex(replaces.view()),
                                 last_state.slot.value, to_hex(last_state.root.view()));
-  if (is_cut) out += "until\n";
+  if (has_until) out += "until\n";
   if (fences_all) out += "fence\n";
   for (const auto& [id, signature] : signatures) out += fmt::format("signature {} {}\n", id, to_hex(signature.view()));
   return out + "\n" + toml;
@@ -67,7 +67,7 @@ Manifest read_manifest(const std::string& file) {
   read_hex_word(in >> word >> word >> word, manifest.replaces);
   read_hex_word(in >> word >> manifest.last_state.slot.value, manifest.last_state.root);
   while (in >> word) {
-    if (word == "until") manifest.is_cut = true;
+    if (word == "until") manifest.has_until = true;
     else if (word == "fence") manifest.fences_all = true;
     else if (std::uint32_t id = 0; in >> id) read_hex_word(in, manifest.signatures[id]);
   }

@@ -10,7 +10,7 @@ namespace breakwater {
 //   breakwater-restore 1
 //   replaces <the old group's id>
 //   snapshot <its slot> <its root>
-//   until                                               (if `is_cut`)
+//   until                                               (if `has_until`)
 //   fence                                               (if `fences_all`)
 //   signature <an operator's client id> <signature>     (any number of them)
 //   <an empty line, and the new cluster.toml with an id of zeros>
@@ -19,7 +19,7 @@ struct Manifest {
   FirstState last_state;  // of the old group; the file calls it "snapshot"
   Signatures signatures;
   std::string toml;
-  bool is_cut = false;      // the plan leaves out what the exports have after `last_state`
+  bool has_until = false;   // the plan leaves out what the exports have after `last_state`
   bool fences_all = false;  // slots may be lost, so the first state ends all leases and epochs
 
   // The new group's id is a digest of everything but the signatures.

@@ -6,17 +6,18 @@
 #include <algorithm>
 
 #include "app/admin/backup/backup.hpp"
+#include "app/admin/backup/freshness.hpp"
 #include "app/admin/backup/local_copies.hpp"
-#include "app/admin/health/group_status.hpp"
+#include "app/admin/health/health_check.hpp"
 #include "app/admin/init.hpp"
 #include "app/admin/ownership.hpp"
 #include "app/admin/reconfig/data_dirs.hpp"
-#include "app/admin/reconfig/discovery.hpp"
 #include "app/admin/reconfig/key_request.hpp"
 #include "app/admin/stores/proof_file.hpp"
 #include "app/admin/stores/store_files.hpp"
 #include "app/admin/stores/supported_lmdb.hpp"
 #include "app/node/os/clocks.hpp"
+#include "app/node/restore_marks.hpp"
 #include "booking/control_plane.hpp"
 #include "sdk/config/key_files.hpp"
 #include "store/files/durable_file.hpp"
@@ -26,7 +27,8 @@ namespace breakwater {
 
 namespace {
 
-MergedExports merge_exports(const ClusterDir& old, const RestoreInput& input, std::optional<SequenceNumber> until) {
+MergedExports merge_exports(const ClusterDir& old, const RestoreInput& input, std::optional<SequenceNumber> until,
+                            AgreedTime planned_at) {
   auto [chain, exports] = read_exports(input.exports, old, audit::Uncertified::accept);
   for (auto& [path, file] : exports) {
     if (!file.origin || file.origin->was_live) continue;
@@ -39,10 +41,11 @@ MergedExports merge_exports(const ClusterDir& old, const RestoreInput& input, st
   if (!history->unproven.empty() && !input.trusts_state) {
     throw refused(
         fmt::format("nothing proves the state in {}, which claims the latest slots; add the exports of other "
-                    "survivors, or leave that file out, or give --trust-state if its replica does not lie",
+                    "stores, or leave that file out, or give --trust-state if its replica does not lie",
                     history->unproven));
   }
-  audit::Survivors survivors = audit::survivors_among(exports, group, *history, kSystemClocks.wall_time());
+  audit::Survivors survivors =
+      audit::survivors_among(exports, group, *history, planned_at, marked_liars(old, chain.latest().configuration));
   MergedExports merged{old.config, std::move(*history), std::move(survivors)};
   merged.known.move_to(chain);
   merge(merged.known.clients, merged.history.clients);
@@ -60,9 +63,9 @@ SequenceNumber slot_of_now() { return SequenceNumber(kSystemClocks.wall_time().v
 constexpr std::uint64_t kMaxSlotJump = 1'000'000'000'000;
 
 // If this clock or that of an earlier plan is wrong, a random jump makes it unlikely that two restores share slots.
-SequenceNumber first_slot_after(SequenceNumber last, std::uint64_t checkpoint_interval) {
+SequenceNumber first_slot_after(SequenceNumber last, SequenceNumber planned_at, std::uint64_t checkpoint_interval) {
   // Members serve the first state until their next checkpoint, and all gateways fetch it at once.
-  const SequenceNumber now(slot_of_now().value / checkpoint_interval * checkpoint_interval);
+  const SequenceNumber now(planned_at.value / checkpoint_interval * checkpoint_interval);
   return now > last ? now : last.plus(kMaxSlotJump - random_u64() % (kMaxSlotJump / 2));
 }
 
@@ -88,8 +91,8 @@ audit::Leaves first_leaves(audit::Leaves leaves, const ClusterConfig& next, cons
   return leaves;
 }
 
-// A plan chooses only the members, the settings and the first slot. The rest follows from the old group and the
-// exports. This takes the leaves out of `merged`, because they may fill gigabytes.
+// A plan chooses the members, the settings, the first slot, an earlier end of the history, and whether leases end. The
+// rest follows from the old group and the exports. This takes the leaves out of `merged`: they may fill gigabytes.
 ClusterConfig successor_of(MergedExports& merged, const Manifest& manifest, const Configuration& chosen,
                            SequenceNumber slot) {
   ClusterConfig known = merged.known;
@@ -117,13 +120,41 @@ std::map<ReplicaId, Member> requested_members(const std::vector<std::string>& re
   return members;
 }
 
-// Unauthenticated peers may crowd out an anonymous query, so this also asks with the operator's key.
 void expect_old_group_stopped(const ClusterDir& old) {
-  constexpr std::chrono::seconds kTimeout{2};
-  if (is_stopped(old)) return;
-  if (!answers_anonymous_query(old, kTimeout) && ask_group(old, kTimeout, false).reports.empty()) return;
+  if (!group_still_answers(old)) return;
   throw refused(
       "replicas of the old group still answer, and two groups would sell the same suites; stop them all first");
+}
+
+// Asking takes seconds, so this asks the old group only before it would claim that nothing is lost.
+LossReport report_loss_after_asking(MergedExports& merged, const ClusterDir& old, const Digest& own_id = {}) {
+  const LossReport loss = report_loss(merged, old, own_id);
+  merged.group_answers = loss.is_nothing_lost && group_still_answers(old);
+  return merged.group_answers ? report_loss(merged, old, own_id) : loss;
+}
+
+// Returns the slot above which a new group must begin.
+SequenceNumber last_used_slot(const MergedExports& merged, const ClusterDir& old) {
+  SequenceNumber last = merged.history.last;
+  for (const RestoreMark& mark : restore_marks(old)) last = std::max(last, mark.applied_at);
+  return last;
+}
+
+void expect_plan_still_holds(const Manifest& manifest, const LossReport& loss, const ClusterDir& old,
+                             const RestoreInput& input) {
+  const SequenceNumber first = manifest.group(input.manifest).first_state.slot;
+  for (const RestoreMark& mark : restore_marks(old, manifest.id())) {
+    if (first > mark.applied_at) continue;
+    throw refused(
+        fmt::format("{} was planned before this group was restored as the group {}, so fencing tokens could repeat; "
+                    "keep that group, or make a new plan with this --dir",
+                    input.manifest, mark.successor));
+  }
+  if (manifest.fences_all || loss.is_nothing_lost) return;
+  throw refused(
+      fmt::format("{} lets leases and epochs go on, but slots may be lost; give the same exports as to 'plan', or make "
+                  "a new plan with this --dir. {}",
+                  input.manifest, loss.sentences.front()));
 }
 
 void expect_manifest_for(const Manifest& manifest, const ClusterDir& old, const RestoreInput& input) {
@@ -137,8 +168,10 @@ void expect_manifest_for(const Manifest& manifest, const ClusterDir& old, const 
 
 MergedExports merge_exports_for(const Manifest& manifest, const ClusterDir& old, const RestoreInput& input) {
   expect_manifest_for(manifest, old, input);
-  const auto until = manifest.is_cut ? std::optional(manifest.last_state.slot) : std::nullopt;
-  MergedExports merged = merge_exports(old, input, until);
+  const auto until = manifest.has_until ? std::optional(manifest.last_state.slot) : std::nullopt;
+  // The exports do not age after the plan, or a slow restore could not be finished.
+  const SequenceNumber planned_at = std::min(manifest.group(input.manifest).first_state.slot, slot_of_now());
+  MergedExports merged = merge_exports(old, input, until, AgreedTime(planned_at.value));
   if (FirstState{merged.history.last, merged.history.root} == manifest.last_state) return merged;
   throw UserError(
       fmt::format("these exports end at slot {}, and {} begins from another state, of slot {}; give the same "
@@ -182,7 +215,8 @@ RestorePlan plan_restore(const ClusterDir& old, const RestoreInput& input, const
   or_throw(can_write_new_file(input.manifest));
   if (std::filesystem::exists(input.into) && !std::filesystem::is_empty(input.into))
     throw UserError(fmt::format("--into {} is not empty; name a new directory", input.into.string()));
-  MergedExports merged = merge_exports(old, input, until);
+  const SequenceNumber now = slot_of_now();
+  MergedExports merged = merge_exports(old, input, until, AgreedTime(now.value));
   const ClusterConfig& known = merged.known;
   ChangeOptions without_requests = options;
   without_requests.requests.clear();
@@ -199,11 +233,12 @@ RestorePlan plan_restore(const ClusterDir& old, const RestoreInput& input, const
   }
   fit_log_window(chosen, known.limits);
   Manifest manifest{old.config.cluster, {merged.history.last, merged.history.root}, {}, {}};
-  const LossReport loss = report_loss(merged, old);
-  manifest.is_cut = merged.history.available > merged.history.last;
+  const LossReport loss = report_loss_after_asking(merged, old);
+  manifest.has_until = merged.history.available > merged.history.last;
   manifest.fences_all = !loss.is_nothing_lost;
-  const ClusterConfig next = successor_of(merged, manifest, chosen,
-                                          first_slot_after(merged.history.last, chosen.protocol.checkpoint_interval));
+  const ClusterConfig next =
+      successor_of(merged, manifest, chosen,
+                   first_slot_after(last_used_slot(merged, old), now, chosen.protocol.checkpoint_interval));
   if (const auto error = validation_error(next)) throw UserError("--request: " + *error);
   manifest.toml = to_toml(next);
   manifest.group("the new cluster.toml");
@@ -220,7 +255,7 @@ RestorePlan sign_restore(const ClusterDir& old, const RestoreInput& input, const
   MergedExports merged = merge_exports_for(manifest, old, input);
   const ClusterConfig next = manifest.group(input.manifest);
   const SequenceNumber first = next.first_state.slot, last = merged.history.last;
-  if (first <= last || first > std::max(last, slot_of_now()).plus(kMaxSlotJump))
+  if (first <= last || first > std::max(last_used_slot(merged, old), slot_of_now()).plus(kMaxSlotJump))
     throw refused(input.manifest +
                   " has a first slot that does not fit the time; check the clocks, and make a new plan");
   if (to_toml(successor_of(merged, manifest, next, first)) != manifest.toml) {
@@ -229,7 +264,9 @@ RestorePlan sign_restore(const ClusterDir& old, const RestoreInput& input, const
                     "the latest cluster.toml",
                     input.manifest, old.cluster_file().string()));
   }
-  const LossReport loss = report_loss(merged, old, manifest.id());
+  const LossReport loss =
+      as.empty() ? report_loss_after_asking(merged, old, manifest.id()) : report_loss(merged, old, manifest.id());
+  expect_plan_still_holds(manifest, loss, old, input);
   if (as.empty()) return plan_of(std::move(manifest), merged, loss);
   const SecretKeys keys = keys_of_client(old, as);
   const auto& [id, signer] = *old.config.client_named(as);
@@ -253,6 +290,7 @@ ClusterDir apply_restore(const ClusterDir& old, const RestoreInput& input) {
         "group's latest cluster.toml",
         count, old.cluster_file().string(), input.manifest, needed));
   }
+  expect_plan_still_holds(manifest, report_loss(merged, old, manifest.id()), old, input);
   ClusterDir cluster{input.into, manifest.group(input.manifest)};
   cluster.config.log = old.config.log;
   const audit::ExportFile first{.sequence = cluster.config.first_state.slot,
@@ -265,7 +303,7 @@ ClusterDir apply_restore(const ClusterDir& old, const RestoreInput& input) {
     std::filesystem::permissions(cluster.dir, std::filesystem::perms::owner_all);
   act_as_owner_of(cluster.dir);
   for (const ReplicaId id : members_to_fill(cluster)) fill_store(cluster, id, first, true);
-  mark_as_restored(old, manifest.id());
+  mark_as_restored(old, manifest.id(), std::max(first.sequence, slot_of_now()));
   if (std::filesystem::exists(cluster.cluster_file())) return cluster;
   for (const char* name : {"clients", "gateway-token"}) {
     if (::access((old.dir / name).c_str(), R_OK) != 0) continue;

@@ -33,7 +33,7 @@ const Reconfiguration* reconfiguration_at(SequenceNumber n, const Chain& chain) 
 std::expected<Chain, std::string> carried_chain(const ExportFile& file, const Chain& trusted) {
   Chain carried = trusted.up_to(trusted.entries().front());
   for (const Reconfiguration& reconfiguration : file.reconfigurations) {
-    if (reconfiguration.slot > file.last_decided())
+    if (reconfiguration.slot > file.last_held())
       return std::unexpected("it carries a reconfiguration after its last slot");
     const auto added = carried.add(reconfiguration);
     if (!added) return std::unexpected(fmt::format("its {}", added.error()));
@@ -99,9 +99,11 @@ std::optional<std::string> refusal_of_slots(const ExportFile& file, const Audite
   }
   for (const auto& [later, record] : file.after_gap) {
     if (later <= n) return "its slots are out of order";
-    if (auto refusal = refusal_of_decided(later, record, group.latest())) return refusal;
+    if (auto refusal = refusal_of_decided(later, record, group.of_slot(later))) return refusal;
   }
-  const auto holds = [&](const Bytes& record) { return verified_undecided(record, group.latest()).has_value(); };
+  const auto holds = [&](const Bytes& record) {
+    return verified_undecided(record, group.of_slot(n.next())).has_value();
+  };
   if (!std::ranges::all_of(file.undecided, holds)) return "the proof of an undecided slot does not hold";
   return std::nullopt;
 }
@@ -231,29 +233,26 @@ void drop_broken_votes(ExportFile& file, const Period& period) {
   }
 }
 
-// Another export may fill the gap.
-void read_after_gap(const Store& store, const Period& period, ExportFile& file) {
+// Another export may fill the gap. Beyond the end of the store's own configuration, an unsigned slot may be void.
+void read_after_gap(const Store& store, const AuditedGroup& group, ExportFile& file) {
+  const Reconfiguration* const ahead = reconfiguration_ahead_of(group, store);
   static_cast<void>(
       store.scan(Table::archive, sequence_key(file.last_decided().next()), [&](ByteView key, ByteView record) {
         const std::optional<SequenceNumber> n = sequence_of_key(key);
-        if (!n || period.ends_before(*n)) return false;
-        if (!refusal_of_decided(*n, record, period)) file.after_gap.try_emplace(*n, record.begin(), record.end());
+        if (!n) return false;
+        const Period& period = group.of_slot(*n);
+        const bool may_be_void = ahead != nullptr && *n > ahead->slot && !period.signatures;
+        if (!may_be_void && !refusal_of_decided(*n, record, period))
+          file.after_gap.try_emplace(*n, record.begin(), record.end());
         return true;
       }));
+
+  for (const Reconfiguration& end : group.chain()->reconfigurations()) {
+    if (end.slot > file.last_decided() && end.slot <= file.last_held()) file.reconfigurations.push_back(end);
+  }
 }
 
-}  // namespace
-
-const Reconfiguration* ExportFile::reconfiguration() const {
-  const auto found = std::ranges::find(reconfigurations, sequence, &Reconfiguration::slot);
-  return found == reconfigurations.end() ? nullptr : &*found;
-}
-
-std::optional<StoredSlot> verified_undecided(ByteView record, const Period& period) {
-  return period.signatures ? period.signatures->verify_undecided(record) : period.replay.format.decode_slot(record);
-}
-
-Bytes encode(const ExportFile& file) {
+Writer encode_unsigned(const ExportFile& file) {
   Writer out;
   out.raw(as_bytes(kMagic)).u32(file.format).fixed(file.cluster).text(file.engine);
   out.u64(file.sequence.value).fixed(file.root).u8(file.certificate ? 1 : 0);
@@ -274,8 +273,38 @@ Bytes encode(const ExportFile& file) {
     out.u64(file.after_gap.size());
     for (const auto& [n, record] : file.after_gap) out.u64(n.value).blob(record);
   }
+  return out;
+}
+
+Digest digest_to_sign(const ExportFile& file) { return hash("export of a member", encode_unsigned(file).bytes()); }
+
+}  // namespace
+
+const Reconfiguration* ExportFile::reconfiguration() const {
+  const auto found = std::ranges::find(reconfigurations, sequence, &Reconfiguration::slot);
+  return found == reconfigurations.end() ? nullptr : &*found;
+}
+
+std::optional<StoredSlot> verified_undecided(ByteView record, const Period& period) {
+  return period.signatures ? period.signatures->verify_undecided(record) : period.replay.format.decode_slot(record);
+}
+
+Bytes encode(const ExportFile& file) {
+  Writer out = encode_unsigned(file);
+  if (file.origin) out.u8(file.signature.has_value());
+  if (file.origin && file.signature) out.fixed(*file.signature);
   out.fixed(sum_of(out.bytes()));
   return out.take();
+}
+
+void sign_export(ExportFile& file, const SecretKeys& keys) {
+  file.signature = SigningKey::from_seed(keys.seed).sign(digest_to_sign(file).view());
+}
+
+bool is_signed_by_member(const ExportFile& file, const Configuration& configuration) {
+  const Member* const member = configuration.member(file.replica);
+  return file.signature && member != nullptr && !member->is_vacant() &&
+         verify_ed25519(member->key, digest_to_sign(file).view(), *file.signature);
 }
 
 std::expected<ExportFile, std::string> decode_export(ByteView bytes) {
@@ -315,6 +344,7 @@ std::expected<ExportFile, std::string> decode_export(ByteView bytes) {
     file.origin = decode_origin(in);
     for (auto left = in.u64(); left > 0 && !in.failed(); --left)
       file.after_gap.insert({SequenceNumber(in.u64()), read_blob()});
+    if (in.flag()) file.signature = in.fixed<Signature>();
   }
   in.fixed<Digest>();
   if (!in.finished() || !std::ranges::equal(encode(file), bytes)) return std::unexpected("it does not decode");
@@ -389,10 +419,8 @@ std::optional<ExportFile> make_incomplete_export(Store& store, Chain trusted) {
   for (ExportFile& file : beginnings) {
     if (!read_content(store, trusted, checkpoint, file) || !has_all_leaves(file, store, trusted)) continue;
     drop_unproven_slots(file, group);
-    const Period& period = group.of_slot(file.last_decided().next());
-    drop_broken_votes(file, period);
-    const Reconfiguration* const ahead = reconfiguration_ahead_of(group, store);
-    if (ahead == nullptr || file.last_decided() < ahead->slot) read_after_gap(store, period, file);
+    drop_broken_votes(file, group.of_slot(file.last_decided().next()));
+    read_after_gap(store, group, file);
     Origin origin;
     origin.is_incomplete = true;
     file.set_origin(std::move(origin));
@@ -402,7 +430,7 @@ std::optional<ExportFile> make_incomplete_export(Store& store, Chain trusted) {
 }
 
 AgreedTime time_of_last_slot(const ExportFile& file, const Chain& chain) {
-  const auto leaf = std::ranges::find(file.leaves, to_bytes("t"), &Leaves::value_type::first);  // see Application
+  const auto leaf = std::ranges::find(file.leaves, kTimeKey, &Leaves::value_type::first);
   AgreedTime time(leaf == file.leaves.end() ? 0 : Reader(leaf->second).u64());
   SequenceNumber n = file.sequence;
   for (const Bytes& record : file.decided) {

@@ -2,6 +2,7 @@
 // only the public keys in cluster.toml, and it can become the store of a replica on any machine.
 #pragma once
 
+#include "crypto/keys.hpp"
 #include "sdk/audit/export/origin.hpp"
 #include "sdk/audit/first_state.hpp"
 #include "store/store.hpp"
@@ -18,7 +19,7 @@ struct ExportFile {
   std::optional<Certificate> certificate = {};  // a quorum's signatures on the root, if replicas sign
   Bytes slot = {};                              // the archive's record of slot `sequence`
   Leaves leaves;                                // in key order
-  // From the first configuration on, all reconfigurations up to last_decided(). One at `sequence` certifies the root.
+  // From the first configuration on, all reconfigurations up to last_held(). One at `sequence` certifies the root.
   std::vector<Reconfiguration> reconfigurations = {};
 
   std::uint32_t format = 3;            // 1 and 2 are of version 1.0.0, and lack the fields below
@@ -29,9 +30,12 @@ struct ExportFile {
   // already: the archive is written a little later, and other replicas may have learned of the decision first.
   std::vector<Bytes> undecided = {};
 
-  // Format 4 adds these two.
+  // Format 4 adds these three.
   std::optional<Origin> origin = {};
   std::map<SequenceNumber, Bytes> after_gap = {};  // the archive's intact records after a damaged one
+  std::optional<Signature> signature = {};         // of `replica`, on all of the above
+
+  bool is_authentic = false;  // not in the file: its reader has found is_signed_by_member()
 
   void set_origin(Origin known) {
     format = 4;
@@ -39,6 +43,7 @@ struct ExportFile {
   }
   bool is_incomplete() const { return origin && origin->is_incomplete; }
   SequenceNumber last_decided() const { return sequence.plus(decided.size()); }
+  SequenceNumber last_held() const { return after_gap.empty() ? last_decided() : after_gap.rbegin()->first; }
   // Null unless the checkpoint is at a reconfiguration.
   const Reconfiguration* reconfiguration() const;
 };
@@ -50,10 +55,15 @@ enum class Uncertified { refuse, accept };
 // the certificate, if so | slot blob | count u64 of leaves, a key blob and a value blob each | from format 2, the
 // reconfigurations | from format 3: replica u32, voted u8 and the signature, if so, then for the decided and the
 // undecided slots a count u64 and a blob each | from format 4: the origin, and a count u64 of slots after a gap, a
-// number u64 and a blob each | digest 32 of all before.
+// number u64 and a blob each, then signed u8 and the signature, if so | digest 32 of all before.
 Bytes encode(const ExportFile& file);
 // The error says briefly what is wrong with the bytes.
 std::expected<ExportFile, std::string> decode_export(ByteView bytes);
+
+// Signs a finished file of format 4. No vote has the length or the hash domain of what this signs.
+void sign_export(ExportFile& file, const SecretKeys& keys);
+// Whether the member `file.replica` has signed it, with its key of this configuration.
+bool is_signed_by_member(const ExportFile& file, const Configuration& configuration);
 
 // Returns the reason why a reader who trusts `trusted` must not trust the file, or nothing. That chain may be older or
 // newer than the file. A file is refused if it belongs to another group or history, its leaves do not hash to its root,

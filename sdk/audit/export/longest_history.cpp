@@ -17,8 +17,10 @@ using SlotMap = std::map<SequenceNumber, StoredSlot>;
 constexpr std::string_view kChooseHistory = "audit the stores, and give only the exports of the history to keep";
 
 // An export does not know the changes that came after it. What it holds beyond the end of its configuration is void.
+// This is the configuration before its gap, if it has one.
 const Period& last_period_of(const ExportFile& file, const AuditedGroup& group) {
-  return group.periods()[file.reconfigurations.size()];
+  const auto is_passed = [&](const Reconfiguration& end) { return end.slot <= file.last_decided(); };
+  return group.periods()[static_cast<std::size_t>(std::ranges::count_if(file.reconfigurations, is_passed))];
 }
 
 std::vector<StoredSlot> decided_in(const ExportFile& file, const AuditedGroup& group) {
@@ -38,9 +40,9 @@ std::expected<SlotMap, std::string> merge_decided(const Exports& exports, const 
   std::map<SequenceNumber, std::string_view> source;
   for (const auto& [name, file] : exports) {
     std::vector<StoredSlot> slots = decided_in(file, group);
-    const Period& period = last_period_of(file, group);
+    const Period& last_known = group.periods()[file.reconfigurations.size()];
     for (const auto& [n, record] : file.after_gap) {
-      if (!period.ends_before(n)) slots.push_back(period.replay.format.decode_slot(record).value());
+      if (!last_known.ends_before(n)) slots.push_back(group.of_slot(n).replay.format.decode_slot(record).value());
     }
     for (const StoredSlot& slot : slots) {
       source.try_emplace(slot.sequence, name);
@@ -171,7 +173,7 @@ std::expected<LongestHistory, std::string> longest_history(const Exports& export
   for (const auto& [name, file] : exports) {
     available = std::max(available, end_of_run(slots, file.sequence));
     earliest = std::min(earliest, file.sequence);
-    reached = std::max({reached, file.sequence, file.origin ? file.origin->group_slot : SequenceNumber(0)});
+    reached = std::max(reached, file.sequence);
   }
   const SequenceNumber limit = until.value_or(available);
   if (limit < earliest) {
@@ -199,6 +201,11 @@ std::expected<LongestHistory, std::string> longest_history(const Exports& export
   history->decided = std::min(end_of_run(*decided, base.second.sequence), history->last);
   history->available = history->ends_configuration ? history->last : available;
   history->reached = reached;
+  for (const auto& [name, file] : exports) {
+    if (!file.origin || file.origin->group_slot <= history->reached) continue;
+    history->reached = file.origin->group_slot;
+    history->claimant = name;
+  }
   if (!is_proven(base.second, exports, group)) history->unproven = base.first;
   return history;
 }

@@ -14,6 +14,7 @@ void encode_origin(Writer& out, const Origin& origin) {
   }
   out.u64(origin.group_slot.value).u64(origin.transactions);
   out.u8(origin.was_live).u8(origin.was_cut_off).u8(origin.is_old_copy).u8(origin.is_incomplete);
+  out.u8(origin.is_marked_as_liar);
   out.u32(static_cast<std::uint32_t>(origin.evidence.size()));
   for (const Bytes& piece : origin.evidence) out.blob(piece);
 }
@@ -31,7 +32,8 @@ Origin decode_origin(Reader& in) {
   }
   origin.group_slot = SequenceNumber(in.u64());
   origin.transactions = in.u64();
-  for (bool* flag : {&origin.was_live, &origin.was_cut_off, &origin.is_old_copy, &origin.is_incomplete})
+  for (bool* flag :
+       {&origin.was_live, &origin.was_cut_off, &origin.is_old_copy, &origin.is_incomplete, &origin.is_marked_as_liar})
     *flag = in.flag();
   for (std::uint32_t left = in.count(kMaxReplicas, 4); left > 0; --left) {
     const ByteView piece = in.blob(kMaxEvidenceBytes);

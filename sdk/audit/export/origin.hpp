@@ -5,7 +5,7 @@
 
 namespace breakwater::audit {
 
-// Only the evidence is signed. The rest is the word of the host that made the export. A restore uses it to refuse or to
+// Only the evidence is proof. The rest is the word of the host that made the export. A restore uses it to refuse or to
 // claim less, and never to choose a slot or a setting.
 struct Origin {
   AgreedTime made_at;               // by that host's clock
@@ -18,11 +18,12 @@ struct Origin {
   bool was_cut_off = false;         // the group may have had later slots than `group_slot`
   bool is_old_copy = false;         // it may lack votes of its replica
   bool is_incomplete = false;       // the store was damaged
+  bool is_marked_as_liar = false;   // its replica was told to lie or ran a mutant, with its present keys
   std::vector<Bytes> evidence;      // one piece against each convicted member
 };
 
 // made_at u64 | count u32 of settings, two texts each | last_root and votes_in: present u8, and 32 if so | group_slot
-// u64 | transactions u64 | the four flags, u8 each | count u32 of evidence, a blob each.
+// u64 | transactions u64 | the five flags, u8 each | count u32 of evidence, a blob each.
 void encode_origin(Writer& out, const Origin& origin);
 Origin decode_origin(Reader& in);
 

@@ -91,9 +91,9 @@ class Claims(ClaimsTest):
         self.cluster.stop()
         survivors = self.exports(1, 2)
 
-        self.assertTrue(self.plan(survivors + earlier + nightly)["nothing_lost"])
+        self.assertTrue(self.plan(survivors + earlier + nightly, dir=self.cluster.dir)["nothing_lost"])
         self.expect_doubt("before the group had stopped", nightly)
-        self.expect_doubt("does not vote in the latest configuration", earlier + survivors[1:])
+        self.expect_doubt("from an earlier configuration", earlier + survivors[1:])
         self.expect_doubt("exports of 1 member", self.exports(1, 1))
         (self.cluster.replica_dir(1) / "store/refused").touch()
         self.expect_doubt("old copy", self.exports(1, 2))
@@ -137,7 +137,8 @@ class OneEngine(ClaimsTest):
         shutil.move(old / "followers", self.cluster.dir)
         self.cluster.start()
         aside = self.cluster.dir / "followers/changes-1/store.former"
-        self.assertIn(str(aside), self.cluster.run("changes", "--checkpoint").stderr)
+        self.assertIn(f"another group, and was moved to {aside}", self.cluster.run("changes", "--checkpoint").stderr)
+        self.assertIn("--dir must name", self.export("--from", aside, expect=2)[1])
         self.assertEqual(self.plan([self.export("--from", aside, dir=old)[0]], dir=old)["sequence"], slot)
 
     def test_other_settings_are_refused(self):

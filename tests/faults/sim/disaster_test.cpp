@@ -23,6 +23,7 @@ Exports fewest_survivors(Cluster& world, Random& random) {
     if (!store || store->is_empty()) continue;
     audit::ExportFile file = audit::make_export(*store, chain, audit::Uncertified::accept).value();
     file.set_origin(audit::origin_of(*store, group));
+    file.is_authentic = true;
     exports[std::to_string(id.value)] = std::move(file);
   }
   const audit::Survivors survivors = audit::survivors_among(exports, group, {}, AgreedTime());

@@ -161,6 +161,7 @@ BOOST_AUTO_TEST_CASE(a_survivor_was_exported_after_the_last_slot_and_not_long_ag
   const auto counts = [&](std::uint64_t made_in_minute, std::uint64_t planned_in_minute) {
     ExportFile file = export_of(group, 0);
     file.set_origin(origin_of(group[0].store, audited));
+    file.is_authentic = true;
     file.origin->made_at = AgreedTime(made_in_minute * kMinuteUs);
     return !survivors_among({{"a", file}}, audited, history, AgreedTime(planned_in_minute * kMinuteUs)).members.empty();
   };

@@ -189,3 +189,5 @@ class UnreadableSector(OnVolume):
                 self.volume.make_unreadable(self.store / name, offset)
             refusal = self.cluster.run("replica", "--id", 1, expect=2).stderr
             self.assertRegex(refusal, f"is damaged: .*{damage}.*must not vote")
+            export = self.cluster.ask("store", "export", "--replica", 1, self.cluster.tmp / f"{name}.bwc")
+            self.assertTrue(export["incomplete"] and export["last_slot"] > 0)
