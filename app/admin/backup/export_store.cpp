@@ -150,6 +150,12 @@ ExportFile export_sound(const ClusterDir& cluster, const ExportedStore& source, 
 // After a lost transaction, only records that stand alone count: decided slots, evidence, and votes with a certificate.
 void copy_intact_records(const std::filesystem::path& directory, LmdbTree tree, const Chain& chain, MemoryDisk& to) {
   or_throw(to.commit(intact_records(directory / kDataFile, tree)));
+  if (tree == LmdbTree::older) {  // the slots of LMDB's last transaction are in neither that tree nor the log
+    std::vector<Record> slots = intact_records(directory / kDataFile, LmdbTree::newest);
+    std::erase_if(slots, [](const Record& record) { return record.table != Table::archive; });
+    or_throw(to.commit(slots));
+  }
+
   const std::optional<Bytes> manifest = or_throw(to.get(Table::meta, as_bytes(kWalManifestKey)));
   if (!manifest) return;
 

@@ -117,10 +117,11 @@ class Stores(HazardTest):
         wait_until(lambda: "order-19" in self.cluster.run("log", "--replica", 2).stdout, "it is archived")
         self.cluster.end_processes()
         file = self.cluster.replica_dir(2) / "store/data.mdb"
-        for magic in (16, 4096 + 16):
-            damage(file, [magic])
+        magics, names_of_the_meta_table = (16, 4096 + 16), places_of("meta", file)
+        for offset in (*magics, *names_of_the_meta_table):
+            damage(file, [offset])
             self.assertGreaterEqual(self.plan(self.exports(2), "--trust-state")["sequence"], slot)
-            damage(file, [magic])
+            damage(file, [offset])
 
     def test_injected_liars_count_against_the_bound(self):
         self.cluster.launch("--fault-injection")
