@@ -149,7 +149,7 @@ Result BookingMachine::refuse_class(Reason reason, std::span<const BookingId> id
   if (!split->is_fewest && context.extra_work_left < kMaxExtraWork / 2) return refused(Reason::too_much_at_once);
 
   Result result{false, Reason::no_single_suite, std::move(*split)};
-  if (context.protocol_version >= kProtocolVersionOfRelease21 && encode(result).size() > kMaxSplitBytes)
+  if (context.protocol_version >= kProtocolVersionOfRelease2_1 && encode(result).size() > kMaxSplitBytes)
     return refused(Reason::no_single_suite);
   return result;
 }

@@ -96,7 +96,7 @@ Applied CallTable::repeat(const ExpiringTable::Entry& first, const Attempt& atte
   // A stored refusal says nothing about an earlier deadline, whose record had already ended.
   if (may_have_forgotten(attempt.deadline, context) && answer.result == refusal(CallStatus::deadline_passed).result)
     return refusal(CallStatus::too_old);
-  if (context.protocol_version < kProtocolVersionOfRelease21)
+  if (context.protocol_version < kProtocolVersionOfRelease2_1)
     return renew_as_version_6(std::move(answer), first, attempt, context);
   return renew(std::move(answer), first, attempt, context);
 }
@@ -149,7 +149,7 @@ bool CallTable::was_too_far(const Attempt& attempt, AgreedTime now) const {
 Applied CallTable::refuse_as_too_far(const Attempt& attempt, const CommandContext& context) {
   constexpr std::uint64_t kShareOfCapacity = 16;
   const bool is_kept =
-      context.protocol_version >= kProtocolVersionOfRelease21 && !is_beyond_any_window(attempt.deadline, context.now);
+      context.protocol_version >= kProtocolVersionOfRelease2_1 && !is_beyond_any_window(attempt.deadline, context.now);
   if (is_kept && far_deadlines_.make_room(context.client, capacity_of(context) / kShareOfCapacity, context.now))
     far_deadlines_.add(key_with_deadline(attempt), {}, attempt.deadline, context);
   return refusal(CallStatus::deadline_too_far);
@@ -157,7 +157,7 @@ Applied CallTable::refuse_as_too_far(const Attempt& attempt, const CommandContex
 
 // No call has executed with a deadline before the group's first slot, but a repeat of a call may have such a deadline.
 bool CallTable::may_have_forgotten(AgreedTime deadline, const CommandContext& context) const {
-  if (context.protocol_version >= kProtocolVersionOfRelease21) deadline = std::max(deadline, windows_.first_slot());
+  if (context.protocol_version >= kProtocolVersionOfRelease2_1) deadline = std::max(deadline, windows_.first_slot());
   return windows_.may_have_forgotten(deadline, context.now);
 }
 

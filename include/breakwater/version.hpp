@@ -11,7 +11,7 @@ inline constexpr std::uint32_t kOldestProtocolVersion = 5, kLatestProtocolVersio
 // The version of release 2.0. A group that release 1.0.0 made has an older one until an operator switches it.
 inline constexpr std::uint32_t kProtocolVersionOfRelease2 = 6;
 // The version of release 2.1.
-inline constexpr std::uint32_t kProtocolVersionOfRelease21 = 7;
+inline constexpr std::uint32_t kProtocolVersionOfRelease2_1 = 7;
 
 // Returns the release as "MAJOR.MINOR.PATCH". The text is static. Never fails; any thread.
 const char* version();

@@ -154,10 +154,11 @@ Chain Chain::up_to(const ChainEntry& last) const {
   return part;
 }
 
-bool Chain::is_cleared_after(std::uint32_t number, ReplicaId id) const {
+bool Chain::is_cleared_after(std::uint32_t number, ReplicaId id, std::uint32_t up_to) const {
   return std::ranges::any_of(reconfigurations_, [&](const Reconfiguration& change) {
     const Member* const member = change.next.member(id);
-    return change.next.number > number && (member == nullptr || member->standing == Standing::cleared);
+    return change.next.number > number && change.next.number <= up_to &&
+           (member == nullptr || member->standing == Standing::cleared);
   });
 }
 

@@ -66,7 +66,8 @@ class Chain {
   const std::deque<ChainEntry>& entries() const { return entries_; }
   const ChainEntry& latest() const { return entries_.back(); }
   // Whether a configuration after the one with this number has replaced, removed or pardoned the member.
-  bool is_cleared_after(std::uint32_t number, ReplicaId id) const;
+  // Configurations after `up_to` do not count.
+  bool is_cleared_after(std::uint32_t number, ReplicaId id, std::uint32_t up_to = UINT32_MAX) const;
   const std::vector<Reconfiguration>& reconfigurations() const { return reconfigurations_; }
 
   // Null for a name that is not in this chain.

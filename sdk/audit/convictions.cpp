@@ -18,13 +18,7 @@ std::set<ReplicaId> convicted_before(const AuditedGroup& group, const Period& pe
 
   const auto still_counts = [&](ReplicaId id, const Digest& lied_in) {
     const std::uint32_t then = group.chain()->named(lied_in)->configuration.number;
-    return then < configuration.number && std::ranges::none_of(
-                                              group.chain()->after(lied_in),
-                                              [&](const auto& change) {
-                                                const Member* const member = change.next.member(id);
-                                                return change.next.number <= configuration.number &&
-                                                       (member == nullptr || member->standing == Standing::cleared);
-                                              });
+    return then < configuration.number && !group.chain()->is_cleared_after(then, id, configuration.number);
   };
   std::map<ReplicaId, std::set<ReplicaId>> accusers;
   for (const auto& [holder, convictions] : held) {

@@ -11,12 +11,14 @@ namespace breakwater {
 
 namespace {
 
-std::string other_group_advice(const std::filesystem::path& own, const std::filesystem::path& published) {
+// `how` says how to use the published file's group.
+std::string other_group_advice(const std::filesystem::path& own, const std::filesystem::path& published,
+                               std::string_view how) {
   return fmt::format(
-      "--cluster-file {} is of another group than {}, and is not used; correct it, or start with a new --dir to use "
-      "that group",
-      published.string(), own.string());
+      "--cluster-file {} is of another group than {}, and is not used; correct it, or to use that group, {}",
+      published.string(), own.string(), how);
 }
+constexpr std::string_view kHowForGateway = "copy the first file over the second, and start again";
 
 // Compares what no change of the group covers.
 bool has_same_host_settings(const ClusterConfig& own, const ClusterConfig& published) {
@@ -44,7 +46,9 @@ std::optional<std::string> take_published_file(const std::filesystem::path& own,
   const auto given = load_cluster_config(published), stored = load_cluster_config(own);
   if (!given) return unused(given.error().message);
   if (!stored) return unused(stored.error().message);
-  if (given->cluster != stored->cluster) return other_group_advice(own, published);
+  if (given->cluster != stored->cluster)
+    return other_group_advice(own, published,
+                              taken == TakenFromFile::configurations ? "start in an empty --dir" : kHowForGateway);
 
   Chain longest = stored->chain();
   if (const auto followed = longest.follow(given->chain().reconfigurations()); !followed)
@@ -70,7 +74,7 @@ void prepare_from_published_file(const std::filesystem::path& own, const std::fi
   // follow_published_file() reports what this cannot take.
   if (has_own) take_published_file(own, published, TakenFromFile::configurations_and_clients);
   const ClusterConfig config = or_throw(load_cluster_config(has_own ? own : published));
-  if (is_of_other_group(own, published)) throw UserError(other_group_advice(own, published));
+  if (is_of_other_group(own, published)) throw UserError(other_group_advice(own, published, kHowForGateway));
 
   for (const std::string& name : clients) {
     if (!name.empty() && config.client_named(name) == nullptr)

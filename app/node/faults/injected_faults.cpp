@@ -36,9 +36,4 @@ void InjectedFaults::add_to(StatusReport& report) const {
   if (is_marked) report.settings[kMarkSetting] = "true";
 }
 
-bool admits_lying(const StatusReport& report) {
-  const InjectedFaults faults = InjectedFaults::of(report);
-  return is_lying_strategy(report.byzantine) || !faults.mutant.empty() || faults.is_marked;
-}
-
 }  // namespace breakwater

@@ -29,7 +29,4 @@ struct InjectedFaults {
   void add_to(StatusReport& report) const;
 };
 
-// Whether the replica says that it lies or runs a mutant, or that it did so with its present keys.
-bool admits_lying(const StatusReport& report);
-
 }  // namespace breakwater

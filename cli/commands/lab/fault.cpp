@@ -104,7 +104,8 @@ int change_strategy(const GlobalOptions& options, const FaultArguments& a) {
                              command_for(cluster.dir, fmt::format("fault clear {}", *a.id)));
   } else if (!ids.empty()) {
     std::cout << named_replicas(ids) << (ids.size() == 1 ? " follows" : " follow")
-              << " the protocol; a former liar counts as faulty, and keeps any conviction, until you run: "
+              << " the protocol. A replica that was only slow or silent counts as correct again.\n"
+              << "A former liar counts as faulty, and keeps any conviction, until you run: "
               << command_for(cluster.dir, "fault reset") << "\n";
   }
   if (unconfirmed.empty()) return kDone;

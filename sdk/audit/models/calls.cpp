@@ -17,7 +17,7 @@ Digest digest_of_parts(const auto& parts) {
 void CallModel::at_slot(SequenceNumber sequence, AgreedTime now, const ServiceSettings& settings,
                         std::uint32_t version) {
   keeps_deadlines_ = version >= kProtocolVersionOfRelease2;
-  always_renews_ = version >= kProtocolVersionOfRelease21;
+  always_renews_ = version >= kProtocolVersionOfRelease2_1;
   refused_deadlines_.erase(refused_deadlines_.begin(), refused_deadlines_.lower_bound({now.value, {}}));
   sequence_ = sequence;
   now_ = now;

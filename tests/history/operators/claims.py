@@ -164,8 +164,8 @@ def receipts(world):
 # The group's health
 
 
-def expect_verdict(group, source, verdict, spare, said):
-    """`spare` is the number of further faults of any kind that the source promises to survive."""
+def expect_verdict(group, source, verdict, spare, liars_left, said):
+    """The source promises to survive `spare` more faults, of which `liars_left` may be liars. Either may be None."""
     if not group.must_be_safe():
         allowed = {"degraded", "stuck", "cannot_tell", "compromised", "forked"}
     elif group.cannot_work():
@@ -177,7 +177,7 @@ def expect_verdict(group, source, verdict, spare, said):
     if not group.faulty():
         allowed.add("healthy")
 
-    if len(group.mutants | group.convicted) > group.tolerated_liars:
+    if len(group.known_liars()) > group.tolerated_liars:
         allowed.discard("degraded")
 
     truth = {name: sorted(getattr(group, name)) for name in ("down", "cut_off", "liars", "mutants", "suspects")}
@@ -185,7 +185,9 @@ def expect_verdict(group, source, verdict, spare, said):
     expect(verdict in allowed, f"{source} gives a true verdict", detail)
     room = group.tolerated_faults - len(group.faulty())
     expect((spare or 0) <= max(0, room), f"{source} counts each fault", detail)
-    expect(group.doubtful() or spare >= 1, f"{source} counts only faults", detail)
+    expect(group.doubtful() or spare == room, f"{source} counts only faults", detail)
+    room = group.tolerated_liars - len(group.known_liars())
+    expect((liars_left or 0) <= max(0, room), f"{source} counts liars apart", f"{liars_left} liars left; {detail}")
 
 
 @check(may_lag=True)
@@ -200,7 +202,7 @@ def status(world):
         group.convicted = set(said["convicted"])
         executed = {number: replicas[number]["executed"] for number in group.correct()}
         expect(min(executed.values()) >= world.ledger.last_slot(), "correct replicas catch up", executed)
-    expect_verdict(group, "'status'", said["verdict"], said["spare"], said)
+    expect_verdict(group, "'status'", said["verdict"], said["spare"], said.get("liars_left"), said)
 
 
 # A history makes these true, or this machine does. They are no faults of a member.
@@ -213,7 +215,7 @@ def doctor(world):
     causes, verdict = {finding["cause"] for finding in said["findings"]}, said["verdict"]
     if verdict == "degraded" and causes and causes <= CIRCUMSTANCES:
         verdict = "healthy"
-    expect_verdict(world.group, "'doctor'", verdict, said["faults_left"], said)
+    expect_verdict(world.group, "'doctor'", verdict, said["faults_left"], said.get("liars_left"), said)
     if not world.group.ever_lied:
         expect(not causes & {"liar", "wrong_state", "fork", "key", "clock"}, "'doctor' names true causes", said)
 
@@ -222,7 +224,7 @@ def doctor(world):
 def metrics(world):
     group, said = world.group, world.site.metrics()
     verdicts = [re.search('"(.*)"', name)[1] for name, is_it in said.items() if name.startswith("verdict{") and is_it]
-    expect_verdict(group, "/metrics", " and ".join(verdicts), said.get("faults_left"), "")
+    expect_verdict(group, "/metrics", " and ".join(verdicts), said.get("faults_left"), said.get("liars_left"), "")
     if group.must_work():
         up = {number for number in group.members if said.get(f'up{{replica="{number}"}}')}
         expect(group.correct() <= up <= group.members - group.down, "/metrics shows who runs", f"up: {up}")
@@ -232,7 +234,7 @@ def metrics(world):
 
 @check(lambda group: not group.doubtful())
 def counters(world):
-    """Each call is counted once. A few more commands may come from probes, or from attempts of an earlier step."""
+    """A repeated call is counted once. A few more commands may come from probes, or from an earlier step."""
     series = f'{{replica="{world.group.member(0)}"}}'
 
     def commands():
@@ -246,7 +248,10 @@ def counters(world):
         return eventually(read)
 
     before = commands()
-    statuses = [world.site.attempt(world.site.new_booking())[0] for _ in range(10)]
+    calls = [world.site.new_booking() for _ in range(10)]
+    for call in calls * 2:
+        world.site.attempt(call)
+    statuses = [call.status for call in calls]
     counted = commands() - before
     expect(counted <= 17, "a command is counted once", f"11 commands count as {counted:.0f}; statuses: {statuses}")
     expect(counted >= statuses.count(201), "every command is counted", f"{statuses} count as {counted:.0f}")
@@ -281,6 +286,8 @@ def audit(world):
 
     said = eventually(report)
     expect(said["verdict"] != "violated" or group.exceeded_bound, "'violated' means a broken promise", said)
+    is_compromised = len(group.known_liars()) > group.tolerated_liars
+    expect(said["verdict"] != "safe" or not is_compromised, "the audit counts known liars", said)
     expect(set(said["accused"]) <= group.ever_lied, "the audit accuses only liars", said)
     for file in group.dir.glob("evidence/*"):
         proof = group.query(f"evidence verify {file} --roster cluster/cluster.toml")

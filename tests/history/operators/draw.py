@@ -41,7 +41,7 @@ def rule_for(name):
         return name not in FOLLOWS or any(earlier in FOLLOWS[name] for earlier, _ in machine.history)
 
     record.__name__ = name
-    if name == "found":
+    if name == "create_group":
         return stateful.initialize(arguments=arguments)(record)
     return stateful.precondition(is_useful)(stateful.rule(arguments=arguments)(record))
 

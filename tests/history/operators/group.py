@@ -47,6 +47,7 @@ class Group:
         """A new group has no faults and no past."""
         self.down, self.cut_off = set(), set()
         self.liars, self.mutants, self.convicted = set(), set(), set()
+        self.silent = set()  # the liars that only withhold their messages
         self.suspects = set()  # they have lied since the last reset, so they may be in any state
         self.ever_lied = set()
         self.exceeded_bound = False  # more replicas have lied at one time than the group tolerates
@@ -111,6 +112,7 @@ class Group:
             self.files.append(text)
         file = tomllib.loads(text)
         self.engine, self.configuration = file["cluster"]["engine"], file["cluster"].get("configuration", 1)
+        self.protocol_version = file["cluster"]["rules"]
         self.settings = {"operators_needed": 1} | file["protocol"]
         self.may_be_full |= min(self.settings["max_suites"], self.settings["idempotency_table_bytes"]) < 10**6
         self.members = {member["id"] for member in file["replica"]}
@@ -128,6 +130,9 @@ class Group:
 
     def byzantine(self):
         return self.liars | self.mutants | self.convicted
+
+    def known_liars(self):
+        return (self.liars - self.silent) | self.mutants | self.convicted
 
     def faulty(self):
         return self.down | self.cut_off | self.byzantine()

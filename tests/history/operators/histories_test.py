@@ -1,6 +1,5 @@
 """The operator histories cover the whole program, and notice a false claim."""
 
-import ast
 import json
 import pathlib
 import re
@@ -28,22 +27,30 @@ def commands_of(*parent):
             yield from commands_of(*parent, name)
 
 
-def strings_of_steps():
-    files = set(pathlib.Path(__file__).parent.glob("*.py")) - {pathlib.Path(__file__)}
-    nodes = [node for file in files for node in ast.walk(ast.parse(file.read_text()))]
-    return [node.value for node in nodes if isinstance(node, ast.Constant) and isinstance(node.value, str)]
+FOLDER = pathlib.Path(__file__).parent
+
+
+def command_lines():
+    """Yields the beginning of each command line that a step or a check runs."""
+    for file in set(FOLDER.glob("*.py")) - {pathlib.Path(__file__)}:
+        yield from re.findall(
+            r'(?:\.(?:run|attempt|query|propose)\(|change\(world, |command = )f?"([^"]*)', file.read_text()
+        )
 
 
 class Coverage(unittest.TestCase):
     def test_each_administrative_command_has_a_step(self):
-        commands, strings = list(commands_of()), strings_of_steps()
+        commands, lines = [*commands_of(), "repair"], list(command_lines())  # that one is only the name of a step
         self.assertIn("group restore plan", commands)
-        self.assertEqual([one for one in commands if not any(f"{s} ".startswith(f"{one} ") for s in strings)], [])
+        missing = [one for one in commands if not any(f"{line} ".startswith(f"{one} ") for line in lines)]
+        self.assertEqual(missing, ["repair"])
 
     def test_each_kind_of_change_has_a_step(self):
-        for command in ("group change", "group restore plan"):
-            options = set(re.findall(r"(?m)^  (--[a-z-]+)", run_program(*command.split(), "--help").stdout))
-            self.assertEqual(options - set(" ".join(strings_of_steps()).split()), set())
+        # A history restores on one machine. The test of the runbook makes a plan with requests.
+        for command, file, exempt in (("change", "steps.py", {"--as"}), ("restore plan", "restores.py", {"--request"})):
+            options = set(re.findall(r"(?m)^  (--[a-z-]+)", run_program("group", *command.split(), "--help").stdout))
+            self.assertIn("--move", options)
+            self.assertEqual(options - exempt - set(re.findall("--[a-z-]+", (FOLDER / file).read_text())), set())
 
     def test_each_setting_has_a_low_and_a_high_value(self):
         names = set()
@@ -97,8 +104,11 @@ class Truth(unittest.TestCase):
         self.assertEqual(player.shrink(failure, end=float("inf")).history, [0, 3, 8, 11])
 
 
-FOUND = ["found", {"engine": "pbft", "extra": 0, "edits": {}, "volume": "ext4"}]
-RESTORE = ["restore", {"members": [], "others": [], "kills": True, "damage": None, "version": 0, "drops": 0}]
+CREATE = ["create_group", {"engine": "pbft", "extra": 0, "edits": {}, "volume": "ext4", "is_old": False}]
+RESTORE = [
+    "restore",
+    {"members": [], "others": [], "kills": True, "damage": None, "version": 0, "drops": 0, "option": ""},
+]
 
 
 class Replay(ClusterTest):
@@ -109,7 +119,7 @@ class Replay(ClusterTest):
             set -o pipefail
             {PROGRAM} "$@" | sed 's/"nothing_lost":false/"nothing_lost":true/'""")
         boaster.chmod(0o700)
-        file.write_text(json.dumps([FOUND, RESTORE]))
+        file.write_text(json.dumps([CREATE, RESTORE]))
 
         words = [sys.executable, "-B", ROOT / "scripts/torture", "--operator", "--replay", file, "--program", boaster]
         said = self.cluster.finish(self.cluster.spawn(*words), expect=1).stdout

@@ -26,6 +26,7 @@ from rig import PROGRAM, tool
 from rig.namespaces import enter_namespaces
 
 BEGUN = time.monotonic()
+STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM)
 
 
 def say(text):
@@ -40,7 +41,9 @@ def has_hypothesis():
 def read_history(file):
     try:
         history = json.loads(pathlib.Path(file).read_text())
-        if history[0][0] == "found" and all(STEPS[name].choices.keys() == given.keys() for name, given in history):
+        if history[0][0] == "create_group" and all(
+            STEPS[name].choices.keys() == given.keys() for name, given in history
+        ):
             return history
     except (OSError, ValueError, LookupError, TypeError, AttributeError):
         pass
@@ -90,32 +93,43 @@ def report(failure, program):
     print(f"to play it again: scripts/torture --operator --replay {file.name} --program {program}", flush=True)
 
 
-def main():
-    options = parse_options()
-    can_mount = os.geteuid() == 0 and enter_namespaces("--mount")
-    signal.signal(signal.SIGTERM, signal.default_int_handler)
-    failures, is_interrupted = {}, False
+def interrupt(*_):
+    for number in STOP_SIGNALS:  # a second one would stop the cleaning up
+        signal.signal(number, signal.SIG_IGN)
+    raise KeyboardInterrupt
 
-    with contextlib.ExitStack() as cleanups:
-        browser = cleanups.enter_context(Browser()) if tool("chromedriver") else None
+
+def find_failures(options, can_mount, failures):
+    with Browser() if tool("chromedriver") else contextlib.nullcontext() as browser:
         if not browser:
             say("skipped: the page /receipt, because chromedriver is not installed")
         if not can_mount:
             say("skipped: full disks, because they need root and loop devices")
         player = Player(os.path.abspath(shutil.which(options.program)), browser, can_mount, say, options.keep)
-        try:
-            if options.replay:
-                failures = {failure.claim: failure for failure in player.play(options.replay)}
-            else:
-                search(player, options, failures)
-                for claim, failure in failures.items():
-                    failures[claim] = player.shrink(failure, time.monotonic() + 60 * options.shrink_minutes)
-        except KeyboardInterrupt:
-            say("interrupted")
-            is_interrupted = True
-        finally:
-            for failure in failures.values():
-                report(failure, options.program)
+
+        if options.replay:
+            failures |= {failure.claim: failure for failure in player.play(options.replay)}
+            return
+        search(player, options, failures)
+        for claim, failure in failures.items():
+            failures[claim] = player.shrink(failure, time.monotonic() + 60 * options.shrink_minutes)
+
+
+def main():
+    options = parse_options()
+    can_mount = os.geteuid() == 0 and enter_namespaces("--mount")
+    for number in STOP_SIGNALS:
+        signal.signal(number, interrupt)
+
+    failures, is_interrupted = {}, False
+    try:
+        find_failures(options, can_mount, failures)
+    except KeyboardInterrupt:
+        say("interrupted")
+        is_interrupted = True
+    finally:
+        for failure in failures.values():
+            report(failure, options.program)
 
     say(f"false claims: {len(failures)}")
     return 1 if failures else 130 if is_interrupted else 0

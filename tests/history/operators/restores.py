@@ -65,8 +65,9 @@ def back_up(world, member, imports):
     damage=(None, None, None, 0.5, 0.999),
     version=(-1, -1, 0, 1),
     drops=(0, 0, 0, 2),
+    option=("", "", "--add", "--remove", "--move", "--set"),
 )
-def restore(world, members, others, kills, damage, version, drops):
+def restore(world, members, others, kills, damage, version, drops, option):
     """Only the stores of `members` and `others` survive, or else the backups.
 
     The operator has that `version` of cluster.toml, and leaves out the last `drops` slots with bookings.
@@ -77,7 +78,7 @@ def restore(world, members, others, kills, damage, version, drops):
     exports = strike(world, members, others, kills, damage)
     slots = sorted({call.slot for call in ledger.calls} - {0})
     until = slots[-drops - 1] if 0 < drops < len(slots) else None
-    old, files, plan = make_plan(group, exports, version, until)
+    old, files, plan = make_plan(group, exports, version, until, with_value(group, option))
 
     last, said = plan["sequence"], " ".join(plan["uncertainties"])
     lost = ledger.calls_after(last)
@@ -148,7 +149,18 @@ def flip_bit(group, name, place):
     return bool(content)
 
 
-def make_plan(group, exports, version, until):
+def with_value(group, option):
+    """Returns an option of the plan with a value that fits the group, or nothing."""
+    values = {
+        "--add": len(group.members) < len(MEMBER) and group.new_address(),
+        "--remove": len(group.members) > 4 and str(group.member(1)),
+        "--move": f"{group.member(0)}={group.new_address()}",
+        "--set": "max_holds_per_client=1",
+    }
+    return f" {option} {values[option]}" if values.get(option) else ""
+
+
+def make_plan(group, exports, version, until, option):
     """Plans and signs on a machine without stores. After a refusal, the operator does what the runbook says.
 
     Returns that machine, the arguments that all steps share, and the plan.
@@ -157,7 +169,7 @@ def make_plan(group, exports, version, until):
     for cluster_file, limit in itertools.product(dict.fromkeys([stale, group.files[-1]]), dict.fromkeys([until, None])):
         old = group.new_machine("laptop", cluster_file)
         files = " ".join([*(one.file for one in exports), f"{old}/manifest"])
-        options = "--into new" + f" --until {limit}" * (limit is not None)
+        options = "--into new" + option + f" --until {limit}" * (limit is not None)
         done = planned = group.attempt(f"group restore plan {files} {options}", dir=old)
         if done.returncode != 0 and "--trust-state" in done.stderr:
             files += " --trust-state"

@@ -1,11 +1,13 @@
 """A booking site: a gateway on a machine of its own, its callers, and a reader of its feed."""
 
 import concurrent.futures
+import contextlib
 import datetime
 import http.client
 import json
 import re
 import shutil
+import threading
 import time
 
 from history.operators.group import eventually
@@ -111,6 +113,23 @@ class Site:
         finally:
             pool.shutdown(wait=False, cancel_futures=True)
         return [call for call in calls if call.slot]
+
+    @contextlib.contextmanager
+    def busy(self):
+        """One caller keeps booking meanwhile."""
+        has_ended = threading.Event()
+
+        def book():
+            while not has_ended.wait(0.02):
+                self.attempt(self.new_booking())
+
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            caller = pool.submit(book)
+            try:
+                yield
+            finally:
+                has_ended.set()
+            caller.result()
 
     # The feed
 

@@ -55,8 +55,16 @@ def step(weight=1, needs_quorum=True, **choices):
     return register
 
 
-@step(0, False, engine=("pbft", "pbft", "raft"), extra=(0, 0, 1, 2), edits=SETTINGS, volume=("ext4", "xfs", "btrfs"))
-def found(world, engine, extra, edits, volume):
+@step(
+    0,
+    False,
+    engine=("pbft", "pbft", "raft"),
+    extra=(0, 0, 1, 2),
+    edits=SETTINGS,
+    volume=("ext4", "xfs", "btrfs"),
+    is_old=(False, False, False, True),
+)
+def create_group(world, engine, extra, edits, volume, is_old):
     """Each history begins with this. Before the first start, the operator may edit the settings by hand."""
     group = world.group
     if world.volume:
@@ -64,7 +72,10 @@ def found(world, engine, extra, edits, volume):
     replicas = extra + (4 if engine == "pbft" else 3)
     group.run(f"init --fault-injection --engine {engine} --replicas {replicas} --base-port {group.cluster.first_port}")
     group.read_cluster_file()
+    world.latest_protocol_version = group.protocol_version
     edits = {name: value for name, value in fitting(group, edits).items() if name not in NOT_AT_FIRST}
+    if is_old:
+        edits["rules"] = 6  # the protocol version of release 2.0.0
     if edits:
         group.note(f"# edit cluster/cluster.toml: {edits}")
         group.cluster.set(**edits)
@@ -123,6 +134,7 @@ def finish_bookings(world, count, cancels):
 
 @step(2)
 def repeat_with_new_deadlines(world):
+    upgrade_protocol(world)  # version 6 does not promise to renew the key
     world.group.note("# callers repeat their calls with the same keys and new deadlines")
     calls = [call for call in world.ledger.calls if call.slot and time.time() < call.remembered_until]
     world.renewed = calls[:: len(calls) // 8 + 1]
@@ -149,7 +161,8 @@ def restart_gateway(world):
 def change(world, command):
     """A group with faults may refuse a change; the operator then repairs it, and tries again."""
     group = world.group
-    done = group.propose(f"{command} --timeout 15")
+    with world.site.busy():
+        done = group.propose(f"{command} --timeout 15")
     if done.returncode != 0 and group.doubtful():
         if done.returncode != 3:
             shown = group.query("group show").json["configurations"]
@@ -270,12 +283,17 @@ def switch_engine(world):
 
 
 @step()
+def upgrade_protocol(world):
+    if world.group.protocol_version < world.latest_protocol_version:
+        change(world, "group change --protocol-version latest")
+
+
+@step()
 def abandon_change(world):
-    """Neither change can happen: there is no later version, and nobody starts the newcomer."""
+    """Nobody starts the newcomer."""
     group = world.group
-    for command in ("group change --protocol-version latest", "group change --add nowhere.invalid:7000"):
-        done = group.attempt(f"{command} --timeout 2")
-        expect(done.returncode != 0, "an impossible change is refused", done.stdout)
+    done = group.attempt("group change --add nowhere.invalid:7000 --timeout 2")
+    expect(done.returncode != 0, "an impossible change is refused", done.stdout)
     group.propose("group cancel")
 
 
@@ -333,22 +351,45 @@ def cut_off_member(world, member):
         group.cut_off.add(number)
 
 
+@step(needs_quorum=False)
+def crash_all(world):
+    group = world.group
+    if group.must_be_safe():
+        with world.site.busy():
+            for number in sorted(group.members):
+                group.stop(number, kills=True)
+        group.run("start --detach")
+        group.down.clear()
+        group.cut_off.clear()
+
+
+@step(member=MEMBER)
+def suspend_member(world, member):
+    """The group changes while one member is suspended."""
+    group, number = world.group, world.group.member(member)
+    if not group.doubtful():
+        group.note(f"# replica {number} gets SIGSTOP, and SIGCONT after the next command")
+        with group.cluster.paused(number):
+            change(world, f"group change --rotate {group.member(member + 1)}")
+
+
 @step(2, False)
 def repair(world):
     world.group.repair()
 
 
 LIES = ("equivocate", "equivocate", "forge", "double-vote", "bad-checkpoint", "bad-transfer", "view-flood", "replay")
-LIES_THAT_CANNOT_FORK = ("silent", "lie-to-clients")
 
 
-@step(4, False, member=(0, 0, 1, 2, 3), lie=LIES + LIES_THAT_CANNOT_FORK)
+@step(4, False, member=(0, 0, 1, 2, 3), lie=(*LIES, "silent", "lie-to-clients"))
 def inject_liar(world, member, lie):
-    """After a fork, no claim could be checked. So a liar beyond the group's bound plays a harmless strategy."""
+    """After a fork, no claim could be checked. So a liar beyond the group's bound plays a strategy that cannot fork."""
     group, number = world.group, world.group.member(member)
     if number not in group.down:
         group.suspect(number)
-        group.run(f"fault set {number} {lie if group.must_be_safe() or lie in LIES_THAT_CANNOT_FORK else 'silent'}")
+        lie = lie if group.must_be_safe() or lie == "silent" else "lie-to-clients"
+        group.run(f"fault set {number} {lie}")
+        group.silent = group.silent | {number} if lie == "silent" else group.silent - {number}
         group.liars.add(number)
 
 

@@ -23,14 +23,13 @@ struct Attempt {
 const CallResult kRepeated{repeated, SequenceNumber(1), {to_bytes("result")}};
 
 // Returns the violations of these attempts.
-std::string judge(const std::vector<Attempt>& attempts, std::uint64_t table_bytes = 65536) {
+std::string judge(const std::vector<Attempt>& attempts) {
   CallModel model;
   SequenceNumber slot;
   std::string found;
   for (const Attempt& a : attempts) {
     slot = slot.next();
-    model.at_slot(slot, AgreedTime(a.at_us),
-                  ServiceSettings().set(kIdempotencyWindow, 10).set(kIdempotencyTableBytes, table_bytes));
+    model.at_slot(slot, AgreedTime(a.at_us), ServiceSettings().set(kIdempotencyWindow, 10));
     const Bytes body = encode_commands({encode(CallHeader{1, AgreedTime(a.deadline_us), a.key}), to_bytes(a.command)});
     const auto request = std::make_shared<Request>(make_request(ClientId(a.client), RequestNumber(1), body, {}));
     const Results results{encode(a.result), a.result.status == executed ? to_bytes("result") : Bytes()};
@@ -89,10 +88,6 @@ BOOST_AUTO_TEST_CASE(a_key_lasts_beyond_its_deadline) {
   BOOST_TEST(judge({{.deadline_us = 2 + kWindowUs}}) != "");
   BOOST_TEST(judge({{.result = {deadline_too_far}, .deadline_us = 2 + kWindowUs}}) == "");
   BOOST_TEST(judge({{.result = {deadline_too_far}, .deadline_us = 1 + kWindowUs}}) != "");
-}
-
-BOOST_AUTO_TEST_CASE(a_table_beyond_its_bytes_breaks_no_promise) {
-  BOOST_TEST(judge({{}, {.key = "other"}}, 10) == "");
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -1,6 +1,7 @@
 """No command reports success before its files are durable. Here every command of the rig runs under strace."""
 
 import itertools
+import os
 import re
 import subprocess
 import unittest
@@ -9,8 +10,8 @@ from rig import FREQUENT_CHECKPOINTS, ROOT, Cluster, full_tier, needs
 from rig.replay import reserve_many
 from store.disk.unsynced import STRACE, unsynced
 
-# Logs, locks, and a follower's copy of what the replicas have. A store that has deleted its log no longer names it.
-EXPENDABLE = re.compile(r"/(log|pid|wal|[\w.]*lock|followers/.*)$")
+# Logs, locks, and a follower's copy of what the replicas have.
+EXPENDABLE = re.compile(r"/(log|pid|[\w.]*lock|followers/.*)$")
 
 
 class TracedCluster(Cluster):
@@ -18,6 +19,7 @@ class TracedCluster(Cluster):
         existing, log = set(map(str, self.tmp.rglob("*"))), self.tmp / "calls"
         done = super().run(*words, prefix=(*STRACE, "-o", log), env={"ASAN_OPTIONS": "detect_leaks=0"}, **how)
         paths = [path for path in unsynced(log.read_text(), existing) if path.startswith(str(self.tmp))]
+        paths = [path for path in paths if not path.endswith("/wal") or os.path.exists(path)]  # no store names it
         self.faults += [(words[:3], path) for path in paths if not EXPENDABLE.search(path)]
         return done
 
