@@ -1,6 +1,6 @@
-# shellcheck shell=sh disable=SC2086,SC2154
+# shellcheck shell=sh disable=SC2086,SC2154,SC2164
 # Root file systems for tests, made from this system's own release. scripts/setup sources this file, which uses its
-# functions and variables.
+# functions, its variables and its `set -e`.
 
 codename() { sed -n 's/^VERSION_CODENAME=//p' /etc/os-release; }
 

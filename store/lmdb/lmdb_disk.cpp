@@ -582,7 +582,7 @@ std::expected<std::optional<Bytes>, StoreError> LmdbDisk::last_key(Table table) 
   Cursor cursor(txn->get(), e.tables[t]);
   MDB_val key{}, value{};
   const int status = cursor.status() == 0 ? cursor.move(key, value, MDB_LAST) : cursor.status();
-  const Bytes found(bytes_of(key).begin(), bytes_of(key).end());
+  Bytes found(bytes_of(key).begin(), bytes_of(key).end());
   if (!txn.is_intact()) return last_key(table);
   if (status == MDB_NOTFOUND) return std::optional<Bytes>{};
   if (status != 0) return std::unexpected(e.error("cannot read", status));

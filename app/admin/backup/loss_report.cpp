@@ -9,6 +9,7 @@
 #include "core/text/plural.hpp"
 #include "core/text/printable.hpp"
 #include "sdk/audit/fault_margin.hpp"
+#include "sdk/config/key_files.hpp"
 
 namespace breakwater {
 
@@ -141,6 +142,22 @@ void name_liars(const MergedExports& merged, Sentences& out) {
   }
 }
 
+// Lost slots may have changed a client. A later cluster.toml would bring that change into the new group.
+void warn_of_old_clients(const Clients& clients, const ClusterDir& old, Sentences& out) {
+  out.emplace_back(
+      "Use the latest cluster.toml. With an older one, client keys that were replaced or revoked after these exports "
+      "work again.");
+  for (const auto& [id, client] : clients) {
+    const std::optional<SecretKeys> own = KeyFiles(old.client_dir(client.name)).current();
+    if (!own || own->public_keys() == client.keys() || std::ranges::count(client.earlier, own->public_keys()) > 0)
+      continue;
+    out.push_back(
+        fmt::format("WARNING: neither the exports nor cluster.toml know the key in {}, so the new group would refuse "
+                    "it. Make a new plan with a later cluster.toml.",
+                    printable(old.client_dir(client.name).string())));
+  }
+}
+
 }  // namespace
 
 LossReport report_loss(const MergedExports& merged, const ClusterDir& old, const Digest& own_id) {
@@ -166,6 +183,7 @@ LossReport report_loss(const MergedExports& merged, const ClusterDir& old, const
   for (const auto& [name, why] : merged.survivors.others)
     out.push_back(fmt::format("{} adds its slots, but does not count as a survivor: {}.", name, why));
   name_unreadable_stores(stores.unreadable, old, out);
+  if (!is_nothing_lost) warn_of_old_clients(merged.known.clients, old, out);
   explain_undecided(merged.history, is_nothing_lost, out);
   name_liars(merged, out);
   const Chain chain = merged.known.chain();

@@ -46,6 +46,16 @@ class HazardTest(ClaimsTest):
 
 
 class Order(HazardTest):
+    @full_tier
+    def test_a_plan_names_a_client_whose_new_key_it_would_drop(self):
+        self.cluster.launch()
+        backup, stale = [self.cluster.export(0)], (self.cluster.dir / "cluster.toml").read_text()
+        self.cluster.ask("client", "rotate", "desk-2")
+        self.cluster.stop()
+        self.assertNotIn("clients/desk-2", self.plan(backup)["text"])
+        ((laptop := self.far()) / "cluster.toml").write_text(stale)
+        self.expect_doubt("clients/desk-2, so the new group would refuse it", backup, dir=laptop)
+
     def test_an_applied_restore_ends_the_old_group_and_earlier_plans(self):
         self.cluster.launch()
         self.cluster.stop()

@@ -5,7 +5,7 @@ import re
 import shutil
 
 from history.operators.group import OPERATORS, Export, eventually, expect_success
-from history.operators.ledger import expect
+from history.operators.ledger import FalseClaim, expect
 from history.operators.steps import EITHER, MEMBER, go_live, step
 
 
@@ -161,7 +161,7 @@ def with_value(group, option):
 
 
 def make_plan(group, exports, version, until, option):
-    """Plans and signs on a machine without stores. After a refusal, the operator does what the runbook says.
+    """Plans and signs on a machine without stores. The operator follows the advice of a refusal or a warning.
 
     Returns that machine, the arguments that all steps share, and the plan.
     """
@@ -177,11 +177,11 @@ def make_plan(group, exports, version, until, option):
         for operator in OPERATORS[: planned.json.get("operators_needed", 0)]:
             if done.returncode == 0:
                 done = group.attempt(f"group restore sign {files} --as {operator}", dir=old)
-        if done.returncode == 0:
+        if done.returncode == 0 and "new plan with a later cluster.toml" not in planned.stdout:
             expect(planned.json["sequence"] <= (limit or planned.json["sequence"]), "--until ends a restore", planned)
             return old, files, planned.json
         shutil.rmtree(group.home / "new", ignore_errors=True)
-    return expect_success("group restore", done)
+    raise FalseClaim("'group restore' works", done.stderr or done.stdout)
 
 
 def begin_restored_group(world, old, files):
