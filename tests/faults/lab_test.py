@@ -64,6 +64,12 @@ class FormerlyByzantine(Lab):
         cluster.stop()  # so it forgets why, and cannot tell the others
         cluster.start()
 
+        self.book()
+        if sum(replica["view"] > 1000 for replica in cluster.replicas().values()) > 1:
+            cluster.run("fault", "reset")  # it had told replica 2 before the stop, and the group has followed
+            cluster.stop()  # the counters begin again
+            cluster.start()
+            return self.leave_replica_3_in_a_far_view()
         wait_until(lambda: "far ahead of the others" in cluster.run("doctor", expect=None).stdout, "doctor names it")
 
     def test_a_reset_brings_back_a_replica_that_two_flooders_have_left_in_a_far_view(self):
