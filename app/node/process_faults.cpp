@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "app/node/faults/rule_counts.hpp"
+#include "app/node/faults/scenario_progress.hpp"
 #include "app/node/host/process_host.hpp"
 #include "core/mutant.hpp"
 #include "faults/scenario/file.hpp"
@@ -51,11 +51,11 @@ std::expected<void, RejectReason> ProcessHost::set_faults(const SetFaults& fault
   if (faults.scenario && std::exchange(scenario_, text) != text) {
     const bool is_byzantine = rules->byzantine.contains(options_.self);
     was_byzantine_ = update_mark(kByzantineMark, is_byzantine);
-    const auto counts =
-        options_.is_controlled ? map_rule_counts(options_.data_dir.parent_path(), rules->rules.size()) : nullptr;
-    faults_->time_ms = std::bind_front(scenario_time_ms, counts, rules->rules.size(), options_.clocks);
+    ScenarioProgress progress;
+    if (options_.is_controlled) progress = ScenarioProgress(options_.data_dir.parent_path(), rules->rules.size());
+    faults_->time_ms = std::bind_front(&ScenarioProgress::elapsed_ms, progress, options_.clocks);
     if (text.empty()) faults_->end_rules();
-    else faults_->set_rules(rules->rules, rules->byzantine, counts, random_u64());
+    else faults_->set_rules(rules->rules, rules->byzantine, progress.rule_counts(), random_u64());
     log_.warn("*** FAULT INJECTION: the rules of a scenario {}{} ***", text.empty() ? "have ended" : "apply",
               is_byzantine ? ", and this replica is Byzantine" : "");
   }

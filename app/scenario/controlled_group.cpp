@@ -83,8 +83,8 @@ std::unique_lock<std::mutex> lock_forks() {
 ControlledGroup::ControlledGroup(const Scenario& scenario, const std::filesystem::path& dir, bool traces)
     : scenario_(scenario), traces_(traces), rules_(rules_as_toml(scenario)), network_(scenario.options) {
   directories_.push_back({make_cluster_for(scenario.options, dir)});
-  counts_ = map_rule_counts(dir, scenario.rules.size());
-  if (counts_ == nullptr && !scenario.rules.empty())
+  progress_ = ScenarioProgress(dir, scenario.rules.size());
+  if (!progress_.is_mapped() && !scenario.rules.empty())
     throw UserError(fmt::format("cannot map a file in {}; use a local disk with free space", dir.string()));
   for (const Step& step : scenario.steps) {
     if (const auto* twin = std::get_if<Twin>(&step.action)) twinned_.insert(twin->replica);
@@ -99,8 +99,8 @@ ControlledGroup::ControlledGroup(const Scenario& scenario, const std::filesystem
 void ControlledGroup::make_twins_dir() {
   ClusterDir twins{cluster().dir / "twins", cluster().config};
   std::filesystem::create_directory(twins.dir);
-  if (counts_ != nullptr)
-    std::filesystem::create_hard_link(cluster().dir / kRuleCountsFile, twins.dir / kRuleCountsFile);
+  if (progress_.is_mapped())
+    std::filesystem::create_hard_link(cluster().dir / kScenarioProgressFile, twins.dir / kScenarioProgressFile);
   std::filesystem::copy(cluster().dir / "clients", twins.dir / "clients", std::filesystem::copy_options::recursive);
   // The ports of the cluster still look free.
   std::vector<std::uint16_t> ports = free_ports(2 * (twinned_.size() + scenario_.options.replicas));

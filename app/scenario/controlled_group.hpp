@@ -3,7 +3,7 @@
 
 #include <mutex>
 
-#include "app/node/faults/rule_counts.hpp"
+#include "app/node/faults/scenario_progress.hpp"
 #include "app/scenario/live_network.hpp"
 #include "faults/scenario/timeline.hpp"
 #include "sdk/client/cluster_client.hpp"
@@ -41,9 +41,11 @@ class ControlledGroup {
   void set_strategy(ReplicaId id, const std::string& strategy);
   void release();
   // The `time_ms` of the rules counts from this call.
-  void begin() { begin_scenario(counts_, scenario_.rules.size(), kSystemClocks); }
+  void begin() { progress_.begin(kSystemClocks); }
   // Both return how often each rule has fired, in all processes that there have been.
-  std::vector<std::uint64_t> fired() const { return adversary::read_counts(counts_, scenario_.rules.size()); }
+  std::vector<std::uint64_t> fired() const {
+    return adversary::read_counts(progress_.rule_counts(), scenario_.rules.size());
+  }
   std::vector<std::uint64_t> end_rules();
   // Takes over the members and keys of a new configuration.
   void follow_change();
@@ -90,7 +92,7 @@ class ControlledGroup {
   std::string rules_;            // as TOML; empty once they have ended
   std::map<ReplicaId, std::string> strategies_;
   LiveNetwork network_;
-  adversary::RuleCounts counts_;
+  ScenarioProgress progress_;
   std::chrono::steady_clock::time_point next_poll_;
   std::map<ReplicaId, std::string> unexpected_exits_;
 };
