@@ -92,9 +92,9 @@ std::string lab_settings(const Scenario& opening, const std::string& token) {
 
 // Once an attack has done harm, the same moves meet the whole protocol.
 std::string play_for_page(const Scenario& scenario) {
-  std::vector<RecordedRun> runs{record_simulation(scenario)};
+  std::vector<RecordedRun> runs{record_simulation(scenario, {.with_events = true}).run};
   const std::optional<Scenario> control = runs[0].verdict.safe ? std::nullopt : control_of(scenario);
-  if (control) runs.push_back(record_simulation(*control));
+  if (control) runs.push_back(record_simulation(*control, {.with_events = true}).run);
   const ReportData data = report_data(runs);
   return fmt::format(R"({{"file":{},"report":{},"events":{}}})", gateway::serialize(file_for_page(scenario)), data.json,
                      gateway::serialize(data.event_lines));

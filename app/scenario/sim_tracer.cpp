@@ -1,5 +1,6 @@
 #include "app/scenario/sim_tracer.hpp"
 
+#include "app/scenario/steps.hpp"
 #include "faults/scenario/simulate.hpp"
 
 namespace breakwater::scenario {
@@ -76,13 +77,22 @@ events::Event SimTracer::observe(std::uint32_t host, TracedNode& node) {
            {"suspects", events::numbers_of(s.suspects)}}};
 }
 
-RecordedRun record_simulation(const Scenario& scenario) {
+RecordedSimulation record_simulation(const Scenario& scenario, const SimulationOptions& options) {
   RecordedRun run{.scenario = scenario, .began_ms = sim::kEpochUs / 1000};
   SimTracer tracer([&](const events::Event& event) { run.events.push_back(event); });
-  run.verdict =
-      simulate(scenario, std::bind_front(&SimTracer::watch, &tracer), std::bind_front(&SimTracer::note, &tracer))
-          .verdict;
-  return run;
+  const auto prepare = [&](sim::Cluster& world) {
+    if (options.with_events) tracer.watch(world);
+    if (!options.steps.empty()) record_steps(world, options.steps);
+  };
+  const auto note = [&](const std::string& line) {
+    if (options.with_events) tracer.note(line);
+  };
+
+  Scenario simulated = scenario;
+  simulated.options.real_crypto |= options.with_receipts;
+  Simulation simulation = simulate(simulated, prepare, note);
+  run.verdict = std::move(simulation.verdict);
+  return {std::move(run), simulation.outcome.trace_hash};
 }
 
 }  // namespace breakwater::scenario

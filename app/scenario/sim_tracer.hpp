@@ -1,6 +1,8 @@
 // Emits the events of a simulated cluster.
 #pragma once
 
+#include <filesystem>
+
 #include "app/events/tracer.hpp"
 #include "app/scenario/report.hpp"
 #include "faults/sim/cluster/cluster.hpp"
@@ -36,7 +38,18 @@ class SimTracer {
   std::size_t configurations_emitted_ = 0;
 };
 
-// Plays the scenario as simulate() does, and keeps its events.
-RecordedRun record_simulation(const Scenario& scenario);
+struct SimulationOptions {
+  bool with_events = false;          // for html_report()
+  std::filesystem::path steps = {};  // see record_steps()
+  bool with_receipts = false;        // for the commands of Verdict::told_twice; the replicas then sign with Ed25519
+};
+
+struct RecordedSimulation {
+  RecordedRun run;
+  std::uint64_t trace_hash = 0;
+};
+
+// Plays the scenario as simulate() does, and records what `options` ask for.
+RecordedSimulation record_simulation(const Scenario& scenario, const SimulationOptions& options);
 
 }  // namespace breakwater::scenario

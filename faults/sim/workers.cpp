@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 
 namespace breakwater::sim {
 
@@ -39,26 +40,69 @@ void add_report(Totals& totals, std::uint64_t seed, Reader in) {
   if (in.u8() == 1) totals.failures.push_back({seed, in.text(kMaxReportBytes), in.text(kMaxReportBytes)});
 }
 
+struct Child {
+  pid_t pid = -1;
+  int fd = -1;  // the end of the pipe from which the parent reads
+};
+
+// An exception must not unwind into the child's copy of the parent's callers.
+[[noreturn]] void run_and_exit(const std::function<void(int out)>& body, int out) noexcept {
+  ::signal(SIGPIPE, SIG_DFL);  // without a reader there is nothing to do
+  body(out);
+  ::_exit(0);
+}
+
+// Forks a process that calls `body` with its end of a pipe.
+std::expected<Child, std::string> start_child(const std::function<void(int out)>& body) {
+  int ends[2];
+  if (::pipe(ends) != 0) return std::unexpected("cannot make a pipe; raise the open-file limit (ulimit -n)");
+  const pid_t pid = ::fork();
+  if (pid < 0) {
+    for (const int end : ends) ::close(end);
+    return std::unexpected("cannot start another process; raise this user's process limit (ulimit -u)");
+  }
+  if (pid == 0) {
+    ::close(ends[0]);
+    run_and_exit(body, ends[1]);
+  }
+  ::close(ends[1]);
+  return Child{pid, ends[0]};
+}
+
+void send_to_parent(int out, const Bytes& bytes) {
+  for (std::size_t done = 0; done < bytes.size();) {
+    const ssize_t n = ::write(out, bytes.data() + done, bytes.size() - done);
+    if (n <= 0) ::_exit(1);
+    done += static_cast<std::size_t>(n);
+  }
+}
+
+// Waits for more bytes, and appends them. Returns false when the child has closed the pipe.
+bool receive_from(const Child& child, Bytes& received) {
+  std::uint8_t buffer[65536];
+  const ssize_t n = ::read(child.fd, buffer, sizeof buffer);
+  if (n <= 0) return n < 0 && errno == EINTR;
+  received.insert(received.end(), buffer, buffer + n);
+  return true;
+}
+
+// Returns the status of waitpid().
+int reap_child(const Child& child) {
+  ::close(child.fd);
+  int status = 0;
+  ::waitpid(child.pid, &status, 0);
+  return status;
+}
+
+// That is not the fault of the child's work, as far as we know.
+bool was_killed(int status) { return WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL; }
+
 // A process that runs a range of seeds and writes one report per seed.
 struct Worker {
-  pid_t pid = -1;
-  int fd = -1;
+  Child child;
   std::uint64_t next, left;  // the current seed, and how many seeds remain including it
   Bytes pending;
 };
-
-[[noreturn]] void work(int out, std::uint64_t seed, std::uint64_t left, const RunSeed& run_seed) noexcept {
-  ::signal(SIGPIPE, SIG_DFL);  // without a reader there is nothing to do
-  for (; left > 0; ++seed, --left) {
-    const Bytes report = report_of(run_seed(seed));
-    for (std::size_t done = 0; done < report.size();) {
-      const ssize_t n = ::write(out, report.data() + done, report.size() - done);
-      if (n <= 0) ::_exit(1);
-      done += static_cast<std::size_t>(n);
-    }
-  }
-  ::_exit(0);
-}
 
 class Seeds {
  public:
@@ -66,9 +110,8 @@ class Seeds {
       : next_(first), left_(last - first + 1), run_seed_(run_seed), stop_at_first_(stop_at_first) {}
   ~Seeds() {
     for (const Worker& worker : workers_) {
-      ::kill(worker.pid, SIGKILL);
-      ::waitpid(worker.pid, nullptr, 0);
-      ::close(worker.fd);
+      ::kill(worker.child.pid, SIGKILL);
+      reap_child(worker.child);
     }
   }
 
@@ -93,31 +136,19 @@ class Seeds {
   }
 
   void start(std::uint64_t first, std::uint64_t seeds) {
-    int ends[2];
-    if (::pipe(ends) != 0) {
-      error_ = "cannot make a pipe; raise the open-file limit (ulimit -n)";
-      return;
-    }
-    const pid_t pid = ::fork();
-    if (pid < 0) {
-      error_ = "cannot start another process; raise this user's process limit (ulimit -u)";
-      for (const int end : ends) ::close(end);
-      return;
-    }
-    if (pid == 0) {
-      ::close(ends[0]);
-      for (const Worker& other : workers_)
-        ::close(other.fd);  // or the other workers would not notice when this command exits
-      work(ends[1], first, seeds, run_seed_);
-    }
-    ::close(ends[1]);
-    workers_.push_back({pid, ends[0], first, seeds, {}});
+    const auto child = start_child([&](int out) {
+      // Or the other workers would not notice when this command exits.
+      for (const Worker& other : workers_) ::close(other.child.fd);
+      for (std::uint64_t i = 0; i < seeds; ++i) send_to_parent(out, report_of(run_seed_(first + i)));
+    });
+    if (child) workers_.push_back({*child, first, seeds, {}});
+    else error_ = child.error();
   }
 
   void poll_workers() {
     std::vector<pollfd> items;
     items.reserve(workers_.size());
-    for (const Worker& worker : workers_) items.push_back({worker.fd, POLLIN, 0});
+    for (const Worker& worker : workers_) items.push_back({worker.child.fd, POLLIN, 0});
     if (::poll(items.data(), items.size(), 1000) <= 0) return;
     for (std::size_t i = items.size(); i-- > 0;) {
       if (items[i].revents != 0 && !read_from(workers_[i])) end(i);
@@ -125,10 +156,7 @@ class Seeds {
   }
 
   bool read_from(Worker& worker) {
-    std::uint8_t buffer[65536];
-    const ssize_t n = ::read(worker.fd, buffer, sizeof buffer);
-    if (n <= 0) return false;
-    worker.pending.insert(worker.pending.end(), buffer, buffer + n);
+    if (!receive_from(worker.child, worker.pending)) return false;
     for (;;) {
       const ByteView report = Reader(worker.pending).blob(kMaxReportBytes);
       if (report.empty()) return true;  // the rest is still to come
@@ -141,11 +169,9 @@ class Seeds {
   void end(std::size_t index) {
     const Worker worker = workers_[index];
     workers_.erase(workers_.begin() + static_cast<std::ptrdiff_t>(index));
-    ::close(worker.fd);
-    int status = 0;
-    ::waitpid(worker.pid, &status, 0);
+    const int status = reap_child(worker.child);
     if (worker.left == 0) return;
-    if (WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL) {  // not the seed's fault, as far as we know
+    if (was_killed(status)) {
       error_ = fmt::format("the process of seed {} was killed; if memory ran out, lower --jobs", worker.next);
       return;
     }
@@ -172,15 +198,18 @@ std::expected<Totals, std::string> run_seeds(std::uint64_t first, std::uint64_t 
 }
 
 std::expected<std::optional<std::string>, std::string> run_in_child(const std::function<std::string()>& work) {
-  const auto run_seed = [&](std::uint64_t) {
-    RunResult outcome;
-    outcome.violation = {"", work()};
-    return outcome;
-  };
-  auto ran = run_seeds(1, 1, run_seed, 1, false, [](const Totals&) {});
-  if (!ran) return std::unexpected(ran.error());
-  FailedSeed& result = ran->failures.at(0);
-  return result.property == "crash" ? std::nullopt : std::optional(std::move(result.detail));
+  const auto child = start_child([&](int out) { send_to_parent(out, Writer().text(work()).take()); });
+  if (!child) return std::unexpected(child.error());
+
+  Bytes received;
+  while (receive_from(*child, received)) continue;
+  const int status = reap_child(*child);
+
+  Reader in(received);
+  std::string result = in.text(kMaxReportBytes);
+  if (in.finished()) return std::optional(std::move(result));
+  if (was_killed(status)) return std::unexpected("the process of this run was killed; memory may have run out");
+  return std::optional<std::string>();
 }
 
 }  // namespace breakwater::sim

@@ -12,7 +12,6 @@
 #include "app/scenario/report.hpp"
 #include "app/scenario/shipped.hpp"
 #include "app/scenario/sim_tracer.hpp"
-#include "app/scenario/steps.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/output/scenario_output.hpp"
 #include "cli/output/scenario_proofs.hpp"
@@ -119,22 +118,12 @@ scenario::RecordedRun play_once(const scenario::Scenario& played, const Scenario
     sync_tree(a.steps);
     return run;
   }
-  scenario::RecordedRun run{.scenario = played, .began_ms = sim::kEpochUs / 1000};
-  scenario::SimTracer tracer([&](const events::Event& event) { run.events.push_back(event); });
-  const auto prepare = [&](sim::Cluster& world) {
-    if (!a.report.empty()) tracer.watch(world);
-    if (!a.steps.empty()) scenario::record_steps(world, a.steps);
-  };
-  scenario::Scenario simulated = played;
-  simulated.options.real_crypto |= !a.receipts.empty();
-  scenario::Simulation simulation = scenario::simulate(simulated, prepare, [&](const std::string& line) {
-    if (!a.report.empty()) tracer.note(line);
-  });
+  scenario::RecordedSimulation simulation =
+      scenario::record_simulation(played, {!a.report.empty(), a.steps, !a.receipts.empty()});
   sync_tree(a.steps);
   more["seed"] = played.options.seed;
-  more["trace_hash"] = fmt::format("{:016x}", simulation.outcome.trace_hash);
-  run.verdict = std::move(simulation.verdict);
-  return run;
+  more["trace_hash"] = fmt::format("{:016x}", simulation.trace_hash);
+  return std::move(simulation.run);
 }
 
 // Under a mutant, and for a lesson, the report also shows the same moves against the whole protocol.
