@@ -6,6 +6,12 @@
 
 namespace breakwater {
 
+namespace {
+constexpr std::chrono::seconds kRepliersLifetime{5};       // of a choice of repliers
+constexpr std::chrono::seconds kCrowdedAfterLargeSlot{1};  // so long, authenticators may be relayed
+constexpr std::chrono::seconds kRelaySuspension{1};
+}  // namespace
+
 AuthSender::AuthSender(ClientTransport& transport, const Quorums& quorums, bool may_relay)
     : transport_(transport), quorums_(quorums) {
   if (!may_relay) return;
@@ -48,16 +54,16 @@ void AuthSender::choose_repliers(RequestNumber number, std::vector<ReplicaId> re
   if (now < suspended_until_) return;
   session_ = session_of(number);
   repliers_ = std::move(replicas);
-  chosen_until_ = now + std::chrono::seconds(5);
+  chosen_until_ = now + kRepliersLifetime;
 }
 
 void AuthSender::note_slot(std::size_t requests, Clock::time_point now) {
-  if (requests >= kLargeSlot) crowded_until_ = now + std::chrono::seconds(1);
+  if (requests >= kLargeSlot) crowded_until_ = now + kCrowdedAfterLargeSlot;
 }
 
 void AuthSender::suspend(Clock::time_point now) {
   chosen_until_ = {};
-  suspended_until_ = now + std::chrono::seconds(1);
+  suspended_until_ = now + kRelaySuspension;
 }
 
 }  // namespace breakwater

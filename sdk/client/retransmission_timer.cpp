@@ -24,14 +24,15 @@ void RetransmissionTimer::stop(Clock::time_point now, bool was_broadcast) {
   }
 
   started_.reset();
-  expiries_ = 0;
+  expiries_ = early_retries_left_ = 0;
 }
 
 // If a request is late although all replicas have it, the group is slow, and broadcasts would only make it slower.
 void RetransmissionTimer::back_off(Clock::time_point now, bool was_broadcast) {
   constexpr int kMaxDoublings = 3;
   retransmitted_in_a_row_ = was_broadcast ? 0 : retransmitted_in_a_row_ + 1;
-  expiries_ = std::min(expiries_ + 1, kMaxDoublings);
+  if (is_early()) --early_retries_left_;
+  else expiries_ = std::min(expiries_ + 1, kMaxDoublings);
   last_sent_ = now;
 }
 
@@ -39,18 +40,20 @@ void RetransmissionTimer::limit_back_off() { expiries_ = std::min(expiries_, 1);
 
 void RetransmissionTimer::forget_leader(Clock::time_point now) {
   if (started_) started_ = now;
-  expiries_ = retransmitted_in_a_row_ = broadcasts_left_ = 0;
+  expiries_ = early_retries_left_ = retransmitted_in_a_row_ = broadcasts_left_ = 0;
   broadcasts_until_ = {};
 }
 
 void RetransmissionTimer::retry_early(Clock::time_point now) {
+  constexpr int kEarlyRetries = 3;
   last_sent_ = now;
-  expiries_ = -3;
+  expiries_ = 0;
+  early_retries_left_ = kEarlyRetries;
 }
 
 // Under a steady load the deviation tends to zero, so the mean counts twice.
 RetransmissionTimer::Clock::duration RetransmissionTimer::length() const {
-  if (is_early()) return kMinTimeout / (1 << -expiries_);
+  if (is_early()) return kMinTimeout / (1 << early_retries_left_);
   const auto first =
       std::clamp<Clock::duration>(mean_ + std::max(mean_, 4 * deviation_), kMinTimeout, kMaxFirstTimeout);
   return std::min<Clock::duration>(first * (1 << expiries_), 2 * kMaxFirstTimeout);

@@ -36,7 +36,7 @@ class RetransmissionTimer {
   void forget_leader(Clock::time_point now);
   // The next expiries come after an eighth, a quarter and a half of kMinTimeout. They do not make a request late.
   void retry_early(Clock::time_point now);
-  bool is_early() const { return expiries_ < 0; }
+  bool is_early() const { return early_retries_left_ > 0; }
 
   // True if a new request should go to all replicas.
   bool wants_broadcast(Clock::time_point now) const {
@@ -49,7 +49,8 @@ class RetransmissionTimer {
 
   std::optional<Clock::time_point> started_;  // empty while the timer does not run
   Clock::time_point last_sent_;               // `started_`, or the last expiry
-  int expiries_ = 0;                          // since `started_`; retry_early() begins below 0
+  int expiries_ = 0;                          // since `started_` or retry_early(), without the early ones
+  int early_retries_left_ = 0;                // while there are any, `expiries_` is 0
   Clock::duration mean_{}, deviation_{};      // SRTT and RTTVAR; zero before the first sample
   int retransmitted_in_a_row_ = 0;            // requests that were late, and answered after one broadcast
   // New requests go to all replicas until both have run out. Time alone would also run out while the client is idle.

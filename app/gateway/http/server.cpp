@@ -41,6 +41,14 @@ constexpr std::chrono::milliseconds kIdleTimeoutWhenStopping{500};
 // A caller has so long to send its request, before a newcomer may take its place.
 constexpr std::chrono::milliseconds kEvictionGrace{500};
 
+// For so many connections that are kept alive, one more may be open, so that newcomers get an answer.
+constexpr std::size_t kKeptAlivePerSpare = 8;
+constexpr std::size_t with_spares(std::size_t kept_alive) { return kept_alive + kept_alive / kKeptAlivePerSpare; }
+constexpr std::size_t without_spares(std::size_t all) { return all * kKeptAlivePerSpare / (kKeptAlivePerSpare + 1); }
+
+// Streams get at least the other third of the callers' files.
+constexpr std::size_t files_of_connections(std::size_t files) { return files * 2 / 3; }
+
 // The rest of the process needs descriptors too, so callers never get all of them.
 std::size_t files_of_callers(std::size_t own_files) {
   rlimit files{};
@@ -82,8 +90,8 @@ struct HttpServer::Inner {
   using Connections = std::list<Connection*>;
 
   explicit Inner(std::size_t files)
-      : max_connections(std::min(kMaxConnections * 9 / 8, files * 2 / 3)),
-        max_kept_alive(max_connections * 8 / 9),
+      : max_connections(std::min(with_spares(kMaxConnections), files_of_connections(files))),
+        max_kept_alive(without_spares(max_connections)),
         max_streams(std::min(kMaxStreams, files - max_connections)) {}
 
   // Connections live in the handlers that `io` holds. So what they refer to comes before it.
