@@ -61,17 +61,19 @@ Json ScenarioProofs::json() const {
 }
 
 void ScenarioProofs::print() const {
-  constexpr std::size_t kListedFiles = 4;
-  const auto print_commands = [&](std::string_view what, const std::vector<std::string>& files) {
-    for (const std::string& file : std::span(files).first(std::min(kListedFiles, files.size())))
-      std::cout << fmt::format("  breakwater {} verify {} --roster {}\n", what, shell_word(file), shell_word(roster_));
-    if (files.size() > kListedFiles) std::cout << "  and " << plural(files.size() - kListedFiles, "more file") << "\n";
-  };
   for (const std::string& note : notes_) std::cout << note << "\n";
+
+  constexpr std::size_t kListedReceipts = 4;
   if (!receipts_.empty()) std::cout << "check the buyers' receipts, with public keys alone:\n";
-  print_commands("receipt", receipts_);
-  if (!evidence_.empty()) std::cout << "check who lied:\n";
-  print_commands("evidence", evidence_);
+  for (const std::string& file : std::span(receipts_).first(std::min(kListedReceipts, receipts_.size())))
+    std::cout << fmt::format("  breakwater receipt verify {} --roster {}\n", shell_word(file), shell_word(roster_));
+  if (receipts_.size() > kListedReceipts)
+    std::cout << "  and " << plural(receipts_.size() - kListedReceipts, "more file") << "\n";
+
+  if (evidence_.empty()) return;
+  const std::string folder = std::filesystem::path(evidence_.front()).parent_path().string();
+  std::cout << fmt::format("check who lied:\n  breakwater evidence verify {}/*.bwe --roster {}\n", shell_word(folder),
+                           shell_word(roster_));
 }
 
 }  // namespace breakwater::cli

@@ -2,10 +2,12 @@
 
 import json
 import pathlib
+import shlex
+import subprocess
 import tempfile
 import unittest
 
-from rig import DEFAULT_TIMERS, ClusterTest, run_program
+from rig import DEFAULT_TIMERS, PROGRAM, ClusterTest, run_program
 
 LOCKSTEP = "simulator = {min_delay_ms = 5, max_delay_ms = 5, whole_rounds = true}\n"
 RAFT_LIE = "engine = 'raft'\nbyzantine = [0]\nrule = [{to = 2, message = 'append-entries', action = 'equivocate'}]\n"
@@ -60,10 +62,11 @@ class Receipts(BuyersTest):
         self.assertIn('two buyers were told "accepted" for suite S12', plain)
         printed = self.run_here("scenario", "run", "two-colluders", "--receipts", "proofs")
         self.assertIn(next(line for line in plain.splitlines() if line.startswith("time:")), printed)
-        commands = [line.split()[1:] for line in printed.splitlines() if line.startswith("  breakwater ")]
-        self.assertEqual([words[0] for words in commands[:3]], ["receipt", "receipt", "evidence"])
-        for words in commands:
-            self.run_here(*words)
+        commands = [line for line in printed.splitlines() if line.startswith("  breakwater ")]
+        self.assertEqual([command.split()[1] for command in commands], ["receipt", "receipt", "evidence"])
+        for command in commands:
+            in_shell = command.replace("breakwater", shlex.quote(PROGRAM), 1)
+            subprocess.run(in_shell, shell=True, cwd=self.folder, check=True, stdout=subprocess.DEVNULL)
 
     def test_raft_has_none(self):
         printed = self.run_here("scenario", "run", "raft-equivocation", "--receipts", "proofs")
