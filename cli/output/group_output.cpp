@@ -181,6 +181,8 @@ void print_plan(const PlannedChange& plan, const Configuration& present, const s
   }
   if (present.descriptor().signs && !plan.next.descriptor().signs)
     std::cout << "  WARNING: from then on, one liar can sell a suite twice, and there are no receipts\n";
+  if (plan.next.protocol_version > present.protocol_version)
+    std::cout << "  gateways, feeds and learners with an older program stop following the group; upgrade them first\n";
   std::cout << std::flush;
 }
 

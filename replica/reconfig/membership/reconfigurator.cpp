@@ -118,8 +118,8 @@ std::expected<Reconfigurator::Transition, StoreError> Reconfigurator::choose(Mem
   if (!leaves && latest.configuration.protocol_version > parts_.host.latest_protocol_version()) {
     return fatal_error(fmt::format(
         "{} runs protocol version {}, and this program knows only versions up to {}; install the newer program, "
-        "and start {} again",
-        name_of(latest), latest.configuration.protocol_version, parts_.host.latest_protocol_version(), who));
+        "and start it again",
+        name_of(latest), latest.configuration.protocol_version, parts_.host.latest_protocol_version()));
   }
   if (current && is_members(*current)) {
     if (has_voted) return Transition{membership, MemberRole::votes, *current};

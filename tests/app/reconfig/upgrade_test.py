@@ -25,6 +25,8 @@ class Upgrade(ClusterTest):
         self.assertIn("replicas 0, 3", self.cluster.change("--protocol-version", "latest", expect=1)["reason"])
         self.upgrade(0)
         self.cluster.reserve(13)  # new programs run the old protocol version
+        plan = self.cluster.run("group", "change", "--protocol-version", "latest", "--dry-run").stdout
+        self.assertIn("gateways, feeds and learners with an older program stop", plan)
         self.assertEqual(self.cluster.change("--protocol-version", "latest")["rules"], 8)
         self.assertEqual(self.cluster.reserve(13, expect=1)["reason"], "malformed")
         wait_until(
