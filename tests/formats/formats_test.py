@@ -80,8 +80,8 @@ class Pbft(BothEngines, ClusterTest):
         self.assertIn("convicts replica 0", self.verify("evidence"))
 
 
-class Release2:
-    release = "2.0.0"
+class WithLog:
+    """From release 2.0.0 on, replica 1 has a write-ahead log, and its export is saved."""
 
     def setUp(self):
         super().setUp()
@@ -90,6 +90,10 @@ class Release2:
             for offset, sector in map(str.split, (self.cluster.replica_dir(1) / "wal.hex").read_text().splitlines()):
                 log.seek(int(offset))
                 log.write(bytes.fromhex(sector))
+
+
+class Release20(WithLog):
+    release = "2.0.0"
 
     def test_the_store_with_a_log_gives_the_saved_export(self):
         export = self.cluster.export(1)
@@ -105,9 +109,31 @@ class Release2:
         self.assertIn("an older program made it", " ".join(plan["uncertainties"]))
 
 
-class Raft2(Release2, Raft):
+class Release21(WithLog):
+    release = "2.1.0"
+
+    def test_the_store_with_a_log_gives_the_saved_export(self):
+        tmp = self.cluster.tmp
+        (saved := tmp / "saved").write_bytes(bytes.fromhex((self.cluster.dir / "export.hex").read_text()))
+        then, now = (self.cluster.ask("store", "verify", file) for file in (saved, self.cluster.export(1)))
+        for field in ("root", "sequence", "last_slot", "last_slot_time_us", "undecided_slots"):
+            self.assertEqual(now[field], then[field], field)
+        plan = self.cluster.ask("group", "restore", "plan", saved, tmp / "manifest", "--into", tmp / "new")
+        self.assertNotRegex(" ".join(plan["uncertainties"]), "an older program made it|has not signed it")
+        self.assertEqual(plan["decided"], then["last_slot"])
+
+
+class Raft20(Release20, Raft):
     pass
 
 
-class Pbft2(Release2, Pbft):
+class Pbft20(Release20, Pbft):
+    pass
+
+
+class Raft21(Release21, Raft):
+    pass
+
+
+class Pbft21(Release21, Pbft):
     pass
