@@ -1,10 +1,10 @@
-// The cases of the benchmark suite: the configurations that are measured and compared.
+// A case of the benchmark: one group under one load.
 #pragma once
 
 #include <optional>
 #include <string>
-#include <vector>
 
+#include "bench/regions.hpp"
 #include "sdk/engines.hpp"
 
 namespace breakwater::bench {
@@ -14,22 +14,35 @@ struct Kind {
   const EngineDescriptor* engine = &default_engine();
   std::uint32_t replicas = engine->min_replicas;
   bool signed_votes = engine->signs, signed_requests = engine->signs;
+  bool is_control = false;  // a second group that equals the first
 
   bool operator==(const Kind&) const = default;
   Quorums quorums() const { return engine->quorums(replicas); }
   bool has_primary_terms() const;
   // Without all its signatures, an engine tolerates no liar. Such a group only measures what the signatures cost.
   bool is_insecure() const { return engine->signs && !(signed_votes && signed_requests); }
-  // "raft-3", "raft-3-signed", "pbft-4-unsigned", "pbft-4-signed-votes", "pbft-4".
+  // "raft-3", "raft-3-signed", "pbft-4-unsigned", "pbft-4-signed-votes", "pbft-4", "pbft-4-control".
   std::string name() const;
-  // "PBFT n=4, signed votes and requests".
+  // For sentences and legends, and the same for all sizes: "Raft", "unsigned PBFT", "PBFT".
   std::string title() const;
+};
+
+// What happens to one replica in the middle of a measurement.
+struct Fault {
+  static constexpr std::string_view kCrash = "crash";
+
+  std::string strategy;         // as --byzantine takes it, or kCrash for SIGKILL
+  bool strikes_backup = false;  // and otherwise the replica that leads
+
+  // As --fault takes it.
+  std::string name() const { return (strikes_backup ? "backup=" : "") + strategy; }
+  bool is_possible_under(const EngineDescriptor& engine) const;
 };
 
 // So many clients share the calls of an unbundled case. Each has its own key and its own connections.
 inline constexpr std::uint32_t kUnbundledClients = 64;
 
-// The defaults describe the product.
+// The defaults describe the product, with a few busy clients.
 struct BenchCase {
   Kind kind = {};
   bool durable = true;
@@ -38,43 +51,23 @@ struct BenchCase {
   std::uint32_t payload_bytes = 16;  // see bench/workload.hpp
   std::uint32_t round_trip_ms = 0;   // on every link, those of clients too; 0 is loopback
   std::uint32_t loss_ppm = 0;        // of the messages on every link
-  bool bundling = true;  // if not, each call is a request of its own, and "unbundled" replaces "b1" in the name
-  bool has_small_client = false;  // ten clients share the load, and a small one joins them afterwards: "+small"
+  bool bundling = true;        // if not, each call is a request of its own, and "unbundled" replaces "b1" in the name
+  double open_loop_per_s = 0;  // commands; if it is set, `outstanding` has no meaning
   std::optional<std::uint32_t> term_ms = {};  // of a primary, if not the product's; 0 turns rotation off
-  std::uint32_t slow_primary_ms = 0;          // the first primary delays each proposal by this much, and never resigns
   std::uint32_t preload = 0;                  // bookings that are made before the measurement, and stay
+  std::optional<Placement> placement = {};    // in regions; the leader comes first
+  Delays delays = {};                         // that follow from `placement`
+  std::optional<Fault> fault = {};            // a group whose engine cannot play it runs without a fault
 
-  bool operator==(const BenchCase&) const = default;
+  bool is_open_loop() const { return open_loop_per_s > 0; }
   bool has_slow_links() const { return round_trip_ms > 0 || loss_ppm > 0; }
   std::uint32_t calls_in_flight() const { return outstanding / bundle; }
+  // The time that a call spends on the links between regions, at best. Zero without a placement.
+  double region_bound_ms() const { return placement ? latency_bound_ms(*kind.engine, delays) : 0; }
+
   // The name that --only matches, such as "pbft-4 durable b1 o256 16B". For an open loop, the commands per second
-  // replace the number outstanding: "pbft-4 durable b1 1000/s 16B". A round trip comes last: "... 16B 40ms".
-  std::string name(double open_loop_per_s = 0) const;
+  // replace the number outstanding: "pbft-4 durable b1 1000/s 16B". Other conditions follow: "... 16B 40ms".
+  std::string name() const;
 };
-
-// These cases take a few minutes, and show what each safeguard costs.
-std::vector<BenchCase> default_cases();
-// Every combination, except those with fewer outstanding commands than one bundle holds. Then the unbundled cases,
-// and those over 40 ms.
-std::vector<BenchCase> all_cases();
-
-// The user's choice of cases.
-struct Choice {
-  bool full = false;
-  const EngineDescriptor* engine = nullptr;                   // every kind of this engine
-  std::vector<std::uint32_t> replicas;                        // every kind of these sizes
-  std::vector<std::uint32_t> bundles, outstanding, payloads;  // empty: the product's
-  std::vector<std::uint32_t> round_trips_ms;                  // empty: loopback
-  std::vector<std::uint32_t> terms_ms;                        // empty: the product's
-  std::vector<std::uint32_t> preload;                         // empty: none
-  std::uint32_t loss_ppm = 0, slow_primary_ms = 0;
-  bool in_memory = false;  // instead of durable
-  std::string pattern;     // a part of a case's name, in which * stands for anything; empty: all
-
-  bool is_custom() const;
-};
-// If the user chose kinds or parameters, combines each kind (by default the product) with each parameter value.
-// Otherwise takes the default cases, or all cases if a pattern or `full` is set. Returns those that match the pattern.
-std::vector<BenchCase> choose(const Choice& choice);
 
 }  // namespace breakwater::bench

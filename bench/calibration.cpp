@@ -8,7 +8,6 @@
 #include <thread>
 
 #include "app/admin/temporary_directory.hpp"
-#include "bench/window.hpp"
 #include "core/assert.hpp"
 #include "crypto/keys.hpp"
 #include "crypto/statement.hpp"
@@ -60,6 +59,11 @@ class Signatures {
   std::size_t next_ = 0;
 };
 
+double median_of(std::vector<double> values) {
+  std::ranges::sort(values);
+  return values.at(values.size() / 2);
+}
+
 using Operation = void (Signatures::*)();
 
 // The processor time of one operation, in microseconds. It is the median of several rounds.
@@ -78,7 +82,7 @@ double time_of(Operation operation, std::latch& ready) {
     }
     rounds.push_back((thread_cpu_us() - before) / static_cast<double>(calls));
   }
-  return spread_of(std::move(rounds)).median;
+  return median_of(std::move(rounds));
 }
 
 // The mean of time_of() over so many threads, which run at once.
@@ -116,7 +120,7 @@ double median_commit_us(const std::filesystem::path& directory, std::uint32_t wr
     each[i] = std::async(std::launch::async, commit_for_a_while, scratch.path() / std::to_string(i));
   std::vector<double> all;
   for (auto& times : each) std::ranges::copy(times.get(), std::back_inserter(all));
-  return spread_of(std::move(all)).median;
+  return median_of(std::move(all));
 }
 
 }  // namespace

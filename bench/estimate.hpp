@@ -6,6 +6,9 @@
 
 namespace breakwater::bench {
 
+// With fewer rounds, an interval is itself too uncertain.
+inline constexpr std::size_t kMinRounds = 5;
+
 // A figure with its 95 % confidence interval. With fewer than two samples there is no interval: `low` and `high` then
 // equal `value`.
 struct Estimate {

@@ -46,15 +46,15 @@ CriticalPath critical_path_of(const Kind& kind) {
   return path;
 }
 
-Floor floor_of(const BenchCase& bench_case, double requests_per_slot, double checkpoint_interval, const UnitCosts& unit,
+Floor floor_of(const BenchCase& bench_case, Batching batching, double checkpoint_interval, const UnitCosts& unit,
                std::uint32_t cores) {
-  const SignatureCounts slot = signatures_per_slot(bench_case.kind, requests_per_slot, checkpoint_interval);
+  const SignatureCounts slot = signatures_per_slot(bench_case.kind, batching.requests_per_slot, checkpoint_interval);
   const CriticalPath path = critical_path_of(bench_case.kind);
   Floor floor;
-  floor.cpu_us_per_command = slot.cost_us(unit) / (requests_per_slot * bench_case.bundle);
+  floor.cpu_us_per_command = slot.cost_us(unit) / (batching.requests_per_slot * batching.commands_per_request);
   if (floor.cpu_us_per_command > 0) floor.throughput_per_s = cores * 1e6 / floor.cpu_us_per_command;
   floor.latency_us = path.signatures.cost_us(unit) + (bench_case.durable ? path.commits * unit.commit_us : 0) +
-                     path.round_trips * 1000 * bench_case.round_trip_ms;
+                     1000 * (path.round_trips * bench_case.round_trip_ms + bench_case.region_bound_ms());
   return floor;
 }
 

@@ -35,8 +35,12 @@ struct Floor {
   std::optional<double> throughput_per_s;  // the limit that signatures set on all cores; empty if nothing is signed
   double latency_us = 0;
 };
-// `requests_per_slot` is the observed value. Transactions cost nothing if the case runs in memory.
-Floor floor_of(const BenchCase& bench_case, double requests_per_slot, double checkpoint_interval, const UnitCosts& unit,
+// As observed. A client signs the calls that wait together as one request.
+struct Batching {
+  double requests_per_slot, commands_per_request;
+};
+// Transactions cost nothing if the case runs in memory.
+Floor floor_of(const BenchCase& bench_case, Batching batching, double checkpoint_interval, const UnitCosts& unit,
                std::uint32_t cores);
 
 }  // namespace breakwater::bench

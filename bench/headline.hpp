@@ -1,8 +1,6 @@
-// From the rounds of `bench` to its answer: what Byzantine tolerance costs, and why. Only this file says which engines
+// From the windows of `bench` to its answer: what Byzantine tolerance costs, and why. Only this file says which engines
 // `bench` compares.
 #pragma once
-
-#include <array>
 
 #include "bench/result.hpp"
 #include "pbft/descriptor.hpp"
@@ -10,66 +8,42 @@
 
 namespace breakwater::bench {
 
-// The groups of `bench --suite`: from no safeguards to the product, and then the product in larger groups.
-inline constexpr Kind kSuiteKinds[] = {
-    {.engine = &raft::kDescriptor, .replicas = 3, .signed_votes = false, .signed_requests = false},
-    {.engine = &raft::kDescriptor, .replicas = 3, .signed_votes = false, .signed_requests = true},
-    {.engine = &raft::kDescriptor, .replicas = 4, .signed_votes = false, .signed_requests = false},
-    {.engine = &pbft::kDescriptor, .replicas = 4, .signed_votes = false, .signed_requests = false},
-    {.engine = &pbft::kDescriptor, .replicas = 4, .signed_votes = true, .signed_requests = false},
-    {.engine = &pbft::kDescriptor, .replicas = 4, .signed_votes = true, .signed_requests = true},
-    {.engine = &pbft::kDescriptor, .replicas = 7, .signed_votes = true, .signed_requests = true},
-    {.engine = &pbft::kDescriptor, .replicas = 10, .signed_votes = true, .signed_requests = true},
+inline constexpr Kind kBaseline{&raft::kDescriptor, 3, false, false}, kProduct{&pbft::kDescriptor, 4, true, true};
+
+// With one call in flight, or an open loop that all groups keep up with, a point compares the median latency. Any other
+// compares throughput.
+bool compares_latency(const MeasuredPoint& point);
+
+// What the step from one case of a point to another costs. It refers to the point.
+struct Cost {
+  std::string_view what;  // "Byzantine tolerance", "the protocol", "signatures", ...
+  const Measurement *from, *to;
+  Estimate ratio;  // of the compared figure; above 1 if `to` is slower
+
+  // Enough rounds, and an interval that spans at most a factor of two.
+  bool is_reliable() const { return ratio.samples >= kMinRounds && ratio.high <= 2 * ratio.low; }
 };
-// The headline compares Raft with three replicas against PBFT with four. Each step between them changes one thing.
-inline constexpr Kind kBaseline = kSuiteKinds[0], kProduct = kSuiteKinds[5];
-inline constexpr std::array kHeadlineKinds = {kBaseline, kSuiteKinds[2], kSuiteKinds[3], kSuiteKinds[4], kProduct};
-inline constexpr std::array kStepNames = {"the fourth replica", "the third phase", "signed votes", "signed requests"};
-inline constexpr std::array<std::uint32_t, 4> kCurveLoads = {1, 16, 64, 256};  // commands in flight
+// Returns each step whose two ends were measured. The last one is the point's main result.
+std::vector<Cost> costs_of(const MeasuredPoint& point);
 
-// A load under which the headline compares the engines.
-struct HeadlineLoad {
-  const char *title, *description;
-  const char *ratio_key, *baseline_key, *product_key;  // in the JSON
-  std::uint32_t outstanding;
-  bool bundling = true;
-
-  bool compares_latency() const { return outstanding == 1; }  // and otherwise throughput
-  BenchCase on(const Kind& kind) const { return {.kind = kind, .outstanding = outstanding, .bundling = bundling}; }
+// The highest offered rate at which a group kept up, with its p99 within a bound.
+struct Sustained {
+  std::string group;  // its title
+  double per_s = 0;   // 0 if there was none
 };
-inline constexpr HeadlineLoad kBusyLoad{
-    .title = "A few busy clients",
-    .description = "4 clients have 256 calls in flight. Calls that wait together share a signature.",
-    .ratio_key = "ratio",
-    .baseline_key = "raft_per_s",
-    .product_key = "pbft_per_s",
-    .outstanding = 256};
-inline constexpr HeadlineLoad kIndependentLoad{
-    .title = "Many independent clients",
-    .description = "64 clients have one call in flight each. Each call has its own signature.",
-    .ratio_key = "independent_ratio",
-    .baseline_key = "raft_independent_per_s",
-    .product_key = "pbft_independent_per_s",
-    .outstanding = kUnbundledClients,
-    .bundling = false};
-inline constexpr HeadlineLoad kSingleCall{
-    .title = "One call at a time",
-    .description = "The median time that an otherwise idle group takes to answer.",
-    .ratio_key = "latency_ratio",
-    .baseline_key = "raft_latency_us",
-    .product_key = "pbft_latency_us",
-    .outstanding = 1};
-inline constexpr std::array kHeadlineLoads = {kBusyLoad, kIndependentLoad, kSingleCall};
 
-// Whether the case has one of kHeadlineLoads. Only the curve needs the other cases of a round.
-bool is_compared(const BenchCase& bench_case);
+struct Headline {
+  std::string sentence;
+  Estimate ratio;                    // the first that the sentence names; zero if it names none
+  std::size_t rounds = 0;            // behind its first interval
+  std::vector<Sustained> sustained;  // for a curve over the load of an open loop
+  std::vector<std::string> notes;    // what a reader must know to judge the figures, in whole sentences
+  bool is_too_noisy = false;
+};
+// Returns nothing if no case was measured.
+std::optional<Headline> headline_of(const Result& result, double p99_bound_ms);
 
-// Returns a point with one sample for each counted window of the case.
-CurvePoint curve_point_of(const Measurement& measured);
-
-// Summarizes `rounds` into `result.cases`, and fills the headline and the curve. `rounds` must hold each of
-// kHeadlineKinds under each of kHeadlineLoads, with one window for each round. If one of these is invalid, so are the
-// others of its round, so that all figures come from the same rounds. Without a round, it does nothing.
-void compare_engines(Result& result, std::vector<Measurement> rounds);
+// "outage 35 ms; no suite sold twice; replica 0 convicted"
+std::string outcome_of(const Attack& attack);
 
 }  // namespace breakwater::bench

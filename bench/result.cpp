@@ -4,25 +4,44 @@
 
 namespace breakwater::bench {
 
-std::size_t Measurement::valid_windows() const {
-  return static_cast<std::size_t>(
-      std::ranges::count_if(windows, [](const CheckedWindow& w) { return !w.invalid.has_value(); }));
+namespace {
+
+// `figure_in` returns the figure of some of the rounds.
+Estimate by_batch_means(std::span<const std::size_t> rounds, const auto& figure_in) {
+  constexpr std::size_t kMaxBatches = 10;
+  const std::size_t batches = std::min(rounds.size(), kMaxBatches);
+  std::vector<double> samples;
+  for (std::size_t i = 0; i < batches; ++i) {
+    const std::size_t begin = i * rounds.size() / batches, end = (i + 1) * rounds.size() / batches;
+    samples.push_back(figure_in(rounds.subspan(begin, end - begin)));
+  }
+
+  const Estimate spread = estimate_of(samples);
+  const double value = figure_in(rounds), factor = spread.value > 0 ? spread.high / spread.value : 1;
+  return {value, value / factor, value * factor, spread.has_interval() ? rounds.size() : spread.samples};
 }
 
-std::uint64_t Measurement::hand_overs() const {
-  std::uint64_t sum = 0;
-  for (const CheckedWindow& w : windows) sum += w.window.hand_overs;
+std::vector<std::size_t> common_rounds(const Measurement& a, const Measurement& b) {
+  std::vector<std::size_t> rounds;
+  for (std::size_t round = 0; round < std::min(a.windows.size(), b.windows.size()); ++round) {
+    if (a.counts(round) && b.counts(round)) rounds.push_back(round);
+  }
+  return rounds;
+}
+
+Window sum_of(const Measurement& measured, std::span<const std::size_t> rounds) {
+  Window sum;
+  for (const std::size_t round : rounds) sum += measured.windows[round].window;
   return sum;
 }
 
-std::vector<const Window*> Measurement::counted_windows() const {
-  const bool has_valid = valid_windows() > 0;
-  std::vector<const Window*> counted;
-  for (const CheckedWindow& w : windows) {
-    if (!w.invalid || !has_valid) counted.push_back(&w.window);
-  }
-  return counted;
+}  // namespace
+
+std::size_t Measurement::valid_windows() const {
+  return static_cast<std::size_t>(std::ranges::count(windows, std::optional<std::string>(), &CheckedWindow::invalid));
 }
+
+Window Measurement::total() const { return sum_of(*this, common_rounds(*this, *this)); }
 
 std::optional<std::string> Measurement::invalid_reason() const {
   if (failure) return failure;
@@ -35,55 +54,23 @@ std::optional<std::string> Measurement::invalid_reason() const {
   return std::ranges::max_element(reasons, {}, [](const auto& reason) { return reason.second; })->first;
 }
 
-std::optional<double> CaseResult::share_of_floor() const {
-  if (!floor.throughput_per_s || *floor.throughput_per_s <= 0) return std::nullopt;
-  return throughput_per_s.median / *floor.throughput_per_s;
+Estimate estimate_of(const Measurement& measured, Figure figure) {
+  return by_batch_means(common_rounds(measured, measured),
+                        [&](std::span<const std::size_t> rounds) { return (sum_of(measured, rounds).*figure)(); });
 }
 
-double CaseResult::verifications_per_request() const {
-  std::uint64_t verifications = 0, requests = 0;
-  for (const CheckedWindow& w : windows) {
-    verifications += w.window.verifications;
-    requests += w.window.requests;
-  }
-  return quotient(verifications, requests);
+Estimate ratio_of(const Measurement& dividend, const Measurement& divisor, Figure figure) {
+  return by_batch_means(common_rounds(dividend, divisor), [&](std::span<const std::size_t> rounds) {
+    return quotient((sum_of(dividend, rounds).*figure)(), (sum_of(divisor, rounds).*figure)());
+  });
 }
 
-CaseResult summarize(Measurement measurement, const Calibration& calibration) {
-  CaseResult result;
-  static_cast<Measurement&>(result) = std::move(measurement);
-  const BenchCase& bench_case = result.bench_case;
-  const std::vector<const Window*> counted = result.counted_windows();
-  if (counted.empty()) return result;
-  const auto over = [&](auto figure) {
-    std::vector<double> figures;
-    figures.reserve(counted.size());
-    for (const Window* w : counted) figures.push_back(static_cast<double>(figure(*w)));
-    return spread_of(std::move(figures));
-  };
-  const auto percentile = [&](double p) { return over([p](const Window& w) { return w.latency_us.percentile(p); }); };
-  result.throughput_per_s = over([](const Window& w) { return w.throughput_per_s(); });
-  result.p50_us = percentile(0.5);
-  result.p95_us = percentile(0.95);
-  result.p99_us = percentile(0.99);
-  result.max_us = over([](const Window& w) { return w.latency_us.max(); });
-  result.cpu_us_per_command =
-      over([](const Window& w) { return w.commands == 0 ? 0 : w.cpu_us / static_cast<double>(w.commands); });
-  result.requests_per_slot = over([](const Window& w) { return w.requests_per_slot(); });
-  result.bytes_per_command = over([](const Window& w) { return quotient(w.bytes_sent, w.commands); });
-  const double bundle = std::max<double>(bench_case.bundle,
-                                         over([](const Window& w) { return quotient(w.commands, w.requests); }).median);
-  result.commands_per_request = bundle;
-  result.idle_share = over([](const Window& w) { return w.idle_share; }).median;
-  result.stolen_share = over([](const Window& w) { return w.stolen_share; }).median;
-  result.others_share = over([](const Window& w) { return w.others_share; }).median;
-  if (result.requests_per_slot.median <= 0 || !result.has_own_group) return result;
-  result.floor = floor_of(bench_case, result.requests_per_slot.median, result.checkpoint_interval,
-                          calibration.unit_costs(bench_case.kind.replicas), calibration.cores);
-  const double calls_per_request = bundle / bench_case.bundle;  // floor_of() assumes one
-  result.floor.cpu_us_per_command /= calls_per_request;
-  if (result.floor.throughput_per_s) *result.floor.throughput_per_s *= calls_per_request;
-  return result;
+Floor floor_of(const Measurement& measured, const Calibration& calibration) {
+  const Work work = measured.total().work;
+  if (work.bookings == 0 || work.requests == 0 || work.slots == 0) return {};
+  return floor_of(measured.bench_case, {work.requests / work.slots, work.bookings / work.requests},
+                  measured.checkpoint_interval, calibration.unit_costs(measured.bench_case.kind.replicas),
+                  calibration.cores);
 }
 
 }  // namespace breakwater::bench

@@ -1,36 +1,37 @@
 #include "bench/window.hpp"
 
-#include <fmt/format.h>
-
-#include <algorithm>
-#include <cmath>
-
-#include "bench/estimate.hpp"
 #include "core/text/plural.hpp"
 
 namespace breakwater::bench {
 
-std::optional<std::string> why_invalid(const Window& w, const ValidityLimits& limits) {
-  if (w.commands == 0) return "no command was answered";
-  if (w.unanswered > 0) return plural(w.unanswered, "command was", "commands were") + " given up without an answer";
-  if (w.silent_replicas > 0) return plural(w.silent_replicas, "replica") + " did not report";
-  if (w.unplanned_view_changes > 0) return "the view or term changed, and that was not planned";
-  if (w.lag_slots > limits.lag_slots) return fmt::format("a replica was {} slots behind", w.lag_slots);
-  if (w.refused > 0) return plural(w.refused, "command was", "commands were") + " refused";
-  if (limits.open_loop && static_cast<double>(w.commands) < (1 - limits.late_share) * w.intended_commands) {
-    return fmt::format("the group did not keep up: {} to {}", plural(w.commands, "answer"),
-                       plural(std::llround(w.intended_commands), "command"));
-  }
-  if (!limits.is_synced) return "the temporary directory is in memory: nothing was synced";
-  return std::nullopt;
+Work& Work::operator+=(const Work& other) {
+  for (const auto count : {&Work::bookings, &Work::signatures, &Work::verifications, &Work::messages, &Work::bytes,
+                           &Work::syncs, &Work::slots, &Work::requests, &Work::hand_overs, &Work::busiest_us,
+                           &Work::own_us, &Work::machine_us, &Work::idle_us, &Work::stolen_us, &Work::others_us})
+    this->*count += other.*count;
+  return *this;
 }
 
-Spread spread_of(std::vector<double> values) {
-  if (values.empty()) return {};
-  std::ranges::sort(values);
-  const std::size_t middle = values.size() / 2;
-  const double median = values.size() % 2 == 1 ? values[middle] : (values[middle - 1] + values[middle]) / 2;
-  return {median, values.front(), values.back(), estimate_of(values).value};
+Window& Window::operator+=(const Window& other) {
+  seconds += other.seconds;
+  commands += other.commands;
+  refused += other.refused;
+  unanswered += other.unanswered;
+  latency_us.add(other.latency_us);
+  offered += other.offered;
+  work += other.work;
+  return *this;
+}
+
+// In an open loop, calls that the group turns away are a result: it did not keep up.
+std::optional<std::string> why_invalid(const Window& w, const GroupHealth& health) {
+  if (w.unanswered > 0 && w.offered == 0)
+    return plural(w.unanswered, "command was", "commands were") + " given up without an answer";
+  if (health.silent_replicas > 0) return plural(health.silent_replicas, "replica") + " did not report";
+  if (health.has_changed_view) return "the view or term changed, and that was not planned";
+  if (health.has_laggard) return "a replica was more than a log window behind";
+  if (w.refused > 0) return plural(w.refused, "command was", "commands were") + " refused";
+  return std::nullopt;
 }
 
 }  // namespace breakwater::bench

@@ -9,52 +9,49 @@
 namespace breakwater::bench {
 
 // Zero if `b` is zero.
-inline double quotient(std::uint64_t a, std::uint64_t b) {
-  return b == 0 ? 0 : static_cast<double>(a) / static_cast<double>(b);
-}
+inline double quotient(double a, double b) { return b == 0 ? 0 : a / b; }
 
-// The observations during one interval of a load.
+// What a whole turn took, from its first call to its last answer. Nothing is in flight at either end, so all of this
+// work was done for these bookings.
+struct Work {
+  double bookings = 0;
+  // Counted by the replicas, and summed over them.
+  double signatures = 0, verifications = 0, messages = 0, bytes = 0, syncs = 0;
+  // At the replica that counted most.
+  double slots = 0, requests = 0, hand_overs = 0;
+  // Processor time in microseconds. It omits replicas that others have started.
+  double busiest_us = 0, own_us = 0;                                 // of one replica; of all replicas and clients
+  double machine_us = 0, idle_us = 0, stolen_us = 0, others_us = 0;  // all, and its parts; other machines steal
+
+  Work& operator+=(const Work& other);
+  double per_booking(double Work::* count) const { return quotient(this->*count, bookings); }
+};
+
+// The observations during one interval of a load. The sum of windows is a window too.
 struct Window {
   double seconds = 0;
   std::uint64_t commands = 0;    // answered
-  std::uint64_t refused = 0;     // answered with a refusal that the case does not expect
-  std::uint64_t unanswered = 0;  // given up
+  std::uint64_t refused = 0;     // of those, with a refusal that the case does not expect
+  std::uint64_t unanswered = 0;  // given up, or turned away because of overload
   Histogram latency_us;          // from the caller's call to its answer; it counts once per command
+  double offered = 0;            // open loop: the commands that were due in this window
+  Work work;                     // of the turn that holds this window
 
-  // From the replicas' reports at both ends.
-  std::uint64_t slots = 0, requests = 0;                     // executed meanwhile, by the replica that executed most
-  std::uint64_t last_view = 0;                               // the highest view of any replica at the end
-  std::uint64_t hand_overs = 0, unplanned_view_changes = 0;  // at the replica that counted most
-  std::uint64_t lag_slots = 0;                               // the largest lag of a replica at the end
-  std::uint32_t silent_replicas = 0;                         // replicas that did not report
-
-  double intended_commands = 0;  // open loop: the commands that were due in this window
-
-  // The processor time of all replicas and clients, in microseconds. It omits replicas that others have started.
-  double cpu_us = 0;
-  // Shares of the machine's processors: idle, taken by other machines on the host, and taken by other local processes.
-  double idle_share = 0, stolen_share = 0, others_share = 0;
-  // Totals over all replicas.
-  std::uint64_t verifications = 0, bytes_sent = 0;
-
-  double throughput_per_s() const { return seconds > 0 ? static_cast<double>(commands) / seconds : 0; }
-  double requests_per_slot() const { return quotient(requests, slots); }
+  Window& operator+=(const Window& other);
+  double throughput_per_s() const { return quotient(static_cast<double>(commands - refused), seconds); }
+  double p50_us() const { return static_cast<double>(latency_us.percentile(0.5)); }
+  double p99_us() const { return static_cast<double>(latency_us.percentile(0.99)); }
+  // Whether all but a twentieth of the offered commands were answered. True for a closed loop.
+  bool has_kept_up() const { return static_cast<double>(commands) >= 0.95 * offered; }
 };
 
-struct ValidityLimits {
-  std::uint64_t lag_slots = 512;  // the log window: a replica that is further behind no longer takes part
-  double late_share = 0.05;       // open loop: the share of the due commands that may be late
-  bool open_loop = false;
-  bool is_synced = true;  // durable, and the stores lie on a disk that syncs
+// What the replicas reported after a turn.
+struct GroupHealth {
+  std::size_t silent_replicas = 0;  // that did not report
+  bool has_changed_view = false;    // and that was not planned
+  bool has_laggard = false;         // a replica that is more than a log window behind no longer takes part
 };
-// Returns the first reason why the window is invalid, in one line. Returns nothing for a valid window.
-std::optional<std::string> why_invalid(const Window& window, const ValidityLimits& limits);
-
-// The median and range of several figures. All fields are zero if there are no figures.
-struct Spread {
-  double median = 0, low = 0, high = 0;
-  double mean = 0;  // geometric, as in Estimate
-};
-Spread spread_of(std::vector<double> values);
+// Returns the first reason why the window says nothing about a healthy group, in one line, or else nothing.
+std::optional<std::string> why_invalid(const Window& window, const GroupHealth& health);
 
 }  // namespace breakwater::bench

@@ -31,17 +31,17 @@ std::optional<ReplicaId> present_leader(const GroupStatus& group, const Quorums&
 
 }  // namespace
 
-LiarWords split_liar(const std::string& text) {
+ByzantineWords split_byzantine(const std::string& text) {
   const std::size_t end = text.find_first_of("=:");
   if (end == std::string::npos || end == 0 || text[end] == ':') return {"", text};
   return {text.substr(0, end), text.substr(end + 1)};
 }
 
-Liar parse_liar(const std::string& text, std::optional<ReplicaId> implied) {
-  const LiarWords words = split_liar(text);
+ByzantineReplica parse_byzantine(const std::string& text, std::optional<ReplicaId> implied) {
+  const ByzantineWords words = split_byzantine(text);
   const std::optional<ReplicaId> id = words.replica.empty() ? implied : parse_replica_id(words.replica);
   if (!id || words.strategy.empty())
-    throw UserError(fmt::format("--byzantine '{}': write it as {}, such as 0=equivocate", text, kLiarForm));
+    throw UserError(fmt::format("--byzantine '{}': write it as {}, such as 0=equivocate", text, kByzantineForm));
   return {*id, words.strategy};
 }
 

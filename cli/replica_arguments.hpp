@@ -9,21 +9,21 @@
 
 namespace breakwater::cli {
 
-inline constexpr std::string_view kLiarForm = "ID=STRATEGY[:key=value,...]";
+inline constexpr std::string_view kByzantineForm = "ID=STRATEGY[:key=value,...]";
 
 // Neither part is checked. `replica` is empty if the text is only a strategy.
-struct LiarWords {
+struct ByzantineWords {
   std::string replica, strategy;
 };
-LiarWords split_liar(const std::string& text);
+ByzantineWords split_byzantine(const std::string& text);
 
-struct Liar {
+struct ByzantineReplica {
   ReplicaId id;
   std::string strategy;  // not checked
 };
 // Reads a value of --byzantine. As in version 2.0.0, "ID=" may be missing if the command has an `implied` replica.
 // Throws UserError.
-Liar parse_liar(const std::string& text, std::optional<ReplicaId> implied = std::nullopt);
+ByzantineReplica parse_byzantine(const std::string& text, std::optional<ReplicaId> implied = std::nullopt);
 
 // Reads an id, or "primary" or "leader", for which it asks the running group. Returns nothing for any other word.
 // Throws UserError if nobody leads.

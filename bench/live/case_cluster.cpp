@@ -1,7 +1,10 @@
 #include "bench/live/case_cluster.hpp"
 
-#include "app/admin/process/link_faults.hpp"
+#include <linux/magic.h>
+#include <sys/vfs.h>
+
 #include "app/admin/process/live_group.hpp"
+#include "bench/live/region_links.hpp"
 #include "bench/workload.hpp"
 
 namespace breakwater {
@@ -13,7 +16,8 @@ ClusterDir make_bench_cluster(const bench::BenchCase& bench_case, const BenchClu
   init.engine = kind.engine->name;
   init.replicas = kind.replicas;
   init.desks = needs.desks;
-  init.fault_injection = needs.fault_injection || bench_case.has_slow_links() || bench_case.slow_primary_ms > 0;
+  init.fault_injection =
+      needs.fault_injection || bench_case.has_slow_links() || bench_case.placement || bench_case.fault;
   ClusterDir cluster = make_cluster(dir, init);
   cluster.config.protocol.service.set(booking::kMaxSuites, 1'000'000'000);
   BenchSettings& settings = cluster.config.bench;
@@ -21,8 +25,9 @@ ClusterDir make_bench_cluster(const bench::BenchCase& bench_case, const BenchClu
   settings.insecure_unsigned_requests = kind.engine->signs && !kind.signed_requests;
   settings.signed_requests = !kind.engine->signs && kind.signed_requests;
   settings.in_memory = !bench_case.durable;
-  if (kind.has_primary_terms() && bench_case.term_ms)
-    cluster.config.protocol.primary_term_ms = *bench_case.term_ms == 0 ? 24 * 3600 * 1000 : *bench_case.term_ms;
+  const bool keeps_leader = bench_case.term_ms == 0u || bench_case.placement;
+  if (kind.has_primary_terms() && (keeps_leader || bench_case.term_ms))
+    cluster.config.protocol.primary_term_ms = keeps_leader ? 24 * 3600 * 1000 : *bench_case.term_ms;
   // Only an operator may send the large commands (bench/workload.hpp).
   for (auto& [id, client] : cluster.config.clients) {
     if (!bench::Workload{bench_case.payload_bytes}.makes_bookings()) client.role = ClientRole::operator_role;
@@ -31,12 +36,46 @@ ClusterDir make_bench_cluster(const bench::BenchCase& bench_case, const BenchClu
   return cluster;
 }
 
+bench::BenchCase case_of_group(const ClusterConfig& config) {
+  const EngineDescriptor& engine = config.descriptor();
+  const BenchSettings& settings = config.bench;
+  return {.kind = {.engine = &engine,
+                   .replicas = config.quorums().n,
+                   .signed_votes = engine.signs && !settings.insecure_unsigned_votes,
+                   .signed_requests = engine.signs ? !settings.insecure_unsigned_requests : settings.signed_requests},
+          .durable = !settings.in_memory};
+}
+
+bool is_on_a_disk(const std::filesystem::path& dir) {
+  struct statfs where{};
+  return ::statfs(dir.c_str(), &where) == 0 && where.f_type != TMPFS_MAGIC && where.f_type != RAMFS_MAGIC;
+}
+
+std::vector<ReplicaId> leader_first(const ClusterDir& cluster) {
+  std::optional<StatusReport> leader;
+  const auto has_leader = [&] {
+    for (const auto& [id, report] : ask_group(cluster, std::chrono::seconds(2), false).reports) {
+      if (is_leading(report.role) && (!leader || report.view > leader->view)) leader = report;
+    }
+    return leader.has_value();
+  };
+  wait_for(has_leader, 3 * kInjectionTimeout, "a leader");
+
+  std::vector<ReplicaId> ids = cluster.quorums().ids();
+  std::ranges::rotate(ids, std::ranges::find(ids, leader->replica));
+  return ids;
+}
+
 // Each way takes whole milliseconds.
 void slow_down_links(const ClusterDir& cluster, const bench::BenchCase& bench_case) {
-  if (!bench_case.has_slow_links()) return;
-  const LinkFault fault{.delay_ms = bench_case.round_trip_ms / 2, .loss_ppm = bench_case.loss_ppm};
-  if (!set_links(cluster, fault, std::chrono::seconds(10)).empty())
-    throw ExperimentFailed("the replicas did not slow down their links in time");
+  std::set<ReplicaId> unconfirmed;
+  if (bench_case.placement) {
+    unconfirmed = send_link_faults(cluster, region_links(leader_first(cluster), bench_case.delays), kInjectionTimeout);
+  } else if (bench_case.has_slow_links()) {
+    const LinkFault fault{.delay_ms = bench_case.round_trip_ms / 2, .loss_ppm = bench_case.loss_ppm};
+    unconfirmed = set_links(cluster, fault, kInjectionTimeout);
+  }
+  if (!unconfirmed.empty()) throw ExperimentFailed("a replica did not confirm the delays of its links in time");
 }
 
 }  // namespace breakwater

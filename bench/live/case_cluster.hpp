@@ -14,7 +14,16 @@ struct BenchClusterNeeds {
 // send the commands for the case's payload. Throws UserError.
 ClusterDir make_bench_cluster(const bench::BenchCase& bench_case, const BenchClusterNeeds& needs,
                               const std::filesystem::path& dir);
-// Gives the case's round trip and loss to the links of all running replicas. Throws ExperimentFailed.
+// The case that describes an existing group, with the default load.
+bench::BenchCase case_of_group(const ClusterConfig& config);
+// Whether files in `dir` survive a reboot. False for an in-memory file system.
+bool is_on_a_disk(const std::filesystem::path& dir);
+
+// How long running replicas may take to confirm an injected fault.
+inline constexpr std::chrono::seconds kInjectionTimeout{10};
+// Returns the running replicas in cyclic order, from the one that leads now. Throws ExperimentFailed.
+std::vector<ReplicaId> leader_first(const ClusterDir& cluster);
+// Gives the case's regions, or its round trip and loss, to the links of all running replicas. Throws ExperimentFailed.
 void slow_down_links(const ClusterDir& cluster, const bench::BenchCase& bench_case);
 
 }  // namespace breakwater

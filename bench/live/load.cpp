@@ -76,19 +76,17 @@ void BenchLoad::receive(Clock::time_point until) {
 
 void BenchLoad::step(Clock::time_point until) {
   if (was_interrupted()) throw ExperimentFailed("interrupted");
-  if (Clock::now() > options_.deadline)
-    throw ExperimentFailed("this machine is too slow or too noisy to finish in time");
   // The next voyage opens when half of this one is sold, so that no booking waits for it.
   const bench::Workload& workload = options_.workload;
   if (is_running_ && workload.voyage_of(next_command_ + workload.suites / 2) >= opened_) open_next_voyage();
   std::optional<Clock::time_point> due = next_due();
   for (; due && *due <= std::min(until, Clock::now()); due = next_due())
-    book(options_.open_loop_per_s ? *due : Clock::now());
+    book(open_loop_per_s_ > 0 ? *due : Clock::now());
   receive(std::min(until, due.value_or(until)));
   if (failure_) throw *failure_;
 }
 
-BenchLoad::Clock::time_point BenchLoad::begin(std::uint32_t calls_in_flight) {
+BenchLoad::Clock::time_point BenchLoad::begin(std::uint32_t calls_in_flight, double open_loop_per_s) {
   if (opened_ == 0) {
     open_next_voyage();
     drain();
@@ -96,6 +94,7 @@ BenchLoad::Clock::time_point BenchLoad::begin(std::uint32_t calls_in_flight) {
   }
   is_running_ = true;
   calls_wanted_ = calls_in_flight;
+  open_loop_per_s_ = open_loop_per_s;
   calls_since_begin_ = 0;
   return begun_ = Clock::now();
 }
@@ -105,6 +104,10 @@ void BenchLoad::run_until(Clock::time_point until, const std::function<void()>& 
     step(until);
     if (meanwhile) meanwhile();
   } while (Clock::now() < until);
+}
+
+void BenchLoad::run_until_ended(std::uint64_t calls) {
+  while (ended_calls() < calls) step(Clock::time_point::max());
 }
 
 void BenchLoad::drain() {
@@ -140,19 +143,19 @@ void BenchLoad::close_voyage(std::uint64_t voyage) {
 
 // Returns nothing if the next call must wait for an answer.
 std::optional<BenchLoad::Clock::time_point> BenchLoad::next_due() const {
-  const std::size_t limit = options_.open_loop_per_s ? Client::kMaxWaiting : calls_wanted_;
+  const std::size_t limit = open_loop_per_s_ > 0 ? Client::kMaxWaiting : calls_wanted_;
   const bool has_voyage = options_.workload.voyage_of(next_command_ + options_.bundle - 1) < opened_;
   if (!is_running_ || !has_voyage || in_flight_.size() >= limit) return std::nullopt;
-  if (!options_.open_loop_per_s)
+  if (open_loop_per_s_ == 0)
     return begun_ + Clock::duration(options_.ramp_up) * std::ssize(in_flight_) / std::int64_t{calls_wanted_};
-  const double seconds = static_cast<double>(calls_since_begin_ * options_.bundle) / *options_.open_loop_per_s;
+  const double seconds = static_cast<double>(calls_since_begin_ * options_.bundle) / open_loop_per_s_;
   return begun_ + std::chrono::duration_cast<Clock::duration>(std::chrono::duration<double>(seconds));
 }
 
 // In an open loop, the clients take turns. In a closed loop, each keeps its share of the calls in flight.
 void BenchLoad::book(Clock::time_point due) {
-  Desk& desk = options_.open_loop_per_s ? desks_[calls_since_begin_ % desks_.size()]
-                                        : *std::ranges::min_element(desks_, {}, &Desk::in_flight);
+  Desk& desk = open_loop_per_s_ > 0 ? desks_[calls_since_begin_ % desks_.size()]
+                                    : *std::ranges::min_element(desks_, {}, &Desk::in_flight);
   const std::uint64_t first = next_command_;
   std::vector<Bytes> commands;
   while (commands.size() < options_.bundle) commands.push_back(options_.workload.command(next_command_++));
@@ -180,7 +183,8 @@ void BenchLoad::count(const Client::Answer& answer, Clock::time_point due) {
     latencies->add(static_cast<std::uint64_t>(latency.count()), commands);
   for (std::size_t i = 0; i < commands; ++i) {
     const std::optional<booking::Result> result = answer.result(i);
-    if (!result || !options_.workload.is_expected(*result)) ++window_.refused;
+    if (result && options_.workload.is_expected(*result)) ++expected_answers_;
+    else ++window_.refused;
     if (!result) ++totals_.unknown;
     else if (result->accepted) ++totals_.accepted;
     else ++totals_.refused[std::string(name_of(result->reason))];
@@ -191,7 +195,7 @@ bench::Window BenchLoad::take_window() {
   const Clock::time_point now = Clock::now();
   bench::Window taken = std::exchange(window_, {});
   taken.seconds = std::chrono::duration<double>(now - std::exchange(window_begun_, now)).count();
-  taken.intended_commands = taken.seconds * options_.open_loop_per_s.value_or(0);
+  taken.offered = taken.seconds * open_loop_per_s_;
   return taken;
 }
 

@@ -23,35 +23,34 @@ struct LoadOptions {
   std::uint32_t bundle = 1;      // commands in a call
   bool bundling = true;          // as in ClientOptions
   bool idempotency_keys = true;  // off on a user's group, where they would fill the table that its own calls need
-  std::uint32_t clients = kDefaultClients;     // at most so many make the bookings
-  std::optional<double> open_loop_per_s = {};  // commands; absent: closed loop
-  std::chrono::milliseconds timeout{20'000};   // of each call
-  std::chrono::milliseconds ramp_up{0};        // closed loop: the time in which it reaches its calls in flight
-  std::uint64_t max_voyages = UINT64_MAX;      // beyond this many, it closes the oldest
-  std::chrono::steady_clock::time_point deadline = std::chrono::steady_clock::time_point::max();
+  std::uint32_t clients = kDefaultClients;    // at most so many make the bookings
+  std::chrono::milliseconds timeout{20'000};  // of each call
+  std::chrono::milliseconds ramp_up{0};       // closed loop: the time in which it reaches its calls in flight
+  std::uint64_t max_voyages = UINT64_MAX;     // beyond this many, it closes the oldest
 };
 
 // In a closed loop, each answer leads to a new call. In an open loop, calls are due at a fixed rate, whether or not
 // earlier ones were answered. Latency counts from the call, or from its due time, until the caller's thread has the
 // answer. One thread at a time.
 //
-// Its functions throw ExperimentFailed when interrupted or after the deadline, and UserError if the group refuses a
+// Its functions throw ExperimentFailed when interrupted, and UserError if the group refuses a
 // client's key or a voyage.
 class BenchLoad {
  public:
   using Clock = std::chrono::steady_clock;
-  static constexpr std::uint32_t kClients = LoadOptions::kDefaultClients;
 
   // Connects an operator and the other clients whose keys are in `cluster`, and waits for their first
   // answers. It changes nothing in the group. Also throws UserError without an operator's key, and ExperimentFailed if
   // the group does not answer.
   BenchLoad(const ClusterDir& cluster, LoadOptions options);
 
-  // Opens a voyage, if none is open yet, and starts the load. An open loop ignores `calls_in_flight`. Returns the time
-  // at which the first call is due.
-  Clock::time_point begin(std::uint32_t calls_in_flight);
+  // Opens a voyage, if none is open yet, and starts the load. With `open_loop_per_s` commands a second, it ignores
+  // `calls_in_flight`. Returns the time at which the first call is due.
+  Clock::time_point begin(std::uint32_t calls_in_flight, double open_loop_per_s = 0);
   // Runs the load until `until`. Calls `meanwhile` at least every few milliseconds.
   void run_until(Clock::time_point until, const std::function<void()>& meanwhile = {});
+  // Runs the load until ended_calls() has reached `calls`.
+  void run_until_ended(std::uint64_t calls);
   // Stops the load, and waits until all calls have ended.
   void drain();
   // Stops the load, and closes its voyages, which removes their bookings. Returns sentences that say what stays in the
@@ -63,6 +62,8 @@ class BenchLoad {
   // Returns the clients' part of a window: the commands and latencies since the last call.
   bench::Window take_window();
   const LoadTotals& totals() const { return totals_; }
+  // How many commands got the result that the workload expects.
+  std::uint64_t expected_answers() const { return expected_answers_; }
   std::uint64_t ended_calls() const { return next_command_ / options_.bundle - in_flight_.size(); }
 
  private:
@@ -88,8 +89,9 @@ class BenchLoad {
   const LoadOptions options_;
   bool is_running_ = false;
   std::uint32_t calls_wanted_ = 0;
+  double open_loop_per_s_ = 0;  // 0 in a closed loop
   Clock::time_point begun_;
-  std::uint64_t calls_since_begin_ = 0, next_command_ = 0;
+  std::uint64_t calls_since_begin_ = 0, next_command_ = 0, expected_answers_ = 0;
   std::uint64_t awaited_ = 0;                             // calls of any kind
   std::map<std::uint64_t, Clock::time_point> in_flight_;  // when each booking call was due, by its first command
   std::uint64_t opened_ = 0;                              // the voyages below this number were opened

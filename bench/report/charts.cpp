@@ -14,117 +14,129 @@ namespace {
 using Anchor = Svg::Anchor;
 
 constexpr double kTextLine = 18;
-constexpr int kAxisMargin = 46, kEndMargin = 24;
 
-// Draws as many names on a line as fit on a phone. Returns the height that they take.
-double draw_legend(Svg& svg, const std::vector<Curve>& curves) {
-  constexpr double kPhoneWidth = 350, kLetterWidth = 7.5, kSymbolWidth = 28;
-  double x = kPhoneWidth, y = 0;
-  for (const auto& [series, points] : curves) {
-    const double width = kSymbolWidth + kLetterWidth * static_cast<double>(series.name.size());
-    if (x + width > kPhoneWidth) x = 0, y += kTextLine;
-    svg.label(y - 4, "● " + series.name, "bold " + series.css, x);
-    x += width;
-  }
-  return y + 6;
-}
-
-// A logarithmic axis with ticks at 1, 2 and 5 times the powers of ten.
-class LogAxis {
+// An axis with ticks at round numbers. Few samples give a very long error bar. It ends at the edge of the plot, so that
+// it does not squeeze the points.
+class Scale {
  public:
-  // Few samples give a very long error bar. It ends at the edge of the plot, without a cap, so that it does not squeeze
-  // the points.
-  LogAxis(const std::vector<Curve>& curves, Range Point::* coordinate) {
-    constexpr double kMaxBar = 2, kRoom = 1.08;
-    double low = INFINITY, high = 0;
-    for (const Curve& curve : curves) {
-      for (const Point& point : curve.points) {
-        const Range& range = point.*coordinate;
-        low = std::min({low, range.value / kRoom, std::max(range.low, range.value / kMaxBar)});
-        high = std::max({high, range.value * kRoom, std::min(range.high, range.value * kMaxBar)});
-      }
+  Scale(const Plot& plot, Range CurvePoint::* coordinate, const std::vector<Span>& spans, bool is_logarithmic)
+      : is_logarithmic_(is_logarithmic) {
+    constexpr double kMaxBar = 1.5, kSmallest = 1e-3, kLargest = 1e12;
+    double low = kLargest, high = kSmallest;
+    const auto include = [&](const Range& range) {
+      if (range.value < kSmallest || range.value > kLargest) return;
+      low = std::min(low, std::clamp(range.low, range.value / kMaxBar, range.value));
+      high = std::max(high, std::clamp(range.high, range.value, range.value * kMaxBar));
+    };
+    for (const Curve& curve : plot.curves) {
+      for (const CurvePoint& point : curve.points) include(point.*coordinate);
     }
-    for (int power = static_cast<int>(std::floor(std::log10(low))); ticks_.empty() || ticks_.back() < high; ++power) {
-      for (const double times : {1, 2, 5}) {
-        const double tick = times * std::pow(10, power);
-        if (tick <= low) ticks_.clear();
-        if (ticks_.empty() || ticks_.back() < high) ticks_.push_back(tick);
-      }
-    }
+    for (const Span& span : spans) include({span.to});
+    if (is_logarithmic) add_logarithmic_ticks(std::min(low, high), high);
+    else add_linear_ticks(high);
   }
 
   // From 0 to 1.
   double at(double value) const {
-    return std::log(std::clamp(value, ticks_.front(), ticks_.back()) / ticks_.front()) /
-           std::log(ticks_.back() / ticks_.front());
+    const double first = ticks_.front(), last = ticks_.back(), inside = std::clamp(value, first, last);
+    return is_logarithmic_ ? std::log(inside / first) / std::log(last / first) : inside / last;
   }
-  bool holds(double value) const { return ticks_.front() <= value && value <= ticks_.back(); }
   const std::vector<double>& ticks() const { return ticks_; }
+  // Where many ticks leave no room, only the powers of ten have a label.
+  bool is_minor(double tick) const { return ticks_.size() > 7 && is_logarithmic_ && !label_of(tick).contains('1'); }
+  static std::string label_of(double tick) { return tick < 10 ? fmt::format("{:g}", tick) : whole(tick); }
 
  private:
-  std::vector<double> ticks_;
-};
+  void add_logarithmic_ticks(double low, double high) {
+    const auto is_complete = [&] { return ticks_.size() > 1 && ticks_.back() >= high; };
+    for (int power = static_cast<int>(std::floor(std::log10(low))); !is_complete(); ++power) {
+      for (const double times : {1, 2, 5}) {
+        const double tick = times * std::pow(10, power);
+        if (tick <= low) ticks_.clear();
+        if (!is_complete()) ticks_.push_back(tick);
+      }
+    }
+  }
 
-std::string tick_text(double value) { return value < 1 ? fmt::format("{:g}", value) : whole(value); }
+  // It ignores a hundredth beyond the last tick.
+  void add_linear_ticks(double high) {
+    constexpr double kMaxSteps = 6;
+    const double unit = std::pow(10, std::floor(std::log10(high / kMaxSteps)));
+    double step = 10 * unit;
+    for (const double times : {5, 2, 1}) step = high <= kMaxSteps * times * unit ? times * unit : step;
+    for (int i = 0; i < 2 || ticks_.back() < 0.99 * high; ++i) ticks_.push_back(i * step);
+  }
+
+  bool is_logarithmic_;
+  std::vector<double> ticks_;  // at least two
+};
 
 }  // namespace
 
-Svg bar_chart(const std::string& title, const std::vector<Bar>& bars) {
-  constexpr double kBarHeight = 14, kBarGap = 8;
-  double limit = 0, y = 0;
-  for (const Bar& bar : bars) limit = std::max({limit, bar.value, bar.mark});
-  const auto scaled = [&](double value) { return value > 0 ? value / limit : 0; };
-  Svg svg(title);
+double draw_bars(Svg& svg, double top, const std::vector<Bar>& bars) {
+  constexpr double kRow = 22, kBar = 15;
+  const auto end_of = [](const Bar& bar) {
+    return std::max(bar.length.value, std::min(bar.length.high, 1.5 * bar.length.value));
+  };
+  double limit = 1e-9;
+  for (const Bar& bar : bars) limit = std::max(limit, end_of(bar));
+
   for (const Bar& bar : bars) {
-    y += kTextLine;
-    svg.label(y - 5, bar.label);
-    svg.rect(0, y, scaled(bar.value), kBarHeight, bar.css, bar.hint);
-    svg.line(scaled(bar.mark), y - 2, scaled(bar.mark), y + kBarHeight + 2, "thick");
-    y += kBarHeight + kBarGap;
+    const double end = std::max(0.0, end_of(bar)) / limit;
+    svg.label(top + 12, bar.name);
+    svg.rect(0, top, std::max(0.0, bar.length.value) / limit, kBar, bar.css);
+    svg.line(std::clamp(bar.length.low / limit, 0.0, end), top + kBar / 2, end, top + kBar / 2, "thick");
+    svg.text(end, top + 12, bar.text, Anchor::start, "bold", 6);
+    top += kRow;
   }
-  return svg;
+  return top;
 }
 
-Svg curve_chart(const std::string& title, const std::string& x_axis, const std::string& y_axis,
-                const std::vector<Curve>& curves) {
-  constexpr double kPlotHeight = 300, kCap = 0.006;
-  constexpr std::size_t kTicksOnPhone = 6;
-  Svg svg(title, kAxisMargin, kEndMargin);
-  const double top = draw_legend(svg, curves) + kTextLine + 10, bottom = top + kPlotHeight;
-  const LogAxis x(curves, &Point::x), y(curves, &Point::y);
-  const auto y_at = [&](double value) { return bottom - kPlotHeight * y.at(value); };
-  svg.label(top - 14, y_axis, "note");
+double draw_plot(Svg& svg, double top, const Plot& plot) {
+  svg.label(top + kTextLine, plot.y_title, "note");
+  top += 2 * kTextLine - 4;
+  const double bottom = top + plot.height;
+  const Scale x(plot, &CurvePoint::x, plot.x_spans, plot.is_x_logarithmic);
+  const Scale y(plot, &CurvePoint::y, plot.y_spans, plot.is_y_logarithmic);
+  const auto y_at = [&](double value) { return bottom - plot.height * y.at(value); };
+
   for (const double tick : y.ticks()) {
     svg.line(0, y_at(tick), 1, y_at(tick), "grid");
-    svg.text(0, y_at(tick) + 4, tick_text(tick), Anchor::end, "note", -6);
+    if (!y.is_minor(tick)) svg.text(0, y_at(tick) + 4, Scale::label_of(tick), Anchor::end, "note", -6);
   }
   for (const double tick : x.ticks()) {
-    const std::string text = tick_text(tick);
-    const bool is_minor = x.ticks().size() > kTicksOnPhone && !text.contains('1');
     svg.line(x.at(tick), top, x.at(tick), bottom, "grid");
-    svg.text(x.at(tick), bottom + kTextLine, text, Anchor::middle, is_minor ? "note minor" : "note");
+    svg.text(x.at(tick), bottom + kTextLine, Scale::label_of(tick), Anchor::middle,
+             x.is_minor(tick) ? "note minor" : "note");
   }
-  svg.text(0.5, bottom + 2 * kTextLine + 2, x_axis, Anchor::middle, "note");
-  for (const auto& [series, points] : curves) {
-    for (std::size_t i = 0; i < points.size(); ++i) {
-      const Point &p = points[i], &before = points[i > 0 ? i - 1 : 0];
+  svg.text(0.5, bottom + 2 * kTextLine, plot.x_title, Anchor::middle, "note");
+
+  for (const Span& span : plot.x_spans) {
+    if (span.to > span.from) svg.rect(x.at(span.from), top, x.at(span.to) - x.at(span.from), plot.height, span.css);
+    else svg.line(x.at(span.from), top, x.at(span.from), bottom, span.css);
+    if (!span.label.empty()) svg.text(x.at(span.from), top - 4, span.label, Anchor::start, span.css);
+  }
+  for (const Span& span : plot.y_spans) {
+    svg.line(0, y_at(span.from), 1, y_at(span.from), span.css);
+    svg.text(0, y_at(span.from) - 4, span.label, Anchor::start, "halo " + span.css, 4);
+  }
+
+  for (const auto& [css, points] : plot.curves) {
+    const CurvePoint* before = nullptr;
+    for (const CurvePoint& p : points) {
+      const bool is_drawn = p.y.value > 0 || !plot.is_y_logarithmic;
       const double at_x = x.at(p.x.value), at_y = y_at(p.y.value);
-      svg.line(x.at(before.x.value), y_at(before.y.value), at_x, at_y, "thick pale " + series.css);
-      svg.line(x.at(p.x.low), at_y, x.at(p.x.high), at_y, series.css);
-      svg.line(at_x, y_at(p.y.low), at_x, y_at(p.y.high), series.css);
-      for (const double end : {p.x.low, p.x.high}) {
-        if (x.holds(end)) svg.line(x.at(end), at_y - 4, x.at(end), at_y + 4, series.css);
-      }
-      for (const double end : {p.y.low, p.y.high}) {
-        if (y.holds(end)) svg.line(at_x - kCap, y_at(end), at_x + kCap, y_at(end), series.css);
-      }
-      svg.circle(at_x, at_y, 3.5, series.css, p.hint);
-      // The baseline's curve lies below the product's, so its labels go below it.
-      if (series.css == "c1") svg.text(at_x, at_y + 17, p.label, Anchor::start, "halo c1", 5);
-      else svg.text(at_x, at_y - 8, p.label, Anchor::end, "halo " + series.css, -5);
+      const std::string colour = css + (p.is_faint ? " pale" : "");
+      if (is_drawn && before != nullptr)
+        svg.line(x.at(before->x.value), y_at(before->y.value), at_x, at_y, "thick " + colour);
+      before = is_drawn ? &p : nullptr;
+      if (!is_drawn || p.hint.empty()) continue;
+      svg.line(x.at(p.x.low), at_y, x.at(p.x.high), at_y, colour);
+      svg.line(at_x, y_at(p.y.low), at_x, y_at(p.y.high), colour);
+      svg.circle(at_x, at_y, 3.5, colour, p.hint);
     }
   }
-  return svg;
+  return bottom + 2 * kTextLine + 4;
 }
 
 }  // namespace breakwater::bench

@@ -1,4 +1,4 @@
-// The charts of a report.
+// The two kinds of drawing in a report: bars, and curves. Each is drawn below `top`, and returns its lower edge.
 #pragma once
 
 #include <string>
@@ -10,34 +10,39 @@ namespace breakwater::bench {
 
 // A figure with the ends of its error bar.
 struct Range {
-  double value = 0, low = 0, high = 0;
-};
-
-// `css` is the class of a colour, "c0" to "c7".
-struct Series {
-  std::string name, css;
+  double value = 0, low = value, high = value;
 };
 
 struct Bar {
-  std::string label;  // above the bar; about 50 characters fit on a phone
-  double value = 0;
-  std::string css, hint;
-  double mark = 0;  // a line across it
+  std::string name;  // in the left margin
+  Range length;
+  std::string text;  // after its end
+  std::string css;   // the class of its colour, "c0" to "c7"
 };
-// Draws horizontal bars on one scale that starts at zero.
-Svg bar_chart(const std::string& title, const std::vector<Bar>& bars);
+// The bars share a scale that starts at zero.
+double draw_bars(Svg& svg, double top, const std::vector<Bar>& bars);
 
-struct Point {
+struct CurvePoint {
   Range x, y;
-  std::string label, hint;
+  std::string hint = {};  // its tooltip; a point without one gets no marker
+  bool is_faint = false;
 };
 struct Curve {
-  Series series;
-  std::vector<Point> points;  // joined in this order
+  std::string css;
+  std::vector<CurvePoint> points = {};  // joined in this order, except where a y is zero on a logarithmic axis
 };
-inline constexpr std::size_t kCurveColours = 8;
-// Both axes are logarithmic. The caller guarantees at least one point, and values above zero.
-Svg curve_chart(const std::string& title, const std::string& x_axis, const std::string& y_axis,
-                const std::vector<Curve>& curves);
+// A part of an axis, or a line across the plot if both ends are equal. On the y axis, only lines are drawn.
+struct Span {
+  double from, to;
+  std::string css, label = {};
+};
+struct Plot {
+  std::string x_title, y_title;
+  bool is_x_logarithmic = false, is_y_logarithmic = false;  // a linear axis starts at zero
+  std::vector<Curve> curves = {};
+  std::vector<Span> x_spans = {}, y_spans = {};
+  double height = 200;  // in pixels
+};
+double draw_plot(Svg& svg, double top, const Plot& plot);
 
 }  // namespace breakwater::bench

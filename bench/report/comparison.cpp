@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <cmath>
 
-#include "bench/headline.hpp"
+#include "bench/estimate.hpp"
 #include "bench/report/figure.hpp"
 #include "core/text/plural.hpp"
 
@@ -36,14 +36,11 @@ std::optional<double> noise_of(const Json& samples, std::string_view path) {
 
 std::vector<ComparedFigure> figures_of(const Json& result) {
   std::vector<ComparedFigure> figures;
-  const Json& headline = field_at(result, "headline");
-  for (const HeadlineLoad& load : kHeadlineLoads) {
-    const std::string name = load.ratio_key;
-    figures.push_back({"headline", name, number_at(headline, name),
-                       noise_between(number_at(headline, name + "_low"), number_at(headline, name + "_high"))});
-    if (field_at(headline, "pairs") == 1) figures.back().noise.reset();
-    for (const char* key : {load.baseline_key, load.product_key})
-      figures.push_back({"headline", key, number_at(headline, key), noise_of(field_at(headline, "samples"), key)});
+  for (const Json& cost : field_at(result, "costs")) {
+    if (!cost.contains("to")) continue;  // version 2.0.0 had other steps
+    figures.push_back({fmt::format("{} {}", text_at(cost, "what"), text_at(cost, "point")), "ratio",
+                       number_at(cost, "ratio"),
+                       noise_between(number_at(cost, "ratio_low"), number_at(cost, "ratio_high"))});
   }
   for (const Json& c : field_at(result, "cases")) {
     const Json& windows = field_at(c, "windows");
@@ -85,6 +82,16 @@ void add_warnings(std::vector<std::string>& warnings, const Json& result, const 
   if (const std::string why = text_at(result, "ended_early"); !why.empty()) warn("ended early: " + why);
 }
 
+// How many clients shared the result's 64 separate requests, or 0 if it has no such case.
+std::int64_t independent_clients_of(const Json& result) {
+  constexpr std::int64_t kClientsOfRelease2_0 = 16;
+  for (const Json& c : field_at(result, "cases")) {
+    if (field_at(c, "bundling") != false || field_at(c, "outstanding") != 64) continue;
+    return c.contains("clients") ? std::llround(number_at(c, "clients")) : kClientsOfRelease2_0;
+  }
+  return 0;
+}
+
 // What describes the measured system, apart from the names of the cases.
 std::vector<std::pair<const char*, std::string>> setting_of(const Json& result) {
   const Json& cases = field_at(result, "cases");
@@ -93,7 +100,6 @@ std::vector<std::pair<const char*, std::string>> setting_of(const Json& result) 
   const std::int64_t clients = independent_clients_of(result);
   return {{"machines", (host.empty() ? "" : host + ", ") + machine_of(result)},
           {"groups", dir.empty() ? "fresh groups" : "the group in " + dir},
-          {"loads of the headline", text_at(result, "headline/outstanding")},
           {"numbers of independent clients", clients > 0 ? std::to_string(clients) : ""},
           {"shares of lost messages", text_at(last, "loss")},
           {"regions", last.contains("place") ? fmt::format("{}, with clients in {}", text_at(last, "place"),

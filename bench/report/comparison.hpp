@@ -10,7 +10,7 @@ namespace breakwater::bench {
 
 // One figure that both results have.
 struct Difference {
-  std::string name;    // "headline", or a case's name
+  std::string name;    // of a case, or of a cost: "signatures for a few busy clients"
   std::string figure;  // its name in the JSON, such as "throughput_per_s"
   double before = 0, after = 0;
   // Whether the two 95 % intervals do not overlap. Empty if a result has no interval, because it has only one window.

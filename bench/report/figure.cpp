@@ -2,13 +2,15 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <cctype>
 #include <cmath>
 
 namespace breakwater::bench {
 
 std::string figure(double value) {
   const double size = std::abs(value);
-  return fmt::format("{:.{}f}", value, size < 0.995 ? 2 : size < 99.5 ? 1 : 0);
+  return fmt::format("{:.{}f}", value, size == 0 ? 0 : size < 0.0995 ? 3 : size < 0.995 ? 2 : size < 99.5 ? 1 : 0);
 }
 
 std::string whole(double value) {
@@ -23,14 +25,23 @@ std::string percent(double share) { return fmt::format("{} %", std::lround(share
 
 std::string factor(double value) { return fmt::format("{:.2f}", std::round(value * 1000) / 1000); }
 
-std::string group_name(std::string_view engine_title, double replicas) {
-  return fmt::format("{}, {} replicas", engine_title, replicas);
+std::string interval_text(double low, double high, std::string (*print)(double)) {
+  return low > 0 && high <= 100 * low ? print(low) + " to " + print(high) : "too wide to tell";
 }
 
-bool is_useful_interval(double low, double high) { return low > 0 && high <= 100 * low; }
+std::string capitalized(std::string text) {
+  if (!text.empty()) text.front() = static_cast<char>(std::toupper(static_cast<unsigned char>(text.front())));
+  return text;
+}
 
-std::string factor_interval(double low, double high, double samples) {
-  return samples > 1 && is_useful_interval(low, high) ? factor(low) + " to " + factor(high) : kUselessInterval;
+std::vector<std::string> wrapped(std::string_view text, std::size_t bytes) {
+  std::vector<std::string> lines;
+  while (!text.empty()) {
+    const std::size_t end = std::min(text.size(), text.size() > bytes ? text.rfind(' ', bytes) : text.size());
+    lines.emplace_back(text.substr(0, end));
+    text.remove_prefix(std::min(text.size(), end + 1));
+  }
+  return lines;
 }
 
 }  // namespace breakwater::bench

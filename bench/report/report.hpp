@@ -10,7 +10,7 @@ namespace breakwater::bench {
 // Returns one self-contained HTML page without scripts, with a light and a dark theme.
 std::string report_page(const Json& result);
 
-// Returns the page's first chart as an SVG file, or nothing if the page has no chart.
+// Returns the page's chart as an SVG file, or nothing if the page has no chart.
 std::optional<std::string> report_chart(const Json& result);
 
 // Returns CSV with a header, quoted as in RFC 4180, and a row for each case. Every kind of run has the same columns. A

@@ -14,7 +14,7 @@ svg { font: 13px system-ui, sans-serif; color: var(--ink); fill: currentColor; }
 .c0 { color: var(--c0); } .c1 { color: var(--c1); } .c2 { color: var(--c2); } .c3 { color: var(--c3); }
 .c4 { color: var(--c4); } .c5 { color: var(--c5); } .c6 { color: var(--c6); } .c7 { color: var(--c7); }
 .note { color: var(--soft); } .grid { color: var(--line); } .back { color: var(--back); }
-.thick { stroke-width: 2; } .pale { opacity: 0.5; } .bold { font-weight: 600; }
+.thick { stroke-width: 2; } .pale { opacity: 0.5; } .faint { opacity: 0.18; } .bold { font-weight: 600; }
 .heading { font-size: 17px; font-weight: 600; }
 .halo { stroke: var(--back); stroke-width: 3; paint-order: stroke; }
 )";
@@ -29,16 +29,18 @@ h1 { margin: 0.5rem 0; line-height: 1.2; } h2 { margin: 2.2rem 0 0; line-height:
 .numbers strong { display: block; font-size: 3.2rem; line-height: 1.15; color: var(--c0); }
 .numbers small { font-size: 13px; margin-top: 0.3rem; }
 .answer { font-size: 1.3rem; line-height: 1.35; margin: 0.8rem 0; }
-.warning { border-left: 4px solid var(--c4); padding-left: 0.8rem; } p.note { font-size: 14px; }
-figure { margin: 1rem 0; } svg { display: block; overflow: visible; } ul { padding-left: 1.2rem; }
+.warning { border-left: 4px solid var(--c6); padding-left: 0.8rem; } p.note { font-size: 14px; }
+figure { margin: 1rem 0; } svg { display: block; overflow: visible; }
 .wide { overflow-x: auto; }
-table { min-width: min(100%, 32rem); border-collapse: collapse; font-size: 14px; line-height: 1.3; }
+table { width: 100%; border-collapse: collapse; font-size: 14px; line-height: 1.3; }
 th, td { text-align: right; padding: 0.35rem 0.5rem; border-bottom: 1px solid var(--line); }
 th { color: var(--soft); vertical-align: bottom; } td { white-space: nowrap; vertical-align: top; }
 small { display: block; color: var(--soft); font-size: 12px; font-weight: normal; }
 tr > :first-child { text-align: left; white-space: normal; padding-left: 0; position: sticky; left: 0;
   background: var(--back); }
-.many tr > :first-child { min-width: min(15rem, 34vw); }
+tr:not(.point, .remark) > td:first-child { white-space: nowrap; }
+.point td, .remark td { border: 0; } .point td { font-weight: 600; padding-top: 1.2rem; }
+.remark td { color: var(--soft); padding: 0.15rem 0; } td div { position: sticky; left: 0; max-width: min(58rem, 88vw); }
 dl { display: grid; grid-template-columns: fit-content(35%) minmax(0, 1fr); gap: 0.3rem 1rem; font-size: 14px; }
 dt { color: var(--soft); } dd { margin: 0; }
 @media (max-width: 600px) { h1 { font-size: 1.5rem; } h2 { font-size: 1.25rem; } .answer { font-size: 1.1rem; }

@@ -4,7 +4,6 @@
 
 #include <cmath>
 
-#include "bench/headline.hpp"
 #include "core/text/plural.hpp"
 #include "core/text/printable.hpp"
 
@@ -46,15 +45,6 @@ std::string machine_of(const Json& result) {
   const std::string processor = text_at(result, "machine/processor"), system = text_at(result, "machine/system");
   return (processor.empty() ? "" : processor + ", ") +
          plural(std::llround(number_at(result, "machine/cores")), "core") + (system.empty() ? "" : ", " + system);
-}
-
-std::int64_t independent_clients_of(const Json& result) {
-  constexpr std::int64_t kClientsOfRelease2_0 = 16;
-  for (const Json& c : field_at(result, "cases")) {
-    if (field_at(c, "bundling") != false || field_at(c, "outstanding") != kIndependentLoad.outstanding) continue;
-    return c.contains("clients") ? std::llround(number_at(c, "clients")) : kClientsOfRelease2_0;
-  }
-  return 0;
 }
 
 }  // namespace breakwater::bench

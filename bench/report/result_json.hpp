@@ -22,7 +22,4 @@ std::string text_at(const Json& json, std::string_view path);
 std::string origin_of(const Json& result);
 std::string machine_of(const Json& result);
 
-// How many clients shared the result's 64 separate requests, or 0 if it has no such case. Version 2.0.0 had 16.
-std::int64_t independent_clients_of(const Json& result);
-
 }  // namespace breakwater::bench

@@ -65,7 +65,7 @@ std::string host_to_listen_on(const ReplicaArguments& a) {
 }
 
 std::string own_strategy(const std::string& byzantine, ReplicaId self) {
-  const Liar liar = parse_liar(byzantine, self);
+  const ByzantineReplica liar = parse_byzantine(byzantine, self);
   if (liar.id == self) return liar.strategy;
   throw UserError(fmt::format("--byzantine '{}': this command runs replica {}; name that one", byzantine, self.value));
 }
@@ -122,7 +122,7 @@ void add_replica_command(Subcommand app, const GlobalOptions& options) {
       .needs(first);
   command.add_option("--request-file", request_file, "where to write it (default: DIR/replica-N.request)").needs(first);
   command.add_option("--as", a->as, "the reader whose key a learner uses (default: one whose key is here)");
-  command.add_option("--byzantine", a->byzantine, fmt::format("{}: make this replica lie", kLiarForm));
+  command.add_option("--byzantine", a->byzantine, fmt::format("{}: make this replica lie", kByzantineForm));
   command.add_flag("--controlled", a->controlled, "wait for the faults of 'scenario run --live'").hidden();
   command.runs([&options, a] { return run_one(options, *a); });
 }

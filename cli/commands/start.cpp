@@ -56,12 +56,12 @@ ReplicaId startable_member(const ClusterDir& cluster, std::uint32_t id, const st
 }
 
 // Returns the strategy of each liar. Runs before anything is started.
-std::map<ReplicaId, std::string> parse_byzantine(const ClusterDir& cluster, const std::set<ReplicaId>& only,
-                                                 const std::vector<std::string>& given) {
+std::map<ReplicaId, std::string> strategies_of(const ClusterDir& cluster, const std::set<ReplicaId>& only,
+                                               const std::vector<std::string>& given) {
   std::map<ReplicaId, std::string> out;
   for (const std::string& item : given) {
     const std::string option = fmt::format("--byzantine '{}'", item);
-    const Liar liar = parse_liar(item, only.size() == 1 ? std::optional(*only.begin()) : std::nullopt);
+    const ByzantineReplica liar = parse_byzantine(item, only.size() == 1 ? std::optional(*only.begin()) : std::nullopt);
     const ReplicaId id = startable_member(cluster, liar.id.value, option);
     if (!only.empty() && !only.contains(id))
       throw UserError(fmt::format("{}: this command does not start that replica; add --id {}", option, id.value));
@@ -117,7 +117,7 @@ int start(const GlobalOptions& options, const StartArguments& arguments) {
   expect_matching_options(cluster, arguments.init);
   std::set<ReplicaId> only;
   for (const std::uint32_t id : arguments.ids) only.insert(startable_member(cluster, id, fmt::format("--id {}", id)));
-  const std::map<ReplicaId, std::string> byzantine = parse_byzantine(cluster, only, arguments.byzantine);
+  const std::map<ReplicaId, std::string> byzantine = strategies_of(cluster, only, arguments.byzantine);
   catch_interrupts();
   FileLock lock(cluster.dir / "start.lock");  // two commands would each start some replicas, and miss the rest
   const auto deadline = ClientProxy::Clock::now() + options.timeout_or(30);
@@ -171,7 +171,7 @@ void add_start_command(Subcommand app, const GlobalOptions& options) {
       .add_option(
           "--byzantine", a->byzantine,
           fmt::format("{}: make this replica lie, for example 0=equivocate; 'fault list' explains the strategies",
-                      kLiarForm))
+                      kByzantineForm))
       .one_value_each_time();
   add_init_options(command, a->init);
   command.runs([&options, a] { return start(options, *a); });

@@ -7,8 +7,9 @@
 namespace breakwater::cli {
 
 // Returns the document for `bench --json`. Figures that were not measured are null.
-Json bench_json(const bench::Result& result);
+Json bench_json(const bench::Result& result, double p99_bound_ms);
 
-void print_bench(const bench::Result& result);
+// Prints that document as a table. The last line is its sentence.
+void print_bench(const Json& result);
 
 }  // namespace breakwater::cli

@@ -45,7 +45,7 @@ void ResultFiles::write(const Json& result) const {
 
 void add_result_file_options(Subcommand command, ResultFiles& files) {
   command.add_option("--report", files.report,
-                     "write a page with charts to this file; FILE.svg gets only the first chart");
+                     "write a page with a chart and the table to this file; FILE.svg gets only the chart");
   command.add_option("--csv", files.csv, "write a table to this file, with a row for each case");
 }
 

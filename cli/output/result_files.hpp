@@ -7,7 +7,7 @@
 namespace breakwater::cli {
 
 struct ResultFiles {
-  std::optional<std::string> report;  // a page; or only its first chart, if the name ends in .svg
+  std::optional<std::string> report;  // a page; or only its chart, if the name ends in .svg
   std::optional<std::string> csv;
 
   // Call it before measuring, so that a wrong name does not waste an hour. It changes no file. Throws UserError.

@@ -81,7 +81,7 @@ int reset_cluster(const GlobalOptions& options) {
 }
 
 // Without a replica, it changes all that run. Without a strategy, they stop lying.
-int change_strategy(const GlobalOptions& options, const LiarWords& a) {
+int change_strategy(const GlobalOptions& options, const ByzantineWords& a) {
   const ClusterDir cluster = open_cluster(options.cluster());
   std::set<ReplicaId> ids;
   for (const auto& [id, member] : cluster.config.replicas) {
@@ -119,11 +119,11 @@ int change_strategy(const GlobalOptions& options, const LiarWords& a) {
 }
 
 // Version 2.0.0 took the replica and the strategy as two words.
-LiarWords read_liar(const std::string& first, const std::string& second) {
-  LiarWords liar = second.empty() ? split_liar(first) : LiarWords{first, second};
+ByzantineWords read_byzantine(const std::string& first, const std::string& second) {
+  ByzantineWords liar = second.empty() ? split_byzantine(first) : ByzantineWords{first, second};
   if (liar.replica.empty() || liar.strategy.empty())
     throw UserError(
-        fmt::format("'{}' lacks a replica or a strategy; write {}, such as primary=equivocate", first, kLiarForm));
+        fmt::format("'{}' lacks a replica or a strategy; write {}, such as primary=equivocate", first, kByzantineForm));
   return liar;
 }
 
@@ -141,10 +141,10 @@ void add_fault_command(Subcommand app, const GlobalOptions& options) {
   set.add_option("liar", *first,
                  fmt::format("{}, such as 0=silent; the ID 'primary' or 'leader' means the replica that leads now; "
                              "'fault list' explains the strategies",
-                             kLiarForm))
+                             kByzantineForm))
       .required();
   set.add_option("strategy", *second).hidden();
-  set.runs([&options, first, second] { return change_strategy(options, read_liar(*first, *second)); });
+  set.runs([&options, first, second] { return change_strategy(options, read_byzantine(*first, *second)); });
 
   Subcommand clear = command.add_subcommand("clear", "make a running replica follow the protocol again");
   clear.add_option("id", *first, "the replica's id, or 'primary' or 'leader' (default: all that run)");

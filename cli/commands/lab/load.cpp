@@ -30,18 +30,17 @@ LoadOptions steady_load(double rate, std::chrono::milliseconds timeout) {
   workload.suites = static_cast<std::uint32_t>(std::clamp<double>(2 * rate, kMinSuites, booking::kMaxSuitesPerClass));
   return {.workload = workload,
           .idempotency_keys = false,
-          .open_loop_per_s = rate,
           .timeout = timeout,
           .max_voyages = kMaxBookings / workload.suites};
 }
 
 // Throws ExperimentFailed when interrupted.
-void run_load(BenchLoad& load, std::optional<double> seconds, BenchLoad::Clock::time_point& begun) {
+void run_load(BenchLoad& load, const LoadArguments& a, BenchLoad::Clock::time_point& begun) {
   using Clock = BenchLoad::Clock;
-  begun = load.begin(0);
+  begun = load.begin(0, a.rate);
   const Clock::time_point end =
-      seconds ? begun + std::chrono::duration_cast<Clock::duration>(std::chrono::duration<double>(*seconds))
-              : Clock::time_point::max();
+      a.seconds ? begun + std::chrono::duration_cast<Clock::duration>(std::chrono::duration<double>(*a.seconds))
+                : Clock::time_point::max();
   ProgressLine progress("accepted", std::nullopt);
   load.take_window();
   do {
@@ -49,7 +48,7 @@ void run_load(BenchLoad& load, std::optional<double> seconds, BenchLoad::Clock::
     const bench::Window last = load.take_window();
     progress.show(load.totals().accepted,
                   fmt::format("now {:.0f} a second, p50 {:.1f} ms, {} waiting; Ctrl-C stops", last.throughput_per_s(),
-                              static_cast<double>(last.latency_us.percentile(0.5)) / 1000, load.waiting_commands()));
+                              last.p50_us() / 1000, load.waiting_commands()));
   } while (Clock::now() < end);
 }
 
@@ -61,7 +60,7 @@ int load_command(const GlobalOptions& options, const LoadArguments& a) {
   BenchLoad::Clock::time_point begun = BenchLoad::Clock::now();
   std::string failure;
   try {
-    run_load(load.emplace(cluster, steady_load(a.rate, timeout)), a.seconds, begun);
+    run_load(load.emplace(cluster, steady_load(a.rate, timeout)), a, begun);
   } catch (const ExperimentFailed& failed) {
     if (!was_interrupted()) failure = failed.what();
   } catch (const UserError& error) {

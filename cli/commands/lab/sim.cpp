@@ -60,7 +60,7 @@ std::string help_of_replicas() {
 
 // The caller guarantees that the engine and the size are known.
 void add_byzantine(sim::PlanOptions& options, const std::string& item) {
-  const Liar liar = parse_liar(item);
+  const ByzantineReplica liar = parse_byzantine(item);
   const std::uint32_t replicas = options.replicas == 0 ? sim::group_sizes(options.engine).front() : options.replicas;
   if (liar.id.value >= replicas)
     throw UserError(fmt::format("--byzantine: '{}' is not ID=STRATEGY with an id from 0 to {}", item, replicas - 1));
@@ -271,7 +271,7 @@ void add_sim_command(Subcommand app, const GlobalOptions& options) {
   command.add_option("--commands", a->commands, "commands per seed").range(1u, 100000u).show_default();
   command.add_option("--profile", a->profile, fmt::format("the kind of faults: {}", profile_names())).show_default();
   command.add_option("--byzantine", a->byzantine,
-                     fmt::format("{}: make this replica lie; the seed then picks no liars", kLiarForm));
+                     fmt::format("{}: make this replica lie; the seed then picks no liars", kByzantineForm));
   add_mutant_option(command, a->mutant);
   command.add_option("--jobs", a->jobs, "how many processes to use; 0 means one per processor").show_default();
   command

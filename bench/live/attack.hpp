@@ -1,0 +1,21 @@
+// A fault in the middle of a load, and the audit after it.
+#pragma once
+
+#include "app/admin/process/live_group.hpp"
+#include "bench/live/load.hpp"
+#include "bench/result.hpp"
+
+namespace breakwater {
+
+// Gets a few words on the present step, several times a second.
+using BenchProgress = std::function<void(const std::string&)>;
+
+// Runs `load`, which must have begun, for `length`, and injects `fault` after half of that time. The fault stays.
+// Returns all but the audit's findings. Throws ExperimentFailed, UserError.
+bench::Attack attack_under_load(LiveGroup& group, BenchLoad& load, const bench::Fault& fault,
+                                std::chrono::milliseconds length, const BenchProgress& progress);
+
+// Adds the findings of an audit. The group's replicas must have stopped. Throws ExperimentFailed, UserError.
+void add_audit(bench::Attack& attack, const ClusterDir& cluster, const BenchProgress& progress);
+
+}  // namespace breakwater

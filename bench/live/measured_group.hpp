@@ -1,0 +1,57 @@
+// A group with its clients, which is measured in turns.
+#pragma once
+
+#include <csignal>
+
+#include "app/admin/temporary_directory.hpp"
+#include "bench/live/attack.hpp"
+#include "bench/live/work_meter.hpp"
+
+namespace breakwater {
+
+// Over distance, a turn takes longer than these say, because a load needs several requests in a row to settle.
+struct BenchTiming {
+  std::chrono::milliseconds window{150};
+  std::chrono::milliseconds first_warm_up{300}, warm_up{40};  // before a case's first window, and before each later one
+  std::optional<std::uint32_t> rounds = {};                   // absent: as many as fit into `per_point`
+  std::chrono::milliseconds per_point{26'000};                // the start of its groups included
+  std::chrono::milliseconds timeline{16'000};                 // around a fault
+  std::chrono::milliseconds timeout{20'000};                  // of each call
+};
+
+// One thread. Its functions throw ExperimentFailed if the group does not answer or the user interrupts, and UserError.
+class MeasuredGroup {
+ public:
+  // Starts a fresh group in `dir`, which it removes at the end. An idle group still takes processor time, so this one
+  // is suspended between its turns. A replica does not count the ticks that it misses, so no timeout fires.
+  MeasuredGroup(const bench::BenchCase& bench_case, const BenchTiming& timing, const std::filesystem::path& dir);
+  // Connects to a running group. It books on voyages of its own, with the case's bundle.
+  MeasuredGroup(const bench::BenchCase& bench_case, const BenchTiming& timing, ClusterDir running);
+
+  // Runs the case's load, and adds a window to `measured`. Nothing is in flight afterwards.
+  void take_turn(bench::Measurement& measured);
+  // For a fresh group and a case with a fault. Call the first before all turns, and the second after them.
+  void attack(bench::Measurement& measured, const BenchProgress& progress);
+  void stop_and_audit(bench::Measurement& measured, const BenchProgress& progress);
+  // For a running group: closes the voyages, and heals the links if a turn has slowed them. Returns sentences that say
+  // what stays in the group. It works after an interrupt too, and does not throw.
+  std::string clean_up();
+  // Does nothing to a running group.
+  void suspend() const { signal_replicas(SIGSTOP); }
+
+ private:
+  void resume() const { signal_replicas(SIGCONT); }
+  void signal_replicas(int number) const;
+  void warm_up(const bench::BenchCase& bench_case, std::chrono::milliseconds time);
+  std::optional<std::string> flaw_of(const bench::Window& window, const bench::BenchCase& bench_case) const;
+
+  const BenchTiming timing_;
+  std::optional<TemporaryDirectory> directory_;
+  const ClusterDir cluster_;
+  std::optional<LiveGroup> replicas_;  // of a fresh group
+  std::optional<BenchLoad> load_;
+  WorkMeter meter_{cluster_};
+  std::optional<ViewNumber> placed_in_;  // the view whose leader got the first region
+};
+
+}  // namespace breakwater

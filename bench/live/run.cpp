@@ -1,0 +1,155 @@
+#include "bench/live/run.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <numeric>
+#include <random>
+
+#include "app/admin/interrupts.hpp"
+#include "app/node/os/scheduling.hpp"
+#include "bench/live/case_cluster.hpp"
+
+namespace breakwater {
+
+namespace {
+
+// Many systems keep /tmp in memory, where a synced transaction costs nothing.
+std::filesystem::path make_bench_directory() {
+  if (!is_on_a_disk("/tmp") && is_on_a_disk("/var/tmp")) ::setenv("TMPDIR", "/var/tmp", /*replace=*/0);
+  return make_temporary_directory("bench");
+}
+
+// A floor is the best that the machine can do. So this avoids the replicas' scheduling class, in which a finished
+// commit waits for other busy processes.
+bench::Calibration calibrate_for(const BenchRun& run, const std::filesystem::path& dir) {
+  std::vector<std::uint32_t> writers;
+  for (const bench::Point& point : run.plan.points) {
+    for (const bench::BenchCase& c : point.cases) writers.push_back(c.kind.replicas);
+  }
+  prefer_latency();
+  auto calibration = bench::calibrate(dir, run.running ? std::vector<std::uint32_t>() : writers);
+  prefer_throughput();
+  return calibration;
+}
+
+class PointRun {
+ public:
+  // With `running`, the point's only case is measured on that group.
+  PointRun(const bench::Point& point, const BenchTiming& timing, MeasuredGroup* running, BenchProgress progress)
+      : timing_(timing), running_(running), progress_(std::move(progress)), groups_(point.cases.size()) {
+    measured_.title = point.title;
+    for (const bench::BenchCase& bench_case : point.cases) measured_.cases.push_back({bench_case});
+  }
+
+  // Fresh groups get their directories in `dir`. Throws ExperimentFailed if the whole run must end.
+  bench::MeasuredPoint measure(const std::filesystem::path& dir) && {
+    const Clock::time_point deadline = Clock::now() + timing_.per_point;
+    std::vector<std::size_t> order(groups_.size());
+    std::iota(order.begin(), order.end(), 0);
+    for (const std::size_t i : order) {
+      if (running_ == nullptr) unless_failed(i, [&] { start(i, dir / std::to_string(i)); });
+    }
+
+    std::random_device random;
+    Clock::duration last_round{};
+    for (std::uint32_t round = 1; is_due(round, Clock::now() + last_round <= deadline); ++round) {
+      const Clock::time_point begun = Clock::now();
+      progress_(fmt::format("round {}", round) + (timing_.rounds ? fmt::format(" of {}", *timing_.rounds) : ""));
+      std::ranges::shuffle(order, random);
+      for (const std::size_t i : order)
+        unless_failed(i, [&] { (running_ != nullptr ? *running_ : *groups_[i]).take_turn(measured_.cases[i]); });
+      last_round = Clock::now() - begun;
+    }
+
+    for (std::size_t i = 0; i < groups_.size(); ++i) {
+      if (measured_.cases[i].attack) groups_[i]->stop_and_audit(measured_.cases[i], progress_of(i));
+    }
+    return std::move(measured_);
+  }
+
+ private:
+  using Clock = std::chrono::steady_clock;
+
+  void start(std::size_t i, const std::filesystem::path& dir) {
+    bench::Measurement& measured = measured_.cases[i];
+    progress_of(i)("starting");
+    groups_[i].emplace(measured.bench_case, timing_, dir);
+    if (measured.bench_case.fault) groups_[i]->attack(measured, progress_of(i));
+  }
+
+  bool is_due(std::uint32_t round, bool fits) const {
+    if (std::ranges::all_of(measured_.cases, [](const bench::Measurement& m) { return m.failure.has_value(); }))
+      return false;
+    return timing_.rounds ? round <= *timing_.rounds : round <= bench::kMinRounds || fits;
+  }
+
+  // A group that fails is suspended, so that it does not disturb the others.
+  void unless_failed(std::size_t i, const std::function<void()>& step) {
+    bench::Measurement& measured = measured_.cases[i];
+    try {
+      if (!measured.failure) step();
+    } catch (const ExperimentFailed& failed) {
+      if (running_ != nullptr || was_interrupted()) throw;
+      measured.failure = failed.what();
+      if (groups_[i]) groups_[i]->suspend();
+    }
+  }
+
+  BenchProgress progress_of(std::size_t i) const {
+    return [this, i](const std::string& step) { progress_(measured_.cases[i].bench_case.kind.name() + ", " + step); };
+  }
+
+  const BenchTiming& timing_;
+  MeasuredGroup* const running_;
+  const BenchProgress progress_;
+  bench::MeasuredPoint measured_;
+  std::vector<std::optional<MeasuredGroup>> groups_;  // the fresh ones
+};
+
+bool is_far_behind(const bench::Measurement& measured) {
+  const bench::Window total = measured.total();
+  return static_cast<double>(total.commands) <= 0.8 * total.offered;
+}
+
+}  // namespace
+
+bench::Result run_bench(const BenchRun& run, const BenchProgress& progress) {
+  const TemporaryDirectory directory(make_bench_directory());
+  bench::Result result;
+  result.provenance = bench::provenance_now();
+  result.axis = run.plan.axis;
+  progress("calibrating");
+  result.calibration = calibrate_for(run, directory.path());
+  if (run.running) result.dir = run.running->dir.string(), result.cleanup = kNothingToCleanUp;
+
+  std::optional<MeasuredGroup> running;
+  try {
+    if (run.running) running.emplace(run.plan.points.front().cases.front(), run.timing, *run.running);
+    for (const bench::Point& point : run.plan.points) {
+      const auto of_point = [&](const std::string& step) {
+        progress(fmt::format("point {} of {}{}, {}: {}", result.points.size() + 1,
+                             run.ends_when_saturated ? "at most " : "", run.plan.points.size(), point.title, step));
+      };
+      result.points.push_back(
+          PointRun(point, run.timing, running ? &*running : nullptr, of_point).measure(directory.path()));
+      if (run.ends_when_saturated && std::ranges::all_of(result.points.back().cases, is_far_behind)) break;
+    }
+  } catch (const std::runtime_error& error) {
+    const bool is_mistake = dynamic_cast<const ExperimentFailed*>(&error) == nullptr;
+    if (is_mistake && !running && result.points.empty()) throw;  // otherwise the user must still get what there is
+    result.ended_early = was_interrupted() ? "interrupted" : error.what();
+  }
+
+  if (running) {
+    progress("closing the voyages");
+    if (was_interrupted()) exit_on_next_interrupt();
+    result.cleanup = running->clean_up();
+  } else if (result.ended_early.empty()) {
+    result.calibration.improve(calibrate_for(run, directory.path()));
+  }
+  return result;
+}
+
+}  // namespace breakwater

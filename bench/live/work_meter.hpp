@@ -1,0 +1,40 @@
+// Reads what a running group has worked: the replicas' own counts, and the processor time that the kernel has counted.
+#pragma once
+
+#include "bench/live/status_sampler.hpp"
+#include "bench/window.hpp"
+
+namespace breakwater {
+
+// One thread. Its functions throw ExperimentFailed when interrupted.
+class WorkMeter {
+ public:
+  using Processes = std::map<ReplicaId, pid_t>;  // the replicas, if this process has started them
+
+  // `cluster` must outlive it. Throws UserError.
+  explicit WorkMeter(const ClusterDir& cluster);
+
+  // Call these two while nothing is in flight. stop() returns the work since start(), without `bookings`.
+  void start(Processes processes);
+  bench::Work stop();
+  // Between the last start() and stop().
+  bench::GroupHealth health() const;
+  // From the last of these calls.
+  const StatusSampler::Reports& reports() const { return sampler_.latest(); }
+
+ private:
+  struct Reading {
+    StatusSampler::Reports reports;
+    std::map<ReplicaId, double> replica_us;
+    double clients_us = 0, machine_us = 0, idle_us = 0, stolen_us = 0;
+  };
+  Reading read();
+
+  const ClusterDir& cluster_;
+  StatusSampler sampler_;
+  std::size_t reporting_;  // how many replicas answered the last time
+  Processes processes_;
+  Reading before_, after_;
+};
+
+}  // namespace breakwater

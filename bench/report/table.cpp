@@ -1,0 +1,88 @@
+#include "bench/report/table.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "bench/report/figure.hpp"
+
+namespace breakwater::bench {
+
+namespace {
+
+bool is_about_latency(const Json& cost) { return field_at(cost, "figure") == "p50_us"; }
+
+Cells row_of(const Json& c, const std::string& group) {
+  const auto cell = [&](const char* path, std::string (*print)(double)) {
+    return field_at(c, path).is_number() ? print(number_at(c, path)) : "-";
+  };
+  const double low = number_at(c, "throughput_interval_per_s/low");
+  return {group,
+          cell("throughput_per_s", whole),
+          low > 0 ? interval_text(low, number_at(c, "throughput_interval_per_s/high"), whole) : "-",
+          cell("latency_us/p50", ms),
+          cell("latency_us/p99", ms),
+          cell("latency_floor_us", ms),
+          cell("per_booking/signatures", figure),
+          cell("per_booking/verifications", figure),
+          cell("per_booking/messages", figure),
+          cell("per_booking/bytes", whole),
+          cell("per_booking/syncs", figure),
+          cell("busiest_replica_cpu_us", figure)};
+}
+
+std::vector<std::string> remarks_on(const Json& c) {
+  std::vector<std::string> remarks;
+  if (c.contains("outcome")) remarks.push_back(text_at(c, "outcome"));
+  if (c.contains("place"))
+    remarks.push_back(fmt::format("replicas in {}; clients in {}", text_at(c, "place"), text_at(c, "client_region")));
+  if (field_at(c, "kept_up") == false) remarks.emplace_back("did not keep up");
+
+  if (const std::string reason = text_at(c, "invalid_reason"); !reason.empty())
+    remarks.push_back((field_at(c, "throughput_per_s").is_null() ? "not measured: " : "INVALID: ") + reason);
+  else if (const double invalid = number_at(c, "invalid_windows"); invalid > 0)
+    remarks.push_back(fmt::format("leaves out {} of {} windows as invalid", invalid, field_at(c, "windows").size()));
+  return remarks;
+}
+
+}  // namespace
+
+std::vector<TablePoint> table_of(const Json& result) {
+  std::vector<TablePoint> points;
+  for (const Json& c : field_at(result, "cases")) {
+    const std::string name = text_at(c, "name"), title = capitalized(text_at(c, "point"));
+    const std::string group = name.substr(0, name.find(' '));
+    const std::string conditions = name.substr(std::min(name.size(), group.size() + 1));
+    const std::string heading = title.empty() ? conditions : fmt::format("{} ({})", title, conditions);
+    if (points.empty() || points.back().heading != heading)
+      points.push_back({title.empty() ? heading : title, heading});
+
+    TablePoint& point = points.back();
+    point.cases.push_back(&c);
+    point.rows.push_back(row_of(c, group));
+    for (const std::string& remark : remarks_on(c)) point.remarks.push_back(fmt::format("{}: {}", group, remark));
+    for (const Json& cost : field_at(result, "costs")) {
+      if (text_at(cost, "to") == name) point.costs.push_back(&cost);
+    }
+  }
+
+  for (TablePoint& point : points) {
+    for (const Json* cost : point.costs) {
+      point.remarks.push_back(fmt::format("{} {} for {} ({})", figure_name_of(*cost), factor_of(*cost),
+                                          text_at(*cost, "what"), interval_of(*cost)));
+    }
+  }
+  return points;
+}
+
+std::string factor_of(const Json& cost) {
+  return (is_about_latency(cost) ? "× " : "÷ ") + factor(number_at(cost, "ratio"));
+}
+
+std::string figure_name_of(const Json& cost) { return is_about_latency(cost) ? "latency" : "throughput"; }
+
+std::string interval_of(const Json& cost) {
+  return interval_text(number_at(cost, "ratio_low"), number_at(cost, "ratio_high"), factor);
+}
+
+}  // namespace breakwater::bench

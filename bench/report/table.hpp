@@ -1,0 +1,34 @@
+// The table of a result, which the terminal and the page both show. `result` is the document of `bench --json`.
+#pragma once
+
+#include <vector>
+
+#include "bench/report/result_json.hpp"
+
+namespace breakwater::bench {
+
+using Cells = std::vector<std::string>;  // plain text; the first is a name, and the others are figures
+
+inline const Cells kTableHead = {"group",  "bookings/s", "95 % interval", "p50 ms", "p99 ms", "floor ms",
+                                 "signed", "verified",   "messages",      "bytes",  "syncs",  "CPU µs"};
+inline constexpr const char* kTableLegend =
+    "The last six columns are for one booking: what all replicas counted, and the processor time of the busiest one. "
+    "The floor is the lowest latency that the protocol allows here. If the interval of a factor includes 1, this run "
+    "could not tell that cost from noise. A group without all its signatures is INSECURE, and only shows their cost.";
+
+// The part of the table for one point. It refers to the result.
+struct TablePoint {
+  std::string title;    // "For a few busy clients"
+  std::string heading;  // the title, and what the names of its cases have in common
+  std::vector<const Json*> cases = {}, costs = {};
+  std::vector<Cells> rows = {};           // one for each case
+  std::vector<std::string> remarks = {};  // on single cases, and then the costs
+};
+std::vector<TablePoint> table_of(const Json& result);
+
+// Of an entry of "costs": "÷ 2.06" or "× 3.10"; "throughput" or "latency"; "1.90 to 2.23".
+std::string factor_of(const Json& cost);
+std::string figure_name_of(const Json& cost);
+std::string interval_of(const Json& cost);
+
+}  // namespace breakwater::bench

@@ -1,0 +1,26 @@
+// The options of `bench`, and the run that they ask for.
+#pragma once
+
+#include "bench/live/run.hpp"
+#include "cli/commands/commands.hpp"
+#include "cli/output/result_files.hpp"
+#include "cli/region_options.hpp"
+
+namespace breakwater::cli {
+
+struct BenchOptions {
+  bench::Choice choice;  // what needs no parsing
+  std::optional<std::string> engine, only, vary, fault, loss;
+  bool suite = false, full = false;
+  RegionOptions regions;
+  std::optional<std::uint32_t> windows, window_ms, warm_up_ms, timeline_ms, p99_ms, slow_primary_ms;
+  ResultFiles files;
+
+  // It starts nothing. Throws UserError for a bad option or an impossible combination.
+  BenchRun checked_run(const GlobalOptions& options) const;
+  double p99_bound_ms(const BenchRun& run) const;
+};
+
+void add_bench_options(Subcommand command, BenchOptions& options);
+
+}  // namespace breakwater::cli
