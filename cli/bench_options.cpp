@@ -226,7 +226,7 @@ Choice choice_of(const BenchOptions& a, const std::optional<ClusterDir>& running
   return choice;
 }
 
-// A run shares about two and a half minutes among its points, and no point takes more than a third of 80 s.
+// A run shares at most two and a half minutes among its points, unless they are many.
 BenchTiming timing_of(const BenchOptions& a, const BenchRun& run, const GlobalOptions& options) {
   using namespace std::chrono_literals;
   using Ms = std::chrono::milliseconds;
@@ -325,10 +325,10 @@ void add_bench_options(Subcommand command, BenchOptions& a) {
       .show_default("as many as fit, and at least 5");
   command.add_option("--window-ms", a.window_ms, "the length of a window; it lasts at least five round trips")
       .range(50, 600000)
-      .show_default("150; 400 in an open loop, 300 with --fault");
+      .show_default("100; 400 in an open loop, 300 with --fault");
   command.add_option("--warm-up-ms", a.warm_up_ms, "how long the load runs before each window")
       .range(0, 600000)
-      .show_default("40; 100 in an open loop, 300 the first time");
+      .show_default("300 the first time; then one call for each in flight, or 100 in an open loop");
   command.add_option("--timeline-ms", a.timeline_ms, "with --fault: how long each group runs around the fault")
       .range(200, 600000)
       .show_default("16000");

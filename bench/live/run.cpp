@@ -45,7 +45,9 @@ class PointRun {
 
   // Fresh groups get their directories in `dir`. Throws ExperimentFailed if the whole run must end.
   bench::MeasuredPoint measure(const std::filesystem::path& dir) && {
-    const Clock::time_point deadline = Clock::now() + timing_.per_point;
+    // The median of single calls needs fewer windows than a throughput, which each checkpoint disturbs.
+    const bool is_one_call = measured_.cases.front().bench_case.outstanding == 1;
+    const Clock::time_point deadline = Clock::now() + timing_.per_point / (is_one_call ? 2 : 1);
     std::vector<std::size_t> order(groups_.size());
     std::iota(order.begin(), order.end(), 0);
     for (const std::size_t i : order) {

@@ -41,8 +41,9 @@ double growth(std::uint64_t before, std::uint64_t after) {
 void add_counts(bench::Work& work, const StatusReport& before, const StatusReport& after) {
   work.signatures += growth(before.signatures_made, after.signatures_made);
   work.verifications += growth(before.verifications_done, after.verifications_done);
-  work.messages += growth(messages_of(before), messages_of(after));
-  work.bytes += growth(before.bytes_out, after.bytes_out);
+  // The earlier report left after it was made, and is no work for a booking.
+  work.messages += growth(messages_of(before) + 1, messages_of(after));
+  work.bytes += growth(before.bytes_out + encode_status(before).size(), after.bytes_out);
   work.syncs += growth(syncs_of(before), syncs_of(after));
   work.slots = std::max(work.slots, growth(before.slots, after.slots));
   work.requests = std::max(work.requests, growth(before.requests, after.requests));

@@ -59,7 +59,7 @@ struct StatusReport {
   std::map<ReplicaId, std::uint64_t> missed_votes;
   std::map<ViewChangeReason, std::uint64_t> view_changes;
   std::map<RejectReason, std::uint64_t> rejected;
-  std::map<std::string, std::uint64_t> debug_counters;  // only printed; a figure that a program reads needs a field
+  std::map<std::string, std::uint64_t> debug_counters;  // for people; only `bench` reads one, "frames_out"
 
   RequestNumber last_request;     // the asker's session continues above this position
   std::uint64_t first_event = 0;  // it changes with a restart

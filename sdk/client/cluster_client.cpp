@@ -5,16 +5,17 @@
 #include <tuple>
 
 #include "crypto/transport_key.hpp"
+#include "crypto/unsigned.hpp"
 #include "sdk/client/private_numbers.hpp"
 #include "sdk/client/request_numbers.hpp"
 
 namespace breakwater {
 
 namespace {
-// The client signs requests if the engine requires it, unless `bench` overrides that to measure its cost.
+// The client signs requests if the engine requires it, or if `bench` measures what that costs.
 std::unique_ptr<RoutingPolicy> routing_policy_of(const Configuration& configuration, const BenchSettings& bench) {
   auto policy = configuration.descriptor().routing_policy(configuration.quorums());
-  if (bench.insecure_unsigned_requests || bench.signed_requests) policy->signs_requests = bench.signed_requests;
+  policy->signs_requests |= bench.signed_requests;
   return policy;
 }
 
@@ -45,8 +46,10 @@ ClusterClient::ClusterClient(const ClusterDir& cluster, const std::string& name,
       numbers_(std::move(numbers)) {
   const SecretKeys keys = keys_of_client(cluster, name);
   const auto& [id, entry] = *cluster.config.client_named(name);
-  signer_ = std::make_unique<Ed25519Signer>(SigningKey::from_seed(keys.seed),
-                                            Signatory{SignerRole::client, id.value, entry.version});
+  const Signatory signatory{SignerRole::client, id.value, entry.version};
+  // Only the signature is left out, so that `bench` measures nothing else. Authenticators and replies stay as they are.
+  if (bench_.insecure_unsigned_requests) signer_ = std::make_unique<PlaceholderSigner>(signatory);
+  else signer_ = std::make_unique<Ed25519Signer>(SigningKey::from_seed(keys.seed), signatory);
   auto transport = ClientTransport::open({io, keys.channel(), servers_of(cluster.config), limits_});
   if (!transport) throw UserError(transport.error().message).passing_if(transport.error().is_transient);
   transport_ = std::move(*transport);

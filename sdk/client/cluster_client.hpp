@@ -68,7 +68,7 @@ class ClusterClient {
   ClientProxy::Clock::time_point next_discovery_ = ClientProxy::Clock::now() + Discovery::kAfter;
   std::optional<ClientProxy::Clock::duration> receipt_timeout_;
   std::deque<ReceiptVerifier> verifiers_;  // one for each configuration
-  std::unique_ptr<Ed25519Signer> signer_;
+  std::unique_ptr<Signer> signer_;
   std::unique_ptr<ClientTransport> transport_;
   std::unique_ptr<ClientProxy> client_;
   std::shared_ptr<NumberSource> numbers_;

@@ -4,7 +4,6 @@ These tests check that the figures exist, not how good they are.
 """
 
 import json
-import math
 import os
 import re
 import signal
@@ -21,7 +20,26 @@ MISTAKES = {
     "--bundle 64 --outstanding 16": "--outstanding",
     "--payload 14": "--payload",
     "--payload 3000 --bundle 128 --outstanding 256": "--payload",
-    "--full --engine raft": "--full",
+    "--full --payload 64": "--full",
+    "--suite --full": "--full",
+    "--vary speed": "load, f, distance, size",
+    "--vary f=2": "two points",
+    "--vary f=1,x": "whole numbers",
+    "--vary f=1,60": "at most",
+    "--vary distance=0,5": "even",
+    "--vary f --replicas 4": "--replicas",
+    "--vary size --outstanding 1,8": "one axis",
+    "--vary load --outstanding 8": "--outstanding",
+    "--vary load --fault crash": "--fault",
+    "--p99-ms 50": "--vary load",
+    "--fault paxos": "equivocate",
+    "--fault 0=silent": "primary=silent",
+    "--fault leave-out --engine raft": "leave-out",
+    "--fault collude:with=9": "0 to 3",
+    "--fault crash --in-memory": "--in-memory",
+    "--fault crash --outstanding 1,8": "one value",
+    "--timeline-ms 500": "--fault",
+    "--dir /nowhere --fault crash": "--fault",
     "--open-loop 0": "--open-loop",
     "--open-loop 100 --outstanding 4": "--outstanding",
     "--dir /nowhere": "/nowhere",
@@ -55,6 +73,8 @@ class OwnGroups(ClusterTest):
         self.assertEqual((case["latency_floor_us"] or 0) > 0, is_signed or case["durable"], case)
         self.assertIs(case["valid"], case["invalid_reason"] is None, case)
         self.assertIs(case["insecure"], case["engine"] == "pbft" and not case["signed_requests"], case)
+        self.expect_positive(case["per_booking"], "messages", "bytes")
+        self.assertEqual(case["per_booking"]["syncs"] > 0, case["durable"], case)
         # A command that fails would be refused.
         self.assertEqual(["refused" in str(window["invalid_reason"]) for window in case["windows"]], [False] * 2, case)
 
@@ -67,19 +87,14 @@ class OwnGroups(ClusterTest):
         self.expect_positive(
             output["machine"], "cores", "ed25519_verify_us", "ed25519_sign_us", "commit_us", "commit_us_all_writing"
         )
-        headline = output["headline"]
-        self.assertEqual(headline["pairs"] + headline["rounds_left_out"], 2)
-        for load in ("", "independent_"):
-            ratio = headline[f"{load}ratio"]
-            self.assertTrue(headline[f"{load}ratio_low"] <= ratio <= headline[f"{load}ratio_high"], headline)
-            self.assertAlmostEqual(headline[f"raft_{load}per_s"] / headline[f"pbft_{load}per_s"] / ratio, 1, delta=0.05)
-            self.assertAlmostEqual(math.prod(step[f"{load}ratio"] for step in output["costs"]) / ratio, 1, delta=0.05)
-        self.assertEqual([len(output[part]) for part in ("costs", "curve", "cases")], [4, 8, 19])
+        headline, last = output["headline"], output["cases"][2]
+        self.assertTrue(headline["ratio_low"] <= headline["ratio"] <= headline["ratio_high"], headline)
+        self.assertEqual(
+            [cost["what"] for cost in output["costs"]], ["the protocol", "signatures", "Byzantine tolerance"] * 3
+        )
+        self.assertEqual(headline["ratio"], output["costs"][2]["ratio"])
         for case in output["cases"]:
             self.expect_shape(case)
-        last = output["cases"][-1]
-        for same in (last["throughput_per_s"], output["curve"][-1]["throughput_per_s"]["value"]):
-            self.assertAlmostEqual(same, headline["pbft_per_s"], delta=0.01)
         expected = {
             "name": "pbft-4 durable b1 o256 16B",
             "engine": "pbft",
@@ -93,7 +108,7 @@ class OwnGroups(ClusterTest):
             "payload_bytes": 16,
         }
         self.assertEqual({name: last[name] for name in expected}, expected)
-        self.assertRegex(page.read_text(), r"(?s)Many independent clients.*</html>\n\Z")
+        self.assertRegex(page.read_text(), r"(?s)many independent clients.*</html>\n\Z")
         page.unlink()
         self.expect_nothing_left()
 
@@ -102,7 +117,7 @@ class OwnGroups(ClusterTest):
         output = self.ask(
             "--only", "signed memory b16 o64 1024B", "--windows", 2, "--window-ms", 200, "--warm-up-ms", 100
         )
-        self.assertEqual((output["headline"], len(output["cases"])), (None, 2))
+        self.assertEqual([case["group"] for case in output["cases"]], ["Raft with signed requests", "unsigned PBFT"])
         for case in output["cases"]:
             self.expect_shape(case)
         self.expect_nothing_left()
@@ -121,6 +136,23 @@ class OwnGroups(ClusterTest):
             bench.send_signal(number)
             self.assertIn("interrupted", self.cluster.finish(bench, expect=3).stderr)
             self.expect_nothing_left()
+
+    def test_an_interruption_keeps_the_finished_points(self):
+        bench = self.begin("--json", "--vary", "distance=0,400", *SHORT_WINDOWS)
+        while "point 2 of 2" not in (line := bench.stderr.readline()):
+            self.assertTrue(line, "it ended before its second point")
+        bench.send_signal(signal.SIGINT)
+        output = json.loads(self.cluster.finish(bench, expect=3).stdout)
+        self.assertEqual(
+            ([c["round_trip_ms"] for c in output["cases"]], output["ended_early"]), ([0] * 3, "interrupted")
+        )
+        self.expect_nothing_left()
+
+    def test_the_load_rises_beyond_saturation(self):
+        output = self.ask("--vary", "load=50,1000000", "--engine", "raft", "--p99-ms", 60000, *SHORT_WINDOWS)
+        light, heavy = output["cases"]
+        self.assertEqual((light["open_loop_per_s"], heavy["kept_up"]), (50, False))
+        self.assertEqual(output["headline"]["sustained_per_s"], {"Raft": 50 * (light["kept_up"] and light["valid"])})
 
     def test_a_mistake_gets_a_line(self):
         for words, named in MISTAKES.items():
@@ -144,7 +176,7 @@ class RunningGroup(ClusterTest):
 
         measured = cluster.ask("bench", "--outstanding", "1,8", "--windows", 2, "--window-ms", 50, "--warm-up-ms", 0)
         self.assertEqual(
-            (len(measured["cases"]), len(measured["curve"]), measured["cases"][1]["engine"]), (2, 2, "pbft")
+            (len(measured["cases"]), measured["vary"], measured["cases"][1]["engine"]), (2, "load", "pbft")
         )
         self.assertGreater(measured["cases"][1]["throughput_per_s"], 0)
         self.expect_closed(measured)
@@ -161,6 +193,13 @@ class RunningGroup(ClusterTest):
         wait_until(lambda: executed(cluster) > before + 10, "the load books")
         endless.send_signal(signal.SIGINT)
         self.assertGreater(json.loads(cluster.finish(endless, expect=None).stdout)["accepted"], 0)
+
+    def test_bench_names_an_active_liar(self):
+        self.cluster.launch("--fault-injection")
+        self.cluster.run("fault", "set", "3=far-behind")
+        text = self.cluster.run("bench", "--outstanding", 8, *SHORT_WINDOWS).stdout
+        self.assertIn("Replica 3 plays far-behind", text)
+        self.assertRegex(text.splitlines()[-1], r"^PBFT books [\d,]+ a second")
 
 
 class InsecureCluster(ClusterTest):

@@ -63,7 +63,7 @@ BOOST_AUTO_TEST_CASE(the_floors_of_the_performance_page) {
   const UnitCosts unit{16.4, 47.6, 0};
   const auto cpu = [&](double requests_per_slot, std::uint32_t bundle) {
     const BenchCase bench_case{kProduct, true, bundle, 256, 16};
-    return floor_of(bench_case, requests_per_slot, 128, unit, 2).cpu_us_per_command;
+    return floor_of(bench_case, {requests_per_slot, static_cast<double>(bundle)}, 128, unit, 2).cpu_us_per_command;
   };
   BOOST_TEST(cpu(58, 1) == 80.6, boost::test_tools::tolerance(0.01));
   BOOST_TEST(cpu(8.2, 1) == 181, boost::test_tools::tolerance(0.01));
@@ -72,12 +72,12 @@ BOOST_AUTO_TEST_CASE(the_floors_of_the_performance_page) {
 
 BOOST_AUTO_TEST_CASE(signatures_bound_the_throughput_of_all_cores) {
   const UnitCosts unit{10, 50, 0};
-  const Floor one = floor_of({kProduct, true, 1, 64, 16}, 10, kNoCheckpoints, unit, 1);
+  const Floor one = floor_of({kProduct, true, 1, 64, 16}, {10, 1}, kNoCheckpoints, unit, 1);
   BOOST_TEST(one.cpu_us_per_command == (22 * 10 + 26 * 50) / 10.0, boost::test_tools::tolerance(1e-9));
   BOOST_TEST(*one.throughput_per_s == 1e6 / one.cpu_us_per_command, boost::test_tools::tolerance(1e-9));
-  const Floor four = floor_of({kProduct, true, 1, 64, 16}, 10, kNoCheckpoints, unit, 4);
+  const Floor four = floor_of({kProduct, true, 1, 64, 16}, {10, 1}, kNoCheckpoints, unit, 4);
   BOOST_TEST(*four.throughput_per_s == 4 * *one.throughput_per_s, boost::test_tools::tolerance(1e-9));
-  BOOST_TEST(!floor_of({kRaft, true, 1, 64, 16}, 10, kNoCheckpoints, unit, 4).throughput_per_s.has_value());
+  BOOST_TEST(!floor_of({kRaft, true, 1, 64, 16}, {10, 1}, kNoCheckpoints, unit, 4).throughput_per_s.has_value());
 }
 
 // The request waits for two transactions and five signatures in sequence. It also waits for these verifications: the
@@ -85,28 +85,28 @@ BOOST_AUTO_TEST_CASE(signatures_bound_the_throughput_of_all_cores) {
 BOOST_AUTO_TEST_CASE(a_request_alone_waits_for_two_transactions) {
   const UnitCosts unit{10, 50, 1000};
   const BenchCase alone{kProduct, true, 1, 1, 16};
-  BOOST_TEST(floor_of(alone, 1, kNoCheckpoints, unit, 2).latency_us == 2000 + 5 * 10 + 5 * 50,
+  BOOST_TEST(floor_of(alone, {1, 1}, kNoCheckpoints, unit, 2).latency_us == 2000 + 5 * 10 + 5 * 50,
              boost::test_tools::tolerance(1e-9));
-  BOOST_TEST(floor_of({kNothing, false, 1, 1, 16, 40}, 1, kNoCheckpoints, unit, 2).latency_us == 100'000);
+  BOOST_TEST(floor_of({kNothing, false, 1, 1, 16, 40}, {1, 1}, kNoCheckpoints, unit, 2).latency_us == 100'000);
   const BenchCase in_memory{kProduct, false, 1, 1, 16};
-  BOOST_TEST(floor_of(in_memory, 1, kNoCheckpoints, unit, 2).latency_us == 5 * 10 + 5 * 50,
+  BOOST_TEST(floor_of(in_memory, {1, 1}, kNoCheckpoints, unit, 2).latency_us == 5 * 10 + 5 * 50,
              boost::test_tools::tolerance(1e-9));
-  BOOST_TEST(floor_of({kNothing, true, 1, 1, 16}, 1, kNoCheckpoints, unit, 2).latency_us == 2000,
+  BOOST_TEST(floor_of({kNothing, true, 1, 1, 16}, {1, 1}, kNoCheckpoints, unit, 2).latency_us == 2000,
              boost::test_tools::tolerance(1e-9));
 }
 
 // The transactions of the leader and the followers run in parallel.
 BOOST_AUTO_TEST_CASE(raft_waits_for_one) {
   const UnitCosts unit{10, 50, 1000};
-  BOOST_TEST(floor_of({kRaft, true, 1, 1, 16}, 1, kNoCheckpoints, unit, 2).latency_us == 1000);
-  BOOST_TEST(floor_of({kRaftSigned, true, 1, 1, 16}, 9, kNoCheckpoints, unit, 2).latency_us == 1060);
+  BOOST_TEST(floor_of({kRaft, true, 1, 1, 16}, {1, 1}, kNoCheckpoints, unit, 2).latency_us == 1000);
+  BOOST_TEST(floor_of({kRaftSigned, true, 1, 1, 16}, {9, 1}, kNoCheckpoints, unit, 2).latency_us == 1060);
 }
 
 BOOST_AUTO_TEST_CASE(a_leader_that_decides_alone_needs_one_round_trip_and_one_transaction) {
   EngineDescriptor alone = raft::kDescriptor;
   alone.vote_phases = 0;
   const BenchCase far{.kind = {&alone}, .round_trip_ms = 40};
-  BOOST_TEST(floor_of(far, 1, kNoCheckpoints, {10, 50, 1000}, 2).latency_us == 41'000);
+  BOOST_TEST(floor_of(far, {1, 1}, kNoCheckpoints, {10, 50, 1000}, 2).latency_us == 41'000);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -1,5 +1,7 @@
-// The statistics of `bench`: its intervals, the split of the cost, and when it calls a machine noisy.
+// The statistics of `bench`: its intervals, its costs, its sentence, and when it calls a machine noisy.
 #include "bench/headline.hpp"
+
+#include <fmt/format.h>
 
 #include <boost/test/unit_test.hpp>
 #include <cmath>
@@ -11,33 +13,36 @@ namespace {
 
 namespace tt = boost::test_tools;
 
-// In each round, the machine has the speed in `speeds`. Each step from Raft to PBFT halves the throughput, and adds
-// half to the latency. The last step halves the throughput of independent clients twice.
-std::vector<Measurement> rounds_at(const std::vector<double>& speeds) {
-  std::vector<Measurement> cases;
-  for (std::size_t step = 0; step < kHeadlineKinds.size(); ++step) {
-    for (const HeadlineLoad& load : {kIndependentLoad, kSingleCall, kBusyLoad}) {
-      Measurement& measured = cases.emplace_back();
-      measured.bench_case = load.on(kHeadlineKinds[step]);
+// In each round, the machine has the speed in `speeds`. Each group has half the throughput of the one before it, and
+// twice the latency. The first can book 6,400 a second.
+Result result_of(const Choice& choice, const std::vector<double>& speeds) {
+  const Plan plan = plan_of({choice});
+  Result result;
+  result.axis = plan.axis;
+  result.calibration.cores = 64;
+  for (const Point& point : plan.points) {
+    std::vector<Measurement>& cases = result.points.emplace_back(MeasuredPoint{point.title, {}}).cases;
+    for (const BenchCase& bench_case : point.cases) {
+      const double slowness = std::pow(2, cases.size());
+      Measurement& measured = cases.emplace_back(Measurement{bench_case});
       for (const double speed : speeds) {
         Window& window = measured.windows.emplace_back().window;
-        window.seconds = 1;
-        window.commands = static_cast<std::uint64_t>(speed * 64 * load.outstanding) >> step;
-        if (!load.bundling && kHeadlineKinds[step].signed_requests) window.commands /= 2;
-        window.latency_us.add(static_cast<std::uint64_t>(64 * load.outstanding * std::pow(1.5, step) / speed));
+        window.seconds = window.work.machine_us = 1;
+        window.offered = bench_case.open_loop_per_s;
+        window.commands =
+            std::llround(std::min(6400 * speed / slowness, window.offered > 0 ? window.offered : INFINITY));
+        window.latency_us.add(std::llround(200 * slowness / speed));
       }
     }
   }
-  return cases;
-}
-
-Result compared(std::vector<Measurement> rounds) {
-  Result result;
-  compare_engines(result, std::move(rounds));
   return result;
 }
 
-std::string first_note(std::vector<Measurement> rounds) { return compared(std::move(rounds)).headline->notes().at(0); }
+const std::vector<double> kSteady(kMinRounds, 1);
+
+Headline headline_in(const Result& result, double p99_bound_ms = 100) {
+  return headline_of(result, p99_bound_ms).value();
+}
 
 BOOST_AUTO_TEST_SUITE(bench_headline)
 
@@ -70,57 +75,66 @@ BOOST_AUTO_TEST_CASE(intervals_hold_the_truth_under_slow_drift) {
   BOOST_TEST((held > 1860 && held < 1960), held << " of 2000");
 }
 
-BOOST_AUTO_TEST_CASE(what_slows_both_engines_cancels_out) {
-  const Result result = compared(rounds_at({1, 4, 2, 1}));
-  BOOST_TEST(result.headline->sentence() ==
-             "Byzantine tolerance divides throughput by 16.00 for a few busy clients, and by 32.00 for many "
-             "independent ones.");
-  BOOST_TEST(result.headline->rounds == 4u);
-  BOOST_TEST(result.curve.size() == 4u);
-  BOOST_TEST(result.headline->notes().empty());
-  const std::vector<Cost>& costs = result.headline->costs;
-  for (std::size_t step = 0; step < 4; ++step) {
-    BOOST_TEST(costs[0].steps.at(step).low == 2, tt::tolerance(1e-9));
-    BOOST_TEST(costs[1].steps.at(step).high == (step == 3 ? 4 : 2), tt::tolerance(1e-9));
-    BOOST_TEST(costs[2].steps.at(step).value == 1.5, tt::tolerance(1e-9));
+BOOST_AUTO_TEST_CASE(what_slows_all_groups_cancels_out) {
+  const Result result = result_of({}, {1, 4, 2, 1, 2});
+  BOOST_TEST(headline_in(result).sentence ==
+             "Byzantine tolerance divides throughput by 4.00 (95 % interval: 4.00 to 4.00) for a few busy clients, and "
+             "by 4.00 (95 % interval: 4.00 to 4.00) for many independent clients.");
+  BOOST_TEST(headline_in(result).notes.empty());
+
+  for (const MeasuredPoint& point : result.points) {
+    std::string costs;
+    for (const Cost& cost : costs_of(point)) costs += fmt::format("{} {:.2f}; ", cost.what, cost.ratio.high);
+    BOOST_TEST(costs == "the protocol 2.00; signatures 2.00; Byzantine tolerance 4.00; ");
   }
+}
+
+BOOST_AUTO_TEST_CASE(a_named_engine_gets_its_own_sentence) {
+  BOOST_TEST(headline_in(result_of({.engine = &pbft::kDescriptor, .outstanding = {1}}, kSteady)).sentence ==
+             "Signatures multiply latency by 2.00 (95 % interval: 2.00 to 2.00) for one call at a time.");
+  BOOST_TEST(headline_in(result_of({.engine = &raft::kDescriptor, .outstanding = {8}}, kSteady)).sentence ==
+             "Raft books 6,400 a second (95 % interval: 6,400 to 6,400) with 8 in flight.");
+}
+
+BOOST_AUTO_TEST_CASE(a_sustained_rate_keeps_up_and_stays_within_the_bound) {
+  const Result result = result_of({.rates = {1000, 3000, 6000, 9000}}, kSteady);
+  BOOST_TEST(headline_in(result).sentence ==
+             "The highest rate with p99 under 100 ms is 6,000 a second for Raft, 3,000 a second for unsigned PBFT, "
+             "1,000 a second for PBFT; Byzantine tolerance divides throughput by 4.00 (95 % interval: 4.00 to 4.00) at "
+             "9,000 offered a second.");
+  BOOST_TEST(headline_in(result, 0.5).sustained.back().per_s == 0);
 }
 
 BOOST_AUTO_TEST_CASE(a_noisy_machine_is_named) {
-  std::vector<Measurement> scattered = rounds_at({1, 1, 1, 1}), shared = scattered;
-  scattered.back().windows.front().window.commands /= 3;
-  for (Measurement& measured : shared) measured.windows.front().window.others_share = 0.9;
-  BOOST_TEST(first_note(scattered).contains("too noisy for a reliable answer, because its 4 rounds"));
-  BOOST_TEST(first_note(shared).contains("reliable answer, because other programs took 2"));
+  Result scattered = result_of({}, kSteady), shared = scattered;
+  scattered.points.front().cases.back().windows.front().window.commands /= 9;
+  for (MeasuredPoint& point : shared.points) point.cases.front().windows.front().window.work.others_us = 4.5;
+  BOOST_TEST(headline_in(scattered).notes.at(0).contains("too noisy for a reliable answer, because its 5 rounds"));
+  BOOST_TEST(headline_in(shared).notes.at(0).contains("reliable answer, because other programs took 30 %"));
 }
 
-BOOST_AUTO_TEST_CASE(a_round_with_an_invalid_window_is_left_out_everywhere) {
-  std::vector<Measurement> rounds = rounds_at({8, 1, 4, 2});
-  const auto stall = [&](std::size_t round) {
-    rounds.back().windows[round].window.commands = 1;
-    rounds.back().windows[round].invalid = "4 replicas did not report";
-  };
-  stall(0);
-  const Result result = compared(rounds);
-  BOOST_TEST((result.headline->rounds == 3u && !result.headline->too_noisy));
-  BOOST_TEST(result.headline->notes().back().contains("leave out 1 of 4 rounds"));
-  for (const double raft : {estimate_of(result.headline->costs[0].baseline).value,
-                            result.curve[1].throughput_per_s.value, result.cases[2].throughput_per_s.mean})
-    BOOST_TEST(raft == 2.0 * 64 * 256, tt::tolerance(1e-9));
-  for (const double pbft : {estimate_of(result.headline->costs[0].product).value,
-                            result.curve.back().throughput_per_s.value, result.cases.back().throughput_per_s.mean})
-    BOOST_TEST(pbft == 2.0 * 64 * 256 / 16, tt::tolerance(1e-9));
-
-  for (std::size_t round = 1; round < 4; ++round) {
-    stall(round);
-    const std::string why = "because " + std::to_string(round + 1) + " of 4 rounds had an invalid window (4 replicas";
-    BOOST_TEST(first_note(rounds).contains(why));
-  }
+BOOST_AUTO_TEST_CASE(shared_cores_are_named_with_their_effect_on_a_curve_over_f) {
+  Result result = result_of({.replicas = {4, 7}}, kSteady);
+  result.calibration.cores = 7;
+  BOOST_TEST(headline_in(result).notes.at(0).contains("7 replicas shares 7 cores"));
+  BOOST_TEST(headline_in(result).notes.at(0).contains("grows faster with f"));
 }
 
-BOOST_AUTO_TEST_CASE(one_round_gives_no_interval) {
-  BOOST_TEST(first_note(rounds_at({1})).contains("only one round"));
-  BOOST_TEST(!compared(rounds_at({})).headline.has_value());
+BOOST_AUTO_TEST_CASE(a_ratio_leaves_out_a_round_with_an_invalid_window) {
+  Result result = result_of({.outstanding = {8}}, {8, 1, 4, 2, 1, 1});
+  CheckedWindow& stalled = result.points.front().cases.back().windows.front();
+  stalled.window.commands = 1;
+  stalled.invalid = "4 replicas did not report";
+  BOOST_TEST(headline_in(result).rounds == 5u);
+  BOOST_TEST(headline_in(result).ratio.high == 4, tt::tolerance(1e-9));
+}
+
+BOOST_AUTO_TEST_CASE(too_few_rounds_are_not_reliable) {
+  const Result few = result_of({}, std::vector<double>(kMinRounds - 1, 1));
+  BOOST_TEST(headline_in(few).sentence.ends_with("but 4 rounds are too few to trust that."));
+  BOOST_TEST(!costs_of(few.points.front()).back().is_reliable());
+  BOOST_TEST(!headline_in(result_of({}, {1})).sentence.contains("interval"));
+  BOOST_TEST(!headline_of(result_of({}, {}), 100).has_value());
 }
 
 BOOST_AUTO_TEST_SUITE_END()

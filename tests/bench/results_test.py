@@ -21,47 +21,33 @@ def case(engine, outstanding, per_s, scatter=(0.98, 1, 1.02)):
     n, p50 = {"raft": 3, "pbft": 4}[engine], outstanding * 1e6 / per_s
     return {
         "name": f"{engine}-{n} durable b1 o{outstanding} 16B",
+        "group": {"raft": "Raft", "pbft": "PBFT"}[engine],
+        "point": f"with {outstanding} in flight",
         "engine": engine,
         "n": n,
         "outstanding": outstanding,
         "valid": True,
         "throughput_per_s": per_s,
+        "throughput_interval_per_s": {"low": per_s / 1.1, "high": per_s * 1.1},
         "latency_us": {"p50": p50, "p99": 2 * p50},
+        "p50_interval_us": {"low": p50 / 1.1, "high": p50 * 1.1},
+        "per_booking": {"signatures": 12.0, "syncs": 0.031},
         "windows": [{"throughput_per_s": per_s * by, "p50_us": p50 / by} for by in scatter],
     }
 
 
-def result(pbft_per_s=4000):
-    def estimate(value):
-        return {"value": value, "low": value / 1.1, "high": value * 1.1}
-
-    cases = [case("raft", 1, 500), case("raft", 256, 12000), case("pbft", 1, 200), case("pbft", 256, pbft_per_s)]
+def result(pbft_per_s=4000, rounds=8):
+    cases = [case("raft", 1, 500), case("pbft", 1, 200), case("raft", 256, 12000), case("pbft", 256, pbft_per_s)]
     ratio = 12000 / pbft_per_s
+    interval = {"ratio": ratio, "ratio_low": ratio / 1.1, "ratio_high": ratio * 1.1}
+    cost = {"what": "Byzantine tolerance", "point": cases[3]["point"], "to": cases[3]["name"], "reliable": rounds >= 5}
     return {
         "version": "1.2.3",
         "commit": "abc123",
         "date": "2030-01-31T12:00:00Z",
         "machine": {"host": "lab", "processor": 'Chip "X", <fast>', "cores": 8},
-        "headline": {
-            "raft_per_s": 12000,
-            "pbft_per_s": pbft_per_s,
-            "ratio": ratio,
-            "ratio_low": ratio / 1.1,
-            "ratio_high": ratio * 1.1,
-            "pairs": 8,
-            "sentence": "It costs this & that.",
-            "raft_independent_per_s": 5000,
-            "pbft_independent_per_s": 1000,
-            "independent_ratio": 5,
-        },
-        "costs": [
-            {"what": "signed votes", "ratio": 1.25, "independent_ratio": 2},
-            {"what": "signed requests", "ratio": ratio / 1.25, "independent_ratio": 2.5},
-        ],
-        "curve": [
-            {**c, "throughput_per_s": estimate(c["throughput_per_s"]), "p50_us": estimate(c["latency_us"]["p50"])}
-            for c in cases
-        ],
+        "headline": {**interval, "pairs": rounds, "sentence": "It costs this & that."},
+        "costs": [{**cost, **interval}],
         "cases": cases,
     }
 
@@ -109,12 +95,12 @@ class Results(ClusterTest):
             page.index(part)
             for part in [
                 "<strong>÷ 3.00",
-                "<strong>÷ 5.00",
                 "It costs this &amp; that.",
                 "<svg",
-                "÷ 1.25",
-                "PBFT, 4 replicas, 256 in flight: 4,000",
-                "pbft-4 durable b1 o256 16B",
+                "4,000/s",
+                "<td>0.031</td>",
+                "With 256 in flight (durable b1 o256 16B)",
+                "throughput ÷ 3.00 for Byzantine tolerance (2.73 to 3.30)",
                 "<dt>machine",
             ]
         ]
@@ -126,25 +112,18 @@ class Results(ClusterTest):
     def test_the_16_clients_of_an_older_result_are_not_taken_for_64(self):
         separate = {**case("pbft", 64, 1000), "bundling": False}
         old, new = ({**result(), "cases": [c]} for c in (separate, {**separate, "clients": 64}))
-        self.assertIn("64 clients have one call", self.page_of(new))
-        self.assertIn("16 clients have four calls", self.page_of(old))
         self.assertIn("independent clients differ: old 16; new 64", self.compare(old, new)[1])
 
-    def test_each_step_begins_where_the_bar_above_it_ends(self):
-        self.output("bench", "export", self.save("a.json", result(pbft_per_s=6000)), "--report", "a.svg")
-        bars = ElementTree.fromstring(self.read("a.svg")).findall("{*}svg/{*}rect")
-        self.assertEqual(
-            [(float(bar.get("x")[:-1]), float(bar.get("width")[:-1])) for bar in bars],
-            [(0, 100), (80, 20), (50, 30), (0, 50), (0, 100), (50, 50), (20, 30), (0, 20)],
-        )
+    def test_few_rounds_get_no_large_type(self):
+        self.assertNotRegex(self.page_of(result(rounds=4)), '<strong>|class="answer"')
 
     def test_the_curve_has_error_bars(self):
-        self.output("bench", "export", self.save("a.json", {**result(), "headline": None}), "--report", "a.svg")
+        self.output("bench", "export", self.save("a.json", {**result(), "vary": "load"}), "--report", "a.svg")
         chart = ElementTree.fromstring(self.read("a.svg"))
         lines = [line.attrib for line in chart.findall(".//{*}line")]
         points = chart.findall(".//{*}circle")
-        self.assertEqual((chart.tag, len(points)), ("{http://www.w3.org/2000/svg}svg", 4))
-        for x, y in [(point.get("cx"), point.get("cy")) for point in points]:
+        self.assertEqual((chart.tag, len(points)), ("{http://www.w3.org/2000/svg}svg", 2 * 4))
+        for x, y in [(point.get("cx"), point.get("cy")) for point in points[:4]]:
             bars = [line for line in lines if line["class"] != "grid"]
             self.assertTrue(any(b["x1"] == b["x2"] == x and float(b["y2"]) < float(y) < float(b["y1"]) for b in bars))
             self.assertTrue(
@@ -170,28 +149,28 @@ class Results(ClusterTest):
 
     def test_fields_of_another_type_do_no_harm(self):
         for wrong in [None, "text", -1, [[]], {"a": 1}]:
-            odd = {key: wrong for key in ["machine", "costs", "curve", "headline"]}
+            odd = {key: wrong for key in ["machine", "costs", "headline"]}
             odd["cases"] = [
                 wrong,
-                dict.fromkeys([*case("raft", 1, 1), "leader_region", "place"], wrong),
+                dict.fromkeys([*case("raft", 1, 1), "timeline", "place"], wrong),
                 case("raft", 1, 500),
             ]
-            self.assertTrue(self.page_of(odd).endswith("</html>\n"))
+            for chart in [{}, {"vary": "load"}, {"vary": "size"}, {"fault": "crash"}]:
+                self.assertTrue(self.page_of({**odd, **chart}).endswith("</html>\n"))
             self.assertEqual(len(self.compare(odd, result())[0]), 2)
 
     def test_compare_tells_a_change_from_noise(self):
         new = result(pbft_per_s=2000)
         new["cases"][0] = case("raft", 1, 505)
-        new["cases"][1] = case("raft", 256, 9000, scatter=(0.5, 1.5, 1))
-        new["cases"][2] = case("pbft", 1, 100, scatter=(1,))
+        new["cases"][1] = case("pbft", 1, 100, scatter=(1,))
+        new["cases"][2] = case("raft", 256, 9000, scatter=(0.5, 1.5, 1))
         found, warnings = self.compare(result(), new)
         self.assertEqual(warnings, "")
         self.assertEqual(
-            [found[c["name"], "throughput_per_s"]["exceeds_noise"] for c in new["cases"]], [False, False, None, True]
+            [found[c["name"], "throughput_per_s"]["exceeds_noise"] for c in new["cases"]], [False, None, False, True]
         )
-        self.assertEqual(
-            [found["headline", "ratio"][key] for key in ["old", "new", "ratio", "exceeds_noise"]], [3, 6, 2, True]
-        )
+        cost = found["Byzantine tolerance with 256 in flight", "ratio"]
+        self.assertEqual([cost[key] for key in ["old", "new", "ratio", "exceeds_noise"]], [3, 6, 2, True])
         text = self.output("bench", "compare", "a.json", "b.json")
         self.assertRegex(text, r"throughput_per_s +4000 +2000 +0.50 +WORSE")
         self.assertRegex(self.output("bench", "compare", "b.json", "a.json"), r"ratio +6.00 +3.00 +0.50 +BETTER")
@@ -285,16 +264,16 @@ class Results(ClusterTest):
             found["cases"],
             [
                 ("raft", "north", 15 + 2 + 15),
-                ("raft", "west", 1 + 30 + 1),
                 ("pbft", "north", 15 + 45 + 1),
+                ("raft", "west", 1 + 30 + 1),
                 ("pbft", "west", 1 + 31 + 1),
             ],
         )
         self.assertEqual(
             [(r["leader_region"], r["client_region"]) for r in self.rows("a.csv")],
-            [("north", "west"), ("west", "west")] * 2,
+            [("north", "west")] * 2 + [("west", "west")] * 2,
         )
-        self.assertEqual(len(re.findall(r"\(bound \d", self.read("a.svg"))), 4)
+        self.assertEqual(len(re.findall(r"With the leader in \w+: latency", self.read("a.svg"))), 2)
 
     def test_a_running_group_gets_the_delays_of_its_regions(self):
         self.save("m.csv", MATRIX)

@@ -53,11 +53,11 @@ class Distance(ClusterTest):
     def test_the_suite_counts_round_trips(self):
         report = self.cluster.tmp / "suite.html"
         words = "bench --round-trip-ms 0,40 --outstanding 64 --windows 1 --window-ms 200 --warm-up-ms 0".split()
-        words += ["--json", "--report"]
+        words += ["--only", "pbft-4 durable", "--json", "--report"]
         cases = json.loads(run_program(*words, report, check=True).stdout)["cases"]
         self.assertEqual([case["round_trip_ms"] for case in cases], [0, 40])
         self.assertGreaterEqual(cases[1]["latency_us"]["p50"], 100_000)
-        self.assertIn("Latency against throughput, over distance", report.read_text())
+        self.assertIn("By round trip, ms", report.read_text())
 
     def test_the_group_checks_a_request_once(self):
         # An idle backup checks the deferred signatures, one batch in each tick. Long ticks keep that out of the count.

@@ -25,7 +25,7 @@ class LargeState(ClusterTest):
         self.assertRegex(self.cluster.log(3), r"catching up, at slot \d+ of \d+")
 
     def test_the_benchmark_fills_a_group_first(self):
-        words = "bench --preload 0,20000 --windows 1 --window-ms 200 --warm-up-ms 0 --json".split()
+        words = "bench --engine raft --preload 0,20000 --windows 1 --window-ms 200 --warm-up-ms 0 --json".split()
         cases = json.loads(run_program(*words, check=True).stdout)["cases"]
         self.assertEqual(
             [(case["name"].endswith(" on 20000"), case["standing"]) for case in cases], [(False, 0), (True, 20000)]

@@ -1,0 +1,125 @@
+// Which cases exist and which are chosen, and their commands.
+#include "bench/plan.hpp"
+
+#include <algorithm>
+#include <boost/test/unit_test.hpp>
+#include <set>
+
+#include "bench/headline.hpp"
+#include "bench/workload.hpp"
+#include "booking/booking_machine.hpp"
+
+namespace breakwater::bench::plan_test {
+namespace {
+
+// "title: kind kind; title: kind"
+std::string outline_of(const Choice& choice, std::string_view pattern = "") {
+  std::string text;
+  for (const Point& point : plan_of({choice}, pattern).points) {
+    text += (text.empty() ? "" : "; ") + point.title + ":";
+    for (const BenchCase& bench_case : point.cases) text += " " + bench_case.kind.name();
+  }
+  return text;
+}
+
+std::multiset<std::string> names_in(const Plan& plan) {
+  std::multiset<std::string> names;
+  for (const Point& point : plan.points) {
+    for (const BenchCase& bench_case : point.cases) names.insert(bench_case.name());
+  }
+  return names;
+}
+
+BOOST_AUTO_TEST_SUITE(bench_plan)
+
+BOOST_AUTO_TEST_CASE(an_option_keeps_the_comparison_and_its_three_loads) {
+  BOOST_TEST(outline_of({}) ==
+             "for a few busy clients: raft-3 pbft-4-unsigned pbft-4; "
+             "for many independent clients: raft-3 pbft-4-unsigned pbft-4; "
+             "for one call at a time: raft-3 pbft-4-unsigned pbft-4");
+  BOOST_TEST(names_in(plan_of({{.round_trips_ms = {40}}})).size() == 9u);
+}
+
+BOOST_AUTO_TEST_CASE(the_engines_survive_equally_many_faults) {
+  BOOST_TEST(outline_of({.replicas = {13, 4, 4}}) ==
+             "at f = 1: raft-3 pbft-4-unsigned pbft-4; at f = 4: raft-9 pbft-13-unsigned pbft-13");
+  BOOST_TEST(replicas_for(pbft::kDescriptor, 2) == 7u);
+  BOOST_TEST(replicas_for(pbft::kDescriptor, kMaxReplicas) > kMaxReplicas);
+}
+
+BOOST_AUTO_TEST_CASE(the_groups_of_a_point) {
+  EngineDescriptor other = raft::kDescriptor;
+  other.name = "other";
+  other.min_replicas = 2;
+  BOOST_TEST(outline_of({.engine = &other, .outstanding = {8}}) == "with 8 in flight: other-2");
+  BOOST_TEST(outline_of({.engine = &pbft::kDescriptor, .rates = {1000}}) ==
+             "at 1,000 offered a second: pbft-4-unsigned pbft-4");
+  BOOST_TEST(outline_of({.outstanding = {8}, .has_control = true}) == "with 8 in flight: pbft-4 pbft-4-control");
+  BOOST_TEST(outline_of({.fault = Fault{"crash"}}) == "for a few busy clients: raft-3 pbft-4");
+}
+
+BOOST_AUTO_TEST_CASE(only_one_list_makes_a_curve) {
+  BOOST_TEST((Choice{.outstanding = {8}, .round_trips_ms = {0, 40}}.axis() == Axis::distance));
+  BOOST_TEST(!Choice({.outstanding = {1, 8}, .round_trips_ms = {0, 40}}).axis().has_value());
+  BOOST_TEST(!Choice({.outstanding = {8, 8}}).axis().has_value());
+}
+
+BOOST_AUTO_TEST_CASE(names_are_unique_and_the_full_list_has_the_suite) {
+  const auto suite = names_in(plan_of(suite_runs())), full = names_in(plan_of(full_runs()));
+  for (const std::string& name : full) BOOST_TEST(full.count(name) == 1u, name);
+  for (const std::string& name : suite) BOOST_TEST((suite.count(name) == 1 && full.contains(name)), name);
+}
+
+BOOST_AUTO_TEST_CASE(choosing_by_name) {
+  BOOST_TEST(names_in(plan_of(full_runs(), "pbft-4 durable unbundled o256")).size() == 1u);
+  BOOST_TEST(outline_of({}, "raft*o1 ") == "for one call at a time: raft-3");
+  BOOST_TEST(outline_of({}, "paxos").empty());
+  BOOST_TEST(outline_of({.bundles = {64}, .outstanding = {16}}).empty());
+}
+
+BOOST_AUTO_TEST_SUITE_END()
+
+BOOST_AUTO_TEST_SUITE(bench_workload)
+
+// Executes the first `commands` of the load, and returns the last result.
+booking::Result execute(const Workload& workload, booking::BookingMachine& machine, std::uint64_t commands) {
+  const CommandContext context{ClientId(0), ClientRole::operator_role, AgreedTime(1)};
+  std::optional<booking::Result> result;
+  for (std::uint64_t i = 0; i < commands; ++i) {
+    machine.apply(booking::encode(workload.opening(workload.voyage_of(i))), context);
+    result = booking::decode_result(machine.apply(workload.command(i), context).result);
+    BOOST_REQUIRE((result && workload.is_expected(*result)));
+  }
+  return *result;
+}
+
+BOOST_AUTO_TEST_CASE(commands_have_the_size_that_is_asked_for) {
+  for (const std::uint32_t payload : {15u, 16u, 40u, 64u, 65u, 72u, 73u, 100u, 141u, 142u, 1024u, 3000u}) {
+    booking::BookingMachine machine;
+    const Workload workload{payload, "", 3};
+    const booking::Result last = execute(workload, machine, 40);
+    std::size_t bytes = workload.command(39).size();
+    if (workload.makes_bookings()) {
+      const booking::Open open = workload.opening(workload.voyage_of(39));
+      bytes = open.voyage.size() + open.suite_class.size() + std::get<booking::BookingView>(last.view).booking.size();
+    }
+    BOOST_TEST(bytes == payload);
+  }
+}
+
+BOOST_AUTO_TEST_CASE(bookings_stay_and_two_runs_do_not_collide) {
+  booking::BookingMachine machine;
+  for (int run = 0; run < 2; ++run) {
+    Workload workload = Workload::with_unique_names("bench");
+    workload.suites = 3;
+    execute(workload, machine, 10);
+    const CommandContext context{ClientId(0), ClientRole::operator_role, AgreedTime(1)};
+    const auto again = booking::decode_result(machine.apply(workload.command(0), context).result);
+    BOOST_TEST((again->reason == booking::Reason::booking_exists));
+  }
+}
+
+BOOST_AUTO_TEST_SUITE_END()
+
+}  // namespace
+}  // namespace breakwater::bench::plan_test
