@@ -86,8 +86,7 @@ std::vector<Sustained> sustained_rates(const Result& result, double p99_bound_ms
       if (result.axis != Axis::load || !m.bench_case.is_open_loop()) return {};
       auto rate = std::ranges::find(rates, m.bench_case.kind.title(), &Sustained::group);
       if (rate == rates.end()) rate = rates.insert(rate, {m.bench_case.kind.title()});
-      const Window total = m.total();
-      if (!m.invalid_reason() && total.has_kept_up() && total.p99_us() <= 1000 * p99_bound_ms)
+      if (!m.invalid_reason() && m.has_kept_up() && m.total().p99_us() <= 1000 * p99_bound_ms)
         rate->per_s = m.bench_case.open_loop_per_s;
     }
   }
@@ -105,7 +104,7 @@ std::string fault_clause(const MeasuredPoint& point) {
   std::vector<std::string> parts;
   for (const Measurement& m : point.cases) {
     if (!m.attack || m.attack->struck.empty()) continue;
-    parts.push_back(fmt::format("{} pauses for {} ms and sells {} twice", m.bench_case.kind.title(),
+    parts.push_back(fmt::format("{} pauses for up to {} ms and sells {} twice", m.bench_case.kind.title(),
                                 whole(m.attack->outage_ms), suites_text(m.attack->sold_twice)));
   }
   if (parts.empty()) return "";
@@ -168,7 +167,7 @@ std::vector<std::string> notes_on(const Result& result) {
 bool compares_latency(const MeasuredPoint& point) {
   const BenchCase& any = point.cases.front().bench_case;
   if (!any.is_open_loop()) return any.calls_in_flight() == 1;
-  return std::ranges::all_of(point.cases, [](const Measurement& m) { return m.total().has_kept_up(); });
+  return std::ranges::all_of(point.cases, &Measurement::has_kept_up);
 }
 
 std::vector<Cost> costs_of(const MeasuredPoint& point) {
@@ -217,10 +216,10 @@ std::optional<Headline> headline_of(const Result& result, double p99_bound_ms) {
 }
 
 std::string outcome_of(const Attack& attack) {
-  return fmt::format("outage {} ms; {} sold twice{}; {} convicted", whole(attack.outage_ms),
+  return fmt::format("{} sold twice{}; {} convicted; outage {} ms ({} ms before the fault)",
                      suites_text(attack.sold_twice),
                      attack.verdict == "safe" || attack.sold_twice > 0 ? "" : ", but the audit says " + attack.verdict,
-                     named_replicas(attack.convicted));
+                     named_replicas(attack.convicted), whole(attack.outage_ms), whole(attack.pause_before_ms));
 }
 
 }  // namespace breakwater::bench

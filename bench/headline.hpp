@@ -43,7 +43,7 @@ struct Headline {
 // Returns nothing if no case was measured.
 std::optional<Headline> headline_of(const Result& result, double p99_bound_ms);
 
-// "outage 35 ms; no suite sold twice; replica 0 convicted"
+// "no suite sold twice; replica 0 convicted; outage 85 ms (70 ms before the fault)"
 std::string outcome_of(const Attack& attack);
 
 }  // namespace breakwater::bench

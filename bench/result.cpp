@@ -43,6 +43,11 @@ std::size_t Measurement::valid_windows() const {
 
 Window Measurement::total() const { return sum_of(*this, common_rounds(*this, *this)); }
 
+bool Measurement::has_kept_up() const {
+  const auto kept_up = std::ranges::count_if(windows, &Window::has_kept_up, &CheckedWindow::window);
+  return 2 * kept_up >= std::ssize(windows);
+}
+
 std::optional<std::string> Measurement::invalid_reason() const {
   if (failure) return failure;
   if (windows.empty()) return "no window was measured";

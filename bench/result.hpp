@@ -21,6 +21,7 @@ struct Attack {
   std::set<ReplicaId> struck;    // empty if the engine cannot play the fault
   double fault_at_ms = 0;
   double outage_at_ms = 0, outage_ms = 0;  // the longest time without a booking that ended after the fault
+  double pause_before_ms = 0;              // the longest before the fault; a shorter outage may have another cause
   // From the audit of the stores, at the end of the measurement:
   std::string verdict;  // "safe", "violated" or "indeterminate"
   std::uint64_t sold_twice = 0;
@@ -41,6 +42,8 @@ struct Measurement {
   bool counts(std::size_t round) const { return !windows.at(round).invalid || valid_windows() == 0; }
   // The sum of the windows that count.
   Window total() const;
+  // In most windows, so that a single stall does not look like saturation. True for a closed loop.
+  bool has_kept_up() const;
   // A case is valid if most of its windows are. For an invalid case, returns the most common reason in one line.
   std::optional<std::string> invalid_reason() const;
 };

@@ -34,8 +34,8 @@ const AxisOption kAxisOptions[] = {
      "--open-loop",
      1,
      kMaxRate,
-     {300, 1000, 2000, 3000, 5000, 7000, 10'000, 14'000, 20'000, 28'000, 40'000, 56'000, 80'000, 110'000, 160'000,
-      220'000, 320'000}},
+     {500, 1500, 3000, 6000, 10'000, 14'000, 20'000, 28'000, 40'000, 56'000, 80'000, 120'000, 180'000, 270'000, 400'000,
+      600'000}},
     {&Choice::replicas, "--replicas", 1, kMaxReplicas, {1, 2, 3, 4}},
     {&Choice::round_trips_ms, "--round-trip-ms", 0, kMaxRoundTripMs, {0, 10, 20, 40, 80, 160}},
     {&Choice::payloads,
@@ -232,14 +232,15 @@ BenchTiming timing_of(const BenchOptions& a, const BenchRun& run, const GlobalOp
   using Ms = std::chrono::milliseconds;
   BenchTiming timing{.rounds = a.windows};
   timing.per_point = std::clamp<Ms>(Ms(150s) / std::ssize(run.plan.points), 8s, timing.per_point);
-  const bench::BenchCase& any = run.plan.points.front().cases.front();
+  const std::vector<bench::BenchCase>& cases = run.plan.points.front().cases;
+  const bench::BenchCase& any = cases.front();
   if (any.is_open_loop()) timing.window = 400ms, timing.warm_up = 100ms;  // a queue needs time to show
-  if (any.fault) timing.per_point = 0s, timing.window = 300ms, timing.timeout = 10s;
   if (run.running) timing.per_point = 6s, timing.timeout = options.timeout_or(20);
 
   if (a.window_ms) timing.window = Ms(*a.window_ms);
   if (a.warm_up_ms) timing.first_warm_up = timing.warm_up = Ms(*a.warm_up_ms);
   if (a.timeline_ms) timing.timeline = Ms(*a.timeline_ms);
+  if (any.fault) timing.per_point = std::ssize(cases) * (timing.timeline + 8s), timing.timeout = 10s;
   return timing;
 }
 
@@ -325,7 +326,7 @@ void add_bench_options(Subcommand command, BenchOptions& a) {
       .show_default("as many as fit, and at least 5");
   command.add_option("--window-ms", a.window_ms, "the length of a window; it lasts at least five round trips")
       .range(50, 600000)
-      .show_default("100; 400 in an open loop, 300 with --fault");
+      .show_default("100; 400 in an open loop");
   command.add_option("--warm-up-ms", a.warm_up_ms, "how long the load runs before each window")
       .range(0, 600000)
       .show_default("300 the first time; then one call for each in flight, or 100 in an open loop");

@@ -54,8 +54,9 @@ bench::Attack attack_under_load(LiveGroup& group, BenchLoad& load, const bench::
   std::uint64_t booked = 0;
   double booked_at_ms = 0;
   const auto watch_for_outage = [&] {
-    if (striking.valid() && now_ms() - booked_at_ms > attack.outage_ms)
-      attack.outage_at_ms = booked_at_ms, attack.outage_ms = now_ms() - booked_at_ms;
+    const double pause_ms = now_ms() - booked_at_ms;
+    if (!striking.valid()) attack.pause_before_ms = std::max(attack.pause_before_ms, pause_ms);
+    else if (pause_ms > attack.outage_ms) attack.outage_at_ms = booked_at_ms, attack.outage_ms = pause_ms;
     if (std::exchange(booked, load.expected_answers()) != booked) booked_at_ms = now_ms();
   };
 

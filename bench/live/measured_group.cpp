@@ -103,6 +103,8 @@ void MeasuredGroup::take_turn(bench::Measurement& measured) {
   load_->run_until_ended(load_->ended_calls() + 1);
   bench::Window window = load_->take_window();
   load_->drain();
+  // The calls that a stall holds at the end were due in this window. Leaving them out would hide the stall.
+  if (bench_case.is_open_loop()) window.latency_us.add(load_->take_window().latency_us);
 
   window.work = meter_.stop();
   window.work.bookings = static_cast<double>(load_->expected_answers() - booked);

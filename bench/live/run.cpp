@@ -34,20 +34,30 @@ bench::Calibration calibrate_for(const BenchRun& run, const std::filesystem::pat
   return calibration;
 }
 
+// Whether all groups are far behind an open loop.
+bool is_saturated(const bench::MeasuredPoint& point) {
+  return std::ranges::all_of(point.cases, [](const bench::Measurement& measured) {
+    const bench::Window total = measured.total();
+    return total.offered > 0 && !measured.has_kept_up() && static_cast<double>(total.commands) <= 0.8 * total.offered;
+  });
+}
+
 class PointRun {
  public:
   // With `running`, the point's only case is measured on that group.
-  PointRun(const bench::Point& point, const BenchTiming& timing, MeasuredGroup* running, BenchProgress progress)
-      : timing_(timing), running_(running), progress_(std::move(progress)), groups_(point.cases.size()) {
+  PointRun(const bench::Point& point, const BenchRun& run, MeasuredGroup* running, BenchProgress progress)
+      : timing_(run.timing),
+        ends_when_saturated_(run.ends_when_saturated),
+        running_(running),
+        progress_(std::move(progress)),
+        groups_(point.cases.size()) {
     measured_.title = point.title;
     for (const bench::BenchCase& bench_case : point.cases) measured_.cases.push_back({bench_case});
   }
 
   // Fresh groups get their directories in `dir`. Throws ExperimentFailed if the whole run must end.
   bench::MeasuredPoint measure(const std::filesystem::path& dir) && {
-    // The median of single calls needs fewer windows than a throughput, which each checkpoint disturbs.
-    const bool is_one_call = measured_.cases.front().bench_case.outstanding == 1;
-    const Clock::time_point deadline = Clock::now() + timing_.per_point / (is_one_call ? 2 : 1);
+    const Clock::time_point started = Clock::now();
     std::vector<std::size_t> order(groups_.size());
     std::iota(order.begin(), order.end(), 0);
     for (const std::size_t i : order) {
@@ -56,7 +66,7 @@ class PointRun {
 
     std::random_device random;
     Clock::duration last_round{};
-    for (std::uint32_t round = 1; is_due(round, Clock::now() + last_round <= deadline); ++round) {
+    for (std::uint32_t round = 1; is_due(round, Clock::now() + last_round - started); ++round) {
       const Clock::time_point begun = Clock::now();
       progress_(fmt::format("round {}", round) + (timing_.rounds ? fmt::format(" of {}", *timing_.rounds) : ""));
       std::ranges::shuffle(order, random);
@@ -81,10 +91,16 @@ class PointRun {
     if (measured.bench_case.fault) groups_[i]->attack(measured, progress_of(i));
   }
 
-  bool is_due(std::uint32_t round, bool fits) const {
+  bool is_due(std::uint32_t round, Clock::duration would_end) const {
     if (std::ranges::all_of(measured_.cases, [](const bench::Measurement& m) { return m.failure.has_value(); }))
       return false;
-    return timing_.rounds ? round <= *timing_.rounds : round <= bench::kMinRounds || fits;
+    if (timing_.rounds) return round <= *timing_.rounds;
+
+    // The median of single calls needs few windows. A capacity needs many, because each checkpoint disturbs it.
+    const double weight = ends_when_saturated_ && is_saturated(measured_)       ? 4
+                          : measured_.cases.front().bench_case.outstanding == 1 ? 0.5
+                                                                                : 1;
+    return round <= bench::kMinRounds || would_end <= weight * timing_.per_point;
   }
 
   // A group that fails is suspended, so that it does not disturb the others.
@@ -104,16 +120,12 @@ class PointRun {
   }
 
   const BenchTiming& timing_;
+  const bool ends_when_saturated_;
   MeasuredGroup* const running_;
   const BenchProgress progress_;
   bench::MeasuredPoint measured_;
   std::vector<std::optional<MeasuredGroup>> groups_;  // the fresh ones
 };
-
-bool is_far_behind(const bench::Measurement& measured) {
-  const bench::Window total = measured.total();
-  return static_cast<double>(total.commands) <= 0.8 * total.offered;
-}
 
 }  // namespace
 
@@ -134,9 +146,8 @@ bench::Result run_bench(const BenchRun& run, const BenchProgress& progress) {
         progress(fmt::format("point {} of {}{}, {}: {}", result.points.size() + 1,
                              run.ends_when_saturated ? "at most " : "", run.plan.points.size(), point.title, step));
       };
-      result.points.push_back(
-          PointRun(point, run.timing, running ? &*running : nullptr, of_point).measure(directory.path()));
-      if (run.ends_when_saturated && std::ranges::all_of(result.points.back().cases, is_far_behind)) break;
+      result.points.push_back(PointRun(point, run, running ? &*running : nullptr, of_point).measure(directory.path()));
+      if (run.ends_when_saturated && is_saturated(result.points.back())) break;
     }
   } catch (const std::runtime_error& error) {
     const bool is_mistake = dynamic_cast<const ExperimentFailed*>(&error) == nullptr;

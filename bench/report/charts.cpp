@@ -42,8 +42,11 @@ class Scale {
     return is_logarithmic_ ? std::log(inside / first) / std::log(last / first) : inside / last;
   }
   const std::vector<double>& ticks() const { return ticks_; }
-  // Where many ticks leave no room, only the powers of ten have a label.
-  bool is_minor(double tick) const { return ticks_.size() > 7 && is_logarithmic_ && !label_of(tick).contains('1'); }
+  // Where many ticks leave no room, only the powers of ten have a label, or every other tick.
+  bool is_minor(double tick) const {
+    if (ticks_.size() <= 7) return false;
+    return is_logarithmic_ ? !label_of(tick).contains('1') : std::llround(tick / ticks_[1]) % 2 == 1;
+  }
   static std::string label_of(double tick) { return tick < 10 ? fmt::format("{:g}", tick) : whole(tick); }
 
  private:
@@ -60,7 +63,7 @@ class Scale {
 
   // It ignores a hundredth beyond the last tick.
   void add_linear_ticks(double high) {
-    constexpr double kMaxSteps = 6;
+    constexpr double kMaxSteps = 8;
     const double unit = std::pow(10, std::floor(std::log10(high / kMaxSteps)));
     double step = 10 * unit;
     for (const double times : {5, 2, 1}) step = high <= kMaxSteps * times * unit ? times * unit : step;

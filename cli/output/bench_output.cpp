@@ -120,7 +120,7 @@ Json figures_json(const Measurement& measured) {
   }
   return {{"throughput_per_s", rounded(total.throughput_per_s())},
           {"throughput_interval_per_s", interval_json(estimate_of(measured, &Window::throughput_per_s))},
-          {"kept_up", total.has_kept_up()},
+          {"kept_up", measured.has_kept_up()},
           {"latency_us",
            {{"p50", total.p50_us()},
             {"p95", total.latency_us.percentile(0.95)},
@@ -169,6 +169,7 @@ Json attack_json(const bench::Attack& attack, const bench::Fault& fault) {
           {"fault_at_ms", rounded(attack.fault_at_ms)},
           {"outage_at_ms", rounded(attack.outage_at_ms)},
           {"outage_ms", rounded(attack.outage_ms)},
+          {"pause_before_ms", rounded(attack.pause_before_ms)},
           {"audit", attack.verdict},
           {"sold_twice", attack.sold_twice},
           {"convicted", events::numbers_of(attack.convicted)},

@@ -22,7 +22,7 @@ class Faults(ClusterTest):
             self.assertTrue(times == sorted(times) and times[0] < case["fault_at_ms"] < times[-1], case)
             self.assertGreater(case["outage_ms"], 0)
         self.assertRegex(result["headline"]["sentence"], r"Raft .* suites twice, and PBFT .* no suite twice")
-        self.assertRegex(page.read_text(), rf"PBFT: outage .*; no suite sold twice; replica {pbft['struck'][0]} conv")
+        self.assertRegex(page.read_text(), rf"PBFT: no suite sold twice; replica {pbft['struck'][0]} convicted")
 
     def test_a_crash_sells_nothing_twice_and_the_others_go_on(self):
         for case in self.measure("crash")["cases"]:
