@@ -23,7 +23,7 @@ double student_t975(std::size_t degrees) {
 
 }  // namespace
 
-Estimate estimate_of(const std::vector<double>& samples) {
+Estimate estimate_of(const std::vector<double>& samples, Samples kind) {
   std::vector<double> logs;
   for (const double sample : samples) {
     if (sample > 0 && std::isfinite(sample)) logs.push_back(std::log(sample));
@@ -37,7 +37,8 @@ Estimate estimate_of(const std::vector<double>& samples) {
   if (squares > 0) {
     const double neighbours = std::inner_product(logs.begin() + 1, logs.end(), logs.begin(), 0.0);
     const double correlation = std::clamp(neighbours / squares, kMinCorrelation, kMaxCorrelation);
-    const double independent = std::max(1.0, n * (1 - correlation) / (1 + correlation));
+    const double independent =
+        kind == Samples::independent ? n : std::max(1.0, n * (1 - correlation) / (1 + correlation));
     margin = student_t975(logs.size() - 1) * std::sqrt(squares / (n - 1) / independent);
   }
   return {std::exp(mean), std::exp(mean - margin), std::exp(mean + margin), logs.size()};

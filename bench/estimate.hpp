@@ -18,9 +18,13 @@ struct Estimate {
   bool has_interval() const { return samples > 1; }
 };
 
+// A machine's speed drifts, so neighbouring samples of a rate or a time resemble each other. The drift cancels in the
+// ratio of two groups that take turns in a random order.
+enum class Samples { drifting, independent };
+
 // Returns the geometric mean of `samples`, with Student's t interval on their logarithms. Leaves out samples that are
-// not positive. Give them in the order of measurement. A machine's speed drifts, so neighbours resemble each other. The
-// interval therefore uses the effective sample size of an AR(1) process, and at most half the number of samples.
-Estimate estimate_of(const std::vector<double>& samples);
+// not positive. Give them in the order of measurement. If they drift, the interval uses the effective sample size of an
+// AR(1) process, and at most half the number of samples.
+Estimate estimate_of(const std::vector<double>& samples, Samples kind = Samples::drifting);
 
 }  // namespace breakwater::bench

@@ -7,7 +7,7 @@ namespace breakwater::bench {
 namespace {
 
 // `figure_in` returns the figure of some of the rounds.
-Estimate by_batch_means(std::span<const std::size_t> rounds, const auto& figure_in) {
+Estimate by_batch_means(std::span<const std::size_t> rounds, Samples kind, const auto& figure_in) {
   constexpr std::size_t kMaxBatches = 10;
   const std::size_t batches = std::min(rounds.size(), kMaxBatches);
   std::vector<double> samples;
@@ -16,7 +16,7 @@ Estimate by_batch_means(std::span<const std::size_t> rounds, const auto& figure_
     samples.push_back(figure_in(rounds.subspan(begin, end - begin)));
   }
 
-  const Estimate spread = estimate_of(samples);
+  const Estimate spread = estimate_of(samples, kind);
   const double value = figure_in(rounds), factor = spread.value > 0 ? spread.high / spread.value : 1;
   return {value, value / factor, value * factor, spread.has_interval() ? rounds.size() : spread.samples};
 }
@@ -60,14 +60,15 @@ std::optional<std::string> Measurement::invalid_reason() const {
 }
 
 Estimate estimate_of(const Measurement& measured, Figure figure) {
-  return by_batch_means(common_rounds(measured, measured),
+  return by_batch_means(common_rounds(measured, measured), Samples::drifting,
                         [&](std::span<const std::size_t> rounds) { return (sum_of(measured, rounds).*figure)(); });
 }
 
 Estimate ratio_of(const Measurement& dividend, const Measurement& divisor, Figure figure) {
-  return by_batch_means(common_rounds(dividend, divisor), [&](std::span<const std::size_t> rounds) {
-    return quotient((sum_of(dividend, rounds).*figure)(), (sum_of(divisor, rounds).*figure)());
-  });
+  return by_batch_means(common_rounds(dividend, divisor), Samples::independent,
+                        [&](std::span<const std::size_t> rounds) {
+                          return quotient((sum_of(dividend, rounds).*figure)(), (sum_of(divisor, rounds).*figure)());
+                        });
 }
 
 Floor floor_of(const Measurement& measured, const Calibration& calibration) {

@@ -37,7 +37,7 @@ const AxisOption kAxisOptions[] = {
      {500, 1500, 3000, 6000, 10'000, 14'000, 20'000, 28'000, 40'000, 56'000, 80'000, 120'000, 180'000, 270'000, 400'000,
       600'000}},
     {&Choice::replicas, "--replicas", 1, kMaxReplicas, {1, 2, 3, 4}},
-    {&Choice::round_trips_ms, "--round-trip-ms", 0, kMaxRoundTripMs, {0, 10, 20, 40, 80, 160}},
+    {&Choice::round_trips_ms, "--round-trip-ms", 0, kMaxRoundTripMs, {0, 10, 20, 50, 100}},
     {&Choice::payloads,
      "--payload",
      bench::Workload::kMinPayload,
@@ -231,7 +231,7 @@ BenchTiming timing_of(const BenchOptions& a, const BenchRun& run, const GlobalOp
   using namespace std::chrono_literals;
   using Ms = std::chrono::milliseconds;
   BenchTiming timing{.rounds = a.windows};
-  timing.per_point = std::clamp<Ms>(Ms(150s) / std::ssize(run.plan.points), 8s, timing.per_point);
+  timing.per_point = std::clamp<Ms>(Ms(140s) / std::ssize(run.plan.points), 8s, timing.per_point);
   const std::vector<bench::BenchCase>& cases = run.plan.points.front().cases;
   const bench::BenchCase& any = cases.front();
   if (any.is_open_loop()) timing.window = 400ms, timing.warm_up = 100ms;  // a queue needs time to show
@@ -324,7 +324,7 @@ void add_bench_options(Subcommand command, BenchOptions& a) {
   command.add_option("--windows", a.windows, "how many rounds to measure; each case has one window in a round")
       .range(1, 1000)
       .show_default("as many as fit, and at least 5");
-  command.add_option("--window-ms", a.window_ms, "the length of a window; it lasts at least five round trips")
+  command.add_option("--window-ms", a.window_ms, "the length of a window; it lasts for at least four calls in a row")
       .range(50, 600000)
       .show_default("100; 400 in an open loop");
   command.add_option("--warm-up-ms", a.warm_up_ms, "how long the load runs before each window")

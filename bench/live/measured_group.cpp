@@ -95,11 +95,15 @@ void MeasuredGroup::take_turn(bench::Measurement& measured) {
   if (is_placed_now) placed_in_ = latest_view(meter_.reports());
   const std::uint64_t booked = load_->expected_answers();
 
-  // A slot's answers come together. A window begins and ends with an answer, so that it holds whole slots.
+  // A slot's answers come together. A window begins and ends with an answer, so that it holds whole slots. It
+  // lasts for four calls of each caller, so that most of a turn is measured.
   warm_up(bench_case, is_first ? timing_.first_warm_up : timing_.warm_up);
   load_->run_until_ended(load_->ended_calls() + 1);
   load_->take_window();
+  const std::uint64_t enough =
+      load_->ended_calls() + (bench_case.is_open_loop() ? 0 : 4 * bench_case.calls_in_flight());
   load_->run_until(BenchLoad::Clock::now() + std::max(timing_.window, 5 * round_trip_of(bench_case)));
+  load_->run_until_ended(enough);
   load_->run_until_ended(load_->ended_calls() + 1);
   bench::Window window = load_->take_window();
   load_->drain();

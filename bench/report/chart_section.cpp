@@ -20,6 +20,7 @@ constexpr double kLegendLine = 19;
 struct Series {
   std::string name, css;
   std::vector<const Json*> cases = {};
+  std::string remark = {};  // below its name in the legend
 };
 
 // A saved result of an older version names no groups.
@@ -83,21 +84,25 @@ Plot with_curves(Plot plot, const std::vector<Series>& all, const std::function<
   for (const Series& series : all) {
     Curve& curve = plot.curves.emplace_back(Curve{series.css});
     for (const Json* c : series.cases) {
-      curve.points.push_back(
-          {x_of(*c), y_of(*c),
-           fmt::format("{} {}: {} a second, p50 {} ms, p99 {} ms", series.name, text_at(*c, "point"),
-                       whole(throughput_of(*c).value), figure(p50_ms_of(*c).value), figure(p99_ms_of(*c).value)),
-           field_at(*c, "valid") == false || field_at(*c, "kept_up") == false});
+      const bool is_faint = field_at(*c, "valid") == false || field_at(*c, "kept_up") == false;
+      const Range x = x_of(*c), y = y_of(*c);
+      const std::string hint =
+          fmt::format("{} {}: {} a second, p50 {} ms, p99 {} ms", series.name, text_at(*c, "point"),
+                      whole(throughput_of(*c).value), figure(p50_ms_of(*c).value), figure(p99_ms_of(*c).value));
+      curve.points.push_back({is_faint ? Range{x.value} : x, is_faint ? Range{y.value} : y, hint, is_faint});
     }
   }
   return plot;
 }
 
-// Below a legend with one line for each series.
+// The plots lie below a legend.
 Svg drawing_of(const std::string& title, const std::vector<Series>& all, const std::vector<Plot>& plots) {
   Svg svg(title, kAxisMargin, kEndMargin);
   double y = 0;
-  for (const Series& series : all) svg.label((y += kLegendLine) - 4, "● " + series.name, "bold " + series.css);
+  for (const Series& series : all) {
+    svg.label((y += kLegendLine) - 4, "● " + series.name, "bold " + series.css);
+    if (!series.remark.empty()) svg.label((y += kLegendLine) - 6, series.remark, series.css, /*dx=*/15);
+  }
   for (const Plot& plot : plots) y = draw_plot(svg, y, plot);
   return svg;
 }
@@ -151,7 +156,10 @@ ReportSection timeline_section(const Json& result, std::vector<Series> all) {
     latency.curves.insert(latency.curves.end(), {curve_of("p99_us", 1000, true), curve_of("p50_us", 1000, false)});
     const double outage_s = number_at(c, "outage_at_ms") / 1000;
     throughput.x_spans.push_back({outage_s, outage_s + number_at(c, "outage_ms") / 1000, "faint " + series.css});
-    series.name += ": " + text_at(c, "outcome");
+    const std::string outcome = text_at(c, "outcome");
+    const std::size_t last_part = std::min(outcome.rfind("; "), outcome.size());  // so that each line fits on a phone
+    series.name += ": " + outcome.substr(0, last_part);
+    series.remark = outcome.substr(std::min(last_part + 2, outcome.size()));
   }
 
   const double fault_s = number_at(*all.front().cases.front(), "fault_at_ms") / 1000;
@@ -160,7 +168,8 @@ ReportSection timeline_section(const Json& result, std::vector<Series> all) {
   throughput.x_spans.push_back({fault_s, fault_s, "c4", text_at(result, "fault")});
   const std::string heading = "Before and after the fault";
   return {heading,
-          "The groups ran one after the other. An outage, the longest time without a booking, is shaded. The sales and "
+          "The groups ran one after the other. Regular dips are checkpoints. The outage, the longest time without a "
+          "booking, is shaded. The sales and "
           "the convictions come from the audit of the stores.",
           drawing_of(heading, all, {throughput, latency})};
 }

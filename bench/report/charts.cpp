@@ -96,8 +96,8 @@ double draw_bars(Svg& svg, double top, const std::vector<Bar>& bars) {
 }
 
 double draw_plot(Svg& svg, double top, const Plot& plot) {
-  svg.label(top + kTextLine, plot.y_title, "note");
-  top += 2 * kTextLine - 4;
+  svg.label(top + kTextLine + 4, plot.y_title, "note");
+  top += 2 * kTextLine + 2;
   const double bottom = top + plot.height;
   const Scale x(plot, &CurvePoint::x, plot.x_spans, plot.is_x_logarithmic);
   const Scale y(plot, &CurvePoint::y, plot.y_spans, plot.is_y_logarithmic);
@@ -139,7 +139,7 @@ double draw_plot(Svg& svg, double top, const Plot& plot) {
       svg.circle(at_x, at_y, 3.5, colour, p.hint);
     }
   }
-  return bottom + 2 * kTextLine + 4;
+  return bottom + (plot.x_title.empty() ? 1 : 2) * kTextLine + 4;
 }
 
 }  // namespace breakwater::bench
