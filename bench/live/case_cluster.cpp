@@ -20,6 +20,8 @@ ClusterDir make_bench_cluster(const bench::BenchCase& bench_case, const BenchClu
       needs.fault_injection || bench_case.has_slow_links() || bench_case.placement || bench_case.fault;
   ClusterDir cluster = make_cluster(dir, init);
   cluster.config.protocol.service.set(booking::kMaxSuites, 1'000'000'000);
+  // The replicas share one clock. But after a suspension, a waiting message looks as if its sender's clock were behind.
+  if (needs.may_be_suspended) cluster.config.protocol.max_clock_skew_ms = 3600 * 1000;
   BenchSettings& settings = cluster.config.bench;
   settings.insecure_unsigned_votes = kind.engine->signs && !kind.signed_votes;
   settings.insecure_unsigned_requests = kind.engine->signs && !kind.signed_requests;

@@ -9,6 +9,7 @@ namespace breakwater {
 struct BenchClusterNeeds {
   std::uint32_t desks = 1;
   bool fault_injection = false;
+  bool may_be_suspended = false;
 };
 // Creates a cluster directory with the product's settings, except for what the case turns off. All clients may
 // send the commands for the case's payload. Throws UserError.

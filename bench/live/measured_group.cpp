@@ -53,7 +53,8 @@ MeasuredGroup::MeasuredGroup(const bench::BenchCase& bench_case, const BenchTimi
                              const std::filesystem::path& dir)
     : timing_(timing),
       directory_(dir),
-      cluster_(make_bench_cluster(bench_case, {load_options(bench_case, timing).clients}, dir)),
+      cluster_(make_bench_cluster(bench_case,
+                                  {.desks = load_options(bench_case, timing).clients, .may_be_suspended = true}, dir)),
       replicas_(cluster_) {
   if (bench_case.preload > 0) preload_bookings(cluster_, bench_case.preload);
   load_.emplace(cluster_, load_options(bench_case, timing));

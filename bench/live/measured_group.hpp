@@ -14,7 +14,7 @@ struct BenchTiming {
   std::chrono::milliseconds window{100};
   std::chrono::milliseconds first_warm_up{300}, warm_up{0};  // before a case's first window, and before each later one
   std::optional<std::uint32_t> rounds = {};                  // absent: as many as fit into `per_point`
-  std::chrono::milliseconds per_point{36'000};               // the start of its groups included
+  std::chrono::milliseconds per_point{33'000};               // the start of its groups included
   std::chrono::milliseconds timeline{16'000};                // around a fault
   std::chrono::milliseconds timeout{20'000};                 // of each call
 };

@@ -98,7 +98,7 @@ class PointRun {
 
     // The median of single calls needs few windows. A capacity needs many, because each checkpoint disturbs it.
     const double weight = ends_when_saturated_ && is_saturated(measured_)       ? 4
-                          : measured_.cases.front().bench_case.outstanding == 1 ? 0.25
+                          : measured_.cases.front().bench_case.outstanding == 1 ? 0.45
                                                                                 : 1;
     return round <= bench::kMinRounds || would_end <= weight * timing_.per_point;
   }
