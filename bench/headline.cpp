@@ -104,8 +104,9 @@ std::string fault_clause(const MeasuredPoint& point) {
   std::vector<std::string> parts;
   for (const Measurement& m : point.cases) {
     if (!m.attack || m.attack->struck.empty()) continue;
-    parts.push_back(fmt::format("{} pauses for up to {} ms and sells {} twice", m.bench_case.kind.title(),
-                                whole(m.attack->outage_ms), suites_text(m.attack->sold_twice)));
+    parts.push_back(fmt::format("{} pauses for {} {} ms and sells {} twice", m.bench_case.kind.title(),
+                                m.attack->has_outage_ended ? "up to" : "more than", whole(m.attack->outage_ms),
+                                suites_text(m.attack->sold_twice)));
   }
   if (parts.empty()) return "";
   const Fault& fault = *point.cases.front().bench_case.fault;
@@ -216,10 +217,11 @@ std::optional<Headline> headline_of(const Result& result, double p99_bound_ms) {
 }
 
 std::string outcome_of(const Attack& attack) {
-  return fmt::format("{} sold twice{}; {} convicted; outage {} ms ({} ms before the fault)",
+  return fmt::format("{} sold twice{}; {} convicted; outage {}{} ms ({} ms before the fault)",
                      suites_text(attack.sold_twice),
                      attack.verdict == "safe" || attack.sold_twice > 0 ? "" : ", but the audit says " + attack.verdict,
-                     named_replicas(attack.convicted), whole(attack.outage_ms), whole(attack.pause_before_ms));
+                     named_replicas(attack.convicted), attack.has_outage_ended ? "" : "more than ",
+                     whole(attack.outage_ms), whole(attack.pause_before_ms));
 }
 
 }  // namespace breakwater::bench

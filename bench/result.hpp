@@ -22,6 +22,8 @@ struct Attack {
   double fault_at_ms = 0;
   double outage_at_ms = 0, outage_ms = 0;  // the longest time without a booking that ended after the fault
   double pause_before_ms = 0;              // the longest before the fault; a shorter outage may have another cause
+  bool has_outage_ended = true;
+  std::uint64_t refused = 0, unanswered = 0;  // commands, until the end of the measurement; none should be refused
   // From the audit of the stores, at the end of the measurement:
   std::string verdict;  // "safe", "violated" or "indeterminate"
   std::uint64_t sold_twice = 0;

@@ -323,7 +323,7 @@ void add_bench_options(Subcommand command, BenchOptions& a) {
 
   command.add_option("--windows", a.windows, "how many rounds to measure; each case has one window in a round")
       .range(1, 1000)
-      .show_default("as many as fit, and at least 5");
+      .show_default("as many as fit");
   command.add_option("--window-ms", a.window_ms, "the length of a window; it lasts for at least four calls in a row")
       .range(50, 600000)
       .show_default("100; 400 in an open loop");

@@ -45,6 +45,7 @@ std::set<ReplicaId> strike(LiveGroup& group, const bench::Fault& fault) {
 bench::Attack attack_under_load(LiveGroup& group, BenchLoad& load, const bench::Fault& fault,
                                 std::chrono::milliseconds length, const BenchProgress& progress) {
   using Clock = BenchLoad::Clock;
+  constexpr std::chrono::seconds kLongestWait{10};
   const int steps = 2 * static_cast<int>(std::clamp<std::int64_t>(length / std::chrono::milliseconds(200), 1, 50));
   const Clock::time_point begun = Clock::now();
   const auto now_ms = [&] { return std::chrono::duration<double, std::milli>(Clock::now() - begun).count(); };
@@ -61,7 +62,8 @@ bench::Attack attack_under_load(LiveGroup& group, BenchLoad& load, const bench::
   };
 
   load.take_window();
-  for (int step = 0; step < steps; ++step) {
+  const auto is_in_outage = [&] { return striking.valid() && attack.outage_at_ms == booked_at_ms; };
+  for (int step = 0; step < steps || (is_in_outage() && Clock::now() < begun + length + kLongestWait); ++step) {
     if (2 * step == steps) {
       attack.fault_at_ms = now_ms();
       striking = std::async(std::launch::async, [&] { return strike(group, fault); });
@@ -71,6 +73,7 @@ bench::Attack attack_under_load(LiveGroup& group, BenchLoad& load, const bench::
     load.run_until(begun + Clock::duration(length) * (step + 1) / steps, watch_for_outage);
     attack.timeline.push_back(load.take_window());
   }
+  attack.has_outage_ended = !is_in_outage();
   attack.struck = striking.get();
   return attack;
 }

@@ -143,6 +143,9 @@ void MeasuredGroup::attack(bench::Measurement& measured, const BenchProgress& pr
 }
 
 void MeasuredGroup::stop_and_audit(bench::Measurement& measured, const BenchProgress& progress) {
+  const LoadTotals& totals = load_->totals();
+  measured.attack->refused = totals.commands - totals.unknown - totals.accepted;
+  measured.attack->unanswered = totals.unknown;
   load_.reset();
   replicas_.reset();
   add_audit(*measured.attack, cluster_, progress);

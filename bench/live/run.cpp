@@ -100,7 +100,8 @@ class PointRun {
     const double weight = ends_when_saturated_ && is_saturated(measured_)       ? 4
                           : measured_.cases.front().bench_case.outstanding == 1 ? 0.45
                                                                                 : 1;
-    return round <= bench::kMinRounds || would_end <= weight * timing_.per_point;
+    const std::chrono::seconds overtime(round <= bench::kMinRounds ? 75 : 0);
+    return round == 1 || would_end <= weight * timing_.per_point + overtime;
   }
 
   // A group that fails is suspended, so that it does not disturb the others.

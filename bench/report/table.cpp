@@ -34,6 +34,10 @@ Cells row_of(const Json& c, const std::string& group) {
 std::vector<std::string> remarks_on(const Json& c) {
   std::vector<std::string> remarks;
   if (c.contains("outcome")) remarks.push_back(text_at(c, "outcome"));
+  for (const auto& [count, what] : {std::pair("refused", "were wrongly refused"), {"unanswered", "got no answer"}}) {
+    if (number_at(c, count) > 0)
+      remarks.push_back(fmt::format("{} of its bookings {}", whole(number_at(c, count)), what));
+  }
   if (c.contains("place"))
     remarks.push_back(fmt::format("replicas in {}; clients in {}", text_at(c, "place"), text_at(c, "client_region")));
   if (field_at(c, "kept_up") == false) remarks.emplace_back("did not keep up");

@@ -29,6 +29,11 @@ class Faults(ClusterTest):
             self.assertEqual((len(case["struck"]), case["sold_twice"], case["convicted"]), (1, 0, []), case)
             self.assertGreater(case["throughput_per_s"], 0)
 
+    def test_an_outage_is_not_cut_off_by_the_end_of_the_timeline(self):
+        (case,) = self.measure("silent", "--engine", "raft")["cases"]
+        self.assertTrue(case["outage_ended"])
+        self.assertGreater(case["timeline"][-1]["throughput_per_s"], 0)
+
     @full_tier
     def test_two_colluders_are_both_struck(self):
         raft, pbft = self.measure("collude:with=1")["cases"]
