@@ -115,9 +115,9 @@ class OwnGroups(ClusterTest):
     def test_the_other_kinds_of_case_answer(self):
         """What the headline leaves out: Raft with signed requests, stores in memory, bundles and large commands."""
         output = self.ask(
-            "--only", "signed memory b16 o64 1024B", "--windows", 2, "--window-ms", 200, "--warm-up-ms", 100
+            "--only", "3-signed memory b16 o64 1024B", "--windows", 2, "--window-ms", 200, "--warm-up-ms", 100
         )
-        self.assertEqual([case["group"] for case in output["cases"]], ["Raft with signed requests", "unsigned PBFT"])
+        self.assertEqual([case["group"] for case in output["cases"]], ["Raft with signed requests"])
         for case in output["cases"]:
             self.expect_shape(case)
         self.expect_nothing_left()

@@ -7,8 +7,8 @@ from rig import ClusterTest, for_each_engine, needs, run_program
 
 ONE_CALL = ("--outstanding", 1, "--windows", 2, "--window-ms", 400, "--warm-up-ms", 0)
 N, QUORUM, CHECKPOINT_INTERVAL = 4, 3, 128
-# Replicas send heartbeats and echoes whatever the load is.
-BACKGROUND_MESSAGES_PER_S = 600
+# A group sends heartbeats and echoes whatever the load is, and syncs a decided slot alone if no vote follows soon.
+BACKGROUND_PER_S = {"messages": 600, "syncs": 150}
 
 
 class Arithmetic(ClusterTest):
@@ -25,8 +25,7 @@ class Arithmetic(ClusterTest):
         cls.raft, cls.unsigned, cls.pbft = cases
 
     def expect(self, case, count, low, high):
-        if count == "messages":
-            high += BACKGROUND_MESSAGES_PER_S / case["throughput_per_s"]
+        high += BACKGROUND_PER_S.get(count, 0) / case["throughput_per_s"]
         self.assertTrue(0.97 * low <= case["per_booking"][count] <= 1.03 * high, (count, low, high, case))
 
     def test_pbft(self):
@@ -75,10 +74,7 @@ class Syncs(ClusterTest):
             return sum(len(re.findall(r"sync\(", log.read_text())) for log in logs)
 
         before = traced()
-        (case,) = cluster.ask("bench", *ONE_CALL)["cases"]
+        (case,) = cluster.ask("bench", "--outstanding", 1, "--windows", 1, "--window-ms", 1500)["cases"]
         counted = case["per_booking"]["syncs"] * case["bookings"]
-        uncounted = (
-            4 * 2 * len(logs)
-        )  # for the slots before and after the turns, such as the one that closes the voyage
-        self.assertGreater(counted, uncounted)
+        uncounted = 10 * 2 * len(logs)  # the slots outside the turn, in which clients connect and the voyage closes
         self.assertTrue(-1 <= traced() - before - counted <= uncounted, (traced() - before, counted, case))

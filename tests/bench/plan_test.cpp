@@ -51,7 +51,7 @@ BOOST_AUTO_TEST_CASE(the_groups_of_a_point) {
   EngineDescriptor other = raft::kDescriptor;
   other.name = "other";
   other.min_replicas = 2;
-  BOOST_TEST(outline_of({.engine = &other, .outstanding = {8}}) == "with 8 in flight: other-2");
+  BOOST_TEST(outline_of({.engine = &other, .outstanding = {8}}) == "with 8 in flight at f = 0: other-2");
   BOOST_TEST(outline_of({.engine = &pbft::kDescriptor, .rates = {1000}}) ==
              "at 1,000 offered a second: pbft-4-unsigned pbft-4");
   BOOST_TEST(outline_of({.outstanding = {8}, .has_control = true}) == "with 8 in flight: pbft-4 pbft-4-control");
