@@ -16,6 +16,8 @@ struct Estimate {
   std::size_t samples = 0;
 
   bool has_interval() const { return samples > 1; }
+  // It has enough samples, and its interval spans at most a factor of two.
+  bool is_reliable() const { return samples >= kMinRounds && high <= 2 * low; }
 };
 
 // A machine's speed drifts, so neighbouring samples of a rate or a time resemble each other. The drift cancels in the

@@ -14,27 +14,13 @@ namespace breakwater::bench {
 
 namespace {
 
-std::string suites_text(std::uint64_t suites) {
-  return suites == 0 ? "no suite" : whole(static_cast<double>(suites)) + (suites == 1 ? " suite" : " suites");
-}
-
-// Names what `to` has beyond `from`. Empty if that is no single step.
-std::string_view step_between(const Kind& from, const Kind& to) {
-  if (to.is_control) return "an equal group";
-  if (from.engine != to.engine) {
-    if (from.signed_requests || to.signed_votes != to.signed_requests) return "";
-    return to.signed_votes ? "Byzantine tolerance" : "the protocol";
-  }
-  if (from.signed_votes == to.signed_votes) return "signed requests";
-  return from.signed_requests == to.signed_requests ? "signed votes" : "signatures";
-}
-
 // The main result of a point, as the parts of a clause.
 struct Claim {
   std::string verb;    // "Byzantine tolerance divides throughput"
   std::string amount;  // "by 2.06 (95 % interval: 1.90 to 2.23) for a few busy clients"
   Estimate estimate;
-  std::optional<Cost> cost;
+  bool is_cost;
+  std::optional<std::string> invalid;  // why one of its cases is
 };
 
 std::string with_interval(const Estimate& e, std::string (*print)(double), std::string_view unit = "") {
@@ -47,19 +33,19 @@ std::optional<Claim> claim_of(const MeasuredPoint& point) {
     const Cost& cost = costs.back();
     const char* const verbs[2][2] = {{"divides throughput", "divide throughput"},
                                      {"multiplies latency", "multiply latency"}};
-    return Claim{fmt::format("{} {}", cost.what, verbs[compares_latency(point)][cost.what.ends_with('s')]),
-                 fmt::format("by {} {}", with_interval(cost.ratio, factor), point.title), cost.ratio, cost};
+    return Claim{fmt::format("{} {}", cost.what, verbs[cost.compares_latency()][cost.what.ends_with('s')]),
+                 fmt::format("by {} {}", with_interval(cost.ratio, factor), point.title), cost.ratio, true, cost.to->invalid_reason().or_else([&] { return cost.from->invalid_reason(); })};
   }
 
-  const auto measured = std::ranges::find_if(point.cases, [](const Measurement& m) { return !m.windows.empty(); });
-  if (measured == point.cases.end()) return std::nullopt;
-  const bool is_latency = compares_latency(point);
+  const auto measured = std::ranges::find_if(point.cases.rbegin(), point.cases.rend(), [](const Measurement& m) { return !m.windows.empty(); });
+  if (measured == point.cases.rend()) return std::nullopt;
+  const bool is_latency = is_judged_by_latency(*measured);
   const Estimate e = estimate_of(*measured, is_latency ? &Window::p50_us : &Window::throughput_per_s);
   return Claim{
       measured->bench_case.kind.title() + (is_latency ? " answers" : " books"),
       fmt::format("{} {}", is_latency ? "in " + with_interval(e, ms, " ms") : with_interval(e, whole, " a second"),
                   point.title),
-      e, std::nullopt};
+      e, false, measured->invalid_reason()};
 }
 
 // The first point and the last that claim the same. A comparison says more than a single group. A curve over the load
@@ -69,8 +55,7 @@ std::vector<Claim> main_claims(const Result& result) {
   for (const MeasuredPoint& point : result.points) {
     if (auto claim = claim_of(point)) claims.push_back(std::move(*claim));
   }
-  const auto has_cost = [](const Claim& claim) { return claim.cost.has_value(); };
-  if (std::ranges::any_of(claims, has_cost)) std::erase_if(claims, std::not_fn(has_cost));
+  if (std::ranges::any_of(claims, &Claim::is_cost)) std::erase_if(claims, std::not_fn(&Claim::is_cost));
   if (claims.empty()) return {};
   if (result.axis == Axis::load) return {claims.back()};
 
@@ -93,26 +78,54 @@ std::vector<Sustained> sustained_rates(const Result& result, double p99_bound_ms
   return rates;
 }
 
-std::string sustained_clause(const std::vector<Sustained>& rates, double p99_bound_ms) {
+std::string listed(std::vector<std::string> parts) {
+  const std::string last = parts.back();
+  parts.pop_back();
+  return parts.empty() ? last : fmt::format("{} and {}", fmt::join(parts, ", "), last);
+}
+
+// The limit may lie beyond either end of the offered rates.
+std::string sustained_clause(const Result& result, const std::vector<Sustained>& rates, double p99_bound_ms) {
+  const double lowest = result.points.front().cases.front().bench_case.open_loop_per_s;
+  const double highest = result.points.back().cases.front().bench_case.open_loop_per_s;
   std::vector<std::string> parts;
-  for (const auto& [group, per_s] : rates)
-    parts.push_back(fmt::format("{} for {}", per_s > 0 ? whole(per_s) + " a second" : "none", group));
-  return fmt::format("the highest rate with p99 under {:g} ms is {}", p99_bound_ms, fmt::join(parts, ", "));
+  for (const auto& [group, per_s] : rates) {
+    parts.push_back(fmt::format("{}{} a second for {}", per_s == 0 ? "below " : per_s == highest ? "at least " : "",
+                                whole(std::max(per_s, lowest)), group));
+  }
+  return fmt::format("the highest rate with p99 under {:g} ms is {}", p99_bound_ms, listed(parts));
+}
+
+std::vector<std::string> outcome_parts(const Attack& attack) {
+  const auto counted = [](std::uint64_t count, std::string_view noun) {
+    return fmt::format("{} {}{}", count == 0 ? "no" : whole(static_cast<double>(count)), noun, count > 1 ? "s" : "");
+  };
+  std::vector<std::string> parts;
+  if (attack.refused > 0) parts.push_back("wrongly refuses " + counted(attack.refused, "booking"));
+  if (attack.unanswered > 0) parts.push_back("leaves " + counted(attack.unanswered, "booking") + " unanswered");
+
+  const std::optional<AuditFindings>& audit = attack.audit;
+  if (!audit) parts.emplace_back("was not audited");
+  else if (audit->sold_twice > 0 || audit->verdict == "safe") parts.push_back("sells " + counted(audit->sold_twice, "suite") + " twice");
+  else parts.push_back("ends with the audit's verdict " + audit->verdict);
+  if (audit && (!audit->convicted.empty() || audit->verdict == "violated"))
+    parts.push_back("convicts " + named_replicas(audit->convicted));
+  return parts;
 }
 
 std::string fault_clause(const MeasuredPoint& point) {
-  std::vector<std::string> parts;
+  std::vector<std::string> groups;
   for (const Measurement& m : point.cases) {
     if (!m.attack || m.attack->struck.empty()) continue;
-    parts.push_back(fmt::format("{} pauses for {} {} ms and sells {} twice", m.bench_case.kind.title(),
-                                m.attack->has_outage_ended ? "up to" : "more than", whole(m.attack->outage_ms),
-                                suites_text(m.attack->sold_twice)));
+    std::vector<std::string> parts = outcome_parts(*m.attack);
+    parts.insert(parts.begin(), fmt::format("pauses for {} {} ms", m.attack->has_outage_ended ? "up to" : "more than",
+                                            whole(m.attack->outage_ms)));
+    groups.push_back(m.bench_case.kind.title() + " " + listed(parts));
   }
-  if (parts.empty()) return "";
+  if (groups.empty()) return "";
   const Fault& fault = *point.cases.front().bench_case.fault;
   return fmt::format("when {} {}, {}", fault.strikes_backup ? "a backup" : "the leader",
-                     fault.strategy == Fault::kCrash ? "crashes" : "plays " + fault.strategy,
-                     fmt::join(parts, ", and "));
+                     fault.strategy == Fault::kCrash ? "crashes" : "plays " + fault.strategy, fmt::join(groups, "; "));
 }
 
 std::optional<std::string> noise_in(const Result& result, const std::vector<Claim>& claims) {
@@ -124,7 +137,7 @@ std::optional<std::string> noise_in(const Result& result, const std::vector<Clai
   if (const double share = quotient(work.others_us + work.stolen_us, work.machine_us); share > kMaxForeignShare)
     return fmt::format("other programs took {} of its processors", percent(share));
   for (const Claim& claim : claims) {
-    if (claim.cost && claim.estimate.samples >= kMinRounds && !claim.cost->is_reliable())
+    if (claim.is_cost && claim.estimate.samples >= kMinRounds && !claim.estimate.is_reliable())
       return fmt::format("its {} rounds disagree widely", claim.estimate.samples);
   }
   return std::nullopt;
@@ -139,8 +152,11 @@ std::vector<std::string> notes_on(const Result& result) {
   for (const MeasuredPoint& point : result.points) {
     for (const Measurement& m : point.cases) {
       const BenchCase& c = m.bench_case;
-      replicas = std::max(replicas, c.kind.replicas);
-      for (const auto& [id, strategy] : m.liars) {
+      const bool is_busy = !is_judged_by_latency(m) && c.round_trip_ms == 0 && !c.placement;
+      if (is_busy) replicas = std::max(replicas, c.kind.replicas);
+      if (m.has_injected_delays && !result.dir.empty() && !c.placement)
+        note("Some links of this group are slowed or cut by fault injection.");
+      for (const auto& [id, strategy] : m.byzantine) {
         if (!c.fault) note(fmt::format("Replica {} plays {}, so this group is under attack.", id.value, strategy));
       }
       if (m.attack && m.attack->struck.empty())
@@ -154,6 +170,7 @@ std::vector<std::string> notes_on(const Result& result) {
   }
 
   const std::uint32_t cores = result.calibration.cores;
+  if (!result.dir.empty()) note("The counts include the work for any other clients of this group.");
   if (!result.dir.empty() || replicas < cores) return notes;
   note(fmt::format("A group of {} replicas shares {} with its clients, so the rates show the work of the whole group. ",
                    replicas, plural(cores, "core")) +
@@ -165,32 +182,12 @@ std::vector<std::string> notes_on(const Result& result) {
 
 }  // namespace
 
-bool compares_latency(const MeasuredPoint& point) {
-  const BenchCase& any = point.cases.front().bench_case;
-  if (!any.is_open_loop()) return any.calls_in_flight() == 1;
-  return std::ranges::all_of(point.cases, &Measurement::has_kept_up);
-}
-
-std::vector<Cost> costs_of(const MeasuredPoint& point) {
-  const bool is_latency = compares_latency(point);
-  std::vector<Cost> costs;
-  for (auto to = point.cases.begin(); to != point.cases.end(); ++to) {
-    for (auto from = std::make_reverse_iterator(to); from != point.cases.rend(); ++from) {
-      const Cost cost{
-          step_between(from->bench_case.kind, to->bench_case.kind), &*from, &*to,
-          is_latency ? ratio_of(*to, *from, &Window::p50_us) : ratio_of(*from, *to, &Window::throughput_per_s)};
-      if (!cost.what.empty() && cost.ratio.value > 0) costs.push_back(cost);
-    }
-  }
-  return costs;
-}
-
 std::optional<Headline> headline_of(const Result& result, double p99_bound_ms) {
   if (result.points.empty()) return std::nullopt;
   Headline headline;
   std::vector<std::string> clauses;
   headline.sustained = sustained_rates(result, p99_bound_ms);
-  if (!headline.sustained.empty()) clauses.push_back(sustained_clause(headline.sustained, p99_bound_ms));
+  if (!headline.sustained.empty()) clauses.push_back(sustained_clause(result, headline.sustained, p99_bound_ms));
   const std::string fault = fault_clause(result.points.front());
   if (!fault.empty()) clauses.push_back(fault);
 
@@ -200,10 +197,13 @@ std::optional<Headline> headline_of(const Result& result, double p99_bound_ms) {
     std::string clause = fmt::format("{}{} {}", fault.empty() ? "" : "afterwards, ", first.verb, first.amount);
     if (claims.size() > 1) clause += ", and " + claims.back().amount;
     headline.rounds = first.estimate.samples;
-    if (headline.rounds < kMinRounds)
+    if (const auto invalid = first.invalid ? first.invalid : claims.back().invalid)
+      clause += ", but that is INVALID, because " + *invalid;
+    else if (headline.rounds < kMinRounds)
       clause += fmt::format(", but {} too few to trust that", plural(headline.rounds, "round is", "rounds are"));
     clauses.push_back(clause);
-    if (first.cost) headline.ratio = first.estimate;
+    if (first.is_cost) headline.ratio = first.estimate;
+    headline.is_reliable = std::ranges::all_of(claims, [](const Claim& c) { return c.estimate.is_reliable() && !c.invalid; });
   }
   if (clauses.empty()) return std::nullopt;
   headline.sentence = capitalized(fmt::format("{}.", fmt::join(clauses, "; ")));
@@ -217,11 +217,7 @@ std::optional<Headline> headline_of(const Result& result, double p99_bound_ms) {
 }
 
 std::string outcome_of(const Attack& attack) {
-  return fmt::format("{} sold twice{}; {} convicted; outage {}{} ms ({} ms before the fault)",
-                     suites_text(attack.sold_twice),
-                     attack.verdict == "safe" || attack.sold_twice > 0 ? "" : ", but the audit says " + attack.verdict,
-                     named_replicas(attack.convicted), attack.has_outage_ended ? "" : "more than ",
-                     whole(attack.outage_ms), whole(attack.pause_before_ms));
+  return attack.struck.empty() ? "runs without a fault" : listed(outcome_parts(attack));
 }
 
 }  // namespace breakwater::bench

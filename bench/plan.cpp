@@ -7,6 +7,7 @@
 
 #include "bench/headline.hpp"
 #include "bench/report/figure.hpp"
+#include "bench/workload.hpp"
 
 namespace breakwater::bench {
 
@@ -141,6 +142,7 @@ Plan plan_of(const std::vector<Choice>& runs, std::string_view pattern) {
   for (const Choice& choice : runs) {
     for (BenchCase c : combinations_of(choice)) {
       Point point{title_of(c, plan.axis), {}};
+      if (choice.running) c.payload_bytes = Workload::with_unique_names("bench").payload_bytes;
       for (const Kind& kind : kinds_beside(c.kind, choice)) {
         c.kind = kind;
         point.cases.push_back(c);

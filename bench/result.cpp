@@ -24,7 +24,7 @@ Estimate by_batch_means(std::span<const std::size_t> rounds, Samples kind, const
 std::vector<std::size_t> common_rounds(const Measurement& a, const Measurement& b) {
   std::vector<std::size_t> rounds;
   for (std::size_t round = 0; round < std::min(a.windows.size(), b.windows.size()); ++round) {
-    if (a.counts(round) && b.counts(round)) rounds.push_back(round);
+    if (a.is_included(round) && b.is_included(round)) rounds.push_back(round);
   }
   return rounds;
 }
@@ -59,15 +59,15 @@ std::optional<std::string> Measurement::invalid_reason() const {
   return std::ranges::max_element(reasons, {}, [](const auto& reason) { return reason.second; })->first;
 }
 
-Estimate estimate_of(const Measurement& measured, Figure figure) {
+Estimate estimate_of(const Measurement& measured, Metric metric) {
   return by_batch_means(common_rounds(measured, measured), Samples::drifting,
-                        [&](std::span<const std::size_t> rounds) { return (sum_of(measured, rounds).*figure)(); });
+                        [&](std::span<const std::size_t> rounds) { return (sum_of(measured, rounds).*metric)(); });
 }
 
-Estimate ratio_of(const Measurement& dividend, const Measurement& divisor, Figure figure) {
+Estimate ratio_of(const Measurement& dividend, const Measurement& divisor, Metric metric) {
   return by_batch_means(common_rounds(dividend, divisor), Samples::independent,
                         [&](std::span<const std::size_t> rounds) {
-                          return quotient((sum_of(dividend, rounds).*figure)(), (sum_of(divisor, rounds).*figure)());
+                          return quotient((sum_of(dividend, rounds).*metric)(), (sum_of(divisor, rounds).*metric)());
                         });
 }
 

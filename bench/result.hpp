@@ -15,6 +15,12 @@ struct CheckedWindow {
   std::optional<std::string> invalid;  // why the window is invalid
 };
 
+struct AuditFindings {
+  std::string verdict;  // "safe", "violated" or "indeterminate"
+  std::uint64_t sold_twice = 0;
+  std::set<ReplicaId> convicted;
+};
+
 // What happened around a fault. Times count from the beginning of the timeline.
 struct Attack {
   std::vector<Window> timeline;  // one after the other, without gaps
@@ -24,10 +30,7 @@ struct Attack {
   double pause_before_ms = 0;              // the longest before the fault; a shorter outage may have another cause
   bool has_outage_ended = true;
   std::uint64_t refused = 0, unanswered = 0;  // commands, until the end of the measurement; none should be refused
-  // From the audit of the stores, at the end of the measurement:
-  std::string verdict;  // "safe", "violated" or "indeterminate"
-  std::uint64_t sold_twice = 0;
-  std::set<ReplicaId> convicted;
+  std::optional<AuditFindings> audit;  // at that end; absent if it was interrupted or failed
 };
 
 // The observations of one case.
@@ -36,12 +39,13 @@ struct Measurement {
   std::vector<CheckedWindow> windows = {};      // one for each round
   std::optional<std::string> failure = {};      // why the group took no further turn
   std::optional<Attack> attack = {};            // the windows come after it
-  std::map<ReplicaId, std::string> liars = {};  // the strategy or mutant that each has announced
+  std::map<ReplicaId, std::string> byzantine = {};  // the strategy or mutant that each has announced
+  bool has_injected_delays = false;  // as a replica has announced
   double checkpoint_interval = 128;             // of its group, in slots
 
   std::size_t valid_windows() const;
   // All figures come from the valid windows, or from all if none is valid.
-  bool counts(std::size_t round) const { return !windows.at(round).invalid || valid_windows() == 0; }
+  bool is_included(std::size_t round) const { return !windows.at(round).invalid || valid_windows() == 0; }
   // The sum of the windows that count.
   Window total() const;
   // In most windows, so that a single stall does not look like saturation. True for a closed loop.
@@ -51,12 +55,12 @@ struct Measurement {
 };
 
 // A figure of a window, such as &Window::throughput_per_s.
-using Figure = double (Window::*)() const;
+using Metric = double (Window::*)() const;
 // Returns the figure of the case's total(). Neighbouring windows resemble each other, so the interval comes from at
 // most ten batches of consecutive windows (the method of batch means).
-Estimate estimate_of(const Measurement& measured, Figure figure);
+Estimate estimate_of(const Measurement& measured, Metric metric);
 // The same for the ratio of two cases of a point, from the rounds that count for both. What slows both cancels out.
-Estimate ratio_of(const Measurement& dividend, const Measurement& divisor, Figure figure);
+Estimate ratio_of(const Measurement& dividend, const Measurement& divisor, Metric metric);
 
 // The lowest costs of the case on this machine, with the batches that it had. Zero if nothing was measured.
 Floor floor_of(const Measurement& measured, const Calibration& calibration);

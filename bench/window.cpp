@@ -27,7 +27,7 @@ Window& Window::operator+=(const Window& other) {
 std::optional<std::string> why_invalid(const Window& w, const GroupHealth& health) {
   if (w.unanswered > 0 && w.offered == 0)
     return plural(w.unanswered, "command was", "commands were") + " given up without an answer";
-  if (health.silent_replicas > 0) return plural(health.silent_replicas, "replica") + " did not report";
+  if (health.unreported_replicas > 0) return plural(health.unreported_replicas, "replica") + " did not report";
   if (health.has_changed_view) return "the view or term changed, and that was not planned";
   if (health.has_laggard) return "a replica was more than a log window behind";
   if (w.refused > 0) return plural(w.refused, "command was", "commands were") + " refused";

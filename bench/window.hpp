@@ -47,7 +47,7 @@ struct Window {
 
 // What the replicas reported after a turn.
 struct GroupHealth {
-  std::size_t silent_replicas = 0;  // that did not report
+  std::size_t unreported_replicas = 0;  // that did not report
   bool has_changed_view = false;    // and that was not planned
   bool has_laggard = false;         // a replica that is more than a log window behind no longer takes part
 };

@@ -153,8 +153,13 @@ void check(const bench::BenchCase& c) {
     throw UserError(
         fmt::format("--fault needs bookings; give --payload at most {}", bench::Workload::kMaxBookingPayload));
   const auto strategy = adversary::parse_strategy(c.fault->strategy, engine.name);
-  if (strategy && strategy->options.contains("with") && std::bit_width(*strategy->own_option) > c.kind.replicas)
-    throw UserError(fmt::format("--fault {}: name replicas from 0 to {}", c.fault->strategy, c.kind.replicas - 1));
+  if (!strategy) return;
+  const auto wrong = [&](const std::string& fix) { return UserError(fmt::format("--fault {}: {}", c.fault->strategy, fix)); };
+  if (strategy->options.contains("from")) throw wrong("the fault comes in the middle of the run; leave out from=");
+  if (strategy->options.contains("with") && std::bit_width(*strategy->own_option) > c.kind.replicas)
+    throw wrong(fmt::format("name replicas from 0 to {}", c.kind.replicas - 1));
+  if (strategy->options.contains("client") && (strategy->own_option < 1u || strategy->own_option > LoadOptions::kDefaultClients))
+    throw wrong(fmt::format("the load comes from desk-1 to desk-{}; name one of them", LoadOptions::kDefaultClients));
 }
 
 // A smaller group takes the first regions, so its engine may be named with the places of the product's group.
@@ -179,7 +184,6 @@ void add_running_group(Choice& choice, const ClusterConfig& config, bool has_reg
   const bench::BenchCase group = case_of_group(config);
   choice.running = group.kind;
   choice.in_memory = !group.durable;
-  choice.payloads = {bench::Workload::with_unique_names("bench").payload_bytes};
   if (has_regions || !choice.outstanding.empty() || !choice.rates.empty()) return;
   for (const std::uint32_t calls : {1, 16, 64, 256})
     choice.outstanding.push_back(
@@ -266,6 +270,9 @@ BenchRun BenchOptions::checked_run(const GlobalOptions& options) const {
   }
 
   for (const bench::Point& point : run.plan.points) std::ranges::for_each(point.cases, check);
+  const EngineDescriptor& last = *run.plan.points.front().cases.back().kind.engine;
+  if (chosen.fault && !chosen.fault->is_possible_under(last))
+    throw UserError(fmt::format("--only leaves only {}, which has no such strategy; leave --only out", last.title));
   run.timing = timing_of(*this, run, options);
   run.ends_when_saturated = vary == "load";
   return run;
@@ -285,10 +292,10 @@ void add_bench_options(Subcommand command, BenchOptions& a) {
   add_result_file_options(command, a.files);
   command.add_flag("--suite", a.suite, "measure each safeguard, and groups of up to ten replicas; takes a few minutes");
   command.add_flag("--full", a.full, "measure every combination; takes about half an hour");
-  command.add_option("--only", a.only, "run only the cases whose names contain this; * matches any text");
+  command.add_option("--only", a.only, "keep the cases whose names contain this; * matches any text; alone, it searches --full");
   std::vector<std::string> names;
   for (const EngineDescriptor* engine : engines()) names.emplace_back(engine->name);
-  command.add_option("--engine", a.engine, "measure only this engine").one_of(names);
+  command.add_option("--engine", a.engine, "measure only this engine; if it signs, also without its signatures").one_of(names);
   command.add_flag("--control", choice.has_control,
                    "measure a group against its equal, to test the intervals on this machine");
 

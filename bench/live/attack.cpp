@@ -32,8 +32,7 @@ std::set<ReplicaId> strike(LiveGroup& group, const bench::Fault& fault) {
   if (strategy.options.contains("with")) {
     std::ranges::copy_if(ids, std::inserter(struck, struck.end()),
                          [&](ReplicaId id) { return (strategy.own_option.value_or(0) >> id.value & 1) != 0; });
-    strategy.text = fmt::format("{}:with={},from={}", strategy.name, fmt::join(events::numbers_of(struck), "+"),
-                                strategy.from.value);
+    strategy.text = fmt::format("{}:with={}", strategy.name, fmt::join(events::numbers_of(struck), "+") );
   }
   if (!set_strategies(cluster, struck, strategy.text, kInjectionTimeout).empty())
     throw ExperimentFailed("a replica did not confirm its strategy in time");
@@ -62,8 +61,12 @@ bench::Attack attack_under_load(LiveGroup& group, BenchLoad& load, const bench::
   };
 
   load.take_window();
-  const auto is_in_outage = [&] { return striking.valid() && attack.outage_at_ms == booked_at_ms; };
-  for (int step = 0; step < steps || (is_in_outage() && Clock::now() < begun + length + kLongestWait); ++step) {
+  const auto is_in_outage = [&] { return attack.outage_at_ms == booked_at_ms; };
+  const auto must_go_on = [&] {
+    const bool has_struck = striking.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
+    return !has_struck || (is_in_outage() && Clock::now() < begun + length + kLongestWait);
+  };
+  for (int step = 0; step < steps || must_go_on(); ++step) {
     if (2 * step == steps) {
       attack.fault_at_ms = now_ms();
       striking = std::async(std::launch::async, [&] { return strike(group, fault); });
@@ -78,15 +81,14 @@ bench::Attack attack_under_load(LiveGroup& group, BenchLoad& load, const bench::
   return attack;
 }
 
-void add_audit(bench::Attack& attack, const ClusterDir& cluster, const BenchProgress& progress) {
+bench::AuditFindings audit_group(const ClusterDir& cluster, const BenchProgress& progress) {
   const audit::Report report = audit_stores(cluster, [&](ReplicaId owner, audit::Progress read) {
     if (was_interrupted()) throw ExperimentFailed("interrupted");
     if (read.slots_left % 64 == 0)
       progress(fmt::format("auditing replica {}, {} slots left", owner.value, read.slots_left));
   });
-  attack.verdict = report.verdict == audit::Verdict::safe ? "safe" : report.violated() ? "violated" : "indeterminate";
-  attack.sold_twice = report.double_sold.size();
-  attack.convicted = report.accused;
+  return {report.verdict == audit::Verdict::safe ? "safe" : report.violated() ? "violated" : "indeterminate",
+          report.double_sold.size(), report.accused};
 }
 
 }  // namespace breakwater

@@ -16,7 +16,7 @@ using BenchProgress = std::function<void(const std::string&)>;
 bench::Attack attack_under_load(LiveGroup& group, BenchLoad& load, const bench::Fault& fault,
                                 std::chrono::milliseconds length, const BenchProgress& progress);
 
-// Adds the findings of an audit. The group's replicas must have stopped. Throws ExperimentFailed, UserError.
-void add_audit(bench::Attack& attack, const ClusterDir& cluster, const BenchProgress& progress);
+// The group's replicas must have stopped. Throws ExperimentFailed, UserError.
+bench::AuditFindings audit_group(const ClusterDir& cluster, const BenchProgress& progress);
 
 }  // namespace breakwater

@@ -86,12 +86,15 @@ void BenchLoad::step(Clock::time_point until) {
   if (failure_) throw *failure_;
 }
 
+void BenchLoad::open_first_voyage() {
+  if (opened_ > 0) return;
+  open_next_voyage();
+  drain();
+  if (opened_ == 0) throw ExperimentFailed("the group did not open a voyage in time");
+}
+
 BenchLoad::Clock::time_point BenchLoad::begin(std::uint32_t calls_in_flight, double open_loop_per_s) {
-  if (opened_ == 0) {
-    open_next_voyage();
-    drain();
-    if (opened_ == 0) throw ExperimentFailed("the group did not open a voyage in time");
-  }
+  open_first_voyage();
   is_running_ = true;
   calls_wanted_ = calls_in_flight;
   open_loop_per_s_ = open_loop_per_s;

@@ -44,7 +44,9 @@ class BenchLoad {
   // the group does not answer.
   BenchLoad(const ClusterDir& cluster, LoadOptions options);
 
-  // Opens a voyage, if none is open yet, and starts the load. With `open_loop_per_s` commands a second, it ignores
+  // Does nothing if a voyage was opened before.
+  void open_first_voyage();
+  // Opens the first voyage, and starts the load. With `open_loop_per_s` commands a second, it ignores
   // `calls_in_flight`. Returns the time at which the first call is due.
   Clock::time_point begin(std::uint32_t calls_in_flight, double open_loop_per_s = 0);
   // Runs the load until `until`. Calls `meanwhile` at least every few milliseconds.

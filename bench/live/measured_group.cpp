@@ -92,6 +92,7 @@ void MeasuredGroup::take_turn(bench::Measurement& measured) {
     placed_in_.emplace();  // so that the links are healed even if this fails
     slow_down_links(cluster_, bench_case);
   }
+  if (is_first) load_->open_first_voyage();
   meter_.start(replicas_ ? replicas_->processes() : WorkMeter::Processes());
   if (is_placed_now) placed_in_ = latest_view(meter_.reports());
   const std::uint64_t booked = load_->expected_answers();
@@ -116,8 +117,9 @@ void MeasuredGroup::take_turn(bench::Measurement& measured) {
   suspend();
   for (const auto& [id, report] : meter_.reports()) {
     const std::string mutant = InjectedFaults::of(report).mutant;
-    if (!mutant.empty()) measured.liars[id] = "the mutant " + printable(mutant);
-    if (!report.byzantine.empty()) measured.liars[id] = printable(report.byzantine);
+    if (!mutant.empty()) measured.byzantine[id] = "the mutant " + printable(mutant);
+    measured.has_injected_delays |= !report.slowed.empty() || !report.cut_off.empty();
+    if (!report.byzantine.empty()) measured.byzantine[id] = printable(report.byzantine);
   }
   measured.checkpoint_interval = static_cast<double>(cluster_.config.protocol.checkpoint_interval);
   if (window.commands == 0) throw ExperimentFailed("the group answered no call within the timeout");
@@ -138,6 +140,7 @@ void MeasuredGroup::attack(bench::Measurement& measured, const BenchProgress& pr
   resume();
   warm_up(measured.bench_case, timing_.first_warm_up);
   measured.attack = attack_under_load(*replicas_, *load_, *measured.bench_case.fault, timing_.timeline, progress);
+  if (!measured.attack->has_outage_ended) throw ExperimentFailed("the group books nothing after the fault");
   load_->drain();
   suspend();
 }
@@ -148,7 +151,7 @@ void MeasuredGroup::stop_and_audit(bench::Measurement& measured, const BenchProg
   measured.attack->unanswered = totals.unknown;
   load_.reset();
   replicas_.reset();
-  add_audit(*measured.attack, cluster_, progress);
+  measured.attack->audit = audit_group(cluster_, progress);
 }
 
 std::string MeasuredGroup::clean_up() {

@@ -68,16 +68,15 @@ class PointRun {
     Clock::duration last_round{};
     for (std::uint32_t round = 1; is_due(round, Clock::now() + last_round - started); ++round) {
       const Clock::time_point begun = Clock::now();
-      progress_(fmt::format("round {}", round) + (timing_.rounds ? fmt::format(" of {}", *timing_.rounds) : ""));
+      progress_(timing_.rounds ? fmt::format("round {} of {}", round, *timing_.rounds)
+                               : fmt::format("round {}, about {:.0f} s left", round, std::max(1.0, (time_budget() - (begun - started)) / std::chrono::seconds(1))));
       std::ranges::shuffle(order, random);
       for (const std::size_t i : order)
         unless_failed(i, [&] { (running_ != nullptr ? *running_ : *groups_[i]).take_turn(measured_.cases[i]); });
       last_round = Clock::now() - begun;
     }
 
-    for (std::size_t i = 0; i < groups_.size(); ++i) {
-      if (measured_.cases[i].attack) groups_[i]->stop_and_audit(measured_.cases[i], progress_of(i));
-    }
+    for (std::size_t i = 0; i < groups_.size(); ++i) audit(i);
     return std::move(measured_);
   }
 
@@ -96,12 +95,25 @@ class PointRun {
       return false;
     if (timing_.rounds) return round <= *timing_.rounds;
 
-    // The median of single calls needs few windows. A capacity needs many, because each checkpoint disturbs it.
-    const double weight = ends_when_saturated_ && is_saturated(measured_)       ? 4
-                          : measured_.cases.front().bench_case.outstanding == 1 ? 0.45
-                                                                                : 1;
-    const std::chrono::seconds overtime(round <= bench::kMinRounds ? 75 : 0);
-    return round == 1 || would_end <= weight * timing_.per_point + overtime;
+    constexpr std::chrono::seconds kMaxOvertime{75};  // to reach the least number of rounds
+    return round == 1 || would_end <= time_budget() + (round <= bench::kMinRounds ? kMaxOvertime : std::chrono::seconds(0));
+  }
+
+  // The median of single calls needs few windows. A curve's capacity needs many, because checkpoints disturb it.
+  std::chrono::duration<double> time_budget() const {
+    constexpr double kForSingleCalls = 0.45, kForCapacity = 4;
+    if (ends_when_saturated_ && is_saturated(measured_)) return kForCapacity * timing_.per_point;
+    return (measured_.cases.front().bench_case.calls_in_flight() == 1 ? kForSingleCalls : 1) * timing_.per_point;
+  }
+
+  // If it is interrupted or fails, the point keeps all else.
+  void audit(std::size_t i) {
+    bench::Measurement& measured = measured_.cases[i];
+    try {
+      if (measured.attack) groups_[i]->stop_and_audit(measured, progress_of(i));
+    } catch (const std::runtime_error& error) {
+      if (!was_interrupted()) measured.failure = fmt::format("the audit failed: {}", error.what());
+    }
   }
 
   // A group that fails is suspended, so that it does not disturb the others.
@@ -148,6 +160,7 @@ bench::Result run_bench(const BenchRun& run, const BenchProgress& progress) {
                              run.ends_when_saturated ? "at most " : "", run.plan.points.size(), point.title, step));
       };
       result.points.push_back(PointRun(point, run, running ? &*running : nullptr, of_point).measure(directory.path()));
+      if (was_interrupted()) throw ExperimentFailed("interrupted");
       if (run.ends_when_saturated && is_saturated(result.points.back())) break;
     }
   } catch (const std::runtime_error& error) {

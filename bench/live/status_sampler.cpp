@@ -7,18 +7,17 @@ namespace breakwater {
 StatusSampler::StatusSampler(const ClusterDir& cluster)
     : replicas_(cluster.quorums().ids()), client_(cluster, asking_client(cluster)) {}
 
-std::size_t StatusSampler::ask() {
-  answers_.emplace_back();
+void StatusSampler::ask() {
+  latest_.clear();
   const Bytes question = encode_frame(StatusQuery{false});
   for (const ReplicaId id : replicas_) client_.transport().send(id, question);
-  return answers_.size() - 1;
 }
 
 void StatusSampler::receive() {
-  if (answers_.empty() || has_all(answers_.size() - 1)) return;
+  if (latest_.size() == replicas_.size()) return;
   constexpr auto kNoWait = std::chrono::milliseconds(0);
   if (ClientTransport::wait_any({&client_.transport()}, kNoWait).empty()) return;
-  for (auto& [id, report] : poll_reports(client_, kNoWait)) answers_.back()[id] = std::move(report);
+  for (auto& [id, report] : poll_reports(client_, kNoWait)) latest_[id] = std::move(report);
 }
 
 }  // namespace breakwater

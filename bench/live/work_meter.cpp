@@ -108,11 +108,11 @@ bench::Work WorkMeter::stop() {
 }
 
 bench::GroupHealth WorkMeter::health() const {
-  bench::GroupHealth health{.silent_replicas = cluster_.config.replicas.size()};
+  bench::GroupHealth health{.unreported_replicas = cluster_.config.replicas.size()};
   std::set<std::uint64_t> executed;
   for (const auto& [id, report] : after_.reports) {
     if (!before_.reports.contains(id)) continue;
-    --health.silent_replicas;
+    --health.unreported_replicas;
     executed.insert(report.executed.value);
     health.has_changed_view |= view_changes_of(report).unplanned > view_changes_of(before_.reports.at(id)).unplanned;
   }

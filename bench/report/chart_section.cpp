@@ -58,11 +58,11 @@ Range p99_ms_of(const Json& c) { return {number_at(c, "latency_us/p99") / 1000};
 Range busiest_us_of(const Json& c) { return {number_at(c, "busiest_replica_cpu_us")}; }
 
 ReportSection bar_section(const Json& result, const std::vector<Series>& all) {
-  const std::string heading = "Throughput and latency of each group";
+  const std::string heading = "The groups side by side";
   Svg svg(heading, /*left_margin=*/150, /*right_margin=*/76);
   double y = 0;
   for (const TablePoint& point : table_of(result)) {
-    const bool is_latency = field_at(*point.cases.front(), "compared_figure") == "p50_us";
+    const bool is_latency = std::ranges::all_of(point.cases, [](const Json* c) { return field_at(*c, "judged_by_latency") == true; });
     std::vector<Bar> bars;
     for (const Json* c : point.cases) {
       const auto series = std::ranges::find(all, group_of(*c), &Series::name);
@@ -133,7 +133,7 @@ ReportSection axis_section(const std::vector<Series>& all, const char* field, co
     return with_curves({.x_title = x_title, .y_title = title, .is_x_logarithmic = is_logarithmic, .height = 160}, all,
                        x_of, y_of);
   };
-  const std::string heading = "By " + x_title;
+  const std::string heading = "Throughput, latency and processor time";
   return {heading, "Error bars are 95 % intervals. A pale point is invalid.",
           drawing_of(heading, all,
                      {plot_of("bookings a second", throughput_of), plot_of("median latency, ms", p50_ms_of),
@@ -154,12 +154,11 @@ ReportSection timeline_section(const Json& result, std::vector<Series> all) {
     };
     throughput.curves.push_back(curve_of("throughput_per_s", 1, false));
     latency.curves.insert(latency.curves.end(), {curve_of("p99_us", 1000, true), curve_of("p50_us", 1000, false)});
+    series.name += " " + text_at(c, "outcome");
+    series.remark = outage_of(c);
     const double outage_s = number_at(c, "outage_at_ms") / 1000;
-    throughput.x_spans.push_back({outage_s, outage_s + number_at(c, "outage_ms") / 1000, "faint " + series.css});
-    const std::string outcome = text_at(c, "outcome");
-    const std::size_t last_part = std::min(outcome.rfind("; "), outcome.size());  // so that each line fits on a phone
-    series.name += ": " + outcome.substr(0, last_part);
-    series.remark = outcome.substr(std::min(last_part + 2, outcome.size()));
+    if (!series.remark.empty())
+      throughput.x_spans.push_back({outage_s, outage_s + number_at(c, "outage_ms") / 1000, "faint " + series.css});
   }
 
   const double fault_s = number_at(*all.front().cases.front(), "fault_at_ms") / 1000;

@@ -67,6 +67,7 @@ class Scale {
     const double unit = std::pow(10, std::floor(std::log10(high / kMaxSteps)));
     double step = 10 * unit;
     for (const double times : {5, 2, 1}) step = high <= kMaxSteps * times * unit ? times * unit : step;
+    if (high >= 2) step = std::max(step, 1.0);  // there is no half of a fault
     for (int i = 0; i < 2 || ticks_.back() < 0.99 * high; ++i) ticks_.push_back(i * step);
   }
 
@@ -132,6 +133,7 @@ double draw_plot(Svg& svg, double top, const Plot& plot) {
       const std::string colour = css + (p.is_faint ? " pale" : "");
       if (is_drawn && before != nullptr)
         svg.line(x.at(before->x.value), y_at(before->y.value), at_x, at_y, "thick " + colour);
+      else if (is_drawn) svg.circle(at_x, at_y, 2, colour);  // after a gap, it may be the only point
       before = is_drawn ? &p : nullptr;
       if (!is_drawn || p.hint.empty()) continue;
       svg.line(x.at(p.x.low), at_y, x.at(p.x.high), at_y, colour);

@@ -23,6 +23,7 @@ std::optional<double> noise_between(double low, double high) {
   return low > 0 && high >= low ? std::optional(std::log(high / low) / 2) : std::nullopt;
 }
 
+// Version 2.0.0 saved no intervals, but the windows.
 std::optional<double> noise_of(const Json& samples, std::string_view path) {
   std::vector<double> values;
   const auto is_valid = [](const Json& sample) { return field_at(sample, "valid") != false; };
@@ -43,11 +44,15 @@ std::vector<ComparedFigure> figures_of(const Json& result) {
                        noise_between(number_at(cost, "ratio_low"), number_at(cost, "ratio_high"))});
   }
   for (const Json& c : field_at(result, "cases")) {
-    const Json& windows = field_at(c, "windows");
-    const std::string name = text_at(c, "name");
-    figures.push_back(
-        {name, "throughput_per_s", number_at(c, "throughput_per_s"), noise_of(windows, "throughput_per_s")});
-    figures.push_back({name, "p50_us", number_at(c, "latency_us/p50"), noise_of(windows, "p50_us")});
+    const bool has_16_clients = text_at(c, "name").contains(" unbundled o64 ") && !c.contains("clients");  // in 2.0.0
+    const std::string name = text_at(c, "name") + (has_16_clients ? " (16 clients)" : "");
+    const auto add = [&](const char* figure, const char* path, const std::string& interval) {
+      figures.push_back({name, figure, number_at(c, path),
+                         c.contains(interval) ? noise_between(number_at(c, interval + "/low"), number_at(c, interval + "/high"))
+                                              : noise_of(field_at(c, "windows"), figure)});
+    };
+    add("throughput_per_s", "throughput_per_s", "throughput_interval_per_s");
+    add("p50_us", "latency_us/p50", "p50_interval_us");
   }
   std::erase_if(figures, [](const ComparedFigure& f) { return f.value <= 0; });
   return figures;
@@ -65,7 +70,7 @@ void add_warnings(std::vector<std::string>& warnings, const Json& result, const 
       alone.push_back(figure.name);
   }
   if (!alone.empty()) {
-    warnings.push_back(fmt::format("the loads differ: only the {} result has '{}'{}", which, alone.front(),
+    warnings.push_back(fmt::format("only the {} result has '{}'{}", which, alone.front(),
                                    alone.size() > 1 ? fmt::format(" and {} more", alone.size() - 1) : ""));
   }
   std::size_t invalid = 0;
@@ -82,25 +87,13 @@ void add_warnings(std::vector<std::string>& warnings, const Json& result, const 
   if (const std::string why = text_at(result, "ended_early"); !why.empty()) warn("ended early: " + why);
 }
 
-// How many clients shared the result's 64 separate requests, or 0 if it has no such case.
-std::int64_t independent_clients_of(const Json& result) {
-  constexpr std::int64_t kClientsOfRelease2_0 = 16;
-  for (const Json& c : field_at(result, "cases")) {
-    if (field_at(c, "bundling") != false || field_at(c, "outstanding") != 64) continue;
-    return c.contains("clients") ? std::llround(number_at(c, "clients")) : kClientsOfRelease2_0;
-  }
-  return 0;
-}
-
 // What describes the measured system, apart from the names of the cases.
 std::vector<std::pair<const char*, std::string>> setting_of(const Json& result) {
   const Json& cases = field_at(result, "cases");
   const Json& last = cases.empty() ? cases : cases.back();
   const std::string host = text_at(result, "machine/host"), dir = text_at(result, "dir");
-  const std::int64_t clients = independent_clients_of(result);
   return {{"machines", (host.empty() ? "" : host + ", ") + machine_of(result)},
           {"groups", dir.empty() ? "fresh groups" : "the group in " + dir},
-          {"numbers of independent clients", clients > 0 ? std::to_string(clients) : ""},
           {"shares of lost messages", text_at(last, "loss")},
           {"regions", last.contains("place") ? fmt::format("{}, with clients in {}", text_at(last, "place"),
                                                            text_at(last, "client_region"))

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 
-#include "bench/estimate.hpp"
 #include "bench/report/chart_section.hpp"
 #include "bench/report/figure.hpp"
 #include "bench/report/report_style.hpp"
@@ -54,7 +53,7 @@ ReportSection table_section(const Json& result) {
   }
   if (body.empty()) return {};
   return {"All figures",
-          kTableLegend,
+          table_legend(result),
           {},
           fmt::format(R"(<div class="wide"><table><thead>{}</thead><tbody>{}</tbody></table></div>)",
                       table_row("th", kTableHead), body)};
@@ -80,7 +79,7 @@ ReportSection provenance_section(const Json& result) {
   }
   return {
       "How it was measured",
-      fmt::format("{} The load uses the public client, and its bookings stay. Latency counts from the caller’s call. "
+      fmt::format("{} The load uses the public client. Latency counts from the time at which a call is due. "
                   "Breakwater’s docs/performance.md explains the method.",
                   text_at(result, "dir").empty()
                       ? "The replicas are real processes, which share this machine with the clients."
@@ -105,8 +104,8 @@ std::string report_page(const Json& result) {
 <h1>{0}</h1>
 )",
                                  "Breakwater benchmark", kChartStyle, kPageStyle);
-  const bool has_few_rounds = number_at(result, "headline/pairs") < kMinRounds;
-  page += large_numbers(result) + paragraph(has_few_rounds ? "rough" : "answer", text_at(result, "headline/sentence"));
+  const bool is_reliable = field_at(result, "headline/reliable") == true;
+  page += large_numbers(result) + paragraph(is_reliable ? "answer" : "rough", text_at(result, "headline/sentence"));
   for (const Json& note : field_at(result, "headline/notes")) page += paragraph("warning", text_at(note, ""));
   if (!ended.empty()) page += paragraph("warning", fmt::format("This run ended early: {}.", ended));
   page += paragraph("note", origin_of(result) + " · " + machine_of(result));

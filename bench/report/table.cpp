@@ -33,10 +33,8 @@ Cells row_of(const Json& c, const std::string& group) {
 
 std::vector<std::string> remarks_on(const Json& c) {
   std::vector<std::string> remarks;
-  if (c.contains("outcome")) remarks.push_back(text_at(c, "outcome"));
-  for (const auto& [count, what] : {std::pair("refused", "were wrongly refused"), {"unanswered", "got no answer"}}) {
-    if (number_at(c, count) > 0)
-      remarks.push_back(fmt::format("{} of its bookings {}", whole(number_at(c, count)), what));
+  for (const std::string& text : {text_at(c, "outcome"), outage_of(c)}) {
+    if (!text.empty()) remarks.push_back(text);
   }
   if (c.contains("place"))
     remarks.push_back(fmt::format("replicas in {}; clients in {}", text_at(c, "place"), text_at(c, "client_region")));
@@ -51,6 +49,18 @@ std::vector<std::string> remarks_on(const Json& c) {
 
 }  // namespace
 
+std::string table_legend(const Json& result) {
+  const Json& cases = field_at(result, "cases");
+  std::string text = "The last six columns are for one booking: what all replicas counted, and the processor time of the busiest one. ";
+  text += text_at(result, "dir").empty() ? "The floor is the lowest latency that the protocol allows here."
+                                         : "That time and the floor are known only for groups that bench starts.";
+  if (!field_at(result, "costs").empty())
+    text += " If the interval of a factor includes 1, this run could not tell that cost from noise.";
+  if (std::any_of(cases.begin(), cases.end(), [](const Json& c) { return field_at(c, "insecure") == true; }))
+    text += " A group that leaves out signatures which its engine needs is INSECURE, and only shows their cost.";
+  return text;
+}
+
 std::vector<TablePoint> table_of(const Json& result) {
   std::vector<TablePoint> points;
   for (const Json& c : field_at(result, "cases")) {
@@ -58,10 +68,10 @@ std::vector<TablePoint> table_of(const Json& result) {
     const std::string group = name.substr(0, name.find(' '));
     const std::string conditions = name.substr(std::min(name.size(), group.size() + 1));
     const std::string heading = title.empty() ? conditions : fmt::format("{} ({})", title, conditions);
-    if (points.empty() || points.back().heading != heading)
-      points.push_back({title.empty() ? heading : title, heading});
+    auto found = std::ranges::find(points, heading, &TablePoint::heading);
+    if (found == points.end()) found = points.insert(found, {title.empty() ? heading : title, heading});
 
-    TablePoint& point = points.back();
+    TablePoint& point = *found;
     point.cases.push_back(&c);
     point.rows.push_back(row_of(c, group));
     for (const std::string& remark : remarks_on(c)) point.remarks.push_back(fmt::format("{}: {}", group, remark));
@@ -85,7 +95,15 @@ std::string factor_of(const Json& cost) {
 
 std::string figure_name_of(const Json& cost) { return is_about_latency(cost) ? "latency" : "throughput"; }
 
+std::string outage_of(const Json& c) {
+  if (text_at(c, "fault").empty()) return "";
+  return fmt::format("longest pause: {}{} ms after the fault, {} ms before it",
+                     field_at(c, "outage_ended") == false ? "more than " : "", whole(number_at(c, "outage_ms")),
+                     whole(number_at(c, "pause_before_ms")));
+}
+
 std::string interval_of(const Json& cost) {
+  if (number_at(cost, "ratio_high") <= 0) return "no interval";
   return interval_text(number_at(cost, "ratio_low"), number_at(cost, "ratio_high"), factor);
 }
 

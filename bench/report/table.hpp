@@ -11,10 +11,8 @@ using Cells = std::vector<std::string>;  // plain text; the first is a name, and
 
 inline const Cells kTableHead = {"group",  "bookings/s", "95 % interval", "p50 ms", "p99 ms", "floor ms",
                                  "signed", "verified",   "messages",      "bytes",  "syncs",  "CPU µs"};
-inline constexpr const char* kTableLegend =
-    "The last six columns are for one booking: what all replicas counted, and the processor time of the busiest one. "
-    "The floor is the lowest latency that the protocol allows here. If the interval of a factor includes 1, this run "
-    "could not tell that cost from noise. A group without all its signatures is INSECURE, and only shows their cost.";
+// Explains those of the columns and rows that this result has.
+std::string table_legend(const Json& result);
 
 // The part of the table for one point. It refers to the result.
 struct TablePoint {
@@ -30,5 +28,8 @@ std::vector<TablePoint> table_of(const Json& result);
 std::string factor_of(const Json& cost);
 std::string figure_name_of(const Json& cost);
 std::string interval_of(const Json& cost);
+
+// Of a case with a fault: "longest pause: 85 ms after the fault, 70 ms before it". Empty for any other case.
+std::string outage_of(const Json& c);
 
 }  // namespace breakwater::bench

@@ -34,16 +34,12 @@ Json ratio_json(const Estimate& ratio) {
           {"ratio_high", end_json(ratio, &Estimate::high)}};
 }
 
-const char* compared_figure_of(const bench::MeasuredPoint& point) {
-  return compares_latency(point) ? "p50_us" : "throughput_per_s";
-}
-
 Json cost_json(const bench::MeasuredPoint& point, const bench::Cost& cost) {
   Json json = {{"point", point.title},
                {"what", cost.what},
                {"from", cost.from->bench_case.name()},
                {"to", cost.to->bench_case.name()},
-               {"figure", compared_figure_of(point)}};
+               {"figure", cost.compares_latency() ? "p50_us" : "throughput_per_s"}};
   json.update(ratio_json(cost.ratio));
   json.update({{"rounds", cost.ratio.samples}, {"reliable", cost.is_reliable()}});
   return json;
@@ -52,7 +48,7 @@ Json cost_json(const bench::MeasuredPoint& point, const bench::Cost& cost) {
 Json headline_json(const bench::Headline& headline, double p99_bound_ms) {
   Json json = {{"sentence", headline.sentence}};
   json.update(ratio_json(headline.ratio));
-  json.update({{"pairs", headline.rounds}, {"too_noisy", headline.is_too_noisy}, {"notes", headline.notes}});
+  json.update({{"pairs", headline.rounds}, {"reliable", headline.is_reliable}, {"too_noisy", headline.is_too_noisy}, {"notes", headline.notes}});
   if (!headline.sustained.empty()) json["p99_bound_ms"] = p99_bound_ms;
   for (const auto& [group, per_s] : headline.sustained) json["sustained_per_s"][group] = per_s;
   return json;
@@ -158,6 +154,7 @@ Json processor_json(const Measurement& measured, const Calibration& calibration)
 
 // A step of the timeline is given at its end.
 Json attack_json(const bench::Attack& attack, const bench::Fault& fault) {
+  const std::optional<bench::AuditFindings>& audit = attack.audit;
   Json timeline = Json::array();
   double at_ms = 0;
   for (const Window& step : attack.timeline) {
@@ -173,9 +170,9 @@ Json attack_json(const bench::Attack& attack, const bench::Fault& fault) {
           {"refused", attack.refused},
           {"unanswered", attack.unanswered},
           {"pause_before_ms", rounded(attack.pause_before_ms)},
-          {"audit", attack.verdict},
-          {"sold_twice", attack.sold_twice},
-          {"convicted", events::numbers_of(attack.convicted)},
+          {"audit", audit ? Json(audit->verdict) : Json(nullptr)},
+          {"sold_twice", audit ? Json(audit->sold_twice) : Json(nullptr)},
+          {"convicted", audit ? Json(events::numbers_of(audit->convicted)) : Json(nullptr)},
           {"outcome", outcome_of(attack)},
           {"timeline", std::move(timeline)}};
 }
@@ -184,7 +181,7 @@ Json case_json(const bench::Result& result, const bench::MeasuredPoint& point, c
   const auto reason = measured.invalid_reason();
   Json json = conditions_json(measured.bench_case);
   json.update({{"point", point.title},
-               {"compared_figure", compared_figure_of(point)},
+               {"judged_by_latency", is_judged_by_latency(measured)},
                {"valid", !reason},
                {"invalid_reason", or_null(reason)}});
   for (const char* figure : {"throughput_per_s", "latency_us", "per_booking", "busiest_replica_cpu_us",
@@ -194,7 +191,7 @@ Json case_json(const bench::Result& result, const bench::MeasuredPoint& point, c
   if (!measured.windows.empty()) json.update(figures_json(measured));
   if (!measured.windows.empty() && result.dir.empty()) json.update(processor_json(measured, result.calibration));
   if (measured.attack) json.update(attack_json(*measured.attack, *measured.bench_case.fault));
-  for (const auto& [id, strategy] : measured.liars) json["byzantine"][std::to_string(id.value)] = strategy;
+  for (const auto& [id, strategy] : measured.byzantine) json["byzantine"][std::to_string(id.value)] = strategy;
   return json;
 }
 
@@ -224,7 +221,6 @@ void print_table(const std::vector<bench::TablePoint>& points) {
     std::ranges::for_each(point.rows, print_row);
     for (const std::string& remark : point.remarks) std::cout << "    " << remark << "\n";
   }
-  print_paragraph(bench::kTableLegend);
 }
 
 }  // namespace
@@ -256,7 +252,10 @@ void print_bench(const Json& result) {
   std::cout << fmt::format("{}\n{}: {}\n", bench::origin_of(result), text_at(result, "machine/host"),
                            bench::machine_of(result));
   if (const std::string dir = text_at(result, "dir"); !dir.empty()) std::cout << "the group in " << dir << "\n";
-  if (const auto points = bench::table_of(result); !points.empty()) print_table(points);
+  if (const auto points = bench::table_of(result); !points.empty()) {
+ print_table(points);
+ print_paragraph(bench::table_legend(result));
+ }
 
   for (const Json& note : bench::field_at(result, "headline/notes")) print_paragraph(text_at(note, ""));
   for (const char* path : {"cleanup", "headline/sentence"}) {  // each on one line, for those who copy or search it

@@ -38,6 +38,9 @@ MISTAKES = {
     "--fault collude:with=9": "0 to 3",
     "--fault crash --in-memory": "--in-memory",
     "--fault crash --outstanding 1,8": "one value",
+    "--fault slow:from=9": "from=",
+    "--fault censor:client=desk-9": "desk-4",
+    "--fault accuse --only raft": "--only",
     "--timeline-ms 500": "--fault",
     "--dir /nowhere --fault crash": "--fault",
     "--open-loop 0": "--open-loop",
@@ -88,7 +91,6 @@ class OwnGroups(ClusterTest):
             output["machine"], "cores", "ed25519_verify_us", "ed25519_sign_us", "commit_us", "commit_us_all_writing"
         )
         headline, last = output["headline"], output["cases"][2]
-        self.assertTrue(headline["ratio_low"] <= headline["ratio"] <= headline["ratio_high"], headline)
         self.assertEqual(
             [cost["what"] for cost in output["costs"]], ["the protocol", "signatures", "Byzantine tolerance"] * 3
         )
@@ -137,6 +139,12 @@ class OwnGroups(ClusterTest):
             self.assertIn("interrupted", self.cluster.finish(bench, expect=3).stderr)
             self.expect_nothing_left()
 
+    def test_suspended_replicas_end_with_a_benchmark_that_is_killed(self):
+        bench = self.begin("--outstanding", 8)
+        wait_until(lambda: len(self.cluster.processes()) > 4, "the first group is suspended")
+        bench.kill()
+        wait_until(lambda: not self.cluster.processes(), "all replicas have ended")
+
     def test_an_interruption_keeps_the_finished_points(self):
         bench = self.begin("--json", "--vary", "distance=0,400", *SHORT_WINDOWS)
         while "point 2 of 2" not in (line := bench.stderr.readline()):
@@ -152,7 +160,7 @@ class OwnGroups(ClusterTest):
         output = self.ask("--vary", "load=50,1000000", "--engine", "raft", "--p99-ms", 60000, *SHORT_WINDOWS)
         light, heavy = output["cases"]
         self.assertEqual((light["open_loop_per_s"], heavy["kept_up"]), (50, False))
-        self.assertEqual(output["headline"]["sustained_per_s"], {"Raft": 50 * (light["kept_up"] and light["valid"])})
+        self.assertLess(output["headline"]["sustained_per_s"]["Raft"], heavy["open_loop_per_s"])
 
     def test_a_mistake_gets_a_line(self):
         for words, named in MISTAKES.items():

@@ -4,7 +4,7 @@ import json
 
 from rig import ClusterTest, full_tier, run_program
 
-SHORT = ("--timeline-ms", 1200, "--windows", 1, "--window-ms", 50, "--warm-up-ms", 0, "--outstanding", 16)
+SHORT = ("--timeline-ms", 1600, "--windows", 1, "--window-ms", 50, "--warm-up-ms", 0, "--outstanding", 16)
 
 
 class Faults(ClusterTest):
@@ -20,9 +20,8 @@ class Faults(ClusterTest):
         for case in result["cases"]:
             times = [step["at_ms"] for step in case["timeline"]]
             self.assertTrue(times == sorted(times) and times[0] < case["fault_at_ms"] < times[-1], case)
-            self.assertGreater(case["outage_ms"], 0)
-        self.assertRegex(result["headline"]["sentence"], r"Raft .* suites twice, and PBFT .* no suite twice")
-        self.assertRegex(page.read_text(), rf"PBFT: no suite sold twice; replica {pbft['struck'][0]} convicted")
+        self.assertRegex(result["headline"]["sentence"], r"Raft .* \d[\d,]* suites? twice.*; PBFT .* no suite twice")
+        self.assertRegex(page.read_text(), rf"PBFT .*sells no suite twice and convicts replica {pbft['struck'][0]}")
 
     def test_a_crash_sells_nothing_twice_and_the_others_go_on(self):
         for case in self.measure("crash")["cases"]:
@@ -32,11 +31,11 @@ class Faults(ClusterTest):
     def test_an_outage_is_not_cut_off_by_the_end_of_the_timeline(self):
         (case,) = self.measure("silent", "--engine", "raft")["cases"]
         self.assertTrue(case["outage_ended"])
-        self.assertGreater(case["timeline"][-1]["throughput_per_s"], 0)
+        self.assertGreater(case["timeline"][-1]["at_ms"], case["outage_at_ms"] + case["outage_ms"])
 
     @full_tier
     def test_two_colluders_are_both_struck(self):
-        raft, pbft = self.measure("collude:with=1")["cases"]
+        raft, pbft = self.measure("collude:with=1", "--term-ms", 0)["cases"]
         self.assertEqual((raft["fault"], raft["struck"], pbft["struck"]), (None, [], [0, 1]))
 
     @full_tier

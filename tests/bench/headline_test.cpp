@@ -99,10 +99,45 @@ BOOST_AUTO_TEST_CASE(a_named_engine_gets_its_own_sentence) {
 BOOST_AUTO_TEST_CASE(a_sustained_rate_keeps_up_and_stays_within_the_bound) {
   const Result result = result_of({.rates = {1000, 3000, 6000, 9000}}, kSteady);
   BOOST_TEST(headline_in(result).sentence ==
-             "The highest rate with p99 under 100 ms is 6,000 a second for Raft, 3,000 a second for unsigned PBFT, "
+             "The highest rate with p99 under 100 ms is 6,000 a second for Raft, 3,000 a second for unsigned PBFT and "
              "1,000 a second for PBFT; Byzantine tolerance divides throughput by 4.00 (95 % interval: 4.00 to 4.00) at "
              "9,000 offered a second.");
   BOOST_TEST(headline_in(result, 0.5).sustained.back().per_s == 0);
+}
+
+BOOST_AUTO_TEST_CASE(a_limit_beyond_the_offered_rates_is_not_claimed) {
+  BOOST_TEST(headline_in(result_of({.rates = {2000, 6000}}, kSteady))
+                 .sentence.contains("at least 6,000 a second for Raft, 2,000 a second for unsigned PBFT and below 2,000"));
+}
+
+// Only Raft keeps up. Its throughput is the offered rate, and says nothing about its capacity.
+BOOST_AUTO_TEST_CASE(a_group_that_keeps_up_is_not_compared_with_one_that_does_not) {
+  const Result result = result_of({.rates = {6000}}, kSteady);
+  const std::vector<Cost> costs = costs_of(result.points.front());
+  BOOST_TEST_REQUIRE(costs.size() == 1u);
+  BOOST_TEST(costs.front().what == "signatures");
+}
+
+BOOST_AUTO_TEST_CASE(the_sentence_of_an_invalid_case_says_so) {
+  Result result = result_of({.outstanding = {8}}, kSteady);
+  for (CheckedWindow& window : result.points.front().cases.front().windows) window.invalid = "nothing was synced";
+  BOOST_TEST(headline_in(result).sentence.ends_with("but that is INVALID, because nothing was synced."));
+  BOOST_TEST(!headline_in(result).is_reliable);
+  BOOST_TEST(!costs_of(result.points.front()).back().is_reliable());
+}
+
+BOOST_AUTO_TEST_CASE(the_sentence_names_all_harm_and_compares_only_groups_that_met_the_fault) {
+  Result result = result_of({.fault = Fault{"leave-out"}}, kSteady);
+  result.points.front().cases.front().attack.emplace();
+  Attack& attack = result.points.front().cases.back().attack.emplace();
+  attack.struck = {ReplicaId(0)};
+  attack.outage_ms = 40;
+  attack.unanswered = 8;
+  attack.audit = {"indeterminate", 0, {ReplicaId(0)}};
+  BOOST_TEST(headline_in(result).sentence ==
+             "When the leader plays leave-out, PBFT pauses for up to 40 ms, leaves 8 bookings unanswered, ends with the "
+             "audit's verdict indeterminate and convicts replica 0; afterwards, PBFT books 3,200 a second (95 % interval: "
+             "3,200 to 3,200) for a few busy clients.");
 }
 
 BOOST_AUTO_TEST_CASE(a_noisy_machine_is_named) {

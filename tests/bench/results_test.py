@@ -17,7 +17,7 @@ west,30,24,13,2
 PLACES = "north,east,south,west"
 
 
-def case(engine, outstanding, per_s, scatter=(0.98, 1, 1.02)):
+def case(engine, outstanding, per_s, scatter=1.1):
     n, p50 = {"raft": 3, "pbft": 4}[engine], outstanding * 1e6 / per_s
     return {
         "name": f"{engine}-{n} durable b1 o{outstanding} 16B",
@@ -28,11 +28,10 @@ def case(engine, outstanding, per_s, scatter=(0.98, 1, 1.02)):
         "outstanding": outstanding,
         "valid": True,
         "throughput_per_s": per_s,
-        "throughput_interval_per_s": {"low": per_s / 1.1, "high": per_s * 1.1},
+        "throughput_interval_per_s": scatter and {"low": per_s / scatter, "high": per_s * scatter},
         "latency_us": {"p50": p50, "p99": 2 * p50},
         "p50_interval_us": {"low": p50 / 1.1, "high": p50 * 1.1},
         "per_booking": {"signatures": 12.0, "syncs": 0.031},
-        "windows": [{"throughput_per_s": per_s * by, "p50_us": p50 / by} for by in scatter],
     }
 
 
@@ -46,7 +45,7 @@ def result(pbft_per_s=4000, rounds=8):
         "commit": "abc123",
         "date": "2030-01-31T12:00:00Z",
         "machine": {"host": "lab", "processor": 'Chip "X", <fast>', "cores": 8},
-        "headline": {**interval, "pairs": rounds, "sentence": "It costs this & that."},
+        "headline": {**interval, "reliable": rounds >= 5, "sentence": "It costs this & that."},
         "costs": [{**cost, **interval}],
         "cases": cases,
     }
@@ -110,9 +109,15 @@ class Results(ClusterTest):
         self.assertNotRegex(page, r"https?://|<script|<link|src=|@import|url\(")
 
     def test_the_16_clients_of_an_older_result_are_not_taken_for_64(self):
-        separate = {**case("pbft", 64, 1000), "bundling": False}
+        separate = {**case("pbft", 64, 1000), "name": "pbft-4 durable unbundled o64 16B"}
         old, new = ({**result(), "cases": [c]} for c in (separate, {**separate, "clients": 64}))
-        self.assertIn("independent clients differ: old 16; new 64", self.compare(old, new)[1])
+        found, warnings = self.compare(old, new)
+        self.assertNotIn((separate["name"], "throughput_per_s"), found)
+        self.assertIn("(16 clients)", warnings)
+
+    def test_the_cases_of_an_older_result_are_grouped_by_load(self):
+        cases = [{k: c[k] for k in ("name", "throughput_per_s")} for c in sorted(result()["cases"], key=str)]
+        self.assertEqual(self.page_of({"cases": cases}).count('<tr class="point">'), 2)
 
     def test_few_rounds_get_no_large_type(self):
         self.assertNotRegex(self.page_of(result(rounds=4)), '<strong>|class="answer"')
@@ -121,7 +126,7 @@ class Results(ClusterTest):
         self.output("bench", "export", self.save("a.json", {**result(), "vary": "load"}), "--report", "a.svg")
         chart = ElementTree.fromstring(self.read("a.svg"))
         lines = [line.attrib for line in chart.findall(".//{*}line")]
-        points = chart.findall(".//{*}circle")
+        points = [circle for circle in chart.findall(".//{*}circle") if circle.find("{*}title") is not None]
         self.assertEqual((chart.tag, len(points)), ("{http://www.w3.org/2000/svg}svg", 2 * 4))
         for x, y in [(point.get("cx"), point.get("cy")) for point in points[:4]]:
             bars = [line for line in lines if line["class"] != "grid"]
@@ -162,8 +167,8 @@ class Results(ClusterTest):
     def test_compare_tells_a_change_from_noise(self):
         new = result(pbft_per_s=2000)
         new["cases"][0] = case("raft", 1, 505)
-        new["cases"][1] = case("pbft", 1, 100, scatter=(1,))
-        new["cases"][2] = case("raft", 256, 9000, scatter=(0.5, 1.5, 1))
+        new["cases"][1] = case("pbft", 1, 100, scatter=None)
+        new["cases"][2] = case("raft", 256, 9000, scatter=1.5)
         found, warnings = self.compare(result(), new)
         self.assertEqual(warnings, "")
         self.assertEqual(

@@ -28,7 +28,7 @@ std::ostream& operator<<(std::ostream& out, const Flaw& flaw) { return out << fl
 
 const Flaw kFlaws[] = {
     {"given up", [](Window& w, GroupHealth&) { w.unanswered = 1; }},
-    {"did not report", [](Window&, GroupHealth& h) { h.silent_replicas = 1; }},
+    {"did not report", [](Window&, GroupHealth& h) { h.unreported_replicas = 1; }},
     {"not planned", [](Window&, GroupHealth& h) { h.has_changed_view = true; }},
     {"behind", [](Window&, GroupHealth& h) { h.has_laggard = true; }},
     {"refused", [](Window& w, GroupHealth&) { w.refused = 3; }},

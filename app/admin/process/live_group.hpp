@@ -14,7 +14,7 @@ struct ExperimentFailed : std::runtime_error {
 // The cluster of an experiment. Throws UserError, ExperimentFailed.
 ClusterDir make_cluster(const std::filesystem::path& dir, const InitArguments& init);
 
-// Owns the processes: none outlives it. One thread.
+// Owns the processes: none outlives it, or the thread that made it. One thread.
 class LiveGroup {
  public:
   // Starts all replicas of a fresh cluster, and waits until each has joined and a quorum works. Throws UserError,

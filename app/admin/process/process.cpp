@@ -26,7 +26,8 @@ namespace {
 [[noreturn]] void exec_child(const std::vector<std::string>& words, const std::string& log,
                              Lifetime lifetime) noexcept {
   ::setsid();
-  if (lifetime == Lifetime::ends_with_caller) ::prctl(PR_SET_PDEATHSIG, SIGTERM);
+  if (lifetime != Lifetime::independent)
+ ::prctl(PR_SET_PDEATHSIG, lifetime == Lifetime::ends_with_caller ? SIGTERM : SIGKILL);
   const int in = ::open("/dev/null", O_RDONLY);
   const int out = ::open(log.c_str(), O_WRONLY | O_CREAT | O_APPEND, 0600);
   if (in < 0 || out < 0) ::_exit(127);
@@ -117,11 +118,11 @@ pid_t spawn_program(std::vector<std::string> words, const std::filesystem::path&
   return pid;
 }
 
-pid_t spawn_replica(const ClusterDir& cluster, ReplicaId id, const std::string& byzantine) {
+pid_t spawn_replica(const ClusterDir& cluster, ReplicaId id, const std::string& byzantine, Lifetime lifetime) {
   std::vector<std::string> words = {"replica", "--dir", cluster.dir.string(), "--id", std::to_string(id.value)};
   if (!byzantine.empty()) words.insert(words.end(), {"--byzantine", byzantine});
   create_directories_durably(cluster.replica_dir(id));
-  const pid_t pid = spawn_program(std::move(words), cluster.replica_dir(id) / "log");
+  const pid_t pid = spawn_program(std::move(words), cluster.replica_dir(id) / "log", lifetime);
   for (int tries = 1000; tries > 0 && !is_running(cluster, id); --tries) {
     if (wait_for_end(pid, std::chrono::milliseconds(5))) break;
   }

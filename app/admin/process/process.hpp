@@ -10,7 +10,8 @@
 namespace breakwater {
 
 // `ends_with_caller`: the child gets SIGTERM when the thread that started it ends, also if that is killed.
-enum class Lifetime : std::uint8_t { independent, ends_with_caller };
+// `killed_with_caller`: it gets SIGKILL instead, which ends a suspended process too.
+enum class Lifetime : std::uint8_t { independent, ends_with_caller, killed_with_caller };
 // Runs this program in a new session with the arguments `words`. Appends its output to `log`. The child inherits
 // no descriptor. Throws UserError.
 pid_t spawn_program(std::vector<std::string> words, const std::filesystem::path& log,
@@ -27,7 +28,7 @@ std::optional<std::string> host_problem_of(const ClusterDir& cluster, ReplicaId 
 
 // Runs `replica --dir D --id N ...`, logging to replica-N/log. Returns when is_running() sees it, or it has ended.
 // Throws UserError.
-pid_t spawn_replica(const ClusterDir& cluster, ReplicaId id, const std::string& byzantine);
+pid_t spawn_replica(const ClusterDir& cluster, ReplicaId id, const std::string& byzantine, Lifetime lifetime = Lifetime::independent);
 
 // True when the process has ended (a child is reaped).
 bool has_ended(pid_t pid);

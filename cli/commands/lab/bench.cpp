@@ -24,11 +24,11 @@ BenchProgress progress_on_stderr() {
 
 // What a fault does to a group is a result, unless the group should have survived it.
 int exit_code_of(const bench::Measurement& measured) {
-  if (!measured.attack) return measured.failure ? kUnknown : kDone;
+  if (!measured.attack || !measured.attack->audit) return measured.failure ? kUnknown : kDone;
   const bench::Kind& kind = measured.bench_case.kind;
   const bool must_be_safe = kind.engine->signs ? measured.attack->struck.size() <= kind.quorums().f
                                                : measured.bench_case.fault->strategy == bench::Fault::kCrash;
-  return must_be_safe && measured.attack->verdict == "violated" ? kRefused : kDone;
+  return must_be_safe && measured.attack->audit->verdict == "violated" ? kRefused : kDone;
 }
 
 int bench_command(const GlobalOptions& options, const BenchOptions& a) {

@@ -57,7 +57,7 @@ class Distance(ClusterTest):
         cases = json.loads(run_program(*words, report, check=True).stdout)["cases"]
         self.assertEqual([case["round_trip_ms"] for case in cases], [0, 40])
         self.assertGreaterEqual(cases[1]["latency_us"]["p50"], 100_000)
-        self.assertIn("By round trip, ms", report.read_text())
+        self.assertIn("round trip, ms</text>", report.read_text())
 
     def test_the_group_checks_a_request_once(self):
         # An idle backup checks the deferred signatures, one batch in each tick. Long ticks keep that out of the count.

@@ -1,0 +1,27 @@
+// The factors between the cases of a point.
+#pragma once
+
+#include "bench/result.hpp"
+
+namespace breakwater::bench {
+
+// With one call in flight, or an open loop that the group keeps up with, the load sets the throughput. Only the latency
+// then tells how fast the group is.
+bool is_judged_by_latency(const Measurement& measured);
+
+// What the step from one case of a point to another costs. It refers to the point.
+struct Cost {
+  std::string_view what;  // "Byzantine tolerance", "the protocol", "signatures", ...
+  const Measurement *from, *to;
+  Estimate ratio;  // of the median latencies or of the throughputs; above 1 if `to` is slower
+
+  bool compares_latency() const { return is_judged_by_latency(*to); }
+  // Both cases are valid, and the estimate is reliable.
+  bool is_reliable() const { return ratio.is_reliable() && !from->invalid_reason() && !to->invalid_reason(); }
+};
+
+// Returns each step whose two ends can be compared: both were measured, both or neither kept up with an open loop, and
+// both or neither met the fault. The last one is the point's main result.
+std::vector<Cost> costs_of(const MeasuredPoint& point);
+
+}  // namespace breakwater::bench
