@@ -34,10 +34,12 @@ std::optional<Claim> claim_of(const MeasuredPoint& point) {
     const char* const verbs[2][2] = {{"divides throughput", "divide throughput"},
                                      {"multiplies latency", "multiply latency"}};
     return Claim{fmt::format("{} {}", cost.what, verbs[cost.compares_latency()][cost.what.ends_with('s')]),
-                 fmt::format("by {} {}", with_interval(cost.ratio, factor), point.title), cost.ratio, true, cost.to->invalid_reason().or_else([&] { return cost.from->invalid_reason(); })};
+                 fmt::format("by {} {}", with_interval(cost.ratio, factor), point.title), cost.ratio, true,
+                 cost.to->invalid_reason().or_else([&] { return cost.from->invalid_reason(); })};
   }
 
-  const auto measured = std::ranges::find_if(point.cases.rbegin(), point.cases.rend(), [](const Measurement& m) { return !m.windows.empty(); });
+  const auto measured = std::ranges::find_if(point.cases.rbegin(), point.cases.rend(),
+                                             [](const Measurement& m) { return !m.windows.empty(); });
   if (measured == point.cases.rend()) return std::nullopt;
   const bool is_latency = is_judged_by_latency(*measured);
   const Estimate e = estimate_of(*measured, is_latency ? &Window::p50_us : &Window::throughput_per_s);
@@ -90,7 +92,10 @@ std::string sustained_clause(const Result& result, const std::vector<Sustained>&
   const double highest = result.points.back().cases.front().bench_case.open_loop_per_s;
   std::vector<std::string> parts;
   for (const auto& [group, per_s] : rates) {
-    parts.push_back(fmt::format("{}{} a second for {}", per_s == 0 ? "below " : per_s == highest ? "at least " : "",
+    parts.push_back(fmt::format("{}{} a second for {}",
+                                per_s == 0         ? "below "
+                                : per_s == highest ? "at least "
+                                                   : "",
                                 whole(std::max(per_s, lowest)), group));
   }
   return fmt::format("the highest rate with p99 under {:g} ms is {}", p99_bound_ms, listed(parts));
@@ -106,7 +111,8 @@ std::vector<std::string> outcome_parts(const Attack& attack) {
 
   const std::optional<AuditFindings>& audit = attack.audit;
   if (!audit) parts.emplace_back("was not audited");
-  else if (audit->sold_twice > 0 || audit->verdict == "safe") parts.push_back("sells " + counted(audit->sold_twice, "suite") + " twice");
+  else if (audit->sold_twice > 0 || audit->verdict == "safe")
+    parts.push_back("sells " + counted(audit->sold_twice, "suite") + " twice");
   else parts.push_back("ends with the audit's verdict " + audit->verdict);
   if (audit && (!audit->convicted.empty() || audit->verdict == "violated"))
     parts.push_back("convicts " + named_replicas(audit->convicted));
@@ -203,7 +209,8 @@ std::optional<Headline> headline_of(const Result& result, double p99_bound_ms) {
       clause += fmt::format(", but {} too few to trust that", plural(headline.rounds, "round is", "rounds are"));
     clauses.push_back(clause);
     if (first.is_cost) headline.ratio = first.estimate;
-    headline.is_reliable = std::ranges::all_of(claims, [](const Claim& c) { return c.estimate.is_reliable() && !c.invalid; });
+    headline.is_reliable =
+        std::ranges::all_of(claims, [](const Claim& c) { return c.estimate.is_reliable() && !c.invalid; });
   }
   if (clauses.empty()) return std::nullopt;
   headline.sentence = capitalized(fmt::format("{}.", fmt::join(clauses, "; ")));

@@ -30,18 +30,18 @@ struct Attack {
   double pause_before_ms = 0;              // the longest before the fault; a shorter outage may have another cause
   bool has_outage_ended = true;
   std::uint64_t refused = 0, unanswered = 0;  // commands, until the end of the measurement; none should be refused
-  std::optional<AuditFindings> audit;  // at that end; absent if it was interrupted or failed
+  std::optional<AuditFindings> audit;         // at that end; absent if it was interrupted or failed
 };
 
 // The observations of one case.
 struct Measurement {
   BenchCase bench_case;
-  std::vector<CheckedWindow> windows = {};      // one for each round
-  std::optional<std::string> failure = {};      // why the group took no further turn
-  std::optional<Attack> attack = {};            // the windows come after it
+  std::vector<CheckedWindow> windows = {};          // one for each round
+  std::optional<std::string> failure = {};          // why the group took no further turn
+  std::optional<Attack> attack = {};                // the windows come after it
   std::map<ReplicaId, std::string> byzantine = {};  // the strategy or mutant that each has announced
-  bool has_injected_delays = false;  // as a replica has announced
-  double checkpoint_interval = 128;             // of its group, in slots
+  bool has_injected_delays = false;                 // as a replica has announced
+  double checkpoint_interval = 128;                 // of its group, in slots
 
   std::size_t valid_windows() const;
   // All figures come from the valid windows, or from all if none is valid.

@@ -48,8 +48,8 @@ struct Window {
 // What the replicas reported after a turn.
 struct GroupHealth {
   std::size_t unreported_replicas = 0;  // that did not report
-  bool has_changed_view = false;    // and that was not planned
-  bool has_laggard = false;         // a replica that is more than a log window behind no longer takes part
+  bool has_changed_view = false;        // and that was not planned
+  bool has_laggard = false;             // a replica that is more than a log window behind no longer takes part
 };
 // Returns the first reason why the window says nothing about a healthy group, in one line, or else nothing.
 std::optional<std::string> why_invalid(const Window& window, const GroupHealth& health);

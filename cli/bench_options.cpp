@@ -154,11 +154,14 @@ void check(const bench::BenchCase& c) {
         fmt::format("--fault needs bookings; give --payload at most {}", bench::Workload::kMaxBookingPayload));
   const auto strategy = adversary::parse_strategy(c.fault->strategy, engine.name);
   if (!strategy) return;
-  const auto wrong = [&](const std::string& fix) { return UserError(fmt::format("--fault {}: {}", c.fault->strategy, fix)); };
+  const auto wrong = [&](const std::string& fix) {
+    return UserError(fmt::format("--fault {}: {}", c.fault->strategy, fix));
+  };
   if (strategy->options.contains("from")) throw wrong("the fault comes in the middle of the run; leave out from=");
   if (strategy->options.contains("with") && std::bit_width(*strategy->own_option) > c.kind.replicas)
     throw wrong(fmt::format("name replicas from 0 to {}", c.kind.replicas - 1));
-  if (strategy->options.contains("client") && (strategy->own_option < 1u || strategy->own_option > LoadOptions::kDefaultClients))
+  if (strategy->options.contains("client") &&
+      (strategy->own_option < 1u || strategy->own_option > LoadOptions::kDefaultClients))
     throw wrong(fmt::format("the load comes from desk-1 to desk-{}; name one of them", LoadOptions::kDefaultClients));
 }
 
@@ -292,10 +295,12 @@ void add_bench_options(Subcommand command, BenchOptions& a) {
   add_result_file_options(command, a.files);
   command.add_flag("--suite", a.suite, "measure each safeguard, and groups of up to ten replicas; takes a few minutes");
   command.add_flag("--full", a.full, "measure every combination; takes about half an hour");
-  command.add_option("--only", a.only, "keep the cases whose names contain this; * matches any text; alone, it searches --full");
+  command.add_option("--only", a.only,
+                     "keep the cases whose names contain this; * matches any text; alone, it searches --full");
   std::vector<std::string> names;
   for (const EngineDescriptor* engine : engines()) names.emplace_back(engine->name);
-  command.add_option("--engine", a.engine, "measure only this engine; if it signs, also without its signatures").one_of(names);
+  command.add_option("--engine", a.engine, "measure only this engine; if it signs, also without its signatures")
+      .one_of(names);
   command.add_flag("--control", choice.has_control,
                    "measure a group against its equal, to test the intervals on this machine");
 

@@ -32,7 +32,7 @@ std::set<ReplicaId> strike(LiveGroup& group, const bench::Fault& fault) {
   if (strategy.options.contains("with")) {
     std::ranges::copy_if(ids, std::inserter(struck, struck.end()),
                          [&](ReplicaId id) { return (strategy.own_option.value_or(0) >> id.value & 1) != 0; });
-    strategy.text = fmt::format("{}:with={}", strategy.name, fmt::join(events::numbers_of(struck), "+") );
+    strategy.text = fmt::format("{}:with={}", strategy.name, fmt::join(events::numbers_of(struck), "+"));
   }
   if (!set_strategies(cluster, struck, strategy.text, kInjectionTimeout).empty())
     throw ExperimentFailed("a replica did not confirm its strategy in time");
@@ -87,7 +87,9 @@ bench::AuditFindings audit_group(const ClusterDir& cluster, const BenchProgress&
     if (read.slots_left % 64 == 0)
       progress(fmt::format("auditing replica {}, {} slots left", owner.value, read.slots_left));
   });
-  return {report.verdict == audit::Verdict::safe ? "safe" : report.violated() ? "violated" : "indeterminate",
+  return {report.verdict == audit::Verdict::safe ? "safe"
+          : report.violated()                    ? "violated"
+                                                 : "indeterminate",
           report.double_sold.size(), report.accused};
 }
 

@@ -68,8 +68,10 @@ class PointRun {
     Clock::duration last_round{};
     for (std::uint32_t round = 1; is_due(round, Clock::now() + last_round - started); ++round) {
       const Clock::time_point begun = Clock::now();
-      progress_(timing_.rounds ? fmt::format("round {} of {}", round, *timing_.rounds)
-                               : fmt::format("round {}, about {:.0f} s left", round, std::max(1.0, (time_budget() - (begun - started)) / std::chrono::seconds(1))));
+      progress_(timing_.rounds
+                    ? fmt::format("round {} of {}", round, *timing_.rounds)
+                    : fmt::format("round {}, about {:.0f} s left", round,
+                                  std::max(1.0, (time_budget() - (begun - started)) / std::chrono::seconds(1))));
       std::ranges::shuffle(order, random);
       for (const std::size_t i : order)
         unless_failed(i, [&] { (running_ != nullptr ? *running_ : *groups_[i]).take_turn(measured_.cases[i]); });
@@ -96,7 +98,8 @@ class PointRun {
     if (timing_.rounds) return round <= *timing_.rounds;
 
     constexpr std::chrono::seconds kMaxOvertime{75};  // to reach the least number of rounds
-    return round == 1 || would_end <= time_budget() + (round <= bench::kMinRounds ? kMaxOvertime : std::chrono::seconds(0));
+    return round == 1 ||
+           would_end <= time_budget() + (round <= bench::kMinRounds ? kMaxOvertime : std::chrono::seconds(0));
   }
 
   // The median of single calls needs few windows. A curve's capacity needs many, because checkpoints disturb it.

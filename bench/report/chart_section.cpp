@@ -62,7 +62,8 @@ ReportSection bar_section(const Json& result, const std::vector<Series>& all) {
   Svg svg(heading, /*left_margin=*/150, /*right_margin=*/76);
   double y = 0;
   for (const TablePoint& point : table_of(result)) {
-    const bool is_latency = std::ranges::all_of(point.cases, [](const Json* c) { return field_at(*c, "judged_by_latency") == true; });
+    const bool is_latency =
+        std::ranges::all_of(point.cases, [](const Json* c) { return field_at(*c, "judged_by_latency") == true; });
     std::vector<Bar> bars;
     for (const Json* c : point.cases) {
       const auto series = std::ranges::find(all, group_of(*c), &Series::name);

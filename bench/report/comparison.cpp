@@ -48,8 +48,9 @@ std::vector<ComparedFigure> figures_of(const Json& result) {
     const std::string name = text_at(c, "name") + (has_16_clients ? " (16 clients)" : "");
     const auto add = [&](const char* figure, const char* path, const std::string& interval) {
       figures.push_back({name, figure, number_at(c, path),
-                         c.contains(interval) ? noise_between(number_at(c, interval + "/low"), number_at(c, interval + "/high"))
-                                              : noise_of(field_at(c, "windows"), figure)});
+                         c.contains(interval)
+                             ? noise_between(number_at(c, interval + "/low"), number_at(c, interval + "/high"))
+                             : noise_of(field_at(c, "windows"), figure)});
     };
     add("throughput_per_s", "throughput_per_s", "throughput_interval_per_s");
     add("p50_us", "latency_us/p50", "p50_interval_us");

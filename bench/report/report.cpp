@@ -77,15 +77,14 @@ ReportSection provenance_section(const Json& result) {
   for (const auto& [name, value] : facts) {
     if (!value.empty()) list += fmt::format("<dt>{}</dt><dd>{}</dd>\n", name, escaped(value));
   }
-  return {
-      "How it was measured",
-      fmt::format("{} The load uses the public client. Latency counts from the time at which a call is due. "
-                  "Breakwater’s docs/performance.md explains the method.",
-                  text_at(result, "dir").empty()
-                      ? "The replicas are real processes, which share this machine with the clients."
-                      : "The clients ran on this machine, against a running group."),
-      {},
-      "<dl>" + list + "</dl>"};
+  return {"How it was measured",
+          fmt::format("{} The load uses the public client. Latency counts from the time at which a call is due. "
+                      "Breakwater’s docs/performance.md explains the method.",
+                      text_at(result, "dir").empty()
+                          ? "The replicas are real processes, which share this machine with the clients."
+                          : "The clients ran on this machine, against a running group."),
+          {},
+          "<dl>" + list + "</dl>"};
 }
 
 std::vector<ReportSection> sections_of(const Json& result) {

@@ -51,7 +51,9 @@ std::vector<std::string> remarks_on(const Json& c) {
 
 std::string table_legend(const Json& result) {
   const Json& cases = field_at(result, "cases");
-  std::string text = "The last six columns are for one booking: what all replicas counted, and the processor time of the busiest one. ";
+  std::string text =
+      "The last six columns are for one booking: what all replicas counted, and the processor time of the busiest "
+      "one. ";
   text += text_at(result, "dir").empty() ? "The floor is the lowest latency that the protocol allows here."
                                          : "That time and the floor are known only for groups that bench starts.";
   if (!field_at(result, "costs").empty())

@@ -48,7 +48,10 @@ Json cost_json(const bench::MeasuredPoint& point, const bench::Cost& cost) {
 Json headline_json(const bench::Headline& headline, double p99_bound_ms) {
   Json json = {{"sentence", headline.sentence}};
   json.update(ratio_json(headline.ratio));
-  json.update({{"pairs", headline.rounds}, {"reliable", headline.is_reliable}, {"too_noisy", headline.is_too_noisy}, {"notes", headline.notes}});
+  json.update({{"pairs", headline.rounds},
+               {"reliable", headline.is_reliable},
+               {"too_noisy", headline.is_too_noisy},
+               {"notes", headline.notes}});
   if (!headline.sustained.empty()) json["p99_bound_ms"] = p99_bound_ms;
   for (const auto& [group, per_s] : headline.sustained) json["sustained_per_s"][group] = per_s;
   return json;
@@ -253,9 +256,9 @@ void print_bench(const Json& result) {
                            bench::machine_of(result));
   if (const std::string dir = text_at(result, "dir"); !dir.empty()) std::cout << "the group in " << dir << "\n";
   if (const auto points = bench::table_of(result); !points.empty()) {
- print_table(points);
- print_paragraph(bench::table_legend(result));
- }
+    print_table(points);
+    print_paragraph(bench::table_legend(result));
+  }
 
   for (const Json& note : bench::field_at(result, "headline/notes")) print_paragraph(text_at(note, ""));
   for (const char* path : {"cleanup", "headline/sentence"}) {  // each on one line, for those who copy or search it

@@ -106,8 +106,9 @@ BOOST_AUTO_TEST_CASE(a_sustained_rate_keeps_up_and_stays_within_the_bound) {
 }
 
 BOOST_AUTO_TEST_CASE(a_limit_beyond_the_offered_rates_is_not_claimed) {
-  BOOST_TEST(headline_in(result_of({.rates = {2000, 6000}}, kSteady))
-                 .sentence.contains("at least 6,000 a second for Raft, 2,000 a second for unsigned PBFT and below 2,000"));
+  BOOST_TEST(
+      headline_in(result_of({.rates = {2000, 6000}}, kSteady))
+          .sentence.contains("at least 6,000 a second for Raft, 2,000 a second for unsigned PBFT and below 2,000"));
 }
 
 // Only Raft keeps up. Its throughput is the offered rate, and says nothing about its capacity.
@@ -134,10 +135,11 @@ BOOST_AUTO_TEST_CASE(the_sentence_names_all_harm_and_compares_only_groups_that_m
   attack.outage_ms = 40;
   attack.unanswered = 8;
   attack.audit = {"indeterminate", 0, {ReplicaId(0)}};
-  BOOST_TEST(headline_in(result).sentence ==
-             "When the leader plays leave-out, PBFT pauses for up to 40 ms, leaves 8 bookings unanswered, ends with the "
-             "audit's verdict indeterminate and convicts replica 0; afterwards, PBFT books 3,200 a second (95 % interval: "
-             "3,200 to 3,200) for a few busy clients.");
+  BOOST_TEST(
+      headline_in(result).sentence ==
+      "When the leader plays leave-out, PBFT pauses for up to 40 ms, leaves 8 bookings unanswered, ends with the "
+      "audit's verdict indeterminate and convicts replica 0; afterwards, PBFT books 3,200 a second (95 % interval: "
+      "3,200 to 3,200) for a few busy clients.");
 }
 
 BOOST_AUTO_TEST_CASE(a_noisy_machine_is_named) {

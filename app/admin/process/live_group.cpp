@@ -40,7 +40,8 @@ void wait_for(const std::function<bool()>& condition, std::chrono::milliseconds 
 LiveGroup::LiveGroup(const ClusterDir& cluster, const std::map<ReplicaId, std::string>& byzantine)
     : LiveGroup(cluster, Idle{}) {
   for (const auto& [id, replica] : cluster_.config.replicas)
-    pids_[id] = spawn_replica(cluster_, id, byzantine.contains(id) ? byzantine.at(id) : "", Lifetime::killed_with_caller);
+    pids_[id] =
+        spawn_replica(cluster_, id, byzantine.contains(id) ? byzantine.at(id) : "", Lifetime::killed_with_caller);
   const auto works = [&] {
     for (const ReplicaId id : cluster_.quorums().ids()) {
       if (!has_ended(pids_.at(id))) continue;

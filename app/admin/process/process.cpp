@@ -27,7 +27,7 @@ namespace {
                              Lifetime lifetime) noexcept {
   ::setsid();
   if (lifetime != Lifetime::independent)
- ::prctl(PR_SET_PDEATHSIG, lifetime == Lifetime::ends_with_caller ? SIGTERM : SIGKILL);
+    ::prctl(PR_SET_PDEATHSIG, lifetime == Lifetime::ends_with_caller ? SIGTERM : SIGKILL);
   const int in = ::open("/dev/null", O_RDONLY);
   const int out = ::open(log.c_str(), O_WRONLY | O_CREAT | O_APPEND, 0600);
   if (in < 0 || out < 0) ::_exit(127);

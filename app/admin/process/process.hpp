@@ -28,7 +28,8 @@ std::optional<std::string> host_problem_of(const ClusterDir& cluster, ReplicaId 
 
 // Runs `replica --dir D --id N ...`, logging to replica-N/log. Returns when is_running() sees it, or it has ended.
 // Throws UserError.
-pid_t spawn_replica(const ClusterDir& cluster, ReplicaId id, const std::string& byzantine, Lifetime lifetime = Lifetime::independent);
+pid_t spawn_replica(const ClusterDir& cluster, ReplicaId id, const std::string& byzantine,
+                    Lifetime lifetime = Lifetime::independent);
 
 // True when the process has ended (a child is reaped).
 bool has_ended(pid_t pid);
