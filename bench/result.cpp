@@ -8,7 +8,7 @@ namespace {
 
 // `figure_in` returns the figure of some of the rounds.
 Estimate by_batch_means(std::span<const std::size_t> rounds, Samples kind, const auto& figure_in) {
-  constexpr std::size_t kMaxBatches = 10;
+  constexpr std::size_t kMaxBatches = 20;
   const std::size_t batches = std::min(rounds.size(), kMaxBatches);
   std::vector<double> samples;
   for (std::size_t i = 0; i < batches; ++i) {

@@ -57,7 +57,7 @@ struct Measurement {
 // A figure of a window, such as &Window::throughput_per_s.
 using Metric = double (Window::*)() const;
 // Returns the figure of the case's total(). Neighbouring windows resemble each other, so the interval comes from at
-// most ten batches of consecutive windows (the method of batch means).
+// most 20 batches of consecutive windows (the method of batch means).
 Estimate estimate_of(const Measurement& measured, Metric metric);
 // The same for the ratio of two cases of a point, from the rounds that count for both. What slows both cancels out.
 Estimate ratio_of(const Measurement& dividend, const Measurement& divisor, Metric metric);

@@ -21,15 +21,19 @@ ClusterDir make_bench_cluster(const bench::BenchCase& bench_case, const BenchClu
   ClusterDir cluster = make_cluster(dir, init);
   cluster.config.protocol.service.set(booking::kMaxSuites, 1'000'000'000);
   // The replicas share one clock. But after a suspension, a waiting message looks as if its sender's clock were behind.
-  if (needs.may_be_suspended) cluster.config.protocol.max_clock_skew_ms = 3600 * 1000;
+  if (needs.groups_in_turn > 1) cluster.config.protocol.max_clock_skew_ms = 3600 * 1000;
   BenchSettings& settings = cluster.config.bench;
   settings.insecure_unsigned_votes = kind.engine->signs && !kind.signed_votes;
   settings.insecure_unsigned_requests = kind.engine->signs && !kind.signed_requests;
   settings.signed_requests = !kind.engine->signs && kind.signed_requests;
   settings.in_memory = !bench_case.durable;
-  const bool keeps_leader = bench_case.term_ms == 0u || bench_case.placement;
-  if (kind.has_primary_terms() && (keeps_leader || bench_case.term_ms))
-    cluster.config.protocol.primary_term_ms = keeps_leader ? 24 * 3600 * 1000 : *bench_case.term_ms;
+  // A primary's term goes on during a suspension, so it grows with the groups. The timeline of a fault has no
+  // suspension.
+  std::uint32_t& term_ms = cluster.config.protocol.primary_term_ms;
+  if (kind.has_primary_terms() && (bench_case.term_ms == 0u || bench_case.placement)) term_ms = 24 * 3600 * 1000;
+  else if (kind.has_primary_terms())
+    term_ms =
+        bench_case.term_ms.value_or(term_ms) * static_cast<std::uint32_t>(bench_case.fault ? 1 : needs.groups_in_turn);
   // Only an operator may send the large commands (bench/workload.hpp).
   for (auto& [id, client] : cluster.config.clients) {
     if (!bench::Workload{bench_case.payload_bytes}.makes_bookings()) client.role = ClientRole::operator_role;

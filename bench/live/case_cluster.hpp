@@ -9,7 +9,7 @@ namespace breakwater {
 struct BenchClusterNeeds {
   std::uint32_t desks = 1;
   bool fault_injection = false;
-  bool may_be_suspended = false;
+  std::size_t groups_in_turn = 1;  // if there are several, this one is suspended while the others run
 };
 // Creates a cluster directory with the product's settings, except for what the case turns off. All clients may
 // send the commands for the case's payload. Throws UserError.

@@ -50,11 +50,11 @@ ViewNumber latest_view(const StatusSampler::Reports& reports) {
 }  // namespace
 
 MeasuredGroup::MeasuredGroup(const bench::BenchCase& bench_case, const BenchTiming& timing,
-                             const std::filesystem::path& dir)
+                             const std::filesystem::path& dir, std::size_t groups_in_turn)
     : timing_(timing),
       directory_(dir),
-      cluster_(make_bench_cluster(bench_case,
-                                  {.desks = load_options(bench_case, timing).clients, .may_be_suspended = true}, dir)),
+      cluster_(make_bench_cluster(
+          bench_case, {.desks = load_options(bench_case, timing).clients, .groups_in_turn = groups_in_turn}, dir)),
       replicas_(cluster_) {
   if (bench_case.preload > 0) preload_bookings(cluster_, bench_case.preload);
   load_.emplace(cluster_, load_options(bench_case, timing));

@@ -24,7 +24,8 @@ class MeasuredGroup {
  public:
   // Starts a fresh group in `dir`, which it removes at the end. An idle group still takes processor time, so this one
   // is suspended between its turns. A replica does not count the ticks that it misses, so no timeout fires.
-  MeasuredGroup(const bench::BenchCase& bench_case, const BenchTiming& timing, const std::filesystem::path& dir);
+  MeasuredGroup(const bench::BenchCase& bench_case, const BenchTiming& timing, const std::filesystem::path& dir,
+                std::size_t groups_in_turn);
   // Connects to a running group. It books on voyages of its own, with the case's bundle.
   MeasuredGroup(const bench::BenchCase& bench_case, const BenchTiming& timing, ClusterDir running);
 

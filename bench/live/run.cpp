@@ -88,7 +88,7 @@ class PointRun {
   void start(std::size_t i, const std::filesystem::path& dir) {
     bench::Measurement& measured = measured_.cases[i];
     progress_of(i)("starting");
-    groups_[i].emplace(measured.bench_case, timing_, dir);
+    groups_[i].emplace(measured.bench_case, timing_, dir, groups_.size());
     if (measured.bench_case.fault) groups_[i]->attack(measured, progress_of(i));
   }
 
