@@ -33,7 +33,7 @@ class Scale {
     }
     for (const Span& span : spans) include({span.to});
     if (is_logarithmic) add_logarithmic_ticks(std::min(low, high), high);
-    else add_linear_ticks(high);
+    else add_linear_ticks(0.99 * high);  // a timeline ends a moment after a round number
   }
 
   // From 0 to 1.
@@ -61,14 +61,13 @@ class Scale {
     }
   }
 
-  // It ignores a hundredth beyond the last tick.
   void add_linear_ticks(double high) {
     constexpr double kMaxSteps = 8;
     const double unit = std::pow(10, std::floor(std::log10(high / kMaxSteps)));
     double step = 10 * unit;
     for (const double times : {5, 2, 1}) step = high <= kMaxSteps * times * unit ? times * unit : step;
-    if (high >= 2) step = std::max(step, 1.0);  // there is no half of a fault
-    for (int i = 0; i < 2 || ticks_.back() < 0.99 * high; ++i) ticks_.push_back(i * step);
+    if (high > 1.5) step = std::max(step, 1.0);  // there is no half of a fault
+    for (int i = 0; i < 2 || ticks_.back() < high; ++i) ticks_.push_back(i * step);
   }
 
   bool is_logarithmic_;
