@@ -107,7 +107,7 @@ std::vector<std::string> outcome_parts(const Attack& attack) {
   };
   std::vector<std::string> parts;
   if (attack.refused > 0) parts.push_back("wrongly refuses " + counted(attack.refused, "booking"));
-  if (attack.unanswered > 0) parts.push_back("leaves " + counted(attack.unanswered, "booking") + " unanswered");
+  if (attack.unanswered > 0) parts.push_back("gives " + counted(attack.unanswered, "booking") + " no valid answer");
 
   const std::optional<AuditFindings>& audit = attack.audit;
   if (!audit) parts.emplace_back("was not audited");

@@ -110,7 +110,14 @@ void BenchLoad::run_until(Clock::time_point until, const std::function<void()>& 
 }
 
 void BenchLoad::run_until_ended(std::uint64_t calls) {
-  while (ended_calls() < calls) step(Clock::time_point::max());
+  Clock::time_point answered_at = Clock::now();
+  while (ended_calls() < calls) {
+    const std::uint64_t answered = totals_.commands - totals_.unknown;
+    step(Clock::time_point::max());
+    if (totals_.commands - totals_.unknown > answered) answered_at = Clock::now();
+    if (Clock::now() > answered_at + options_.timeout)
+      throw ExperimentFailed("the group answered no booking within the timeout");
+  }
 }
 
 void BenchLoad::drain() {
@@ -126,8 +133,9 @@ void BenchLoad::open_next_voyage() {
        [this, is_retry](const Client::Answer& answer) {
          is_opening_ = false;
          const std::optional<booking::Result> result = answer.result();
-         if (!result) return;
-         if (result->accepted || (is_retry && result->reason == booking::Reason::voyage_exists)) {
+         if (!result && !options_.may_get_lies) return;
+         if (options_.may_get_lies || result->accepted ||
+             (is_retry && result->reason == booking::Reason::voyage_exists)) {
            if (++opened_ > options_.max_voyages) close_voyage(opened_ - options_.max_voyages - 1);
            return;
          }

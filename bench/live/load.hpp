@@ -23,6 +23,7 @@ struct LoadOptions {
   std::uint32_t bundle = 1;      // commands in a call
   bool bundling = true;          // as in ClientOptions
   bool idempotency_keys = true;  // off on a user's group, where they would fill the table that its own calls need
+  bool may_get_lies = false;     // so it books on a voyage whatever the answer to its opening was
   std::uint32_t clients = kDefaultClients;    // at most so many make the bookings
   std::chrono::milliseconds timeout{20'000};  // of each call
   std::chrono::milliseconds ramp_up{0};       // closed loop: the time in which it reaches its calls in flight
@@ -51,7 +52,8 @@ class BenchLoad {
   Clock::time_point begin(std::uint32_t calls_in_flight, double open_loop_per_s = 0);
   // Runs the load until `until`. Calls `meanwhile` at least every few milliseconds.
   void run_until(Clock::time_point until, const std::function<void()>& meanwhile = {});
-  // Runs the load until ended_calls() has reached `calls`.
+  // Runs the load until ended_calls() has reached `calls`. Also throws ExperimentFailed if no booking gets a result
+  // for as long as the timeout.
   void run_until_ended(std::uint64_t calls);
   // Stops the load, and waits until all calls have ended.
   void drain();

@@ -23,6 +23,7 @@ LoadOptions load_options(const bench::BenchCase& bench_case, const BenchTiming& 
   return {.workload = {bench_case.payload_bytes},
           .bundle = bench_case.bundle,
           .bundling = bench_case.bundling,
+          .may_get_lies = bench_case.fault.has_value(),
           .clients = bench_case.bundling ? LoadOptions::kDefaultClients : bench::kUnbundledClients,
           .timeout = timing.timeout,
           .ramp_up = std::chrono::milliseconds(8 * bench_case.round_trip_ms)};
@@ -122,7 +123,7 @@ void MeasuredGroup::take_turn(bench::Measurement& measured) {
     if (!report.byzantine.empty()) measured.byzantine[id] = printable(report.byzantine);
   }
   measured.checkpoint_interval = static_cast<double>(cluster_.config.protocol.checkpoint_interval);
-  if (window.commands == 0) throw ExperimentFailed("the group answered no call within the timeout");
+  if (window.commands == 0) throw ExperimentFailed("the group answered no booking in a window");
   measured.windows.push_back({window, flaw_of(window, bench_case)});
 }
 

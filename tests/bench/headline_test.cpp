@@ -137,7 +137,7 @@ BOOST_AUTO_TEST_CASE(the_sentence_names_all_harm_and_compares_only_groups_that_m
   attack.audit = {"indeterminate", 0, {ReplicaId(0)}};
   BOOST_TEST(
       headline_in(result).sentence ==
-      "When the leader plays leave-out, PBFT pauses for up to 40 ms, leaves 8 bookings unanswered, ends with the "
+      "When the leader plays leave-out, PBFT pauses for up to 40 ms, gives 8 bookings no valid answer, ends with the "
       "audit's verdict indeterminate and convicts replica 0; afterwards, PBFT books 3,200 a second (95 % interval: "
       "3,200 to 3,200) for a few busy clients.");
 }
