@@ -91,6 +91,7 @@ std::string sustained_clause(const Result& result, const std::vector<Sustained>&
   const double lowest = result.points.front().cases.front().bench_case.open_loop_per_s;
   const double highest = result.points.back().cases.front().bench_case.open_loop_per_s;
   std::vector<std::string> parts;
+  parts.reserve(rates.size());
   for (const auto& [group, per_s] : rates) {
     parts.push_back(fmt::format("{}{} a second for {}",
                                 per_s == 0         ? "below "
