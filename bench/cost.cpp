@@ -11,7 +11,7 @@ std::string_view step_between(const Kind& from, const Kind& to) {
     if (from.signed_requests || to.signed_votes != to.signed_requests) return "";
     return to.signed_votes ? "Byzantine tolerance" : "the protocol";
   }
-  if (from.signed_votes == to.signed_votes) return "signed requests";
+  if (from.signed_votes == to.signed_votes) return to.signed_votes ? "signed requests" : "only signed requests";
   return from.signed_requests == to.signed_requests ? "signed votes" : "signatures";
 }
 

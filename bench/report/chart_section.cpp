@@ -13,7 +13,7 @@ namespace breakwater::bench {
 
 namespace {
 
-constexpr int kAxisMargin = 52, kEndMargin = 28;
+constexpr int kAxisMargin = 52, kEndMargin = 28, kLetterWidth = 7;
 constexpr double kLegendLine = 19;
 
 // The cases of one kind of group, at all points.
@@ -59,7 +59,9 @@ Range busiest_us_of(const Json& c) { return {number_at(c, "busiest_replica_cpu_u
 
 ReportSection bar_section(const Json& result, const std::vector<Series>& all) {
   const std::string heading = "The groups side by side";
-  Svg svg(heading, /*left_margin=*/150, /*right_margin=*/76);
+  int names_width = 150;
+  for (const Series& series : all) names_width = std::max(names_width, kLetterWidth * int(series.name.size()));
+  Svg svg(heading, /*left_margin=*/names_width, /*right_margin=*/76);
   double y = 0;
   for (const TablePoint& point : table_of(result)) {
     const bool is_latency =

@@ -89,6 +89,14 @@ BOOST_AUTO_TEST_CASE(what_slows_all_groups_cancels_out) {
   }
 }
 
+// `bench compare` finds a step by its name and its point.
+BOOST_AUTO_TEST_CASE(the_steps_of_a_point_have_different_names) {
+  for (const MeasuredPoint& point : result_of({.has_all_steps = true}, kSteady).points) {
+    const std::vector<Cost> costs = costs_of(point);
+    for (const Cost& cost : costs) BOOST_TEST(std::ranges::count(costs, cost.what, &Cost::what) == 1, cost.what);
+  }
+}
+
 BOOST_AUTO_TEST_CASE(a_named_engine_gets_its_own_sentence) {
   BOOST_TEST(headline_in(result_of({.engine = &pbft::kDescriptor, .outstanding = {1}}, kSteady)).sentence ==
              "Signatures multiply latency by 2.00 (95 % interval: 2.00 to 2.00) for one call at a time.");
