@@ -27,6 +27,8 @@ void expect_result_file(std::string_view option, const std::filesystem::path& fi
 }  // namespace
 
 void ResultFiles::check() const {
+  if (report && is_named_as_picture(*report) && !report->ends_with(".svg"))
+    throw UserError(fmt::format("--report {}: name FILE.html for the page, or FILE.svg for the chart", *report));
   if (report) expect_result_file("--report", *report);
   if (csv) expect_result_file("--csv", *csv);
   if (report && report == csv)

@@ -206,6 +206,7 @@ class Results(ClusterTest):
         self.expect_refusal(["bench", "compare", "a.json", "none.json"], "none.json: cannot be read")
         self.expect_refusal(["bench", "compare", "a.json", "a.json", "--csv", "c.csv"], "--csv", "leave it out")
         self.expect_refusal(["bench", "export", "a.json"], "--report")
+        self.expect_refusal(["bench", "export", "a.json", "--report", "a.png"], "a.png", "FILE.svg")
         self.expect_refusal(["bench", "--csv", "none/a.csv"], "--csv none/a.csv")
 
     def test_a_bad_matrix_or_placement_gets_one_line(self):

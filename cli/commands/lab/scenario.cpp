@@ -157,7 +157,7 @@ void check_outputs(const ScenarioArguments& a) {
     throw UserError("--report would overwrite the scenario; name another file, such as report.html");
   if (is_scenario(a.steps))
     throw UserError("--steps would overwrite the scenario; name another file, such as steps.jsonl");
-  if (std::filesystem::path(a.report).extension() == ".svg")
+  if (is_named_as_picture(a.report))
     throw UserError(
         "--report writes an HTML page; name a file such as report.html, open it, and press \"Save as SVG\"");
   if (!a.report.empty()) check_writable(a.report);

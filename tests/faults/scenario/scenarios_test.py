@@ -214,10 +214,11 @@ class Simulated(ScenarioTest):
         ).stdout
         self.assertEqual((out.count("in term 1"), out.count("view")), (3, 0), out)
 
-    def test_a_report_is_not_written_to_an_svg_file(self):
-        done = play("slots = 3", "--report", "a.svg")
-        self.assertEqual((done.returncode, done.stdout), (2, ""))
-        self.assertRegex(done.stderr, r"\A.*Save as SVG.*\n\Z")
+    def test_a_report_is_not_written_to_a_picture_file(self):
+        for name in ["a.svg", "a.png"]:
+            done = play("slots = 3", "--report", name)
+            self.assertEqual((done.returncode, done.stdout), (2, ""))
+            self.assertRegex(done.stderr, r"\A.*Save as SVG.*\n\Z")
 
     def test_a_mistake_gets_one_line_with_file_line_and_fix(self):
         for flags, table in (([], BAD_FILES), (["--live"], BAD_WHEN_LIVE)):
