@@ -202,6 +202,15 @@ class RunningGroup(ClusterTest):
         endless.send_signal(signal.SIGINT)
         self.assertGreater(json.loads(cluster.finish(endless, expect=None).stdout)["accepted"], 0)
 
+    def test_bench_gives_up_on_a_group_that_falls_silent(self):
+        cluster = self.cluster
+        cluster.launch()
+        bench = cluster.begin("bench", "--outstanding", 8, "--windows", 1000, "--timeout", 2)
+        wait_until(lambda: executed(cluster) > 10, "the benchmark books")
+        with cluster.paused(2, 3):
+            done = cluster.finish(bench, expect=None)
+        self.assertIn("answered no booking within the timeout", done.stdout + done.stderr)
+
     def test_bench_names_an_active_liar(self):
         self.cluster.launch("--fault-injection")
         self.cluster.run("fault", "set", "3=far-behind")
