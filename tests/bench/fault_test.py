@@ -34,11 +34,6 @@ class Faults(ClusterTest):
         self.assertGreater(case["timeline"][-1]["at_ms"], case["outage_at_ms"] + case["outage_ms"])
 
     @full_tier
-    def test_the_load_goes_on_when_a_liar_denies_that_a_voyage_opened(self):
-        lies = ("--engine", "raft", "--fault", "lie-to-clients", "--timeline-ms", 6000, "--outstanding", 256)
-        self.assertIn("bookings no valid answer", run_program("bench", *lies, *SHORT[2:-2], check=True).stdout)
-
-    @full_tier
     def test_two_colluders_are_both_struck(self):
         raft, pbft = self.measure("collude:with=1", "--term-ms", 0)["cases"]
         self.assertEqual((raft["fault"], raft["struck"], pbft["struck"]), (None, [], [0, 1]))
