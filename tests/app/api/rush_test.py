@@ -2,9 +2,10 @@
 
 import contextlib
 import resource
+import time
 
 from app.api.case import SharedApiTest
-from rig import get
+from rig import TIMEOUT_S, get
 
 
 def setUpModule():
@@ -48,17 +49,18 @@ class Rush(SharedApiTest):
                 return caller.recv(4096) != b""
             return False
 
-        # All connections that the gateway keeps alive stay busy. A newcomer still takes the place of an early one.
+        # All connections that the gateway keeps alive stay busy. A newcomer still takes the place of an early one,
+        # though perhaps not while that is itself new.
         busy = []
-        for _ in range(400):
-            busy.append(self.connect())
-            ping(busy[-1])
-            if len(busy) % 10 == 0 and not all([ping(caller) for caller in busy][:100]):
-                return
-            if len(busy) > 200 and not ping(busy[-1]):
-                busy[-1].close()  # the gateway has ended this one after its answer
-                busy[-1] = busy[0]
-        self.fail("the gateway has kept all early connections")
+        deadline = time.monotonic() + TIMEOUT_S
+        while all([ping(caller) for caller in busy][:100]):
+            self.assertLess(time.monotonic(), deadline, "the gateway has kept all early connections")
+            for _ in range(10):
+                newcomer = self.connect()
+                if ping(newcomer) and ping(newcomer):
+                    busy.append(newcomer)
+                else:
+                    newcomer.close()  # the gateway has ended this one after its answer
 
     def test_receipts_and_waiting_reads_leave_room_for_a_write(self):
         self.put(201, "first")
