@@ -34,8 +34,9 @@ struct Quorums {
   ReplicaId in_turn(std::uint64_t turn) const;
   // The index in ids(). The caller guarantees a member.
   std::uint32_t index_of(ReplicaId id) const;
-  // Any so many correct members can decide. An engine that tolerates no fault may depend on each member.
-  std::uint32_t live_quorum() const { return f == 0 ? n : quorum; }
+  // Any so many correct members can decide. An engine that tolerates no fault may depend on each member. The lab's
+  // three PBFT replicas do not: they tolerate no liar, but a crash.
+  std::uint32_t live_quorum() const { return f == 0 && weak == 1 ? n : quorum; }
   // How many matching replies a client waits for.
   std::uint32_t replies_needed() const;
 };

@@ -24,6 +24,10 @@ BOOST_AUTO_TEST_CASE(quorums_of_any_size_intersect_in_a_correct_replica) {
   }
 }
 
+BOOST_AUTO_TEST_CASE(two_of_the_three_replicas_of_the_lab_can_decide) {
+  BOOST_TEST(Quorums::byzantine(3).live_quorum() == 2u);
+}
+
 BOOST_AUTO_TEST_CASE(a_backup_prepares_a_valid_proposal_once_it_is_durable) {
   EngineRig rig(1);
   const BatchPtr b = rig.batch(1);
