@@ -138,7 +138,8 @@ class Compose(Case):
     def test_the_page(self):
         self.check_containers()
         printed = follow("Book, lie and measure")
-        for line in "accepted  booking 8841", "safe: .* 4 stores", ".*convicts replica 0", "pardoned replica 0":
+        conviction = r"(\S+\.bwe: )?convicts replica 0"  # several files are each named
+        for line in "accepted  booking 8841", "safe: .* 4 stores", conviction, "pardoned replica 0":
             self.assertRegex(printed, "(?m)^" + line)
         self.press_the_red_button()
         self.start_again_without_one_volume()
