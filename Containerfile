@@ -10,7 +10,7 @@ COPY scripts/setup scripts/
 COPY scripts/cmake scripts/cmake
 RUN scripts/setup --package-tools
 COPY . .
-RUN package=$(scripts/package) && dpkg-deb --raw-extract "$package" /package
+RUN package=$(scripts/dev/package) && dpkg-deb --raw-extract "$package" /package
 
 FROM ${BASE}
 # The package names the libraries of this Debian release. It also asks for systemd, which a container does not need.

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <cmath>
 
-#include "faults/adversary/strategies.hpp"
+#include "lab/adversary/strategies.hpp"
 
 namespace breakwater::bench {
 

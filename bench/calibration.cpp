@@ -7,7 +7,7 @@
 #include <latch>
 #include <thread>
 
-#include "app/admin/temporary_directory.hpp"
+#include "admin/temporary_directory.hpp"
 #include "core/assert.hpp"
 #include "crypto/keys.hpp"
 #include "crypto/statement.hpp"

@@ -11,12 +11,12 @@
 #include <cstdlib>
 #include <iostream>
 
-#include "app/admin/interrupts.hpp"
-#include "app/node/monitoring/systemd.hpp"
-#include "app/node/os/scheduling.hpp"
+#include "admin/interrupts.hpp"
 #include "breakwater/version.hpp"
 #include "cli/commands/commands.hpp"
 #include "core/text/printable.hpp"
+#include "node/monitoring/systemd.hpp"
+#include "node/os/scheduling.hpp"
 #include "replica/command_failure.hpp"
 #include "sdk/config/cluster_config.hpp"
 #include "sdk/config/cluster_dir.hpp"

@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-#include "app/node/program.hpp"
+#include "node/program.hpp"
 #include "sdk/config/user_error.hpp"
 
 namespace breakwater {

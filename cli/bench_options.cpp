@@ -11,7 +11,7 @@
 #include "cli/replica_arguments.hpp"
 #include "core/text/printable.hpp"
 #include "core/text/whole_number.hpp"
-#include "faults/adversary/strategies.hpp"
+#include "lab/adversary/strategies.hpp"
 #include "net/codec/client.hpp"
 
 namespace breakwater::cli {

@@ -4,14 +4,14 @@
 #include <iostream>
 #include <variant>
 
-#include "app/admin/health/group_status.hpp"
-#include "app/admin/interrupts.hpp"
-#include "app/events/event.hpp"
+#include "admin/health/group_status.hpp"
+#include "admin/interrupts.hpp"
 #include "booking/command_kind.hpp"
 #include "booking/results.hpp"
 #include "cli/output/output.hpp"
 #include "cli/receipt_writer.hpp"
 #include "core/text/plural.hpp"
+#include "node/events/event.hpp"
 #include "sdk/verify/proofs.hpp"
 
 namespace breakwater::cli {

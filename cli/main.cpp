@@ -1,3 +1,3 @@
-#include "app/node/program.hpp"
+#include "node/program.hpp"
 
 int main(int argc, char** argv) { return breakwater::run(argc, argv, breakwater::this_program()); }

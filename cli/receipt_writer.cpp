@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 #include <iostream>
 
-#include "app/admin/stores/proof_file.hpp"
+#include "admin/stores/proof_file.hpp"
 #include "replica/reconfig/proof_envelope.hpp"
 
 namespace breakwater::cli {

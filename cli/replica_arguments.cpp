@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "app/admin/health/group_status.hpp"
+#include "admin/health/group_status.hpp"
 #include "core/text/whole_number.hpp"
 #include "sdk/config/suggested_commands.hpp"
 #include "sdk/config/user_error.hpp"

@@ -6,7 +6,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "app/scenario/shipped.hpp"
+#include "lab/scenario/shipped.hpp"
 #include "sdk/config/user_error.hpp"
 
 namespace breakwater::cli {

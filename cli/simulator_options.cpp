@@ -6,7 +6,7 @@
 
 #include "core/mutant.hpp"
 #include "core/text/whole_number.hpp"
-#include "faults/scenario/mutants.hpp"
+#include "lab/scenario/mutants.hpp"
 #include "sdk/config/user_error.hpp"
 
 namespace breakwater::cli {

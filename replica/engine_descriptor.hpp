@@ -1,5 +1,5 @@
 // Everything that shared code knows about an engine. Each engine defines one descriptor in its own folder, and
-// sdk/engines.hpp registers it. What only the lab needs is in faults/lab_descriptor.hpp.
+// sdk/engines.hpp registers it. What only the lab needs is in lab/lab_descriptor.hpp.
 #pragma once
 
 #include <algorithm>

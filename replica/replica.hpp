@@ -1,5 +1,5 @@
-// replica/ joins an engine, a store and the application. It has no socket and no clock, so both a process (app/node/)
-// and the simulator (faults/sim/) can run it.
+// replica/ joins an engine, a store and the application. It has no socket and no clock, so both a process (node/)
+// and the simulator (lab/sim/) can run it.
 #pragma once
 
 #include <array>

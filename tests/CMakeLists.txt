@@ -1,5 +1,5 @@
 if(CMAKE_UNITY_BUILD_BATCH_SIZE EQUAL 0)
-  set(CMAKE_UNITY_BUILD_BATCH_SIZE 36)  # more would not fit the memory that scripts/jobs allows
+  set(CMAKE_UNITY_BUILD_BATCH_SIZE 36)  # more would not fit the memory that scripts/dev/jobs allows
 endif()
 # With little optimization and no line numbers, the tests compile and link faster. The preset `debug` has line numbers.
 add_compile_options("$<$<CONFIG:RelWithDebInfo>:-Og;-g0>")
@@ -7,7 +7,7 @@ add_link_options($<$<CONFIG:RelWithDebInfo>:-Wl,--strip-debug>)
 
 breakwater_precompile(bw_precompiled_tests <boost/test/unit_test.hpp> <boost/test/data/test_case.hpp>
                       <boost/test/data/monomorphic.hpp> <fstream> <random> <thread>
-                      [["booking/booking_machine.hpp"]] [["faults/sim/run.hpp"]])
+                      [["booking/booking_machine.hpp"]] [["lab/sim/run.hpp"]])
 target_link_libraries(bw_precompiled_tests PUBLIC bw_internal Boost::unit_test_framework)
 add_library(bw_test_main OBJECT support/main.cpp)
 target_link_libraries(bw_test_main PUBLIC bw_internal Boost::unit_test_framework)
@@ -15,7 +15,7 @@ target_precompile_headers(bw_test_main REUSE_FROM bw_precompiled_tests)
 
 # The C++ suites. Each of these folders is a program test_<folder>, and test_unit has all other files *_test.cpp.
 file(GLOB_RECURSE unit_tests CONFIGURE_DEPENDS *_test.cpp)
-foreach(folder pbft faults/sim system/hazards store/disk store/damage formats/codec mutants)
+foreach(folder pbft lab/sim system/hazards store/disk store/damage formats/codec mutants)
   cmake_path(GET folder FILENAME suite)
   file(GLOB sources CONFIGURE_DEPENDS ${folder}/*.cpp ${folder}/*/*_test.cpp)
   add_executable(test_${suite} ${sources})
@@ -62,14 +62,14 @@ foreach(module ${modules})
 endforeach()
 
 # What those modules run or preload, besides the program.
-add_executable(next_program app/reconfig/next_program.cpp)
+add_executable(next_program admin/reconfig/next_program.cpp)
 target_link_libraries(next_program PRIVATE bw_internal breakwater::server)
 add_executable(client_threads sdk/client_threads.cpp)
 target_link_libraries(client_threads PRIVATE breakwater::client)
 add_executable(fixed_leader own_engine/main.cpp)  # docs/own-engine.md
 target_link_libraries(fixed_leader PRIVATE bw_internal breakwater::server ${allocator})
 foreach(source store/disk/preload/failing_sync store/disk/preload/dying_reader store/disk/preload/other_lmdb
-               app/observability/bad_host)
+               admin/health/bad_host)
   cmake_path(GET source FILENAME name)
   add_library(bw_${name} MODULE ${source}.cpp)
   target_link_libraries(bw_${name} PRIVATE ${CMAKE_DL_LIBS})
@@ -99,7 +99,7 @@ foreach(target bw_fuzz test_adversary test_corpus next_program fixed_leader)
   breakwater_optimize(${target} -Og)
 endforeach()
 add_test(NAME corpus COMMAND test_corpus ${CMAKE_CURRENT_SOURCE_DIR}/fuzz/corpus)
-if(BREAKWATER_FUZZERS)  # scripts/fuzz builds and runs it
+if(BREAKWATER_FUZZERS)  # scripts/dev/fuzz builds and runs it
   add_executable(fuzzer fuzz/fuzzer.cpp)
   target_link_libraries(fuzzer PRIVATE bw_fuzz)
   target_link_options(fuzzer PRIVATE -fsanitize=fuzzer)
@@ -108,7 +108,7 @@ endif()
 # Instructions per command, against the committed figure, which holds for one compiler and one set of flags.
 # `prices` compares the worst command of each kind with what its client pays.
 if(CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo")
-  add_test(NAME instructions COMMAND Python3::Interpreter -B ${PROJECT_SOURCE_DIR}/scripts/bench-smoke --build ${PROJECT_BINARY_DIR})
+  add_test(NAME instructions COMMAND Python3::Interpreter -B ${PROJECT_SOURCE_DIR}/scripts/dev/bench-smoke --build ${PROJECT_BINARY_DIR})
   add_executable(price_rows booking/prices/rows.cpp)
   target_link_libraries(price_rows PRIVATE bw_internal breakwater::server ${allocator})
   breakwater_optimize(price_rows -Og)
@@ -117,5 +117,5 @@ if(CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo")
 endif()
 
 # A new build directory knows no durations. The longest suites must start first all the same.
-set_tests_properties(sim hazards unit cli_process observability_verdict system_recipes package_ansible
+set_tests_properties(sim hazards unit cli_process health_verdict system_recipes package_ansible
                      PROPERTIES COST 100)

@@ -13,7 +13,7 @@ jobs:
     runs-on: ubuntu-24.04
     steps:
       - uses: actions/checkout@v4
-      - run: scripts/publish check "$GITHUB_REF_NAME"
+      - run: scripts/dev/publish check "$GITHUB_REF_NAME"
 
   test:
     needs: check
@@ -52,7 +52,7 @@ jobs:
           registry: ghcr.io
           username: ${{ github.actor }}
           password: ${{ github.token }}
-      - run: scripts/publish image "$GITHUB_REF_NAME" "$IMAGE"
+      - run: scripts/dev/publish image "$GITHUB_REF_NAME" "$IMAGE"
 
   publish:
     needs: [archive, image]
@@ -72,6 +72,6 @@ jobs:
           registry: ghcr.io
           username: ${{ github.actor }}
           password: ${{ github.token }}
-      - run: scripts/publish release "$GITHUB_REF_NAME" "$IMAGE"
+      - run: scripts/dev/publish release "$GITHUB_REF_NAME" "$IMAGE"
         env:
           GH_TOKEN: ${{ github.token }}

@@ -5,12 +5,12 @@
 
 #include <future>
 
-#include "app/admin/interrupts.hpp"
-#include "app/admin/process/link_faults.hpp"
-#include "app/admin/stores/cluster_audit.hpp"
-#include "app/events/event.hpp"
+#include "admin/interrupts.hpp"
+#include "admin/stores/cluster_audit.hpp"
 #include "bench/live/case_cluster.hpp"
-#include "faults/adversary/strategies.hpp"
+#include "lab/adversary/strategies.hpp"
+#include "lab/live/link_commands.hpp"
+#include "node/events/event.hpp"
 
 namespace breakwater {
 

@@ -1,7 +1,7 @@
 // A fault in the middle of a load, and the audit after it.
 #pragma once
 
-#include "app/admin/process/live_group.hpp"
+#include "admin/process/live_group.hpp"
 #include "bench/live/load.hpp"
 #include "bench/result.hpp"
 

@@ -3,7 +3,7 @@
 #include <linux/magic.h>
 #include <sys/vfs.h>
 
-#include "app/admin/process/live_group.hpp"
+#include "admin/process/live_group.hpp"
 #include "bench/live/region_links.hpp"
 #include "bench/workload.hpp"
 

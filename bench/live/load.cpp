@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
-#include "app/admin/interrupts.hpp"
-#include "app/admin/process/live_group.hpp"
+#include "admin/interrupts.hpp"
+#include "admin/process/live_group.hpp"
 #include "core/text/plural.hpp"
 #include "sdk/config/key_files.hpp"
 

@@ -4,11 +4,11 @@
 
 #include <cmath>
 
-#include "app/admin/process/link_faults.hpp"
-#include "app/admin/progress.hpp"
-#include "app/node/faults/injected_faults.hpp"
+#include "admin/progress.hpp"
 #include "bench/live/case_cluster.hpp"
 #include "core/text/printable.hpp"
+#include "lab/injection/injected_faults.hpp"
+#include "lab/live/link_commands.hpp"
 
 namespace breakwater {
 

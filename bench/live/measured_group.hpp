@@ -3,7 +3,7 @@
 
 #include <csignal>
 
-#include "app/admin/temporary_directory.hpp"
+#include "admin/temporary_directory.hpp"
 #include "bench/live/attack.hpp"
 #include "bench/live/work_meter.hpp"
 

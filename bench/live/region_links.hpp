@@ -1,8 +1,8 @@
 // Gives the links of running replicas the delays of their regions.
 #pragma once
 
-#include "app/admin/process/link_faults.hpp"
 #include "bench/regions.hpp"
+#include "lab/live/link_commands.hpp"
 
 namespace breakwater {
 

@@ -7,8 +7,8 @@
 #include <set>
 #include <utility>
 
-#include "app/admin/interrupts.hpp"
-#include "app/admin/progress.hpp"
+#include "admin/interrupts.hpp"
+#include "admin/progress.hpp"
 #include "booking/limits.hpp"
 #include "core/text/plural.hpp"
 #include "core/text/whole_number.hpp"

@@ -7,9 +7,9 @@
 #include <numeric>
 #include <random>
 
-#include "app/admin/interrupts.hpp"
-#include "app/node/os/scheduling.hpp"
+#include "admin/interrupts.hpp"
 #include "bench/live/case_cluster.hpp"
+#include "node/os/scheduling.hpp"
 
 namespace breakwater {
 

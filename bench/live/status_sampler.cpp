@@ -1,6 +1,6 @@
 #include "bench/live/status_sampler.hpp"
 
-#include "app/admin/health/group_status.hpp"
+#include "admin/health/group_status.hpp"
 
 namespace breakwater {
 

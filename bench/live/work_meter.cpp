@@ -7,8 +7,8 @@
 #include <fstream>
 #include <thread>
 
-#include "app/admin/interrupts.hpp"
-#include "app/admin/process/live_group.hpp"
+#include "admin/interrupts.hpp"
+#include "admin/process/live_group.hpp"
 
 namespace breakwater {
 

@@ -1,4 +1,4 @@
-// One run of scripts/bench-overload on a fresh group. It prints one line of JSON.
+// One run of scripts/dev/bench-overload on a fresh group. It prints one line of JSON.
 //
 //   bench_overload DIR joined|separate|receipts CLIENTS DESKS TIMEOUT_S SECONDS CALLS_PER_S VOYAGES
 //
@@ -123,7 +123,7 @@ class Callers {
 };
 
 Run run_of(const std::vector<std::string>& words) {
-  if (words.size() != 8) throw std::runtime_error("run scripts/bench-overload, which starts this program");
+  if (words.size() != 8) throw std::runtime_error("run scripts/dev/bench-overload, which starts this program");
   return {.options = {.dir = words[0],
                       .client = {},
                       .timeout = std::chrono::round<std::chrono::milliseconds>(Seconds(std::stod(words[4]))),

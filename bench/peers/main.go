@@ -1,4 +1,4 @@
-// The load of scripts/bench-peers. Each caller books a suite, waits for the answer, and books the next.
+// The load of scripts/dev/bench-peers. Each caller books a suite, waits for the answer, and books the next.
 // It prints the bookings a second, and the median and the 99th percentile of their latencies in milliseconds.
 package main
 

@@ -1,10 +1,10 @@
 // The normal case in one process, without faults, sockets or real signatures. Every run is the same, so
-// scripts/bench-smoke can count its instructions.
+// scripts/dev/bench-smoke can count its instructions.
 #include <iostream>
 
 #include "core/assert.hpp"
 #include "core/text/whole_number.hpp"
-#include "faults/sim/cluster/cluster.hpp"
+#include "lab/sim/cluster/cluster.hpp"
 #include "replica/engine_descriptor.hpp"
 
 using namespace breakwater;

@@ -6,16 +6,16 @@
 #include <iostream>
 #include <ranges>
 
-#include "app/admin/health/health_check.hpp"
-#include "app/admin/progress.hpp"
-#include "app/admin/stores/cluster_audit.hpp"
-#include "app/admin/stores/isolated_read.hpp"
-#include "app/events/event.hpp"
+#include "admin/health/health_check.hpp"
+#include "admin/progress.hpp"
+#include "admin/stores/cluster_audit.hpp"
+#include "admin/stores/isolated_read.hpp"
+#include "audit/convictions.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/output/output.hpp"
 #include "core/text/plural.hpp"
 #include "core/text/printable.hpp"
-#include "sdk/audit/convictions.hpp"
+#include "node/events/event.hpp"
 
 namespace breakwater::cli {
 

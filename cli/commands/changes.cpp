@@ -4,12 +4,12 @@
 #include <memory>
 #include <thread>
 
-#include "app/admin/interrupts.hpp"
-#include "app/admin/progress.hpp"
-#include "app/feed/embedded_learner.hpp"
-#include "app/feed/read_model.hpp"
+#include "admin/interrupts.hpp"
+#include "admin/progress.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/output/output.hpp"
+#include "gateway/feed/embedded_learner.hpp"
+#include "gateway/feed/read_model.hpp"
 #include "sdk/config/cluster_dir.hpp"
 
 namespace breakwater::cli {

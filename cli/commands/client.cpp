@@ -2,8 +2,8 @@
 #include <iostream>
 #include <memory>
 
-#include "app/admin/reconfig/client_change.hpp"
-#include "app/admin/reconfig/key_request.hpp"
+#include "admin/reconfig/client_change.hpp"
+#include "admin/reconfig/key_request.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/output/group_output.hpp"
 

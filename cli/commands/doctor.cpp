@@ -7,14 +7,14 @@
 #include <iostream>
 #include <memory>
 
-#include "app/admin/health/diagnosis.hpp"
-#include "app/admin/health/unfit_volumes.hpp"
-#include "app/admin/stores/proof_file.hpp"
-#include "app/events/event.hpp"
+#include "admin/health/diagnosis.hpp"
+#include "admin/health/unfit_volumes.hpp"
+#include "admin/stores/proof_file.hpp"
 #include "breakwater/version.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/output/status_output.hpp"
 #include "core/text/named_replicas.hpp"
+#include "node/events/event.hpp"
 
 namespace breakwater::cli {
 

@@ -3,11 +3,11 @@
 #include <iostream>
 #include <memory>
 
-#include "app/admin/stores/proof_file.hpp"
-#include "app/events/event.hpp"
+#include "admin/stores/proof_file.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/output/output.hpp"
 #include "core/text/named_replicas.hpp"
+#include "node/events/event.hpp"
 #include "sdk/config/cluster_config.hpp"
 #include "sdk/verify/proofs.hpp"
 

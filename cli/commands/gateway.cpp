@@ -8,20 +8,20 @@
 #include <iostream>
 #include <memory>
 
-#include "app/admin/health/group_status.hpp"
-#include "app/admin/interrupts.hpp"
-#include "app/admin/reconfig/published_file.hpp"
-#include "app/gateway/api/booking_api.hpp"
-#include "app/gateway/certificate_monitor.hpp"
-#include "app/gateway/dashboard/page.hpp"
-#include "app/gateway/dashboard/status_poller.hpp"
-#include "app/gateway/monitoring.hpp"
-#include "app/gateway/routes.hpp"
-#include "app/node/monitoring/log_queue.hpp"
-#include "app/node/monitoring/systemd.hpp"
-#include "app/node/os/scheduling.hpp"
+#include "admin/health/group_status.hpp"
+#include "admin/interrupts.hpp"
+#include "admin/reconfig/published_file.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/output/output.hpp"
+#include "gateway/api/booking_api.hpp"
+#include "gateway/certificate_monitor.hpp"
+#include "gateway/dashboard/page.hpp"
+#include "gateway/dashboard/status_poller.hpp"
+#include "gateway/monitoring.hpp"
+#include "gateway/routes.hpp"
+#include "node/monitoring/log_queue.hpp"
+#include "node/monitoring/systemd.hpp"
+#include "node/os/scheduling.hpp"
 #include "store/files/durable_tree.hpp"
 
 namespace breakwater::cli {

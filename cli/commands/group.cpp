@@ -3,12 +3,12 @@
 #include <iostream>
 #include <memory>
 
-#include "app/admin/reconfig/client_change.hpp"
-#include "app/admin/reconfig/data_dirs.hpp"
-#include "app/admin/reconfig/group_change.hpp"
-#include "app/admin/reconfig/key_request.hpp"
-#include "app/admin/reconfig/resume_file.hpp"
-#include "app/admin/stores/proof_file.hpp"
+#include "admin/reconfig/client_change.hpp"
+#include "admin/reconfig/data_dirs.hpp"
+#include "admin/reconfig/group_change.hpp"
+#include "admin/reconfig/key_request.hpp"
+#include "admin/reconfig/resume_file.hpp"
+#include "admin/stores/proof_file.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/output/group_output.hpp"
 #include "crypto/hash/digest.hpp"

@@ -2,9 +2,9 @@
 #include <fmt/format.h>
 #include <iostream>
 
-#include "app/admin/health/group_status.hpp"
-#include "app/admin/reconfig/discovery.hpp"
-#include "app/admin/reconfig/key_request.hpp"
+#include "admin/health/group_status.hpp"
+#include "admin/reconfig/discovery.hpp"
+#include "admin/reconfig/key_request.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/output/group_output.hpp"
 #include "core/text/plural.hpp"

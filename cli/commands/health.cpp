@@ -2,14 +2,14 @@
 #include <iostream>
 #include <memory>
 
-#include "app/admin/health/conflict_search.hpp"
-#include "app/admin/health/diagnosis.hpp"
-#include "app/admin/process/process.hpp"
-#include "app/node/last_error.hpp"
-#include "app/node/monitoring/health.hpp"
+#include "admin/health/conflict_search.hpp"
+#include "admin/health/diagnosis.hpp"
+#include "admin/process/process.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/output/output.hpp"
 #include "core/text/printable.hpp"
+#include "node/last_error.hpp"
+#include "node/monitoring/health.hpp"
 #include "sdk/config/cluster_dir.hpp"
 #include "sdk/config/key_files.hpp"
 

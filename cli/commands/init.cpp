@@ -6,10 +6,10 @@
 #include <memory>
 #include <thread>
 
-#include "app/admin/init.hpp"
-#include "app/admin/interrupts.hpp"
-#include "app/admin/process/hosts.hpp"
-#include "app/admin/reconfig/key_request.hpp"
+#include "admin/init.hpp"
+#include "admin/interrupts.hpp"
+#include "admin/process/hosts.hpp"
+#include "admin/reconfig/key_request.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/output/output.hpp"
 #include "core/text/plural.hpp"

@@ -3,12 +3,12 @@
 #include <iostream>
 #include <memory>
 
-#include "app/admin/process/process.hpp"
-#include "app/admin/stores/isolated_read.hpp"
-#include "app/admin/stores/store_files.hpp"
+#include "admin/process/process.hpp"
+#include "admin/stores/isolated_read.hpp"
+#include "admin/stores/store_files.hpp"
+#include "audit/history.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/output/output.hpp"
-#include "sdk/audit/history.hpp"
 #include "sdk/verify/proofs.hpp"
 #include "store/wal/store_guard.hpp"
 

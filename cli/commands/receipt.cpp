@@ -4,7 +4,7 @@
 #include <iostream>
 #include <memory>
 
-#include "app/admin/stores/proof_file.hpp"
+#include "admin/stores/proof_file.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/output/output.hpp"
 #include "core/quorum.hpp"

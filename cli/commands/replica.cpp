@@ -3,14 +3,14 @@
 #include <iostream>
 #include <memory>
 
-#include "app/admin/reconfig/client_change.hpp"
-#include "app/admin/reconfig/first_start.hpp"
-#include "app/admin/stores/supported_lmdb.hpp"
-#include "app/node/os/signals.hpp"
-#include "app/node/replica_process.hpp"
+#include "admin/reconfig/client_change.hpp"
+#include "admin/reconfig/first_start.hpp"
+#include "admin/stores/supported_lmdb.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/output/group_output.hpp"
 #include "cli/replica_arguments.hpp"
+#include "node/os/signals.hpp"
+#include "node/replica_process.hpp"
 #include "sdk/config/host_name.hpp"
 #include "sdk/config/key_files.hpp"
 #include "store/files/durable_tree.hpp"

@@ -1,13 +1,13 @@
 // group restore plan, sign, apply: found a new group from exports.
-#include "app/admin/backup/restore.hpp"
+#include "admin/backup/restore.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <iostream>
 #include <memory>
 
-#include "app/admin/process/hosts.hpp"
-#include "app/admin/reconfig/key_request.hpp"
+#include "admin/process/hosts.hpp"
+#include "admin/reconfig/key_request.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/output/group_output.hpp"
 #include "core/text/plural.hpp"

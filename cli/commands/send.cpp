@@ -3,7 +3,7 @@
 #include <iostream>
 #include <memory>
 
-#include "app/admin/interrupts.hpp"
+#include "admin/interrupts.hpp"
 #include "cli/booking_request.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/output/output.hpp"

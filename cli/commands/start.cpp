@@ -4,18 +4,18 @@
 #include <memory>
 #include <thread>
 
-#include "app/admin/file_lock.hpp"
-#include "app/admin/init.hpp"
-#include "app/admin/interrupts.hpp"
-#include "app/admin/process/hosts.hpp"
-#include "app/admin/process/link_faults.hpp"
-#include "app/admin/process/start.hpp"
-#include "app/admin/stores/supported_lmdb.hpp"
+#include "admin/file_lock.hpp"
+#include "admin/init.hpp"
+#include "admin/interrupts.hpp"
+#include "admin/process/hosts.hpp"
+#include "admin/process/start.hpp"
+#include "admin/stores/supported_lmdb.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/output/output.hpp"
 #include "cli/replica_arguments.hpp"
 #include "core/text/named_replicas.hpp"
-#include "faults/adversary/strategies.hpp"
+#include "lab/adversary/strategies.hpp"
+#include "lab/live/link_commands.hpp"
 #include "sdk/client/client_proxy.hpp"
 #include "sdk/config/key_files.hpp"
 

@@ -3,9 +3,9 @@
 #include <iostream>
 #include <memory>
 
-#include "app/admin/process/hosts.hpp"
-#include "app/admin/process/process.hpp"
-#include "app/admin/process/stop.hpp"
+#include "admin/process/hosts.hpp"
+#include "admin/process/process.hpp"
+#include "admin/process/stop.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/output/output.hpp"
 #include "core/text/named_replicas.hpp"

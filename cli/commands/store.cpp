@@ -4,15 +4,15 @@
 #include <iostream>
 #include <memory>
 
-#include "app/admin/ownership.hpp"
-#include "app/admin/stores/isolated_read.hpp"
-#include "app/admin/stores/store_copy.hpp"
-#include "app/admin/stores/store_files.hpp"
+#include "admin/ownership.hpp"
+#include "admin/stores/isolated_read.hpp"
+#include "admin/stores/store_copy.hpp"
+#include "admin/stores/store_files.hpp"
+#include "audit/store_report.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/output/output.hpp"
 #include "core/text/plural.hpp"
 #include "core/text/printable.hpp"
-#include "sdk/audit/store_report.hpp"
 #include "store/lmdb/blank_store.hpp"
 #include "store/repair.hpp"
 #include "store/wal/store_guard.hpp"

@@ -3,14 +3,14 @@
 #include <iostream>
 #include <memory>
 
-#include "app/admin/backup/backup.hpp"
-#include "app/admin/backup/export_store.hpp"
-#include "app/admin/stores/isolated_read.hpp"
-#include "app/node/os/clocks.hpp"
+#include "admin/backup/backup.hpp"
+#include "admin/backup/export_store.hpp"
+#include "admin/stores/isolated_read.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/output/output.hpp"
 #include "core/text/plural.hpp"
 #include "core/text/printable.hpp"
+#include "node/os/clocks.hpp"
 
 namespace breakwater::cli {
 

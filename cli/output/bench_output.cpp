@@ -5,10 +5,10 @@
 #include <algorithm>
 #include <iostream>
 
-#include "app/events/event.hpp"
 #include "bench/headline.hpp"
 #include "bench/report/figure.hpp"
 #include "bench/report/table.hpp"
+#include "node/events/event.hpp"
 
 namespace breakwater::cli {
 

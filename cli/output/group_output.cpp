@@ -3,12 +3,12 @@
 #include <fmt/format.h>
 #include <iostream>
 
-#include "app/admin/reconfig/data_dirs.hpp"
-#include "app/admin/reconfig/discovery.hpp"
-#include "app/admin/reconfig/key_request.hpp"
-#include "app/events/event.hpp"
+#include "admin/reconfig/data_dirs.hpp"
+#include "admin/reconfig/discovery.hpp"
+#include "admin/reconfig/key_request.hpp"
 #include "core/text/plural.hpp"
 #include "core/text/printable.hpp"
+#include "node/events/event.hpp"
 #include "sdk/config/key_files.hpp"
 
 namespace breakwater::cli {

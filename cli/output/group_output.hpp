@@ -1,7 +1,7 @@
 // What the commands `group` and `client` print, and how they end.
 #pragma once
 
-#include "app/admin/reconfig/operator_session.hpp"
+#include "admin/reconfig/operator_session.hpp"
 #include "cli/app.hpp"
 #include "cli/output/output.hpp"
 

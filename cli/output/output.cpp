@@ -7,11 +7,11 @@
 #include <ctime>
 #include <iostream>
 
-#include "app/gateway/api/responses.hpp"
 #include "booking/command_kind.hpp"
 #include "booking/fields.hpp"
 #include "core/sessions/request_number.hpp"
 #include "core/text/printable.hpp"
+#include "gateway/api/responses.hpp"
 #include "replica/reconfig/commands.hpp"
 #include "sdk/verify/proofs.hpp"
 

@@ -4,11 +4,11 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 
+#include "audit/audit.hpp"
 #include "breakwater/booking.hpp"
 #include "breakwater/server.hpp"
 #include "core/sessions/call.hpp"
 #include "crypto/clients.hpp"
-#include "sdk/audit/audit.hpp"
 
 namespace breakwater::cli {
 

@@ -6,14 +6,14 @@
 #include <algorithm>
 #include <iostream>
 
-#include "app/admin/progress.hpp"
-#include "app/events/event.hpp"
-#include "app/scenario/report.hpp"
+#include "admin/progress.hpp"
 #include "cli/output/whole_file.hpp"
 #include "core/text/named_replicas.hpp"
 #include "core/text/plural.hpp"
-#include "faults/adversary/client_names.hpp"
-#include "faults/scenario/file.hpp"
+#include "lab/adversary/client_names.hpp"
+#include "lab/pages/report.hpp"
+#include "lab/scenario/file.hpp"
+#include "node/events/event.hpp"
 #include "sdk/config/user_error.hpp"
 
 namespace breakwater::cli {

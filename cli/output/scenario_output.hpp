@@ -4,8 +4,8 @@
 #include <filesystem>
 
 #include "cli/output/output.hpp"
-#include "faults/scenario/play.hpp"
-#include "faults/scenario/shrink.hpp"
+#include "lab/scenario/play.hpp"
+#include "lab/scenario/shrink.hpp"
 
 namespace breakwater::cli {
 

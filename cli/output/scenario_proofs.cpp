@@ -6,10 +6,10 @@
 #include <cctype>
 #include <iostream>
 
-#include "app/admin/stores/cluster_audit.hpp"
-#include "app/admin/stores/proof_file.hpp"
-#include "app/scenario/live_testbed.hpp"
+#include "admin/stores/cluster_audit.hpp"
+#include "admin/stores/proof_file.hpp"
 #include "core/text/plural.hpp"
+#include "lab/live/live_testbed.hpp"
 #include "sdk/config/suggested_commands.hpp"
 #include "sdk/config/user_error.hpp"
 

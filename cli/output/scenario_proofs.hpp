@@ -2,7 +2,7 @@
 #pragma once
 
 #include "cli/output/output.hpp"
-#include "faults/scenario/play.hpp"
+#include "lab/scenario/play.hpp"
 
 namespace breakwater::cli {
 

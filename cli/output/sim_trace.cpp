@@ -4,9 +4,9 @@
 
 #include <fstream>
 
-#include "app/events/event.hpp"
-#include "app/scenario/sim_tracer.hpp"
-#include "faults/scenario/simulate.hpp"
+#include "lab/pages/sim_tracer.hpp"
+#include "lab/scenario/simulate.hpp"
+#include "node/events/event.hpp"
 #include "sdk/config/user_error.hpp"
 #include "store/files/durable_tree.hpp"
 

@@ -3,7 +3,7 @@
 
 #include <filesystem>
 
-#include "faults/sim/plan/plan.hpp"
+#include "lab/sim/plan/plan.hpp"
 
 namespace breakwater::cli {
 

@@ -3,11 +3,11 @@
 #include <fmt/format.h>
 #include <algorithm>
 
-#include "app/admin/process/hosts.hpp"
-#include "app/admin/process/process.hpp"
-#include "app/events/event.hpp"
-#include "app/node/faults/injected_faults.hpp"
+#include "admin/process/hosts.hpp"
+#include "admin/process/process.hpp"
 #include "core/text/named_replicas.hpp"
+#include "lab/injection/injected_faults.hpp"
+#include "node/events/event.hpp"
 
 namespace breakwater::cli {
 

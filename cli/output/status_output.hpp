@@ -3,7 +3,7 @@
 
 #include <ostream>
 
-#include "app/admin/health/diagnosis.hpp"
+#include "admin/health/diagnosis.hpp"
 #include "cli/output/output.hpp"
 
 namespace breakwater::cli {

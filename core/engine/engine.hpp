@@ -1,5 +1,5 @@
 // core/ holds what all engines share. This file is their contract: inputs go in, effects come out.
-// replica/ joins an engine to a store and an application. app/node/ runs that as a process, with sockets and clocks.
+// replica/ joins an engine to a store and an application. node/ runs that as a process, with sockets and clocks.
 //
 // "OSDI '99" is Castro & Liskov, "Practical Byzantine Fault Tolerance". "Dissertation" is Ongaro, "Consensus: Bridging
 // Theory and Practice" (2014). A Raft term is a ViewNumber, and a Raft index is a SequenceNumber.

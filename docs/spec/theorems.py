@@ -52,7 +52,7 @@ def restore_keeps_decisions(survivors: Signers, r: Replica, n: Slot):
     """A restore from enough survivors chooses each decided batch, whatever other exports it gets.
 
     A survivor has a prepared certificate for that batch. Nobody, not even a liar, can show one for another batch from
-    the same or a higher view. sdk/audit/export/survivors.cpp decides who counts.
+    the same or a higher view. audit/export/survivors.cpp decides who counts.
     """
     return not are_enough(survivors) or all(
         any(has_certificate(s, v, n, d) and is_unrivalled(v, n, d) for s in members[survivors] for v in View)

@@ -39,8 +39,8 @@ struct StatusReport {
 
   // Only if the query asked for the digest:
   Digest state_digest;                          // of the state after `executed`
-  std::map<std::string, std::string> settings;  // see app/node/monitoring/shared_settings.hpp
-  // A replica with injected faults always adds those to `settings`; see app/node/faults/injected_faults.hpp.
+  std::map<std::string, std::string> settings;  // see node/monitoring/shared_settings.hpp
+  // A replica with injected faults always adds those to `settings`; see lab/injection/injected_faults.hpp.
 
   std::set<ReplicaId> suspects, with_other_settings;
   std::set<ReplicaId> silent_peers;                   // for some seconds
@@ -63,7 +63,7 @@ struct StatusReport {
 
   RequestNumber last_request;     // the asker's session continues above this position
   std::uint64_t first_event = 0;  // it changes with a restart
-  std::string events;             // unchecked lines of app/events/event.hpp
+  std::string events;             // unchecked lines of node/events/event.hpp
 
   bool has_host_problem() const { return cause == WaitCause::descriptors || cause == WaitCause::host; }
   bool fetches_state() const { return cause == WaitCause::state_transfer; }

@@ -61,7 +61,7 @@ if(CMAKE_UNITY_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   add_compile_options(-Wno-subobject-linkage)  # it mistakes the grouped files for headers
 endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  # The compiler collects its garbage less often. That saves a tenth of its time, and fits the memory that scripts/jobs
+  # The compiler collects its garbage less often. That saves a tenth of its time, and fits the memory that scripts/dev/jobs
   # allows for a job.
   add_compile_options(--param=ggc-min-heapsize=524288)
 endif()

@@ -1,4 +1,4 @@
-# The tools of scripts/lint for everything but C++. `scripts/setup --lint-tools` installs them in build/tools/lint.
+# The tools of scripts/dev/lint for everything but C++. `scripts/setup --lint-tools` installs them in build/tools/lint.
 # Each is one program that needs only the system's C libraries, so none needs its dependencies from conda-forge.
 # Write each package as NAME==VERSION: the scripts read only such lines.
 channels:

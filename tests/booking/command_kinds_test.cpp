@@ -3,7 +3,7 @@
 #include <set>
 #include <utility>
 
-#include "faults/sim/plan/plan.hpp"
+#include "lab/sim/plan/plan.hpp"
 #include "tests/support/sample_commands.hpp"
 
 namespace breakwater::booking::command_kinds_test {
@@ -60,7 +60,7 @@ BOOST_AUTO_TEST_CASE(the_simulator_sends_each_kind) {
   }
   for (const Command& command : sample_commands()) {
     BOOST_TEST(planned.contains(describe_kind(command).number),
-               "faults/sim/plan/plan.cpp never sends " << kind_of(command));
+               "lab/sim/plan/plan.cpp never sends " << kind_of(command));
   }
 }
 

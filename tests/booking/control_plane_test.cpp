@@ -7,8 +7,8 @@
 #include <random>
 
 #include <fmt/format.h>
+#include "audit/models/fencing.hpp"
 #include "booking/booking_machine.hpp"
-#include "sdk/audit/models/fencing.hpp"
 #include "tests/support/occupied_suites.hpp"
 
 namespace breakwater::booking::control_plane_test {

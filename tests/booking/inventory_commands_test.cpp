@@ -1,11 +1,11 @@
 // The commands of a booking site, against the audit's own models, across checkpoints.
 #include <boost/test/unit_test.hpp>
 
+#include "audit/models/occupancy.hpp"
+#include "audit/models/permissions.hpp"
 #include "booking/booking_machine.hpp"
 #include "booking/results.hpp"
-#include "faults/sim/plan/plan_commands.hpp"
-#include "sdk/audit/models/occupancy.hpp"
-#include "sdk/audit/models/permissions.hpp"
+#include "lab/sim/plan/plan_commands.hpp"
 #include "tests/support/occupied_suites.hpp"
 
 namespace breakwater::booking::inventory_commands_test {

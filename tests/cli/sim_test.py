@@ -1,4 +1,4 @@
-"""The simulator's command line. Its findings are tested in tests/faults/sim/."""
+"""The simulator's command line. Its findings are tested in tests/lab/sim/."""
 
 import json
 import pathlib

@@ -13,7 +13,7 @@ DECLARATION = re.compile(r'"--[a-z-]+,(--[a-z-]+)"')
 REPLACED_LIARS = [r"fault set (?:\d+|ID|primary|leader) +(?:{0})\b", r"--byzantine[ =](?:{0})\b"]
 MAY_HAVE_REPLACED_SPELLINGS = {
     "CHANGELOG.md",
-    "scripts/kubernetes/group",  # its pods may still run version 2.0.0
+    "deploy/kubernetes/group",  # its pods may still run version 2.0.0
 }
 
 

@@ -7,12 +7,12 @@ import struct
 import tempfile
 import tomllib
 
-from app.observability.browser import Browser
 from formats.forger import listed
 from formats.receipt_page import verdicts_of_page
 from formats.verifier import Reader, Refused, Verifier
 from formats.write_proofs import write_proofs
 from rig import ROOT, ClusterTest, Gateway, full_tier, get, needs, run_program
+from rig.browser import Browser
 
 ADVICE = "add it to tests/formats/write_proofs.py, and run that"
 NO_CHANGES = {"--help", "--dir", "--json", "--timeout", "--as", "--dry-run", "show", "approve", "cancel", "request"}

@@ -1,9 +1,9 @@
 // Fuzz targets for files: a store file, page by page, and a checkpoint file.
 #include <algorithm>
 
+#include "audit/export/export_file.hpp"
 #include "core/assert.hpp"
 #include "crypto/hash/digest.hpp"
-#include "sdk/audit/export/export_file.hpp"
 #include "store/lmdb/lmdb_check.hpp"
 #include "tests/fuzz/targets.hpp"
 

@@ -1,6 +1,7 @@
 // The seeds of the committed corpus. `test_corpus --rewrite` writes them next to the inputs that fuzzing found.
 #include <fmt/format.h>
 
+#include "audit/export/export_file.hpp"
 #include "booking/booking_machine.hpp"
 #include "core/sessions/sessions.hpp"
 #include "crypto/batch.hpp"
@@ -10,7 +11,6 @@
 #include "pbft/evidence/evidence.hpp"
 #include "replica/call_table.hpp"
 #include "replica/reconfig/codec/codec.hpp"
-#include "sdk/audit/export/export_file.hpp"
 #include "sdk/config/cluster_config.hpp"
 #include "store/lmdb/lmdb_check.hpp"
 #include "store/lmdb/lmdb_disk.hpp"

@@ -3,7 +3,7 @@
 
 #include "bench/live/trace_file.hpp"
 #include "core/assert.hpp"
-#include "faults/scenario/file.hpp"
+#include "lab/scenario/file.hpp"
 #include "sdk/config/cluster_config.hpp"
 #include "sdk/config/user_error.hpp"
 #include "tests/fuzz/targets.hpp"

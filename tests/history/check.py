@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks a history that scripts/torture has saved, and explains what is wrong with it.
+"""Checks a history that scripts/dev/torture has saved, and explains what is wrong with it.
 
 Exit code: 0 if the history is legal, 1 if it is illegal, 2 if the file cannot be read, 3 if the search gave up.
 """
@@ -147,7 +147,7 @@ def main():
     try:
         history = History.load(options.file)
     except (OSError, ValueError, KeyError, TypeError) as error:
-        parser.exit(2, f"{options.file} cannot be read ({error}); name a history that scripts/torture has saved\n")
+        parser.exit(2, f"{options.file} cannot be read ({error}); name a history that scripts/dev/torture has saved\n")
     report = check(history, options.max_configurations)
     print(f"{report.text}\n{report.verdict}: {len(history.calls)} calls".lstrip())
     return {"legal": 0, "illegal": 1, "undecided": 3}[report.verdict]

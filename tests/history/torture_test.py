@@ -1,4 +1,4 @@
-"""Short runs of scripts/torture."""
+"""Short runs of scripts/dev/torture."""
 
 import json
 import os
@@ -17,7 +17,7 @@ class Torture(ClusterTest):
         )
 
     def expect_legal(self, *words):
-        summary = json.loads(self.run_script("scripts/torture", "--minutes", 0.05, "--parallel", 2, *words).stdout)
+        summary = json.loads(self.run_script("scripts/dev/torture", "--minutes", 0.05, "--parallel", 2, *words).stdout)
         self.assertGreater(summary["calls"], 0)
         self.assertEqual(summary["faults"]["disaster"], 1)
 
@@ -29,7 +29,7 @@ class Torture(ClusterTest):
 
     def test_it_fails_without_keys_and_saves_the_history(self):
         said = self.run_script(
-            "scripts/torture",
+            "scripts/dev/torture",
             "--calls",
             5000,
             "--parallel",

@@ -5,7 +5,7 @@ import os
 
 from rig import ROOT, ClusterTest, run_program
 
-ATTACK = ROOT / "faults/scenario/attacks/commit_then_view_change.toml"
+ATTACK = ROOT / "lab/scenario/attacks/commit_then_view_change.toml"
 
 
 def run_under(mutant, *words):

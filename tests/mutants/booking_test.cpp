@@ -1,7 +1,7 @@
 // Directed scenarios for mutants of the booking rules that no seed catches.
 #include <boost/test/unit_test.hpp>
 
-#include "faults/pbft/oracles.hpp"
+#include "lab/pbft/oracles.hpp"
 #include "tests/mutants/fixture.hpp"
 
 namespace breakwater::testing::booking_test {

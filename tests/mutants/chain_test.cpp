@@ -1,5 +1,5 @@
 // The directed scenarios for the mutants of configurations.
-#include "faults/sim/cluster/rosters.hpp"
+#include "lab/sim/cluster/rosters.hpp"
 #include "tests/support/reconfig_cluster.hpp"
 
 namespace breakwater::testing::chain_test {

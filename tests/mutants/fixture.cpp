@@ -3,9 +3,9 @@
 #include <boost/test/unit_test.hpp>
 #include <cstdlib>
 
-#include "app/events/step_recorder.hpp"
-#include "app/scenario/steps.hpp"
-#include "faults/sim/cluster/rosters.hpp"
+#include "lab/scenario/steps.hpp"
+#include "lab/sim/cluster/rosters.hpp"
+#include "node/events/step_recorder.hpp"
 #include "tests/support/pbft_config.hpp"
 
 namespace breakwater::testing {

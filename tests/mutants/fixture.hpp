@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "faults/sim/cluster/cluster.hpp"
+#include "lab/sim/cluster/cluster.hpp"
 #include "pbft/messages.hpp"
 
 namespace breakwater::testing {

@@ -1,4 +1,4 @@
-// The checks that Fixture adds to the oracles of faults/sim/. They work from first principles, not with the engine's
+// The checks that Fixture adds to the oracles of lab/sim/. They work from first principles, not with the engine's
 // own rules.
 #include <fmt/format.h>
 

@@ -1,7 +1,7 @@
 // Directed scenarios for mutants of what proofs prove.
 #include <boost/test/unit_test.hpp>
 
-#include "faults/sim/run.hpp"
+#include "lab/sim/run.hpp"
 #include "tests/mutants/fixture.hpp"
 #include "tests/support/audit_rig.hpp"
 

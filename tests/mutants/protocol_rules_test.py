@@ -71,7 +71,7 @@ class Attacked(LabTest):
     def check_pairs(self, pairs, *flags):
         for attack, mutant in pairs:
             with self.subTest(attack, mutant=mutant):
-                text = (ROOT / f"faults/scenario/attacks/{attack.replace('-', '_')}.toml").read_text(encoding="utf-8")
+                text = (ROOT / f"lab/scenario/attacks/{attack.replace('-', '_')}.toml").read_text(encoding="utf-8")
                 verdict = self.play(text, "--mutant", mutant, *flags)
                 if f"# Mutant: {mutant} makes it stall" in text:
                     self.assertEqual((verdict["safe"], verdict["stalled"]), (True, True), verdict)
@@ -82,7 +82,7 @@ class Attacked(LabTest):
                 self.assertLessEqual(set(verdict["convicted"]), set(tomllib.loads(text).get("byzantine", [])))
 
     def test_the_document_pairs_attacks_only_with_rules_of_the_protocol(self):
-        files = ROOT.glob("faults/scenario/attacks/*.toml")
+        files = ROOT.glob("lab/scenario/attacks/*.toml")
         self.assertEqual(len(PAIRS), sum(file.read_text(encoding="utf-8").count("\n# Mutant: ") for file in files))
         self.assertLessEqual({mutant for _, mutant in PAIRS}, set(protocol_rules()))
 

@@ -1,5 +1,5 @@
 // Directed scenarios for the mutants of Raft. Each case is named after its mutant. It passes without a mutant. With its
-// mutant, an oracle of the simulator (faults/raft/oracles.hpp) objects. The engines are real, but the test
+// mutant, an oracle of the simulator (lab/raft/oracles.hpp) objects. The engines are real, but the test
 // drives every step: a tick, or the messages of one link.
 #include <fmt/format.h>
 
@@ -9,7 +9,7 @@
 
 #include "crypto/authenticator.hpp"
 #include "crypto/batch.hpp"
-#include "faults/raft/oracles.hpp"
+#include "lab/raft/oracles.hpp"
 #include "raft/engine.hpp"
 
 namespace breakwater::testing::raft_test {

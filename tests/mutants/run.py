@@ -138,7 +138,7 @@ def problems_of_attacks(build, chosen):
         found = json.loads(done.stdout)
         return "unsafe" if not found["safe"] else "stall" if not found["live"] else "safe and live"
 
-    for attack in sorted(ROOT.glob("faults/scenario/attacks/*.toml")):
+    for attack in sorted(ROOT.glob("lab/scenario/attacks/*.toml")):
         for line in re.findall(r"(?m)^# Mutant: .*", attack.read_text(encoding="utf-8")):
             named = re.match(r"# Mutant: (\S+) makes it (unsafe|stall)\b", line)
             if not named:

@@ -6,8 +6,8 @@
 #include <filesystem>
 #include <utility>
 
-#include "app/node/os/scheduling.hpp"
 #include "net/transport/limits.hpp"
+#include "node/os/scheduling.hpp"
 #include "tests/support/transport_rig.hpp"
 
 namespace breakwater::link_test {

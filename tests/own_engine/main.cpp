@@ -1,6 +1,6 @@
 // The whole program `breakwater`, with one more engine (docs/own-engine.md).
-#include "app/node/program.hpp"
-#include "faults/lab_descriptor.hpp"
+#include "lab/lab_descriptor.hpp"
+#include "node/program.hpp"
 #include "replica/reconfig/chain.hpp"
 #include "sdk/engines.hpp"
 #include "tests/own_engine/engine.hpp"

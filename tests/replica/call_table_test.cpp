@@ -3,11 +3,11 @@
 
 #include <boost/test/unit_test.hpp>
 
+#include "audit/models/calls.hpp"
 #include "core/random.hpp"
 #include "crypto/batch.hpp"
 #include "replica/application.hpp"
 #include "replica/leaf_keys.hpp"
-#include "sdk/audit/models/calls.hpp"
 #include "store/layout.hpp"
 
 namespace breakwater::call_table_test {

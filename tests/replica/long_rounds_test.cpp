@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <boost/test/unit_test.hpp>
 
-#include "faults/sim/cluster/cluster.hpp"
+#include "lab/sim/cluster/cluster.hpp"
 #include "tests/support/install_counter.hpp"
 
 namespace breakwater::long_rounds_test {

@@ -3,7 +3,7 @@
 
 #include "crypto/batch.hpp"
 #include "crypto/hash/merkle.hpp"
-#include "faults/sim/cluster/cluster.hpp"
+#include "lab/sim/cluster/cluster.hpp"
 #include "pbft/messages.hpp"
 #include "store/memory_disk.hpp"
 #include "tests/support/idle_engine.hpp"

@@ -4,7 +4,7 @@
 #include <boost/test/unit_test.hpp>
 #include <future>
 
-#include "app/admin/init.hpp"
+#include "admin/init.hpp"
 #include "tests/support/scratch.hpp"
 
 namespace breakwater::client_test {

@@ -1,5 +1,5 @@
 // Uses one client from many threads, in each way that <breakwater/client.hpp> allows:  client_threads DIR
-// The group in DIR must have the voyage V with suites of class C. ThreadSanitizer watches this in `scripts/soak`.
+// The group in DIR must have the voyage V with suites of class C. ThreadSanitizer watches this in `scripts/dev/soak`.
 #include <atomic>
 #include <breakwater/client.hpp>
 #include <iostream>

@@ -201,7 +201,7 @@ def run(chosen, shows_runs):
 
 
 def main():
-    parser = argparse.ArgumentParser(prog="scripts/prove", description=__doc__)
+    parser = argparse.ArgumentParser(prog="scripts/dev/prove", description=__doc__)
     parser.add_argument(
         "--only", default="", metavar="TEXT", help="only the checks whose name or heading contains this text"
     )
@@ -228,7 +228,7 @@ def main():
         if options.smt:
             return proof.write_obligations(options.smt)
     except (proof.SpecificationError, OSError) as error:
-        parser.exit(2, f"scripts/prove: {error}\n")
+        parser.exit(2, f"scripts/dev/prove: {error}\n")
     chosen = {
         heading: some
         for heading, checks in sections(options).items()

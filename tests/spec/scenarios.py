@@ -32,7 +32,8 @@ def scenario(title, engine, group, steps):
     # The two sides never hear each other. Raft's followers do not anyway.
     apart = f'\n[[rule]]\nfrom = {first + second}\nto = {first + second}\naction = "drop"\n' if engine == "pbft" else ""
     heading = (
-        f"Written by scripts/prove, from a run of pbft.py with {group.replicas} replicas and quorums of {group.quorum}:"
+        "Written by scripts/dev/prove, from a run of pbft.py "
+        f"with {group.replicas} replicas and quorums of {group.quorum}:"
     )
     return (
         "".join(f"# {line}\n" for line in [heading, *(f"  {describe(step)}" for step in steps)])

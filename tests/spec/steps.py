@@ -282,7 +282,7 @@ def files_in(paths):
 
 def main():
     parser = argparse.ArgumentParser(
-        "scripts/check-steps", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
+        "scripts/dev/check-steps", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
     )
     parser.add_argument(
         "path", nargs="+", type=pathlib.Path, help="a file of steps, or a directory with such files, named *.jsonl"
@@ -302,11 +302,11 @@ def main():
                 if done % 500 == 0:
                     print(f"  ... {done:,} of {len(files):,} runs", file=sys.stderr)
     except (ValueError, proof.SpecificationError) as error:
-        print(f"scripts/check-steps: {error}", file=sys.stderr)
+        print(f"scripts/dev/check-steps: {error}", file=sys.stderr)
         return 2
     if not actions and not rejected:
         print(
-            "scripts/check-steps: there is no step of a correct PBFT replica; record a run of PBFT with --steps",
+            "scripts/dev/check-steps: there is no step of a correct PBFT replica; record a run of PBFT with --steps",
             file=sys.stderr,
         )
         return 2

@@ -17,7 +17,7 @@ from rig import ROOT, SEED, full_tier, run_program
 sys.path.append(str(ROOT / "tests/spec"))  # its modules are scripts, which import each other by their bare names
 import steps
 
-ATTACKS = ROOT / "faults/scenario/attacks"
+ATTACKS = ROOT / "lab/scenario/attacks"
 ACTIONS = {
     "lead",
     "propose",
@@ -99,7 +99,7 @@ class StepsTest(unittest.TestCase):
         return set(verdict.actions)
 
     def check_steps(self, *paths):
-        return subprocess.run([ROOT / "scripts/check-steps", *paths], capture_output=True, text=True)
+        return subprocess.run([ROOT / "scripts/dev/check-steps", *paths], capture_output=True, text=True)
 
     def assert_seeds_are_accepted(self, seeds):
         said = ""
@@ -257,7 +257,7 @@ class Quick(StepsTest):
             with self.subTest(path.name):
                 done = self.check_steps(path)
                 self.assertEqual((done.returncode, done.stdout), (2, ""))
-                self.assertRegex(done.stderr, r"\Ascripts/check-steps: .+; .+\n\Z")
+                self.assertRegex(done.stderr, r"\Ascripts/dev/check-steps: .+; .+\n\Z")
 
 
 @full_tier

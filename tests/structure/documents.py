@@ -3,14 +3,14 @@
 import pathlib
 import re
 
-TOP_FOLDERS = "app bench booking cli core crypto docs faults findings include net pbft raft replica".split()
-TOP_FOLDERS += ["scripts", "sdk", "store", "tests"]
+TOP_FOLDERS = "admin audit bench booking cli core crypto deploy docs findings gateway include lab net node".split()
+TOP_FOLDERS += ["pbft", "raft", "replica", "scripts", "sdk", "store", "tests"]
 TOP = f"(?:{'|'.join(TOP_FOLDERS)})"
 PATH = re.compile(rf"(?<![\w/.-])({TOP}/[\w./*-]*\w\*?|[A-Z][\w]*\.(?:md|txt|json))(?![\w/])")
 LINK = re.compile(r"\]\(([^)#\s]+)[^)]*\)")
 COMMAND = re.compile(r"(?:\bbreakwater|\$B)[ \t]+([a-z][a-z-]*)\b")
 CODE_SPAN = re.compile(r"`([^`\n]+)`|^(?: {4}|```)(.*)$", re.MULTILINE)
-# Other names have fewer words, or are in the code too. tests/app/observability checks the metrics against a live
+# Other names have fewer words, or are in the code too. tests/admin/health checks the metrics against a live
 # gateway.
 TEST_NAME = re.compile(r"`(?!breakwater_)([a-z0-9]+(?:_[a-z0-9]+){3,})`")
 FILE_IN_CODE = re.compile(r"\bdocs/[\w./-]*\w\b|(?<![\w/.<\"-])[a-z]+/[\w/]+\.[ch]pp\b")

@@ -13,27 +13,31 @@ STACK = [
     "booking",  # the service
     "replica",  # one replica without a process
     "pbft raft",  # the engines
-    "sdk",  # the registry of engines, the client and the audit
-    "faults",  # the lab
-    "app",  # the processes
+    "sdk",  # the registry of engines, and the client
+    "audit",
+    "node",  # the replica process
+    "admin",
+    "gateway",
+    "lab",
     "bench",
     "cli",
 ]
 LEVEL = {folder: level for level, line in enumerate(STACK) for folder in line.split()}
 
+PROCESSES = ("node/", "admin/", "gateway/", "lab/injection/", "lab/live/", "lab/pages/")
 # Third-party headers, by how their names begin, and the only places that may include them.
 ONLY_USERS = {
     "sodium": ("crypto/",),
     "lmdb.h": ("store/lmdb/",),
     "zmq.h": ("net/transport/",),
-    "openssl/": ("net/transport/", "app/gateway/http/"),
-    "boost/": ("app/gateway/http/", "app/node/verification/pool.cpp"),
-    "sqlite3.h": ("app/feed/",),
-    "libpq-fe.h": ("app/feed/",),
-    "nlohmann/": ("app/", "bench/report/", "cli/"),
-    "spdlog/": ("app/", "cli/"),
+    "openssl/": ("net/transport/", "gateway/http/"),
+    "boost/": ("gateway/http/", "node/verification/pool.cpp"),
+    "sqlite3.h": ("gateway/feed/",),
+    "libpq-fe.h": ("gateway/feed/",),
+    "nlohmann/": (*PROCESSES, "bench/report/", "cli/"),
+    "spdlog/": (*PROCESSES, "cli/"),
     "CLI/": ("cli/parser/command_line.cpp",),
-    "toml++/": ("sdk/config/", "faults/scenario/"),
+    "toml++/": ("sdk/config/", "lab/scenario/"),
 }
 # The engines and the service are deterministic state machines, so they may not include these.
 PURE = ("core/", "booking/", "pbft/", "raft/")
@@ -42,7 +46,7 @@ IMPURE_HEADERS = re.compile(
     r"|store/|net/transport/(?!limits)"
 )
 # These get their clocks from outside.
-NO_CLOCK = (*PURE, "replica/", "app/node/")
+NO_CLOCK = (*PURE, "replica/", "node/")
 READS_CLOCK = re.compile(r"[cC]lock::now\(|\b(?:clock_gettime|gettimeofday|kSystemClocks)\b|\btime\((?:nullptr|0|&)")
 BOOKING_WORD = re.compile(r"(?i)(?<![a-z])(?:booking|desk|suite|voyage)")
 INCLUDE = re.compile(r'^\s*#\s*include\s+["<]([^">]+)[">]', re.MULTILINE)
@@ -77,7 +81,7 @@ def violations(root):
     for file in product_files(root):
         name, text = file.relative_to(root).as_posix(), file.read_text(encoding="utf-8")
         if name.startswith(NO_CLOCK) and file.name != "clocks.hpp" and READS_CLOCK.search(text):
-            found.append(f"{name} reads a clock: use app/node/os/clocks.hpp")
+            found.append(f"{name} reads a clock: use node/os/clocks.hpp")
         if name.startswith("core/") and file.name != "mutant_list.hpp" and (word := BOOKING_WORD.search(text)):
             found.append(f"{name} says '{word[0]}': core/ knows nothing of bookings")
         found += [

@@ -1,4 +1,4 @@
-"""The reference that scripts/reference writes has the public API, with the comments of the headers."""
+"""The reference that scripts/dev/reference writes has the public API, with the comments of the headers."""
 
 import html
 import pathlib
@@ -22,7 +22,7 @@ def letters_of(text):
 
 
 def write_reference(root, output):
-    return subprocess.run([root / "scripts/reference", "--output", output], capture_output=True, text=True)
+    return subprocess.run([root / "scripts/dev/reference", "--output", output], capture_output=True, text=True)
 
 
 @unittest.skipUnless(shutil.which("doxygen"), "there is no doxygen; scripts/setup --doc-tools installs it")

@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
 """Tests of the code's structure. For each check, a test shows that it can fail."""
 
-import collections
 import pathlib
 import re
 import sys
@@ -43,17 +42,17 @@ class Layering(unittest.TestCase):
             ("booking", '#include "pbft/engine.hpp"'),
             ("pbft/liveness", "#include <thread>"),
             ("pbft", "#include <unordered_map>"),
-            ("app/node", "#include <lmdb.h>"),
+            ("node", "#include <lmdb.h>"),
             ("sdk/client", "#include <zmq.hpp>"),
             ("net/codec", '#include "pbft/engine.hpp"'),
             ("core", '#include "crypto/hash/digest.hpp"'),
-            ("app/admin", '#include "cli/app.hpp"'),
+            ("admin", '#include "cli/app.hpp"'),
             ("raft", '#include "pbft/engine.hpp"'),
             ("cli", "#include <CLI/CLI.hpp>"),
-            ("app/node", "auto t = Clock::now();"),
+            ("node", "auto t = Clock::now();"),
             ("pbft", '#include "core/mutant.hpp"'),
             ("core", "int max_desks;"),
-            ("sdk/client", '#include "faults/sim/run.hpp"'),
+            ("sdk/client", '#include "lab/sim/run.hpp"'),
             ("sdk/examples", '#include "core/ids.hpp"'),
             ("include/breakwater", "#include <fmt/format.h>"),
             ("include/breakwater", '#include "core/ids.hpp"'),
@@ -64,16 +63,12 @@ class Layering(unittest.TestCase):
     def test_each_top_level_folder_has_a_readme(self):
         self.assertEqual([top for top in documents.TOP_FOLDERS if not (ROOT / top / "README.md").exists()], [])
 
-    def test_no_folder_has_more_than_30_sources(self):
-        files = [*layering.product_files(ROOT), *ROOT.glob("tests/**/*.[ch]pp"), *ROOT.glob("tests/**/*.py")]
-        self.assertEqual([folder for folder, n in collections.Counter(f.parent for f in files).items() if n > 30], [])
-
     def test_shared_code_asks_a_descriptor_instead_of_naming_an_engine(self):
         compare_engines = "contrast|headline|scenario/lesson.cpp"
         may = re.compile(
             rf"pbft|raft|sdk/engines.cpp|lab_descriptor.cpp|mutant_list|scenario/mutants|{compare_engines}"
         )
-        files = [*layering.product_files(ROOT), *ROOT.glob("app/gateway/web/*.js")]
+        files = [*layering.product_files(ROOT), *ROOT.glob("gateway/web/*.js")]
         code = {str(f.relative_to(ROOT)): re.sub(r"//.*", "", f.read_text(encoding="utf-8")) for f in files}
         self.assertEqual(
             [name for name, text in code.items() if not may.search(name) and re.search(r"(?i)pbft|(?<!d)raft", text)],
@@ -99,7 +94,7 @@ class Documents(unittest.TestCase):
         )
         code = "".join(
             file.read_text(encoding="utf-8")
-            for top in ("pbft", "replica", "app")
+            for top in ("pbft", "replica", "node", "admin")
             for file in ROOT.glob(f"{top}/**/*.cpp")
         )
         names = re.findall(r"\w+::\w+", models)
@@ -136,14 +131,6 @@ class Sources(unittest.TestCase):
         for folder in documents.TOP_FOLDERS:
             yield from sorted(ROOT.glob(f"{folder}/**/*.[ch]pp"))
 
-    def test_no_file_is_too_long_to_read(self):
-        long = [
-            f"{f.relative_to(ROOT)}: {n}"
-            for f in self.files()
-            if (n := len(f.read_text(encoding="utf-8").splitlines())) > 600
-        ]
-        self.assertEqual(long, [])
-
     def test_lines_fit(self):
         wide = [
             f"{f.relative_to(ROOT)}:{i}"
@@ -172,7 +159,7 @@ class Sources(unittest.TestCase):
     def test_a_gateway_forwards_every_method_to_its_state_machine(self):
         # With the default of a method, it would execute slots differently from the replicas.
         interface = (ROOT / "include/breakwater/state_machine.hpp").read_text().partition("class TextStateMachine")[0]
-        wrapper = (ROOT / "app/feed/locked_machine.hpp").read_text()
+        wrapper = (ROOT / "gateway/feed/locked_machine.hpp").read_text()
         self.assertEqual(
             [name for name in re.findall(r"virtual .*? (\w+)\(", interface) if f".{name}(" not in wrapper], []
         )

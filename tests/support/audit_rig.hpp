@@ -7,6 +7,7 @@
 #include <ostream>
 #include <set>
 
+#include "audit/audit.hpp"
 #include "booking/booking_machine.hpp"
 #include "crypto/batch.hpp"
 #include "crypto/keys.hpp"
@@ -14,7 +15,6 @@
 #include "pbft/evidence/proofs.hpp"
 #include "pbft/messages.hpp"
 #include "replica/application.hpp"
-#include "sdk/audit/audit.hpp"
 #include "store/memory_disk.hpp"
 
 namespace breakwater::audit {

@@ -1,8 +1,8 @@
 // The Config of a simulated PBFT replica, for tests that sign or check messages themselves.
 #pragma once
 
-#include "faults/pbft/byzantine_signer.hpp"
-#include "faults/sim/cluster/group.hpp"
+#include "lab/pbft/byzantine_signer.hpp"
+#include "lab/sim/cluster/group.hpp"
 
 namespace breakwater::testing {
 

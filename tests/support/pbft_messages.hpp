@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "faults/sim/crypto/fake_crypto.hpp"
+#include "lab/sim/crypto/fake_crypto.hpp"
 #include "pbft/validation.hpp"
 
 namespace breakwater::testing {

@@ -1,9 +1,9 @@
-// A simulated group that may change, with the oracles of faults/sim/ and the usual steps of a change.
+// A simulated group that may change, with the oracles of lab/sim/ and the usual steps of a change.
 #pragma once
 
 #include <boost/test/unit_test.hpp>
 
-#include "faults/sim/oracles/reconfig_oracles.hpp"
+#include "lab/sim/oracles/reconfig_oracles.hpp"
 #include "pbft/messages.hpp"
 
 namespace breakwater::testing {

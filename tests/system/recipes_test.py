@@ -1,9 +1,9 @@
 """The recipes of docs/operations.md, on hosts whose links delay and lose packets. The group has the default timers."""
 
+from deploy.package.debian import make_package
 from rig import SEED, ClusterTest, full_tier
 from rig.host_machines import Machines
 from rig.host_network import needs_own_network
-from system.package.debian import make_package
 from system.package_recipes import PACKAGE_RECIPES
 from system.recipes import RECIPES, lost_disk, run_recipes
 

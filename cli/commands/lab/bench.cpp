@@ -4,7 +4,7 @@
 #include <iostream>
 #include <memory>
 
-#include "app/admin/interrupts.hpp"
+#include "admin/interrupts.hpp"
 #include "cli/bench_options.hpp"
 #include "cli/output/bench_output.hpp"
 

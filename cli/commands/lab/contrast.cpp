@@ -7,17 +7,17 @@
 #include <memory>
 #include <sstream>
 
-#include "app/admin/interrupts.hpp"
-#include "app/admin/process/live_group.hpp"
-#include "app/admin/progress.hpp"
-#include "app/admin/temporary_directory.hpp"
-#include "app/events/event.hpp"
-#include "app/scenario/contrast.hpp"
-#include "app/scenario/live_testbed.hpp"
+#include "admin/interrupts.hpp"
+#include "admin/process/live_group.hpp"
+#include "admin/progress.hpp"
+#include "admin/temporary_directory.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/output/output.hpp"
 #include "cli/replica_arguments.hpp"
-#include "faults/adversary/strategies.hpp"
+#include "lab/adversary/strategies.hpp"
+#include "lab/live/contrast.hpp"
+#include "lab/live/live_testbed.hpp"
+#include "node/events/event.hpp"
 
 namespace breakwater::cli {
 

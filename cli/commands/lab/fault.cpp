@@ -4,17 +4,17 @@
 #include <iostream>
 #include <memory>
 
-#include "app/admin/fault_reset.hpp"
-#include "app/admin/health/diagnosis.hpp"
-#include "app/admin/health/group_status.hpp"
-#include "app/admin/process/link_faults.hpp"
-#include "app/admin/stores/isolated_read.hpp"
-#include "app/events/event.hpp"
+#include "admin/health/diagnosis.hpp"
+#include "admin/health/group_status.hpp"
+#include "admin/stores/isolated_read.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/output/group_output.hpp"
 #include "cli/replica_arguments.hpp"
 #include "core/text/named_replicas.hpp"
-#include "faults/adversary/strategies.hpp"
+#include "lab/adversary/strategies.hpp"
+#include "lab/live/fault_reset.hpp"
+#include "lab/live/link_commands.hpp"
+#include "node/events/event.hpp"
 
 namespace breakwater::cli {
 

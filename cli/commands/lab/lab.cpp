@@ -3,13 +3,13 @@
 
 #include <iostream>
 
-#include "app/admin/interrupts.hpp"
-#include "app/scenario/lab_site.hpp"
-#include "app/scenario/shipped.hpp"
+#include "admin/interrupts.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/output/output.hpp"
 #include "cli/scenario_files.hpp"
-#include "faults/scenario/file.hpp"
+#include "lab/pages/lab_site.hpp"
+#include "lab/scenario/file.hpp"
+#include "lab/scenario/shipped.hpp"
 #include "sdk/config/user_error.hpp"
 
 namespace breakwater::cli {

@@ -5,13 +5,13 @@
 #include <iostream>
 #include <memory>
 
-#include "app/admin/process/link_faults.hpp"
 #include "bench/live/region_links.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/output/output.hpp"
 #include "cli/region_options.hpp"
 #include "cli/replica_arguments.hpp"
 #include "core/text/named_replicas.hpp"
+#include "lab/live/link_commands.hpp"
 
 namespace breakwater::cli {
 

@@ -6,9 +6,9 @@
 #include <algorithm>
 #include <iostream>
 
-#include "app/admin/interrupts.hpp"
-#include "app/admin/process/live_group.hpp"
-#include "app/admin/progress.hpp"
+#include "admin/interrupts.hpp"
+#include "admin/process/live_group.hpp"
+#include "admin/progress.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/output/load_output.hpp"
 

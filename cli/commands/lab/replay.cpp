@@ -3,13 +3,13 @@
 #include <fmt/format.h>
 #include <iostream>
 
-#include "app/admin/health/group_status.hpp"
-#include "app/admin/interrupts.hpp"
-#include "app/node/os/scheduling.hpp"
+#include "admin/health/group_status.hpp"
+#include "admin/interrupts.hpp"
 #include "bench/live/replay.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/output/load_output.hpp"
 #include "core/text/plural.hpp"
+#include "node/os/scheduling.hpp"
 
 namespace breakwater::cli {
 

@@ -6,12 +6,8 @@
 #include <iostream>
 #include <thread>
 
-#include "app/admin/process/live_group.hpp"
-#include "app/admin/progress.hpp"
-#include "app/scenario/live_testbed.hpp"
-#include "app/scenario/report.hpp"
-#include "app/scenario/shipped.hpp"
-#include "app/scenario/sim_tracer.hpp"
+#include "admin/process/live_group.hpp"
+#include "admin/progress.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/output/scenario_output.hpp"
 #include "cli/output/scenario_proofs.hpp"
@@ -20,11 +16,15 @@
 #include "cli/simulator_options.hpp"
 #include "core/text/named_replicas.hpp"
 #include "core/text/plural.hpp"
-#include "faults/scenario/lesson.hpp"
-#include "faults/scenario/mutants.hpp"
-#include "faults/scenario/search.hpp"
-#include "faults/scenario/simulate.hpp"
-#include "faults/sim/workers.hpp"
+#include "lab/live/live_testbed.hpp"
+#include "lab/pages/report.hpp"
+#include "lab/pages/sim_tracer.hpp"
+#include "lab/scenario/lesson.hpp"
+#include "lab/scenario/mutants.hpp"
+#include "lab/scenario/search.hpp"
+#include "lab/scenario/shipped.hpp"
+#include "lab/scenario/simulate.hpp"
+#include "lab/sim/workers.hpp"
 #include "store/files/durable_tree.hpp"
 
 namespace breakwater::cli {
@@ -61,7 +61,7 @@ int list_shipped(const GlobalOptions& options) {
               << lesson_lines << "\nattacks:\n"
               << attack_lines
               << "\nplay one: breakwater scenario run NAME --report attack.html\n"
-                 "to edit one, copy it from faults/scenario/attacks/ in the sources, or from\n"
+                 "to edit one, copy it from lab/scenario/attacks/ in the sources, or from\n"
                  "share/doc/breakwater/attacks/ in the unpacked archive or under /usr\n";
   return kDone;
 }
@@ -374,7 +374,8 @@ void add_scenario_command(Subcommand app, const GlobalOptions& options) {
   }
   run.add_option("--seeds", a->seeds, "A..B: play it with each of these seeds").not_empty("must be a range A..B");
   run.add_flag("--live", a->live, "play it on real processes instead");
-  run.add_option("--steps", a->steps, "write the steps of the correct replicas to this file, for scripts/check-steps")
+  run.add_option("--steps", a->steps,
+                 "write the steps of the correct replicas to this file, for scripts/dev/check-steps")
       .not_empty("must name a file");
   run.add_option("--receipts", a->receipts,
                  "save the receipts of suites with two buyers, and the evidence, in this new directory")

@@ -8,8 +8,7 @@
 #include <iostream>
 #include <thread>
 
-#include "app/admin/progress.hpp"
-#include "app/scenario/steps.hpp"
+#include "admin/progress.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/output/output.hpp"
 #include "cli/output/scenario_output.hpp"
@@ -17,9 +16,10 @@
 #include "cli/replica_arguments.hpp"
 #include "cli/simulator_options.hpp"
 #include "core/text/plural.hpp"
-#include "faults/scenario/mutants.hpp"
-#include "faults/scenario/simulate.hpp"
-#include "faults/sim/workers.hpp"
+#include "lab/scenario/mutants.hpp"
+#include "lab/scenario/simulate.hpp"
+#include "lab/scenario/steps.hpp"
+#include "lab/sim/workers.hpp"
 #include "sdk/config/suggested_commands.hpp"
 #include "store/files/durable_tree.hpp"
 
@@ -281,7 +281,7 @@ void add_sim_command(Subcommand app, const GlobalOptions& options) {
   command.add_option("--trace", a->trace, "with --seed: write its events to this file, for 'gateway --play'");
   command.add_option("--save", a->save, "with --seed: write its run to this file, for 'scenario run' and 'shrink'")
       .not_empty("must name a file");
-  command.add_option("--steps", a->steps, "write each seed's steps to this directory, for scripts/check-steps")
+  command.add_option("--steps", a->steps, "write each seed's steps to this directory, for scripts/dev/check-steps")
       .not_empty("must name a directory");
   a->can_save = options.program.books();
   command.add_flag("--first", a->first, "stop at the first violation");

@@ -1,7 +1,7 @@
 // Runs the adversary without libFuzzer, in any build. It shortens a failing input, and prints its moves and messages.
 //   test_adversary TARGET FIRST_SEED LAST_SEED     plays random inputs, and stops at the first that fails
 //   test_adversary TARGET FIRST_SEED --seconds N   the same, for this long
-//   test_adversary TARGET FILE                     plays one input, such as a finding of scripts/fuzz
+//   test_adversary TARGET FILE                     plays one input, such as a finding of scripts/dev/fuzz
 // TARGET is pbft_group or raft_group. BW_MUTANT switches a mutant on.
 #include <fcntl.h>
 #include <fmt/format.h>

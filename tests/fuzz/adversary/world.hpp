@@ -7,7 +7,7 @@
 #include <memory>
 #include <set>
 
-#include "faults/sim/crypto/fake_crypto.hpp"
+#include "lab/sim/crypto/fake_crypto.hpp"
 #include "replica/replica.hpp"
 #include "store/memory_disk.hpp"
 

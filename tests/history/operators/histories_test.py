@@ -133,7 +133,16 @@ class Replay(ClusterTest):
         boaster.chmod(0o700)
         file.write_text(json.dumps([CREATE, RESTORE]))
 
-        words = [sys.executable, "-B", ROOT / "scripts/torture", "--operator", "--replay", file, "--program", boaster]
+        words = [
+            sys.executable,
+            "-B",
+            ROOT / "scripts/dev/torture",
+            "--operator",
+            "--replay",
+            file,
+            "--program",
+            boaster,
+        ]
         said = self.cluster.finish(self.cluster.spawn(*words), expect=1).stdout
         for saved in re.findall(r"--replay (\S+)", said):
             pathlib.Path(saved).unlink()

@@ -19,10 +19,10 @@ import sys
 import tempfile
 import time
 
-from app.observability.browser import Browser
 from history.operators.claims import CHECKS
 from history.operators.play import FATAL, STEPS, Player
 from rig import PROGRAM, tool
+from rig.browser import Browser
 from rig.namespaces import enter_namespaces
 
 BEGUN = time.monotonic()
@@ -90,7 +90,7 @@ def report(failure, program):
     print(f"\nFALSE: {failure.claim}\n  {failure.detail.strip()[:1500]}")
     print("after these commands; between the steps, a caller books and a worker takes a lease:")
     print("".join(f"  {line}\n" for line in failure.transcript), end="")
-    print(f"to play it again: scripts/torture --operator --replay {file.name} --program {program}", flush=True)
+    print(f"to play it again: scripts/dev/torture --operator --replay {file.name} --program {program}", flush=True)
 
 
 def interrupt(*_):

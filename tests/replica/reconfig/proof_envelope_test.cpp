@@ -1,9 +1,9 @@
 // Receipts, evidence and checkpoints from a later configuration, for a reader who trusts an earlier one.
 #include <boost/test/unit_test.hpp>
 
+#include "audit/export/export_file.hpp"
+#include "audit/store_report.hpp"
 #include "pbft/journal_records.hpp"
-#include "sdk/audit/export/export_file.hpp"
-#include "sdk/audit/store_report.hpp"
 #include "sdk/verify/proofs.hpp"
 #include "tests/support/chain_rig.hpp"
 

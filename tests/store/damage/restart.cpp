@@ -6,9 +6,9 @@
 #include <algorithm>
 #include <cstring>
 
-#include "app/node/host/store_identity.hpp"
 #include "booking/booking_machine.hpp"
 #include "crypto/hash/digest.hpp"
+#include "node/host/store_identity.hpp"
 #include "replica/replica.hpp"
 #include "store/lmdb/lmdb_disk.hpp"
 #include "store/repair.hpp"

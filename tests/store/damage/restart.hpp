@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "app/node/host/hosted_engine.hpp"
+#include "node/host/hosted_engine.hpp"
 #include "sdk/config/cluster_config.hpp"
 #include "store/lmdb/lmdb_check.hpp"
 

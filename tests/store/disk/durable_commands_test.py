@@ -85,7 +85,7 @@ class DurableCommands(unittest.TestCase):
         run, trace = self.cluster.run, self.new_path()
         run("sim", "--seed", 1, "--trace", trace, "--save", self.new_path())
         run("gateway", "--play", trace, "--save", self.new_path())
-        attack = ROOT / "faults/scenario/attacks/two_buyers.toml"
+        attack = ROOT / "lab/scenario/attacks/two_buyers.toml"
         run("scenario", "run", attack, "--report", self.new_path(), "--steps", self.new_path())
         run("manual", self.new_path())
 

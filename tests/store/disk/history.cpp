@@ -5,7 +5,7 @@
 #include <stdexcept>
 
 #include "crypto/hash/digest.hpp"
-#include "faults/sim/run.hpp"
+#include "lab/sim/run.hpp"
 #include "store/memory_disk.hpp"
 
 namespace breakwater::disk_tests {

@@ -7,9 +7,9 @@
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
 
+#include "audit/audit.hpp"
 #include "pbft/evidence/proofs.hpp"
 #include "replica/superseded_history.hpp"
-#include "sdk/audit/audit.hpp"
 #include "tests/support/pbft_config.hpp"
 #include "tests/system/hazards/fixture.hpp"
 

@@ -8,7 +8,7 @@
 #include <boost/test/unit_test.hpp>
 #include <tuple>
 
-#include "faults/sim/run.hpp"
+#include "lab/sim/run.hpp"
 #include "tests/support/sample.hpp"
 
 using namespace breakwater;

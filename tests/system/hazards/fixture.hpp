@@ -9,7 +9,7 @@
 
 #include "booking/booking_machine.hpp"
 #include "crypto/batch.hpp"
-#include "faults/sim/cluster/cluster.hpp"
+#include "lab/sim/cluster/cluster.hpp"
 #include "pbft/messages.hpp"
 
 namespace breakwater::hazards {

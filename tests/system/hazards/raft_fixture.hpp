@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "faults/raft/oracles.hpp"
-#include "faults/sim/run.hpp"
+#include "lab/raft/oracles.hpp"
+#include "lab/sim/run.hpp"
 #include "raft/messages.hpp"
 
 namespace breakwater::hazards {

@@ -1,7 +1,7 @@
 // What could go wrong where one configuration ends and the next begins.
 #include "crypto/batch.hpp"
-#include "faults/sim/cluster/rosters.hpp"
-#include "faults/sim/plan/plan_changes.hpp"
+#include "lab/sim/cluster/rosters.hpp"
+#include "lab/sim/plan/plan_changes.hpp"
 #include "raft/messages.hpp"
 #include "replica/reconfig/membership/past_memberships.hpp"
 #include "tests/support/install_counter.hpp"

@@ -23,7 +23,7 @@ class Simulator(ClusterTest):
     def test_a_seed_gives_the_same_run(self):
         arm = emulated_program(self.cluster.tmp)
         few_seeds = {"BREAKWATER_SEEDS": "16", **os.environ}  # the emulator is some forty times slower
-        subprocess.run([ROOT / "tests/faults/sim/determinism.py", PROGRAM, arm], check=True, env=few_seeds)
+        subprocess.run([ROOT / "tests/lab/sim/determinism.py", PROGRAM, arm], check=True, env=few_seeds)
 
 
 @for_each_engine

@@ -1,9 +1,9 @@
 // Attackers that take a replica's place and use its keys.
 #include <set>
 
-#include "app/node/host/store_identity.hpp"
 #include "bench/workload.hpp"
 #include "core/engine/pull.hpp"
+#include "node/host/store_identity.hpp"
 #include "pbft/codec/codec.hpp"
 #include "tests/system/overload/attacker.hpp"
 #include "tests/system/overload/randomized_signature.hpp"

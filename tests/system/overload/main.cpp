@@ -7,10 +7,10 @@
 #include <csignal>
 #include <iostream>
 
-#include "app/admin/interrupts.hpp"
-#include "app/admin/temporary_directory.hpp"
-#include "app/node/os/scheduling.hpp"
-#include "app/node/program.hpp"
+#include "admin/interrupts.hpp"
+#include "admin/temporary_directory.hpp"
+#include "node/os/scheduling.hpp"
+#include "node/program.hpp"
 #include "tests/system/overload/run_attack.hpp"
 
 namespace breakwater::overload {

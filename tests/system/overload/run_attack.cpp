@@ -7,11 +7,11 @@
 #include <fstream>
 #include <future>
 
-#include "app/admin/process/link_faults.hpp"
-#include "app/admin/process/live_group.hpp"
+#include "admin/process/live_group.hpp"
 #include "bench/live/case_cluster.hpp"
 #include "bench/live/load.hpp"
 #include "bench/live/status_sampler.hpp"
+#include "lab/live/link_commands.hpp"
 
 namespace breakwater::overload {
 

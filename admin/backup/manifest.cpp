@@ -1,0 +1,79 @@
+#include "admin/backup/manifest.hpp"
+
+#include <fmt/format.h>
+
+#include <sstream>
+
+#include "admin/stores/proof_file.hpp"
+#include "crypto/hash/digest.hpp"
+
+namespace breakwater {
+
+namespace {
+// Leaves `value` as it is unless the next word has its length.
+void read_hex_word(std::istream& in, auto& value) {
+  std::string word;
+  in >> word;
+  value = value.from(from_hex(word).value_or(Bytes())).value_or(value);
+}
+}  // namespace
+
+Digest Manifest::id() const {
+  return hash("restored group", as_bytes(Manifest{replaces, last_state, {}, toml, has_until, fences_all}.text()));
+}
+
+// Members sign the same statement when a configuration ends. The signer's role tells the two apart.
+Statement Manifest::statement(ClientId signer) const {
+  return {StatementKind::end_vote, replaces, {SignerRole::client, signer.value}, ViewNumber(0), last_state.slot, id()};
+}
+
+std::vector<std::string> Manifest::signers(const ClusterConfig& old) const {
+  std::vector<std::string> names;
+  for (const auto& [id, client] : old.clients) {
+    const auto signature = signatures.find(id.value);
+    if (client.is_live_operator() && signature != signatures.end() &&
+        verify_ed25519(client.key, statement(id).encode(), signature->second))
+      names.push_back(client.name);
+  }
+  return names;
+}
+
+ClusterConfig Manifest::group(const std::string& file) const {
+  auto config = or_throw(parse_cluster_config(toml, file));
+  if (config.history) throw UserError(file + " is not a manifest of a new group; make one with 'group restore plan'");
+  config.cluster = id();
+  return config;
+}
+
+std::string Manifest::text() const {
+  std::string out = fmt::format("breakwater-restore 1\nreplaces {}\nsnapshot {} {}\n", to_hex(replaces.view()),
+                                last_state.slot.value, to_hex(last_state.root.view()));
+  if (has_until) out += "until\n";
+  if (fences_all) out += "fence\n";
+  for (const auto& [id, signature] : signatures) out += fmt::format("signature {} {}\n", id, to_hex(signature.view()));
+  return out + "\n" + toml;
+}
+
+// It reads without checks, and then accepts the file only if text() would write the same bytes.
+Manifest read_manifest(const std::string& file) {
+  const auto bytes = read_proof_file(file, kMaxClusterFileBytes);
+  if (!bytes) throw UserError(fmt::format("{}: {}", file, bytes.error()));
+  const std::string text(as_text(*bytes));
+  const std::size_t gap = std::min(text.find("\n\n"), text.size());
+  Manifest manifest;
+  manifest.toml = text.substr(std::min(gap + 2, text.size()));
+  std::istringstream in(text.substr(0, gap));
+  std::string word;
+  read_hex_word(in >> word >> word >> word, manifest.replaces);
+  read_hex_word(in >> word >> manifest.last_state.slot.value, manifest.last_state.root);
+  while (in >> word) {
+    if (word == "until") manifest.has_until = true;
+    else if (word == "fence") manifest.fences_all = true;
+    else if (std::uint32_t id = 0; in >> id) read_hex_word(in, manifest.signatures[id]);
+  }
+  if (manifest.text() != text)
+    throw UserError(file + " is not a manifest, or it is damaged; give the file from 'breakwater group restore plan'");
+  return manifest;
+}
+
+}  // namespace breakwater

@@ -1,0 +1,316 @@
+#include "admin/backup/restore.hpp"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <algorithm>
+
+#include "admin/backup/backup.hpp"
+#include "admin/backup/freshness.hpp"
+#include "admin/backup/local_copies.hpp"
+#include "admin/health/health_check.hpp"
+#include "admin/init.hpp"
+#include "admin/ownership.hpp"
+#include "admin/reconfig/data_dirs.hpp"
+#include "admin/reconfig/key_request.hpp"
+#include "admin/stores/proof_file.hpp"
+#include "admin/stores/store_files.hpp"
+#include "admin/stores/supported_lmdb.hpp"
+#include "booking/control_plane.hpp"
+#include "node/os/clocks.hpp"
+#include "node/restore_marks.hpp"
+#include "sdk/config/key_files.hpp"
+#include "store/files/durable_file.hpp"
+#include "store/files/durable_tree.hpp"
+
+namespace breakwater {
+
+namespace {
+
+MergedExports merge_exports(const ClusterDir& old, const RestoreInput& input, std::optional<SequenceNumber> until,
+                            AgreedTime planned_at) {
+  auto [chain, exports] = read_exports(input.exports, old, audit::Uncertified::accept);
+  for (auto& [path, file] : exports) {
+    if (!file.origin || file.origin->was_live) continue;
+    file.origin->was_live = has_written_since(old, file.replica, file.origin->transactions);
+  }
+
+  const audit::AuditedGroup group = audit_group(chain, old.config.clients, input.program);
+  auto history = audit::longest_history(exports, group, until);
+  if (!history) throw refused(history.error());
+  if (!history->unproven.empty() && !input.trusts_state) {
+    throw refused(
+        fmt::format("nothing proves the state in {}, which claims the latest slots; add the exports of other "
+                    "stores, or leave that file out, or give --trust-state if its replica does not lie",
+                    history->unproven));
+  }
+  audit::Survivors survivors =
+      audit::survivors_among(exports, group, *history, planned_at, marked_liars(old, chain.latest().configuration));
+  MergedExports merged{old.config, std::move(*history), std::move(survivors)};
+  merged.known.move_to(chain);
+  merge(merged.known.clients, merged.history.clients);
+  return merged;
+}
+
+RestorePlan plan_of(Manifest manifest, const MergedExports& merged, LossReport loss) {
+  return {std::move(manifest), merged.history.decided, merged.history.time, std::move(loss)};
+}
+
+// A bare slot number names no group. So the new group's slots begin at the time of the plan, in microseconds since
+// 1970. No group decides a slot each microsecond, so neither the old group nor an earlier restore has come that far.
+SequenceNumber slot_of_now() { return SequenceNumber(kSystemClocks.wall_time().value); }
+
+constexpr std::uint64_t kMaxSlotJump = 1'000'000'000'000;
+
+// If this clock or that of an earlier plan is wrong, a random jump makes it unlikely that two restores share slots.
+SequenceNumber first_slot_after(SequenceNumber last, SequenceNumber planned_at, std::uint64_t checkpoint_interval) {
+  // Members serve the first state until their next checkpoint, and all gateways fetch it at once.
+  const SequenceNumber now(planned_at.value / checkpoint_interval * checkpoint_interval);
+  return now > last ? now : last.plus(kMaxSlotJump - random_u64() % (kMaxSlotJump / 2));
+}
+
+// Tokens and epochs grow more slowly than the clock too, so the first slot is above all that were ever granted.
+void raise_tokens_and_epochs(audit::Leaves& leaves, SequenceNumber slot, bool fences_all) {
+  booking::ControlPlane control;
+  for (const auto& [key, value] : leaves) {
+    if (booking::ControlPlane::owns(key)) control.load_leaf(key, value);  // the history has loaded them before
+  }
+  control.raise_floor(slot.value);
+  if (fences_all) control.fence_all();
+
+  const std::set<Bytes> changed = control.take_changed();
+  std::erase_if(leaves, [&](const auto& leaf) { return changed.contains(leaf.first); });
+  for (const Bytes& key : changed) leaves.emplace_back(key, control.leaf(key).value());
+}
+
+// Turns the last state of the old group into the first one of `next`, with its clients and without pending changes.
+audit::Leaves first_leaves(audit::Leaves leaves, const ClusterConfig& next, const Manifest& manifest) {
+  std::erase_if(leaves, [](const auto& leaf) { return GroupState::owns(leaf.first); });
+  std::ranges::move(GroupState::leaves_with(next.clients), std::back_inserter(leaves));
+  if (next.service == kBookingService) raise_tokens_and_epochs(leaves, next.first_state.slot, manifest.fences_all);
+  return leaves;
+}
+
+// A plan chooses the members, the settings, the first slot, an earlier end of the history, and whether leases end. The
+// rest follows from the old group and the exports. This takes the leaves out of `merged`: they may fill gigabytes.
+ClusterConfig successor_of(MergedExports& merged, const Manifest& manifest, const Configuration& chosen,
+                           SequenceNumber slot) {
+  ClusterConfig known = merged.known;
+  ProtocolSettings protocol = chosen.protocol;
+  protocol.operators_needed = known.protocol.operators_needed;
+  static_cast<Configuration&>(known) = {1,        known.engine,    known.protocol_version,
+                                        protocol, chosen.replicas, ReplicaId(0)};
+  known.cluster = {};
+  known.first_state.slot = slot;
+  known.first_state.root = audit::root_of(first_leaves(std::move(merged.history.leaves), known, manifest));
+  known.history.reset();
+  known.log = {};
+  return known;
+}
+
+std::map<ReplicaId, Member> requested_members(const std::vector<std::string>& requests, const Chain& old) {
+  const std::map<ReplicaId, Member> members = read_founding_requests(requests);
+  for (const auto& [id, member] : members) {
+    if (old.entry_with_key(member.transport_key) == nullptr) continue;
+    throw UserError(
+        fmt::format("--request: replica {} had these keys in the old group; make a request in an empty directory, "
+                    "with 'breakwater group request --new'",
+                    id.value));
+  }
+  return members;
+}
+
+void expect_old_group_stopped(const ClusterDir& old) {
+  if (!group_still_answers(old)) return;
+  throw refused(
+      "replicas of the old group still answer, and two groups would sell the same suites; stop them all first");
+}
+
+// Asking takes seconds, so this asks the old group only before it would claim that nothing is lost.
+LossReport report_loss_after_asking(MergedExports& merged, const ClusterDir& old, const Digest& own_id = {}) {
+  const LossReport loss = report_loss(merged, old, own_id);
+  merged.group_answers = loss.is_nothing_lost && group_still_answers(old);
+  return merged.group_answers ? report_loss(merged, old, own_id) : loss;
+}
+
+// Returns the slot above which a new group must begin.
+SequenceNumber last_used_slot(const MergedExports& merged, const ClusterDir& old) {
+  SequenceNumber last = merged.history.last;
+  for (const RestoreMark& mark : restore_marks(old)) last = std::max(last, mark.applied_at);
+  return last;
+}
+
+void expect_plan_still_holds(const Manifest& manifest, const LossReport& loss, const ClusterDir& old,
+                             const RestoreInput& input) {
+  const SequenceNumber first = manifest.group(input.manifest).first_state.slot;
+  for (const RestoreMark& mark : restore_marks(old, manifest.id())) {
+    if (first > mark.applied_at) continue;
+    throw refused(
+        fmt::format("{} was planned before this group was restored as the group {}, so fencing tokens could repeat; "
+                    "keep that group, or make a new plan with this --dir",
+                    input.manifest, mark.successor));
+  }
+  if (manifest.fences_all || loss.is_nothing_lost) return;
+  throw refused(
+      fmt::format("{} lets leases and epochs go on, but slots may be lost; give the same exports as to 'plan', or make "
+                  "a new plan with this --dir. {}",
+                  input.manifest, loss.sentences.front()));
+}
+
+void expect_manifest_for(const Manifest& manifest, const ClusterDir& old, const RestoreInput& input) {
+  if (manifest.id() == old.config.cluster)
+    throw UserError(fmt::format("{} has the restored group already; --dir names the old one", old.dir.string()));
+  if (manifest.replaces != old.config.cluster) {
+    throw UserError(fmt::format("{} restores another group than the one in {}; name that group's directory with --dir",
+                                input.manifest, old.dir.string()));
+  }
+}
+
+MergedExports merge_exports_for(const Manifest& manifest, const ClusterDir& old, const RestoreInput& input) {
+  expect_manifest_for(manifest, old, input);
+  const auto until = manifest.has_until ? std::optional(manifest.last_state.slot) : std::nullopt;
+  // The exports do not age after the plan, or a slow restore could not be finished.
+  const SequenceNumber planned_at = std::min(manifest.group(input.manifest).first_state.slot, slot_of_now());
+  MergedExports merged = merge_exports(old, input, until, AgreedTime(planned_at.value));
+  if (FirstState{merged.history.last, merged.history.root} == manifest.last_state) return merged;
+  throw UserError(
+      fmt::format("these exports end at slot {}, and {} begins from another state, of slot {}; give the same "
+                  "exports as to 'plan', or make a new plan",
+                  merged.history.last.value, input.manifest, manifest.last_state.slot.value));
+}
+
+// Returns the members in `cluster` whose stores are still blank.
+std::vector<ReplicaId> members_to_fill(const ClusterDir& cluster) {
+  const bool has_file = std::filesystem::exists(cluster.cluster_file());
+  if (has_file && open_cluster(cluster.dir).id() != cluster.id()) {
+    throw UserError(
+        fmt::format("--into {} holds another group; move that away, or name a new directory", cluster.dir.string()));
+  }
+  std::vector<ReplicaId> ids;
+  for (const ReplicaId id : cluster.data_dir_ids()) {
+    if (!std::filesystem::exists(cluster.replica_dir(id))) continue;
+    const std::optional<SecretKeys> keys = KeyFiles(cluster.replica_dir(id)).current();
+    const Member* const member = cluster.config.member(id);
+    if (!keys || member == nullptr || keys->public_keys() != member->keys()) {
+      throw UserError(
+          fmt::format("{} does not have keys that the manifest names; move it away, or plan with its request",
+                      cluster.replica_dir(id).string()));
+    }
+    if (StoreFile::open(cluster, id) != nullptr) continue;
+    expect_blank_store(cluster, id);
+    ids.push_back(id);
+  }
+  return ids;
+}
+
+}  // namespace
+
+RestorePlan plan_restore(const ClusterDir& old, const RestoreInput& input, const ChangeOptions& options,
+                         std::optional<SequenceNumber> until) {
+  expect_supported_lmdb();
+  if (options.requests.empty() == input.into.empty())
+    throw UserError("give --request for each host, or --into NEW_DIR to make all keys on this machine");
+  if (std::filesystem::exists(input.manifest))
+    throw UserError(input.manifest + " exists already; after the exports, name a new file for the manifest");
+  or_throw(can_write_new_file(input.manifest));
+  if (std::filesystem::exists(input.into) && !std::filesystem::is_empty(input.into))
+    throw UserError(fmt::format("--into {} is not empty; name a new directory", input.into.string()));
+  const SequenceNumber now = slot_of_now();
+  MergedExports merged = merge_exports(old, input, until, AgreedTime(now.value));
+  const ClusterConfig& known = merged.known;
+  ChangeOptions without_requests = options;
+  without_requests.requests.clear();
+  Configuration chosen = draft_of({old.dir, known}, without_requests).next;
+  if (chosen.protocol.operators_needed != known.protocol.operators_needed)
+    throw UserError("--set: a restore keeps operators_needed; change it afterwards");
+
+  std::vector<SecretKeys> made;
+  const auto drafted = std::exchange(chosen.replicas, requested_members(options.requests, known.chain()));
+  for (const auto& [old_id, member] : options.requests.empty() ? drafted : decltype(drafted)()) {
+    const ReplicaId id(static_cast<std::uint32_t>(made.size()));  // a new group has no gaps in its ids
+    chosen.replicas[id] = {id, member.host, member.replica_port, member.client_port, {}, {}};
+    chosen.replicas[id].set_keys(made.emplace_back(SecretKeys::random()).public_keys());
+  }
+  fit_log_window(chosen, known.limits);
+  Manifest manifest{old.config.cluster, {merged.history.last, merged.history.root}, {}, {}};
+  const LossReport loss = report_loss_after_asking(merged, old);
+  manifest.has_until = merged.history.available > merged.history.last;
+  manifest.fences_all = !loss.is_nothing_lost;
+  const ClusterConfig next =
+      successor_of(merged, manifest, chosen,
+                   first_slot_after(last_used_slot(merged, old), now, chosen.protocol.checkpoint_interval));
+  if (const auto error = validation_error(next)) throw UserError("--request: " + *error);
+  manifest.toml = to_toml(next);
+  manifest.group("the new cluster.toml");
+
+  if (!made.empty() && create_directories_durably(input.into))
+    std::filesystem::permissions(input.into, std::filesystem::perms::owner_all);
+  for (ReplicaId id; id.value < made.size(); id = id.next()) make_founder_dir({input.into, {}}, id, made[id.value]);
+  or_throw(write_new_file(input.manifest, as_bytes(manifest.text())));
+  return plan_of(std::move(manifest), merged, loss);
+}
+
+RestorePlan sign_restore(const ClusterDir& old, const RestoreInput& input, const std::string& as) {
+  Manifest manifest = read_manifest(input.manifest);
+  MergedExports merged = merge_exports_for(manifest, old, input);
+  const ClusterConfig next = manifest.group(input.manifest);
+  const SequenceNumber first = next.first_state.slot, last = merged.history.last;
+  if (first <= last || first > std::max(last_used_slot(merged, old), slot_of_now()).plus(kMaxSlotJump))
+    throw refused(input.manifest +
+                  " has a first slot that does not fit the time; check the clocks, and make a new plan");
+  if (to_toml(successor_of(merged, manifest, next, first)) != manifest.toml) {
+    throw refused(
+        fmt::format("{} has other clients or settings than {} leads to, so nothing was signed; plan and sign with "
+                    "the latest cluster.toml",
+                    input.manifest, old.cluster_file().string()));
+  }
+  const LossReport loss =
+      as.empty() ? report_loss_after_asking(merged, old, manifest.id()) : report_loss(merged, old, manifest.id());
+  expect_plan_still_holds(manifest, loss, old, input);
+  if (as.empty()) return plan_of(std::move(manifest), merged, loss);
+  const SecretKeys keys = keys_of_client(old, as);
+  const auto& [id, signer] = *old.config.client_named(as);
+  if (!signer.is_live_operator()) throw UserError(fmt::format("--as {}: only an operator can sign a restore", as));
+  expect_old_group_stopped(old);
+  manifest.signatures[id.value] = SigningKey::from_seed(keys.seed).sign(manifest.statement(id).encode());
+  if (!write_durably(input.manifest, as_bytes(manifest.text()), {.replaces = true, .mode = 0644}))
+    throw UserError(input.manifest + " cannot be written; copy it to a directory of yours");
+  return plan_of(std::move(manifest), merged, loss);
+}
+
+// Only cluster.toml says who may sign: if slots are unsigned, anybody can make an export with other operators.
+ClusterDir apply_restore(const ClusterDir& old, const RestoreInput& input) {
+  expect_supported_lmdb();
+  const Manifest manifest = read_manifest(input.manifest);
+  MergedExports merged = merge_exports_for(manifest, old, input);
+  const std::uint32_t needed = std::max(old.config.protocol.operators_needed, merged.known.protocol.operators_needed);
+  if (const std::size_t count = manifest.signers(old.config).size(); count < needed) {
+    throw refused(fmt::format(
+        "{} of the operators in {} signed {}, and {} must; run 'breakwater group restore sign', or take the old "
+        "group's latest cluster.toml",
+        count, old.cluster_file().string(), input.manifest, needed));
+  }
+  expect_plan_still_holds(manifest, report_loss(merged, old, manifest.id()), old, input);
+  ClusterDir cluster{input.into, manifest.group(input.manifest)};
+  cluster.config.log = old.config.log;
+  const audit::ExportFile first{.sequence = cluster.config.first_state.slot,
+                                .root = cluster.config.first_state.root,
+                                .leaves = first_leaves(std::move(merged.history.leaves), cluster.config, manifest)};
+  if (audit::root_of(first.leaves) != first.root)
+    throw refused(input.manifest + " names another first state than its exports lead to; make a new plan");
+
+  if (create_directories_durably(cluster.dir))
+    std::filesystem::permissions(cluster.dir, std::filesystem::perms::owner_all);
+  act_as_owner_of(cluster.dir);
+  for (const ReplicaId id : members_to_fill(cluster)) fill_store(cluster, id, first, true);
+  mark_as_restored(old, manifest.id(), std::max(first.sequence, slot_of_now()));
+  if (std::filesystem::exists(cluster.cluster_file())) return cluster;
+  for (const char* name : {"clients", "gateway-token"}) {
+    if (::access((old.dir / name).c_str(), R_OK) != 0) continue;
+    copy_durably(old.dir / name, cluster.dir / name);
+  }
+  or_throw(save_cluster_config(cluster.cluster_file(), cluster.config));
+  return cluster;
+}
+
+}  // namespace breakwater

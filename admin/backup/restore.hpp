@@ -1,0 +1,44 @@
+// Restores a group after a disaster: its operators found a new group that begins from the exports of survivors
+// (docs/protocol.md, "Restoring a group"). `old` is the cluster directory of the group that is given up. Each step
+// checks everything before it writes, and throws UserError or GroupCommandError.
+#pragma once
+
+#include "admin/backup/loss_report.hpp"
+#include "admin/backup/manifest.hpp"
+#include "admin/reconfig/change_options.hpp"
+#include "node/program.hpp"
+
+namespace breakwater {
+
+struct RestoreInput {
+  std::vector<std::string> exports;  // at least one
+  std::string manifest;
+  std::filesystem::path into;  // the new cluster directory
+  const Program& program;      // executes the exported slots
+  bool trusts_state = false;   // the operator accepts a state that nothing proves
+};
+
+struct RestorePlan {
+  Manifest manifest;
+  SequenceNumber decided;  // see audit::LongestHistory
+  AgreedTime time;         // of the last slot
+  LossReport loss;
+};
+
+// Writes the manifest, without signatures. The new members are those of `options.requests`. Without requests, they have
+// the addresses that the other options leave, and this makes their keys and blank stores in `input.into`. It leaves
+// out the slots after `until`, and the manifest tells the other steps so.
+RestorePlan plan_restore(const ClusterDir& old, const RestoreInput& input, const ChangeOptions& options,
+                         std::optional<SequenceNumber> until);
+
+// Checks the manifest against `old` and the exports. Unless `as` is empty, it then adds the signature of that
+// operator, provided that the old group does not answer. Like apply_restore(), it refuses a manifest that is older than
+// another applied restore, or that lets leases go on although slots may be lost.
+RestorePlan sign_restore(const ClusterDir& old, const RestoreInput& input, const std::string& as);
+
+// Fills the blank stores in `input.into`, copies the clients' directories and the gateway's token from `old`, and
+// writes cluster.toml last. Returns the new cluster. Running it again finishes an interrupted run, and never touches a
+// store that was filled. A process of root belongs to the owner of `input.into` afterwards.
+ClusterDir apply_restore(const ClusterDir& old, const RestoreInput& input);
+
+}  // namespace breakwater

@@ -1,0 +1,209 @@
+#include "admin/process/start.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <thread>
+
+#include "admin/interrupts.hpp"
+#include "admin/process/hosts.hpp"
+#include "admin/process/process.hpp"
+#include "sdk/client/client_proxy.hpp"
+#include "sdk/config/key_files.hpp"
+
+namespace breakwater {
+
+namespace {
+
+constexpr std::chrono::seconds kRemainingReplicasTimeout{3};  // once a quorum answers
+
+// A leaver erases its keys once the next configuration has begun. One that died before still has them.
+std::set<ReplicaId> stopped_leavers(const ClusterDir& cluster) {
+  const Chain chain = cluster.config.chain();
+  std::set<ReplicaId> ids;
+  if (chain.reconfigurations().empty()) return ids;
+  for (const auto& [id, leaver] : chain.named(chain.reconfigurations().back().previous)->configuration.replicas) {
+    const bool is_succeeded = std::ranges::any_of(cluster.config.replicas, [&](const auto& entry) {
+      const Member& member = entry.second;
+      const bool has_its_port = member.host == leaver.host && member.client_port == leaver.client_port;
+      return !member.is_vacant() && (member.id == id || has_its_port);
+    });
+    const std::optional<SecretKeys> keys = KeyFiles(cluster.replica_dir(id)).current();
+    if (is_succeeded || !keys || keys->public_keys().transport_key != leaver.transport_key) continue;
+    const bool has_store = cluster.has_store(id);
+    if (has_store && is_local(leaver.host) && process_of(cluster, leaver) == ReplicaProcess::gone) ids.insert(id);
+  }
+  return ids;
+}
+
+// Returns the exit status of a process that has ended; 0 for one that is not our child.
+std::optional<int> exit_status_of(pid_t pid) {
+  int status = 0;
+  const pid_t reaped = ::waitpid(pid, &status, WNOHANG);  // fails for an adopted replica
+  return reaped > 0 || (reaped < 0 && has_ended(pid)) ? std::optional(status) : std::nullopt;
+}
+
+}  // namespace
+
+StartedReplicas::StartedReplicas(const ClusterDir& cluster, const std::set<ReplicaId>& only,
+                                 const std::map<ReplicaId, std::string>& byzantine)
+    : cluster_(cluster), only_(only) {
+  std::set<std::string> elsewhere;
+  for (const auto& [id, replica] : cluster.config.replicas) {
+    if (replica.is_vacant() || !(only.empty() || only.contains(id))) continue;
+    if (!is_local(replica.host)) elsewhere.insert(replica.host);
+    else local_.insert(id);
+  }
+  const std::set<ReplicaId> leavers = only.empty() ? stopped_leavers(cluster) : std::set<ReplicaId>();
+  if (local_.empty() && leavers.empty()) {
+    throw UserError(
+        fmt::format("no replica of {} lives on this machine; they are on {}; run 'breakwater replica --id N' there, or "
+                    "fix the hosts in cluster.toml",
+                    cluster.dir.string(), fmt::join(elsewhere, ", ")));
+  }
+  std::set<ReplicaId> to_start;
+  for (const ReplicaId id : local_) {
+    if (!is_running(cluster, id)) {
+      to_start.insert(id);
+    } else if (byzantine.contains(id)) {
+      throw UserError(fmt::format("replica {} is running already; use 'breakwater fault set', or first run: {}",
+                                  id.value, command_for(cluster.dir, fmt::format("stop --id {}", id.value))));
+    } else {
+      found_running_.insert(id);
+    }
+  }
+  try {
+    for (const ReplicaId id : to_start)
+      pids_[id] = spawn_replica(cluster, id, byzantine.contains(id) ? byzantine.at(id) : "");
+    for (const ReplicaId id : leavers) leavers_[id] = spawn_replica(cluster, id, "");
+  } catch (...) {
+    stop();
+    throw;
+  }
+}
+
+void StartedReplicas::supervise_start(const GroupStatus& group) {
+  std::erase_if(found_running_, [&](ReplicaId id) {
+    if (is_running(cluster_, id)) return false;
+    pids_[id] = spawn_replica(cluster_, id, "");
+    return true;
+  });
+  for (const auto& [id, pid] : pids_) {
+    if (group.reports.contains(id)) continue;
+    const std::optional<std::string> problem = host_problem_of(cluster_, id);
+    const auto now = std::chrono::steady_clock::now();
+    if (!problem || now - waits_since_.try_emplace(id, now).first->second < std::chrono::seconds(1)) continue;
+    given_up_[id] = *problem;
+    failed_.insert(id);
+    stop_processes({pid}, std::chrono::seconds(10));
+  }
+}
+
+std::vector<ReplicaId> StartedReplicas::reap_exited() {
+  std::erase_if(leavers_, [](const auto& leaver) { return exit_status_of(leaver.second).has_value(); });
+  std::vector<ReplicaId> out;
+  std::erase_if(pids_, [&](const auto& process) {
+    const std::optional<int> status = exit_status_of(process.second);
+    if (status.value_or(0) != 0) failed_.insert(process.first);
+    if (status) out.push_back(process.first);
+    return status.has_value();
+  });
+  return out;
+}
+
+void StartedReplicas::stop() {
+  std::vector<pid_t> all;
+  all.reserve(count());
+  for (const auto& [id, pid] : leavers_) all.push_back(pid);
+  for (const auto& [id, pid] : pids_) all.push_back(pid);
+  stop_processes(all, std::chrono::seconds(10));
+}
+
+void StartedReplicas::adopt_restarted() {
+  for (const ReplicaId id : only_.empty() ? cluster_.data_dir_ids() : only_) {
+    if (pids_.contains(id) || found_running_.contains(id) || leavers_.contains(id)) continue;
+    const std::optional<pid_t> pid = replica_pid(cluster_, id);
+    if (!pid) continue;
+    pids_[id] = *pid;
+    failed_.erase(id);
+    given_up_.erase(id);
+  }
+}
+
+std::string StartedReplicas::describe_exit(ReplicaId id) const {
+  if (given_up_.contains(id))
+    return fmt::format("replica {} cannot start; it waited for {}", id.value, given_up_.at(id));
+  const std::filesystem::path log = cluster_.replica_dir(id) / "log";
+  std::string line = last_log_line(cluster_, id);
+  if (::access(log.c_str(), W_OK) != 0) {
+    line = log.string() + " cannot be written; the whole cluster must belong to the user who starts it";
+  }
+  return fmt::format("replica {} ended{}", id.value, line.empty() ? "" : ": " + line);
+}
+
+std::string StartedReplicas::advice() const {
+  if (pids_.empty() && local_.empty()) return "start the members on their hosts";
+  const ReplicaId id = pids_.empty() ? *local_.begin() : pids_.begin()->first;
+  return "see " + (cluster_.replica_dir(id) / "log").string();
+}
+
+// Each poll connects again, which takes four round trips. So the wait grows until it suits distant replicas.
+static GroupStatus poll_starting_group(const ClusterDir& cluster, StartedReplicas& started,
+                                       ClientProxy::Clock::time_point begun, std::vector<std::string>& exit_messages) {
+  using namespace std::chrono_literals;
+  const auto waited = std::chrono::ceil<std::chrono::milliseconds>(ClientProxy::Clock::now() - begun);
+  GroupStatus group = ask_group(cluster, std::clamp(2 * waited, 250ms, 2000ms), false, 250ms);
+  started.supervise_start(group);
+  for (const ReplicaId id : started.reap_exited()) exit_messages.push_back(started.describe_exit(id));
+  return group;
+}
+
+std::set<ReplicaId> wait_for_remaining_replicas(const ClusterDir& cluster, StartedReplicas& started,
+                                                std::vector<std::string>& exit_messages) {
+  GroupStatus group;
+  const auto begun = ClientProxy::Clock::now();
+  while (ClientProxy::Clock::now() < begun + kRemainingReplicasTimeout && !was_interrupted()) {
+    group = poll_starting_group(cluster, started, begun, exit_messages);
+    const bool all = std::ranges::all_of(cluster.config.replicas, [&](const auto& replica) {
+      return !started.runs(replica.first) || group.reports.contains(replica.first);
+    });
+    if (all && group.is_steady) return group.voting();
+    std::this_thread::sleep_for(std::chrono::milliseconds(20));
+  }
+  return group.voting();
+}
+
+bool wait_for_answers(const ClusterDir& cluster, StartedReplicas& started, std::chrono::milliseconds timeout,
+                      std::vector<std::string>& exit_messages) {
+  const Quorums quorums = cluster.quorums();
+  const auto begun = ClientProxy::Clock::now();
+  while (ClientProxy::Clock::now() < begun + timeout && !was_interrupted()) {
+    const GroupStatus group = poll_starting_group(cluster, started, begun, exit_messages);
+    if (exit_messages.size() > quorums.n - quorums.live_quorum()) {
+      started.stop();
+      throw UserError(exit_messages[0]);
+    }
+    const auto is_settled = [&](ReplicaId id) { return group.reports.contains(id) || !started.runs(id); };
+    if (started.only().empty() ? group.voting().size() >= quorums.quorum
+                               : std::ranges::all_of(started.only(), is_settled))
+      return true;
+    std::this_thread::sleep_for(std::chrono::milliseconds(20));
+  }
+  return false;
+}
+
+std::uint32_t seconds_to_read_stores(const ClusterDir& cluster) {
+  constexpr std::uintmax_t kPerSecond = std::uintmax_t{32} << 20;
+  std::uintmax_t bytes = 0;
+  for (const auto& [id, replica] : cluster.config.replicas) {
+    std::error_code none;
+    const std::uintmax_t size = std::filesystem::file_size(cluster.store_file(id), none);
+    if (!none) bytes += size;
+  }
+  return static_cast<std::uint32_t>(bytes / kPerSecond);
+}
+
+}  // namespace breakwater

@@ -1,0 +1,175 @@
+#include "admin/reconfig/data_dirs.hpp"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+
+#include <unistd.h>
+#include <algorithm>
+#include <cstring>
+
+#include "admin/init.hpp"
+#include "admin/ownership.hpp"
+#include "admin/process/process.hpp"
+#include "admin/process/stop.hpp"
+#include "admin/reconfig/change_options.hpp"
+#include "admin/reconfig/operator_session.hpp"
+#include "admin/stores/former_stores.hpp"
+#include "admin/stores/supported_lmdb.hpp"
+#include "node/last_error.hpp"
+#include "node/old_copy.hpp"
+#include "replica/reconfig/membership/membership_record.hpp"
+#include "sdk/config/key_files.hpp"
+#include "store/files/durable_file.hpp"
+#include "store/files/durable_tree.hpp"
+#include "store/files/file_descriptor.hpp"
+#include "store/files/system_errors.hpp"
+#include "store/lmdb/blank_store.hpp"
+#include "store/lmdb/salvage.hpp"
+#include "store/wal/wal_disk.hpp"
+
+namespace breakwater {
+
+namespace {
+// A command may have waited long for its group. Meanwhile the cluster directory may have been replaced by another.
+KeyFiles keys_to_change(const ClusterDir& cluster, const std::filesystem::path& directory) {
+  open_again(cluster);
+  return KeyFiles(directory);
+}
+
+// Gives the store's files second, synced names in `former_dir`. The store's directory may be a volume or a link to one,
+// so it stays.
+void keep_store_in(const std::filesystem::path& former_dir, const std::filesystem::path& store) {
+  std::error_code error;
+  const auto keep = [&](const char* name) {
+    if (!std::filesystem::exists(store / name)) return true;
+    std::filesystem::create_hard_link(std::filesystem::canonical(store / name), former_dir / name, error);
+    if (error) std::filesystem::copy_file(store / name, former_dir / name, error);
+    const FileDescriptor kept(::open((former_dir / name).c_str(), O_RDONLY | O_CLOEXEC));
+    return !error && kept.is_open() && ::fsync(kept.get()) == 0;
+  };
+  std::filesystem::create_directory(former_dir, store, error);
+  if (!error && std::ranges::all_of(kStoreFiles, keep) && sync_directory(former_dir) &&
+      sync_directory(former_dir.parent_path()))
+    return;
+  const std::string why = error ? error.message() : std::strerror(errno);
+  std::filesystem::remove_all(former_dir, error);
+  throw UserError(fmt::format("{} cannot be kept as {}: {}; nothing was erased. Move it away, and run this again",
+                              store.string(), former_dir.string(), why));
+}
+}  // namespace
+
+PublicKeys next_keys_in(const ClusterDir& cluster, const std::filesystem::path& directory) {
+  return or_throw(keys_to_change(cluster, directory).next_or_new(cluster.config.chain())).public_keys();
+}
+
+PublicKeys new_keys_in(const ClusterDir& cluster, const std::filesystem::path& directory) {
+  return or_throw(keys_to_change(cluster, directory).make_spare()).public_keys();
+}
+
+// The store says that it has not voted in the first configuration. So a first member's key is refused next to it.
+PublicKeys newcomer_keys(const ClusterDir& cluster, ReplicaId id) {
+  const std::filesystem::path data_dir = cluster.replica_dir(id), store = data_dir / "store";
+  if (!has_store_file(store)) {
+    KeyFiles files = keys_to_change(cluster, data_dir);
+    for (const SecretKeys& spare : files.spares()) or_throw(files.erase(spare));
+    create_directories_durably(data_dir);
+    clear_old_copy_mark(store);
+    if (!files.current()) clear_lost_store_mark(data_dir);
+    clear_last_error(data_dir);
+    or_throw(create_blank_store(store, id, {membership_record({cluster.config.cluster, false, {}})}));
+  }
+  return next_keys_in(cluster, data_dir);
+}
+
+bool has_blank_store(const ClusterDir& cluster, ReplicaId id) {
+  const std::filesystem::path directory = cluster.replica_dir(id) / "store";
+  if (!has_store_file(directory)) return false;
+  const auto disk = or_throw(WalDisk::open(directory, OpenMode::read_only));
+  const auto store = Store::open(*disk, {{}, id});
+  return store && store->was_blank();
+}
+
+void expect_blank_store(const ClusterDir& cluster, ReplicaId id) {
+  if (has_blank_store(cluster, id)) return;
+  throw UserError(
+      fmt::format("{} has lost its store, or has been in a group; move it away, and make a new request with "
+                  "'breakwater group request --new'",
+                  cluster.replica_dir(id).string()));
+}
+
+// The keys go first: a store without them cannot vote, but spare keys without their store might vote twice.
+std::optional<std::filesystem::path> clear_data_dir(const ClusterDir& cluster, ReplicaId id) {
+  const std::filesystem::path data_dir = cluster.replica_dir(id);
+  KeyFiles keys = keys_to_change(cluster, data_dir);
+  const std::filesystem::path store = data_dir / "store";
+  if (!std::filesystem::exists(data_dir)) return std::nullopt;
+  if (::access(store.c_str(), W_OK) != 0 && errno != ENOENT)
+    throw UserError(
+        fmt::format("{} cannot be changed, so nothing was erased; {}", store.string(), fix_for_errno(errno)));
+  or_throw(keys.can_change());
+  if (std::filesystem::is_symlink(store) && !std::filesystem::exists(store))
+    throw UserError(store.string() +
+                    " is a link to nothing, so nothing was erased; mount its disk, or remove the link");
+  stop_replica(cluster, id);
+  const auto former_dir =
+      std::filesystem::exists(store / kDataFile) ? std::optional(path_for_former_store(data_dir)) : std::nullopt;
+  if (former_dir) keep_store_in(*former_dir, store);
+  for (const SecretKeys& spare : keys.spares()) or_throw(keys.erase(spare));
+  or_throw(keys.erase_current());
+  for (const char* const file : {kDataFile, kLockFile, kWalFile}) std::filesystem::remove(store / file);
+  static_cast<void>(sync_directory(store));
+  clear_write_failure(store);
+  return former_dir;
+}
+
+Member prepare_request(const ClusterDir& cluster, ReplicaId id, const std::string& address, bool is_lost) {
+  const std::string name = fmt::format("replica {}", id.value);
+  const Member* const present = cluster.config.member(id);
+  if (address.empty() && present == nullptr)
+    throw UserError(name + " is not a member yet; say where it will listen, with --host");
+  Member member = address.empty() ? *present : address_of(cluster, id, address, "--host");
+  if (is_lost) clear_data_dir(cluster, id);
+  KeyFiles files(cluster.replica_dir(id));
+  if (const std::optional<SecretKeys> current = files.current()) {
+    if (is_running(cluster, id) || (present != nullptr && present->keys() == current->public_keys())) {
+      throw UserError(name +
+                      " has a member's keys, and gets new ones in every change; if its store is lost, add --lost");
+    }
+    if (cluster.config.chain().entry_with_key(current->public_keys().transport_key) == nullptr) {
+      throw UserError(files.where() + " is not in this cluster.toml; take the latest cluster.toml first");
+    }
+    for (const SecretKeys& spare : files.spares()) {  // they may be old, and stolen
+      if (present != nullptr && present->keys() == spare.public_keys()) continue;
+      or_throw(files.erase(spare));
+    }
+    or_throw(files.erase_current());  // of an ended configuration
+  }
+  member.set_keys(newcomer_keys(cluster, id));
+  return member;
+}
+
+Member prepare_founding_request(const std::filesystem::path& dir, ReplicaId id, const std::string& address) {
+  Member member = parse_address(id, address, "--host");
+  if (member.replica_port == 0) throw UserError(fmt::format("--host {}: a new group needs HOST:PORT", address));
+  const ClusterDir cluster{dir, {}};
+  if (std::filesystem::exists(cluster.cluster_file()))
+    throw UserError(dir.string() + " belongs to a group already; leave --new out, or name another --dir");
+  create_directories_durably(dir);
+  act_as_owner_of(dir);
+  std::optional<SecretKeys> keys = KeyFiles(cluster.replica_dir(id)).current();
+  if (keys || cluster.has_store(id)) expect_blank_store(cluster, id);
+  if (!keys) make_founder_dir(cluster, id, keys.emplace(SecretKeys::random()));
+  member.set_keys(keys->public_keys());
+  return member;
+}
+
+ClusterLock::ClusterLock(const std::filesystem::path& dir) {
+  expect_supported_lmdb();
+  open_cluster(dir);
+  act_as_owner_of(dir);
+  if (!lock_.emplace(dir / kKeysLock).take()) {
+    throw refused("another command is changing this cluster; see 'breakwater group show' when it has ended");
+  }
+}
+
+}  // namespace breakwater

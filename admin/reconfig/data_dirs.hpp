@@ -1,0 +1,42 @@
+// Prepares a replica's directory for a later configuration. All functions throw UserError.
+#pragma once
+
+#include "admin/file_lock.hpp"
+#include "sdk/config/cluster_dir.hpp"
+
+namespace breakwater {
+
+// Returns keys that no configuration has used. Makes them as spares in the directory, unless it has some.
+PublicKeys next_keys_in(const ClusterDir& cluster, const std::filesystem::path& directory);
+// Makes new spare keys, even if the directory has unused ones.
+PublicKeys new_keys_in(const ClusterDir& cluster, const std::filesystem::path& directory);
+
+// Like next_keys_in(), for a replica that has no current keys. If it has no store either, it gets a blank one and new
+// keys, because a key votes only from the store that it was made with.
+PublicKeys newcomer_keys(const ClusterDir& cluster, ReplicaId id);
+
+// Stops the replica, erases its keys and puts its store aside. Returns where the store is.
+std::optional<std::filesystem::path> clear_data_dir(const ClusterDir& cluster, ReplicaId id);
+
+// A store is blank if it was made with a key, and no replica has run on it.
+bool has_blank_store(const ClusterDir& cluster, ReplicaId id);
+void expect_blank_store(const ClusterDir& cluster, ReplicaId id);
+
+// On a host: makes the keys that a request names. `address` is HOST[:PORT], or empty for the replica's present one.
+Member prepare_request(const ClusterDir& cluster, ReplicaId id, const std::string& address, bool is_lost);
+
+// The same for a group that does not exist yet; `dir` will be the cluster directory. It keeps the keys of an earlier
+// call. A process of root belongs to the owner of `dir` afterwards.
+Member prepare_founding_request(const std::filesystem::path& dir, ReplicaId id, const std::string& address);
+
+// Keeps other commands from changing this cluster's keys meanwhile. A process of root belongs to the cluster's owner
+// afterwards. Throws GroupCommandError if another command has the lock.
+class ClusterLock {
+ public:
+  explicit ClusterLock(const std::filesystem::path& dir);
+
+ private:
+  std::optional<FileLock> lock_;
+};
+
+}  // namespace breakwater

@@ -1,0 +1,42 @@
+// Changes a group's configuration: the steps of `group change` (docs/protocol.md, "Configurations").
+#pragma once
+
+#include "admin/reconfig/change_options.hpp"
+#include "admin/reconfig/operator_session.hpp"
+
+namespace breakwater {
+
+struct ChangeResult {
+  ChainEntry chain_entry;      // the configuration that has begun
+  std::set<ReplicaId> voting;  // its members that report that they vote
+  std::vector<Member> left;    // their hosts may be switched off
+  // From the request to the first decision of the new configuration; 0 if an earlier run sent the request.
+  std::chrono::milliseconds took;
+};
+
+// `on_plan` gets the plan before anything is changed, and returns whether to go on. The plan's keys are not final. The
+// caller holds the ClusterLock. Throws GroupCommandError or UserError; after that, the same options resume the same
+// change.
+std::optional<ChangeResult> change_group(OperatorSession& session, const ChangeOptions& options,
+                                         const std::function<bool(const PlannedChange&)>& on_plan);
+
+// After this, the same options mean a new change.
+void forget_change(const ClusterDir& cluster);
+
+// What only the maker of a plan knows about it.
+struct PlanContext {
+  // The members that begin with a new process. If unknown: those that do not answer at their next address.
+  std::optional<std::set<ReplicaId>> newcomers;
+  bool names_leader = false;  // so the plan's first member must not be left out
+};
+
+// The second half of a change: it approves a plan, and carries out the reconfiguration.
+ChangeResult execute_plan(OperatorSession& session, PlannedChange plan, const PlanContext& context = {});
+// Waits until the configuration after the one named `ended` works.
+ChangeResult wait_until_begun(OperatorSession& session, const Digest& ended,
+                              std::optional<OperatorSession::Clock::time_point> requested_at);
+
+// Stops the processes on this machine that only wait to become members by this plan.
+void stop_newcomers(const ClusterDir& cluster, const PlannedChange& plan);
+
+}  // namespace breakwater

@@ -1,0 +1,216 @@
+#include "admin/stores/cluster_audit.hpp"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <thread>
+
+#include "admin/ownership.hpp"
+#include "admin/process/process.hpp"
+#include "admin/stores/former_stores.hpp"
+#include "admin/stores/proof_file.hpp"
+#include "admin/stores/store_files.hpp"
+#include "crypto/hash/digest.hpp"
+#include "replica/reconfig/proof_envelope.hpp"
+#include "store/files/durable_tree.hpp"
+#include "store/wal/store_guard.hpp"
+
+namespace breakwater {
+
+namespace {
+
+// One store: a replica's present one, or one that was put aside.
+struct StoreLocation {
+  ReplicaId replica;
+  std::filesystem::path directory;
+  bool is_former = false;  // put aside; once the chain is known, also the store of a replica that is not a member
+  // What we found there. With neither a file nor a problem, there is no store or its replica has not begun yet.
+  bool can_be_read = false;
+  bool has_other_settings = false;  // its settings differ from cluster.toml
+  std::vector<std::string> problems = {};
+  std::string unread = {};  // why this process cannot read the store, which may hold anything
+  std::unique_ptr<StoreFile> file = nullptr;
+};
+
+std::vector<StoreLocation> store_locations(const ClusterDir& cluster, audit::UnreadableData& unread) {
+  std::vector<StoreLocation> locations;
+  for (const ReplicaId id : cluster.data_dir_ids()) {
+    locations.push_back({id, cluster.replica_dir(id) / "store"});
+    const FormerStores former = former_stores(cluster.replica_dir(id));
+    for (const std::filesystem::path& store : former.found) locations.push_back({id, store, true});
+    if (!former.incomplete.empty()) unread.push_back(former.incomplete);
+  }
+  return locations;
+}
+
+// Checks the raw file before LMDB maps it.
+void inspect_store(const ClusterDir& cluster, StoreLocation& location) {
+  const std::filesystem::path& directory = location.directory;
+  std::error_code why;
+  const std::filesystem::file_type type = std::filesystem::status(directory / kDataFile, why).type();
+  if (type == std::filesystem::file_type::not_found) return;
+  if (type == std::filesystem::file_type::none) {
+    location.unread = fmt::format("{} cannot be read: {}; run this as its owner", directory.string(), why.message());
+    return;
+  }
+  if (!location.is_former && is_running(cluster, location.replica)) {
+    const auto read = try_reading(directory);
+    location.can_be_read = read.has_value();
+    if (!read) location.problems.push_back(read.error().message);
+    return;
+  }
+  const auto checked = check_in_child(directory);
+  if (!checked) {
+    location.unread = checked.error().message;
+    return;
+  }
+  const FileCheck& file = checked->check;
+  if (!checked->exists || (file.content.empty && file.sound())) return;
+  location.can_be_read = !file.fault;
+  for (const std::string& problem : file.problems())
+    location.problems.push_back(fmt::format("{}: {}", directory.string(), problem));
+}
+
+void open_store(const ClusterDir& cluster, StoreLocation& location) {
+  if (!location.can_be_read) return;
+  try {
+    location.file = StoreFile::open(cluster, location.replica, location.directory);
+  } catch (const UnreadableStore& error) {
+    location.unread = error.what();
+  } catch (const SettingsMismatch& error) {
+    location.problems.emplace_back(error.what());
+    location.has_other_settings = true;
+  } catch (const UserError& error) {
+    location.problems.emplace_back(error.what());
+  }
+}
+
+// A store records the shared settings, including the clients' keys, and does not open under others. In that case
+// either the store or cluster.toml is wrong. A wrong cluster.toml would convict innocent replicas, so f+1 members must
+// vouch for it.
+void resolve_settings_mismatch(const ClusterDir& cluster, std::vector<StoreLocation>& locations) {
+  const bool is_disputed =
+      std::ranges::any_of(locations, [](const StoreLocation& p) { return p.has_other_settings && !p.is_former; });
+  std::set<ReplicaId> confirming;
+  for (const StoreLocation& location : locations) {
+    if (location.file != nullptr && !location.file->store().identity().settings.empty())
+      confirming.insert(location.replica);
+  }
+  const bool is_confirmed = confirming.size() > cluster.quorums().f;
+  for (StoreLocation& location : locations) {
+    if (is_confirmed && location.has_other_settings) {
+      location.problems.back() =
+          location.directory.string() + " names other settings than cluster.toml and the other stores";
+    } else if (is_disputed && !is_confirmed && location.file != nullptr) {
+      location.file.reset();
+      location.unread =
+          location.directory.string() + " is not audited: too few stores show that cluster.toml has the right settings";
+    }
+  }
+}
+
+// Returns `chain`, with the later reconfigurations that the stores prove.
+Chain latest_chain(Chain chain, const std::vector<StoreLocation>& locations) {
+  for (const StoreLocation& location : locations) {
+    if (location.file != nullptr) audit::follow_reconfigurations_in(location.file->store(), chain);
+  }
+  return chain;
+}
+
+// Audits the stores by `chain` and by the reconfigurations that they add to it. Returns nothing if they show another
+// reconfiguration afterwards: the group has changed meanwhile, so its newest slots looked like damage. `chain` has
+// grown then.
+std::optional<audit::Report> audit_once(const ClusterDir& cluster, Chain& chain, const audit::OnProgress& progress,
+                                        const Program& program) {
+  audit::UnreadableData unread;
+  std::vector<StoreLocation> locations = store_locations(cluster, unread);
+  for (const auto step : {inspect_store, open_store}) {
+    for (StoreLocation& location : locations) {
+      try {
+        step(cluster, location);
+      } catch (const std::filesystem::filesystem_error& error) {  // a liar's directory may hold anything
+        location.unread = fmt::format("{} cannot be read: {}", location.directory.string(), error.code().message());
+      }
+    }
+  }
+  chain = latest_chain(std::move(chain), locations);
+  const audit::AuditedGroup group = audit_group(chain, cluster.config.clients, program);
+  const std::set<ReplicaId> members = group.members();
+  for (StoreLocation& location : locations) location.is_former |= !members.contains(location.replica);
+  resolve_settings_mismatch(cluster, locations);
+
+  std::map<ReplicaId, audit::AuditedStore> present;
+  std::vector<audit::FormerStore> former;
+  for (StoreLocation& location : locations) {
+    const Store* store = location.file == nullptr ? nullptr : &location.file->store();
+    if (!location.is_former) {
+      if (!location.unread.empty()) location.problems.push_back(location.unread);
+      if (store != nullptr || !location.problems.empty()) present[location.replica] = {store, location.problems};
+    } else {
+      if (!location.unread.empty()) unread.push_back("a former store was not read: " + location.unread);
+      if (store != nullptr) former.push_back({location.replica, store, !location.problems.empty()});
+    }
+  }
+  if (present.empty()) {
+    throw UserError(fmt::format("no replica of {} has a store yet; start the group first, or use 'store copy'",
+                                cluster.dir.string()));
+  }
+  audit::Report report = audit::run_audit(group, present, progress, former, unread);
+  chain = latest_chain(std::move(chain), locations);
+  if (chain.latest().name != group.latest().name()) return std::nullopt;
+  for (const StoreLocation& location : locations) {
+    if (location.is_former) std::ranges::copy(location.problems, std::back_inserter(report.former_damage));
+  }
+  return report;
+}
+
+// A client has its answer before the last replica has the slot. So just after a group's first command, its stores may
+// have nothing to compare.
+bool is_premature(const audit::Report& report, const ClusterDir& cluster) {
+  const auto may_catch_up = [&](const audit::LaggingStore& store) { return is_running(cluster, store.replica); };
+  return report.verdict == audit::Verdict::indeterminate && report.to < report.from &&
+         std::ranges::any_of(report.lagging_stores, may_catch_up);
+}
+
+}  // namespace
+
+audit::Report audit_stores(const ClusterDir& cluster, const audit::OnProgress& progress, const Program& program) {
+  if (const std::string warning = cluster.config.bench.warning(); !warning.empty()) {
+    throw UserError(
+        fmt::format("{} says {}; such a group cannot be audited", cluster.cluster_file().string(), warning));
+  }
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(3);
+  for (Chain chain = cluster.config.chain();; std::this_thread::sleep_for(std::chrono::milliseconds(100))) {
+    auto report = audit_once(cluster, chain, progress, program);
+    if (report && (!is_premature(*report, cluster) || std::chrono::steady_clock::now() > deadline))
+      return std::move(*report);
+  }
+}
+
+std::vector<EvidenceFile> write_evidence(const ClusterDir& cluster, const audit::Report& report) {
+  std::vector<EvidenceFile> files;
+  if (report.evidence.empty()) return files;
+  const std::filesystem::path directory = cluster.dir / "evidence";
+  if (std::filesystem::is_symlink(directory) && ::geteuid() == 0) {
+    throw UserError(directory.string() + " is a link, which root does not follow; run this as the cluster's owner");
+  }
+  // An audit takes long. If the cluster directory was moved meanwhile, this must not create it again.
+  if (std::filesystem::create_directory(directory)) {
+    chown_like(cluster.dir, directory);
+    sync_tree(directory);
+  }
+  for (const EvidenceSummary& evidence : report.evidence) {
+    const Chain& chain = *report.chain;
+    const Bytes bytes = with_reconfigurations(chain, *chain.named(evidence.first.statement.cluster), evidence.encoded);
+    const std::string name =
+        fmt::format("replica-{}-{}-v{}-s{}-{}.bwe", evidence.accused().value, evidence.kind, evidence.view().value,
+                    evidence.sequence().value, to_hex(hash("evidence", bytes).view()).substr(0, 8));
+    const std::filesystem::path file = directory / name;
+    std::filesystem::remove(file);
+    or_throw(write_new_file(file, bytes, cluster.dir));
+    files.push_back({evidence, file});
+  }
+  return files;
+}
+
+}  // namespace breakwater

@@ -1,0 +1,57 @@
+// Checks the stores of a cluster, and opens them for reading, whether their replicas run or not.
+#pragma once
+
+#include "audit/audited_group.hpp"
+#include "node/program.hpp"
+#include "sdk/config/cluster_dir.hpp"
+#include "store/lmdb/lmdb_check.hpp"
+#include "store/store.hpp"
+#include "store/wal/wal_disk.hpp"
+
+namespace breakwater {
+
+// Throws UserError for a replica that is not one of ClusterDir::data_dir_ids().
+ReplicaId known_replica(const ClusterDir& cluster, std::uint32_t id);
+// Throws UserError if the replica runs.
+void expect_stopped(const ClusterDir& cluster, ReplicaId id);
+// Throws UserError for a replica that the cluster does not have, or that runs.
+ReplicaId stopped_replica(const ClusterDir& cluster, std::uint32_t id);
+
+// Checks the store's pages and values (store/wal/store_guard.hpp). Throws UserError if there is no store.
+FileCheck check_offline(const ClusterDir& cluster, ReplicaId id);
+
+// This process lacks the permissions, descriptors or memory to read the store.
+struct UnreadableStore : UserError {
+  using UserError::UserError;
+};
+
+// The store belongs to this group, but its settings or its service differ from cluster.toml.
+struct SettingsMismatch : UserError {
+  using UserError::UserError;
+};
+
+// A store, and the disk that it refers to.
+class StoreFile {
+ public:
+  // Returns null if replica `id` has no store on this machine, or an unclaimed one. Throws UnreadableStore or
+  // SettingsMismatch, or UserError if the store does not belong to that replica.
+  static std::unique_ptr<StoreFile> open(const ClusterDir& cluster, ReplicaId id);
+  // The same for a store in `directory`, such as a former store.
+  static std::unique_ptr<StoreFile> open(const ClusterDir& cluster, ReplicaId id,
+                                         const std::filesystem::path& directory);
+  Store& store() { return store_; }
+
+ private:
+  StoreFile(std::unique_ptr<WalDisk> disk, Store store) : disk_(std::move(disk)), store_(std::move(store)) {}
+  std::unique_ptr<WalDisk> disk_;
+  Store store_;
+};
+
+// Returns a group whose slots `program` replays. Throws UserError if it lacks the group's protocol version.
+audit::AuditedGroup audit_group(Chain chain, const Clients& clients, const Program& program);
+
+// Says how to read and audit `store`. The store may know later configurations than `config`.
+audit::AuditedGroup audit_group(const ClusterConfig& config, const Store& store,
+                                const Program& program = this_program());
+
+}  // namespace breakwater

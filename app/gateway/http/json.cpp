@@ -1,9 +1,0 @@
-#include "app/gateway/http/json.hpp"
-
-#include <nlohmann/json.hpp>
-
-namespace breakwater::gateway {
-
-std::string serialize(const Json& json) { return json.dump(-1, ' ', false, Json::error_handler_t::replace); }
-
-}  // namespace breakwater::gateway

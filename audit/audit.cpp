@@ -1,0 +1,578 @@
+#include "audit/audit.hpp"
+
+#include <fmt/format.h>
+#include <algorithm>
+#include <list>
+
+#include "audit/blame.hpp"
+#include "audit/convictions.hpp"
+#include "audit/models/sales.hpp"
+#include "audit/state_comparator.hpp"
+#include "audit/store_report.hpp"
+#include "crypto/hash/digest.hpp"
+#include "replica/reconfig/membership/past_memberships.hpp"
+#include "replica/superseded_history.hpp"
+
+namespace breakwater::audit {
+
+namespace {
+
+class Auditor {
+ public:
+  Auditor(const AuditedGroup& group, const std::map<ReplicaId, AuditedStore>& stores, const OnProgress& progress,
+          const std::vector<FormerStore>& former, const UnreadableData& unread)
+      : group_(group), stores_(stores), progress_(progress) {
+    report_.uncertainties = unread;
+    if (group.chain() != nullptr) report_.chain = *group.chain();
+    const FirstState first = report_.chain ? report_.chain->first_state() : FirstState{};
+    report_.slots = first.slot.value;
+    report_.from = first.slot.next();
+    if (first.slot.value > 0) states_.note(first.slot, first.root, "cluster.toml", false);
+    for (const auto& [id, audited] : stores) {
+      if (audited.store != nullptr) sources_.push_back({id, audited.store, &summaries_[id]});
+    }
+    for (const auto& [id, store, has_problems] : former) {
+      sources_.push_back({id, store, &former_summaries_.emplace_back(), true});
+      former_summaries_.back().has_problems = has_problems;
+    }
+  }
+
+  Report run() {
+    list_members();
+    read_all_slots();
+    find_lagging_stores();
+    find_conflicts();
+    compare_sales();
+    compare_certified_states();
+    if (group_.ever_signs()) verify_signatures();
+    exceeds_fault_bound_ = count_convictions(group_, held_convictions_, report_);
+    account_for_conflicts(group_, report_);
+    compare_roots();
+    compare_installed_states();
+    compare_abandoned_states();
+    conclude();
+    return std::move(report_);
+  }
+
+ private:
+  // What the audit knows about one store.
+  struct StoreSummary {
+    Findings findings;
+    bool has_problems = false;  // in its file; the caller reports them
+    std::optional<SequenceNumber> first;
+    std::optional<SequenceNumber> read_to;  // a store may have grown since
+    SequenceNumber last_unknown;  // the last slot that it ran on a state that it gave up, and that no replay reaches
+    std::map<SequenceNumber, Digest> states;     // recomputed, after each checkpoint of its present history
+    std::set<SequenceNumber> installed;          // the checkpoints whose states it took from others
+    SequenceNumber replayed_to;                  // from slot 1 on
+    std::optional<MembershipRecord> membership;  // nothing if it cannot be read
+    std::set<Digest> voted_in;                   // the names of those configurations
+    InstalledStates installed_before;            // when the audit began to read it
+  };
+
+  struct Source {
+    ReplicaId replica;  // the store's owner
+    const Store* store;
+    StoreSummary* summary;
+    bool is_former = false;
+  };
+
+  template <class... Values>
+  void add_uncertainty(fmt::format_string<Values...> text, Values&&... values) {
+    report_.uncertainties.push_back(fmt::format(text, std::forward<Values>(values)...));
+  }
+
+  void list_members() {
+    for (const ReplicaId id : group_.members()) {
+      const auto audited = stores_.find(id);
+      if (audited == stores_.end()) {
+        report_.missing.insert(id);
+        continue;
+      }
+      for (const std::string& problem : audited->second.problems) summaries_[id].findings.add(problem);
+    }
+  }
+
+  struct CheckedReplay {
+    Replay replay;
+    OccupancyModel occupancy = {};
+    CallModel calls = {};
+  };
+
+  // A running learner must not seem to be ahead of all members, so their stores are read last.
+  void read_all_slots() {
+    CheckedReplay shared{Replay(group_)};
+    for (const bool is_former : {true, false}) {
+      for (const Source& source : sources_) {
+        if (source.is_former != is_former) continue;
+        CheckedReplay own{Replay(group_)};
+        read_slots(source, shared.replay.can_continue_with(*source.store) ? shared : own);
+      }
+    }
+  }
+
+  void read_slots(const Source& source, CheckedReplay& checked) {
+    const auto& [id, store, summary, is_former] = source;
+    summary->installed_before = installed_states(*store).value_or(InstalledStates{});
+    if (const auto membership = membership_of(*store)) summary->membership = *membership;
+    if (summary->membership && group_.chain() != nullptr)
+      summary->voted_in = voted_in(*store, *summary->membership, *group_.chain()).value_or(std::set<Digest>{});
+    note_foreign_reconfigurations(group_, *store, summary->findings);
+    const Bytes last_key = store->last_key(Table::archive).value_or(std::nullopt).value_or(Bytes());
+    const SequenceNumber last = sequence_of_key(last_key).value_or(SequenceNumber());
+    std::uint64_t slots_read = 0;
+    const auto visit = [&](const HistorySlot& history) {
+      const StoredSlot& slot = history.slot;
+      progress_(id, {++slots_read, last.value - std::min(last, slot.sequence).value});
+      summary->read_to = std::max(summary->read_to.value_or(slot.sequence), slot.sequence);
+      if (history.validity == SlotValidity::unproven) {
+        summary->findings.add(
+            fmt::format("{}: the certificate of slot {} does not hold", store->where(), slot.sequence.value));
+        if (!is_former) report_.invalid_in.insert(id);
+        return true;
+      }
+      if (slot.commits) {
+        for (const Certificate::Entry& vote : slot.commits->entries)
+          last_votes_[vote.signer] = std::max(last_votes_[vote.signer], slot.commits->statement.sequence);
+      }
+      Decision& decision = decided_[slot.sequence];
+      // Unsigned empty slots of different terms conflict too: no leader can continue both logs.
+      const Digest digest =
+          slot.commits || slot.batch ? slot.digest : hash("term", Writer().u64(slot.view.value).take());
+      if (history.period.is_unproven_for(id)) {
+        decision.from_non_members.emplace(digest, store);
+      } else {
+        decision.stores[digest].insert(id);
+        decision.views.insert(slot.view);
+      }
+      if (history.is_superseded && !history.answers)
+        summary->last_unknown = std::max(summary->last_unknown, slot.sequence);
+      if (history.answers) recomputed_to_ = std::max(recomputed_to_, slot.sequence);
+      if (history.answers) summary->replayed_to = slot.sequence;
+      for (const DoubleSale& sale : note_sales(history, checked.occupancy)) add_double_sale(sale);
+      if (history.answers) note_calls(history, checked.calls);
+      if (history.state) recomputed_.insert(slot.sequence);
+      if (history.state) note_state(slot.sequence, *history.state, source);
+      if (history.state && !history.is_superseded) summary->states[slot.sequence] = *history.state;
+      return true;
+    };
+    const HistoryReport history = walk_history(*store, group_, checked.replay, signatures_, summary->findings, visit);
+    summary->first = history.first;
+    if (!is_former) report_.slots = std::max(report_.slots, history.last.value);
+  }
+
+  void note_calls(const HistorySlot& at, CallModel& calls) {
+    if (group_.periods().front().base().value > 0) return;  // the model cannot know the calls before a restore
+    calls.at_slot(at.slot.sequence, at.now, at.period.replay.execution.service, at.period.replay.execution.version);
+    for (const Application::Answer& answer : *at.answers) {
+      const ClientEntry* const client = at.group.client(answer.request->client);
+      for (const CallViolation& violation : calls.note(answer, client == nullptr ? ClientRole::writer : client->role))
+        report_.call_violations.insert(violation);
+    }
+  }
+
+  // Replicas may be running, so this check comes after all stores were read.
+  void find_lagging_stores() {
+    for (const auto& [id, audited] : stores_) {
+      if (audited.store == nullptr) continue;
+      const auto end = summaries_[id].findings.check(end_of(*audited.store, group_));
+      if (!end) continue;
+      // The store keeps no slots. A liar may claim the highest number, so next() may overflow.
+      if (!summaries_[id].first && end->decided.value > 0)
+        summaries_[id].first = std::max(end->decided, end->decided.next());
+      const Reconfiguration* const ahead = reconfiguration_ahead_of(group_, *audited.store);
+      const SequenceNumber decided = ahead == nullptr ? end->decided : std::min(end->decided, ahead->slot);
+      const LaggingStore store{id, decided, end->known, last_vote_from_its_store(id)};
+      if (store.end.value < report_.slots || store.is_old_copy()) report_.lagging_stores.push_back(store);
+    }
+  }
+
+  // A store forgets its votes when its configuration ends, and a replaced replica had another store.
+  SequenceNumber last_vote_from_its_store(ReplicaId id) {
+    const SequenceNumber last = last_votes_[id];
+    const std::optional<MembershipRecord>& membership = summaries_[id].membership;
+    const bool is_kept = membership && membership->votes && last >= membership->votes_from;
+    return is_kept || last > group_.latest().base() ? last : SequenceNumber(0);
+  }
+
+  void add_double_sale(const DoubleSale& sale) {
+    DoubleSale& known = double_sold_.try_emplace(sale.suite, sale).first->second;
+    known.bookings.insert(sale.bookings.begin(), sale.bookings.end());
+    known.sequence = std::max(known.sequence, sale.sequence);
+  }
+
+  void find_conflicts() {
+    for (auto& [sequence, decision] : decided_) {
+      for (const auto& [digest, store] : decision.from_non_members) {
+        const bool agrees = decision.stores.empty()
+                                ? decision.from_non_members.count(digest) == decision.from_non_members.size()
+                                : decision.stores.contains(digest);
+        if (agrees || !disputed_.insert(store).second) continue;
+        add_uncertainty("{} differs from another store in slot {}, which nobody signed; its replica was no member then",
+                        store->where(), sequence.value);
+      }
+      if (decision.stores.size() > 1) report_.conflicts.push_back({sequence, decision.stores, decision.views, {}});
+    }
+    decided_.clear();
+  }
+
+  bool is_one_history() const { return report_.conflicts.empty() && report_.checkpoints_in_conflict.empty(); }
+
+  // Finds the sales in which conflicting histories differ.
+  void compare_sales() {
+    if (report_.conflicts.empty()) return;
+    std::list<SalesHistory> histories;
+    for (const Source& source : sources_) {
+      if (!begins_with_the_first_slot(*source.store, group_.periods().front().base()) ||
+          disputed_.contains(source.store))
+        continue;
+      SalesHistory& history = histories.emplace_back();
+      Signatures uncounted;  // all this was read before
+      Findings known;
+      walk_history(*source.store, group_, uncounted, known, [&](const HistorySlot& slot) {
+        history.note(slot);
+        return slot.answers.has_value();
+      });
+    }
+    for (auto a = histories.begin(); a != histories.end(); ++a) {
+      for (auto b = std::next(a); b != histories.end(); ++b) {
+        for (const DoubleSale& sale : sold_differently(*a, *b)) add_double_sale(sale);
+      }
+    }
+  }
+
+  void verify_signatures() {
+    std::vector<const Store*> stores;
+    for (const Source& source : sources_) {
+      held_convictions_[source.replica].merge(
+          signatures_.read_evidence(group_, *source.store, source.summary->findings));
+      stores.push_back(source.store);
+    }
+    for (const Period& period : group_.periods()) {
+      if (period.signatures && !is_one_history()) blame(period, stores, report_, signatures_);
+    }
+    report_.signatures = signatures_.counts();
+    report_.evidence = signatures_.evidence();
+  }
+
+  // A quorum vouches for the state of each stable checkpoint and each reconfiguration. That state must be unique, and
+  // must match the slots.
+  void compare_certified_states() {
+    std::map<SequenceNumber, std::set<Digest>> certified;
+    for (const Period& period : group_.periods()) {
+      if (period.end == nullptr) continue;
+      if (period.signatures) certified[period.end->slot].insert(period.end->root);
+      states_.note(period.end->slot, period.end->root,
+                   fmt::format("the beginning of configuration {}", period.end->next.number), !period.signatures);
+    }
+    for (const Source& source : sources_) {
+      const auto stable = source.summary->findings.check(stable_certificate(*source.store, group_));
+      if (!stable || !*stable || !certifies_checkpoint(group_, **stable)) continue;
+      certified[(*stable)->statement.sequence].insert((*stable)->statement.digest);
+      note_state((*stable)->statement.sequence, (*stable)->statement.digest, source);
+    }
+    for (auto& [sequence, states] : certified) {
+      for (const Source& source : sources_) {
+        const auto recomputed = source.summary->states.find(sequence);
+        if (recomputed != source.summary->states.end()) states.insert(recomputed->second);
+      }
+      if (states.size() > 1) report_.checkpoints_in_conflict.push_back(sequence);
+    }
+  }
+
+  // The owner of a former store may have been correct while it used that store.
+  bool is_of_convicted(const Source& source) const {
+    return !source.is_former && report_.accused.contains(source.replica);
+  }
+
+  // Compares each store's roots with its own slots, and with every other state of the same checkpoint. Roots are not
+  // signed. So in a group that signs, a root that differs is only a finding about that store.
+  void compare_roots() {
+    std::map<SequenceNumber, std::size_t> holders;
+    std::size_t compared = 0;
+    for (const Source& source : sources_) {
+      if (is_of_convicted(source)) continue;
+      compared += source.is_former ? 0 : 1;
+      StoreSummary& summary = *source.summary;
+      const Reconfiguration* const ahead = reconfiguration_ahead_of(group_, *source.store);
+      read_records(*source.store, Table::roots, summary.findings, [&](ByteView key, ByteView value) {
+        const std::optional<SequenceNumber> sequence = sequence_of_key(key);
+        const std::optional<Digest> root = Digest::from(value);
+        if (!sequence || !root || (ahead != nullptr && *sequence > ahead->slot)) return true;
+        if (!source.is_former) ++holders[*sequence];
+        const auto recomputed = summary.states.find(*sequence);
+        const bool is_refuted = recomputed != summary.states.end() && recomputed->second != *root;
+        // A former store may have been put aside because of such damage.
+        if (!is_refuted || !source.is_former) note_state(*sequence, *root, source);
+        if (!is_refuted) return true;
+        summary.findings.add(fmt::format("{}: its state after checkpoint {} is not the one that its slots lead to",
+                                         source.store->where(), sequence->value));
+        return true;
+      });
+    }
+    for (const auto& [n, stores] : holders) {
+      if (stores == compared) report_.common_checkpoint = n;
+    }
+  }
+
+  // Comes after the roots were read: an installation erases them, and changes what the slots before it mean.
+  void compare_installed_states() {
+    for (const Source& source : sources_) {
+      if (is_of_convicted(source)) continue;
+      const auto installed = source.summary->findings.check(installed_states(*source.store));
+      if (installed && *installed != source.summary->installed_before) {
+        add_uncertainty("replica {} fetched a state during the audit; audit again", source.replica.value);
+      }
+      source.summary->installed = installed_checkpoints(*source.store).value_or(std::set<SequenceNumber>{});
+      for (const auto& [n, root] : installed.value_or(InstalledStates{})) {
+        note_state(n, root, source);
+        source.summary->installed.insert(n);
+      }
+    }
+  }
+
+  // Where nothing is signed, a member may have answered clients from a wrong state that it replaced later. The verdict
+  // leaves out the slots before such a state if nothing can be compared with it.
+  void compare_abandoned_states() {
+    for (const Source& source : sources_) {
+      const auto states = source.summary->findings.check(abandoned_states(*source.store));
+      for (const auto& [chain_entry, n, root] : states.value_or(std::vector<AbandonedState>{})) {
+        const Period* const period = group_.named(chain_entry);
+        const bool has_expired = !source.summary->first || n < *source.summary->first;
+        if (period == nullptr || period->signatures || has_expired || !source.summary->voted_in.contains(chain_entry))
+          continue;
+        if (period->ends_before(n)) last_unconfirmed_ = std::max(last_unconfirmed_, period->end->slot);
+        else if (!states_.knows(n)) last_unconfirmed_ = std::max(last_unconfirmed_, n);
+        else note_state(n, root, source);
+      }
+    }
+  }
+
+  void note_state(SequenceNumber n, const Digest& root, const Source& source) {
+    const Period& period = group_.of_slot(n);
+    states_.note(n, root, source.store->where(), !period.signatures && !period.is_unproven_for(source.replica));
+  }
+
+  // Equal batches give equal results only on equal states, and states can be compared only at checkpoints. So a store
+  // counts from the first checkpoint after which it holds all slots.
+  SequenceNumber comparable_from(const StoreSummary& summary) const {
+    const std::uint64_t first = summary.first.value_or(SequenceNumber(1)).value;
+    const Period& period = group_.of_slot(SequenceNumber(first));
+    if (first == period.base().value + 1) return SequenceNumber(first);
+    const std::uint64_t interval = period.replay.execution.checkpoint_interval;
+    const std::uint64_t skipped = (interval - (first - 1) % interval) % interval;
+    const SequenceNumber from(first + std::min(skipped, UINT64_MAX - first));
+    return period.ends_before(from) ? period.end->slot.next() : from;
+  }
+
+  // Two replicas may have executed the same slots on different states. Their roots would show that, but an installation
+  // erases them. So the verdict leaves out the slots before an installed state, unless a replay confirms both that
+  // state and the one that the replica gave up. Other stores' roots confirm nothing: f+1 liars can invent a state.
+  void exclude_unconfirmed(const Source& source) {
+    for (const SequenceNumber n : source.summary->installed) {
+      if (n < report_.to && !recomputed_.contains(n)) report_.from = std::max(report_.from, n.next());
+    }
+    const SequenceNumber last = source.summary->last_unknown;
+    if (last < report_.to) {
+      report_.from = std::max(report_.from, last.next());
+    } else if (last > SequenceNumber(0) && report_.from <= report_.to) {
+      add_uncertainty(
+          "replica {} gave up a state that no replay confirms; audit again when every replica has executed "
+          "a slot after {}",
+          source.replica.value, std::max(last.value, report_.slots));
+    }
+  }
+
+  // Returns the last slot that all members have reached, or all that vote in the latest configuration.
+  SequenceNumber common_end(bool of_voters) const {
+    const auto counts = [&](ReplicaId id) {
+      const std::optional<MembershipRecord>& membership = summaries_.at(id).membership;
+      const bool votes = !membership || (membership->votes && membership->chain_entry == group_.latest().name());
+      return !report_.accused.contains(id) && (votes || !of_voters);
+    };
+    SequenceNumber end(report_.slots);
+    for (const auto& [id, summary] : summaries_) {
+      if (summary.read_to && counts(id)) end = std::min(end, *summary.read_to);
+      // With the member's keys, it would vote as soon as it is in that configuration. So the member has another store.
+      const bool is_learner =
+          summary.membership && !summary.membership->votes && summary.membership->chain_entry == group_.latest().name();
+      if (is_learner && group_.has_changed() && !report_.accused.contains(id))
+        end = std::min(end, group_.latest().base());
+    }
+    for (const LaggingStore& store : report_.lagging_stores) {
+      if (counts(store.replica) || (store.is_old_copy() && !report_.accused.contains(store.replica)))
+        end = std::min(end, store.end);
+    }
+    return end;
+  }
+
+  // True if one intact store replays from slot 1 to `end`, and confirms each state that another store began from.
+  bool one_replay_covers(SequenceNumber end) const {
+    SequenceNumber replayed;
+    for (const Source& source : sources_) {
+      if (source.summary->findings.lines().empty()) replayed = std::max(replayed, source.summary->replayed_to);
+    }
+    const auto is_confirmed = [&](SequenceNumber n) { return n <= replayed && recomputed_.contains(n); };
+    return replayed >= end && std::ranges::all_of(sources_, [&](const Source& source) {
+             const StoreSummary& summary = *source.summary;
+             return is_of_convicted(source) || (summary.first <= replayed.next() && summary.last_unknown <= replayed &&
+                                                std::ranges::all_of(summary.installed, is_confirmed));
+           });
+  }
+
+  // Sets the slots that the verdict is about.
+  void find_range() {
+    if (group_.has_changed() && is_one_history() && one_replay_covers(common_end(true))) {
+      report_.to = common_end(true);
+      return;
+    }
+    for (const ReplicaId member : group_.members()) {
+      if (!report_.accused.contains(member)) report_.from = std::max(report_.from, comparable_from(summaries_[member]));
+    }
+    report_.to = common_end(false);
+    for (const Source& source : sources_) {
+      if (!is_of_convicted(source)) exclude_unconfirmed(source);
+    }
+  }
+
+  std::optional<StoreCoverage> coverage_of(const Source& source) const {
+    const StoreSummary& summary = *source.summary;
+    const auto end = end_of(*source.store, group_);
+    if (!summary.membership || !end) return std::nullopt;
+    const MembershipRecord& membership = *summary.membership;
+    const Reconfiguration* const ahead = reconfiguration_ahead_of(group_, *source.store);
+    const SequenceNumber decided = ahead == nullptr ? end->decided : std::min(end->decided, ahead->slot);
+    SequenceNumber from = summary.first ? comparable_from(summary) : std::max(decided, decided.next());
+    if (from > membership.votes_from) from = std::max(from, summary.last_unknown.next());
+    const std::vector<Reconfiguration> reconfigurations =
+        reconfigurations_of(*source.store).value_or(std::vector<Reconfiguration>{});
+    const bool has_left = !membership.votes &&
+                          std::ranges::count(reconfigurations, membership.chain_entry, &Reconfiguration::previous) > 0;
+    const bool is_intact = !summary.has_problems && summary.findings.lines().empty();
+    return StoreCoverage{source.replica, is_intact, summary.voted_in, from, decided, has_left};
+  }
+
+  // Lets the verdict begin after the slots for which these stores cannot vouch, in a group that has changed.
+  void exclude_coverage_gaps() {
+    if (!group_.has_changed()) return;
+    std::vector<StoreCoverage> store_coverages;
+    for (const Source& source : sources_) {
+      const std::optional<StoreCoverage> covered = coverage_of(source);
+      if (!covered) continue;
+      store_coverages.push_back(*covered);
+      // Another store's replay does not show what a present member decided in slots that have expired.
+      const bool votes_now =
+          source.summary->membership->votes && source.summary->membership->chain_entry == group_.latest().name();
+      if (votes_now && !source.is_former && !is_of_convicted(source) &&
+          covered->holds_from > group_.latest().base().next())
+        report_.from = std::max(report_.from, covered->holds_from);
+    }
+    Coverage coverage = coverage_of_ended(group_, store_coverages);
+    report_.coverage_gaps = std::move(coverage.coverage_gaps);
+    report_.from = std::max({report_.from, coverage.from, last_unconfirmed_.next()});
+    for (const FaultBoundExceeded& ended : report_.fault_bound_exceeded)
+      report_.from = std::max(report_.from, ended.to.next());
+  }
+
+  // True if the latest configuration has a guaranteed reconfiguration, and its members have not yet all decided a slot.
+  bool has_just_begun() const {
+    const SequenceNumber base = group_.latest().base();
+    const bool is_guaranteed = report_.fault_bound_exceeded.empty() || report_.fault_bound_exceeded.back().to < base;
+    return is_guaranteed && (report_.to == base || report_.slots == base.value);
+  }
+
+  void conclude() {
+    for (const auto& [id, summary] : summaries_) {
+      for (std::string& line : summary.findings.lines()) report_.damage.push_back({id, std::move(line)});
+    }
+    for (const StoreSummary& summary : former_summaries_) {
+      for (std::string& line : summary.findings.lines()) report_.former_damage.push_back(std::move(line));
+    }
+    for (auto& [suite, sale] : double_sold_) report_.double_sold.push_back(std::move(sale));
+    // The audit needs the decisions of every member that may be honest.
+    for (const ReplicaId member : group_.members()) {
+      const std::string name = fmt::format("replica {}", member.value);
+      if (report_.accused.contains(member)) continue;
+      if (report_.missing.contains(member)) {
+        add_uncertainty("{} has no store here, so what it decided is not known", name);
+      } else if (stores_.at(member).store == nullptr) {
+        add_uncertainty("the store of {} cannot be read, so what it decided is not known", name);
+      } else if (std::ranges::count(report_.damage, member, &Damage::replica) > 0) {
+        add_uncertainty("the store of {} is damaged or was altered", name);
+      }
+    }
+    for (const LaggingStore& store : report_.lagging_stores) {
+      // A store whose replica voted on no later slot is only an older copy than the others.
+      if (report_.accused.contains(store.replica) || store.voted.value <= report_.slots) continue;
+      add_uncertainty("replica {} decided more than any store here holds", store.replica.value);
+    }
+    find_range();
+    // If histories differ, one may lack its beginning or its end here, and the second sale may be in the missing part.
+    report_.sales_are_known = is_one_history() && recomputed_to_ > SequenceNumber(0) && recomputed_to_ >= report_.to;
+    const bool stores_overlap = report_.from <= report_.to;
+    exclude_coverage_gaps();
+    if (report_.slots > group_.periods().front().base().value && report_.to < report_.from &&
+        !(stores_overlap && has_just_begun())) {
+      add_uncertainty(
+          "these stores have no slot in common that can be compared; audit again when every replica has "
+          "executed slot {}",
+          report_.from.value);
+    }
+    if (exceeds_fault_bound_) {
+      add_uncertainty("more replicas are convicted than the group can tolerate");
+    }
+    report_.states_differ_at = states_.differ_at();
+    if (report_.states_differ_at) {
+      add_uncertainty("the stores hold different states of one checkpoint: see {}", states_.differing_stores());
+    }
+    const bool states_violate = !report_.checkpoints_in_conflict.empty() || states_.proofs_differ();
+    // Backups accept a client's request authenticator in place of its signature. No store shows whether it sent one.
+    const bool has_unsigned = report_.signatures.requests_forged != 0;
+    if (has_unsigned) {
+      add_uncertainty(
+          "a decided request has no valid signature: either its client sent it so and a lying primary proposed it, or "
+          "a quorum lied; 'breakwater log --json' marks its slot as forged");
+    }
+    if (!report_.conflicts.empty() || !report_.double_sold.empty() || !report_.call_violations.empty() ||
+        (has_unsigned && exceeds_fault_bound_) || states_violate) {
+      report_.verdict = Verdict::violated;
+      report_.uncertainties.clear();
+    } else if (!report_.uncertainties.empty()) {
+      report_.verdict = Verdict::indeterminate;
+    }
+  }
+
+  struct Decision {
+    std::map<Digest, std::set<ReplicaId>> stores;
+    std::set<ViewNumber> views;
+    std::multimap<Digest, const Store*> from_non_members;
+  };
+
+  const AuditedGroup& group_;
+  const std::map<ReplicaId, AuditedStore>& stores_;
+  const OnProgress& progress_;
+  Signatures signatures_;
+  HeldConvictions held_convictions_;
+  Report report_;
+  std::map<ReplicaId, StoreSummary> summaries_;  // of the members' present stores
+  std::list<StoreSummary> former_summaries_;
+  std::vector<Source> sources_;  // every store that can be read
+  std::map<SequenceNumber, Decision> decided_;
+  std::map<ReplicaId, SequenceNumber> last_votes_;  // from valid certificates
+  std::map<SuiteId, DoubleSale> double_sold_;
+  std::set<const Store*> disputed_;  // non-members' stores whose unsigned slots differ from another store
+  StateComparator states_;
+  SequenceNumber last_unconfirmed_;      // the last slot of a state that was given up, and cannot be compared
+  std::set<SequenceNumber> recomputed_;  // the checkpoints that the replay of any store reached
+  bool exceeds_fault_bound_ = false;
+  SequenceNumber recomputed_to_;  // from slot 1 on, in some store
+};
+
+}  // namespace
+
+Report run_audit(const AuditedGroup& group, const std::map<ReplicaId, AuditedStore>& stores, const OnProgress& progress,
+                 const std::vector<FormerStore>& former, const UnreadableData& unread) {
+  return Auditor(group, stores, progress, former, unread).run();
+}
+
+}  // namespace breakwater::audit

@@ -1,0 +1,105 @@
+// An export: a store's checkpoint and all its later slots, with their proofs, as a portable file. Verifying it needs
+// only the public keys in cluster.toml, and it can become the store of a replica on any machine.
+#pragma once
+
+#include "audit/export/origin.hpp"
+#include "audit/first_state.hpp"
+#include "crypto/keys.hpp"
+#include "store/store.hpp"
+
+namespace breakwater::audit {
+
+inline constexpr std::size_t kMaxExportBytes = std::size_t{1} << 32;
+
+struct ExportFile {
+  Digest cluster = {};
+  std::string engine = {};  // of the configuration that decided slot `sequence`
+  SequenceNumber sequence;
+  Digest root;
+  std::optional<Certificate> certificate = {};  // a quorum's signatures on the root, if replicas sign
+  Bytes slot = {};                              // the archive's record of slot `sequence`
+  Leaves leaves;                                // in key order
+  // From the first configuration on, all reconfigurations up to last_held(). One at `sequence` certifies the root.
+  std::vector<Reconfiguration> reconfigurations = {};
+
+  std::uint32_t format = 3;            // 1 and 2 are of version 1.0.0, and lack the fields below
+  ReplicaId replica = {};              // whose store it was
+  std::optional<Signature> vote = {};  // that replica's signature on the checkpoint, if it has no certificate yet
+  std::vector<Bytes> decided = {};     // the archive's records of the slots after `sequence`, without gaps
+  // The later slots for which the replica has voted (ProofFormat::undecided_slots). A client may have their results
+  // already: the archive is written a little later, and other replicas may have learned of the decision first.
+  std::vector<Bytes> undecided = {};
+
+  // Format 4 adds these three.
+  std::optional<Origin> origin = {};
+  std::map<SequenceNumber, Bytes> after_gap = {};  // the archive's intact records after a damaged one
+  std::optional<Signature> signature = {};         // of `replica`, on all of the above
+
+  bool is_authentic = false;  // not in the file: its reader has found is_signed_by_member()
+
+  void set_origin(Origin known) {
+    format = 4;
+    origin = std::move(known);
+  }
+  bool is_incomplete() const { return origin && origin->is_incomplete; }
+  SequenceNumber last_decided() const { return sequence.plus(decided.size()); }
+  SequenceNumber last_held() const { return after_gap.empty() ? last_decided() : after_gap.rbegin()->first; }
+  // Null unless the checkpoint is at a reconfiguration.
+  const Reconfiguration* reconfiguration() const;
+};
+
+// A replica saves its state before a quorum has signed it, and a disaster may come between the two.
+enum class Uncertified { refuse, accept };
+
+// Magic "breakwater checkpoint\n" | format u32 | cluster 32 | engine text | sequence u64 | root 32 | certified u8 and
+// the certificate, if so | slot blob | count u64 of leaves, a key blob and a value blob each | from format 2, the
+// reconfigurations | from format 3: replica u32, voted u8 and the signature, if so, then for the decided and the
+// undecided slots a count u64 and a blob each | from format 4: the origin, and a count u64 of slots after a gap, a
+// number u64 and a blob each, then signed u8 and the signature, if so | digest 32 of all before.
+Bytes encode(const ExportFile& file);
+// The error says briefly what is wrong with the bytes.
+std::expected<ExportFile, std::string> decode_export(ByteView bytes);
+
+// Signs a finished file of format 4. No vote has the length or the hash domain of what this signs.
+void sign_export(ExportFile& file, const SecretKeys& keys);
+// Whether the member `file.replica` has signed it, with its key of this configuration.
+bool is_signed_by_member(const ExportFile& file, const Configuration& configuration);
+
+// Returns the reason why a reader who trusts `trusted` must not trust the file, or nothing. That chain may be older or
+// newer than the file. A file is refused if it belongs to another group or history, its leaves do not hash to its root,
+// a slot is out of place, or it has too few valid signatures. Between its reconfigurations, a group that
+// signs nothing has to take the file's content on trust.
+std::optional<std::string> refusal_of(const ExportFile& file, const Chain& trusted,
+                                      Uncertified uncertified = Uncertified::refuse);
+
+// Whether the file's configuration signs its checkpoints, and neither the file nor `chain` certifies this one.
+// `chain` must have the file's reconfigurations: see chain_with().
+bool lacks_certificate(const ExportFile& file, const Chain& chain);
+
+// Reads the file from a sound store, whose replica may be running. Before the first checkpoint, it begins with the
+// group's first state. It also does so in place of an uncertified checkpoint, if the archive is whole and small.
+// Returns an error if the replica has made another checkpoint meanwhile.
+std::expected<ExportFile, StoreError> make_export(Store& store, Chain trusted,
+                                                  Uncertified uncertified = Uncertified::refuse);
+
+// Reads what still verifies from a store that may lack any record, and marks it as incomplete. The result passes
+// refusal_of() with Uncertified::accept. Returns nothing if the store has no whole state to begin with.
+std::optional<ExportFile> make_incomplete_export(Store& store, Chain trusted);
+
+// Reads a record of ExportFile::undecided. Returns nothing unless it decodes, and its proof holds in `period`.
+std::optional<StoredSlot> verified_undecided(ByteView record, const Period& period);
+
+// For the functions below, the file must have passed refusal_of().
+
+// Returns `trusted` with the reconfigurations that only the file has.
+Chain chain_with(const ExportFile& file, Chain trusted);
+
+// Returns the agreed time of the last decided slot, or 0 if there is none. `chain` is that of chain_with().
+AgreedTime time_of_last_slot(const ExportFile& file, const Chain& chain);
+
+// Fills an empty store with the checkpoint, in transactions of a bounded size. The identity is written last, so a store
+// that a crash left incomplete is refused at the next start. With `votes`, the file must hold the chain's first state,
+// and the store becomes that of a first member; otherwise that of a learner.
+std::expected<void, StoreError> fill(Store& empty, const ExportFile& file, const Chain& trusted, bool votes = false);
+
+}  // namespace breakwater::audit

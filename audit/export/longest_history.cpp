@@ -1,0 +1,213 @@
+#include "audit/export/longest_history.hpp"
+
+#include <fmt/format.h>
+#include <algorithm>
+
+#include "replica/command_failure.hpp"
+#include "replica/leaf_keys.hpp"
+
+namespace breakwater::audit {
+
+namespace {
+
+using Exports = std::map<std::string, ExportFile>;
+using Export = Exports::value_type;
+using SlotMap = std::map<SequenceNumber, StoredSlot>;
+
+constexpr std::string_view kChooseHistory = "audit the stores, and give only the exports of the history to keep";
+
+// An export does not know the changes that came after it. What it holds beyond the end of its configuration is void.
+// This is the configuration before its gap, if it has one.
+const Period& last_period_of(const ExportFile& file, const AuditedGroup& group) {
+  const auto is_passed = [&](const Reconfiguration& end) { return end.slot <= file.last_decided(); };
+  return group.periods()[static_cast<std::size_t>(std::ranges::count_if(file.reconfigurations, is_passed))];
+}
+
+std::vector<StoredSlot> decided_in(const ExportFile& file, const AuditedGroup& group) {
+  std::vector<StoredSlot> slots;
+  SequenceNumber n = file.sequence;
+  if (!file.slot.empty()) slots.push_back(group.of_slot(n).replay.format.decode_slot(file.slot).value());
+  for (const Bytes& record : file.decided) {
+    n = n.next();
+    if (!last_period_of(file, group).ends_before(n))
+      slots.push_back(group.of_slot(n).replay.format.decode_slot(record).value());
+  }
+  return slots;
+}
+
+std::expected<SlotMap, std::string> merge_decided(const Exports& exports, const AuditedGroup& group) {
+  SlotMap merged;
+  std::map<SequenceNumber, std::string_view> source;
+  for (const auto& [name, file] : exports) {
+    std::vector<StoredSlot> slots = decided_in(file, group);
+    const Period& last_known = group.periods()[file.reconfigurations.size()];
+    for (const auto& [n, record] : file.after_gap) {
+      if (!last_known.ends_before(n)) slots.push_back(group.of_slot(n).replay.format.decode_slot(record).value());
+    }
+    for (const StoredSlot& slot : slots) {
+      source.try_emplace(slot.sequence, name);
+      if (merged.try_emplace(slot.sequence, slot).first->second.digest == slot.digest) continue;
+      return std::unexpected(fmt::format("{} and {} hold different decisions for slot {}, so the group has forked; {}",
+                                         source.at(slot.sequence), name, slot.sequence.value, kChooseHistory));
+    }
+  }
+  return merged;
+}
+
+// Chooses as a new leader would: the highest view of each slot, or the most up-to-date log.
+SlotMap merge_undecided(const Exports& exports, const AuditedGroup& group, const Period& period) {
+  SlotMap merged;
+  std::pair<ViewNumber, SequenceNumber> newest_log;
+  for (const auto& [name, file] : exports) {
+    if (&last_period_of(file, group) != &period) continue;
+    std::vector<StoredSlot> log = decided_in(file, group);
+    for (const Bytes& record : file.undecided) log.push_back(verified_undecided(record, period).value());
+    std::erase_if(log, [&](const StoredSlot& slot) { return slot.sequence <= period.base(); });
+    if (!period.replay.format.votes_per_slot) {
+      if (log.empty() || std::pair(log.back().view, log.back().sequence) <= newest_log) continue;
+      newest_log = {log.back().view, log.back().sequence};
+      merged.clear();
+    }
+    for (const StoredSlot& slot : log) {
+      if (period.ends_before(slot.sequence)) continue;
+      if (StoredSlot& chosen = merged[slot.sequence]; chosen.view <= slot.view) chosen = slot;
+    }
+  }
+  return merged;
+}
+
+// One of f+1 members who have signed a state is correct.
+bool is_proven(const ExportFile& file, const Exports& exports, const AuditedGroup& group) {
+  if (!lacks_certificate(file, *group.chain())) return true;
+  std::set<std::uint32_t> voters;
+  for (const auto& [name, other] : exports) {
+    if (other.vote && other.sequence == file.sequence && other.root == file.root) voters.insert(other.replica.value);
+  }
+  return voters.size() >= group.of_slot(file.sequence).signatures->quorums().weak;
+}
+
+SequenceNumber end_of_run(const SlotMap& slots, SequenceNumber after) {
+  while (slots.contains(after.next())) after = after.next();
+  return after;
+}
+
+// Returns `leaves` with the changes of Application::take_unsaved().
+auto changed_leaves(Leaves leaves, const std::vector<Record>& changes) {
+  const auto copy_of = [](ByteView bytes) { return Bytes(bytes.begin(), bytes.end()); };
+  std::set<Bytes> keys;
+  for (const Record& change : changes) keys.insert(copy_of(leaf_key(change.key)));
+  std::erase_if(leaves, [&](const auto& leaf) { return keys.contains(leaf.first); });
+  for (const auto& [table, key, sealed_value] : changes) {
+    if (sealed_value)
+      leaves.emplace_back(copy_of(leaf_key(key)), copy_of(unseal_value(table, key, *sealed_value).value()));
+  }
+  return leaves;
+}
+
+// Returns an error if an export or the chain names another state after slot `n` than `base` has led to.
+std::optional<std::string> contradiction_at(SequenceNumber n, Application& application, const std::string& base,
+                                            const Exports& exports, const AuditedGroup& group) {
+  for (const auto& [name, file] : exports) {
+    if (file.sequence == n && file.root != application.root())
+      return fmt::format("{} holds another state of slot {} than {} leads to; {}", name, n.value, base, kChooseHistory);
+    const bool ends_here = file.last_decided() == n && !last_period_of(file, group).ends_before(n);
+    if (ends_here && file.origin && file.origin->last_root && *file.origin->last_root != application.root()) {
+      return fmt::format(
+          "{} ends with another state of slot {} than {} leads to here; use the program and the cluster.toml of its "
+          "host, or leave that file out",
+          name, n.value, base);
+    }
+  }
+
+  // Unsigned slots have no proof, but the end of their configuration has.
+  const Reconfiguration* const end = group.of_slot(n).end;
+  if (end == nullptr || end->slot != n || end->root == application.root()) return std::nullopt;
+  return fmt::format("{} does not lead to the state with which configuration {} began; {}", base, end->next.number,
+                     kChooseHistory);
+}
+
+// Executes the slots that follow the checkpoint of `base`, and compares each state that an export holds on the way.
+std::expected<LongestHistory, std::string> execute_from(const Export& base, const SlotMap& slots,
+                                                        const Exports& exports, const AuditedGroup& group) {
+  const std::unique_ptr<StateMachine> machine = group.make_service();
+  const Roster founders = initial_roster(base.second.cluster, group.latest().replay.roster.clients());
+  Application application(*machine, founders, group.periods().front().replay.execution);
+  const auto load = [&](const auto& leaf) { return application.load(leaf.first, leaf.second); };
+  if (!std::ranges::all_of(base.second.leaves, load) || !application.finish_loading())
+    return std::unexpected(fmt::format("the state in {} does not decode; use the program of that group", base.first));
+
+  for (SequenceNumber n = base.second.sequence;; n = n.next()) {
+    if (auto error = contradiction_at(n, application, base.first, exports, group))
+      return std::unexpected(std::move(*error));
+    application.enter(*group.of_slot(n.next()).chain_entry);
+    const auto next = slots.find(n.next());
+    if (next == slots.end() || application.group().end()) {
+      return LongestHistory{.decided = n,
+                            .last = n,
+                            .root = application.root(),
+                            .leaves = changed_leaves(base.second.leaves, application.take_unsaved()),
+                            .clients = application.group().clients(),
+                            .time = application.now(),
+                            .ends_configuration = application.group().end().has_value()};
+    }
+    try {
+      application.apply({next->first, next->second.view, next->second.batch, false});
+    } catch (const CommandFailure& failure) {
+      return std::unexpected(
+          fmt::format("{}; or leave out that slot and all later ones: plan with --until {}", failure.what(), n.value));
+    }
+  }
+}
+
+}  // namespace
+
+std::expected<LongestHistory, std::string> longest_history(const Exports& exports, const AuditedGroup& group,
+                                                           std::optional<SequenceNumber> until) {
+  const auto decided = merge_decided(exports, group);
+  if (!decided) return std::unexpected(decided.error());
+  SlotMap slots = *decided;
+  for (const Period& period : group.periods()) slots.merge(merge_undecided(exports, group, period));
+
+  SequenceNumber available, earliest(UINT64_MAX), reached = group.latest().base();
+  if (!decided->empty()) reached = std::max(reached, decided->rbegin()->first);
+  for (const auto& [name, file] : exports) {
+    available = std::max(available, end_of_run(slots, file.sequence));
+    earliest = std::min(earliest, file.sequence);
+    reached = std::max(reached, file.sequence);
+  }
+  const SequenceNumber limit = until.value_or(available);
+  if (limit < earliest) {
+    return std::unexpected(fmt::format(
+        "--until {}: these exports begin with the state after slot {}; add an older export, or name a later slot",
+        limit.value, earliest.value));
+  }
+  slots.erase(slots.upper_bound(limit), slots.end());
+
+  // Of the checkpoints that lead furthest, take a proven one, and of those the latest.
+  const auto rank = [&](const Export& one) {
+    const ExportFile& file = one.second;
+    return std::tuple(file.sequence <= limit, end_of_run(slots, file.sequence), is_proven(file, exports, group),
+                      file.sequence);
+  };
+  const Export& base = *std::ranges::max_element(exports, {}, rank);
+  if (const SequenceNumber end = end_of_run(slots, base.second.sequence); end < std::min(limit, available)) {
+    return std::unexpected(
+        fmt::format("--until {}: no export has slot {}; add one that has it, or name slot {} or an earlier one",
+                    limit.value, end.next().value, end.value));
+  }
+  auto history = execute_from(base, slots, exports, group);
+  if (!history) return history;
+
+  history->decided = std::min(end_of_run(*decided, base.second.sequence), history->last);
+  history->available = history->ends_configuration ? history->last : available;
+  history->reached = reached;
+  for (const auto& [name, file] : exports) {
+    if (!file.origin || file.origin->group_slot <= history->reached) continue;
+    history->reached = file.origin->group_slot;
+    history->claimant = name;
+  }
+  if (!is_proven(base.second, exports, group)) history->unproven = base.first;
+  return history;
+}
+
+}  // namespace breakwater::audit

@@ -1,0 +1,72 @@
+#include "audit/export/survivors.hpp"
+
+#include <algorithm>
+
+namespace breakwater::audit {
+
+namespace {
+
+// No file can show that its replica has stayed down. This limit keeps last night's backup of a stopped group out.
+constexpr std::uint64_t kMaxSurvivorAgeUs = 3'600'000'000;
+
+std::optional<std::string_view> why_votes_may_be_missing(const ExportFile& file, const AuditedGroup& group,
+                                                         AgreedTime of_last_slot, AgreedTime now) {
+  if (!file.origin) return "an older program made it, so it shows neither its settings nor whether its store voted";
+  const Origin& origin = *file.origin;
+  if (origin.is_incomplete) return "its store was damaged, so it is incomplete";
+  if (file.reconfigurations.size() + 1 < group.periods().size()) return "it is from an earlier configuration";
+  if (!group.members().contains(file.replica) || origin.votes_in != group.latest().name())
+    return "its store does not vote in the latest configuration";
+  if (origin.is_old_copy) return "its store is an old copy";
+  if (!file.is_authentic)
+    return "its member has not signed it; export the store beside that member's key, if that is left";
+  if (origin.was_live || origin.made_at < of_last_slot) return "it was made before the group had stopped for good";
+  if (now > origin.made_at && now.value - origin.made_at.value > kMaxSurvivorAgeUs)
+    return "it is more than an hour old, and its replica may have run since";
+  return std::nullopt;
+}
+
+}  // namespace
+
+std::set<ReplicaId> convicted_members(const std::map<std::string, ExportFile>& exports, const AuditedGroup& group) {
+  std::set<ReplicaId> convicted = group.chain()->latest().configuration.with_standing(Standing::convicted);
+  for (const auto& [name, file] : exports) {
+    if (!file.origin) continue;
+    for (const Bytes& piece : file.origin->evidence) {
+      if (const std::optional<ReplicaId> id = member_convicted_by(piece, group)) convicted.insert(*id);
+    }
+  }
+  return convicted;
+}
+
+Survivors survivors_among(const std::map<std::string, ExportFile>& exports, const AuditedGroup& group,
+                          const LongestHistory& history, AgreedTime now, const std::set<ReplicaId>& marked) {
+  const Quorums quorums = group.chain()->latest().configuration.quorums();
+  Survivors survivors;
+  survivors.needed = quorums.n - quorums.quorum + 1;
+  survivors.convicted = convicted_members(exports, group);
+  survivors.liars = survivors.convicted;
+  survivors.liars.insert(marked.begin(), marked.end());
+  for (const auto& [name, file] : exports) {
+    if (file.is_authentic && file.origin && file.origin->is_marked_as_liar) survivors.liars.insert(file.replica);
+  }
+
+  for (const auto& [name, file] : exports) {
+    if (const auto why = why_votes_may_be_missing(file, group, history.time, now)) {
+      survivors.others[name] = *why;
+    } else if (survivors.convicted.contains(file.replica)) {
+      survivors.others[name] = "its replica is convicted";
+    } else if (survivors.liars.contains(file.replica)) {
+      survivors.others[name] = "its replica counts as a liar";
+    } else {
+      survivors.members.insert(file.replica);
+      survivors.last_known = std::max(survivors.last_known, file.last_decided());
+      for (const Bytes& record : file.undecided)
+        survivors.last_known =
+            std::max(survivors.last_known, verified_undecided(record, group.latest()).value().sequence);
+    }
+  }
+  return survivors;
+}
+
+}  // namespace breakwater::audit

@@ -1,0 +1,39 @@
+// Walks one store's decided slots in order. It checks their signatures, and replays them as long as none is missing.
+#pragma once
+
+#include "audit/replay.hpp"
+#include "audit/signatures.hpp"
+
+namespace breakwater::audit {
+
+struct HistorySlot {
+  const StoredSlot& slot;
+  const Period& period;  // the configuration that decided it
+  SlotValidity validity;
+  bool is_superseded;  // abandoned when the replica installed another state (replica/superseded_history.hpp)
+  // The recomputed outcomes of the slot's requests. They are unknown if an earlier slot is missing or unproven.
+  std::optional<std::vector<Application::Answer>> answers;
+  std::optional<Digest> state;  // recomputed, at a checkpoint, at a reconfiguration, or where a state was given up
+  AgreedTime now;               // after the slot
+  const GroupState& group;      // the same; meaningless unless the answers are known
+  std::vector<booking::Event> inherited = {};  // see Replay::AppliedSlot
+};
+
+// A summary of a store's history.
+struct HistoryReport {
+  std::optional<SequenceNumber> first;  // the oldest slot of the archive
+  SequenceNumber last;                  // every slot from there to here is proven; 0 when there is none
+};
+
+// Visits every archived slot of `store`; `visit` returns false to stop. Only proven slots are applied, so an undecided
+// slot changes no bookings. Damaged or missing slots are added to the
+// findings, and later slots are still visited. A slot after the end of its configuration is void, and is not visited.
+// The replica may be running.
+HistoryReport walk_history(const Store& store, const AuditedGroup& group, Signatures& signatures, Findings& findings,
+                           const std::function<bool(const HistorySlot&)>& visit);
+// The same with a replay that other stores have begun; see Replay::can_continue_with(). A slot that it has executed
+// already comes with an empty list of answers, and with the time and the group of its last slot.
+HistoryReport walk_history(const Store& store, const AuditedGroup& group, Replay& replay, Signatures& signatures,
+                           Findings& findings, const std::function<bool(const HistorySlot&)>& visit);
+
+}  // namespace breakwater::audit

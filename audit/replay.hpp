@@ -1,0 +1,52 @@
+// Executes a history from its first slot. Stores that hold the same history share one, so each slot runs once.
+#pragma once
+
+#include <map>
+#include <vector>
+
+#include "audit/audited_group.hpp"
+#include "booking/event.hpp"
+#include "replica/application.hpp"
+
+namespace breakwater::audit {
+
+// Execution is deterministic, so equal batches on one first state lead to equal states. One thread; `group` must
+// outlive it.
+class Replay {
+ public:
+  explicit Replay(const AuditedGroup& group);
+
+  // True if `n` is the group's first slot, and the state before it is known. If the group was restored, this loads that
+  // state from the first store that has it.
+  bool begin_at(SequenceNumber n, const Store& store);
+  // True if `store` has one history only, and that has the same batch wherever this one has executed a slot.
+  bool can_continue_with(const Store& store) const;
+  // False if it has executed another batch in that slot.
+  bool agrees_with(const StoredSlot& slot) const;
+
+  struct AppliedSlot {
+    std::vector<Application::Answer> answers;  // none if it had executed the slot before
+    std::optional<Digest> state;               // at a checkpoint, at the end of a configuration, or if asked for
+    std::vector<booking::Event> inherited;     // with the first slot of a restored group: its first state
+  };
+  // The caller guarantees agrees_with(slot), and that all earlier slots were applied.
+  AppliedSlot apply(const StoredSlot& slot, bool wants_state);
+
+  // True if the configuration of `period` has decided its end before that slot.
+  bool has_ended_before(const Period& period, SequenceNumber n) const;
+  const Application& application() const { return application_; }  // after the last slot that it has executed
+
+ private:
+  const AuditedGroup& group_;
+  std::unique_ptr<StateMachine> machine_;
+  Roster clients_;
+  Application application_;
+  const Period* entered_ = nullptr;
+  FirstState first_;
+  bool has_first_state_ = false;
+  std::vector<booking::Event> inherited_;  // until the first slot is applied
+  std::vector<Digest> batches_;            // from the first slot on
+  std::map<SequenceNumber, Digest> states_;
+};
+
+}  // namespace breakwater::audit

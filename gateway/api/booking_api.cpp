@@ -1,0 +1,178 @@
+#include "gateway/api/booking_api.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <future>
+#include <thread>
+
+#include "admin/health/health_check.hpp"
+#include "admin/interrupts.hpp"
+#include "admin/stores/proof_file.hpp"
+#include "gateway/api/reads.hpp"
+#include "gateway/dashboard/page.hpp"
+#include "gateway/health_probe.hpp"
+
+namespace breakwater::gateway {
+
+namespace {
+
+// All gateways of a site must be the same client, because a booking belongs to the client that made it.
+std::string default_writer(const ClusterDir& cluster) {
+  if (const std::vector<std::string> desks = local_desks(cluster); !desks.empty()) return desks.front();
+  throw UserError("no desk has its key here; see 'breakwater client add NAME --role desk'");
+}
+
+// The page trusts the configurations that this cluster knows. It checks later ones itself.
+HttpResponse receipt_response(const ClusterDir& known) {
+  try {
+    return {200,
+            "text/html; charset=utf-8",
+            receipt_page(open_again(known).config),
+            {{"Content-Security-Policy", "frame-ancestors 'none'"}}};
+  } catch (const std::runtime_error&) {  // UserError, or a file
+    return unavailable("cluster", "the gateway cannot read its cluster directory");
+  }
+}
+
+}  // namespace
+
+BookingApi::BookingApi(HttpServer& server, const Options& options)
+    : probe_timeout_(options.probe_timeout),
+      probed_stamp_(stamp_of(options.cluster.cluster_file())),
+      refusal_(unavailable("no_key", "this gateway lacks a key for that; its log says which")) {
+  try {
+    read_replica_.emplace(server,
+                          std::make_unique<feed::EmbeddedLearner>(
+                              options.cluster, feed::EmbeddedLearner::Options{"gateway", options.reader, true}),
+                          options.timeout);
+    routes_ = read_routes(*read_replica_);
+    std::ranges::move(feed_routes(*read_replica_), std::back_inserter(routes_));
+  } catch (const std::runtime_error& error) {  // UserError, or a file
+    if (!options.reader.empty() || may_pass(error)) throw;
+    read_replica_.reset();
+    routes_.clear();
+    if (const auto* const own = dynamic_cast<const Error*>(&error); own == nullptr || own->code() != ErrorCode::no_key)
+      refusal_ = unavailable("no_storage",
+                             "this gateway cannot keep its copy of the bookings in followers/; its log says why");
+    close_routes({"GET", "PUT", "POST", "DELETE"}, std::string("/v1 is closed: ") + error.what());
+  }
+  try {
+    if (read_replica_) open_clients(server, options);
+  } catch (const UserError& error) {
+    if (!options.writer.empty() || !options.operator_client.empty() || may_pass(error)) throw;
+    close_routes({"PUT", "POST", "DELETE"}, std::string("/v1 takes no bookings: ") + error.what());
+  }
+  if (read_replica_) read_replica_->start(std::bind_front(&BookingApi::on_execute, this));
+  routes_.push_back({"GET", "/openapi.json", [](const RouteCall& call) {
+                       call.respond({200, "application/json", std::string(dashboard_files().at("openapi.json"))});
+                     }});
+  // Reading cluster.toml takes milliseconds, so the page is made at most once a second.
+  routes_.push_back({"GET", "/receipt",
+                     [known = options.cluster, page = HttpResponse(),
+                      until = std::chrono::steady_clock::time_point()](const RouteCall& call) mutable {
+                       if (std::chrono::steady_clock::now() > until) {
+                         page = receipt_response(known);
+                         until = std::chrono::steady_clock::now() + std::chrono::seconds(1);
+                       }
+                       call.respond(page);
+                     }});
+}
+
+void BookingApi::open_clients(HttpServer& server, const Options& options) {
+  const ClusterDir& cluster = options.cluster;
+  const std::string writer = options.writer.empty() ? default_writer(cluster) : options.writer;
+  const auto log_error = [](const Error& error) { log_to_stderr(error.what()); };
+  writer_.emplace(ClientOptions{cluster.dir, writer, options.timeout, true, false, cluster.id(), log_error});
+  if (cluster.config.client_named(writer)->second.role == ClientRole::reader)
+    throw UserError(fmt::format("--as {}: a reader cannot book; name a desk", writer));
+  receipt_client_.emplace(ClientOptions{cluster.dir, writer, options.timeout, false, true, cluster.id(), log_error});
+  if (!options.operator_client.empty()) {
+    operator_client_.emplace(
+        ClientOptions{cluster.dir, options.operator_client, options.timeout, false, false, cluster.id(), log_error});
+    if (cluster.config.client_named(options.operator_client)->second.role != ClientRole::operator_role)
+      throw UserError(fmt::format("--operator {}: that client is not an operator; see 'breakwater client list'",
+                                  options.operator_client));
+  }
+  std::ranges::move(write_routes({server, *read_replica_, *writer_, *receipt_client_,
+                                  operator_client_ ? &*operator_client_ : nullptr, options.operator_client,
+                                  options.auth, cluster.config.client_named(writer)->first, writer, monitor_}),
+                    std::back_inserter(routes_));
+}
+
+// A learner that counts votes knows an outcome one message delay before the replies arrive.
+void BookingApi::on_execute(const OwnExecution& execution) {
+  if (writer_) report_execution(*writer_, execution);
+  if (operator_client_) report_execution(*operator_client_, execution);
+}
+
+HttpResponse BookingApi::readiness() {
+  if (!writer_) return refusal_;
+  if (read_replica_->learner().progress().fault != feed::EmbeddedLearner::Fault::none)
+    return read_replica_->stale_response();
+  const auto until = std::chrono::steady_clock::now() + probe_timeout_;
+  if (needs_probe()) {
+    const Client::Answer answer = probe();
+    monitor_.note_answer(answer);
+    if (answer.error == ErrorCode::no_key)
+      return unavailable("no_key", "the gateway's desk was revoked, or its key cannot be used; see its log");
+    if (answer.status != Client::Status::executed)
+      return unavailable(std::string(name_of(answer.error)),
+                         "a command of the gateway's desk was not answered; run 'breakwater doctor'");
+  }
+  for (const std::uint64_t slot = monitor_.state().slot;; std::this_thread::sleep_for(std::chrono::milliseconds(5))) {
+    const feed::EmbeddedLearner::Progress now = read_replica_->learner().progress();
+    if (now.has_caught_up && now.span.last >= slot) return ready_response(now.span.last);
+    if (std::chrono::steady_clock::now() > until) return read_replica_->stale_response();
+  }
+}
+
+// The learner asks all members ten times a second anyway. A new cluster.toml may revoke the desk's key. A probe
+// costs a slot, and /readyz needs no token. So a learner that lacks the last probe's slot causes no further probe.
+bool BookingApi::needs_probe() {
+  const FileStamp stamp = read_replica_->learner().cluster_file_stamp();
+  const feed::EmbeddedLearner::Progress now = read_replica_->learner().progress();
+  return std::exchange(probed_stamp_, stamp) != stamp ||
+         (!now.hears_quorum && now.span.last >= monitor_.state().slot) ||
+         std::chrono::steady_clock::now() >= monitor_.state().proven_until;
+}
+
+// Without an idempotency key, the group spends no memory on it.
+Client::Answer BookingApi::probe() {
+  const auto answer = std::make_shared<std::promise<Client::Answer>>();
+  std::future<Client::Answer> later = answer->get_future();
+  writer_->send({probe_command()}, Call{}, [answer](Client::Answer given) { answer->set_value(std::move(given)); });
+  if (later.wait_for(probe_timeout_) == std::future_status::ready) return later.get();
+  return {Client::Status::unknown, ErrorCode::no_quorum};
+}
+
+bool BookingApi::expects_to_write() const {
+  return writer_ && !monitor_.state().has_failed && read_replica_->progress().hears_quorum && read_replica_->can_read();
+}
+
+void BookingApi::close_routes(const std::vector<std::string>& methods, const std::string& why) {
+  log_to_stderr(why);
+  const auto refuse = [refusal = refusal_](const RouteCall& call) { call.respond(refusal); };
+  for (const std::string& method : methods) {
+    for (const char* pattern : {"/v1/*", "/v1/*/*", "/v1/*/*/*"}) routes_.push_back({method, pattern, refuse});
+  }
+}
+
+std::string token_from(const std::filesystem::path& file) {
+  constexpr std::size_t kMinBytes = 16, kMaxBytes = 1024;
+  if (!std::filesystem::exists(file)) {
+    const auto written =
+        write_new_file(file, as_bytes(to_hex(random_bytes(16)) + "\n"), std::filesystem::absolute(file).parent_path());
+    if (!written && !std::filesystem::exists(file)) throw UserError(written.error());  // another gateway may be first
+  }
+  const auto bytes = read_proof_file(file, kMaxBytes);
+  if (!bytes) throw UserError(fmt::format("{}: {}", file.string(), bytes.error()));
+  std::string token(as_text(*bytes));
+  token.erase(token.find_last_not_of(" \r\n") + 1);
+  if (token.size() < kMinBytes || !std::ranges::all_of(token, [](char c) { return c > ' ' && c <= '~'; }))
+    throw UserError(file.string() +
+                    ": a token is one word of at least 16 characters; remove the file to get a new one");
+  return token;
+}
+
+}  // namespace breakwater::gateway

@@ -1,0 +1,58 @@
+// All that a booking site gets from the gateway: the routes under /v1, their description, and the page for receipts.
+#pragma once
+
+#include "gateway/api/writes.hpp"
+#include "sdk/config/cluster_dir.hpp"
+
+namespace breakwater::gateway {
+
+// A gateway may run only to show the dashboard, with whatever key it has. So a missing key stops only the routes that
+// need it: they answer 503, and the log says why. For the server's thread.
+class BookingApi {
+ public:
+  struct Options {
+    ClusterDir cluster;
+    std::string writer, reader;   // clients; empty: one whose key is here
+    std::string operator_client;  // an operator; empty: it may not open or close
+    WriteAuth auth;
+    std::chrono::milliseconds timeout, probe_timeout;
+  };
+  // Create it before any other thread. Throws UserError for a client that was named and cannot be used.
+  BookingApi(HttpServer& server, const Options& options);
+
+  const std::vector<Route>& routes() const { return routes_; }
+  // Null if it cannot follow the log.
+  const ReadReplica* read_replica() const { return read_replica_ ? &*read_replica_ : nullptr; }
+  // The answer of the routes that it has closed.
+  const HttpResponse& refusal() const { return refusal_; }
+  bool takes_writes() const { return writer_.has_value(); }
+  WriteMonitor::State write_state() const { return monitor_.state(); }
+  // 200 if a request of its desk has just executed, and its state shows that. It sends a probe unless a recent request
+  // proves the same. It blocks, so one other thread calls it.
+  HttpResponse readiness();
+  // True unless it knows of a reason why a write would fail. It sends nothing.
+  bool expects_to_write() const;
+  void tick() {
+    if (read_replica_) read_replica_->tick();
+  }
+
+ private:
+  void open_clients(HttpServer& server, const Options& options);
+  void on_execute(const OwnExecution& execution);
+  void close_routes(const std::vector<std::string>& methods, const std::string& why);
+  bool needs_probe();
+  Client::Answer probe();
+
+  std::chrono::milliseconds probe_timeout_;
+  FileStamp probed_stamp_;  // of cluster.toml, at the last call of readiness()
+  WriteMonitor monitor_;
+  std::optional<Client> writer_, receipt_client_, operator_client_;
+  std::optional<ReadReplica> read_replica_;  // its thread uses the clients, so it ends before them
+  std::vector<Route> routes_;
+  HttpResponse refusal_;
+};
+
+// Returns the token in `file`. A missing file is made, with a new token that only its owner may read. Throws UserError.
+std::string token_from(const std::filesystem::path& file);
+
+}  // namespace breakwater::gateway

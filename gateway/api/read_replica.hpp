@@ -1,0 +1,54 @@
+// The embedded learner, as the server's thread sees it.
+#pragma once
+
+#include <map>
+
+#include "gateway/feed/embedded_learner.hpp"
+#include "gateway/http/server.hpp"
+
+namespace breakwater::gateway {
+
+// It lets requests wait until the state is new enough. For the server's thread. It must end before the server does, and
+// the server must not run after that.
+class ReadReplica {
+ public:
+  static constexpr std::size_t kMaxWaiting = 4 * HttpServer::kMaxConnections;  // some have lost their connection
+
+  ReadReplica(HttpServer& server, std::unique_ptr<feed::EmbeddedLearner> learner, std::chrono::milliseconds timeout)
+      : server_(server), timeout_(timeout), learner_(std::move(learner)) {}
+  // Call it once. See EmbeddedLearner::start().
+  void start(std::function<void(const OwnExecution&)> on_execute);
+
+  const feed::EmbeddedLearner& learner() const { return *learner_; }
+  const feed::EmbeddedLearner::Progress& progress() const { return progress_; }
+  // A learner that has just started is far behind. Its old state counts only if the members cannot give a newer one.
+  bool has(std::uint64_t slot) const;
+  // Whether a read without a slot would be answered now.
+  bool can_read() const;
+  // Calls `then(true)` as soon as has(slot), or `then(false)` if that takes too long.
+  void await(std::uint64_t slot, std::function<void(bool)> then);
+  // Call it several times a second.
+  void tick();
+
+  // 503, with the reason why the state is missing or too old. Any thread.
+  HttpResponse stale_response() const;
+  // Adds the header Age, unless the state was up to date a moment ago. Every answer from the state passes here.
+  HttpResponse with_age(HttpResponse response) const;
+
+ private:
+  using Clock = std::chrono::steady_clock;
+  struct Waiter {
+    Clock::time_point until;
+    std::function<void(bool)> then;
+  };
+  void on_progress();
+
+  HttpServer& server_;
+  const std::chrono::milliseconds timeout_;
+  feed::EmbeddedLearner::Progress progress_;
+  std::multimap<std::uint64_t, Waiter> waiters_;  // by slot
+  std::atomic<bool> has_update_ = false;
+  std::unique_ptr<feed::EmbeddedLearner> learner_;  // last, so that its thread ends first
+};
+
+}  // namespace breakwater::gateway

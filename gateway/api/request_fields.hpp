@@ -1,0 +1,19 @@
+// The header fields and the query of a request to /v1. The gateway honours or refuses each that asks for something.
+#pragma once
+
+#include "breakwater/client.hpp"
+#include "gateway/http/route.hpp"
+
+namespace breakwater::gateway {
+
+// Reads Idempotency-Key and Breakwater-Deadline. Throws BadRequest.
+Call identity_of(const HttpRequest& request);
+
+// These wrap a route's handler, which may throw BadRequest.
+// A write takes no query and no precondition.
+Route write_route(std::string method, std::string pattern, std::function<void(const RouteCall&)> handler);
+// A read takes no body, and only these parameters. Its preconditions are evaluated as in RFC 9110, §13.
+Route read_route(std::string pattern, std::vector<std::string> parameters,
+                 std::function<void(const RouteCall&)> handler);
+
+}  // namespace breakwater::gateway

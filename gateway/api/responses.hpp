@@ -1,0 +1,31 @@
+// The bodies of the booking API. gateway/api/openapi.json describes them.
+#pragma once
+
+#include "booking/booking_machine.hpp"
+#include "breakwater/client.hpp"
+#include "gateway/http/server.hpp"
+
+namespace breakwater::gateway {
+
+// Adds the members "split" and "fewest_changes", if the refusal offers a stay with changes of suite.
+void add_split_stay(Json& object, const booking::Result& result);
+// The client that owns the bookings in `result`, if it has any.
+std::optional<ClientId> owner_in(const booking::Result& result);
+
+// With `suites`, it lists them all.
+std::string voyage_json(const booking::Voyage& voyage, const booking::VoyageView* suites = nullptr);
+// Adds the member "slot" to a JSON object.
+HttpResponse object_response(std::string object, std::uint64_t slot);
+
+// The answer to a read of one booking. `owner` is the name of owner_in(result).
+HttpResponse booking_response(const booking::Result& result, std::string_view owner, std::uint64_t slot);
+// The refusal of a read. Its status is always 404.
+HttpResponse not_found_response(booking::Reason reason, std::uint64_t slot);
+
+// The answer to a write that has a result. It depends on nothing else, so all attempts of a call get the same.
+HttpResponse write_response(const booking::Command& command, bool has_key, const booking::Result& result,
+                            std::string_view owner, std::uint64_t slot);
+// The answer to a request that has no result.
+HttpResponse failure_response(const Client::Answer& answer);
+
+}  // namespace breakwater::gateway

@@ -1,0 +1,29 @@
+// The routes that send commands to the group.
+#pragma once
+
+#include "breakwater/client.hpp"
+#include "gateway/api/read_replica.hpp"
+#include "gateway/api/write_monitor.hpp"
+#include "gateway/http/route.hpp"
+
+namespace breakwater::gateway {
+
+// The gateway remembers no request. Its answer follows from the commands and their results alone, so all gateways of a
+// client answer a repeat alike.
+struct WriteContext {
+  HttpServer& server;
+  ReadReplica& read_replica;
+  Client& writer;
+  Client& receipt_client;   // the same client, with receipts
+  Client* operator_client;  // an operator; null unless this gateway may open and close
+  std::string operator_name;
+  WriteAuth auth;
+  ClientId writer_id;
+  std::string writer_name;
+  WriteMonitor& monitor;
+};
+
+// The parts must outlive the use of the routes.
+std::vector<Route> write_routes(const WriteContext& context);
+
+}  // namespace breakwater::gateway

@@ -1,0 +1,91 @@
+#include "gateway/dashboard/audit_runner.hpp"
+
+#include <nlohmann/json.hpp>
+
+namespace breakwater::gateway {
+
+namespace {
+
+constexpr int kQuietPauseFactor = 3, kMaxRepeats = 3;
+constexpr std::chrono::seconds kMinPause{1};
+
+bool has_all_stores(const ClusterDir& cluster) {
+  return std::ranges::all_of(cluster.config.replicas, [&](const auto& r) { return cluster.has_store(r.first); });
+}
+
+events::Event contrast_event(const std::string& state, const std::string& detail = "") {
+  return {"contrast", wall_ms(), std::nullopt, {{"strategy", "equivocate"}, {"state", state}, {"detail", detail}}};
+}
+
+}  // namespace
+
+void AuditRunner::poll(const ClusterDir& cluster, SequenceNumber executed) {
+  const Clock::time_point now = Clock::now();
+  if (executed > std::exchange(seen_, executed).plus(kBusySlotsPerPoll)) busy_at_ = now;
+  const bool is_quiet = now - busy_at_ >= kMinPause;
+  if (audit_ && needs_quiet_ && !is_quiet) {
+    audit_.reset();
+    audited_.reset();
+  }
+  // The length of the first audit is unknown, so it waits for a quiet moment.
+  const bool is_due = is_quiet
+                          ? now - audit_ended_ >= std::max<Clock::duration>(kQuietPauseFactor * audit_took_, kMinPause)
+                          : audit_took_ > Clock::duration() && now - audit_ended_ >= kBusyPauseFactor * audit_took_;
+  if (!audit_ && audited_ != executed && is_due && has_all_stores(cluster)) {
+    const std::string dir = open_again(cluster).dir.string();  // it must not audit another group
+    audited_ = executed;
+    needs_quiet_ = is_quiet;
+    audit_.emplace(std::vector<std::string>{"audit", "--json", "--dir", dir}).lower_priority();
+  }
+}
+
+void AuditRunner::contrast() {
+  if (std::exchange(has_contrasted_, true)) return;
+  event_buffer_.add(contrast_event("running"));
+  contrast_.emplace(std::vector<std::string>{"contrast", "--json", "--byzantine", "0=equivocate"});
+}
+
+void AuditRunner::collect() {
+  if (const auto end = audit_ ? audit_->end() : std::nullopt) {
+    audit_.reset();
+    audit_ended_ = Clock::now();
+    audit_took_ = end->took;
+    emit_audit(*end);
+  }
+  if (const auto end = contrast_ ? contrast_->end() : std::nullopt) {
+    contrast_.reset();
+    emit_contrast(*end);
+  }
+}
+
+void AuditRunner::emit_audit(const Job::End& end) {
+  const auto report = nlohmann::json::parse(end.last_line, nullptr, false);
+  events::Event event{"audited", wall_ms(), std::nullopt, {{"verdict", "indeterminate"}}};
+  if (!report.contains("verdict")) {
+    event.fields["detail"] = "the audit did not work; run 'breakwater audit' to see why";
+    return event_buffer_.add(event);
+  }
+  const auto to = report.at("to").get<std::uint64_t>();
+  // A slot reaches the archive a moment after it was executed.
+  repeats_ = to < audited_->value ? repeats_ + 1 : 0;
+  if (repeats_ > 0 && repeats_ <= kMaxRepeats) audited_.reset();
+  event.fields = {{"verdict", report.at("verdict").get<std::string>()},
+                  {"from", report.at("from").get<std::uint64_t>()},
+                  {"to", to},
+                  {"accused", report.at("accused").get<events::Numbers>()},
+                  {"sold_twice", std::uint64_t{report.at("double_sold").size()}}};
+  event_buffer_.add(event);
+}
+
+void AuditRunner::emit_contrast(const Job::End& end) {
+  const auto report = nlohmann::json::parse(end.last_line, nullptr, false);
+  if (!report.contains("rows"))
+    return event_buffer_.add(contrast_event("failed", "a group did not work well enough to sell anything"));
+  events::Event event = contrast_event("done");
+  for (const auto& [engine, result] : report.at("rows").at(0).items()) {
+    if (result.is_object()) event.fields[engine] = std::uint64_t{result.at("double_sold").size()};
+  }
+  event_buffer_.add(event);
+}
+
+}  // namespace breakwater::gateway

@@ -1,0 +1,42 @@
+// Provides the dashboard's verdicts. The gateway checks nothing itself: it runs `audit` and `contrast`.
+#pragma once
+
+#include "gateway/dashboard/event_buffer.hpp"
+#include "gateway/dashboard/job.hpp"
+#include "sdk/config/cluster_dir.hpp"
+
+namespace breakwater::gateway {
+
+// One thread. `event_buffer` must outlive it.
+class AuditRunner {
+ public:
+  // An audit reads the whole log. While the group is busy, audits take at most one part in this many of the time.
+  static constexpr int kBusyPauseFactor = 200;
+  static constexpr std::uint64_t kBusySlotsPerPoll = 20;
+
+  explicit AuditRunner(EventBuffer& event_buffer) : event_buffer_(event_buffer) {}
+
+  // Call it after each poll of the group. Throws UserError.
+  void poll(const ClusterDir& cluster, SequenceNumber executed);
+  // Has an equivocating replica lead two other groups, one of each engine. Only the first call acts. Throws UserError.
+  void contrast();
+  // Emits the results of the commands that have ended.
+  void collect();
+
+ private:
+  using Clock = std::chrono::steady_clock;
+  void emit_audit(const Job::End& end);
+  void emit_contrast(const Job::End& end);
+
+  EventBuffer& event_buffer_;
+  std::optional<Job> audit_, contrast_;
+  SequenceNumber seen_;
+  std::optional<SequenceNumber> audited_;  // what the group had executed when the last audit began
+  int repeats_ = 0;                        // of audits that did not reach that slot
+  bool needs_quiet_ = false;               // the running audit ends if the group gets busy
+  Clock::time_point audit_ended_, busy_at_;
+  Clock::duration audit_took_{};
+  bool has_contrasted_ = false;
+};
+
+}  // namespace breakwater::gateway

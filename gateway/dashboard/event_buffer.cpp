@@ -1,0 +1,58 @@
+#include "gateway/dashboard/event_buffer.hpp"
+
+#include <fmt/format.h>
+
+#include <fstream>
+
+#include "sdk/config/user_error.hpp"
+
+namespace breakwater::gateway {
+
+namespace {
+constexpr std::chrono::seconds kWatchedFor{10};
+constexpr std::size_t kMaxRecordedBytes = std::size_t{128} << 20;  // a browser holds all of it
+constexpr const char* kRecordingHint = "; 'sim --seed N --trace FILE' writes such a file";
+}  // namespace
+
+EventBuffer::EventBuffer()
+    : capacity_{.usual = 4000, .notable = 256, .bytes = std::size_t{2} << 20}, last_(wall_ms() * 1000) {}
+
+EventBuffer::EventBuffer(const std::filesystem::path& recording) : capacity_{SIZE_MAX, SIZE_MAX, SIZE_MAX}, last_(0) {
+  const std::string name = "--play " + recording.string();
+  std::error_code failure;
+  const std::uintmax_t size = std::filesystem::file_size(recording, failure);
+  std::ifstream in;
+  if (!failure) in.open(recording);
+  if (!in.is_open()) throw UserError(fmt::format("{}: this is not a readable file{}", name, kRecordingHint));
+  if (size > kMaxRecordedBytes)
+    throw UserError(name + ": it has more than 128 MiB; record less, with 'log --from' or 'sim --commands'");
+  bool has_group = false;
+  for (std::string line; std::getline(in, line);) {
+    const auto read = events::read_event(line);
+    if (!read)
+      throw UserError(fmt::format("{}: line {} is not an event: {}{}", name, last_ + 1, read.error(), kRecordingHint));
+    has_group |= read->event.type == "group";
+    add(read->event);
+  }
+  if (!has_group) throw UserError(fmt::format("{}: it describes no group{}", name, kRecordingHint));
+}
+
+void EventBuffer::add(const events::Event& event) {
+  const std::lock_guard lock(mutex_);
+  rings_.try_emplace(event.replica, capacity_).first->second.add(event, ++last_);
+}
+
+std::string EventBuffer::after(std::uint64_t n, std::size_t limit, std::size_t bytes) {
+  const std::lock_guard lock(mutex_);
+  asked_at_ = std::chrono::steady_clock::now();
+  std::vector<const events::RingBuffer::Line*> found;
+  for (const auto& [source, ring] : rings_) ring.collect(n, limit, found);
+  return events::joined(std::move(found), limit, bytes);
+}
+
+bool EventBuffer::is_watched() const {
+  const std::lock_guard lock(mutex_);
+  return asked_at_ && std::chrono::steady_clock::now() - *asked_at_ < kWatchedFor;
+}
+
+}  // namespace breakwater::gateway

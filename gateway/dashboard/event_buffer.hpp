@@ -1,0 +1,44 @@
+// The events that the dashboard can ask for: the latest ones of a live group, or all of a recording.
+#pragma once
+
+#include <chrono>
+#include <filesystem>
+#include <mutex>
+
+#include "node/events/ring_buffer.hpp"
+#include "node/os/clocks.hpp"
+
+namespace breakwater::gateway {
+
+inline std::uint64_t wall_ms() { return kSystemClocks.wall_ms(); }
+
+// Each replica has a ring of its own, so a liar pushes out only its own events. Any thread.
+class EventBuffer {
+ public:
+  static constexpr std::size_t kMaxInAnswer = 2000, kMaxBytesInAnswer = 256 * 1024;
+
+  EventBuffer();
+  // Reads a whole file of events. Throws UserError.
+  explicit EventBuffer(const std::filesystem::path& recording);
+
+  void add(const events::Event& event);
+  void note(const std::string& text) { add({"note", wall_ms(), std::nullopt, {{"text", text.substr(0, 1000)}}}); }
+
+  // The next lines, for a viewer. It stops after `limit` lines, or when it has `bytes`.
+  std::string after(std::uint64_t n, std::size_t limit = kMaxInAnswer, std::size_t bytes = kMaxBytesInAnswer);
+  std::string all() { return after(0, SIZE_MAX, SIZE_MAX); }
+  // True for some seconds after a viewer has asked.
+  bool is_watched() const;
+  // Differs with each start of a gateway. Events of two runs must not be mixed.
+  const std::string& run() const { return run_; }
+
+ private:
+  const std::string run_ = std::to_string(wall_ms());
+  mutable std::mutex mutex_;
+  const events::RingBuffer::Capacity capacity_;
+  std::map<std::optional<ReplicaId>, events::RingBuffer> rings_;
+  std::uint64_t last_;  // a live buffer starts from the time, so a link into an earlier run matches no event
+  std::optional<std::chrono::steady_clock::time_point> asked_at_;
+};
+
+}  // namespace breakwater::gateway

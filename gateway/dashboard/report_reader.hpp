@@ -1,0 +1,30 @@
+// Turns one replica's status reports into events. The replica may lie.
+#pragma once
+
+#include "net/codec/client.hpp"
+#include "node/events/event.hpp"
+
+namespace breakwater::gateway {
+
+class ReportReader {
+ public:
+  // On average. A page must be able to read faster than all liars together can talk.
+  static constexpr std::size_t kBytesPerReport = 32 * 1024;
+
+  explicit ReportReader(ReplicaId replica) : replica_(replica) {}
+
+  EventQuery question(bool with_suites) const { return {last_, with_suites}; }
+  // Appends the replica's new events, in our own time, and then its status. Takes only what it may say about itself.
+  void take(const StatusReport& report, std::uint64_t now_ms, std::vector<events::Event>& out);
+
+ private:
+  bool is_new(const events::NumberedEvent& read);
+
+  const ReplicaId replica_;
+  std::uint64_t first_ = 0, last_ = 0;  // numbers of its events
+  std::uint64_t missed_ = 0;            // events that its ring dropped before we asked, or that were malformed
+  std::size_t credit_ = kMaxEventBytes;
+  std::map<std::string, events::Value> suites_;
+};
+
+}  // namespace breakwater::gateway

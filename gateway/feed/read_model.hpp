@@ -1,0 +1,50 @@
+// Keeps the SQL tables of gateway/feed/tables.hpp up to date, through outages of the database.
+#pragma once
+
+#include <chrono>
+
+#include "gateway/feed/database.hpp"
+
+namespace breakwater::feed {
+
+// Each transaction holds whole slots, and moves the position in the table `progress` only if that is where it was
+// expected. So no event is lost or applied twice: not when the process is killed, not when the outcome of a commit is
+// unknown, and not when several processes write. Nothing outlives a transaction in the database's session.
+//
+// Every function tries again while the database is unavailable, and says so on stderr. It throws UserError for any
+// other error, or when the timeout ends. After an interrupt, it returns early. One thread.
+class ReadModel {
+ public:
+  // `target` is sqlite:FILE or postgresql:URL. `group` is the group's id. Without `timeout`, it never gives up. It
+  // creates the tables if they are missing. If the first connection fails, it throws at once.
+  ReadModel(std::string target, std::string group, std::optional<std::chrono::milliseconds> timeout);
+
+  // Hex digits that stay with this database, whatever its address is, until some process calls reset().
+  const std::string& name() const { return name_; }
+  // The last slot that it has, as last seen. Another process may move it forward, and a failover of the database may
+  // move it back.
+  std::uint64_t position() const { return position_; }
+  void refresh();
+  // Empties the tables, unless the database no longer has that name.
+  void reset(const std::string& name);
+
+  // Visits events, as lines of JSON. It may be called several times, and must give the same events.
+  using Events = std::function<void(const std::function<void(std::string_view)>& visit)>;
+  // Applies the events after position(), up to `end`. Returns how many, or 0 if the database was elsewhere; the caller
+  // then goes on from the new position().
+  std::size_t advance(const Events& events, std::uint64_t end);
+
+ private:
+  void with_retries(const std::function<void()>& work);
+  void connect();
+  void read_position();
+
+  const std::string target_, group_;
+  const std::optional<std::chrono::milliseconds> timeout_;
+  std::unique_ptr<Database> database_;  // null during an outage
+  bool has_connected_ = false;
+  std::string name_;
+  std::uint64_t position_ = 0;
+};
+
+}  // namespace breakwater::feed

@@ -1,0 +1,33 @@
+// The gateway's metrics about itself, in the text format of Prometheus. docs/operations/monitoring.md lists them.
+#pragma once
+
+#include "gateway/api/booking_api.hpp"
+#include "gateway/prometheus_writer.hpp"
+
+namespace breakwater::gateway {
+
+// Callers choose no label, so the number of series is bounded. For the server's thread.
+class GatewayMetrics {
+ public:
+  // An answer counts for the first of `routes` that fits, or else as "other". `booking_api` may be null.
+  GatewayMetrics(const HttpServer& server, const BookingApi* booking_api, const std::vector<Route>& routes);
+
+  void count(const HttpRequest& request, const HttpResponse& response, std::chrono::microseconds duration);
+  std::string text(bool is_forked, std::uint64_t group_slot, bool is_ready_for_writes) const;
+
+ private:
+  struct RouteCounts {
+    std::string method, pattern;
+    std::map<unsigned, std::uint64_t> by_status = {};
+    Histogram durations = {};
+  };
+  void add_answers(PrometheusWriter& out) const;
+  void add_bookings(PrometheusWriter& out, bool is_forked, std::uint64_t group_slot, bool is_ready_for_writes) const;
+
+  std::map<std::string, std::uint64_t> problems_;  // by reason; callers cannot choose its text
+  const HttpServer& server_;
+  const BookingApi* const booking_api_;
+  std::vector<RouteCounts> routes_;  // the last is "other"
+};
+
+}  // namespace breakwater::gateway

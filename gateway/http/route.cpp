@@ -1,0 +1,98 @@
+#include "gateway/http/route.hpp"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <ranges>
+
+#include "crypto/hash/digest.hpp"
+
+namespace breakwater::gateway {
+
+namespace {
+
+// A '%' without two hex digits stands for itself.
+std::string percent_decoded(std::string_view text) {
+  std::string out;
+  for (; !text.empty(); text.remove_prefix(1)) {
+    std::uint8_t byte = 0;
+    const bool is_escape =
+        text[0] == '%' && text.size() > 2 && std::from_chars(&text[1], &text[1] + 2, byte, 16).ptr == &text[1] + 2;
+    out += is_escape ? static_cast<char>(byte) : text[0];
+    if (is_escape) text.remove_prefix(2);
+  }
+  return out;
+}
+
+}  // namespace
+
+std::optional<std::string> RouteCall::parameter(std::string_view name) const {
+  for (std::string_view rest = request.query; !rest.empty();) {
+    const std::string_view pair = rest.substr(0, rest.find('&'));
+    if (pair.starts_with(name) && pair.substr(name.size()).starts_with('='))
+      return percent_decoded(pair.substr(name.size() + 1));
+    rest.remove_prefix(std::min(pair.size() + 1, rest.size()));
+  }
+  return std::nullopt;
+}
+
+std::optional<std::vector<std::string>> match(std::string_view pattern, std::string_view path) {
+  std::vector<std::string> words;
+  for (std::size_t star = 0; (star = pattern.find('*')) != std::string_view::npos; pattern.remove_prefix(star + 1)) {
+    if (!path.starts_with(pattern.substr(0, star))) return std::nullopt;
+    path.remove_prefix(star);
+    const std::string_view word = path.substr(0, path.find('/'));
+    if (word.empty()) return std::nullopt;
+    words.push_back(percent_decoded(word));
+    path.remove_prefix(word.size());
+  }
+  return path == pattern ? std::optional(std::move(words)) : std::nullopt;
+}
+
+// RFC 9110, §12.5.1: a weight of zero refuses the type.
+bool accepts(const HttpRequest& request, std::string_view type) {
+  std::string list = to_lower(request.header("accept").value_or(""));
+  std::erase_if(list, [](char c) { return c == ' ' || c == '\t'; });
+  return std::ranges::any_of(std::views::split(list, ','), [&](const auto& part) {
+    const std::string_view entry(part.begin(), part.end());
+    const std::size_t weight = entry.find(";q=");
+    return entry.substr(0, entry.find(';')) == type &&
+           (weight == std::string_view::npos || entry.find_first_of("123456789", weight) < entry.find(';', weight + 1));
+  });
+}
+
+// Digests are compared, so that the time of the comparison tells nothing about the token.
+bool carries_token(const HttpRequest& request, const std::string& token) {
+  const std::string field = request.header("authorization").value_or("");
+  const std::size_t space = field.find(' '), start = field.find_first_not_of(' ', space);
+  return start != std::string::npos && to_lower(field.substr(0, space)) == "bearer" &&
+         hash("token", as_bytes(std::string_view(field).substr(start))) == hash("token", as_bytes(token));
+}
+
+bool require_token(const RouteCall& call, const std::string& token, const std::string& advice) {
+  if (carries_token(call.request, token)) return true;
+  HttpResponse refusal = problem(401, "no_token", advice);
+  refusal.headers["WWW-Authenticate"] = "Bearer";
+  call.respond(refusal);
+  return false;
+}
+
+bool is_forwarded(const HttpRequest& request) {
+  static constexpr std::array<std::string_view, 6> kParts = {"forwarded",     "real-ip",     "client-ip",
+                                                             "connecting-ip", "x-original-", "x-envoy-"};
+  return std::ranges::any_of(request.headers, [](const auto& field) {
+    return field.first == "via" || field.first == "cdn-loop" ||
+           std::ranges::any_of(kParts, [&](std::string_view part) { return field.first.contains(part); });
+  });
+}
+
+bool WriteAuth::admits(const RouteCall& call) const {
+  if (!trusts_direct_calls)
+    return require_token(call, token, "send the token from the gateway's token file, as Authorization: Bearer TOKEN");
+  return !is_forwarded(call.request) ||
+         require_token(
+             call, token,
+             "a forwarded request needs the token even with --no-auth; send it as Authorization: Bearer TOKEN");
+}
+
+}  // namespace breakwater::gateway

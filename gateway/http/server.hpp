@@ -1,0 +1,116 @@
+// A server for HTTP/1.1 and HTTP/1.0. Boost takes a minute to compile, so this header hides it.
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "gateway/http/json.hpp"
+#include "gateway/http/tls.hpp"
+
+namespace breakwater::gateway {
+
+struct HttpRequest {
+  std::string method, path, query;
+  std::string host;  // in lower case, perhaps with a port; empty if the request names none
+  std::string body;
+  std::map<std::string, std::string, std::less<>> headers = {};  // by lower-case name
+  bool is_http_1_0 = false;
+
+  // The values of repeated fields are joined by ", ".
+  std::optional<std::string> header(std::string_view lower_case_name) const {
+    const auto found = headers.find(lower_case_name);
+    return found == headers.end() ? std::nullopt : std::optional(found->second);
+  }
+};
+
+struct HttpResponse {
+  unsigned status = 200;
+  std::string type, body;
+  std::map<std::string, std::string> headers = {};
+  std::optional<std::uint64_t> slot = {};  // the slot that it reflects; by default, the server's
+  // Makes it a stream. The server calls it on its own thread, whenever the caller has taken all earlier text. It
+  // returns the next text, which is empty if there is none yet, or nothing at the end.
+  // It throws StreamAborted if it cannot reach its end, and the caller then sees a broken answer.
+  std::function<std::optional<std::string>()> more = {};
+  std::string reason = {};  // of a problem
+  // A stream that never ends by itself, and whose caller resumes it. The server ends it between two texts when it
+  // stops.
+  bool is_endless = false;
+};
+struct StreamAborted : std::exception {};
+
+std::string to_lower(std::string_view ascii);
+// Writes one line to the gateway's log, without control characters. Any thread.
+void log_to_stderr(const std::string& text);
+
+// An error in the form of RFC 9457. `members` is an object with more members for it.
+HttpResponse problem(unsigned status, const std::string& reason, const std::string& detail);
+HttpResponse problem(unsigned status, const std::string& reason, const std::string& detail, const Json& members);
+// 503: nothing was sent to the group.
+HttpResponse unavailable(const std::string& reason, const std::string& detail);
+
+// It serves on the thread that calls run(). A connection has one request at a time.
+class HttpServer {
+ public:
+  // Beyond so many connections, idle ones are closed, and new ones after their response. An eighth more may be open,
+  // so that newcomers get an answer. Then the oldest is closed, but see reserve_connection(). All together get at most
+  // two thirds of the callers' files.
+  static constexpr std::size_t kMaxConnections = 1024;
+  // Streams do not count there. They get the rest of those files. One more gets 503.
+  static constexpr std::size_t kMaxStreams = 16384;
+  static constexpr int kKernelBufferBytes = 32 * 1024;  // of each connection and direction; Linux doubles it
+  static constexpr std::size_t kMaxUnsentBytes = std::size_t{32} << 20;  // of all responses
+  static constexpr std::uint32_t kMaxHeaderBytes = 8 * 1024, kMaxFields = 128, kMaxBodyBytes = 64 * 1024;
+  static constexpr std::chrono::seconds kTimeout{10};  // for a whole request, and for taking a response
+  // Between two requests. A request fails if we close its connection just as it is sent. So this is longer than the
+  // time for which pools and load balancers keep an idle connection, which is commonly 60 to 600 seconds.
+  static constexpr std::chrono::seconds kIdleTimeout{620};
+
+  // Call it once, from any thread, while the server exists.
+  using Respond = std::function<void(HttpResponse)>;
+  using Handler = std::function<void(const HttpRequest&, Respond)>;
+  // Sees every answer when its header is written, and the time since the request was whole. If the server refuses a
+  // request that it cannot parse, the method and the path may be empty. HEAD appears as GET.
+  using Observer = std::function<void(const HttpRequest&, const HttpResponse&, std::chrono::microseconds)>;
+
+  // `listen` is HOST:PORT; port 0 takes a free one. The callers leave `own_files` to the rest of the process,
+  // and at least a quarter of all. Throws UserError.
+  explicit HttpServer(const std::string& listen, std::size_t own_files = 0);
+  ~HttpServer();
+
+  // Serves HTTPS in place of HTTP. Call it before run(). `certificate` must outlive the server's connections.
+  void use_tls(const TlsCertificate& certificate);
+  const TlsCertificate* certificate() const;  // or null
+
+  std::string address() const;  // ADDRESS:PORT
+  bool is_on_loopback() const;
+  // Calls `should_stop` ten times a second until it returns. Once that is true, it takes no more connections, answers
+  // the requests that are under way, and returns. That takes at most kTimeout + `handler_timeout` + 2 seconds.
+  void run(Handler handler, const std::function<bool()>& should_stop, std::chrono::milliseconds handler_timeout);
+  // For any thread: runs `work` on the server's thread.
+  void post(std::function<void()> work);
+
+  // The rest is for the server's thread.
+  // Only inside the handler: keeps the request's connection open until the caller has the response, or has left it
+  // unread for kTimeout. Returns false if too many are reserved; then refuse the request. The last places are for
+  // writes. Check the caller's token first, or anybody could take all places.
+  bool reserve_connection();
+  void set_slot(std::uint64_t slot);
+  // Asks all streams for more. They are also asked once a second.
+  void wake_streams();
+  bool is_stopping() const;
+  void on_answer(Observer observer);
+  std::size_t open_connections() const;  // without the streams
+  std::size_t open_streams() const;
+
+ private:
+  struct Inner;
+  class Connection;
+  std::unique_ptr<Inner> inner_;
+};
+
+}  // namespace breakwater::gateway

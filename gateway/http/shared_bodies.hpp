@@ -1,0 +1,29 @@
+// Answers that are too long to copy for each caller. All callers share one text, and take it in pages.
+#pragma once
+
+#include <vector>
+
+#include "gateway/http/server.hpp"
+
+namespace breakwater::gateway {
+
+// A text stays while somebody keeps or reads it. For the server's thread.
+class SharedBodies {
+ public:
+  static constexpr std::size_t kMaxBytes = std::size_t{64} << 20, kPageBytes = std::size_t{16} * 1024;
+  struct Text {
+    std::string bytes;  // empty if it was evicted; its readers then get less than Content-Length promised
+    std::chrono::steady_clock::time_point last_page = {};
+    std::shared_ptr<const bool> reading = std::make_shared<const bool>();  // each reader holds a copy
+  };
+
+  // While all texts are longer than `max_bytes`, it empties one: first those without a reader, then the one whose
+  // readers have taken no page for the longest time. The new text and one other always stay.
+  std::shared_ptr<Text> add(std::string bytes, std::size_t max_bytes = kMaxBytes);
+  static HttpResponse response(const std::string& type, const std::shared_ptr<Text>& text, std::uint64_t slot);
+
+ private:
+  std::vector<std::weak_ptr<Text>> texts_;
+};
+
+}  // namespace breakwater::gateway

@@ -1,0 +1,118 @@
+#include "gateway/http/tls.hpp"
+
+#include <fmt/chrono.h>
+#include <openssl/err.h>
+#include <openssl/ssl.h>
+#include <openssl/x509v3.h>
+
+#include <fstream>
+#include <utility>
+
+#include "core/assert.hpp"
+#include "sdk/config/user_error.hpp"
+
+namespace breakwater::gateway {
+
+namespace {
+
+UserError certificate_error(const char* option, const std::filesystem::path& file, const char* fix) {
+  const char* const reason = ERR_reason_error_string(ERR_peek_error());
+  ERR_clear_error();
+  if (!std::ifstream(file))
+    return UserError(fmt::format("{} {} cannot be read; check its path and its permissions", option, file.string()));
+  return UserError(fmt::format("{} {}: {}; {}", option, file.string(), reason != nullptr ? reason : "unusable", fix));
+}
+
+TlsCertificate::Validity validity_of(const SSL_CTX& context) {
+  const auto seconds = [](const ASN1_TIME* time) {
+    std::tm parts{};
+    ASN1_TIME_to_tm(time, &parts);
+    return ::timegm(&parts);
+  };
+  const X509* const own = SSL_CTX_get0_certificate(&context);
+  return {seconds(X509_get0_notBefore(own)), seconds(X509_get0_notAfter(own))};
+}
+
+}  // namespace
+
+TlsCertificate::TlsCertificate(std::filesystem::path chain_file, std::filesystem::path key_file)
+    : chain_file_(std::move(chain_file)),
+      key_file_(std::move(key_file)),
+      stamps_{stamp_of(chain_file_), stamp_of(key_file_)},
+      context_(load()) {}
+
+void TlsCertificate::reload() {
+  const std::array stamps{stamp_of(chain_file_), stamp_of(key_file_)};
+  const bool has_changed = std::exchange(stamps_, stamps) != stamps;
+  if (has_changed) {
+    pending_.reset();  // also if the new files are unusable
+    pending_ = load();
+  }
+  if (!pending_) return;
+  const Validity next = validity_of(*pending_);
+  const std::time_t now = std::time(nullptr);
+  if (next.includes(now)) context_ = std::exchange(pending_, nullptr);
+  else if (has_changed && next.end < now)
+    throw UserError(fmt::format("--tls-cert {} expired at {:%F %R} UTC; give a renewed certificate",
+                                chain_file_.string(), fmt::gmtime(next.end)));
+  else if (has_changed)
+    throw UserError(fmt::format("--tls-cert {} is not valid before {:%F %R} UTC; the gateway will serve it from then",
+                                chain_file_.string(), fmt::gmtime(next.begin)));
+}
+
+TlsCertificate::Validity TlsCertificate::validity() const { return validity_of(*context_); }
+
+std::shared_ptr<SSL_CTX> TlsCertificate::load() const {
+  std::shared_ptr<SSL_CTX> context(SSL_CTX_new(TLS_server_method()), SSL_CTX_free);
+  BW_ASSERT(context != nullptr);
+  SSL_CTX_set_min_proto_version(context.get(), TLS1_2_VERSION);
+  SSL_CTX_set_options(context.get(), SSL_OP_NO_RENEGOTIATION);
+  SSL_CTX_set_mode(context.get(), SSL_MODE_RELEASE_BUFFERS);  // thousands of streams are idle most of the time
+  SSL_CTX_set_session_cache_mode(context.get(), SSL_SESS_CACHE_OFF);
+  SSL_CTX_set_default_passwd_cb(context.get(), [](char*, int, int, void*) { return -1; });  // a service cannot prompt
+  ERR_clear_error();
+  if (SSL_CTX_use_certificate_chain_file(context.get(), chain_file_.c_str()) != 1)
+    throw certificate_error("--tls-cert", chain_file_, "give a PEM file with the certificate, and then its issuers");
+  if (SSL_CTX_use_PrivateKey_file(context.get(), key_file_.c_str(), SSL_FILETYPE_PEM) != 1 ||
+      SSL_CTX_check_private_key(context.get()) != 1)
+    throw certificate_error("--tls-key", key_file_, "give that certificate's key, in PEM and without a passphrase");
+  return context;
+}
+
+bool TlsCertificate::is_valid_for(std::string_view host_name) const {
+  X509* const own = SSL_CTX_get0_certificate(context_.get());
+  return !host_name.empty() && X509_check_host(own, host_name.data(), host_name.size(), 0, nullptr) == 1;
+}
+
+TlsSession::TlsSession(const TlsCertificate& certificate) : ssl_(SSL_new(certificate.context_.get()), SSL_free) {
+  BW_ASSERT(ssl_ != nullptr);
+  SSL_set_bio(ssl_.get(), BIO_new(BIO_s_mem()), BIO_new(BIO_s_mem()));
+  SSL_set_accept_state(ssl_.get());
+}
+
+std::optional<std::string> TlsSession::decrypt(std::string_view received) {
+  BIO_write(SSL_get_rbio(ssl_.get()), received.data(), static_cast<int>(received.size()));
+  ERR_clear_error();
+  std::string text;
+  std::array<char, 4096> part{};
+  for (std::size_t size = 0; SSL_read_ex(ssl_.get(), part.data(), part.size(), &size) == 1;)
+    text.append(part.data(), size);
+  const int state = SSL_get_error(ssl_.get(), 0);
+  if (state == SSL_ERROR_ZERO_RETURN) BIO_reset(SSL_get_rbio(ssl_.get()));  // nothing counts after close_notify
+  else if (state != SSL_ERROR_WANT_READ) return std::nullopt;
+  return text;
+}
+
+bool TlsSession::has_output() const { return BIO_ctrl_pending(SSL_get_wbio(ssl_.get())) > 0; }
+
+std::string TlsSession::encrypt(std::string_view text, bool is_last) {
+  std::size_t size = 0;
+  if (!text.empty()) SSL_write_ex(ssl_.get(), text.data(), text.size(), &size);
+  if (is_last && SSL_is_init_finished(ssl_.get()) == 1) SSL_shutdown(ssl_.get());
+  std::string bytes(BIO_ctrl_pending(SSL_get_wbio(ssl_.get())), '\0');
+  BIO_read_ex(SSL_get_wbio(ssl_.get()), bytes.data(), bytes.size(), &size);
+  SSL_set0_wbio(ssl_.get(), BIO_new(BIO_s_mem()));  // the old one would keep the memory of its longest response
+  return bytes;
+}
+
+}  // namespace breakwater::gateway

@@ -1,0 +1,40 @@
+// The routes /metrics and /readyz. docs/operations/monitoring.md describes them.
+#pragma once
+
+#include <atomic>
+
+#include "gateway/gateway_metrics.hpp"
+#include "gateway/group_monitor.hpp"
+#include "gateway/health_probe.hpp"
+
+namespace breakwater::gateway {
+
+// It counts the server's answers. The server must not run after it has ended. For the server's thread.
+class Monitoring {
+ public:
+  // `booking_api` is null for another service than bookings. `timeout` is for each step that waits for replicas.
+  Monitoring(HttpServer& server, ClusterDir cluster, BookingApi* booking_api, std::chrono::milliseconds timeout);
+
+  // Its own, and those of the booking API.
+  const std::vector<Route>& routes() const { return routes_; }
+  GroupMonitor& group() { return group_; }
+
+ private:
+  std::vector<Route> all_routes();
+  void get_metrics(const RouteCall& call);
+  void get_readiness(const RouteCall& call);
+  HttpResponse measure_write_readiness();
+
+  HttpServer& server_;
+  const ClusterDir cluster_;
+  BookingApi* const booking_api_;
+  const std::chrono::milliseconds timeout_;
+  std::chrono::steady_clock::time_point proven_until_;  // without a booking API; for the thread of `readiness_`
+  std::atomic<bool> was_ready_ = true;                  // for writes, when it was last measured
+  const std::vector<Route> routes_ = all_routes();
+  GatewayMetrics own_metrics_;
+  GroupMonitor group_{cluster_, timeout_};
+  HealthProbe group_metrics_, readiness_, fork_check_;  // last, so that their threads end first
+};
+
+}  // namespace breakwater::gateway

@@ -1,0 +1,31 @@
+// Decides who may call the gateway, and what each path does.
+#pragma once
+
+#include <set>
+
+#include "gateway/dashboard/fault_injector.hpp"
+#include "gateway/http/route.hpp"
+
+namespace breakwater::gateway {
+
+// What it refers to must outlive the handler's use.
+struct RouteContext {
+  EventBuffer& event_buffer;
+  bool is_live;                   // false for a recording
+  FaultInjector* fault_injector;  // null unless the cluster allows fault injection
+  std::set<std::string> names;    // callers may use these host names, "localhost" and any address
+  std::string fault_token;        // for the fault injector
+  WriteAuth auth;
+  std::vector<Route> more_routes = {};
+};
+HttpServer::Handler make_routes(const HttpServer& server, const RouteContext& site);
+
+// Serves the routes, but not to the pages of other origins. Callers may use the host `names`, "localhost" and any
+// address, and with `token` any name.
+HttpServer::Handler guarded_routes(const HttpServer& server, std::vector<Route> routes, std::set<std::string> names,
+                                   std::string token);
+
+// A foreign page must not show ours in a frame, and trick the viewer into a click.
+HttpResponse page_response(std::string html);
+
+}  // namespace breakwater::gateway

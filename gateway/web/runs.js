@@ -1,0 +1,100 @@
+// Reads the runs of a scenario, as report_data() in lab/pages/report.cpp writes them, and words their verdicts.
+import { counted, html, replicas } from "dashboard/dom.js";
+import { engineOf } from "dashboard/engines.js";
+import { MessageLog } from "dashboard/message_log.js";
+import { timeInWords } from "dashboard/report_timeline.js";
+
+const MAX_SLOTS_OF_WHOLE_RUN = 8,
+  LAST_MESSAGES_MS = 20;
+
+// A short run without load has one more topic: all that happens from the first buyer's command to the last answer.
+function wholeRunOf(run, log) {
+  const first = run.commands.find(({ client }) => client !== "operator");
+  if (run.has_load || !first) return null;
+
+  const from = run.began + first.from_ms,
+    last = run.began + Math.max(...run.timeline.waits.map(([, to]) => to));
+  const parts = [...log.topics.values()].filter(({ key }) => {
+    const { begun } = log.factsOf(key);
+    return from <= begun && begun <= last;
+  });
+  const slots = parts
+    .map(({ slot }) => slot)
+    .filter((slot) => slot > 0)
+    .sort((a, b) => a - b);
+  if (slots.length > MAX_SLOTS_OF_WHOLE_RUN) return null;
+  return {
+    key: "run",
+    slot: slots[0] ?? 0,
+    slots,
+    parts,
+    from,
+    notesFrom: run.began + 1,
+    last,
+    until: last + LAST_MESSAGES_MS,
+  };
+}
+
+// Returns the context of each run's diagrams, with the `run` itself. An empty line separates the events of two runs.
+export function contextsOf(runs, eventLines) {
+  return eventLines.split("\n\n").map((lines, at) => {
+    const run = runs[at],
+      log = new MessageLog(false),
+      { safe, conflicts, convicted } = run.verdict;
+    for (const line of lines.split("\n")) if (line) log.add(JSON.parse(line));
+    for (const command of run.commands) log.addCommand(command, run.began);
+    return {
+      run,
+      log,
+      group: run.group,
+      byzantine: run.byzantine,
+      witnesses: 1,
+      isBroken: !safe,
+      conflicts,
+      guilty: convicted,
+      wholeRun: wholeRunOf(run, log),
+      differences: new Map(),
+    };
+  });
+}
+
+export const protocolOf = ({ group }) => `${engineOf(group).title} with ${group.members.length} replicas`;
+
+// Nothing about a stalled run is green.
+export const judged = ({ timeline }, isGood, good, bad) =>
+  html("span", { class: !isGood ? "bad" : timeline.stalled ? "" : "good" }, isGood ? good : bad);
+
+function harmOf({ double_sold: sold, conflicts, violation }) {
+  if (sold.length === 1) return `Suite ${sold[0].suite} was sold twice`;
+  if (sold.length > 1) return `${counted(sold.length, "suite")} were sold twice`;
+  if (conflicts.length > 0) return `Slot ${conflicts[0].slot} was decided twice`;
+  return violation.startsWith("answer_without_log") ? "A client got a false answer" : "A property was violated";
+}
+
+export function headlineOf(run) {
+  const { verdict, timeline, byzantine } = run,
+    { convicted } = verdict;
+  const safety = judged(
+    run,
+    verdict.safe,
+    verdict.unchecked.length > 0 ? "Safe as far as the audit could check. " : "Safe. ",
+    `Not safe. ${harmOf(verdict)}. `,
+  );
+  const stall =
+    timeline.stalled &&
+    html(
+      "span",
+      { class: "stalled" },
+      `Stalled for ${timeInWords(Math.max(...timeline.stalls.map(([from, to]) => to - from)))}. `,
+    );
+
+  return [
+    ...(verdict.safe ? [stall, safety] : [safety, stall]),
+    verdict.ended_at_violation
+      ? "Liveness was not judged. "
+      : judged(run, verdict.live, stall ? "Live afterwards. " : "Live. ", "Not live. "),
+    convicted.length > 0
+      ? `The audit convicts ${replicas(convicted)}.`
+      : byzantine.length > 0 && "The audit convicts nobody.",
+  ];
+}

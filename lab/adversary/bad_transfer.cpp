@@ -1,0 +1,78 @@
+// A replica that orders honestly but sends a wrong state during state transfer (hazard 17), and wrong slots to
+// learners.
+#include "core/engine/transfer_messages.hpp"
+#include "crypto/batch.hpp"
+#include "lab/adversary/byzantine_engine.hpp"
+#include "replica/reconfig/messages.hpp"
+
+namespace breakwater::adversary {
+
+namespace {
+
+// Tells the truth about inner nodes, so that the fetcher asks for more. Then it uses these lies in turn: a missing or
+// forged leaf, an empty answer, one part twice, an old part, a denial, and silence. Its own requests are honest.
+class BadDonorSender final : public ByzantineSender {
+ public:
+  using ByzantineSender::ByzantineSender;
+  void send(std::optional<ReplicaId> to, const MessagePtr& message) override {
+    if (const auto* followed = chain_body<CatchUpResponse>(*message);
+        followed != nullptr && followed->executed >= strategy_.from) {
+      return honest_.send(to, std::make_shared<ChainMessage>(message->sender(), with_forged_slots(*followed)));
+    }
+    const auto answer = std::dynamic_pointer_cast<const StateAnswer>(message);
+    if (answer == nullptr || answer->checkpoint < strategy_.from || answer->part == StatePart::nodes) {
+      return honest_.send(to, message);
+    }
+    auto falsified = std::make_shared<StateAnswer>(*answer);
+    switch (falsified_++ % 6) {
+      case 0: forge(*falsified); break;
+      case 1: falsified->given.clear(); break;
+      case 2:
+        if (!falsified->given.empty()) falsified->given.push_back(falsified->given.front());
+        falsified->given.push_back({0xF000'0000, {}, {}});  // nobody asked for it, and no tree has it
+        break;
+      case 3: std::swap(falsified->given, last_[falsified->part == StatePart::leaves ? 1 : 0]); break;
+      case 4: falsified->held = false; break;
+      default: return;
+    }
+    honest_.send(to, falsified);
+  }
+
+ private:
+  // Dates each slot a day later. Every second certificate names the new batch, so that only its signatures are wrong.
+  // Unsigned slots stay as they are: nobody could notice. Some answers also claim another history.
+  CatchUpResponse with_forged_slots(CatchUpResponse answer) {
+    constexpr std::uint64_t kDayUs = 86'400'000'000;
+    if (answer.history_digest && answer.number % 3 == 0) answer.history_digest->history.bytes[0] ^= 1;
+    if (!answer.slots || strategy_.lab->encode_slot == nullptr) return answer;
+    for (Bytes& record : *answer.slots) {
+      std::optional<StoredSlot> slot = find_engine(strategy_.lab->engine)->proofs.decode_slot(record);
+      if (!slot || !slot->commits || slot->batch == nullptr) continue;
+      const BatchPtr batch = make_batch(AgreedTime(slot->batch->time.value + kDayUs), slot->batch->requests);
+      if (forged_slots_++ % 2 == 0) slot->commits->statement.digest = batch->digest;
+      record = strategy_.lab->encode_slot(*slot->commits, batch);
+    }
+    return answer;
+  }
+
+  static void forge(StateAnswer& answer) {
+    for (StateAnswer::Given& given : answer.given) {
+      if (!given.digests.empty()) given.digests.pop_back();
+      for (StateAnswer::Leaf& leaf : given.leaves) {
+        if (leaf.value.empty()) leaf.key.push_back(0);
+        else leaf.value.back() ^= 1;
+      }
+    }
+  }
+
+  std::vector<StateAnswer::Given> last_[2];  // by part: what an earlier answer held
+  std::uint64_t falsified_ = 0, forged_slots_ = 0;
+};
+
+}  // namespace
+
+std::unique_ptr<MessageSender> make_bad_donor_sender(MessageSender& honest, const Strategy& strategy) {
+  return std::make_unique<BadDonorSender>(honest, strategy);
+}
+
+}  // namespace breakwater::adversary

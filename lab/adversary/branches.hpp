@@ -1,0 +1,61 @@
+// The branches of the log that a liar has made by equivocating, and its answers from them.
+#pragma once
+
+#include <array>
+#include <deque>
+
+#include "booking/booking_machine.hpp"
+#include "lab/adversary/replica_faults.hpp"
+
+namespace breakwater::adversary {
+
+// A liar's correct engine executes one version of each slot. This class executes the other versions, each on a state
+// of its own, so that the liar can tell every buyer what that buyer wants to hear. It knows only the booking service.
+// One thread.
+class Branches {
+ public:
+  // Null is a slot without requests.
+  using Versions = std::array<BatchPtr, 2>;
+
+  // `factory` made the replica's engine, and must outlive this object.
+  Branches(BranchParts parts, const EngineFactory& factory) : parts_(std::move(parts)), factory_(factory) {}
+
+  // The liars have proposed both versions for this slot. It has no effect once the slot has executed.
+  void fork(SequenceNumber n, Versions versions) { forks_[n] = std::move(versions); }
+  // Call it for each slot, just before the replica executes it.
+  void execute(const Committed& slot);
+  // Returns the reply from a branch that accepts more of the request's commands than `honest` does, if there is one.
+  std::optional<Reply> better_reply(const Reply& honest) const;
+  // Forgets all forks, states and answers.
+  void clear();
+
+ private:
+  using Answers = std::vector<Application::Answer>;
+  struct State {
+    explicit State(const BranchParts& parts);
+    booking::BookingMachine machine;
+    Application application;
+    SequenceNumber executed;
+  };
+  // A request's best outcome in any branch.
+  struct Outcome {
+    std::shared_ptr<const Answers> slot;  // the requests that the slot executed in that branch
+    std::size_t index = 0;                // among them
+    std::size_t accepted = 0;             // commands
+  };
+
+  std::unique_ptr<State> state_before(SequenceNumber n) const;
+  std::optional<Committed> executed_slot(SequenceNumber n) const;
+  void remember(Answers answers);
+  void sign(Reply& reply, const Outcome& outcome) const;
+
+  const BranchParts parts_;
+  const EngineFactory& factory_;
+  std::map<SequenceNumber, Versions> forks_;
+  std::array<std::unique_ptr<State>, 2> states_;  // by version; null while the replica's own state is that branch's
+  std::deque<Committed> recent_;                  // the replica's latest slots, which its archive may still lack
+  std::map<RequestKey, Outcome> outcomes_;
+  std::deque<RequestKey> oldest_first_;  // the keys of outcomes_
+};
+
+}  // namespace breakwater::adversary

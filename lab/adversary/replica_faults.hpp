@@ -1,0 +1,109 @@
+// All faults that are injected into one replica's output: a strategy, and the rules of a scenario. The simulator and a
+// real process use this same class.
+#pragma once
+
+#include "lab/lab_descriptor.hpp"
+
+namespace breakwater::adversary {
+
+// What the network does with one message to one receiver.
+struct Delivery {
+  std::uint32_t copies = 1;  // 0: it is dropped
+  std::uint64_t delay_ms = 0;
+  // For traces.
+  std::size_t rule = 0;  // the rule that drops it, or else the last one that applies, counted from 1; 0: none
+  // "rule 2", "strategy forge", "early commit", "collusion" or "false reply", if the correct engine did not send it, or
+  // not so late.
+  std::string lie = {};
+};
+
+// How often each rule has fired, counted per receiver. All replicas of a group share one array, also across processes.
+using RuleCounts = std::shared_ptr<std::uint64_t[]>;
+std::vector<std::uint64_t> read_counts(const RuleCounts& counts, std::size_t rules);
+
+// What a replica knows about who leads.
+struct Leadership {
+  ViewNumber view;                    // its own
+  std::optional<ReplicaId> elected;   // the leader of that view, if leaders are elected
+  const Quorums* rotation = nullptr;  // or else these lead in turn
+};
+
+// What a liar needs of its own replica to execute another branch of the log (lab/adversary/branches.hpp).
+// The references must outlive the replica's engine.
+struct BranchParts {
+  const Store& store;
+  const Roster& roster;
+  ChainEntry chain_entry;
+  Signer* signer;  // null if replies are unsigned
+};
+
+// Strategy and rules may change between any two rounds. It must outlive what decorate() returns. One thread.
+class ReplicaFaults {
+ public:
+  explicit ReplicaFaults(ReplicaId self) : self_(self) {}
+
+  // No value makes the replica follow the protocol again.
+  void set_strategy(std::optional<Strategy> strategy);
+  const std::optional<Strategy>& strategy() const { return strategy_; }
+  // Replaces the rules. Lies apply only if `byzantine` has this replica. Without `counts`, it counts alone, from zero.
+  // `seed` decides which messages a rule with `percent` takes.
+  void set_rules(std::vector<Rule> rules, std::set<ReplicaId> byzantine, RuleCounts counts = nullptr,
+                 std::uint64_t seed = 0);
+  bool has_rules() const { return !rules_.empty(); }
+  // No rule fires any more. The counts stay.
+  void end_rules() { rules_.clear(); }
+  std::vector<std::uint64_t> fired() const { return read_counts(counts_, counted_rules_); }
+  // Whether the replica has had a strategy, or a rule has made it lie. Until then it is as good as a correct one.
+  bool has_lied() const { return has_lied_; }
+  // The owner sets these two. The time counts from the start of the scenario.
+  std::function<Leadership()> leadership = [] { return Leadership{}; };
+  std::function<std::uint64_t()> time_ms = [] { return std::uint64_t{0}; };
+
+  // These wrap a correct engine or sender, which then lies as strategy and rules say at that moment. `honest`, and
+  // the factory that made the engine, must outlive the result. Without `branch_parts`, a replica that equivocates
+  // answers clients from its own log only.
+  std::unique_ptr<Engine> decorate(std::unique_ptr<Engine> correct, const Configuration& configuration,
+                                   const EngineFactory& factory, std::optional<BranchParts> branch_parts = {});
+  std::unique_ptr<MessageSender> decorate(MessageSender& honest);
+
+  // Applies the network's rules. The caller asks once for each receiver of each message, and carries out the answer.
+  Delivery delivery(ReplicaId to, const Message& message);
+  Delivery delivery(const Reply& reply);
+  Delivery delivery_of_request(ClientId from);  // when it has arrived
+
+  // These three are for RuleEngine. `rule` is an index.
+  // Adds the time, and the primary if a rule asks for it. A message without a view belongs to this replica's view.
+  Subject with_context(Subject subject) const;
+  // Decides by `percent` and `count` whether the rule takes a message that it matches, and counts it if so.
+  bool try_fire(std::size_t rule);
+  bool has_ended(std::size_t rule) const;
+
+ private:
+  class HonestOutput;
+  class SwitchingEngine;
+  class SwitchingSender;
+  std::string cause_of_lie(ReplicaId to, const Message& message) const;
+  Delivery apply_network_rules(Delivery delivery, const std::function<bool(const Rule&)>& matches);
+  bool has_begun(const Rule& rule) const;
+  bool has_lies() const;
+  bool must_lead() const;
+
+  const ReplicaId self_;
+  const LabDescriptor* lab_ = nullptr;  // of the engine that was decorated last
+  std::optional<Strategy> strategy_;
+  StrategyEntry entry_;  // of the strategy; empty without one
+  std::vector<Rule> rules_;
+  std::set<ReplicaId> byzantine_;
+  RuleCounts counts_;
+  std::size_t counted_rules_ = 0;
+  Random random_{0};
+  bool has_lied_ = false;
+  std::weak_ptr<const Branches> branches_;                 // the decorated engine owns them
+  std::set<MessagePtr> honest_;                            // what the correct engine sends in this round
+  const Reply* honest_reply_ = nullptr;                    // set while it, or a false one in its place, is being sent
+  std::vector<MessagePtr> lies_;                           // the other messages of the latest round
+  std::map<MessagePtr, std::string> labels_;               // of that round; see Lies::label
+  std::uint64_t strategy_changes_ = 0, rule_changes_ = 0;  // the wrappers compare them with what they have seen
+};
+
+}  // namespace breakwater::adversary

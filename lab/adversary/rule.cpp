@@ -1,0 +1,67 @@
+#include "lab/adversary/rule.hpp"
+
+#include <algorithm>
+
+#include "core/engine/transfer_messages.hpp"
+#include "lab/lab_descriptor.hpp"
+
+namespace breakwater::adversary {
+
+namespace {
+
+bool is_about(const Rule& rule, const Subject& subject) {
+  if (rule.time_ms && !rule.time_ms->contains(subject.time_ms)) return false;
+  if (rule.view && !(subject.view && rule.view->contains(*subject.view))) return false;
+  return !rule.slot ||
+         (subject.slots && rule.slot->first <= subject.slots->last && subject.slots->first <= rule.slot->last);
+}
+
+// A scenario file of version 2.0.0 may name these two kinds as that version printed them.
+bool has_former_name(const Rule& rule, MessageKind kind) {
+  return (kind == MessageKind::catch_up_request && rule.custom_messages.contains("follow")) ||
+         (kind == MessageKind::catch_up_response && rule.custom_messages.contains("followed"));
+}
+
+Subject view_and_slots(const Message& message) {
+  for (const LabDescriptor* lab : labs()) {
+    if (lab->messages.subject_of == nullptr) continue;
+    if (const std::optional<Subject> subject = lab->messages.subject_of(message)) return *subject;
+  }
+  if (const auto* m = dynamic_cast<const TransferMessage*>(&message)) return {{}, only_slot(m->checkpoint)};
+  if (const std::optional<SlotPhase> phase = message.phase()) return {{}, only_slot(phase->slot)};
+  return {};
+}
+
+}  // namespace
+
+Subject subject_of(const Message& message) {
+  Subject subject = view_and_slots(message);
+  subject.name = message.name();
+  return subject;
+}
+
+bool Rule::is_from(ReplicaId sender, const Subject& subject) const {
+  return !has_from() || from.contains(sender) || (from_roles.primary && subject.primary == sender);
+}
+
+bool Rule::is_to(ReplicaId receiver, const Subject& subject) const {
+  return !has_to() || to.contains(receiver) || (to_roles.primary && subject.primary == receiver);
+}
+
+bool Rule::matches(ReplicaId sender, MessageKind message, const Subject& subject) const {
+  const bool is_named =
+      messages.contains(message) || custom_messages.contains(subject.name) || has_former_name(*this, message);
+  return is_about(*this, subject) && is_from(sender, subject) && (!has_message() || is_named);
+}
+
+bool Rule::matches(ReplicaId replica, ClientId client, ClientMessage message, const Subject& subject) const {
+  const bool is_named = client_messages.contains(message);
+  if (!is_about(*this, subject) || (has_message() && !is_named)) return false;
+  if (message == ClientMessage::request)
+    return (has_from() ? from_roles.has(client) : is_named) && is_to(replica, subject);
+  return (has_to() ? to_roles.has(client) : is_named) && is_from(replica, subject);
+}
+
+bool MessageType::has_field(std::string_view field) const { return std::ranges::count(fields, field) > 0; }
+
+}  // namespace breakwater::adversary

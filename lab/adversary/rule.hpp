@@ -1,0 +1,87 @@
+// A rule of a scenario: which messages it matches, and what happens to them (docs/scenarios.md).
+#pragma once
+
+#include <limits>
+#include <set>
+
+#include "lab/adversary/strategies.hpp"
+
+namespace breakwater::adversary {
+
+// Views, slots or milliseconds. Both ends are included.
+struct Range {
+  std::uint64_t first = 0, last = std::numeric_limits<std::uint64_t>::max();
+  bool contains(std::uint64_t n) const { return first <= n && n <= last; }
+  bool operator==(const Range&) const = default;
+};
+
+// The network may drop, delay or duplicate any message. Only a Byzantine sender may equivocate or mutate.
+enum class Action : std::uint8_t { drop, delay, duplicate, equivocate, mutate };
+
+// The view and the slots that a message is about. An append-entries is about the entries that it carries.
+struct Subject {
+  std::optional<std::uint64_t> view;
+  std::optional<Range> slots;
+  std::optional<ReplicaId> primary = {};  // of that view; subject_of() leaves it to the caller
+  std::string_view name = {};             // of the message
+  std::uint64_t time_ms = 0;              // since the scenario began; subject_of() leaves it to the caller
+};
+inline Range only_slot(SequenceNumber n) { return {n.value, n.value}; }
+Subject subject_of(const Message& message);
+
+// What `from` or `to` names besides ids.
+struct Roles {
+  bool primary = false, clients = false;
+  std::set<ClientId> only_clients = {};  // with `clients`; if it is empty, all clients are meant
+
+  bool has(ClientId client) const { return clients && (only_clients.empty() || only_clients.contains(client)); }
+  bool operator==(const Roles&) const = default;
+};
+enum class ClientMessage : std::uint8_t { request, reply };
+
+// An empty set or an absent range matches everything. A range never matches a message that has no view or no slot.
+// To equivocate is to tell replicas different things, so without `to` only the later half of the correct replicas gets
+// the other message. A rule matches requests and replies only if it names them, or the clients.
+struct Rule {
+  std::set<ReplicaId> from = {}, to = {};
+  std::set<MessageKind> messages = {};
+  std::optional<Range> view = {}, slot = {};  // under Raft: the term and the index
+  Action action = Action::drop;
+  std::uint64_t ms = 0;                     // for delay
+  std::string field = {};                   // for mutate: one of the mutable fields
+  std::int64_t by = 0;                      // for mutate: added to the field, unless `value` is set
+  std::optional<std::uint64_t> value = {};  // for mutate: replaces the field
+  Roles from_roles = {}, to_roles = {};
+  std::set<ClientMessage> client_messages = {};
+  std::uint32_t percent = 100;                              // the chance that it fires on a message that matches
+  std::optional<std::uint64_t> count = {};                  // it fires at most so often, in the whole group
+  std::set<std::string, std::less<>> custom_messages = {};  // by name, if name_of() does not know their kinds
+  std::optional<Range> time_ms = {};                        // when the message is sent, or the request arrives
+
+  bool is_lie() const { return action == Action::equivocate || action == Action::mutate; }
+  bool has_from() const { return !from.empty() || from_roles != Roles{}; }
+  bool has_to() const { return !to.empty() || to_roles != Roles{}; }
+  bool has_message() const { return !messages.empty() || !client_messages.empty() || !custom_messages.empty(); }
+  bool is_from(ReplicaId sender, const Subject& subject) const;
+  bool is_to(ReplicaId receiver, const Subject& subject) const;
+  // Checks all conditions but `to`.
+  bool matches(ReplicaId sender, MessageKind message, const Subject& subject) const;
+  // Checks all conditions, for a request of `client` to `replica`, or for the reply.
+  bool matches(ReplicaId replica, ClientId client, ClientMessage message, const Subject& subject) const;
+  bool operator==(const Rule&) const = default;
+};
+
+// What a rule can say about one kind of message. The texts live as long as the program.
+struct MessageType {
+  MessageKind kind;
+  std::string_view name = name_of(kind);
+  bool has_view = true, has_slot = true, can_equivocate = false;
+  bool is_signed = false;       // so any replica may forward it
+  bool needs_election = false;  // only an elected leader sends it
+  // A list counts as its length, a flag as 0 or 1, and `time` is in microseconds. A digest of 0 is the null request.
+  std::vector<std::string_view> fields = {};
+
+  bool has_field(std::string_view field) const;
+};
+
+}  // namespace breakwater::adversary

@@ -1,0 +1,83 @@
+// The decorator that lies as rules say: it equivocates and mutates. Each protocol derives its own.
+#pragma once
+
+#include <deque>
+
+#include "lab/adversary/byzantine_engine.hpp"
+#include "lab/adversary/mutation.hpp"
+#include "lab/adversary/replica_faults.hpp"
+
+namespace breakwater::adversary {
+
+// What the Byzantine replicas have agreed on. Each of them has the same.
+struct Lies {
+  std::vector<Rule> rules;             // the network's rules among them are ignored
+  std::set<ReplicaId> byzantine;       // this replica and its accomplices
+  ReplicaFaults* scenario = nullptr;   // set if these are its rules; it must outlive the engine
+  bool waits = true;                   // a leader waits briefly for a second request
+  bool only_in_races = false;          // equivocate only in slots that hold several requests
+  bool postpones_for_operator = true;  // see RuleEngine::postpones_lie()
+  // Gets each message that no rule has changed, but that the engine adds or holds back, with its Delivery::lie.
+  std::function<void(const MessagePtr&, std::string)> label = [](const MessagePtr&, const std::string&) {};
+};
+
+// The lies of a strategy that equivocates in these messages, from its first slot on. The rule names that slot, so
+// this function resets it in `parts`.
+Lies equivocation_in(std::set<MessageKind> messages, AdversaryParts& parts);
+
+// Changes only this replica's own messages. It equivocates first, and then applies each mutation in the order of the
+// rules. The same message to the same receiver always becomes the same lie, unless `percent` or `count` spares it.
+class RuleEngine : public ByzantineEngine {
+ public:
+  // No rule applies before the group has reached the slot `parts.strategy.from`.
+  RuleEngine(AdversaryParts& parts, Lies lies, std::uint64_t timeout_ticks);
+
+  void submit(Verified<RequestPtr> request, bool is_read) override;
+  bool step(Verified<MessagePtr> message) override;
+  void on_tick() override;
+  std::unique_ptr<Engine> unwrap() override;
+
+ protected:
+  void rewrite(Outbound outbound, std::vector<Outbound>& out) override;
+  // Returns what `to` gets in place of `message`, or nothing if there is no other version of it.
+  virtual std::vector<MessagePtr> equivocate(const MessagePtr& message, ReplicaId to) = 0;
+
+  // Whether a rule makes `sender` equivocate on this message: to `to`, or to anybody.
+  bool equivocates(ReplicaId sender, MessageKind message, ViewNumber view, SequenceNumber n,
+                   std::optional<ReplicaId> to = std::nullopt) const;
+  // Whether the leader tells the truth about this batch and lies in the next slot instead. It does so for a single
+  // request of the operator, because a suite cannot be sold twice unless its voyage is open.
+  bool postpones_lie(ReplicaId leader, const Batch& batch, ViewNumber view, SequenceNumber n) const;
+  // The liars propose both batches for slot `n`. From now on, this replica answers each buyer from the branch in which
+  // that buyer wins.
+  void answer_from_both(SequenceNumber n, BatchPtr one, BatchPtr other) const;
+  bool is_colluder(ReplicaId id) const { return lies_.byzantine.contains(id); }
+
+  const Lies lies_;
+  const std::uint64_t max_wait_ticks_;  // short enough that nobody suspects the liar for it
+
+ private:
+  struct WaitingRequest {
+    RequestPtr request;
+    std::uint64_t due_tick;
+    std::function<void()> pass_on;
+  };
+
+  bool is_for(const Rule& rule, ReplicaId to, MessageKind message, const Subject& subject) const;
+  Subject with_context(const Subject& subject) const {
+    return lies_.scenario != nullptr ? lies_.scenario->with_context(subject) : subject;
+  }
+  std::vector<MessagePtr> messages_for(ReplicaId to, const MessagePtr& honest, const Subject& subject);
+  bool waits_for_partner(const Request& request) const;
+  void pair_up(RequestPtr request, std::function<void()> pass_on);
+  void stop_waiting();
+
+  Branches* const branches_;                          // may be null
+  const MessageKind proposal_;                        // the message that proposes a batch
+  std::set<ReplicaId> later_half_;                    // of the correct replicas
+  std::pair<std::uint64_t, std::uint64_t> proposed_;  // the view and slot of the latest proposal
+  std::optional<WaitingRequest> waiting_;
+  std::deque<std::pair<ClientId, RequestNumber>> seen_;  // the latest requests, oldest first
+};
+
+}  // namespace breakwater::adversary

@@ -1,0 +1,117 @@
+#include "lab/adversary/strategies.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "core/text/whole_number.hpp"
+#include "lab/adversary/client_names.hpp"
+#include "lab/lab_descriptor.hpp"
+#include "replica/reconfig/configuration.hpp"
+
+namespace breakwater::adversary {
+
+namespace {
+
+constexpr std::string_view kClient = "client";
+constexpr std::string_view kWith = "with";  // replicas, as "1" or "1+4": a bit per id
+
+// Parses a list of replica ids below 64. The result has one bit per id.
+std::optional<std::uint64_t> parse_replicas(std::string_view text) {
+  std::uint64_t bits = 0;
+  for (bool more = true; more;) {
+    const std::size_t plus = text.find('+');
+    const std::optional<std::uint64_t> id = whole_number(text.substr(0, plus));
+    if (!id || *id >= 64) return std::nullopt;
+    bits |= std::uint64_t{1} << *id;
+    more = plus != std::string_view::npos;
+    if (more) text.remove_prefix(plus + 1);
+  }
+  return bits;
+}
+
+// Reads one "key=value" into `strategy`. Returns false if the strategy does not take this option.
+bool take_option(Strategy& strategy, const StrategyEntry& entry, std::string_view option) {
+  const std::string_view key = option.substr(0, option.find('='));
+  const std::string_view value = key.size() < option.size() ? option.substr(key.size() + 1) : "";
+  const std::optional<std::uint64_t> number = key == kClient ? parse_client(value)
+                                              : key == kWith ? parse_replicas(value)
+                                                             : whole_number(value);
+  const bool is_own = !entry.option.empty() && key == entry.option.substr(0, entry.option.find('='));
+  if (!number || (key != "from" && !is_own) || !strategy.options.emplace(key, value).second) return false;
+  if (is_own) {
+    strategy.own_option = number;
+  } else {
+    strategy.from = SequenceNumber(*number);
+  }
+  return true;
+}
+
+std::string known_options(const StrategyEntry& entry) {
+  if (entry.option.empty()) return "its option is from=SLOT";
+  return fmt::format("its options are from=SLOT and {}", entry.option);
+}
+
+std::string refusal_of(std::string_view name, std::string_view engine) {
+  const std::span<const StrategyEntry> table = lab_of(engine).strategies;
+  if (table.empty()) return fmt::format("a {} group has no strategies", engine);
+  std::string line = fmt::format("unknown strategy '{}'", name);
+  if (const auto entry = std::ranges::find(table, name, &StrategyEntry::name); entry != table.end())
+    line = fmt::format("strategy '{}' makes no sense in a {} group: {}", name, engine, entry->refused_because);
+  return fmt::format("{}; known are {}", line, fmt::join(strategy_names(engine), " "));
+}
+
+}  // namespace
+
+std::vector<std::string_view> strategy_names(std::string_view engine) {
+  std::vector<std::string_view> names;
+  for (const StrategyEntry& entry : lab_of(engine).strategies) {
+    if (entry.refused_because.empty()) names.push_back(entry.name);
+  }
+  return names;
+}
+
+std::vector<StrategyEntry> strategy_descriptions() {
+  std::vector<StrategyEntry> all;
+  const auto is_new = [&](const StrategyEntry& s) {
+    return std::ranges::count(all, s.name, &StrategyEntry::name) == 0;
+  };
+  for (const LabDescriptor* lab : labs()) std::ranges::copy_if(lab->strategies, std::back_inserter(all), is_new);
+  return all;
+}
+
+std::vector<std::string_view> engines_with_strategy(std::string_view name) {
+  std::vector<std::string_view> names;
+  for (const LabDescriptor* lab : labs()) {
+    if (lab->find_strategy(name) != nullptr) names.push_back(lab->engine);
+  }
+  return names;
+}
+
+std::expected<Strategy, std::string> parse_strategy(std::string_view text, std::string_view engine) {
+  Strategy strategy;
+  strategy.text = text;
+  strategy.name = text.substr(0, text.find(':'));
+  strategy.lab = &lab_of(engine);
+  if (strategy.lab->find_strategy(strategy.name) == nullptr) return std::unexpected(refusal_of(strategy.name, engine));
+  const StrategyEntry* const entry = lab_of(engines_with_strategy(strategy.name).front()).find_strategy(strategy.name);
+  for (std::string_view rest = text.substr(strategy.name.size()); !rest.empty();) {
+    rest.remove_prefix(1);  // the colon or a comma
+    const std::string_view option = rest.substr(0, rest.find(','));
+    rest.remove_prefix(option.size());
+    if (!take_option(strategy, *entry, option)) {
+      return std::unexpected(
+          fmt::format("strategy '{}' does not take '{}'; {}", strategy.name, option, known_options(*entry)));
+    }
+  }
+  return strategy;
+}
+
+std::expected<Strategy, std::string> parse_strategy(std::string_view text, const Configuration& configuration) {
+  auto strategy = parse_strategy(text, configuration.engine);
+  if (strategy) strategy->tick_ms = configuration.protocol.tick_ms;
+  return strategy;
+}
+
+}  // namespace breakwater::adversary

@@ -1,0 +1,85 @@
+// The ready-made Byzantine strategies, by name. ReplicaFaults (lab/adversary/replica_faults.hpp) plays them.
+#pragma once
+
+#include <expected>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/quorum.hpp"
+#include "replica/replica.hpp"
+
+namespace breakwater {
+struct Configuration;
+struct LabDescriptor;
+}  // namespace breakwater
+
+namespace breakwater::adversary {
+
+class Branches;
+
+// "NAME[:key=value,...]", as --byzantine takes it.
+struct Strategy {
+  std::string name;
+  std::map<std::string, std::string> options;  // as given; each is one that the strategy knows
+  SequenceNumber from;                         // option `from`: honest before this slot
+  std::optional<std::uint64_t> own_option;     // the value of this strategy's own option, if given
+  std::uint64_t tick_ms = 10;                  // the length of the replica's tick; never 0
+  std::string text;                            // the full argument, for the log and the status
+  const LabDescriptor* lab = nullptr;          // of the engine for which it was parsed
+};
+
+// What a lying engine is made of. The new engine takes `correct` out of it.
+struct AdversaryParts {
+  std::unique_ptr<Engine> correct;
+  const LabDescriptor& lab;
+  const EngineFactory& factory;  // it made the correct engine, and outlives the lying one
+  ReplicaId self;
+  Quorums quorums;
+  Strategy strategy = {};
+  Branches* branches = nullptr;  // if set, it outlives the lying engine, which tells it of each fork
+};
+
+// A lying engine changes only outgoing messages, and persists what the correct engine persists. It is deterministic.
+using EngineMaker = std::unique_ptr<Engine>(AdversaryParts&);
+// A lying sender changes what no engine sends: answers to clients, archived slots and state. `honest` must outlive it.
+using SenderMaker = std::unique_ptr<MessageSender>(MessageSender& honest, const Strategy&);
+
+// A row of an engine's table of strategies. A name means the same in every engine, so only the first registered engine
+// that has the name gives `summary` and `option`.
+struct StrategyEntry {
+  std::string_view name;
+  std::string_view summary = {};  // what the replica does, as one plain line without a full stop
+  std::string_view option = {};   // such as "delay_ms=MILLISECONDS"; empty if it takes only from=SLOT, as all do
+  EngineMaker* make = nullptr;
+  SenderMaker* sender = nullptr;
+  std::optional<MessageKind> delays = {};  // the network delays the replica's own messages of this kind
+  bool campaigns = false;                  // see LabDescriptor::make_campaigner
+  bool overstays = false;                  // see LabDescriptor::set_overstays
+  std::string_view refused_because = {};   // why this engine cannot play another engine's strategy
+};
+
+// These work for any engine. Each is in the file of its strategy. `random` and `corrupt` need MessageModel::mutate.
+EngineMaker make_silent, make_replayer, make_false_requester, make_random;
+SenderMaker make_false_reply_sender, make_silent_sender, make_random_sender, make_bad_donor_sender;
+// The rows take turns. A bit flips in the row's first field that the message has. Without one, it stays unchanged.
+using FieldsInTurn = std::vector<std::vector<std::string_view>>;
+std::unique_ptr<Engine> make_corrupter(AdversaryParts& parts, FieldsInTurn fields);
+using ViewClaim = std::function<MessagePtr(ViewNumber)>;  // makes a message that asks for this view
+std::unique_ptr<Engine> make_view_flooder(AdversaryParts& parts, ViewClaim claim);
+
+// The strategies that this engine can play.
+std::vector<std::string_view> strategy_names(std::string_view engine);
+// The strategies of all engines, each once, with its summary and option.
+std::vector<StrategyEntry> strategy_descriptions();
+std::vector<std::string_view> engines_with_strategy(std::string_view name);
+
+// The error is one line that names the problem and lists the valid names.
+std::expected<Strategy, std::string> parse_strategy(std::string_view text, std::string_view engine);
+// The same for a configuration's engine and ticks.
+std::expected<Strategy, std::string> parse_strategy(std::string_view text, const Configuration& configuration);
+
+}  // namespace breakwater::adversary

@@ -1,0 +1,112 @@
+// What the lab knows about an engine beyond its EngineDescriptor: its messages, its lies and its oracles. Each engine
+// defines this in its own subfolder of lab/.
+#pragma once
+
+#include <functional>
+
+#include "core/random.hpp"
+#include "lab/adversary/rule.hpp"
+#include "lab/adversary/tracing.hpp"
+#include "lab/sim/cluster/options.hpp"
+#include "replica/proof_format.hpp"
+
+namespace breakwater {
+
+namespace adversary {
+class Mutation;
+struct Lies;
+}  // namespace adversary
+namespace sim {
+class Cluster;
+class Oracles;
+}  // namespace sim
+
+// What a vote is for: kind, view, slot and digest.
+using VoteKey = std::tuple<MessageKind, std::uint64_t, std::uint64_t, Digest>;
+using HashSink = std::function<void(std::uint64_t)>;
+inline std::size_t batch_bytes(const BatchPtr& batch) { return batch == nullptr ? 0 : batch->encoded.size(); }
+
+// How to look into an engine's messages. Each function also gets foreign messages, and then acts like its default.
+struct MessageModel {
+  // Every kind of message between replicas, the proposal of a batch first. If it is empty, a rule may give any name.
+  std::vector<adversary::MessageType> types = {};
+  std::optional<adversary::Subject> (*subject_of)(const Message&) = nullptr;
+  // Returns a changed copy, or the message itself if it has no fields. It may offer more fields than a rule can name.
+  // The replica of `author` signs the copy, which makes it a lie. If that is null, the old signatures stay.
+  MessagePtr (*mutate)(const MessagePtr&, adversary::Mutation&, const EngineFactory* author) = nullptr;
+  // The bytes of its batches and lists on the wire, roughly. They decide how long it takes on a thin link.
+  std::size_t (*variable_bytes)(const Message&) = [](const Message&) { return std::size_t{0}; };
+  // Adds its content to the hash that tells two simulated runs apart.
+  void (*add_to_hash)(const Message&, const HashSink&) = [](const Message&, const HashSink&) {};
+  // For the scheduler that delays quorums: what the message votes for, if it is a vote.
+  std::optional<VoteKey> (*vote)(const Message&) = [](const Message&) { return std::optional<VoteKey>(); };
+  // The batch that it proposes, or null. Profile::reconfig needs it, and then holds back that slot's commits.
+  BatchPtr (*proposed_batch)(const Message&) = nullptr;
+
+  // Returns null if `types` lacks the kind.
+  const adversary::MessageType* find(MessageKind kind) const;
+};
+
+// It lives as long as the program. Only `engine` is required: the lab leaves out what needs a null function. Every
+// EngineFactory that a function gets is one of this engine.
+struct LabDescriptor {
+  std::string_view engine;  // EngineDescriptor::name
+  MessageModel messages = {};
+  Tracing tracing = {};
+
+  // --- Byzantine replicas, in the simulator and in real processes
+
+  std::span<const adversary::StrategyEntry> strategies = {};
+  // Plays the rules `equivocate` and `mutate`.
+  std::unique_ptr<Engine> (*make_rule_engine)(adversary::AdversaryParts&, adversary::Lies) = nullptr;
+  // Gets the replica elected, for lies that only a leader can tell. With `deposes`, it also unseats other leaders until
+  // it has led once.
+  std::unique_ptr<Engine> (*make_campaigner)(adversary::AdversaryParts&, bool deposes) = nullptr;
+  // These keep a correct primary from resigning: after its process has restarted, and at the end of its term.
+  void (*skip_resignation)(Engine&) = [](Engine&) {};
+  void (*set_overstays)(Engine&, bool) = [](Engine&, bool) {};
+  // Encodes a record of Table::archive with any certificate, valid or not.
+  Bytes (*encode_slot)(const Certificate& commits, const BatchPtr&) = nullptr;
+
+  // --- the simulator
+
+  // These two replace the functions of the EngineDescriptor, so that the simulator's own options take effect.
+  std::unique_ptr<EngineFactory> (*make_factory)(const sim::ClusterOptions&, const EngineContext&) = nullptr;
+  std::unique_ptr<ProofChecker> (*make_checker)(const sim::ClusterOptions&, const SignatureChecker&,
+                                                const Digest& group, const ChainEntry&) = nullptr;
+  // Adds the engine's invariants to those of sim::Oracles, for one configuration. The world outlives the result.
+  std::unique_ptr<sim::Oracles> (*make_oracles)(const sim::Cluster&, const ChainEntry&) = nullptr;
+  std::uint64_t min_window_intervals = 2;  // the shortest log window, in checkpoint intervals
+
+  // --- what plans may do
+
+  std::vector<std::uint32_t> group_sizes = {3, 4, 5, 7};  // sizes below the engine's minimum are raised to it
+  bool survives_lost_stores = false;                      // any f replicas may lose their stores, and stay down
+  bool changes_members = false;                           // mixed plans may reconfigure the group
+  // Draws the options that matter only to this engine.
+  void (*draw_options)(sim::ClusterOptions&, Random&) = [](sim::ClusterOptions&, Random&) {};
+  // For FaultKind::roll_back. Returns the slot that all others must have executed before a follower may safely go back
+  // from the disk `now` to `old`, or nothing if it never may.
+  std::optional<SequenceNumber> (*rollback_barrier)(const Disk& old, const Disk& now) = nullptr;
+  // For FaultKind::impersonate, which needs both. The first forges unsigned messages that fit the state of a correct
+  // replica; `variant` is 0 or 1. The second gives a genuine message another meaning, or returns null.
+  std::vector<MessagePtr> (*forge_messages)(std::uint64_t variant, const EngineFactory&, const EngineStatus&,
+                                            const std::function<BatchPtr(std::uint64_t number)>& new_batch) = nullptr;
+  MessagePtr (*relabel)(const Message&) = nullptr;
+  // Returns a record of Table::evidence that an audit must not believe. It needs `encode_slot`.
+  Record (*forge_evidence)(const sim::Cluster&, ReplicaId accused) = nullptr;
+
+  // --- what follows from the members above
+
+  // Returns null if the engine cannot play a strategy of this name.
+  const adversary::StrategyEntry* find_strategy(std::string_view name) const;
+};
+
+// The registered descriptors.
+std::span<const LabDescriptor* const> labs();
+// An engine that has registered none gets the defaults: the common oracles, crashes, and the network's faults.
+const LabDescriptor& lab_of(std::string_view engine);
+// Call it in main(), after register_engine() and before any thread starts. `lab` must live as long as the program.
+void register_lab(const LabDescriptor& lab);
+
+}  // namespace breakwater

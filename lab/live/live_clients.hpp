@@ -1,0 +1,72 @@
+// The clients of a scenario on real processes, and what the group has told them.
+#pragma once
+
+#include <condition_variable>
+#include <mutex>
+
+#include "audit/audit.hpp"
+#include "breakwater/client.hpp"
+#include "lab/scenario/answers.hpp"
+#include "lab/scenario/timeline.hpp"
+#include "sdk/config/cluster_dir.hpp"
+
+namespace breakwater::scenario {
+
+// Sends through the public client. One thread, apart from those of the clients.
+class LiveClients {
+ public:
+  using Clock = std::chrono::steady_clock;
+
+  // Call it before the first command.
+  void want_receipts() { wants_receipts_ = true; }
+  // From now on, each command also goes to the replicas that this cluster directory names. All its attempts have one
+  // idempotency key, and the first answer counts.
+  void add_dir(const std::filesystem::path& dir);
+  // Repeats the command until it has an answer. Returns its number.
+  std::size_t submit(ClientId client, const booking::Command& command);
+  const std::optional<Answer>& answer_to(std::size_t submission) const { return submissions_.at(submission).answer; }
+  const Bytes& receipt_of(std::size_t submission) const { return submissions_.at(submission).receipt; }
+  // Takes the answers that have come. Waits up to `timeout` for the first.
+  void receive(std::chrono::milliseconds timeout);
+  void stop() { clients_.clear(); }
+
+  std::size_t submitted() const { return submissions_.size(); }
+  std::size_t unanswered() const { return unanswered_; }
+  SequenceNumber highest_slot() const { return highest_slot_; }
+  std::vector<Wait> waits(Clock::time_point start) const;
+  // The longest that a command has waited for its answer, since the last call.
+  std::chrono::milliseconds take_longest_wait();
+  // See LoggedResults. It leaves out the stores in which the audit found damage, because they may not open.
+  std::optional<std::string> answer_without_log(const ClusterDir& cluster, const audit::Report& report) const;
+
+ private:
+  struct Submission {
+    ClientId client;
+    booking::Command command;
+    Clock::time_point since;
+    std::optional<Answer> answer = {};  // the first
+    Clock::time_point answered = {};
+    Bytes receipt = {};
+  };
+  struct Received {
+    std::size_t submission, dir;
+    Client::Answer answer;
+    Clock::time_point at = Clock::now();
+  };
+  void send(std::size_t submission, std::size_t dir);
+
+  bool wants_receipts_ = false;
+  std::vector<std::filesystem::path> dirs_;
+  std::vector<Submission> submissions_;
+  std::vector<Answer> answers_;  // from all directories
+  std::size_t unanswered_ = 0;
+  SequenceNumber highest_slot_;
+  Clock::duration longest_wait_{};
+
+  std::mutex mutex_;  // guards inbox_
+  std::condition_variable has_answers_;
+  std::vector<Received> inbox_;
+  std::map<std::pair<std::size_t, ClientId>, Client> clients_;  // the last member: they answer while they end
+};
+
+}  // namespace breakwater::scenario

@@ -1,0 +1,219 @@
+#include "lab/live/live_testbed.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "admin/interrupts.hpp"
+#include "admin/process/live_group.hpp"
+#include "admin/stores/cluster_audit.hpp"
+#include "admin/stores/store_files.hpp"
+#include "admin/temporary_directory.hpp"
+#include "booking/fields.hpp"
+#include "core/text/plural.hpp"
+#include "gateway/dashboard/event_buffer.hpp"
+#include "lab/scenario/steps.hpp"
+#include "store/files/durable_tree.hpp"
+
+namespace breakwater::scenario {
+
+namespace {
+
+constexpr std::uint64_t kAdvanceMs = 5;
+constexpr std::uint64_t kAnswerMs = 15'000;    // beyond the timeout of a view change
+constexpr std::uint64_t kNoQuorumMs = 1500;    // how long a group without a quorum gets to answer
+constexpr std::uint64_t kPassProofsMs = 2000;  // as in the simulator
+constexpr std::uint64_t kCatchUpMs = 10'000;
+constexpr std::uint64_t kWaitLineMs = 3000;
+
+// A decided slot reaches the archive a tick or two later, and the audit reads only the archive.
+bool has_archived_all(const ClusterDir& cluster, const StatusReport& report) {
+  const auto lock = lock_forks();
+  const auto file = StoreFile::open(cluster, report.replica);
+  if (file == nullptr || report.executed.value == 0) return true;
+  const auto key = file->store().last_key(Table::archive);
+  return key && *key && sequence_of_key(**key) >= report.executed;
+}
+
+}  // namespace
+
+LiveTestbed::LiveTestbed(const Scenario& scenario, const std::filesystem::path& dir, bool traces,
+                         const std::filesystem::path& steps)
+    : scenario_(scenario), group_(scenario, dir, traces) {
+  if (!steps.empty()) record_steps(group_.cluster(), scenario.byzantine, steps);
+  group_.start_stopped();
+  clients_.add_dir(group_.cluster().dir);
+  start_ = std::chrono::steady_clock::now();
+  group_.begin();
+}
+
+std::uint64_t LiveTestbed::now_ms() const {
+  return std::chrono::floor<std::chrono::milliseconds>(std::chrono::steady_clock::now() - start_).count();
+}
+
+// An answer shows a slot sooner than a status report does.
+bool LiveTestbed::advance(std::uint64_t until_ms) {
+  if (was_interrupted()) throw ExperimentFailed("interrupted");
+  group_.release();
+  const std::uint64_t now = now_ms();
+  clients_.receive(std::chrono::milliseconds(std::clamp(until_ms, now, now + kAdvanceMs) - now));
+  executed_ = std::max(executed_, clients_.highest_slot());
+  group_.poll();
+  for (const StatusReport* report : group_.reports()) {
+    executed_ = std::max(executed_, report->executed);
+    view_ = std::max(view_, report->view);
+  }
+  return true;
+}
+
+void LiveTestbed::show_wait(const std::function<std::string()>& what) {
+  const std::uint64_t now = now_ms();
+  if (!on_wait || now < wait_shown_ms_ + kWaitLineMs) return;
+  wait_shown_ms_ = now;
+  on_wait(fmt::format("{} s, {} {}, slot {}: waiting for {}", now / 1000, scenario_.options.descriptor().view_word,
+                      view_.value, executed_.value, what()));
+}
+
+std::size_t LiveTestbed::submit(ClientId client, const booking::Command& command) {
+  group_.release();
+  return clients_.submit(client, command);
+}
+
+void LiveTestbed::apply(const Step& step) {
+  const booking::Overloaded carry_out{
+      [this](const Crash& crash) {
+        group_.kill(crash.replica);
+        if (on_crash) on_crash(crash.replica);
+      },
+      [this](const Restart& restart) { group_.restart(restart); },
+      [this](const auto& network_step) { group_.change_network(network_step); },
+      [this](const SetStrategy& set) { group_.set_strategy(set.replica, set.text()); },
+      [this](const Twin& twin) {
+        group_.start_twin(twin.replica, clients_.submitted() > 0);
+        clients_.add_dir(group_.twins_dir());
+      },
+      [this](const Recover&) {
+        group_.change_network(Heal{});
+        group_.start_stopped();
+      },
+      [](const Book&) { throw UserError("only the simulator can play this step; run without --live"); }};
+  std::visit(carry_out, step.action);
+}
+
+// Each replica in turn may get a view to fail in, and the timeout doubles with each.
+std::optional<std::string> LiveTestbed::check_liveness(const std::function<void()>& observe) {
+  const ProtocolSettings& protocol = group_.cluster().config.protocol;
+  const std::uint64_t start = now_ms(), last_view = view_.value + scenario_.options.replicas;
+  for (std::uint64_t since = start; unanswered() > 0;) {
+    const std::uint64_t view_change_ms =
+        std::min<std::uint64_t>(protocol.view_change_timeout_cap_ms,
+                                protocol.view_change_timeout_ms << std::min<std::uint64_t>(view_.value, 8));
+    const bool has_quorum = group_.has_quorum();
+    const std::uint64_t end = since + (has_quorum ? kAnswerMs + view_change_ms : kNoQuorumMs);
+    if (now_ms() >= end) {
+      return fmt::format("{} got no answer in {:.1f} s{}", plural(unanswered(), "command"),
+                         static_cast<double>(now_ms() - start) / 1000,
+                         has_quorum ? "" : "; no quorum of replicas runs and is connected");
+    }
+    show_wait([&] {
+      return fmt::format("the answer to {}, {}{}", plural(unanswered(), "command"), time_left_in_words(now_ms(), end),
+                         view_.value < last_view ? " unless the group moves on" : "");
+    });
+    const ViewNumber before = view_;
+    advance(end);
+    observe();
+    if (view_ > before && view_.value <= last_view) since = now_ms();
+  }
+  return std::nullopt;
+}
+
+// Lets the correct replicas catch up, and pass on proofs. It returns early once they have done both.
+void LiveTestbed::settle() {
+  const bool can_catch_up = group_.has_quorum() && group_.network().is_healthy() &&
+                            scenario_.byzantine.size() <= group_.cluster().quorums().f;
+  for (const std::uint64_t start = now_ms();; advance(now_ms() + kAdvanceMs)) {
+    const std::vector<const StatusReport*> reports = group_.reports();
+    std::set<ReplicaId> convicted;
+    for (const StatusReport* report : reports) convicted.insert(report->suspects.begin(), report->suspects.end());
+    const bool has_proofs =
+        !group_.cluster().config.descriptor().signs || std::ranges::includes(convicted, scenario_.byzantine);
+    const bool has_caught_up = std::ranges::all_of(reports, [&](const StatusReport* report) {
+      return report->executed == executed_ && has_archived_all(group_.cluster(), *report);
+    });
+    has_converged_ = has_caught_up && std::ranges::all_of(reports, [&](const StatusReport* report) {
+                       return report->view == reports.front()->view;
+                     });
+    const std::uint64_t wait_ms = !has_caught_up && can_catch_up ? kCatchUpMs : kPassProofsMs;
+    if ((has_converged_ && has_proofs) || now_ms() >= start + wait_ms) return;
+    show_wait([&] {
+      return fmt::format("the replicas to {}, {}", has_converged_ ? "pass on their proofs" : "catch up",
+                         time_left_in_words(now_ms(), start + wait_ms));
+    });
+  }
+}
+
+audit::Report LiveTestbed::audit() {
+  settle();
+  clients_.stop();
+  group_.stop();
+  const auto lock = lock_forks();
+  return audit_stores(group_.cluster(), [](ReplicaId, audit::Progress) {});
+}
+
+std::optional<Testbed::Violation> LiveTestbed::violation(const audit::Report& report) {
+  const auto lock = lock_forks();
+  if (const auto answer = clients_.answer_without_log(group_.cluster(), report))
+    return {{std::string(kAnswerWithoutLog), *answer}};
+  return std::nullopt;
+}
+
+std::vector<std::string> LiveTestbed::failures() {
+  std::vector<std::string> found;
+  for (const auto& [id, sentence] : group_.unexpected_exits()) {
+    if (!scenario_.byzantine.contains(id)) found.push_back(sentence);
+  }
+  return found;
+}
+
+std::filesystem::path directory_to_keep(const std::filesystem::path& keep, std::string_view option) {
+  std::filesystem::path path = std::filesystem::absolute(keep);
+  std::error_code failure;
+  if (std::filesystem::exists(path, failure) && !std::filesystem::is_directory(path, failure))
+    throw UserError(fmt::format("{} {} is not a directory; name another", option, keep.string()));
+  if (std::filesystem::exists(path, failure) && !std::filesystem::is_empty(path, failure))
+    throw UserError(
+        fmt::format("{} {} exists and is not empty; name another directory, or remove it", option, keep.string()));
+  if (std::filesystem::equivalent(path, ".", failure))
+    throw UserError(fmt::format("{} {} is the current directory; name a new one", option, keep.string()));
+  create_directories_durably(path, failure);
+  if (failure)
+    throw UserError(
+        fmt::format("{} {} cannot be made: {}; name another directory", option, keep.string(), failure.message()));
+  return path;
+}
+
+RecordedRun play_live(const Scenario& scenario, const LiveOptions& options,
+                      const std::function<void(const std::string&)>& progress) {
+  catch_interrupts();
+  std::optional<TemporaryDirectory> temporary;
+  if (options.keep.empty()) temporary.emplace(make_temporary_directory("scenario"));
+  LiveTestbed testbed(scenario, temporary ? temporary->path() / "cluster" : directory_to_keep(options.keep),
+                      options.with_events, options.steps);
+  if (options.with_receipts) testbed.clients().want_receipts();
+  testbed.on_wait = progress;
+  RecordedRun run{scenario, Target::live, gateway::wall_ms() - testbed.now_ms()};
+  if (options.with_events)
+    testbed.on_crash = [&](ReplicaId id) { run.events.push_back({"down", gateway::wall_ms(), id}); };
+  run.verdict = play(scenario, testbed, [&](const std::string& line) {
+    if (options.with_events) run.events.push_back({"note", gateway::wall_ms(), std::nullopt, {{"text", line}}});
+    if (progress) progress(line);
+  });
+  if (!options.with_events) return run;
+  for (const std::filesystem::path& dir : std::set{testbed.group().cluster().dir, testbed.group().twins_dir()}) {
+    const ClusterDir cluster{dir, testbed.group().cluster().config};
+    for (const ReplicaId id : cluster.quorums().ids()) read_trace(cluster.replica_dir(id), run.events);
+  }
+  return run;
+}
+
+}  // namespace breakwater::scenario

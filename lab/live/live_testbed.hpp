@@ -1,0 +1,79 @@
+// Plays a scenario on real processes.
+#pragma once
+
+#include <filesystem>
+
+#include "lab/live/controlled_group.hpp"
+#include "lab/live/live_clients.hpp"
+#include "lab/pages/report.hpp"
+
+namespace breakwater::scenario {
+
+// Any function may throw what play_live() throws. `scenario` must outlive it.
+class LiveTestbed : public Testbed {
+ public:
+  // Creates the cluster in `dir`, and starts it. With `traces`, the replicas write the files that read_trace() reads.
+  // Unless `steps` is empty, the correct ones record their steps in that file.
+  LiveTestbed(const Scenario& scenario, const std::filesystem::path& dir, bool traces,
+              const std::filesystem::path& steps = {});
+
+  std::uint64_t now_ms() const override;
+  bool advance(std::uint64_t until_ms) override;
+  void show_wait(const std::function<std::string()>& what) override;
+  SequenceNumber executed() override { return executed_; }
+  ViewNumber view() override { return view_; }
+  Leader leader() override { return group_.leader().value_or(Leader{view_, {}}); }
+  std::size_t submit(ClientId client, const booking::Command& command) override;
+  std::optional<Answer> answer_to(std::size_t submission) override { return clients_.answer_to(submission); }
+  Bytes receipt_of(std::size_t submission) override { return clients_.receipt_of(submission); }
+  std::string cluster_file() override { return breakwater::to_toml(group_.cluster().config); }
+  std::size_t unanswered() override { return clients_.unanswered(); }
+  std::vector<Wait> waits() override { return clients_.waits(start_); }
+  void apply(const Step& step) override;
+  std::vector<std::uint64_t> fired() override { return group_.fired(); }
+  std::vector<std::uint64_t> end_rules() override { return group_.end_rules(); }
+  std::optional<std::string> check_liveness(const std::function<void()>& observe) override;
+  audit::Report audit() override;
+  std::optional<Violation> violation(const audit::Report& report) override;
+  std::vector<std::string> failures() override;
+
+  ControlledGroup& group() { return group_; }
+  LiveClients& clients() { return clients_; }
+  // Whether the correct replicas that ran were in one view, and had executed the same slots, when audit() stopped them.
+  bool has_converged() const { return has_converged_; }
+  std::function<void(ReplicaId)> on_crash;          // after a step has killed it
+  std::function<void(const std::string&)> on_wait;  // gets a line every few seconds: what the run waits for
+
+ protected:
+  void settle();
+
+ private:
+  const Scenario& scenario_;
+  ControlledGroup group_;
+  LiveClients clients_;
+  std::chrono::steady_clock::time_point start_;
+  SequenceNumber executed_;
+  ViewNumber view_;
+  std::uint64_t wait_shown_ms_ = 0;
+  bool has_converged_ = false;
+};
+
+// Returns the absolute path of the directory that `option` names, and creates it. Throws UserError unless it is empty.
+std::filesystem::path directory_to_keep(const std::filesystem::path& keep, std::string_view option = "--keep");
+
+struct LiveOptions {
+  // A new or empty directory, in which the stopped cluster stays. If the path is empty, a temporary one is used.
+  std::filesystem::path keep = {};
+  bool with_events = false;          // for html_report()
+  std::filesystem::path steps = {};  // see LiveTestbed
+  bool with_receipts = false;        // for the commands of Verdict::told_twice
+};
+
+// Creates a cluster with fault injection, starts its replicas, and calls play(). The caller guarantees that parse()
+// accepts the scenario for Target::live. It catches Ctrl-C from now on (admin/interrupts.hpp). No process outlives
+// the call. Throws UserError, and ExperimentFailed (admin/process/live_group.hpp) if a process does not work or the
+// user interrupts. `progress` gets the lines of play() and of LiveTestbed::on_wait.
+RecordedRun play_live(const Scenario& scenario, const LiveOptions& options,
+                      const std::function<void(const std::string&)>& progress = {});
+
+}  // namespace breakwater::scenario

@@ -1,0 +1,136 @@
+#include "lab/pages/lab_site.hpp"
+
+#include <fmt/format.h>
+#include <sys/resource.h>
+
+#include <nlohmann/json.hpp>
+
+#include "crypto/transport_key.hpp"
+#include "gateway/dashboard/page.hpp"
+#include "gateway/routes.hpp"
+#include "lab/pages/sim_tracer.hpp"
+#include "lab/scenario/lesson.hpp"
+#include "lab/scenario/mutants.hpp"
+#include "lab/scenario/shipped.hpp"
+#include "lab/scenario/shrink.hpp"
+#include "lab/sim/workers.hpp"
+
+namespace breakwater::scenario {
+
+namespace {
+
+using gateway::HttpResponse, gateway::Json, gateway::RouteCall;
+
+constexpr rlim_t kMaxProcessorSeconds = 5;  // for a run and its control
+
+// A move makes the file's expectations false, so the page gets it without them.
+std::string file_for_page(Scenario scenario) {
+  scenario.expect = {};
+  return to_toml(scenario);
+}
+
+// An entry of the page's menu, for web/lab.js.
+Json exercise_json(const std::string& name, const Scenario& scenario) {
+  Json json = {{"name", name}, {"title", scenario.title}, {"source", scenario.source}};
+  if (!scenario.lesson) {
+    json.update({{"start", file_for_page(scenario)}, {"explanation", scenario.explanation}});
+    return json;
+  }
+  const Lesson& lesson = *scenario.lesson;
+  json["start"] = file_for_page(start_of(scenario));
+  json["lesson"] = {{"question", lesson.question},
+                    {"goal", lesson.goal},
+                    {"hints", lesson.hints},
+                    {"why", lesson.why},
+                    {"rule", lesson.rule},
+                    {"place", lesson.place},
+                    {"given_rules", lesson.given_rules},
+                    {"liars", scenario.byzantine.size()},
+                    {"is_won_by_stall", scenario.expect.live == false},
+                    {"solution", file_for_page(scenario)}};
+  return json;
+}
+
+// What a rule can say about each message, by engine and name.
+Json message_types_json() {
+  Json all = Json::object();
+  for (const LabDescriptor* lab : labs()) {
+    for (const adversary::MessageType& type : lab->messages.types) {
+      all[std::string(lab->engine)][std::string(type.name)] = {
+          {"has_view", type.has_view}, {"has_slot", type.has_slot}, {"can_equivocate", type.can_equivocate}};
+    }
+  }
+  return all;
+}
+
+Json removable_rules_json() {
+  Json all = Json::array();
+  for (const MutantDescription& mutant : mutants()) {
+    if (mutant.is_protocol_rule) all.push_back(mutant.name);
+  }
+  return all;
+}
+
+std::string lab_settings(const Scenario& opening, const std::string& token) {
+  Json exercises = Json::array();
+  std::optional<std::string> shipped_as;
+  for (const ShippedFile& file : shipped_files()) {
+    const std::optional<Scenario> scenario = file.parsed();
+    if (!scenario) continue;
+    exercises.push_back(exercise_json(file.name, *scenario));
+    if (exercises.back() == exercise_json(file.name, opening)) shipped_as = file.name;
+  }
+
+  const std::string name = shipped_as.value_or("file");
+  if (!shipped_as) exercises.push_back(exercise_json(name, opening));
+  return gateway::serialize({{"token", token},
+                             {"exercises", exercises},
+                             {"opening", name},
+                             {"messages", message_types_json()},
+                             {"mutants", removable_rules_json()}});
+}
+
+// Once an attack has done harm, the same moves meet the whole protocol.
+std::string play_for_page(const Scenario& scenario) {
+  std::vector<RecordedRun> runs{record_simulation(scenario, {.with_events = true}).run};
+  const std::optional<Scenario> control = runs[0].verdict.safe ? std::nullopt : control_of(scenario);
+  if (control) runs.push_back(record_simulation(*control, {.with_events = true}).run);
+  const ReportData data = report_data(runs);
+  return fmt::format(R"({{"file":{},"report":{},"events":{}}})", gateway::serialize(file_for_page(scenario)), data.json,
+                     gateway::serialize(data.event_lines));
+}
+
+HttpResponse play_file(const std::string& text) {
+  const auto scenario = parse(text, "the scenario", Target::simulator);
+  if (!scenario) return gateway::problem(400, "malformed", scenario.error());
+
+  const auto played = sim::run_in_child([&] {
+    silence_aborts();
+    constexpr rlimit kLimit{kMaxProcessorSeconds, kMaxProcessorSeconds + 1};
+    ::setrlimit(RLIMIT_CPU, &kLimit);
+    return play_for_page(*scenario);
+  });
+  if (!played) return gateway::unavailable("no_process", played.error());
+  if (*played) return {200, "application/json", **played};
+  return gateway::problem(
+      422, "no_verdict",
+      fmt::format("this run needs more than {} s of processor time, or a replica fails an assertion; "
+                  "save the file, and play it with 'breakwater scenario run'",
+                  kMaxProcessorSeconds));
+}
+
+}  // namespace
+
+gateway::HttpServer::Handler make_lab_site(const gateway::HttpServer& server, const Scenario& opening) {
+  const std::string token = to_hex(random_bytes(16));  // only the page has it, and other origins cannot read the page
+  const HttpResponse page = gateway::page_response(gateway::lab_page(lab_settings(opening, token)));
+  const auto play = [token](const RouteCall& call) {
+    if (require_token(call, token, "the lab has restarted; load this page again"))
+      call.respond(play_file(call.request.body));
+  };
+  return gateway::guarded_routes(
+      server, {{"GET", "/", [page](const RouteCall& call) { call.respond(page); }}, {"POST", "/lab/play", play}}, {},
+      "");
+}
+
+}  // namespace breakwater::scenario

@@ -1,0 +1,188 @@
+#include "lab/pages/report.hpp"
+
+#include <algorithm>
+#include <fstream>
+#include <nlohmann/json.hpp>
+
+#include "gateway/dashboard/page.hpp"
+#include "lab/adversary/client_names.hpp"
+#include "lab/scenario/mutants.hpp"
+#include "node/events/event_fields.hpp"
+#include "node/monitoring/trace_buffer.hpp"
+
+namespace breakwater::scenario {
+
+namespace {
+
+using ReportJson = nlohmann::ordered_json;
+
+constexpr std::size_t kMaxReportedEventBytes = std::size_t{32} << 20;  // a browser holds all of it
+
+std::string event_lines(const std::vector<events::Event>& events, bool& is_cut) {
+  static const std::set<std::string, std::less<>> kNotDrawn = {"voted", "decided", "booked", "suites", "group"};
+  std::vector<const events::Event*> drawn;
+  for (const events::Event& event : events) {
+    if (!kNotDrawn.contains(event.type)) drawn.push_back(&event);
+  }
+  std::ranges::sort(drawn, {}, [](const events::Event* event) { return std::pair(event->ms, event); });
+  std::string lines;
+  std::size_t count = 0;
+  for (; count < drawn.size() && lines.size() < kMaxReportedEventBytes; ++count)
+    lines += events::line_of(*drawn[count], count + 1) + "\n";
+  is_cut |= count < drawn.size();
+  return lines;
+}
+
+ReportJson conflicts_of(const audit::Report& audit) {
+  ReportJson conflicts = ReportJson::array();
+  for (const audit::Conflict& conflict : audit.conflicts) {
+    ReportJson stores = ReportJson::object();
+    for (const auto& [digest, ids] : conflict.replicas) stores[short_hex(digest)] = events::numbers_of(ids);
+    conflicts.push_back(
+        {{"slot", conflict.sequence.value}, {"stores", stores}, {"guilty", events::numbers_of(conflict.guilty)}});
+  }
+  return conflicts;
+}
+
+ReportJson verdict_of(const Scenario& scenario, const Verdict& verdict) {
+  ReportJson sold = ReportJson::array();
+  for (const auto& sale : verdict.audit.double_sold)
+    sold.push_back({{"suite", sale.suite.suite}, {"bookings", sale.bookings}});
+  ReportJson told = ReportJson::array();
+  for (const auto& [suite, buyers] : verdict.told_twice)
+    told.push_back({{"suite", suite.suite}, {"bookings", ReportJson::array({buyers[0].booking, buyers[1].booking})}});
+  return {{"safe", verdict.safe},
+          {"live", verdict.live},
+          {"why_not_live", verdict.why_not_live},
+          {"ended_at_violation", verdict.ended_at_violation()},
+          {"unchecked", verdict.audit.uncertainties},
+          {"convicted", events::numbers_of(verdict.convicted)},
+          {"violation", verdict.violation ? verdict.violation->property + ": " + verdict.violation->detail : ""},
+          {"stalled_at", verdict.stalled_at ? ReportJson(verdict.stalled_at->value) : ReportJson()},
+          {"executed", verdict.executed.value},
+          {"view", verdict.view.value},
+          {"double_sold", sold},
+          {"told_twice", told},
+          {"conflicts", conflicts_of(verdict.audit)},
+          {"differences", differences(scenario, verdict)}};
+}
+
+ReportJson members_of(const Scenario& scenario) {
+  const Quorums quorums = scenario.options.descriptor().quorums(scenario.options.replicas);
+  return {{"engine", scenario.options.engine},
+          {"members", events::numbers_of(quorums.ids())},
+          {"first", 0},
+          {"quorum", quorums.quorum},
+          {"faults", quorums.f}};
+}
+
+ReportJson periods_json(const std::vector<Period>& periods) {
+  ReportJson all = ReportJson::array();
+  for (const Period& period : periods) all.push_back({period.from_ms, period.to_ms});
+  return all;
+}
+
+ReportJson timeline_json(const Verdict& verdict) {
+  const Timeline& timeline = verdict.timeline;
+  ReportJson decisions = ReportJson::array(), waits = ReportJson::array(), json = times_json(verdict);
+  for (const auto& [ms, slot] : timeline.decisions) decisions.push_back({ms, slot.value});
+  for (const Wait& wait : timeline.waits) waits.push_back({wait.from_ms, wait.to_ms, wait.is_answered});
+  json.update({{"decisions", decisions},
+               {"waits", waits},
+               {"stalls", periods_json(timeline.stalls)},
+               {"rules_end_ms", timeline.rules_end_ms}});
+  return json;
+}
+
+// Leaves out the command that only tests liveness.
+ReportJson commands_json(const Verdict& verdict) {
+  ReportJson all = ReportJson::array();
+  for (const SubmittedCommand& sent : std::span(verdict.commands).first(verdict.timeline.waits.size())) {
+    all.push_back({{"client", adversary::name_of_client(sent.client)},
+                   {"booking", events::booking_of(sent.command).value_or("")},
+                   {"from_ms", sent.submitted_ms},
+                   {"to_ms", sent.answer ? ReportJson(sent.answered_ms) : ReportJson()},
+                   {"slot", sent.answer ? sent.answer->slot.value : 0},
+                   {"answer", answer_in_words(sent.answer)}});
+  }
+  return all;
+}
+
+ReportJson mutant_json(const std::string& name) {
+  return name.empty() ? ReportJson() : ReportJson{{"name", name}, {"summary", find_mutant(name).value().summary}};
+}
+
+// All that the page says about one run, apart from its messages.
+ReportJson run_json(const RecordedRun& run) {
+  const Scenario& scenario = run.scenario;
+  const Verdict& verdict = run.verdict;
+  ReportJson rules = ReportJson::array(), steps = ReportJson::array();
+  for (std::size_t i = 0; i < scenario.rules.size(); ++i)
+    rules.push_back({{"text", describe(scenario.rules[i], scenario.options.engine)},
+                     {"fired", verdict.fired.at(i)},
+                     {"periods", periods_json(verdict.timeline.rules.at(i))}});
+  for (std::size_t i = 0; i < scenario.steps.size(); ++i)
+    steps.push_back({{"text", describe_step(scenario, i)},
+                     {"at_ms", i < verdict.steps_done ? ReportJson(verdict.timeline.steps.at(i)) : ReportJson()},
+                     {"answer", verdict.answers.contains(i) ? verdict.answers.at(i) : ""}});
+  return {{"title", scenario.title},
+          {"source", scenario.source},
+          {"explanation", scenario.lesson ? scenario.lesson->why : scenario.explanation},
+          {"mutant", mutant_json(scenario.mutant)},
+          {"is_simulated", run.target == Target::simulator},
+          {"began", run.began_ms},
+          {"has_load", scenario.slots > 0},
+          {"commands", commands_json(verdict)},
+          {"group", members_of(scenario)},
+          {"byzantine", events::numbers_of(scenario.byzantine)},
+          {"rules", rules},
+          {"steps", steps},
+          {"verdict", verdict_of(scenario, verdict)},
+          {"timeline", timeline_json(verdict)}};
+}
+
+}  // namespace
+
+ReportJson times_json(const Verdict& verdict) {
+  const Timeline& timeline = verdict.timeline;
+  ReportJson views = ReportJson::array();
+  for (const auto& [ms, leader] : timeline.leaders)
+    views.push_back({{"at_ms", ms},
+                     {"view", leader.view.value},
+                     {"leader", leader.replica ? ReportJson(leader.replica->value) : ReportJson()}});
+  return {{"stalled", verdict.stalled()},
+          {"duration_ms", timeline.duration_ms},
+          {"latency_ms", {{"p50", timeline.latency_ms(50)}, {"max", timeline.latency_ms(100)}}},
+          {"views", views}};
+}
+
+ReportData report_data(const std::vector<RecordedRun>& runs) {
+  bool is_cut = false;
+  std::string lines;
+  ReportJson all = ReportJson::array();
+  for (const RecordedRun& run : runs) {
+    lines += (all.empty() ? "" : "\n") + event_lines(run.events, is_cut);
+    all.push_back(run_json(run));
+  }
+  const ReportJson report = {{"runs", all}, {"is_cut", is_cut}};
+  return {report.dump(-1, ' ', true, ReportJson::error_handler_t::replace), std::move(lines)};
+}
+
+std::string html_report(const std::vector<RecordedRun>& runs) {
+  const ReportData data = report_data(runs);
+  return gateway::report_page(data.json, data.event_lines);
+}
+
+void begin_trace(const std::filesystem::path& data_dir) {
+  const std::ofstream empty(data_dir / TraceBuffer::kFileName);
+}
+
+// A line is incomplete if the disk was full.
+void read_trace(const std::filesystem::path& data_dir, std::vector<events::Event>& events) {
+  std::ifstream in(data_dir / TraceBuffer::kFileName);
+  for (std::string line; std::getline(in, line);) {
+    if (auto read = events::read_event(line)) events.push_back(std::move(read->event));
+  }
+}
+
+}  // namespace breakwater::scenario

@@ -1,0 +1,161 @@
+// What the lab knows about Raft's messages: their mutable fields, views and slots, sizes, hashes and votes.
+#include "raft/messages.hpp"
+#include "lab/adversary/mutation.hpp"
+#include "lab/lab_descriptor.hpp"
+
+namespace breakwater::adversary {
+
+namespace {
+
+// "index" is that of the first entry.
+void offer_fields(raft::AppendEntries& m, Mutation& mutation) {
+  m.acknowledged = {};  // or the follower would take its sound store for an old copy, and stop
+  std::uint64_t first = m.previous_index.value + 1;
+  mutation.apply("index", first);
+  m.previous_index.value = first - 1;
+  mutation.apply("previous_index", m.previous_index.value);
+  mutation.apply("previous_term", m.previous_term.value);
+  mutation.apply("commit_index", m.leader_commit.value);
+  mutation.apply("entries", m.entries);
+  if (!m.entries.empty()) mutation.apply("entry_term", m.entries.back().term.value);
+  for (raft::Entry& entry : m.entries) mutation.apply(entry.batch);
+}
+void offer_fields(raft::AppendEntriesResult& m, Mutation& mutation) {
+  mutation.apply("index", m.index.value);
+  mutation.apply("commit_index", m.committed.value);
+  mutation.apply("answered_index", m.previous_index.value);
+  mutation.apply("success", m.success);
+}
+void offer_fields(raft::RequestVote& m, Mutation& mutation) {
+  mutation.apply("pre_vote", m.pre_vote);
+  mutation.apply("last_index", m.last_index.value);
+  mutation.apply("last_term", m.last_term.value);
+}
+void offer_fields(raft::RequestVoteResult& m, Mutation& mutation) {
+  mutation.apply("pre_vote", m.pre_vote);
+  mutation.apply("granted", m.granted);
+}
+void offer_fields(raft::InstallSnapshot& m, Mutation& mutation) {
+  mutation.apply("index", m.sequence.value);
+  mutation.apply("digest", m.root);
+}
+void offer_fields(raft::InstallSnapshotResult& m, Mutation& mutation) { mutation.apply("index", m.sequence.value); }
+void offer_fields(raft::CommittedSlot& m, Mutation& mutation) {
+  mutation.apply("index", m.archived.sequence.value);
+  mutation.apply("entry_term", m.archived.entry.term.value);
+  mutation.apply(m.archived.entry.batch);
+}
+
+template <class M, class... Others>
+MessagePtr mutate_as(const MessagePtr& message, Mutation& mutation) {
+  if (const auto* m = dynamic_cast<const M*>(message.get())) {
+    auto changed = std::make_shared<M>(*m);
+    if (m->kind() != MessageKind::committed_slot) mutation.apply("term", changed->term.value);
+    offer_fields(*changed, mutation);
+    return changed;
+  }
+  if constexpr (sizeof...(Others) > 0) return mutate_as<Others...>(message, mutation);
+  else return message;
+}
+
+MessagePtr mutate_raft(const MessagePtr& message, Mutation& mutation, const EngineFactory*) {
+  return mutate_as<raft::AppendEntries, raft::AppendEntriesResult, raft::RequestVote, raft::RequestVoteResult,
+                   raft::InstallSnapshot, raft::InstallSnapshotResult, raft::CommittedSlot>(message, mutation);
+}
+
+std::optional<Subject> raft_subject(const Message& m) {
+  if (dynamic_cast<const raft::RaftMessage*>(&m) == nullptr) return std::nullopt;
+  const std::uint64_t term = static_cast<const raft::RaftMessage&>(m).term.value;
+  switch (m.kind()) {
+    case MessageKind::append_entries: {
+      const auto& append = static_cast<const raft::AppendEntries&>(m);
+      if (append.entries.empty()) break;
+      return Subject{term, Range{append.previous_index.value + 1, append.previous_index.value + append.entries.size()}};
+    }
+    case MessageKind::append_entries_result: {  // the answer to a heartbeat accepts the latest entry again
+      const auto& result = static_cast<const raft::AppendEntriesResult&>(m);
+      if (!result.success) break;
+      return Subject{term, Range{std::min(result.previous_index.value + 1, result.index.value), result.index.value}};
+    }
+    case MessageKind::install_snapshot:
+      return Subject{term, only_slot(static_cast<const raft::InstallSnapshot&>(m).sequence)};
+    case MessageKind::install_snapshot_result:
+      return Subject{term, only_slot(static_cast<const raft::InstallSnapshotResult&>(m).sequence)};
+    case MessageKind::committed_slot: {
+      const raft::ArchivedEntry& archived = static_cast<const raft::CommittedSlot&>(m).archived;
+      return Subject{archived.entry.term.value, only_slot(archived.sequence)};
+    }
+    default: break;
+  }
+  return Subject{term, {}};
+}
+
+std::size_t raft_bytes(const Message& message) {
+  if (const auto* m = dynamic_cast<const raft::CommittedSlot*>(&message)) return batch_bytes(m->archived.entry.batch);
+  if (const auto* m = dynamic_cast<const raft::InstallSnapshot*>(&message)) return m->slot.size();
+  std::size_t bytes = 0;
+  if (const auto* m = dynamic_cast<const raft::AppendEntries*>(&message)) {
+    for (const raft::Entry& entry : m->entries) bytes += batch_bytes(entry.batch);
+  }
+  return bytes;
+}
+
+void hash_raft(const Message& message, const HashSink& add) {
+  const auto* m = dynamic_cast<const raft::RaftMessage*>(&message);
+  if (m == nullptr) return;  // state transfer
+  add(m->term.value);
+  if (const auto* append = dynamic_cast<const raft::AppendEntries*>(m)) {
+    add(append->previous_index.value);
+    add(append->leader_commit.value);
+    for (const raft::Entry& entry : append->entries) {
+      for (const std::uint8_t byte : digest_of(entry).view().first(8)) add(byte);
+    }
+  } else if (const auto* result = dynamic_cast<const raft::AppendEntriesResult*>(m)) {
+    add(result->success ? 1 : 0);
+    add(result->index.value);
+  } else if (const auto* vote = dynamic_cast<const raft::RequestVoteResult*>(m)) {
+    add(vote->granted ? 1 : 0);
+  }
+}
+
+std::optional<VoteKey> raft_vote(const Message& message) {
+  if (const auto* vote = dynamic_cast<const raft::RequestVoteResult*>(&message)) {
+    if (!vote->granted) return std::nullopt;
+    return VoteKey{vote->kind(), vote->term.value, vote->pre_vote ? 1 : 0, Digest{}};
+  }
+  const auto* result = dynamic_cast<const raft::AppendEntriesResult*>(&message);
+  if (result == nullptr || !result->success) return std::nullopt;
+  return VoteKey{result->kind(), result->term.value, result->index.value, Digest{}};
+}
+
+}  // namespace
+
+MessageModel raft_messages() {
+  using enum MessageKind;
+  // clang-format off
+  std::vector<MessageType> types = {
+      {.kind = append_entries, .can_equivocate = true, .needs_election = true,
+       .fields = {"term", "index", "previous_index", "previous_term", "commit_index", "entries", "time", "requests"}},
+      {.kind = append_entries_result, .fields = {"term", "index", "commit_index", "success"}},
+      {.kind = pre_vote, .has_slot = false, .fields = {"term", "last_index", "last_term"}},
+      {.kind = request_vote, .has_slot = false, .fields = {"term", "last_index", "last_term"}},
+      {.kind = request_vote_result, .has_slot = false, .can_equivocate = true, .fields = {"term", "granted"}},
+      {.kind = install_snapshot, .needs_election = true, .fields = {"term", "index", "digest"}},
+      {.kind = install_snapshot_result, .fields = {"term", "index"}},
+      {.kind = committed_slot},
+      {.kind = timeout_now, .has_slot = false},
+      {.kind = relayed_request, .has_slot = false},
+      {.kind = read_index, .has_slot = false},
+      {.kind = state_request, .has_view = false},
+      {.kind = state_answer, .has_view = false},
+  };
+  // clang-format on
+  return {.types = std::move(types),
+          .subject_of = raft_subject,
+          .mutate = mutate_raft,
+          .variable_bytes = raft_bytes,
+          .add_to_hash = hash_raft,
+          .vote = raft_vote};
+}
+
+}  // namespace breakwater::adversary

@@ -1,0 +1,138 @@
+#include "lab/scenario/answers.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "audit/history.hpp"
+#include "booking/command_kind.hpp"
+#include "lab/adversary/client_names.hpp"
+
+namespace breakwater::scenario {
+
+namespace {
+
+// An answer has given a suite to a booking.
+struct Promise {
+  ToldTwice::Buyer buyer;
+  std::optional<std::uint64_t> ttl_seconds;  // of a hold
+};
+
+std::optional<booking::Result> result_of(const SubmittedCommand& sent) {
+  return sent.answer ? booking::decode_result(sent.answer->result) : std::nullopt;
+}
+
+// Returns the bookings to which the answer gives a suite.
+std::vector<booking::BookingView> sales_in(const SubmittedCommand& sent) {
+  const std::optional<booking::Result> result = result_of(sent);
+  if (!result || !result->accepted) return {};
+  if (const auto* party = std::get_if<booking::PartyView>(&result->view)) return party->bookings;
+  const auto* const view = std::get_if<booking::BookingView>(&result->view);
+  const booking::Command& command = sent.command;
+  const bool sells = std::holds_alternative<booking::Reserve>(command) ||
+                     std::holds_alternative<booking::Hold>(command) || std::holds_alternative<booking::Wait>(command) ||
+                     std::holds_alternative<booking::ChangeSuite>(command);
+  if (view == nullptr || !sells) return {};
+  return {*view};
+}
+
+std::optional<std::uint64_t> ttl_seconds_of(const booking::Command& command) {
+  if (const auto* hold = std::get_if<booking::Hold>(&command)) return hold->ttl_seconds;
+  if (const auto* party = std::get_if<booking::Party>(&command)) return party->ttl_seconds;
+  return std::nullopt;
+}
+
+template <class Kind>
+bool is_for_booking(const booking::Command& command, const booking::BookingId& id) {
+  const auto* const of_kind = std::get_if<Kind>(&command);
+  return of_kind != nullptr && of_kind->booking == id;
+}
+
+// Whether the promise may have ended before `other` got its answer.
+bool may_have_ended(const Promise& promise, const audit::SuiteId& suite, const SubmittedCommand& other,
+                    const std::vector<SubmittedCommand>& commands) {
+  const SubmittedCommand& own = commands[promise.buyer.command];
+  const booking::BookingId& id = promise.buyer.booking;
+  bool is_confirmed = false;
+  for (const SubmittedCommand& sent : commands) {
+    const std::optional<booking::Result> result = result_of(sent);
+    const bool is_earlier = result && sent.answered_ms < own.submitted_ms;  // the id may have been used before
+    if (&sent == &own || is_earlier || sent.submitted_ms > other.answered_ms || (result && !result->accepted)) continue;
+
+    const auto* const close = std::get_if<booking::CloseVoyage>(&sent.command);
+    if (is_for_booking<booking::Cancel>(sent.command, id) || is_for_booking<booking::ChangeSuite>(sent.command, id) ||
+        (close != nullptr && close->voyage == suite.voyage))
+      return true;
+    const auto* const view = result ? std::get_if<booking::BookingView>(&result->view) : nullptr;
+    is_confirmed |= view != nullptr && view->suite == suite.suite && is_for_booking<booking::Confirm>(sent.command, id);
+  }
+  const bool may_expire = promise.ttl_seconds && !is_confirmed && own.answer->slot != other.answer->slot;
+  return may_expire && other.answered_ms >= own.submitted_ms + 1000 * *promise.ttl_seconds;
+}
+
+}  // namespace
+
+std::vector<ToldTwice> told_twice(const std::vector<SubmittedCommand>& commands) {
+  std::map<audit::SuiteId, std::vector<Promise>> promises;
+  std::vector<ToldTwice> found;
+  const auto add = [&](const audit::SuiteId& suite, const Promise& later) {
+    const auto conflicts = [&](const Promise& earlier) {
+      return earlier.buyer.booking != later.buyer.booking &&
+             !may_have_ended(earlier, suite, commands[later.buyer.command], commands) &&
+             !may_have_ended(later, suite, commands[earlier.buyer.command], commands);
+    };
+    if (std::ranges::count(found, suite, &ToldTwice::suite) > 0) return;
+    std::vector<Promise>& of_suite = promises[suite];
+    const auto earlier = std::ranges::find_if(of_suite, conflicts);
+    if (earlier != of_suite.end()) found.push_back({suite, {earlier->buyer, later.buyer}});
+    of_suite.push_back(later);
+  };
+
+  for (std::size_t i = 0; i < commands.size(); ++i) {
+    for (const booking::BookingView& view : sales_in(commands[i])) {
+      // A hold that has moved to another suite ends at a time that this command does not tell.
+      const auto ttl_seconds =
+          view.hold_expires_us ? std::optional(ttl_seconds_of(commands[i].command).value_or(0)) : std::nullopt;
+      for (const std::string& voyage : view.voyages) add({voyage, view.suite}, {{view.booking, i}, ttl_seconds});
+    }
+  }
+  return found;
+}
+
+std::string answer_in_words(const std::optional<Answer>& answer) {
+  return answer ? result_in_words(answer->result) : "no answer";
+}
+
+std::string result_in_words(ByteView bytes) {
+  const std::optional<booking::Result> result = booking::decode_result(bytes);
+  if (!result) return "an answer that does not decode";
+  return result->accepted ? "accepted" : fmt::format("refused: {}", booking::name_of(result->reason));
+}
+
+void LoggedResults::add(const Store& store, const audit::AuditedGroup& group) {
+  audit::Signatures signatures;
+  audit::Findings findings;  // the audit reports them
+  audit::walk_history(store, group, signatures, findings, [&](const audit::HistorySlot& slot) {
+    if (!slot.answers) return true;
+    auto& results = results_[slot.slot.sequence];
+    for (const Application::Answer& answer : *slot.answers) {
+      for (const Bytes& result : answer.results.list()) results.emplace(answer.request->client, result);
+    }
+    return true;
+  });
+}
+
+std::optional<std::string> LoggedResults::answer_without_log(const std::vector<Answer>& answers) const {
+  for (const Answer& answer : answers) {
+    const booking::Kind& kind = booking::describe_kind(answer.command);
+    const auto slot = results_.find(answer.slot);
+    if (kind.effect == booking::Effect::reads || slot == results_.end() ||
+        slot->second.contains({answer.client, answer.result}))
+      continue;
+    return fmt::format("{} accepted an answer to its '{}' for slot {}, and no log has that answer there",
+                       adversary::name_of_client(answer.client), kind.name, answer.slot.value);
+  }
+  return std::nullopt;
+}
+
+}  // namespace breakwater::scenario

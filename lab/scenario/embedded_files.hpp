@@ -1,0 +1,14 @@
+// The scenario files that are part of the program.
+#pragma once
+
+#include <map>
+#include <string_view>
+
+namespace breakwater {
+
+// Their contents, by file name.
+std::map<std::string_view, std::string_view> fault_model_files();  // lab/scenario/fault_models/
+std::map<std::string_view, std::string_view> attack_files();       // lab/scenario/attacks/
+std::map<std::string_view, std::string_view> lesson_files();       // lab/scenario/lessons/
+
+}  // namespace breakwater

@@ -1,0 +1,185 @@
+// The top level of a scenario file, and its expectations.
+#include "lab/scenario/file.hpp"
+
+#include <fmt/ranges.h>
+
+#include <iterator>
+#include <sstream>
+
+#include "core/text/printable.hpp"
+#include "lab/scenario/file/parts.hpp"
+#include "lab/scenario/mutants.hpp"
+#include "replica/engine_descriptor.hpp"
+#include "replica/lab_group_size.hpp"
+
+namespace breakwater::scenario {
+
+namespace {
+
+constexpr std::uint32_t kMaxFileReplicas = 31;  // with a twin each, they still fit a set of 64 bits
+constexpr std::uint64_t kMaxFileSlots = 10'000;
+constexpr std::size_t kMaxLineBytes = 4096;
+
+std::vector<TableReader> tables_of(const std::optional<FileValue>& value) {
+  std::vector<TableReader> tables;
+  if (!value) return tables;
+  for (const FileValue& item : value->items(true)) {
+    if (!value->node->is_array() || !item.node->is_table())
+      item.fail(fmt::format("'{0}' is not a list of tables; write [[{0}]] above each {0}", value->key));
+    tables.emplace_back(*item.node->as_table(), "a " + value->key);
+  }
+  return tables;
+}
+
+Expectation read_expectation(TableReader table, const Scenario& scenario) {
+  Expectation expect;
+  if (const auto safe = table.find("safe")) expect.safe = safe->flag();
+  if (const auto live = table.find("live")) expect.live = live->flag();
+  if (const auto convicted = table.find("convicted")) expect.convicted = read_replicas(*convicted, scenario, true);
+  if (const auto told_twice = table.find("told_twice")) expect.told_twice = told_twice->flag();
+  if (const auto stalled = table.find("stalled")) expect.stalled = stalled->flag();
+  if (const auto range = table.find("p50_ms")) expect.p50_ms = read_range(*range);
+  if (const auto range = table.find("max_ms")) expect.max_ms = read_range(*range);
+  if (const auto range = table.find("view")) expect.view = read_range(*range);
+  table.finish();
+  return expect;
+}
+
+Scenario read_scenario(TableReader top, Target target) {
+  Scenario scenario;
+  sim::ClusterOptions& options = scenario.options;
+  if (const auto title = top.find("title")) scenario.title = printable(title->text());
+  if (const auto source = top.find("source")) scenario.source = printable(source->text());
+  if (const auto name = top.find("mutant")) {
+    const auto found = find_mutant(name->text());
+    if (!found) name->fail(found.error());
+    scenario.mutant = found->name;
+  }
+  std::vector<std::string> names;
+  for (const EngineDescriptor* known : engines()) names.emplace_back(known->name);
+  if (const auto engine = top.find("engine")) options.engine = names[engine->choice(names, "an engine")];
+  const auto replicas = top.find("replicas"), byzantine = top.find("byzantine");
+  if (const auto slots = top.find("slots")) scenario.slots = slots->number(0, kMaxFileSlots);
+  if (const auto seed = top.find("seed")) options.seed = seed->number(0, UINT64_MAX);
+  const auto rules = top.find("rule"), steps = top.find("step");
+  const auto expect = top.find("expect"), simulator = top.find("simulator"), lesson = top.find("lesson");
+  top.finish();
+
+  const EngineDescriptor& engine = options.descriptor();
+  options.replicas = engine.min_replicas;
+  if (replicas)
+    options.replicas = static_cast<std::uint32_t>(replicas->number(min_lab_replicas(engine), kMaxFileReplicas));
+  if (simulator) read_simulator_table(TableReader(*simulator), scenario, target);
+  if (byzantine) scenario.byzantine = read_replicas(*byzantine, scenario, true);
+  for (const TableReader& rule : tables_of(rules)) scenario.rules.push_back(read_rule(rule, scenario));
+  scenario.steps = read_steps(tables_of(steps), scenario, target);
+  if (expect) scenario.expect = read_expectation(TableReader(*expect), scenario);
+  if (lesson) scenario.lesson = read_lesson(TableReader(*lesson), scenario);
+  return scenario;
+}
+
+std::string leading_comment(std::string_view text) {
+  std::string comment;
+  while (text.starts_with('#')) {
+    const std::string_view line = text.substr(0, text.find('\n'));
+    comment.append(line.substr(1)).append(" ");
+    text.remove_prefix(std::min(line.size() + 1, text.size()));
+  }
+  return as_paragraph(comment);
+}
+
+}  // namespace
+
+std::expected<Scenario, std::string> parse(std::string_view text, std::string_view file, Target target) {
+  const auto error = [&](std::size_t line, std::string_view what) {
+    return std::unexpected(printable(fmt::format("{}:{}: {}", file, line, what)));
+  };
+  for (std::size_t line = 1, begin = 0; begin < text.size(); ++line) {
+    const std::size_t end = std::min(text.find('\n', begin), text.size());
+    if (end - begin > kMaxLineBytes)
+      return error(line, fmt::format("this line has more than {} bytes; split it", kMaxLineBytes));
+    begin = end + 1;
+  }
+  try {
+    const toml::table root = toml::parse(text);
+    Scenario scenario = read_scenario(TableReader(root, "the top level"), target);
+    scenario.explanation = leading_comment(text);
+    return scenario;
+  } catch (const toml::parse_error& bad) {
+    return error(std::max<std::size_t>(1, bad.source().begin.line),
+                 fmt::format("this is not TOML ({}); write key = value, each key once, with words and ranges in quotes",
+                             bad.description()));
+  } catch (const FileError& mistake) {
+    return error(mistake.line, mistake.what());
+  }
+}
+
+std::string to_toml(const Scenario& scenario) {
+  std::string text;
+  const auto key = [&](std::string_view name, const auto& value) { text += fmt::format("{} = {}\n", name, value); };
+  if (!scenario.title.empty()) key("title", toml_string(scenario.title));
+  if (!scenario.source.empty()) key("source", toml_string(scenario.source));
+  if (!scenario.mutant.empty()) key("mutant", toml_string(scenario.mutant));
+  key("engine", toml_string(scenario.options.engine));
+  key("replicas", scenario.options.replicas);
+  if (!scenario.byzantine.empty()) key("byzantine", toml_list(id_texts(scenario.byzantine)));
+  key("slots", scenario.slots);
+  if (scenario.options.seed != Scenario().options.seed) key("seed", toml_number(scenario.options.seed));
+  if (const std::string keys = simulator_keys(scenario.options); !keys.empty()) text += "\n[simulator]\n" + keys;
+  for (const adversary::Rule& rule : scenario.rules) text += "\n[[rule]]\n" + rule_keys(rule);
+  for (const Step& step : scenario.steps) text += "\n[[step]]\n" + step_keys(step, scenario);
+  const Expectation& expect = scenario.expect;
+  if (expect != Expectation{}) text += "\n[expect]\n";
+  if (expect.safe) key("safe", *expect.safe);
+  if (expect.live) key("live", *expect.live);
+  if (expect.convicted) key("convicted", toml_list(id_texts(*expect.convicted)));
+  if (expect.told_twice) key("told_twice", *expect.told_twice);
+  if (expect.stalled) key("stalled", *expect.stalled);
+  if (expect.p50_ms) key("p50_ms", to_toml(*expect.p50_ms));
+  if (expect.max_ms) key("max_ms", to_toml(*expect.max_ms));
+  if (expect.view) key("view", to_toml(*expect.view));
+  return text;
+}
+
+std::set<ReplicaId> read_replicas(const FileValue& value, const Scenario& scenario, bool may_be_empty) {
+  std::set<ReplicaId> ids;
+  for (const FileValue& item : value.items(may_be_empty)) {
+    const ReplicaId id = item.replica(scenario.options.hosts());
+    if (!ids.insert(id).second) item.fail(fmt::format("'{}' has replica {} twice; name it once", value.key, id.value));
+  }
+  return ids;
+}
+
+void require_byzantine(const FileValue& value, ReplicaId id, const Scenario& scenario, std::string_view action) {
+  if (scenario.byzantine.contains(id)) return;
+  value.fail(fmt::format("replica {0} is correct, so it cannot {1}; add {0} to 'byzantine' at the top of the file",
+                         id.value, action));
+}
+
+std::string as_paragraph(std::string_view text) {
+  std::istringstream words{std::string(text)};
+  return printable(
+      fmt::format("{}", fmt::join(std::vector<std::string>(std::istream_iterator<std::string>(words), {}), " ")));
+}
+
+std::string toml_string(std::string_view text) {
+  std::string quoted = "\"";
+  for (const char c : printable(std::string(text))) {
+    if (c == '"' || c == '\\') quoted += '\\';
+    quoted += c;
+  }
+  return quoted + '"';
+}
+
+std::string toml_number(std::uint64_t number) {
+  return number > kMaxTomlInteger ? toml_string(std::to_string(number)) : std::to_string(number);
+}
+
+std::string toml_list(const std::vector<std::string>& items) { return fmt::format("[{}]", fmt::join(items, ", ")); }
+
+std::string listed(const std::vector<std::string>& words, std::string_view last) {
+  if (words.size() < 2) return words.empty() ? "" : words[0];
+  return fmt::format("{} {} {}", fmt::join(words.begin(), words.end() - 1, ", "), last, words.back());
+}
+
+}  // namespace breakwater::scenario

@@ -1,0 +1,25 @@
+// Scenarios as TOML, and in words.
+#pragma once
+
+#include <expected>
+
+#include "lab/scenario/scenario.hpp"
+
+namespace breakwater::scenario {
+
+// Where a scenario is to run. Real processes cannot play everything that the simulator can.
+enum class Target : std::uint8_t { simulator, live };
+
+// Reads hostile text. The error is one line: "FILE:LINE: what is wrong; how to fix it". `file` is only used there.
+std::expected<Scenario, std::string> parse(std::string_view text, std::string_view file, Target target);
+// Text that parse() turns into the same scenario. It leaves out defaults.
+std::string to_toml(const Scenario& scenario);
+std::string to_toml(const adversary::Range& range);
+
+// One plain sentence each, such as "replica 0 sends another pre-prepare for slot 5 to replica 3".
+std::string describe(const adversary::Rule& rule, std::string_view engine);
+std::string describe(const Step& step, std::string_view engine);
+// Like describe(), but the first step counts its time from the start.
+std::string describe_step(const Scenario& scenario, std::size_t index);
+
+}  // namespace breakwater::scenario

@@ -1,0 +1,51 @@
+// The parts of a scenario file. Each part has one source file that reads it, writes it and puts it in words. The
+// readers throw FileError. They get the scenario with all that comes before their part.
+#pragma once
+
+#include "lab/scenario/file.hpp"
+#include "lab/scenario/file/table_reader.hpp"
+
+namespace breakwater::scenario {
+
+void read_simulator_table(TableReader table, Scenario& scenario, Target target);
+adversary::Rule read_rule(TableReader table, const Scenario& scenario);
+std::vector<Step> read_steps(std::vector<TableReader> tables, const Scenario& scenario, Target target);
+Lesson read_lesson(TableReader table, const Scenario& scenario);
+Book read_book(TableReader& table, std::size_t step_number);
+// The names of the simulator's faults that `target` can play, as actions of a step.
+std::vector<std::string> simulator_actions(Target target);
+// Returns one fault for each replica that the step names, or for each link between `from` and `to`.
+std::vector<sim::FaultEvent> read_simulator_faults(TableReader& table, std::string_view action,
+                                                   const Scenario& scenario);
+
+// These return lines of "key = value".
+std::string simulator_keys(const sim::ClusterOptions& options);
+std::string rule_keys(const adversary::Rule& rule);
+std::string step_keys(const Step& step, const Scenario& scenario);
+std::string book_keys(const Book& book);
+std::string simulator_fault_keys(const sim::FaultEvent& fault, const Scenario& scenario);
+
+std::string book_in_words(const Book& book);
+
+ClientId read_client(const FileValue& value);
+adversary::Range read_range(const FileValue& value);
+std::set<ReplicaId> read_replicas(const FileValue& value, const Scenario& scenario, bool may_be_empty = false);
+// Throws unless the replica is Byzantine. `action` is what only such a replica may do.
+void require_byzantine(const FileValue& value, ReplicaId id, const Scenario& scenario, std::string_view action);
+
+// Joins the words with single spaces, and makes them printable.
+std::string as_paragraph(std::string_view text);
+std::string toml_string(std::string_view text);
+std::string toml_number(std::uint64_t number);
+// "a, b and c", with `last` in the place of "and".
+std::string listed(const std::vector<std::string>& words, std::string_view last = "and");
+
+std::vector<std::string> id_texts(const auto& ids) {
+  std::vector<std::string> texts;
+  texts.reserve(ids.size());
+  for (const ReplicaId id : ids) texts.push_back(std::to_string(id.value));
+  return texts;
+}
+std::string toml_list(const std::vector<std::string>& items);
+
+}  // namespace breakwater::scenario

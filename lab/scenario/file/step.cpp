@@ -1,0 +1,225 @@
+// A [[step]] of a scenario file.
+#include <algorithm>
+#include <map>
+
+#include "booking/fields.hpp"
+#include "lab/scenario/file/parts.hpp"
+
+namespace breakwater::scenario {
+
+namespace {
+
+using StepAction = decltype(Step::action);
+
+// In the order of Trigger::Kind, and of Step::action.
+const std::vector<std::string> kTriggerKeys = {"at_slot", "at_view", "at_ms", "after_ms"};
+const std::vector<std::string> kStepActions = {"crash",    "restart", "partition", "heal",
+                                               "strategy", "twin",    "book",      "recover"};
+
+std::vector<std::string> actions_of(Target target) {
+  std::vector<std::string> actions = simulator_actions(target);
+  actions.insert(actions.begin(), kStepActions.begin(), kStepActions.end());
+  return actions;
+}
+
+class StepReader {
+ public:
+  StepReader(const Scenario& scenario, Target target) : scenario_(scenario), target_(target) {}
+
+  void read(TableReader& table) {
+    Trigger when = read_trigger(table);
+    for (StepAction& action : read_actions(table)) {
+      steps_.push_back({when, std::move(action)});
+      if (when.kind == Trigger::Kind::after_ms) when.value = 0;
+    }
+    table.finish();
+  }
+
+  // Steps that all have the same kind of trigger may come in any order.
+  std::vector<Step> finish() {
+    for (const auto& [id, value] : named_twice_) {
+      if (!twins_.contains(id))
+        value.fail(fmt::format("'groups' has replica {} twice, but it has no twin; name it once", id.value));
+    }
+    if (!out_of_order_) return std::move(steps_);
+    std::multimap<std::uint64_t, Step> sorted;
+    for (const Step& step : steps_) {
+      if (step.when.kind != steps_[0].when.kind)
+        out_of_order_->fail("this step is due before an earlier one, but steps happen in order; move it up");
+      sorted.emplace(step.when.value, step);
+    }
+    steps_.clear();
+    for (auto& [value, step] : sorted) steps_.push_back(std::move(step));
+    return std::move(steps_);
+  }
+
+ private:
+  Trigger read_trigger(TableReader& table) {
+    std::optional<Trigger> when;
+    for (std::size_t i = 0; i < kTriggerKeys.size(); ++i) {
+      const auto kind = static_cast<Trigger::Kind>(i);
+      const auto value = table.find(kTriggerKeys[i]);
+      if (!value) continue;
+      if (when) value->fail(fmt::format("this step has two triggers; keep one of {}", listed(kTriggerKeys)));
+      when = Trigger{kind, value->number(0, kMaxScenarioMs)};
+      const bool goes_back = std::exchange(latest_[kind], when->value) > when->value;
+      if (goes_back && kind != Trigger::Kind::after_ms && !out_of_order_) out_of_order_ = value;
+    }
+    return when.value_or(Trigger{});
+  }
+
+  // A step that names several replicas or links becomes one step for each.
+  std::vector<StepAction> read_actions(TableReader& table) {
+    const FileValue action = table.require("action", "\"crash\"");
+    const std::vector<std::string> known = actions_of(Target::simulator), playable = actions_of(target_);
+    const std::size_t index = action.choice(known, "an action of a step");
+    const std::string& name = known[index];
+    table.rename(fmt::format("a step with action \"{}\"", name));
+    if (std::ranges::count(playable, name) == 0)
+      action.fail(fmt::format("only the simulator can play \"{}\"; run without --live, or use {}", name,
+                              listed(playable, "or")));
+    if (index >= kStepActions.size()) {
+      const std::vector<sim::FaultEvent> faults = read_simulator_faults(table, name, scenario_);
+      return {faults.begin(), faults.end()};
+    }
+    if (name == "heal") return {Heal{}};
+    if (name == "recover") return {Recover{}};
+    if (name == "book") return {read_book(table, steps_.size() + 1)};
+    if (name == "partition") return {read_partition(table.require("groups", "[[0, 1], [2, 3]]"))};
+    const FileValue replicas = table.require("replica", "1");
+    std::vector<StepAction> actions;
+    for (const ReplicaId id : read_replicas(replicas, scenario_)) {
+      if (name == "crash") actions.emplace_back(Crash{id});
+      if (name == "restart") actions.emplace_back(read_restart(table, id));
+      if (name == "strategy") actions.emplace_back(read_strategy(table, replicas, id));
+      if (name == "twin") actions.emplace_back(read_twin(replicas, id));
+    }
+    return actions;
+  }
+
+  Restart read_restart(TableReader& table, ReplicaId id) const {
+    const auto amnesia = table.find("amnesia");
+    if (!amnesia || !amnesia->flag()) return {id, false};
+    require_byzantine(*amnesia, id, scenario_, "forget its votes");
+    return {id, true};
+  }
+
+  SetStrategy read_strategy(TableReader& table, const FileValue& replica, ReplicaId id) const {
+    const FileValue name = table.require("name", "\"silent\"");
+    const auto strategy = adversary::parse_strategy(name.text(), scenario_.options.engine);
+    if (!strategy && name.text() != "none") name.fail(strategy.error());
+    require_byzantine(replica, id, scenario_, "play a strategy");
+    return {id, name.text()};
+  }
+
+  Twin read_twin(const FileValue& replica, ReplicaId id) {
+    require_byzantine(replica, id, scenario_, "have a twin");
+    if (scenario_.options.may_change) replica.fail("a group with twins cannot change; remove 'may_change'");
+    if (!twins_.insert(id).second)
+      replica.fail(fmt::format("replica {} has a twin already; remove this step", id.value));
+    return {id};
+  }
+
+  Partition read_partition(const FileValue& groups) {
+    Partition partition;
+    std::multiset<ReplicaId> named;
+    for (const FileValue& group : groups.items()) {
+      if (!group.node->is_array()) group.fail("'groups' is not a list of lists; write it like [[0, 1], [2, 3]]");
+      partition.groups.emplace_back();
+      for (const FileValue& member : group.items()) {
+        const ReplicaId id = member.replica(scenario_.options.hosts());
+        if (named.count(id) == 2) member.fail(fmt::format("'groups' has replica {} too often; name it once", id.value));
+        if (named.contains(id)) named_twice_.emplace(id, member);
+        named.insert(id);
+        partition.groups.back().push_back(id);
+      }
+    }
+    return partition;
+  }
+
+  const Scenario& scenario_;
+  Target target_;
+  std::vector<Step> steps_;
+  std::set<ReplicaId> twins_;
+  std::map<ReplicaId, FileValue> named_twice_;
+  std::map<Trigger::Kind, std::uint64_t> latest_;
+  std::optional<FileValue> out_of_order_;
+};
+
+std::string trigger_in_words(const Trigger& when, std::string_view engine) {
+  switch (when.kind) {
+    case Trigger::Kind::at_slot: return when.value == 0 ? "at the start" : fmt::format("after slot {}", when.value);
+    case Trigger::Kind::at_view: return fmt::format("in {} {}", find_engine(engine)->view_word, when.value);
+    case Trigger::Kind::at_ms: return fmt::format("at {} ms", when.value);
+    case Trigger::Kind::after_ms: break;
+  }
+  return when.value == 0 ? "then" : fmt::format("{} ms later", when.value);
+}
+
+std::vector<std::string> group_texts(const Partition& partition) {
+  std::vector<std::string> groups;
+  groups.reserve(partition.groups.size());
+  for (const auto& group : partition.groups) groups.push_back(toml_list(id_texts(group)));
+  return groups;
+}
+
+}  // namespace
+
+std::vector<Step> read_steps(std::vector<TableReader> tables, const Scenario& scenario, Target target) {
+  StepReader reader(scenario, target);
+  for (TableReader& table : tables) reader.read(table);
+  return reader.finish();
+}
+
+std::string step_keys(const Step& step, const Scenario& scenario) {
+  std::string text;
+  const auto key = [&](std::string_view name, const auto& value) { text += fmt::format("{} = {}\n", name, value); };
+  if (step.when.kind != Trigger::Kind::after_ms || step.when.value != 0)
+    key(kTriggerKeys[static_cast<std::size_t>(step.when.kind)], step.when.value);
+  if (const auto* fault = std::get_if<sim::FaultEvent>(&step.action))
+    return text + simulator_fault_keys(*fault, scenario);
+  key("action", toml_string(kStepActions[step.action.index()]));
+  std::visit(
+      [&](const auto& action) {
+        if constexpr (requires { action.replica; }) key("replica", action.replica.value);
+      },
+      step.action);
+  if (const auto* restart = std::get_if<Restart>(&step.action); restart != nullptr && restart->amnesia)
+    key("amnesia", true);
+  if (const auto* strategy = std::get_if<SetStrategy>(&step.action)) key("name", toml_string(strategy->name));
+  if (const auto* book = std::get_if<Book>(&step.action)) text += book_keys(*book);
+  if (const auto* partition = std::get_if<Partition>(&step.action)) key("groups", toml_list(group_texts(*partition)));
+  return text;
+}
+
+std::string describe(const Step& step, std::string_view engine) {
+  const auto does = [](ReplicaId id, std::string_view what) { return fmt::format("replica {} {}", id.value, what); };
+  const booking::Overloaded words{
+      [&](const Crash& crash) { return does(crash.replica, "crashes"); },
+      [&](const Restart& restart) {
+        return does(restart.replica, restart.amnesia ? "restarts with its key and an empty store" : "restarts");
+      },
+      [](const Partition& partition) {
+        const char* const rest = partition.groups.size() == 1 ? " and the others" : "";
+        return "the network splits into " + listed(group_texts(partition)) + rest;
+      },
+      [](const Heal&) { return std::string("the network heals"); },
+      [&](const SetStrategy& set) {
+        return does(set.replica, set.text().empty() ? "ends its strategy" : "plays the strategy " + set.name);
+      },
+      [&](const Twin& twin) { return does(twin.replica, "gets a twin with the same key"); },
+      [](const Book& book) { return book_in_words(book); },
+      [](const Recover&) { return std::string("all replicas run again, and the network heals"); },
+      [](const sim::FaultEvent& fault) { return sim::describe(fault); }};
+  const std::string when = trigger_in_words(step.when, engine);
+  return fmt::format("{}{} {}", when, when == "then" ? "" : ",", std::visit(words, step.action));
+}
+
+std::string describe_step(const Scenario& scenario, std::size_t index) {
+  Step step = scenario.steps.at(index);
+  if (index == 0 && step.when.kind == Trigger::Kind::after_ms)
+    step.when.kind = step.when.value == 0 ? Trigger::Kind::at_slot : Trigger::Kind::at_ms;
+  return describe(step, scenario.options.engine);
+}
+
+}  // namespace breakwater::scenario

@@ -1,0 +1,401 @@
+#include "lab/scenario/play.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "core/text/named_replicas.hpp"
+#include "core/text/plural.hpp"
+#include "lab/scenario/file.hpp"
+
+namespace breakwater::scenario {
+
+namespace {
+
+constexpr std::uint64_t kLoadSuites = 48, kFirstRacedSuite = 12, kFirstSuiteWithBookSteps = 25;
+constexpr std::uint64_t kTimeoutsInStall = 5, kScenarioTickMs = 10;
+constexpr std::uint64_t kMinStallTimeoutMs = 10'000;  // the rules last at least this long while nothing moves
+// Each Raft election decides an empty slot. Such slots must not keep the rules in force forever.
+constexpr std::uint64_t kMaxSlotsWithoutAnswer = 32;
+constexpr std::uint64_t kTimelineResolution = 1000;  // a rule's pause below 1/1000 of the time so far is not recorded
+// A correct replica may execute a slot a little after its answer. The load waits for that, to know the next slot.
+constexpr std::uint64_t kExecutionLagMs = 200;
+
+booking::Command reserve_for_load(std::uint64_t suite, std::string booking) {
+  return booking::Reserve{{{std::string(kLoadVoyage)}, fmt::format("{}{}", kLoadClass, suite)}, std::move(booking)};
+}
+
+std::uint64_t stall_ms_of(const sim::ClusterOptions& options) {
+  const std::uint64_t election_ticks = options.descriptor().elects_leader ? options.election_timeout_ticks : 0;
+  return kTimeoutsInStall * std::max(options.view_change_timeout_ticks, election_ticks) * kScenarioTickMs;
+}
+
+// The last time at which a rule's window of time opens or closes.
+std::uint64_t last_window_edge_ms(const std::vector<adversary::Rule>& rules) {
+  std::uint64_t last = 0;
+  for (const adversary::Rule& rule : rules) {
+    const adversary::Range window = rule.time_ms.value_or(adversary::Range{});
+    last = std::max(last, window.last == adversary::Range().last ? window.first : window.last);
+  }
+  return last;
+}
+
+// Opens the voyage, and then lets two desks race for one suite in each round.
+class RaceLoad {
+ public:
+  using Submit = std::function<void(ClientId, const booking::Command&)>;
+  RaceLoad(const Scenario& scenario, Submit submit) : submit_(std::move(submit)), last_slot_(scenario.slots) {
+    for (const Step& step : scenario.steps) {
+      if (is_book(step)) first_suite_ = kFirstSuiteWithBookSteps;
+      if (step.when.kind != Trigger::Kind::at_slot || scenario.slots == 0) continue;
+      round_ends_.insert(step.when.value);
+      last_slot_ = std::max(last_slot_, step.when.value);
+    }
+    round_ends_.insert(last_slot_);
+    for (const adversary::Rule& rule : scenario.rules) {
+      if (rule.action != adversary::Action::equivocate) continue;
+      unplanned_.emplace(rule.time_ms.value_or(adversary::Range{}).first, rule.slot.value_or(adversary::Range{}));
+    }
+  }
+
+  bool is_done(SequenceNumber executed) const { return executed.value >= last_slot_; }
+
+  // Begins the next round, if the last one is over.
+  void advance(Testbed& testbed, SequenceNumber executed) {
+    if (is_done(executed)) return;
+    if (testbed.unanswered() > 0) {
+      waited_until_ms_ = testbed.now_ms();
+      return;
+    }
+    plan_races(testbed.now_ms());
+
+    // The last round may have taken two slots. That matters if the next slot decides whether the desks race.
+    const bool may_lag = began_after_ == executed || round_ends_.contains(executed.value + 1);
+    if (may_lag && testbed.now_ms() < waited_until_ms_ + kExecutionLagMs) return;
+    if (began_after_) send_round(executed.value + 1);
+    else open_voyage();
+    began_after_ = executed;
+  }
+
+ private:
+  // A rule must change nothing before its window of time opens.
+  void plan_races(std::uint64_t now_ms) {
+    for (; !unplanned_.empty() && unplanned_.begin()->first <= now_ms; unplanned_.erase(unplanned_.begin())) {
+      const adversary::Range slots = unplanned_.begin()->second;
+      equivocated_.push_back(slots);
+      if (slots.first > 0) round_ends_.insert(slots.first - 1);
+    }
+  }
+
+  void open_voyage() {
+    booking::Open open{std::string(kLoadVoyage), std::string(kLoadClass), 0, {}};
+    for (std::uint64_t suite = 1; suite <= kLoadSuites; ++suite)
+      open.names.push_back(fmt::format("{}{}", kLoadClass, suite));
+    submit_(ClientId(0), open);
+  }
+
+  // Two requests may take two slots. So one desk goes alone where a round must end with this slot. A leader that
+  // equivocates puts both into one slot.
+  void send_round(std::uint64_t slot) {
+    const bool is_equivocated =
+        std::ranges::any_of(equivocated_, [&](const adversary::Range& slots) { return slots.contains(slot); });
+    const bool is_race = is_equivocated || !round_ends_.contains(slot);
+    const bool is_first = is_race && (is_equivocated || equivocated_.empty()) && !std::exchange(has_raced_, true);
+    const std::uint64_t suite = is_first ? first_suite_ : first_suite_ + 1 + rounds_++ % (kLoadSuites - first_suite_);
+    for (std::uint32_t desk = 1; desk <= (is_race ? 2 : 1); ++desk)
+      submit_(ClientId(desk), reserve_for_load(suite, fmt::format("buyer-{}", ++buyers_)));
+  }
+
+  const Submit submit_;
+  std::uint64_t last_slot_, first_suite_ = kFirstRacedSuite;
+  std::set<std::uint64_t> round_ends_;
+  std::multimap<std::uint64_t, adversary::Range> unplanned_;  // the slots of rules that equivocate, by their start
+  std::vector<adversary::Range> equivocated_;
+  std::optional<SequenceNumber> began_after_;  // of the latest round
+  std::uint64_t waited_until_ms_ = 0, rounds_ = 0, buyers_ = 0;
+  bool has_raced_ = false;
+};
+
+class Player {
+ public:
+  Player(const Scenario& scenario, Testbed& testbed, const std::function<void(const std::string&)>& progress)
+      : scenario_(scenario),
+        testbed_(testbed),
+        progress_(progress),
+        load_(scenario, [this](ClientId client, const booking::Command& command) { submit(client, command); }) {
+    verdict_.fired.resize(scenario.rules.size());
+    timeline_.rules.resize(scenario.rules.size());
+  }
+
+  Verdict play() {
+    play_under_rules();
+    if (!is_stalled()) waiting_since_ms_.reset();  // a stall that has begun is measured to its end
+    record_rules(testbed_.end_rules());
+    timeline_.rules_end_ms = testbed_.now_ms();
+    report_progress(scenario_.rules.empty() ? "liveness is checked" : "the rules end, and liveness is checked");
+    judge_liveness();
+    report_progress("the stores are audited");
+    verdict_.audit = testbed_.audit();
+    verdict_.executed = std::max(verdict_.executed, SequenceNumber(verdict_.audit.slots));
+    verdict_.violation = testbed_.violation(verdict_.audit);
+    if (!verdict_.violation) verdict_.violation = unexplained_damage();
+    verdict_.failures = testbed_.failures();
+    verdict_.safe = !verdict_.audit.violated() && !(verdict_.violation && verdict_.violation->is_unsafe);
+    record_answers();
+    judge_answers();
+    verdict_.convicted = verdict_.audit.accused;
+    return std::move(verdict_);
+  }
+
+ private:
+  // Returns the command's index in the verdict.
+  std::size_t submit(ClientId client, const booking::Command& command) {
+    submissions_.push_back(testbed_.submit(client, command));
+    verdict_.commands.push_back({client, command});
+    return verdict_.commands.size() - 1;
+  }
+
+  void record_answers() {
+    const std::vector<Wait> waits = testbed_.waits();
+    for (std::size_t i = 0; i < submissions_.size(); ++i) {
+      SubmittedCommand& sent = verdict_.commands[i];
+      const Wait& wait = waits.at(submissions_[i]);
+      sent.submitted_ms = wait.from_ms;
+      sent.answer = testbed_.answer_to(submissions_[i]);
+      if (sent.answer) sent.answered_ms = wait.to_ms;
+    }
+    for (const auto& [step, command] : commands_of_steps_)
+      verdict_.answers[step] = answer_in_words(verdict_.commands[command].answer);
+  }
+
+  // In a safe run, one log backs all answers. A suite with two buyers then became free in between, in a way that the
+  // answers need not show: a liar or a fault may move the agreed time.
+  void judge_answers() {
+    verdict_.cluster_file = testbed_.cluster_file();
+    if (verdict_.safe) return;
+
+    verdict_.told_twice = told_twice(verdict_.commands);
+    for (const ToldTwice& twice : verdict_.told_twice) {
+      for (const ToldTwice::Buyer& buyer : twice.buyers)
+        verdict_.commands[buyer.command].receipt = testbed_.receipt_of(submissions_[buyer.command]);
+    }
+  }
+
+  void judge_liveness() {
+    const auto observe = [this] { note_progress(); };
+    std::optional<std::string> why_not = testbed_.check_liveness(observe);
+    end_wait();
+    timeline_.waits = testbed_.waits();
+    if (!why_not) {
+      submit(ClientId(1), reserve_for_load(kLoadSuites, "last-buyer"));
+      why_not = testbed_.check_liveness(observe);
+      if (timeline_.waits.empty()) timeline_.waits = testbed_.waits();
+    }
+    record_progress();
+    timeline_.duration_ms = testbed_.now_ms();
+    verdict_.live = !why_not;
+    verdict_.why_not_live = why_not.value_or("");
+  }
+
+  // The audit cannot know whose store should be intact, but the scenario does.
+  std::optional<Testbed::Violation> unexplained_damage() const {
+    const sim::ClusterOptions& options = scenario_.options;
+    for (const auto& [id, what] : verdict_.audit.damage) {
+      const auto damages = [host = id.value](const Step& step) {
+        const auto* const fault = std::get_if<sim::FaultEvent>(&step.action);
+        return fault != nullptr && fault->host == host &&
+               (fault->kind == sim::FaultKind::flip_bit || fault->kind == sim::FaultKind::wipe_disk);
+      };
+      const bool is_byzantine = scenario_.byzantine.contains(id) || options.byzantine.contains(id.value);
+      if (!is_byzantine && std::ranges::none_of(std::span(scenario_.steps).first(verdict_.steps_done), damages))
+        return {{"stores", fmt::format("replica {} is correct, but its store is damaged: {}", id.value, what)}};
+    }
+    return std::nullopt;
+  }
+
+  void play_under_rules() {
+    const std::uint64_t stall_timeout_ms = std::max(kMinStallTimeoutMs, stall_ms_);
+    const std::uint64_t windows_ms = last_window_edge_ms(scenario_.rules);
+    for (;;) {
+      note_progress();
+      record_rules(testbed_.fired());
+      const SequenceNumber executed = verdict_.executed;
+      while (next_step() != nullptr && is_due(next_step()->when, executed)) take_step();
+      load_.advance(testbed_, executed);
+      begin_wait();
+      // The commands of the last round or step must still meet the rules.
+      const bool is_idle = load_.is_done(executed) && (scenario_.rules.empty() || testbed_.unanswered() == 0);
+      if (is_idle && next_step() == nullptr) return;
+      const std::optional<std::uint64_t> due = next_step() != nullptr ? due_ms(next_step()->when) : std::nullopt;
+      const std::uint64_t until_ms = due.value_or(std::max(moved_ms_, windows_ms) + stall_timeout_ms);
+      if (!due && testbed_.now_ms() >= until_ms) {
+        if (!is_idle) verdict_.stalled_at = executed;
+        return report_progress(fmt::format("nothing has moved for {} s", stall_timeout_ms / 1000));
+      }
+      testbed_.show_wait([this, until_ms] { return wait_in_words(until_ms); });
+      if (!testbed_.advance(until_ms)) return;
+    }
+  }
+
+  std::string wait_in_words(std::uint64_t until_ms) const {
+    const std::string left = time_left_in_words(testbed_.now_ms(), until_ms);
+    const auto step = [this] { return fmt::format("the step '{}'", describe_step(scenario_, verdict_.steps_done)); };
+    if (next_step() != nullptr && due_ms(next_step()->when)) return fmt::format("{}, {}", step(), left);
+
+    const std::string what = unanswered_ > 0          ? "the answer to " + plural(unanswered_, "command")
+                             : next_step() != nullptr ? step()
+                                                      : "the next slot";
+    return fmt::format("{}, {} unless the group moves on", what, left);
+  }
+
+  // A new view is progress too, but only until each replica has had its turn.
+  void note_progress() {
+    const auto [executed, view] = std::pair(verdict_.executed, verdict_.view);
+    record_progress();
+    if (verdict_.executed > executed || testbed_.unanswered() == 0) end_wait();
+    if (testbed_.unanswered() < unanswered_) answered_at_ = verdict_.executed;
+    if (!expects_answers()) return;
+    if (verdict_.executed > executed) idle_views_ = 0;
+    if (verdict_.executed > executed || (verdict_.view > view && idle_views_++ < scenario_.options.replicas))
+      moved_ms_ = testbed_.now_ms();
+  }
+  bool expects_answers() const { return verdict_.executed <= answered_at_.plus(kMaxSlotsWithoutAnswer + unanswered_); }
+
+  // These measure how long commands wait for the next decision.
+  void begin_wait() {
+    unanswered_ = testbed_.unanswered();
+    if (waiting_since_ms_ || unanswered_ == 0) return;
+    waiting_since_ms_ = testbed_.now_ms();
+    if (expects_answers()) moved_ms_ = *waiting_since_ms_;
+  }
+  void end_wait() {
+    if (is_stalled()) timeline_.stalls.push_back({waiting_since_ms_.value_or(0), testbed_.now_ms()});
+    waiting_since_ms_.reset();
+  }
+  bool is_stalled() const { return waiting_since_ms_ && testbed_.now_ms() >= *waiting_since_ms_ + stall_ms_; }
+
+  void record_progress() {
+    const auto record = [this](auto& changes, const auto& value) {
+      if (changes.empty() || changes.back().second != value) changes.emplace_back(testbed_.now_ms(), value);
+    };
+    verdict_.executed = testbed_.executed();
+    verdict_.view = testbed_.view();
+    record(timeline_.decisions, verdict_.executed);
+    record(timeline_.leaders, testbed_.leader());
+  }
+
+  void record_rules(std::vector<std::uint64_t> fired) {
+    const std::uint64_t now = testbed_.now_ms();
+    for (std::size_t i = 0; i < fired.size(); ++i) {
+      if (fired[i] == verdict_.fired[i]) continue;
+      std::vector<Period>& periods = timeline_.rules[i];
+      if (periods.empty() || now - periods.back().to_ms > now / kTimelineResolution) periods.push_back({now, now});
+      periods.back().to_ms = now;
+    }
+    verdict_.fired = std::move(fired);
+  }
+
+  const Step* next_step() const {
+    return verdict_.steps_done < scenario_.steps.size() ? &scenario_.steps[verdict_.steps_done] : nullptr;
+  }
+
+  std::optional<std::uint64_t> due_ms(const Trigger& when) const {
+    if (when.kind == Trigger::Kind::at_ms) return when.value;
+    if (when.kind == Trigger::Kind::after_ms) return last_step_ms_ + when.value;
+    return std::nullopt;
+  }
+
+  bool is_due(const Trigger& when, SequenceNumber executed) const {
+    if (const auto due = due_ms(when)) return testbed_.now_ms() >= *due;
+    return (when.kind == Trigger::Kind::at_slot ? executed.value : verdict_.view.value) >= when.value;
+  }
+
+  void take_step() {
+    const std::size_t index = verdict_.steps_done++;
+    const Step& step = scenario_.steps[index];
+    timeline_.steps.push_back(testbed_.now_ms());
+    if (progress_) progress_(describe_step(scenario_, index));
+    const auto* const book = std::get_if<Book>(&step.action);
+    if (book != nullptr && book->text.empty()) commands_of_steps_[index] = submit(book->client, book->command);
+    else testbed_.apply(step);
+    moved_ms_ = last_step_ms_ = testbed_.now_ms();
+  }
+
+  void report_progress(const std::string& line) const {
+    if (progress_) progress_(line);
+  }
+
+  const Scenario& scenario_;
+  Testbed& testbed_;
+  const std::function<void(const std::string&)>& progress_;
+  RaceLoad load_;
+  Verdict verdict_;
+  Timeline& timeline_ = verdict_.timeline;
+  const std::uint64_t stall_ms_ = stall_ms_of(scenario_.options);
+  std::optional<std::uint64_t> waiting_since_ms_;
+  std::size_t unanswered_ = 0;                            // before the group last ran
+  SequenceNumber answered_at_;                            // the executed slot at the latest answer
+  std::vector<std::size_t> submissions_;                  // the testbed's number for each of the verdict's commands
+  std::map<std::size_t, std::size_t> commands_of_steps_;  // indexes into those commands, by step
+  std::uint64_t moved_ms_ = 0, last_step_ms_ = 0;
+  std::uint32_t idle_views_ = 0;  // since the last executed slot
+};
+
+std::string_view advice_on(const adversary::Rule& rule, const Timeline& timeline) {
+  if (rule.time_ms && rule.time_ms->first >= timeline.rules_end_ms)
+    return "; the rules ended before that time, so raise 'slots', or add a 'book' step with 'at_ms'";
+  if (rule.client_messages.contains(adversary::ClientMessage::request) && rule.has_from() && !rule.from_roles.clients)
+    return "; only clients send requests, so name the replica in 'to'";
+  if (rule.client_messages.contains(adversary::ClientMessage::reply) && rule.has_to() && !rule.to_roles.clients)
+    return "; only clients get replies, so name the replica in 'from'";
+  return "";
+}
+
+}  // namespace
+
+std::string time_left_in_words(std::uint64_t now_ms, std::uint64_t until_ms) {
+  return fmt::format("at most {} s more", (std::max(until_ms, now_ms) - now_ms + 999) / 1000);
+}
+
+Verdict play(const Scenario& scenario, Testbed& testbed, const std::function<void(const std::string&)>& progress) {
+  return Player(scenario, testbed, progress).play();
+}
+
+std::vector<std::string> differences(const Scenario& scenario, const Verdict& verdict) {
+  std::vector<std::string> found = verdict.failures;
+  const auto compare = [&](std::string_view key, std::optional<bool> expected, bool actual) {
+    if (expected && *expected != actual)
+      found.push_back(fmt::format("expected {0} = {1}, but the run was {2}{0}", key, *expected, actual ? "" : "not "));
+  };
+  const Expectation& expect = scenario.expect;
+  compare("safe", expect.safe, verdict.safe);
+  if (!verdict.ended_at_violation()) compare("live", expect.live, verdict.live);
+  else if (expect.live == true) found.emplace_back("expected live = true, but liveness was not judged");
+  if (expect.convicted && *expect.convicted != verdict.convicted) {
+    found.push_back(fmt::format("expected {} to be convicted, but the audit convicts {}",
+                                named_replicas(*expect.convicted), named_replicas(verdict.convicted)));
+  }
+  if (expect.told_twice && *expect.told_twice == verdict.told_twice.empty()) {
+    found.push_back(fmt::format("expected told_twice = {}, but {} suite was promised to two buyers", *expect.told_twice,
+                                *expect.told_twice ? "no" : "a"));
+  }
+  compare("stalled", expect.stalled, verdict.stalled());
+  for (const Measurement& measurement : kMeasurements) {
+    const std::optional<adversary::Range>& range = expect.*measurement.expected;
+    if (!range || range->contains(measurement.of(verdict))) continue;
+    const std::uint64_t actual = measurement.of(verdict);
+    found.push_back(fmt::format("expected {} = {}, but the result was {}{}{}", measurement.key, to_toml(*range),
+                                actual < range->first ? "lower" : "higher", kBeforeMeasurement, actual));
+  }
+  for (std::size_t i = 0; i < scenario.rules.size(); ++i) {
+    const adversary::Rule& rule = scenario.rules[i];
+    if (verdict.fired.at(i) == 0)
+      found.push_back(fmt::format("this rule never fired: {}{}", describe(rule, scenario.options.engine),
+                                  advice_on(rule, verdict.timeline)));
+  }
+  if (verdict.steps_done < scenario.steps.size() && !verdict.ended_at_violation())
+    found.push_back("this step never happened: " + describe_step(scenario, verdict.steps_done));
+  return found;
+}
+
+}  // namespace breakwater::scenario

@@ -1,0 +1,115 @@
+// Plays a scenario. The same code drives the simulator and real processes.
+#pragma once
+
+#include "audit/audit.hpp"
+#include "lab/scenario/answers.hpp"
+#include "lab/scenario/scenario.hpp"
+#include "lab/scenario/timeline.hpp"
+
+namespace breakwater::scenario {
+
+// The load's voyage. Its one class has the suites S1 to S48. Two desks race for S12 first, or in the first slot that a
+// rule equivocates on. If the scenario has `book` steps, the load leaves the suites below S25 to them.
+inline constexpr std::string_view kLoadVoyage = "V1", kLoadClass = "S";
+
+inline constexpr std::string_view kAnswerWithoutLog = "answer_without_log";  // the property of a Violation
+inline constexpr std::string_view kEndedAtViolation = "the run ended after the violation";
+
+// A running group that has the scenario's rules, and has executed no request yet. It has the checkpoint interval and
+// the log window of the scenario's options. One thread.
+//
+// Replica 0 leads first, also under Raft, unless a rule prevents it. Its first election timer ends at once.
+class Testbed {
+ public:
+  virtual ~Testbed() = default;
+
+  virtual std::uint64_t now_ms() const = 0;  // since the start
+  // Lets the group run for a moment, and not beyond `until_ms`. Returns false if the run must end now.
+  virtual bool advance(std::uint64_t until_ms) = 0;
+  // `what` describes what the run waits for. A testbed of real processes prints that every few seconds.
+  virtual void show_wait(const std::function<std::string()>& /*what*/) {}
+  // The highest that a correct replica has reached.
+  virtual SequenceNumber executed() = 0;
+  virtual ViewNumber view() = 0;
+  virtual Leader leader() = 0;  // as of the latest call of view()
+
+  // The client repeats the command until it has an answer. Clients 0 to 16 exist. Returns a number for answer_to().
+  virtual std::size_t submit(ClientId client, const booking::Command& command) = 0;
+  virtual std::optional<Answer> answer_to(std::size_t submission) = 0;
+  // Empty if the command has no answer, or too few replicas have signed it, or the testbed does not ask for receipts.
+  virtual Bytes receipt_of(std::size_t submission) = 0;
+  // The cluster.toml that checks the group's receipts and evidence. Empty if the signatures are simulated.
+  virtual std::string cluster_file() = 0;
+  virtual std::size_t unanswered() = 0;
+  virtual std::vector<Wait> waits() = 0;  // of all commands so far, by their numbers
+  // Carries out any step but Book, and returns when it has taken effect.
+  virtual void apply(const Step& step) = 0;
+  // How often each rule has fired so far. end_rules() returns the final counts.
+  virtual std::vector<std::uint64_t> fired() = 0;
+  virtual std::vector<std::uint64_t> end_rules() = 0;
+
+  // Runs until all commands are answered. Returns nothing then, or says why not after a time in which a correct group
+  // would have answered, or kEndedAtViolation. After a success it is called once more, for a new command.
+  // It calls `observe` whenever a moment has passed.
+  virtual std::optional<std::string> check_liveness(const std::function<void()>& observe) = 0;
+  // Stops the group, and audits its stores. The audit is not told who is Byzantine.
+  virtual audit::Report audit() = 0;
+  // What went wrong apart from the audit's findings, such as an answer that no log backs. It does not matter whether
+  // the protocol promises anything with so many liars.
+  struct Violation {
+    std::string property, detail;
+    bool is_unsafe = true;  // false if it concerns liveness
+  };
+  virtual std::optional<Violation> violation(const audit::Report& report) = 0;
+  // One sentence for each thing that no file can expect, such as a correct replica that ended by itself.
+  virtual std::vector<std::string> failures() = 0;
+};
+
+// For Testbed::show_wait(): "at most 8 s more".
+std::string time_left_in_words(std::uint64_t now_ms, std::uint64_t until_ms);
+
+struct Verdict {
+  bool safe = false;  // the audit, `violation` and `told_twice` show no harm; see audit.uncertainties
+  bool live = false;  // after the rules ended, every command and a new one were answered
+  std::set<ReplicaId> convicted;
+  std::vector<std::uint64_t> fired;  // for each rule
+  std::size_t steps_done = 0;
+  std::map<std::size_t, std::string> answers;  // in words, by the index of each `book` step that happened
+  std::vector<SubmittedCommand> commands;      // of the load and the steps, in order; the last may only test liveness
+  std::vector<ToldTwice> told_twice;           // its buyers refer to `commands`
+  std::string cluster_file;                    // see Testbed
+  audit::Report audit;
+  std::optional<Testbed::Violation> violation;
+  std::vector<std::string> failures;
+  std::string why_not_live;
+  std::optional<SequenceNumber> stalled_at;  // the load got no further than this while the rules were on
+  SequenceNumber executed;                   // at the end
+  ViewNumber view;
+  Timeline timeline;
+
+  bool stalled() const { return !timeline.stalls.empty(); }
+  // If so, liveness was not judged, and `live` is false.
+  bool ended_at_violation() const { return why_not_live == kEndedAtViolation; }
+};
+
+// A number for which [expect] can give a range.
+struct Measurement {
+  std::string_view key;
+  std::optional<adversary::Range> Expectation::* expected;
+  std::uint64_t (*of)(const Verdict&);
+};
+inline constexpr Measurement kMeasurements[] = {
+    {"p50_ms", &Expectation::p50_ms, [](const Verdict& verdict) { return verdict.timeline.latency_ms(50); }},
+    {"max_ms", &Expectation::max_ms, [](const Verdict& verdict) { return verdict.timeline.latency_ms(100); }},
+    {"view", &Expectation::view, [](const Verdict& verdict) { return verdict.view.value; }}};
+// In a sentence of differences(), only what follows this text depends on the exact number.
+inline constexpr std::string_view kBeforeMeasurement = ": it was ";
+
+// `progress` gets a line for each step, and for each phase of the run. Throws what the testbed throws.
+Verdict play(const Scenario& scenario, Testbed& testbed, const std::function<void(const std::string&)>& progress = {});
+
+// One sentence for each failure, each expectation that failed, each rule that never fired, and the first step that
+// never happened.
+std::vector<std::string> differences(const Scenario& scenario, const Verdict& verdict);
+
+}  // namespace breakwater::scenario

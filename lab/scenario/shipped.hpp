@@ -1,0 +1,25 @@
+// The attacks and lessons that are part of the program, by the names that users write.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "lab/scenario/scenario.hpp"
+
+namespace breakwater::scenario {
+
+struct ShippedFile {
+  std::string name;       // such as "two-buyers"
+  std::string_view text;  // it lives as long as the program
+  bool is_lesson = false;
+
+  // Returns nothing if it needs a mutant, and this program was built without them.
+  std::optional<Scenario> parsed() const;
+};
+
+// The lessons in the order of the course, and then the attacks.
+std::vector<ShippedFile> shipped_files();
+// The name may have '_' for '-'.
+std::optional<ShippedFile> find_shipped(std::string_view name);
+
+}  // namespace breakwater::scenario

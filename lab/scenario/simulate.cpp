@@ -1,0 +1,279 @@
+#include "lab/scenario/simulate.hpp"
+
+#include <algorithm>
+
+#include "lab/scenario/mutants.hpp"
+#include "lab/scenario/sales_watch.hpp"
+#include "lab/scenario/simulated_proofs.hpp"
+#include "lab/sim/oracles/audit_oracle.hpp"
+
+namespace breakwater::scenario {
+
+namespace {
+
+constexpr std::uint64_t kEvidenceMs = 2000;  // before the audit, replicas get this long to catch up and pass on proofs
+
+// Strategies and twins that come before everything else are there from the start.
+sim::ClusterOptions world_options(const Scenario& scenario) {
+  sim::ClusterOptions options = scenario.options;
+  for (const ReplicaId id : scenario.byzantine) options.byzantine.try_emplace(id.value);
+  for (const Step& step : scenario.steps) {
+    const auto* const strategy = std::get_if<SetStrategy>(&step.action);
+    const auto* const twin = std::get_if<Twin>(&step.action);
+    if (step.when.value > 0 || (strategy == nullptr && twin == nullptr)) break;
+    if (twin != nullptr) options.twins.insert(twin->replica.value);
+    else options.byzantine[strategy->replica.value] = strategy->text();
+  }
+  return options;
+}
+
+// The oracles know only the whole protocol, so they would object to a replica that follows the changed one.
+bool has_removed_rule(const Scenario& scenario) { return find_mutant(scenario.mutant).value().is_protocol_rule; }
+
+class SimulatedTestbed : public Testbed {
+ public:
+  SimulatedTestbed(const Scenario& scenario, const sim::ClusterOptions& options,
+                   const std::function<void(sim::Cluster&)>& prepare)
+      : is_judged_at_end_((exceeds_fault_bound(options) || has_removed_rule(scenario)) &&
+                          !options.always_checks_properties),
+        checks_recovery_(!is_judged_at_end_ || exceeds_fault_bound(options)),
+        outlasts_violation_(!scenario.mutant.empty() && !options.always_checks_properties),
+        run_(options, is_judged_at_end_, prepare),
+        world_(run_.world()) {
+    const auto is_timed = [](const Step& step) { return step.when.kind == Trigger::Kind::at_ms; };
+    if (scenario.slots == 0 && std::ranges::all_of(scenario.steps, is_timed)) stride_ms_ = sim::kTickMs;
+    world_.faults().set_rules(scenario.rules);
+    for (std::uint32_t host = 0; host < world_.host_count(); ++host) campaign_if_first(host);
+  }
+
+  std::uint64_t now_ms() const override { return world_.now_ms(); }
+  bool advance(std::uint64_t until_ms) override { return run_until(std::min(until_ms, now_ms() + stride_ms_)); }
+  SequenceNumber executed() override {
+    for (std::uint32_t host = 0; host < world_.host_count(); ++host) {
+      if (world_.host(host).is_up() && is_trusted(host))
+        executed_ = std::max(executed_, world_.host(host).replica().executed());
+    }
+    return executed_;
+  }
+  ViewNumber view() override {
+    leader_ = {};
+    for (std::uint32_t host = 0; host < world_.host_count(); ++host) {
+      if (!world_.host(host).is_up()) continue;
+      const EngineStatus status = world_.host(host).status();
+      if (is_trusted(host)) view_ = std::max(view_, status.view);
+      if (is_leading(status.role) && status.view >= leader_.view) leader_ = {status.view, world_.host(host).id()};
+    }
+    return view_;
+  }
+  Leader leader() override { return leader_.replica ? leader_ : Leader{view_, {}}; }
+
+  std::size_t submit(ClientId client, const booking::Command& command) override {
+    const auto sample = world_.options().own_service.sample_command;
+    if (sample != nullptr) return world_.clients().submit_text(client.value, sample(0));
+    return bookings_.emplace_back(world_.clients().submit(client.value, command));
+  }
+  std::optional<Answer> answer_to(std::size_t submission) override {
+    const sim::Submission& sent = world_.clients().submission(submission);
+    if (sent.results.empty()) return std::nullopt;
+    return Answer{sent.client, sent.command, sent.sequence, sent.results.list()[0]};
+  }
+  Bytes receipt_of(std::size_t submission) override {
+    return simulated_receipt(world_.group(), world_.clients().submission(submission));
+  }
+  std::string cluster_file() override {
+    return world_.options().real_crypto ? simulated_cluster_file(world_.group()) : "";
+  }
+  std::size_t unanswered() override { return world_.clients().open_submissions(); }
+  std::vector<Wait> waits() override {
+    std::vector<Wait> all(world_.clients().submissions());
+    for (std::size_t i = 0; i < all.size(); ++i) {
+      const sim::Submission& sent = world_.clients().submission(i);
+      all[i] = {{sent.submitted_ms, sent.is_open ? now_ms() : sent.closed_ms}, !sent.is_open};
+    }
+    return all;
+  }
+  void apply(const Step& step) override {
+    if (!is_book(step)) has_recovered_ = std::holds_alternative<Recover>(step.action);
+    std::visit([this](const auto& action) { carry_out(action); }, step.action);
+  }
+  std::vector<std::uint64_t> fired() override { return world_.faults().fired(); }
+  std::vector<std::uint64_t> end_rules() override {
+    std::vector<std::uint64_t> counts = fired();
+    world_.faults().end_rules();
+    return counts;
+  }
+
+  std::optional<std::string> check_liveness(const std::function<void()>& observe) override {
+    const std::function<void()> trace = world_.hooks().on_tick;
+    world_.hooks().on_tick = [&] {
+      if (trace) trace();
+      observe();
+    };
+    if (!trace_hash_) {
+      if (has_recovered_ && checks_recovery_) run_.check_recovery();
+      trace_hash_ = world_.network().trace_hash();
+    }
+    std::optional<std::string> missing = run_.await_answers();
+    world_.hooks().on_tick = trace;
+    if (!run_.violation()) return missing;
+    return run_.violation()->property == "liveness" ? run_.violation()->detail : std::string(kEndedAtViolation);
+  }
+
+  audit::Report audit() override {
+    run_until(now_ms() + kEvidenceMs);
+    run_.check_stores();
+    return run_.audit();
+  }
+
+  std::optional<Violation> violation(const audit::Report& report) override {
+    if (const auto& found = run_.violation()) return {{found->property, found->detail, found->property != "liveness"}};
+    if (!is_judged_at_end_) return std::nullopt;
+    if (const auto answer = answer_without_log()) return {{std::string(kAnswerWithoutLog), *answer}};
+    if (!report.violated() && has_forked())
+      return {{"agreement", "correct replicas decided or executed a slot in different ways"}};
+    return std::nullopt;
+  }
+
+  // Even too many liars must not mislead the audit.
+  std::vector<std::string> failures() override {
+    if (!is_judged_at_end_ || !run_.violation() || run_.violation()->property != "proofs") return {};
+    return {"the audit is wrong: " + run_.violation()->detail};
+  }
+
+  sim::RunResult outcome() const {
+    sim::RunResult outcome = run_.outcome();
+    outcome.trace_hash = trace_hash_.value_or(outcome.trace_hash);
+    return outcome;
+  }
+
+ protected:
+  // No liar can cause a false alarm of this oracle, because it compares only correct replicas.
+  bool has_forked() const { return run_.oracles().violated_properties().contains("agreement"); }
+  bool has_ended() const { return run_.violation() || has_forked(); }
+
+ private:
+  // After a violation, a broken group may race through thousands of views. Each replica gets one more turn.
+  bool run_until(std::uint64_t ms) {
+    if (run_.advance(ms)) return true;
+    if (!outlasts_violation_) return false;
+    if (!last_view_) last_view_ = SimulatedTestbed::view().plus(world_.options().replicas);
+    while (now_ms() < ms && view() <= *last_view_) world_.run_for(std::min(sim::kTickMs, ms - now_ms()));
+    return view_ <= *last_view_;
+  }
+
+  std::optional<std::string> answer_without_log() {
+    const audit::AuditedGroup group = sim::audited_group(world_);
+    LoggedResults logged;
+    for (std::uint32_t host = 0; host < world_.options().hosts(); ++host) {
+      if (const auto store = Store::open_any(world_.host(host).disk())) logged.add(*store, group);
+    }
+    std::vector<Answer> answers;
+    for (const std::size_t submission : bookings_) {
+      if (auto answer = answer_to(submission)) answers.push_back(std::move(*answer));
+    }
+    return logged.answer_without_log(answers);
+  }
+
+  // If leaders are elected, each process that replica 0 has at the start campaigns, as real processes do.
+  void campaign_if_first(std::uint32_t host) {
+    const sim::ClusterOptions& options = world_.options();
+    if (options.descriptor().elects_leader && !options.any_first_leader && world_.now_ms() == 0 &&
+        world_.host(host).id() == ReplicaId(0) && world_.host(host).is_up())
+      world_.faults().campaign(host);
+  }
+
+  // A Byzantine replica shows the group's progress only until its first lie, unless no replica is correct. So naming
+  // it Byzantine does not change the run before that lie.
+  bool is_trusted(std::uint32_t host) const {
+    const sim::ClusterOptions& options = world_.options();
+    if (host >= options.hosts()) return false;
+    const bool has_lied = world_.host(host).endpoint().faults.has_lied() || options.twins.contains(host);
+    return !has_lied || options.byzantine.size() == options.hosts();
+  }
+
+  void carry_out(const Crash& step) { world_.faults().apply({now_ms(), sim::FaultKind::crash, step.replica.value}); }
+  void carry_out(const Restart& step) {
+    if (world_.host(step.replica.value).is_up()) world_.host(step.replica.value).crash();
+    if (step.amnesia) world_.faults().restart_with_amnesia(step.replica.value);
+    else world_.host(step.replica.value).revive();
+  }
+  void carry_out(const Partition& step) {
+    std::vector<std::uint32_t> sides;
+    for (std::uint32_t host = 0; host < world_.host_count(); ++host) {
+      const ReplicaId id = world_.host(host).id();
+      sides.push_back(step.side_of(id, host != id.value));
+    }
+    world_.faults().set_sides(sides);
+  }
+  void carry_out(const Heal&) { world_.faults().apply({now_ms(), sim::FaultKind::heal}); }
+  void carry_out(const SetStrategy& step) { world_.faults().set_strategy(step.replica.value, step.text()); }
+  void carry_out(const Twin& step) {
+    const std::uint32_t host = world_.host_count();
+    world_.faults().start_twin(step.replica.value);
+    if (host < world_.host_count()) campaign_if_first(host);
+  }
+  void carry_out(const Book& step) { world_.clients().submit_text(step.client.value, step.text); }
+  void carry_out(const Recover&) { run_.end_faults(); }
+  void carry_out(sim::FaultEvent fault) {
+    fault.at_ms = now_ms();
+    world_.faults().apply(fault);
+  }
+
+  const bool is_judged_at_end_, checks_recovery_, outlasts_violation_;
+  sim::Run run_;
+  sim::Cluster& world_;
+  std::vector<std::size_t> bookings_;  // the submissions that are booking commands
+  std::uint64_t stride_ms_ = 1;        // longer if nothing waits for a slot or a view
+  SequenceNumber executed_;
+  ViewNumber view_;
+  std::optional<ViewNumber> last_view_;  // set at the first violation
+  Leader leader_;
+  bool has_recovered_ = false;  // no fault has followed the last Recover
+  std::optional<std::uint64_t> trace_hash_;
+};
+
+class PreviewTestbed final : public SimulatedTestbed {
+ public:
+  PreviewTestbed(const Scenario& scenario, const std::function<void(sim::Cluster&)>& prepare, std::uint64_t limit_ms)
+      : SimulatedTestbed(scenario, world_options(scenario), prepare), limit_ms_(limit_ms) {}
+
+  bool advance(std::uint64_t until_ms) override { return now_ms() < limit_ms_ && SimulatedTestbed::advance(until_ms); }
+  ViewNumber view() override { return now_ms() % sim::kTickMs == 0 ? seen_ = SimulatedTestbed::view() : seen_; }
+  std::optional<std::string> check_liveness(const std::function<void()>&) override {
+    for (const std::uint64_t end = now_ms() + limit_ms_; unanswered() > 0; SimulatedTestbed::advance(end)) {
+      if (now_ms() >= end || has_ended()) return "the preview has ended";
+    }
+    return std::nullopt;
+  }
+  audit::Report audit() override { return {}; }
+
+ private:
+  const std::uint64_t limit_ms_;
+  ViewNumber seen_;  // at the latest tick, because asking each millisecond is expensive
+};
+
+}  // namespace
+
+bool exceeds_fault_bound(const sim::ClusterOptions& options) {
+  const auto is_founder = [&](ReplicaId id) { return id.value < options.replicas; };
+  return std::ranges::count_if(options.byzantine_ids(), is_founder) > options.max_byzantine();
+}
+
+Simulation simulate(const Scenario& scenario, const std::function<void(sim::Cluster&)>& prepare,
+                    const std::function<void(const std::string&)>& progress) {
+  switch_mutant(scenario.mutant);
+  SimulatedTestbed testbed(scenario, world_options(scenario), prepare);
+  Verdict verdict = play(scenario, testbed, progress);
+  return {std::move(verdict), testbed.outcome()};
+}
+
+Verdict preview(const Scenario& scenario, std::uint64_t ms) {
+  switch_mutant(scenario.mutant);
+  SalesWatch sales;
+  PreviewTestbed testbed(scenario, [&](sim::Cluster& world) { sales.watch(world); }, ms);
+  Verdict verdict = play(scenario, testbed);
+  verdict.audit.double_sold = sales.double_sold();
+  return verdict;
+}
+
+}  // namespace breakwater::scenario

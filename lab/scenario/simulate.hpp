@@ -1,0 +1,43 @@
+// Plays a scenario in the simulator.
+#pragma once
+
+#include "lab/scenario/play.hpp"
+#include "lab/sim/run.hpp"
+
+namespace breakwater::scenario {
+
+struct Simulation {
+  Verdict verdict;
+  sim::RunResult outcome;  // its trace hash covers everything before the last command, which tests liveness
+};
+
+// One scenario gives the same run on every machine. `prepare` is called before time begins, so that it can attach a
+// trace; the cluster lives until this function returns. The caller guarantees that parse() accepts the scenario.
+//
+// The simulator's oracles watch the run, and it ends at their first violation. With too many liars, or without a rule
+// of the protocol, they raise false alarms. The run is then judged at its end: by the audit, by what correct replicas
+// have decided, and by whether the logs back the answers. If the last fault is followed by Recover, a group with all
+// rules must also do all that sim::run() asks of a healed group.
+//
+// The scenario's mutant becomes that of the process. Under a mutant that only tests our tests, the run goes on after a
+// violation until the rules end or a few views have passed, to show the harm that follows, unless
+// `always_checks_properties` is set.
+Simulation simulate(const Scenario& scenario, const std::function<void(sim::Cluster&)>& prepare = {},
+                    const std::function<void(const std::string&)>& progress = {});
+
+// A cheap guess at the verdict of simulate(). The rules and the wait for answers last at most `ms` each, and nothing is
+// audited. So it can miss a violation, and can take a slow group for one that is not live.
+Verdict preview(const Scenario& scenario, std::uint64_t ms);
+
+// More than f, or any under Raft. Spare hosts do not count: the simulator lets them join only within the budget.
+bool exceeds_fault_bound(const sim::ClusterOptions& options);
+
+// The scenario that simulate() runs exactly as sim::run() runs the plan. It expects what sim::run() checks.
+Scenario scenario_of(const sim::Plan& plan);
+
+// What the simulator's options add to the rules and steps, as lines of text. The first line is about the network.
+std::vector<std::string> describe_options(const Scenario& scenario);
+// The whole scenario as lines of text. Many `book` steps become one line.
+std::vector<std::string> summary(const Scenario& scenario);
+
+}  // namespace breakwater::scenario

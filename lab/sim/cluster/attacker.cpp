@@ -1,0 +1,115 @@
+#include "lab/sim/cluster/attacker.hpp"
+
+#include "crypto/batch.hpp"
+
+namespace breakwater::sim {
+
+void Attacker::replay_old(std::uint64_t how_many) {
+  for (std::size_t i = 0; i < std::min<std::size_t>(how_many, network_.old_packets().size()); ++i) {
+    Packet packet = network_.old_packets()[i];
+    // A liar replays on its new channel.
+    if (context_.options.is_byzantine(packet.from)) packet.channel = hosts_[packet.from].endpoint().channel;
+    network_.schedule(packet, context_.now_ms() + 1 + i % 5);
+    context_.took_effect(FaultKind::replay_old);
+  }
+}
+
+// The two lying desks share no key with a correct client. Whatever they try, they can harm only themselves.
+void Attacker::act_as_byzantine_client(std::uint64_t how) {
+  const auto client = static_cast<std::uint32_t>(kDesks + 1 + byzantine_requests_ % 2);
+  const std::uint64_t number = 1 + byzantine_requests_++ / 2;
+  const booking::Target target{{"V"}, std::nullopt, "A"};
+  const auto reserve = [&](std::uint64_t n, std::uint64_t b) {
+    return clients_.make_signed_request(client, n, booking::Reserve{target, std::to_string(b)});
+  };
+  for (std::uint32_t id = 0; id < context_.options.hosts(); ++id) {
+    switch (how % 9) {
+      case 0: clients_.send_request(reserve(number, 900'000 + id % 2), ReplicaId(id)); break;
+      case 1: clients_.send_request(reserve(UINT64_MAX, 910'000), ReplicaId(id)); break;
+      case 2: clients_.send_request(reserve(number + 300, 920'000), ReplicaId(id)); break;
+      case 3: {
+        Request forged = *reserve(number, 930'000);
+        forged.client = ClientId(1);  // another desk's name under its own signature
+        // If requests are unsigned, only the channel identifies the client.
+        const ClientId channel(!context_.options.descriptor().signs || context_.options.may_change ? client : 1);
+        clients_.send_request(std::make_shared<const Request>(std::move(forged)), ReplicaId(id), channel);
+        break;
+      }
+      case 4: {  // try to take what belongs to other clients
+        const auto take = [&](std::uint64_t k, const booking::Command& command) {
+          clients_.send_request(clients_.make_signed_request(client, number + k, command), ReplicaId(id));
+        };
+        for (std::uint64_t k = 0; k < 20; ++k) take(k, booking::Cancel{std::to_string(1 + (20 * number + k) % 60)});
+        take(20, booking::Acquire{"J0", "liar", 3600});
+        for (std::uint64_t epoch = 0; epoch < 3; ++epoch) take(21 + epoch, booking::BumpEpoch{epoch});
+        break;
+      }
+      case 6:
+      case 7:
+      case 8: {  // a bad signature; its authenticator goes to all, to some, or is for another request
+        Request bad = *reserve(number, 960'000 + number);
+        bad.signature.bytes[0] ^= 1;
+        const bool gets_request_auth = how % 9 == 6 || (how / 9 >> id % 10 & 1) != 0;
+        if (gets_request_auth || how % 9 == 8)
+          clients_.send_request_auth(gets_request_auth ? bad : *reserve(number, 970'000), ReplicaId(id));
+        clients_.send_request(std::make_shared<const Request>(std::move(bad)), ReplicaId(id));
+        break;
+      }
+      default:
+        for (std::uint64_t k = 0; k < 20; ++k) clients_.send_request(reserve(number + k, 940'000 + k), ReplicaId(id));
+    }
+  }
+  context_.took_effect(FaultKind::byzantine_client);
+}
+
+// Any replica may forward what another replica signed. Here a liar forwards forgeries.
+void Attacker::impersonate(std::uint64_t how) {
+  const LabDescriptor& lab = lab_of(context_.options.engine);
+  if (context_.options.byzantine.empty() || lab.forge_messages == nullptr) return;
+  const ReplicaId byzantine_id(context_.options.byzantine.begin()->first);
+  const auto inject_to_all = [&](const MessagePtr& message) {
+    for (std::uint32_t id = 0; id < context_.options.hosts(); ++id) {
+      if (ReplicaId(id) != byzantine_id) network_.inject(byzantine_id, ReplicaId(id), message);
+    }
+    context_.took_effect(FaultKind::impersonate);
+  };
+  for (const Host& host : hosts_) {
+    if (!host.is_up() || host.is_byzantine()) continue;
+    if (how % 3 == 2 || host.reconfigurator().member_role() != MemberRole::votes) continue;
+    const auto new_batch = [&](std::uint64_t k) {
+      const booking::Cancel command{std::to_string(950'000 + k)};
+      const auto request = clients_.make_signed_request(kDesks + 1, 500'000 + byzantine_requests_++, command);
+      return make_batch(AgreedTime(host.condition().wall_clock_us(context_.now_ms())), {request});
+    };
+    std::ranges::for_each(lab.forge_messages(how % 3, host.factory(), host.status(), new_batch), inject_to_all);
+  }
+  if (how % 3 != 2) return;
+  for (const Packet& packet : network_.old_packets()) {
+    if (const MessagePtr relabelled = lab.relabel(*packet.message)) inject_to_all(relabelled);
+  }
+}
+
+// The thief has every key that a liar ever had, and breaks into every host that runs and knows that a configuration has
+// ended.
+void Attacker::leak_keys() {
+  for (const Reconfiguration& genuine : group_.history().reconfigurations()) {
+    std::vector<SecretKeys> stolen_keys;
+    for (const Host& host : hosts_) {
+      if (host.is_byzantine()) {
+        std::ranges::copy(all_keys_of(host.key_ring()), std::back_inserter(stolen_keys));
+      } else if (host.is_up() && host.reconfigurator().chain().named(genuine.name()) != nullptr) {
+        std::ranges::copy(host.key_ring().spares(), std::back_inserter(stolen_keys));
+        if (host.key_ring().current()) stolen_keys.push_back(*host.key_ring().current());
+      }
+    }
+    const ChainResponse forged{{forge_reconfiguration(*group_.history().named(genuine.previous), stolen_keys)}};
+    for (const Host& host : hosts_) {
+      const auto message = std::make_shared<ChainMessage>(host.id(), forged);
+      network_.schedule({host.index(), host.index(), message, {}}, context_.now_ms() + 1);
+    }
+    clients_.show_to_all(forged);
+    context_.took_effect(FaultKind::leak_keys);
+  }
+}
+
+}  // namespace breakwater::sim

@@ -1,0 +1,28 @@
+// The attacks that do not come from a replica's strategy: lying clients, forgeries, replays and stolen keys.
+#pragma once
+
+#include "lab/sim/cluster/clients.hpp"
+
+namespace breakwater::sim {
+
+// Each method carries out one FaultKind, and takes the value of the fault.
+class Attacker {
+ public:
+  Attacker(Context& context, const Group& group, Network& network, const Hosts& hosts, Clients& clients)
+      : context_(context), group_(group), network_(network), hosts_(hosts), clients_(clients) {}
+
+  void replay_old(std::uint64_t how_many);
+  void act_as_byzantine_client(std::uint64_t how);
+  void impersonate(std::uint64_t how);
+  void leak_keys();
+
+ private:
+  Context& context_;
+  const Group& group_;
+  Network& network_;
+  const Hosts& hosts_;
+  Clients& clients_;
+  std::uint64_t byzantine_requests_ = 0;
+};
+
+}  // namespace breakwater::sim

@@ -1,0 +1,56 @@
+// A caller who gives up on an attempt and calls again, while the first attempt is still on its way.
+#pragma once
+
+#include "lab/sim/cluster/clients.hpp"
+
+namespace breakwater::sim {
+
+// Times count from the start of the call.
+struct LateCall {
+  // Where the first attempt waits.
+  enum class Holder : std::uint8_t {
+    proxy,              // before the gateway, so it gets its request number only when it goes on
+    network,            // signed, on its way to all replicas
+    paused_replica,     // in the socket of `replica`, which stands still meanwhile
+    byzantine_replica,  // with the liars, who propose or relay it later; without liars, in the network
+  };
+  std::uint32_t client = 1;
+  booking::Command command;
+  std::string key = {};  // the idempotency key; empty if there is none
+  Holder holder = Holder::network;
+  std::uint32_t replica = 0;
+  std::uint64_t held_ms = 0;
+  std::uint64_t retry_ms = 0;
+  std::uint64_t timeout_ms = 0;               // each attempt's deadline is so long after its start; 0: no deadline
+  std::optional<booking::Command> next = {};  // what the caller does once the second attempt is answered
+  bool fills_table = false;                   // the client first makes so many calls that the smallest table is full
+};
+// Derives a call from the seed in a fault of the kind late_attempt.
+LateCall draw_late_call(const FaultEvent& fault);
+
+// Makes one such call. It counts a late attempt when the group orders that attempt after the second one.
+class Caller {
+ public:
+  Caller(Context& context, Clients& clients, LateCall call);
+  void act();  // at each tick
+  bool is_done() const { return is_done_; }
+  // The attempts, for Clients::submission(). They exist once is_done(), and the first at once unless a proxy holds it.
+  std::size_t first() const { return *first_; }
+  std::size_t second() const { return *second_; }
+
+ private:
+  std::vector<Bytes> make_attempt() const;
+  void fill_table();
+  void release();
+  void count_effects();
+
+  Context& context_;
+  Clients& clients_;
+  LateCall call_;
+  std::uint64_t start_ms_;
+  std::vector<Bytes> first_commands_;
+  std::optional<std::size_t> first_, second_;
+  bool is_released_ = false, is_done_ = false;
+};
+
+}  // namespace breakwater::sim

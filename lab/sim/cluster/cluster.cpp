@@ -1,0 +1,47 @@
+#include "lab/sim/cluster/cluster.hpp"
+
+namespace breakwater::sim {
+
+Cluster::Cluster(ClusterOptions options) : context_(std::move(options)) {
+  BW_ASSERT(context_.options.may_change ? context_.options.twins.empty() : context_.options.spare_hosts == 0);
+  for (std::uint32_t id = 0; id < context_.options.hosts(); ++id) faults_.add_host(id);
+  for (const std::uint32_t id : context_.options.twins) faults_.add_host(id);
+  for (Host& host : hosts_) host.revive();
+  context_.scheduler.after(kTickMs, [this] { tick(); });
+}
+
+void Cluster::tick() {
+  for (Host& host : hosts_) {
+    if (host.is_running()) host.tick();
+  }
+  group_changes_.tick();
+  faults_.tick();
+  clients_.tick();
+  if (context_.hooks.on_tick) context_.hooks.on_tick();
+  context_.scheduler.after(kTickMs, [this] { tick(); });
+}
+
+void Cluster::run_for(std::uint64_t ms) {
+  context_.scheduler.run_for(ms, [this] { std::ranges::for_each(hosts_, &Host::end_round); });
+}
+
+bool Cluster::run_until(const std::function<bool()>& condition, std::uint64_t limit_ms) {
+  const std::uint64_t end = now_ms() + limit_ms;
+  while (!condition()) {
+    if (now_ms() >= end) return false;
+    run_for(kTickMs);
+  }
+  return true;
+}
+
+void Cluster::observe(Observer& observer) {
+  context_.observer = &observer;
+  for (Host& host : hosts_) host.attach_observer();
+}
+
+void Cluster::observe_steps(MakeStepObserver make) {
+  context_.make_step_observer = std::move(make);
+  for (Host& host : hosts_) host.attach_step_observer();
+}
+
+}  // namespace breakwater::sim

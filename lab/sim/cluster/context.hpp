@@ -1,0 +1,56 @@
+// What all parts of a simulated world share: its options, its time, its randomness, and where they report.
+#pragma once
+
+#include "core/random.hpp"
+#include "lab/sim/cluster/observer.hpp"
+#include "lab/sim/cluster/options.hpp"
+#include "lab/sim/cluster/scheduler.hpp"
+#include "lab/sim/plan/faults.hpp"
+
+namespace breakwater::sim {
+
+// Each hook is optional. Hosts are named by their indexes.
+struct Hooks {
+  std::function<void(const std::string&)> trace;  // one line for each fault, and for each message that is sent
+  // The trace for programs: called once per recipient when a message is sent.
+  std::function<void(std::uint64_t now_ms, std::uint32_t from, std::uint32_t to, const Message&)> on_send;
+  // For message diagrams: what the rules do to each message, and why one is lost otherwise.
+  std::function<void(std::uint32_t from, std::uint32_t to, const Message&, const adversary::Delivery&)> on_transmit;
+  std::function<void(std::uint32_t from, std::uint32_t to, const Message&, const char* why)> on_loss;
+  // The same for a request that has reached a host, and for a reply that leaves it.
+  std::function<void(std::uint32_t to, const Request&, const adversary::Delivery&)> on_request;
+  std::function<void(std::uint32_t from, const Reply&, const adversary::Delivery&)> on_reply;
+  // Called when the replica on this host starts, also a liar, after observe(). It may add an observer to it.
+  std::function<void(std::uint32_t index, Replica&)> on_start;
+  std::function<void()> on_tick;  // after all replicas have had theirs
+  // Called with each durable transaction, in the form that the disk received.
+  std::function<void(std::uint32_t index, std::span<const Record> sealed)> on_commit;
+  // Tests only. After a pause, a replica takes its waiting inputs in the order of these numbers, not in arrival order.
+  // The argument is null for an input that is not a message from another replica.
+  std::function<int(const Message*)> order_after_pause;
+};
+
+using MakeStepObserver = std::function<std::unique_ptr<ReplicaObserver>(ReplicaId)>;
+
+struct Context {
+  explicit Context(ClusterOptions given) : options(std::move(given)), random(options.seed) {}
+
+  std::uint64_t now_ms() const { return scheduler.now_ms(); }
+  // Null for a Byzantine replica, and while nobody observes.
+  Observer* observer_of(ReplicaId id) const { return options.is_byzantine(id.value) ? nullptr : observer; }
+  void took_effect(FaultKind kind) { ++counts[std::string(kFaultNames[static_cast<std::size_t>(kind)])]; }
+  void note(const std::string& line) const {
+    if (hooks.trace) hooks.trace(line);
+  }
+
+  ClusterOptions options;
+  Random random;  // all parts draw from it, so the order of their draws decides the run
+  Scheduler scheduler;
+  FaultCounts counts;
+  Hooks hooks;
+  Observer* observer = nullptr;
+  MakeStepObserver make_step_observer;
+  std::string violation;  // reports a replica that started on a damaged store, or a member that cannot go on
+};
+
+}  // namespace breakwater::sim

@@ -1,0 +1,48 @@
+#include "lab/sim/cluster/group_changes.hpp"
+
+namespace breakwater::sim {
+
+const Operator& GroupChanges::start(Change change, std::optional<Proposal> proposal) {
+  BW_ASSERT(context_.options.may_change);
+  const auto reserve_budget = [this](const PlannedChange& plan) {
+    if (!is_within_budget(plan.next, plan.absent)) return false;
+    plans_.push_back(plan);
+    return true;
+  };
+  return operators_.emplace_back(context_, hosts_, clients_, reserve_budget, std::move(change), std::move(proposal));
+}
+
+void GroupChanges::tick() {
+  for (Operator& each : operators_) each.act();
+}
+
+bool GroupChanges::has_begun() const {
+  return std::ranges::all_of(history_.latest().configuration.replicas, [&](const auto& entry) {
+    const Host& host = hosts_[entry.first.value];
+    return host.is_faulty(entry.second) || (host.is_up() && host.reconfigurator().member_role() == MemberRole::votes &&
+                                            host.endpoint().channel.latest == history_.latest().name);
+  });
+}
+
+bool GroupChanges::is_within_budget(const Configuration& configuration, const std::set<ReplicaId>& faulty) const {
+  const auto counts = [&](const auto& entry) {
+    return faulty.contains(entry.first) || hosts_[entry.first.value].is_faulty(entry.second);
+  };
+  return std::ranges::count_if(configuration.replicas, counts) <= configuration.quorums().f;
+}
+
+// The budget of a configuration lasts from its plan until the next one has begun.
+bool GroupChanges::may_lose(const Host& host) const {
+  if (!context_.options.may_change) return true;  // the plan keeps to the budget
+  if (host.is_free()) return false;
+  const std::deque<ChainEntry>& entries = history_.entries();
+  if (entries.size() > 1 && !has_begun() && !is_within_budget(entries[entries.size() - 2].configuration, {host.id()}))
+    return false;
+  return is_within_budget(entries.back().configuration, {host.id()}) &&
+         std::ranges::all_of(plans_, [&](PlannedChange plan) {
+           plan.absent.insert(host.id());
+           return plan.ends != entries.back().name || is_within_budget(plan.next, plan.absent);
+         });
+}
+
+}  // namespace breakwater::sim

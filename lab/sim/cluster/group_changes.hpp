@@ -1,0 +1,34 @@
+// The operators who change a simulated group, and the fault budget of the configurations that they plan.
+#pragma once
+
+#include "lab/sim/cluster/operator.hpp"
+
+namespace breakwater::sim {
+
+class GroupChanges {
+ public:
+  GroupChanges(Context& context, const Chain& history, Hosts& hosts, Clients& clients)
+      : context_(context), history_(history), hosts_(hosts), clients_(clients) {}
+
+  // Starts an operator, which lives as long as the cluster. With a proposal, it changes a client instead of the
+  // configuration. The caller guarantees ClusterOptions::may_change.
+  const Operator& start(Change change, std::optional<Proposal> proposal = {});
+  void tick();
+  bool are_done() const { return std::ranges::all_of(operators_, &Operator::is_done); }
+  // Whether all members of the latest configuration that are not faulty vote in it.
+  bool has_begun() const;
+  // Whether every configuration that still matters stays within its fault budget if this host loses its store.
+  bool may_lose(const Host& host) const;
+
+ private:
+  bool is_within_budget(const Configuration& configuration, const std::set<ReplicaId>& faulty) const;
+
+  Context& context_;
+  const Chain& history_;
+  Hosts& hosts_;
+  Clients& clients_;
+  std::deque<Operator> operators_;
+  std::vector<PlannedChange> plans_;  // all that operators have made
+};
+
+}  // namespace breakwater::sim

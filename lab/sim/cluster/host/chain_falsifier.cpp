@@ -1,0 +1,113 @@
+#include "lab/sim/cluster/host/chain_falsifier.hpp"
+
+#include "breakwater/booking.hpp"
+#include "crypto/batch.hpp"
+
+namespace breakwater::sim {
+
+namespace {
+
+// A slot with a sale that no client asked for. Its certificate holds only if `crypto` signs it.
+Bytes invented_slot(const ChainEntry& chain_entry, SequenceNumber n, const FakeCrypto* crypto) {
+  const Bytes sale = booking::encode(booking::Reserve{{{"V"}, std::nullopt, "A"}, "960000"});
+  const Request request = make_request(ClientId(kDesks + 1), RequestNumber(n.value), encode_commands({sale}), {});
+  const BatchPtr batch = make_batch(AgreedTime(1), {std::make_shared<const Request>(request)});
+  Certificate commits{without_signer({StatementKind::commit, chain_entry.name, {}, {}, n, batch->digest}), {}};
+  for (const auto& [id, member] : chain_entry.configuration.replicas) {
+    if (commits.entries.size() == chain_entry.configuration.quorums().quorum) break;
+    Certificate::Entry& entry = commits.entries.emplace_back(id, Signature{});
+    if (crypto != nullptr) entry.signature = crypto->sign(commits.signed_by(entry).statement);
+  }
+  // If the engine's slots have no certificates, the learner gets a record of another engine, which it must refuse.
+  auto encode_slot = lab_of(chain_entry.configuration.engine).encode_slot;
+  for (const LabDescriptor* other : labs()) {
+    if (encode_slot == nullptr) encode_slot = other->encode_slot;
+  }
+  return encode_slot != nullptr ? encode_slot(commits, batch) : batch->encoded;
+}
+
+}  // namespace
+
+MessagePtr ChainFalsifier::falsify(const MessagePtr& message, const Reconfigurator* sender) {
+  if (!lies()) return message;
+  if (const auto* answer = chain_body<CatchUpResponse>(*message)) return falsify(*answer, *sender);
+  const auto* const vote = chain_body<EndVote>(*message);
+  if (vote == nullptr) return message;
+  // Its choice lasts for the whole reconfiguration, or a later copy of the vote would undo it.
+  Random choice(context_.options.seed + vote->slot.value * 131 + host_.index);
+  const std::uint64_t how = choice.below(4);
+  if (how == 0) return nullptr;
+  if (how == 1) return context_.random.percent(10) ? message : nullptr;
+  if (how == 2 && context_.random.percent(50)) return message;
+  ++context_.counts["false-end-vote"];
+  EndVote falsified{vote->slot.plus(context_.random.below(2)), hash("another configuration", vote->next.view()),
+                    vote->signature};
+  if (context_.random.percent(20)) {
+    const Statement statement = end_statement(host_.channel.latest, host_.id, falsified.slot, falsified.next);
+    falsified.signature = SigningKey::from_seed(keys_.current()->seed).sign(statement.encode());
+  }
+  return std::make_shared<ChainMessage>(host_.id, falsified);
+}
+
+MessagePtr ChainFalsifier::falsify(CatchUpResponse answer, const Reconfigurator& sender) {
+  const Chain& chain = sender.chain();
+  const ChainEntry& chain_entry = chain.of_slot(answer.after.next());
+  const Reconfiguration* const reconfiguration = chain.end_of(chain_entry);
+  const std::optional<SequenceNumber> end =
+      reconfiguration != nullptr ? reconfiguration->slot : sender.replica().group().end();
+  if (answer.slots && end && answer.after <= *end && answer.after.plus(answer.slots->size()) >= *end) {
+    // The pipeline may have certified slots after the last one. The liar gets one for free.
+    answer.slots->resize(end->value - answer.after.value);
+    answer.slots->push_back(invented_slot(chain_entry, end->next(), &group_.crypto()));
+    ++context_.counts["void-slot-offered"];
+  } else if (context_.random.percent(60)) {
+    if (answer.slots) answer.slots = {invented_slot(chain_entry, answer.after.next(), nullptr)};
+    if (answer.checkpoint) answer.checkpoint = Snapshot{answer.executed.plus(4096), {}, hash("another state", {})};
+    answer.executed = answer.executed.plus(5000);
+    answer.leads = true;
+    ++context_.counts["lie-to-learner"];
+  }
+  return std::make_shared<ChainMessage>(host_.id, std::move(answer));
+}
+
+ChainResponse ChainFalsifier::falsify(ChainResponse answer) {
+  if (!lies()) return answer;
+  if ((context_.options.seed + host_.index) % 3 == 0) return {};  // this liar never reports a reconfiguration
+  if (context_.random.percent(40)) return answer;
+  ++context_.counts["false-chain"];
+  answer.votes_in = group_.history().latest().configuration.number;
+  if (answer.reconfigurations.empty()) return answer;
+  Reconfiguration& reconfiguration = answer.reconfigurations.front();
+  const ChainEntry* const chain_entry = group_.history().named(reconfiguration.previous);
+  switch (context_.random.below(4)) {
+    case 0: ++reconfiguration.next.protocol.pipeline; break;  // under the genuine certificate
+    case 1: reconfiguration.votes.clear(); break;
+    case 2: answer.reconfigurations.clear(); break;
+    default:
+      if (chain_entry != nullptr) answer.reconfigurations = {forge_reconfiguration(*chain_entry, all_keys_of(keys_))};
+  }
+  return answer;
+}
+
+Reconfiguration forge_reconfiguration(const ChainEntry& chain_entry, const std::vector<SecretKeys>& keys) {
+  Reconfiguration reconfiguration{chain_entry.name, chain_entry.base.next(), hash("another state", {}),
+                                  chain_entry.configuration};
+  ++reconfiguration.next.number;
+  reconfiguration.next.protocol = {};
+  for (const SecretKeys& secret : keys) {
+    const SigningKey key = SigningKey::from_seed(secret.seed);
+    for (const auto& [id, member] : chain_entry.configuration.replicas) {
+      if (member.key == key.public_key())
+        reconfiguration.votes[id.value] = key.sign(reconfiguration.statement(id.value).encode());
+    }
+  }
+  return reconfiguration;
+}
+
+std::vector<SecretKeys> all_keys_of(const MemoryKeyRing& ring) {
+  std::vector<SecretKeys> keys;
+  for (const auto& [key, secret] : ring.made()) keys.push_back(secret);
+  return keys;
+}
+
+}  // namespace breakwater::sim

@@ -1,0 +1,34 @@
+// Lies about reconfigurations, and lies to learners.
+#pragma once
+
+#include "lab/sim/cluster/group.hpp"
+#include "lab/sim/cluster/network.hpp"
+#include "lab/sim/crypto/memory_key_ring.hpp"
+
+namespace breakwater::sim {
+
+// Rewrites what one host sends, if that host is Byzantine and ClusterOptions::falsifies_chain is set.
+class ChainFalsifier {
+ public:
+  ChainFalsifier(Context& context, const Group& group, const HostEndpoint& host, const MemoryKeyRing& keys)
+      : context_(context), group_(group), host_(host), keys_(keys) {}
+
+  // Returns what one receiver gets in place of `message`, or null for nothing. `sender` is null while it starts.
+  MessagePtr falsify(const MessagePtr& message, const Reconfigurator* sender);
+  ChainResponse falsify(ChainResponse answer);
+
+ private:
+  bool lies() const { return context_.options.falsifies_chain && context_.options.is_byzantine(host_.id.value); }
+  MessagePtr falsify(CatchUpResponse answer, const Reconfigurator& sender);
+
+  Context& context_;
+  const Group& group_;
+  const HostEndpoint& host_;
+  const MemoryKeyRing& keys_;
+};
+
+std::vector<SecretKeys> all_keys_of(const MemoryKeyRing& ring);
+// Forges another end of `chain_entry`, with the votes of all its members whose keys are among `keys`.
+Reconfiguration forge_reconfiguration(const ChainEntry& chain_entry, const std::vector<SecretKeys>& keys);
+
+}  // namespace breakwater::sim

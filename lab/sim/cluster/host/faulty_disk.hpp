@@ -1,0 +1,91 @@
+// What is wrong with a simulated host, and a disk that fails accordingly.
+#pragma once
+
+#include <fmt/format.h>
+
+#include "lab/sim/cluster/network.hpp"
+#include "store/memory_disk.hpp"
+
+namespace breakwater::sim {
+
+// Faults and tests set these fields, and the host acts on them.
+struct HostCondition {
+  // The process dies before its k-th send from now (0: the next), after that send's transaction.
+  void crash_before_send(std::uint64_t k) { sends_left = k; }
+  // Its k-th transaction from now meets this fault. By default the process dies, and the transaction is lost.
+  void fail_commit(std::uint64_t k, FaultKind fault = FaultKind::crash_at_commit) {
+    commits_left = k;
+    commit_fault = fault;
+  }
+  std::uint64_t wall_clock_us(std::uint64_t now_ms) const {
+    return frozen_at_us.value_or(kEpochUs + now_ms * 1000 + static_cast<std::uint64_t>(clock_skew_us));
+  }
+
+  std::uint64_t commits = 0, sends = 0;  // how many the host has attempted, including those that failed
+  std::optional<std::uint64_t> sends_left, commits_left;
+  FaultKind commit_fault = FaultKind::crash_at_commit;
+  bool is_dying = false;  // nothing leaves the process any more, and it ends with this round
+  bool is_lost = false;   // it stays down because its store is lost or damaged
+  bool was_rolled_back = false;
+  std::int64_t clock_skew_us = 0;
+  std::optional<std::uint64_t> frozen_at_us;
+  std::uint32_t latest_protocol_version = kLatestProtocolVersion;  // of the installed program
+};
+
+// The disk of a replica that may crash. Transactions after the crash are discarded.
+class FaultyDisk final : public Disk {
+ public:
+  FaultyDisk(Context& context, const HostEndpoint& host, HostCondition& condition, MemoryDisk& disk)
+      : context_(context), host_(host), condition_(condition), disk_(disk) {}
+  std::expected<void, StoreError> commit(std::span<const Record> records) override {
+    ++condition_.commits;
+    if (condition_.commits_left && (*condition_.commits_left)-- == 0) inject_commit_fault(records);
+    if (condition_.is_dying) return std::unexpected(StoreError{"the process died"});
+    auto done = disk_.commit(records);
+    if (done) report_writes(records);
+    if (done && context_.hooks.on_commit) context_.hooks.on_commit(host_.index, records);
+    return done;
+  }
+  bool may_have_space() override { return disk_.may_have_space(); }
+  std::expected<std::optional<Bytes>, StoreError> get(Table table, ByteView key) const override {
+    return disk_.get(table, key);
+  }
+  std::expected<void, StoreError> scan(Table table, ByteView from,
+                                       const std::function<bool(ByteView, ByteView)>& visit) const override {
+    return disk_.scan(table, from, visit);
+  }
+  std::expected<void, StoreError> find_replaced(
+      std::span<const Record> records, const std::function<void(const Record&, ByteView)>& visit) const override {
+    return disk_.find_replaced(records, visit);
+  }
+  std::expected<std::optional<Bytes>, StoreError> last_key(Table table) const override { return disk_.last_key(table); }
+  std::uint64_t bytes_in(Table table) const override { return disk_.bytes_in(table); }
+  bool is_low_on_space() const override { return disk_.is_low_on_space(); }
+  std::expected<std::unique_ptr<FrozenTable>, StoreError> freeze(Table table) override { return disk_.freeze(table); }
+  std::string where() const override { return fmt::format("replica {}", host_.index); }
+
+ private:
+  void inject_commit_fault(std::span<const Record> records) {
+    context_.took_effect(condition_.commit_fault);
+    if (condition_.commit_fault == FaultKind::disk_full) return disk_.set_full(true);
+    condition_.is_dying = true;
+    if (condition_.commit_fault != FaultKind::sync_error) return;
+    if (disk_.commit(records)) report_writes(records);  // a full disk stored nothing
+  }
+  void report_writes(std::span<const Record> records) const {
+    if (context_.observer_of(host_.id) == nullptr) return;
+    for (const Record& record : records) {
+      Record unsealed{record.table, record.key, std::nullopt};
+      if (const auto value = record.value ? unseal_value(record.table, record.key, *record.value) : std::nullopt)
+        unsealed.value.emplace(value->begin(), value->end());
+      context_.observer->wrote(host_.id, unsealed);
+    }
+  }
+
+  Context& context_;
+  const HostEndpoint& host_;
+  HostCondition& condition_;
+  MemoryDisk& disk_;
+};
+
+}  // namespace breakwater::sim

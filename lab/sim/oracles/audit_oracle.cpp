@@ -1,0 +1,205 @@
+#include "lab/sim/oracles/audit_oracle.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <deque>
+
+#include "crypto/batch.hpp"
+#include "replica/superseded_history.hpp"
+#include "store/content_check.hpp"
+
+namespace breakwater::sim {
+
+audit::AuditedGroup audited_group(const Cluster& world) {
+  if (world.options().may_change)
+    return {world.group().history(), world.group().roster().clients(), &world.group().crypto()};
+  const GroupEngine& engine = world.group().engine();
+  audit::AuditedGroup group({world.group().roster(), engine.descriptor.proofs, world.group().execution_settings()},
+                            engine.checker);
+  group.replay_with(world.options().own_service.make);
+  return group;
+}
+
+AuditOracle::Disks AuditOracle::copy_disks() const {
+  Disks disks;
+  for (std::uint32_t id = 0; id < world_.options().replicas; ++id) disks.emplace(id, world_.host(id).disk());
+  return disks;
+}
+
+audit::Report AuditOracle::report() const {
+  if (world_.options().may_change) return audit_across_reconfigurations();
+  Disks disks = copy_disks();
+  return run_audit(disks);
+}
+
+std::optional<Violation> AuditOracle::run() {
+  if (world_.options().may_change) return run_across_reconfigurations();
+  Disks disks = copy_disks();
+  // Liars that broke agreement would destroy their stores. The victims' stores must be enough to prove the violation.
+  if (is_beyond_budget_) std::erase_if(disks, [&](const auto& d) { return world_.options().is_byzantine(d.first); });
+  if (disks.size() < 2) return std::nullopt;
+  std::string problem = find_error(run_audit(disks), std::nullopt);
+  if (!problem.empty()) return Violation{"proofs", problem};
+  const std::uint32_t id = std::next(disks.begin(), static_cast<std::ptrdiff_t>(random_.below(disks.size())))->first;
+  const std::string what = alter(disks.at(id), id, disks);
+  problem = find_error(run_audit(disks), id);
+  if (!problem.empty()) return Violation{"proofs", fmt::format("the store of replica {} {}: {}", id, what, problem)};
+  return std::nullopt;
+}
+
+// The hosts that are not members of the latest configuration give former stores.
+audit::Report AuditOracle::audit_across_reconfigurations() const {
+  const Chain& chain = world_.group().history();
+  std::deque<Store> stores;
+  std::map<ReplicaId, audit::AuditedStore> audited;
+  std::vector<audit::FormerStore> former;
+  for (std::uint32_t host = 0; host < world_.options().hosts(); ++host) {
+    const ReplicaId id(host);
+    const auto store = Store::open(world_.host(host).disk(), {chain.group(), id});
+    if (world_.host(host).condition().is_lost || !store || store->is_empty()) continue;
+    const Member* const member = chain.latest().configuration.member(id);
+    stores.push_back(*store);
+    if (member != nullptr && !member->is_vacant()) audited[id] = {&stores.back()};
+    else former.push_back({id, &stores.back()});
+  }
+  audit::Report report = audit::run_audit(audited_group(world_), audited, [](auto, auto) {}, former);
+  report.accused.merge(report.accused_before);
+  return report;
+}
+
+// Audits the stores only as they are.
+std::optional<Violation> AuditOracle::run_across_reconfigurations() const {
+  audit::Report report = audit_across_reconfigurations();
+  std::string problem = find_error(report, std::nullopt);
+  // A Byzantine primary and a lying client together can get a bad signature decided.
+  const bool may_have_colluded =
+      world_.faults().counts().contains("lying-client") && !world_.options().byzantine.empty();
+  if (may_have_colluded)
+    std::erase_if(report.uncertainties, [](const std::string& line) { return line.contains("no valid signature"); });
+  else if (problem.empty() && report.signatures.requests_forged != 0 && !is_beyond_budget_)
+    problem = "the audit finds a decided request without a valid signature";
+  if (problem.empty() && !report.former_damage.empty())
+    problem = "the audit reports damage: " + report.former_damage.front();
+  // A liar may stay behind for ever. Its store then has no slot in common with those that began from a checkpoint.
+  const bool byzantine_is_behind = std::ranges::any_of(report.lagging_stores, [&](const audit::LaggingStore& store) {
+    return world_.options().is_byzantine(store.replica.value) && store.end < report.from;
+  });
+  if (byzantine_is_behind)
+    std::erase_if(report.uncertainties,
+                  [](const std::string& uncertainty) { return uncertainty.contains("no slot in common"); });
+  if (problem.empty() && report.missing.empty() && !report.uncertainties.empty())
+    problem = "the audit is uncertain about a sound group: " + report.uncertainties.front();
+  return problem.empty() ? std::nullopt : std::optional(Violation{"proofs", problem});
+}
+
+audit::Report AuditOracle::run_audit(Disks& disks) const {
+  const Digest& cluster = world_.group().roster().cluster();
+  std::map<std::uint32_t, Store> stores;
+  std::map<ReplicaId, audit::AuditedStore> audited;
+  for (auto& [id, disk] : disks) {
+    const auto check = check_content(disk);
+    if (!check || check->empty) continue;
+    std::vector<std::string> problems = check->problems();
+    const auto store = Store::open(disk, {cluster, ReplicaId(id)});
+    if (store) stores.emplace(id, *store);
+    else problems.push_back(store.error().message);
+    audited[ReplicaId(id)] = {store ? &stores.at(id) : nullptr, std::move(problems)};
+  }
+  return audit::run_audit(audited_group(world_), audited, [](auto, auto) {});
+}
+
+std::string AuditOracle::find_error(const audit::Report& report, std::optional<std::uint32_t> altered) const {
+  for (const ReplicaId id : report.accused) {
+    if (!world_.options().is_byzantine(id.value)) return fmt::format("the audit convicts replica {}", id.value);
+  }
+  for (const audit::Damage& damage : report.damage) {
+    const std::uint32_t id = damage.replica.value;
+    const bool may_be_damaged = world_.options().is_byzantine(id) || world_.host(id).condition().is_lost;
+    if (id != altered && !may_be_damaged) return "the audit reports damage in a sound store: " + damage.what;
+  }
+  if (!decided_twice_.empty()) {
+    if (!altered && !report.violated()) {
+      return fmt::format("slot {} was decided twice, but the audit does not report it", decided_twice_.begin()->value);
+    }
+    return report.verdict == audit::Verdict::safe ? "the audit says safe, though a slot was decided twice" : "";
+  }
+  if (report.violated() && !is_beyond_budget_) return "the audit says violated, though there was no violation";
+  const bool is_missed = altered && !report.accused.contains(ReplicaId(*altered));
+  if (is_missed && report.verdict == audit::Verdict::safe) return "the audit says safe without enough evidence";
+  return "";
+}
+
+// Damages, wipes or replaces the store. Returns a description of the change.
+std::string AuditOracle::alter(MemoryDisk& disk, std::uint32_t id, const Disks& disks) {
+  std::vector<Bytes> slots;
+  (void)disk.scan(Table::archive, {}, [&](ByteView key, ByteView) {
+    slots.emplace_back(key.begin(), key.end());
+    return true;
+  });
+  const std::uint64_t how = random_.below(slots.empty() ? 3 : 6);
+  if (how == 0) {
+    disk.wipe();
+    return "is gone";
+  }
+  if (how == 1 && world_.group().engine().lab.forge_evidence != nullptr) {
+    disk = forged_store(disk, id);
+    return "is a liar's invention";
+  }
+  if (how <= 2) {
+    const auto next = disks.upper_bound(id);
+    disk = next == disks.end() ? disks.begin()->second : next->second;
+    return "is another replica's";
+  }
+  const std::size_t which = random_.below(slots.size());
+  const Bytes& slot = slots[which];
+  const std::string name = to_hex(slot);
+  if (how == 3 && which > 0 && which + 1 < slots.size()) {
+    // Erase the slot and update the store's head to match, so that only the neighbouring slots reveal the gap. This
+    // does not work after a state transfer (the neighbours are missing), or if a fault has destroyed the head.
+    auto store = Store::open_any(disk);
+    const Record erased{Table::archive, slot, std::nullopt};
+    if (store && installed_checkpoints(*store)->empty()) BW_ASSERT(store->commit({&erased, 1}));
+    else disk.lose(Table::archive, slot);
+    return "lacks slot " + name;
+  }
+  if (how == 4) {
+    disk.damage(Table::archive, slot, random_.below(16), 1);
+    return "has a flipped bit in slot " + name;
+  }
+  for (const Bytes& key : slots) {
+    if (key >= slot) disk.lose(Table::archive, key);
+  }
+  return "ends before slot " + name;
+}
+
+// Builds a store that is intact but false. It begins with an invented sale, under signatures that do not hold. The
+// genuine slots follow, so a replay that accepts the invention sells differently and misses every certified state. It
+// also holds false evidence against every replica.
+MemoryDisk AuditOracle::forged_store(MemoryDisk& genuine, std::uint32_t id) const {
+  const Roster& roster = world_.group().roster();
+  const GroupEngine& engine = world_.group().engine();
+  const std::vector<Bytes> sale = {booking::encode(booking::Open{"invented", "royal", 1, {}}),
+                                   booking::encode(booking::Reserve{{{"invented"}, std::nullopt, "royal"}, "1"})};
+  const Request request = make_request(ClientId(0), RequestNumber(1), encode_commands(sale), {});
+  const BatchPtr batch = make_batch(AgreedTime(1), {std::make_shared<const Request>(request)});
+  const SequenceNumber first(1);
+  Certificate commits{without_signer({StatementKind::commit, roster.cluster(), {}, {}, first, batch->digest}), {}};
+  for (std::uint32_t other = 0; other < engine.quorums.quorum; ++other)
+    commits.entries.push_back({ReplicaId(other), {}});
+  std::vector<Record> records = {{Table::archive, sequence_key(first), engine.lab.encode_slot(commits, batch)}};
+  if (const auto store = Store::open_any(genuine)) {
+    (void)store->scan(Table::archive, sequence_key(first.next()), [&](ByteView key, ByteView slot) {
+      records.push_back({Table::archive, Bytes(key.begin(), key.end()), Bytes(slot.begin(), slot.end())});
+      return true;
+    });
+  }
+  for (std::uint32_t other = 0; other < world_.options().replicas; ++other)
+    records.push_back(engine.lab.forge_evidence(world_, ReplicaId(other)));
+  MemoryDisk disk;
+  auto store = Store::open(disk, {roster.cluster(), ReplicaId(id)});
+  BW_ASSERT(store && store->claim() && store->commit(records));
+  return disk;
+}
+
+}  // namespace breakwater::sim

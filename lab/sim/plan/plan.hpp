@@ -1,0 +1,72 @@
+// The plan of one simulated world. It is fixed before the run, so that the run can be repeated and saved.
+#pragma once
+
+#include <array>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "lab/sim/cluster/cluster.hpp"
+
+namespace breakwater::sim {
+
+struct PlannedCommand {
+  std::uint64_t at_ms;
+  std::uint32_t client;
+  booking::Command command;
+  std::string text = {};  // sent instead, for a service other than the bookings
+};
+
+struct PlannedStrategy {
+  std::uint64_t at_ms;
+  std::uint32_t replica;
+  std::string strategy;  // empty: the replica stops lying
+};
+using PlannedEvent = std::variant<FaultEvent, PlannedStrategy, PlannedCommand>;
+
+struct Plan {
+  ClusterOptions options;
+  std::vector<FaultEvent> faults;        // in order of time
+  std::vector<PlannedCommand> commands;  // in order of time
+  std::vector<PlannedStrategy> strategies;
+  std::uint64_t faults_end_ms = 0;  // then everything heals, and liveness is checked
+  // More than f replicas lie. The only remaining promise is that the proofs are true, so only the proofs are checked.
+  bool is_beyond_budget = false;
+};
+
+// All events by their times. At one time, faults come first.
+std::multimap<std::uint64_t, PlannedEvent> timeline(const Plan& plan);
+
+// - mixed: a swarm. Each seed picks its own faults and liars, from calm to brutal.
+// - calm: no faults and no liars.
+// - brutal: every kind of fault at once.
+// - colluders: f+1 liars work together, more than a PBFT group tolerates. One mixed seed in sixteen does this too.
+// - twins: one replica runs twice under one key (Twins, Bano et al. 2020). Seeds 1 to 16,384 enumerate all two-sided
+//   partitions of four views, for each of four replicas. Later seeds are random.
+// - changes: like mixed, but operators change the configuration and the clients. One mixed seed in eight does this too.
+// - reconfig: one member of four is replaced. Seeds 1 to 16,384 enumerate all ReconfigurationSchedules. Later seeds
+//   repeat them with other delays.
+// - retries: like mixed, but callers repeat calls whose first attempt comes late. One mixed seed in five does this too.
+// - intermittent: liars come and go, and may be more than f. Under PBFT, one mixed seed in sixteen does this too.
+enum class Profile { mixed, calm, brutal, colluders, twins, changes, reconfig, retries, intermittent };
+inline constexpr std::array<std::string_view, 9> kProfileNames = {  // in the same order
+    "mixed", "calm", "brutal", "colluders", "twins", "changes", "reconfig", "retries", "intermittent"};
+
+// The sizes that plans give a group of this engine, ascending. The first is the default.
+std::vector<std::uint32_t> group_sizes(std::string_view engine);
+
+struct PlanOptions {
+  std::string engine{default_engine().name};
+  std::uint32_t replicas = 4;  // 0: the seed picks one of group_sizes()
+  std::uint32_t commands = 100;
+  Profile profile = Profile::mixed;
+  // If set, these liars replace those that the seed would pick. The engine must know their strategies.
+  std::map<std::uint32_t, std::string> byzantine;
+  OwnService own_service = {};
+};
+
+// A seed gives the same plan on every machine. At most f replicas lie or lose their disk, unless the plan has
+// is_beyond_budget set.
+Plan make_plan(std::uint64_t seed, const PlanOptions& options);
+
+}  // namespace breakwater::sim

@@ -1,0 +1,30 @@
+// Plans for worlds whose group changes.
+#pragma once
+
+#include "lab/sim/plan/plan.hpp"
+
+namespace breakwater::sim {
+
+// Adds spare hosts and changes to a plan, and faults that are aimed at the changes. All begin within `phase_ms`. The
+// faults are not in order afterwards. The world itself keeps each configuration within its fault budget.
+void plan_changes(Plan& plan, std::uint64_t phase_ms);
+
+// What happens at the first reconfiguration of a group of four with one liar. A set has a bit for each correct founder.
+struct ReconfigurationSchedule {
+  std::uint32_t byzantine_id = 0;
+  std::uint32_t gets_commits = 0;         // of the last slot; the others do not get the decided slot either
+  std::uint32_t gets_byzantine_vote = 0;  // its end vote
+  std::uint32_t vote_delivered_from = 0;  // whose end vote and announcement reach the other correct members
+  std::optional<FaultEvent> crash;        // applied when the last slot is proposed
+};
+
+// The numbers 0 to 16,383 give all schedules.
+ReconfigurationSchedule reconfiguration_schedule(std::uint32_t number);
+
+// Makes the plan one of Profile::reconfig. The caller guarantees four replicas, and MessageModel::proposed_batch.
+void plan_reconfiguration(Plan& plan);
+// Begins the change, and makes the network follow the schedule until the faults end.
+void apply_reconfiguration_schedule(Cluster& world, const ReconfigurationSchedule& schedule);
+std::string describe(const ReconfigurationSchedule& schedule);
+
+}  // namespace breakwater::sim

@@ -1,0 +1,207 @@
+#include "lab/sim/run.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "lab/sim/oracles/audit_oracle.hpp"
+#include "lab/sim/oracles/reconfig_oracles.hpp"
+#include "lab/sim/plan/plan_changes.hpp"
+
+namespace breakwater::sim {
+
+namespace {
+
+constexpr std::uint64_t kTransferMs = 5000;  // time to catch up, in addition to the view changes
+constexpr std::uint64_t kAuditedEvery = 4;   // one world in this many is audited
+constexpr std::uint64_t kElections = 10;     // how many elections a healed group may need
+constexpr std::uint32_t kLastAttempts = 4;
+
+}  // namespace
+
+Run::Run(const ClusterOptions& options, bool is_beyond_budget, const std::function<void(Cluster&)>& prepare)
+    : is_beyond_budget_(is_beyond_budget), world_(options) {
+  if (options.may_change) oracles_ = std::make_unique<ReconfigOracles>(world_);
+  else oracles_ = make_engine_oracles(world_, world_.group().history().latest());
+  if (prepare) prepare(world_);
+  oracles_->expect(options.service);
+  world_.observe(*oracles_);
+  if (options.reconfiguration_schedule)
+    apply_reconfiguration_schedule(world_, reconfiguration_schedule(*options.reconfiguration_schedule));
+}
+
+RunResult Run::outcome() const {
+  RunResult out;
+  out.violation = found_;
+  out.faults = world_.faults().counts();
+  if (const std::size_t slots = oracles_->decided_twice().size(); slots > 0) out.faults["slot-decided-twice"] = slots;
+  if (const std::size_t reconfigurations = world_.group().history().reconfigurations().size(); reconfigurations > 0)
+    out.faults["reconfig"] = reconfigurations;
+  out.commands = world_.clients().submissions();
+  out.slots = oracles_->slots();
+  out.simulated_ms = world_.now_ms();
+  out.hand_overs = oracles_->hand_overs();
+  out.other_view_changes = oracles_->other_view_changes();
+  out.trace_hash = world_.network().trace_hash();
+  return out;
+}
+
+audit::Report Run::audit() { return AuditOracle(world_, is_beyond_budget_, oracles_->decided_twice()).report(); }
+
+// How long the healed world may take to answer every request.
+std::uint64_t Run::liveness_timeout_ms() const {
+  const ClusterOptions& o = world_.options();
+  const std::uint32_t f = o.may_change ? Quorums::byzantine(o.hosts()).f : world_.group().quorums().f;
+  const bool elects = o.descriptor().elects_leader && !o.may_change;
+  const std::uint64_t ticks =
+      elects ? kElections * 2 * o.election_timeout_ticks : (f + 2) * o.view_change_timeout_cap_ticks;
+  return ticks * kTickMs + kTransferMs;
+}
+
+bool Run::advance(std::uint64_t until_ms) {
+  while (world_.now_ms() < until_ms && !found_) {
+    world_.run_for(std::min(kTickMs, until_ms - world_.now_ms()));
+    if (!is_beyond_budget_) found_ = oracles_->violation();
+  }
+  return !found_;
+}
+
+void Run::end_faults() {
+  check_stores();
+  if (!found_) world_.faults().end();
+}
+
+void Run::check_recovery() {
+  if (found_) return;
+  const ClusterOptions& o = world_.options();
+  if (is_beyond_budget_) {
+    advance(world_.now_ms() + kTransferMs);
+  } else {
+    check_liveness();
+    if (!found_ && o.may_change && !o.reconfiguration_schedule) change_once_more();
+    check_stores();
+  }
+  if (!found_ && o.lies_end) check_former_byzantine();
+  // An audit takes a tenth of a world's run time. Worlds in which liars can do harm are always audited, unless the
+  // engine signs nothing, so that their stores prove nothing.
+  const bool is_audited = is_beyond_budget_ ? o.descriptor().signs : o.seed % kAuditedEvery == 0;
+  if (!found_ && is_audited) found_ = AuditOracle(world_, is_beyond_budget_, oracles_->decided_twice()).run();
+}
+
+// While f replicas are down, the group needs every other one, for more slots than its log window has.
+void Run::check_former_byzantine() {
+  const ClusterOptions& o = world_.options();
+  std::optional<std::string> missing = await_answers();
+  const std::uint64_t first = world_.host(0).is_up() && o.seed % 3 != 0 ? world_.host(0).status().view.value : o.seed;
+  for (std::uint32_t i = 0; i < world_.group().quorums().f && !missing; ++i)
+    world_.host(static_cast<std::uint32_t>((first + i) % o.replicas)).crash();
+  for (std::uint64_t slot = 0; slot <= o.log_window && !missing; ++slot) {
+    if (o.own_service.make != nullptr) world_.clients().submit_text(1, o.own_service.sample_command(slot));
+    else world_.clients().submit(1, booking::Cancel{"none"});
+    missing = await_answers();
+  }
+  if (missing && !found_ && !audit().violated()) found_ = Violation{"liveness", "the lies have ended, but " + *missing};
+  world_.faults().end();
+}
+
+// No change may leave the group in a dead end.
+void Run::change_once_more() {
+  const Operator& active_operator = world_.group_changes().start({.attempts = kLastAttempts});
+  check_liveness();
+  if (found_ || active_operator.has_succeeded()) return;
+  found_ = Violation{"liveness", fmt::format("the healed group cannot be changed: {}\n{}", active_operator.last_error(),
+                                             describe_replicas())};
+}
+
+std::optional<std::string> Run::await_answers() {
+  const std::uint64_t end = world_.now_ms() + liveness_timeout_ms();
+  while (!world_.all_answered() && world_.now_ms() < end && advance(world_.now_ms() + kTickMs)) {
+  }
+  if (world_.all_answered()) return std::nullopt;
+  return fmt::format("not every request is answered\n{}{}", world_.clients().unanswered(), describe_replicas());
+}
+
+void Run::check_liveness() {
+  const std::uint64_t limit_ms = liveness_timeout_ms();
+  const std::uint64_t operator_deadline = world_.now_ms() + kLastAttempts * limit_ms;
+  while (!world_.group_changes().are_done() && world_.now_ms() < operator_deadline &&
+         advance(world_.now_ms() + kTickMs)) {
+  }
+  if (!found_ && !world_.group_changes().are_done())
+    found_ = Violation{"liveness", "an operator still waits\n" + describe_replicas()};
+  const std::uint64_t end = world_.now_ms() + limit_ms;
+  if (const auto missing = await_answers(); missing && !found_) found_ = Violation{"liveness", *missing};
+  while (!converged() && world_.now_ms() < end + limit_ms && advance(world_.now_ms() + 10 * kTickMs)) {
+  }
+  if (!found_ && !converged())
+    found_ = Violation{"liveness", "the correct replicas do not reach the same state\n" + describe_replicas()};
+}
+
+void Run::check_stores() {
+  if (found_ || is_beyond_budget_) return;
+  const std::string problem = world_.violation();
+  if (!problem.empty()) found_ = Violation{"stores", problem};
+}
+
+bool Run::converged() {
+  std::set<std::pair<SequenceNumber, Digest>> states;
+  for (const auto& [id, member] : world_.group().history().latest().configuration.replicas) {
+    if (const Host& host = world_.host(id.value); host.is_up() && !host.is_faulty(member))
+      states.emplace(host.replica().executed(), host.replica().state_digest());
+  }
+  return states.size() <= 1 && (!world_.options().may_change || is_change_over());
+}
+
+// An ordered change has begun, and those who left are released.
+bool Run::is_change_over() {
+  for (std::uint32_t id = 0; id < world_.options().hosts(); ++id) {
+    if (!world_.host(id).is_up() || world_.options().is_byzantine(id)) continue;
+    const MemberRole member_role = world_.host(id).reconfigurator().member_role();
+    if (member_role == MemberRole::votes && world_.host(id).replica().group().end()) return false;
+    if (member_role == MemberRole::leaves) return false;
+  }
+  return world_.group_changes().has_begun();
+}
+
+std::string Run::describe_replicas() {
+  std::string out;
+  for (std::uint32_t id = 0; id < world_.options().hosts(); ++id) {
+    out += fmt::format("  {}: ", id);
+    if (!world_.host(id).is_up()) {
+      out += "down\n";
+      continue;
+    }
+    const EngineStatus s = world_.host(id).status();
+    if (world_.options().may_change) {
+      const Reconfigurator& at = world_.host(id).reconfigurator();
+      const Configuration& latest = at.chain().latest().configuration;
+      out += fmt::format("in configuration {} of {} ({}, {} members), ", at.chain_entry().configuration.number,
+                         latest.number, latest.engine, latest.replicas.size());
+    }
+    out += fmt::format("{}, view {}, decided {}, executed {}, stable {}{}{}\n", name_of(s.role), s.view.value,
+                       s.chosen.value, s.executed.value, s.stable_checkpoint.value,
+                       world_.options().is_byzantine(id) ? ", a liar" : "",
+                       s.waiting_for.empty() ? "" : "; waits for " + s.waiting_for);
+  }
+  return out;
+}
+
+RunResult run(const Plan& plan, const std::function<void(Cluster&)>& prepare) {
+  Run running(plan.options, plan.is_beyond_budget, prepare);
+  Cluster& world = running.world();
+  for (const auto& [at_ms, event] : timeline(plan)) {
+    if (!running.advance(at_ms)) break;
+    const auto* const command = std::get_if<PlannedCommand>(&event);
+    if (const auto* lie = std::get_if<PlannedStrategy>(&event))
+      world.faults().set_strategy(lie->replica, lie->strategy);
+    else if (command == nullptr) world.faults().apply(std::get<FaultEvent>(event));
+    else if (command->text.empty()) world.clients().submit(command->client, command->command);
+    else world.clients().submit_text(command->client, command->text);
+  }
+  running.advance(plan.faults_end_ms);
+  running.end_faults();
+  running.check_recovery();
+  return running.outcome();
+}
+
+}  // namespace breakwater::sim

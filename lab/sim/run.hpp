@@ -1,0 +1,62 @@
+// Runs a plan. Checks safety during the faults, and then the liveness of the remaining replicas.
+#pragma once
+
+#include "audit/audit.hpp"
+#include "crypto/memoization.hpp"
+#include "lab/sim/oracles/oracles.hpp"
+#include "lab/sim/plan/plan.hpp"
+
+namespace breakwater::sim {
+
+struct RunResult {
+  std::optional<Violation> violation;
+  FaultCounts faults;
+  std::uint64_t commands = 0;  // submitted
+  std::uint64_t slots = 0;
+  std::uint64_t simulated_ms = 0;
+  std::uint64_t hand_overs = 0, other_view_changes = 0;  // as in Oracles
+  std::uint64_t trace_hash = 0;
+};
+
+// A world and its oracles. Plans and scenarios both run on it. Time stops at the first violation. One thread.
+class Run {
+ public:
+  // `prepare` is called before time begins, so that it can attach a trace. See Plan for `is_beyond_budget`.
+  Run(const ClusterOptions& options, bool is_beyond_budget, const std::function<void(Cluster&)>& prepare);
+
+  Cluster& world() { return world_; }
+  // Returns true while nothing is wrong.
+  bool advance(std::uint64_t until_ms);
+  // Checks the stores, and then heals the world.
+  void end_faults();
+  // After end_faults(): every request gets its answer, all correct replicas reach one state, and the audit is right.
+  void check_recovery();
+  void check_stores();
+  // Runs until every request is answered. Says what is missing if that takes longer than a correct group may need.
+  std::optional<std::string> await_answers();
+
+  const std::optional<Violation>& violation() const { return found_; }
+  // Beyond the budget, what the oracles see does not count as a violation of the run.
+  const Oracles& oracles() const { return *oracles_; }
+  audit::Report audit();
+  RunResult outcome() const;
+
+ private:
+  std::uint64_t liveness_timeout_ms() const;
+  void change_once_more();
+  void check_liveness();
+  void check_former_byzantine();
+  bool converged();
+  bool is_change_over();
+  std::string describe_replicas();
+
+  const bool is_beyond_budget_;
+  const MemoizationScope memoization_;
+  Cluster world_;
+  std::unique_ptr<Oracles> oracles_;
+  std::optional<Violation> found_;
+};
+
+RunResult run(const Plan& plan, const std::function<void(Cluster&)>& prepare = nullptr);
+
+}  // namespace breakwater::sim

@@ -1,0 +1,130 @@
+#include "node/chain_service.hpp"
+
+#include "net/codec/transfer.hpp"
+#include "replica/reconfig/codec/codec.hpp"
+
+namespace breakwater {
+
+bool ChainService::take(const FromClient& from, ByteView frame) {
+  if (is_chain_frame(frame)) {
+    const auto body = decode_chain_frame(frame);
+    body ? take(from, *body) : refuse(body.error());
+  } else if (is_transfer_frame(frame)) {
+    take_state_request(from, frame);
+  } else if (from.client > kLastClient) {
+    refuse(RejectReason::not_permitted);
+  } else if (parts_.reconfigurator.member_role() == MemberRole::leaves) {
+    const Chain& chain = parts_.reconfigurator.chain();
+    take(from, ChainRequest{chain.entry_with_key(parts_.host.address()->transport_key)->name});
+  } else {
+    return false;
+  }
+  return true;
+}
+
+void ChainService::take_state_request(const FromClient& from, ByteView frame) {
+  const auto message = decode_transfer_frame(frame);
+  if (!message) return refuse(message.error());
+  const auto* const request = dynamic_cast<const StateRequest*>(message->get());
+  if (request == nullptr) return refuse(RejectReason::unexpected_message);
+  if (!request->wants.empty()) count_newcomer_request(from.client);
+  take_from_learner(from, [&](ReplicaId as) {
+    auto renamed = std::make_shared<StateRequest>(as, request->id, request->checkpoint, request->part, request->wants);
+    renamed->window = request->window;
+    return renamed;
+  });
+}
+
+void ChainService::take(const FromClient& from, const ChainMessage::Body& body) {
+  if (const auto* request = std::get_if<CatchUpRequest>(&body)) {
+    if (request->window > 0 && request->after.plus(kUsualLagSlots) < parts_.reconfigurator.replica().executed())
+      count_newcomer_request(from.client);
+    return take_from_learner(from, [&](ReplicaId as) { return std::make_shared<ChainMessage>(as, body); });
+  }
+  ChainMessage::Body answer;
+  if (const auto* about_chain = std::get_if<ChainRequest>(&body)) {
+    answer = parts_.reconfigurator.answer(*about_chain);
+  } else if (const auto* question = std::get_if<GroupQuery>(&body); question != nullptr && from.client <= kLastClient) {
+    const bool is_operator = parts_.host.has_role(from.client, ClientRole::operator_role);
+    GroupReport report = parts_.reconfigurator.answer(is_operator ? *question : GroupQuery{question->with_clients});
+    if (is_operator && question->with_next_keys) note_refused_keys(report);
+    report.catch_up_requests = catch_up_requests_;
+    answer = std::move(report);
+  } else {
+    return refuse(RejectReason::not_permitted);
+  }
+  parts_.host.message_sender().answer_query(from.route, encode_chain_frame(answer));
+}
+
+// The log shows every client's bookings, and learners share the budget of peers. So writers may not follow it.
+void ChainService::take_from_learner(const FromClient& from, const std::function<MessagePtr(ReplicaId as)>& message) {
+  if (!is_learner_only(from.client) && !parts_.host.has_role(from.client, ClientRole::reader) &&
+      !parts_.host.has_role(from.client, ClientRole::operator_role))
+    return refuse(RejectReason::not_permitted);
+  const ReplicaId as = parts_.host.message_sender().learner_at(from);
+  Replica& replica = parts_.reconfigurator.replica();
+  const auto admitted = replica.admit(message(as));
+  if (!admitted) return refuse(admitted.error());
+  replica.step(ChannelAuthenticator().authenticate(*admitted, as));
+}
+
+// A newcomer learns its address from the plan, at the end of the log. Until then only its donors can tell that it
+// works.
+void ChainService::count_newcomer_request(ClientId learner) {
+  if (learner >= kFirstNewcomer && learner < kFirstNewcomer.plus(Quorums::kIdLimit))
+    ++catch_up_requests_[ReplicaId(learner.value - kFirstNewcomer.value)];
+}
+
+// An operator asks many times for one change.
+void ChainService::note_refused_keys(const GroupReport& report) {
+  const std::string why = report.next_keys ? "" : report.why_not_ready;
+  if (std::exchange(why_no_keys_, why) != why && !why.empty())
+    parts_.log.warn("it gives no keys for the next configuration: {}", why);
+}
+
+void ChainService::refuse(RejectReason reason) { parts_.reconfigurator.replica().count_rejected(reason); }
+
+void ChainService::tick() {
+  constexpr std::chrono::milliseconds kSaveInterval{250};
+  const Clock::time_point now = parts_.clocks.steady();
+  if (now >= next_save_) {
+    next_save_ = now + kSaveInterval;
+    save();
+  }
+  run_discovery(now);
+}
+
+void ChainService::run_discovery(Clock::time_point now) {
+  Reconfigurator& reconfigurator = parts_.reconfigurator;
+  const std::size_t reached =
+      parts_.host.transport().open_links() + (reconfigurator.member_role() == MemberRole::votes ? 1 : 0);
+  // A liar may have given its end vote to only one member, which has used it to reconfigure.
+  const bool waits_at_reconfiguration =
+      reconfigurator.member_role() == MemberRole::votes && reconfigurator.replica().group().end();
+  if (reached >= parts_.host.latest().quorums().live_quorum() && !waits_at_reconfiguration) reset_discovery();
+  if (!any_discovery_ && now - reached_quorum_at_ >= Discovery::kAfter) {
+    any_discovery_.emplace(reconfigurator.chain(), Discovery::Asks::anybody, parts_.cluster.limits);
+  }
+  if (!member_discovery_ && reconfigurator.member_role() == MemberRole::leaves) {
+    member_discovery_.emplace(reconfigurator.chain(), Discovery::Asks::members, parts_.cluster.limits);
+  }
+  if (any_discovery_)
+    any_discovery_->poll(now, {}, [&](ReplicaId, const ChainResponse& answer) { reconfigurator.take(answer); });
+  if (member_discovery_)
+    member_discovery_->poll(now, {},
+                            [&](ReplicaId from, const ChainResponse& answer) { reconfigurator.take(answer, from); });
+}
+
+void ChainService::save() {
+  const Chain& chain = parts_.reconfigurator.chain();
+  const std::pair known(chain.reconfigurations().size(), parts_.reconfigurator.replica().group().changes());
+  if (saved_ == known) return;
+
+  constexpr std::chrono::seconds kLockTimeout{0};  // votes must not wait for another writer of the file
+  const auto saved = update_cluster_config(parts_.cluster_file, chain, parts_.host.clients(), kLockTimeout);
+  if (!saved && saved.error().is_transient) return;
+  saved_ = known;
+  if (!saved) parts_.log.warn("{}; this replica goes on, because its store holds the chain", saved.error().message);
+}
+
+}  // namespace breakwater

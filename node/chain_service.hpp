@@ -1,0 +1,46 @@
+// Serves the chain of configurations in a replica process. It answers queries, looks for reconfigurations that the
+// replica has missed, and keeps cluster.toml up to date.
+#pragma once
+
+#include "node/node_parts.hpp"
+#include "replica/reconfig/discovery/discovery.hpp"
+
+namespace breakwater {
+
+// One thread. The parts must outlive it.
+class ChainService {
+ public:
+  explicit ChainService(const NodeParts& parts) : parts_(parts) {}
+
+  // Handles a frame from the client port if it is about the chain, or from a learner or an anonymous peer. Otherwise it
+  // returns false. A replica that has left takes every frame, and answers it with the reconfigurations.
+  bool take(const FromClient& from, ByteView frame);
+  void tick();
+  // Call it when the member's role changes.
+  void reset_discovery() {
+    any_discovery_.reset();
+    member_discovery_.reset();
+    reached_quorum_at_ = parts_.clocks.steady();
+  }
+  // Writes what cluster.toml lacks. A failure is logged.
+  void save();
+
+ private:
+  using Clock = std::chrono::steady_clock;
+  void take(const FromClient& from, const ChainMessage::Body& body);
+  void take_state_request(const FromClient& from, ByteView frame);
+  void take_from_learner(const FromClient& from, const std::function<MessagePtr(ReplicaId as)>& message);
+  void count_newcomer_request(ClientId learner);
+  void note_refused_keys(const GroupReport& report);
+  void refuse(RejectReason reason);
+  void run_discovery(Clock::time_point now);
+
+  const NodeParts& parts_;
+  std::map<ReplicaId, std::uint64_t> catch_up_requests_;  // see GroupReport
+  std::string why_no_keys_;                               // as last logged
+  std::optional<Discovery> any_discovery_, member_discovery_;
+  Clock::time_point reached_quorum_at_ = parts_.clocks.steady(), next_save_;
+  std::pair<std::size_t, std::uint64_t> saved_{};  // the reconfigurations, and the changes of the state
+};
+
+}  // namespace breakwater

@@ -1,0 +1,55 @@
+// node/events/ records what replicas do, in one format for live groups and the simulator
+// (docs/dashboard.md). Nothing in the protocol depends on it. This file: one event, and its line of JSON.
+#pragma once
+
+#include <expected>
+#include <map>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "core/ids.hpp"
+
+namespace breakwater::events {
+
+using Numbers = std::vector<std::uint64_t>;
+using Texts = std::vector<std::string>;
+using Value = std::variant<std::uint64_t, std::string, Numbers, Texts>;
+
+struct Event {
+  static constexpr std::size_t kMaxBytes = 32 * 1024;  // of a line
+
+  std::string type;                  // a row of the table in event.cpp
+  std::uint64_t ms = 0;              // since 1970
+  std::optional<ReplicaId> replica;  // the replica that it is about; absent if it is about the group
+  std::map<std::string, Value> fields = {};
+
+  // The caller guarantees that the type has this field.
+  std::uint64_t number(const std::string& name) const { return std::get<std::uint64_t>(fields.at(name)); }
+  const std::string& text(const std::string& name) const { return std::get<std::string>(fields.at(name)); }
+};
+
+// True if a replica may emit such an event about itself. Only a watcher emits the other types.
+bool is_emitted_by_replica(const Event& event);
+// True if the event still matters when many others have come after it.
+bool is_notable(const Event& event);
+
+// One line of ASCII, without the newline. `n` is the event's place in its stream.
+std::string line_of(const Event& event, std::uint64_t n);
+
+struct NumberedEvent {
+  std::uint64_t n;
+  Event event;
+};
+// Reads a hostile line. The event has exactly the fields of its type. The error is a few words.
+std::expected<NumberedEvent, std::string> read_event(std::string_view line);
+
+template <class Ids>
+Numbers numbers_of(const Ids& ids) {
+  Numbers numbers;
+  for (const ReplicaId id : ids) numbers.push_back(id.value);
+  return numbers;
+}
+
+}  // namespace breakwater::events

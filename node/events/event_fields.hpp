@@ -1,0 +1,42 @@
+// Turns batches, results and configurations into the fields of events.
+#pragma once
+
+#include <span>
+
+#include "booking/booking_machine.hpp"
+#include "core/sessions/call.hpp"
+#include "node/events/event.hpp"
+#include "replica/application.hpp"
+#include "replica/reconfig/chain.hpp"
+
+namespace breakwater::events {
+
+inline constexpr std::size_t kMaxSuitesShown = 120;
+
+// Returns nothing if the command names no booking.
+std::optional<booking::BookingId> booking_of(const booking::Command& command);
+
+// The number of commands, and the first few in words. The header of a call is not a command. `batch` may be null.
+std::map<std::string, Value> fields_of(const BatchPtr& batch);
+
+// A booking command of a new request, and what happened to it in this slot.
+struct BookingOutcome {
+  booking::Command command;
+  CallStatus status;
+  std::optional<booking::Result> result;  // only if the command has just run
+};
+// Calls `visit` with each of them, until it returns false.
+void for_each_outcome(std::span<const Application::Answer> answers,
+                      const std::function<bool(const BookingOutcome&)>& visit);
+// One sentence, without its full stop.
+std::string describe_outcome(const BookingOutcome& outcome);
+
+// The fields of `suites`, for the first suites of a voyage. An unknown name stands for the voyage that was opened last.
+// Returns nothing if there is no voyage.
+std::optional<std::map<std::string, Value>> suites_of(const booking::BookingMachine& machine, const std::string& voyage,
+                                                      AgreedTime now);
+
+// Without `has_real_keys`, the event has no keys, and nobody can check the signatures.
+Event group_event(const ChainEntry& chain_entry, std::uint64_t ms, bool has_real_keys = true);
+
+}  // namespace breakwater::events

@@ -1,0 +1,100 @@
+// Emits what happens to the messages of one replica, for the slots and view changes that are traced.
+#pragma once
+
+#include <deque>
+#include <functional>
+
+#include "lab/adversary/replica_faults.hpp"
+#include "lab/adversary/tracing.hpp"
+#include "node/events/event.hpp"
+
+namespace breakwater::events {
+
+// What one message diagram shows.
+struct Topic {
+  enum class Kind : std::uint8_t { slot, view_change } kind;
+  std::uint64_t number;  // of the slot, or of the view that is to begin
+  auto operator<=>(const Topic&) const = default;
+};
+
+// Where a lie is shown. Of two statements in conflict, pass the second.
+Topic topic_of(const Statement& lie);
+
+// Such as "dropped by rule 2"; empty if no rule has acted.
+std::string fault_in_words(const adversary::Delivery& delivery);
+
+// What the message's engine says about it.
+MessageTrace trace_of(const Message& message);
+
+// Equal events are emitted once, so retransmissions add none. Messages without a slot or view change, such as
+// heartbeats, give none. Its memory, and the events of each topic and peer, are bounded. One thread.
+class MessageTracer {
+ public:
+  using Clock = std::function<std::uint64_t()>;  // milliseconds since 1970
+  using Sink = std::function<void(const Event&)>;
+
+  MessageTracer(ReplicaId self, bool traces_all, Clock clock, Sink emit)
+      : self_(self), traces_all_(traces_all), clock_(std::move(clock)), emit_(std::move(emit)) {}
+
+  // Also emits the latest events of this topic that came before the call.
+  void trace(Topic topic);
+  void clear();
+  // Called when a topic begins to be traced, whatever the cause. It may be empty.
+  std::function<void(Topic)> on_trace;
+
+  void sent(ReplicaId to, const Message& message, const adversary::Delivery& delivery);
+  // Call it after sent(), unless a rule dropped the message.
+  void lost(ReplicaId to, const Message& message, const std::string& why);
+  // `refusal` is the verdict of the cheap checks.
+  void arrived(ReplicaId from, const Message& message, std::optional<RejectReason> refusal);
+  // The authenticator or the engine has rejected a message that had arrived.
+  void refused(const Message& message, RejectReason reason);
+  void executed(const Committed& slot);
+
+ private:
+  enum class Type : std::uint8_t { sent, lost, arrived, not_admitted, refused, quorum };
+  // What only faults and view changes have.
+  struct Extra {
+    std::string lie = {}, fault = {}, signers = {};
+    std::vector<std::pair<SequenceNumber, Digest>> carried = {};
+  };
+  // An event that is not formatted yet. Most are never emitted, so in the normal case it allocates nothing. Each
+  // string_view refers to a string literal.
+  struct Record {
+    Type type;
+    ReplicaId peer;
+    std::string_view why = {};
+    std::shared_ptr<const Extra> extra = nullptr;
+    std::string_view kind = {}, detail = {};
+    ReplicaId author = {};
+    std::uint64_t ms = 0, view = 0;
+    Topic topic = {};
+    std::optional<Digest> digest = {};
+
+    bool is_lie() const { return extra != nullptr && !extra->lie.empty(); }
+  };
+  struct EmittedOfPeer {
+    std::map<std::size_t, bool> is_repeated;  // by the hash of the event
+    std::size_t count = 0;
+  };
+  using Emitted = std::map<ReplicaId, EmittedOfPeer>;
+
+  void add(Record record, const Message& message);
+  void add(Record record);
+  void add_quorum(std::string_view kind, const Record& cause);
+  void trace_unsampled(Topic topic);
+  bool is_news(const Record& record, const Extra& extra, EmittedOfPeer& emitted) const;
+  void emit(const Record& record, Emitted& emitted) const;
+
+  const ReplicaId self_;
+  const bool traces_all_;
+  Clock clock_;
+  Sink emit_;
+  std::map<Topic, Emitted> traced_;
+  std::deque<Topic> traced_order_;
+  std::deque<Record> untraced_;  // the latest
+  std::optional<std::uint64_t> led_view_, lie_traced_at_;
+  std::uint64_t second_ = 0, traced_in_second_ = 0;  // limits trace_unsampled()
+};
+
+}  // namespace breakwater::events

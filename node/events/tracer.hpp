@@ -1,0 +1,83 @@
+// Emits the events of one replica. A replica reports only on itself, so a liar cannot invent the votes of others.
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <set>
+
+#include "node/events/client_tracer.hpp"
+#include "node/events/event_fields.hpp"
+#include "node/events/message_tracer.hpp"
+#include "replica/replica.hpp"
+
+namespace breakwater::events {
+
+// Its memory is bounded. One thread.
+class Tracer final : public ReplicaObserver {
+ public:
+  // A live replica traces the first slot of each second of agreed time. So all replicas choose the same slots without
+  // a message, and the cost does not grow with the load. It also traces view changes, and slots with a lie.
+  enum class Slots : std::uint8_t { one_a_second, all };
+  using Clock = MessageTracer::Clock;
+  using Sink = MessageTracer::Sink;
+
+  Tracer(ReplicaId self, Slots slots, Clock clock, Sink emit);
+  Tracer(const Tracer&) = delete;
+  Tracer& operator=(const Tracer&) = delete;
+
+  void on_arrival(ReplicaId from, const Message& message, std::optional<RejectReason> refusal) override;
+  void on_refusal(const Message& message, RejectReason reason) override { messages_.refused(message, reason); }
+  void on_evidence(const EvidenceFound& found) override { convicted(found.bytes); }
+  void on_execute(const Committed& slot, const Answers& answers) override;
+
+  // Views count from 0 again, and a slot after the reconfiguration may be proposed anew.
+  void begin_configuration(SequenceNumber executed);
+  void sent(const Message& message);
+  // Call sent() first, and then tell this what happens to each copy.
+  MessageTracer& messages() { return messages_; }
+  // Null unless all slots are traced.
+  ClientTracer* clients() { return slots_ == Slots::all ? &clients_ : nullptr; }
+  void observe(const EngineStatus& status);
+  // Emits the evidence and the proposals in it that this replica received, once for each configuration, liar and kind.
+  void convicted(ByteView evidence);
+  // The voyage of the last booking that it emitted; empty if there was none.
+  const std::string& voyage() const { return voyage_; }
+
+ private:
+  struct ReceivedProposal {
+    std::uint64_t ms;
+    Digest digest;
+    std::weak_ptr<const Batch> batch;
+  };
+
+  void note_proposals(const Message& message, bool is_own);
+  void sample_slot(SequenceNumber slot, ViewNumber view, const BatchPtr& batch);
+  void trace_slot(SequenceNumber slot);
+  void when_traced(SequenceNumber slot, std::function<void()> emit_event);
+  bool mark_emitted(SequenceNumber slot, std::string what);
+  void proposed(SequenceNumber slot, ViewNumber view, const Digest& digest, const BatchPtr& batch);
+  void voted(SequenceNumber slot, ViewNumber view, const std::string& phase, const std::string& digest);
+  void decided(SequenceNumber slot);
+  void emit_execution(const Committed& slot, std::span<const Application::Answer> answers, bool with_bookings);
+  void emit_outcome(SequenceNumber slot, const booking::Command& command, const booking::Result& result);
+  void emit(const std::string& type, std::map<std::string, Value> fields) const;
+
+  const ReplicaId self_;
+  const Slots slots_;
+  Clock clock_;
+  Sink emit_;
+  MessageTracer messages_;
+  ClientTracer clients_;
+  std::map<SequenceNumber, std::set<std::string>> traced_;  // with their events, so that none is emitted twice
+  std::deque<std::pair<SequenceNumber, std::function<void()>>> deferred_;  // the latest events of other slots
+  std::pair<ViewNumber, SequenceNumber> newest_;                           // proposal
+  SequenceNumber executed_;
+  std::uint64_t second_ = 0, chosen_at_ = 0;
+  std::deque<ReceivedProposal> received_;  // the latest
+  bool sees_batches_ = true;               // in proposals; if not, it samples a slot when it executes it
+  std::optional<ViewNumber> view_;
+  std::set<std::tuple<Digest, ReplicaId, std::string_view>> convictions_;  // configuration, liar, kind
+  std::string voyage_;
+};
+
+}  // namespace breakwater::events

@@ -1,0 +1,59 @@
+// What a replica process builds around its engine for one configuration: signer, authenticator and codec.
+#pragma once
+
+#include "crypto/unsigned.hpp"
+#include "node/verification/signature_check.hpp"
+#include "sdk/config/cluster_config.hpp"
+
+namespace breakwater {
+
+// It signs and checks what the engine's descriptor asks for, unless the cluster's BenchSettings say otherwise. One
+// thread.
+class HostedEngine {
+ public:
+  // `roster` must outlive it. For `trusts_store`, see EngineContext.
+  HostedEngine(const ClusterConfig& cluster, const ChainEntry& chain_entry, ReplicaId self, const Seed& seed,
+               const Roster& roster, bool trusts_store = false);
+
+  const EngineDescriptor& descriptor() const { return descriptor_; }
+  EngineFactory& factory() { return *factory_; }
+  const GateAuthenticator& authenticator() const { return *authenticator_; }
+  // Returns the signer for replies to clients, or null if replies are not signed.
+  Signer* reply_signer() { return descriptor_.signs ? &signer_ : nullptr; }
+  // Returns the check of an archived slot's certificate, for learners. Empty if the engine's slots have none.
+  std::function<bool(ByteView record)> slot_checker() const;
+
+  bool verifies_requests() const { return verifies_requests_; }
+  // Returns the verification that the authenticator needs for this request. Returns nothing if it needs none, because
+  // requests are not signed or the key is unknown.
+  std::optional<SignatureCheck> check_for(const Request& request) const;
+  // Authenticates the request, without repeating a check that has run. `check` is what check_for() returned for this
+  // request, in this configuration or an earlier one.
+  std::expected<Verified<RequestPtr>, RejectReason> authenticate(RequestPtr request,
+                                                                 const std::optional<SignatureCheck>& check);
+
+  // Frames between replicas. The caller guarantees that `message` is one of this engine's, of state transfer, or about
+  // the chain. `from` is the channel's sender.
+  Bytes encode(const Message& message) const;
+  std::expected<MessagePtr, RejectReason> decode(ByteView frame, ReplicaId from = {}) const;
+
+  std::uint64_t signatures_made() const { return ed25519_signer_.signatures(); }
+  std::uint64_t signatures_verified() const { return ed25519_checker_.verifications() + verified_by_workers_; }
+
+ private:
+  const Configuration configuration_;
+  const EngineDescriptor& descriptor_ = configuration_.descriptor();
+  const Roster& roster_;
+  const bool verifies_requests_;
+  std::uint64_t verified_by_workers_ = 0;
+  Ed25519Signer ed25519_signer_;
+  Ed25519Checker ed25519_checker_;
+  CachingSigner caching_signer_{ed25519_signer_, ed25519_checker_};
+  PlaceholderSigner placeholder_{ed25519_signer_.identity()};
+  Signer& signer_;
+  WaivingChecker waiving_checker_;
+  const std::unique_ptr<EngineFactory> factory_;
+  std::unique_ptr<GateAuthenticator> authenticator_;
+};
+
+}  // namespace breakwater

@@ -1,0 +1,110 @@
+// The parts of a replica process that change with its configuration: the engine and the connections.
+#pragma once
+
+#include <spdlog/logger.h>
+
+#include "lab/injection/injected_faults.hpp"
+#include "node/host/client_routes.hpp"
+#include "node/host/net_sender.hpp"
+#include "replica/reconfig/membership/reconfigurator.hpp"
+
+namespace breakwater {
+
+// The transport knows learners that are not clients by these ids, plus the id of their replica.
+inline constexpr ClientId kFirstLateMember{0xFFFF'0000}, kFirstNewcomer{kFirstLateMember.value + 256};
+inline bool is_learner_only(ClientId id) { return id >= kFirstLateMember && id != kAnonymousClient; }
+
+// One thread. `cluster` and `log` must outlive it.
+class ProcessHost final : public ReplicaHost {
+ public:
+  struct Options {
+    ReplicaId self;
+    std::optional<std::string> byzantine;  // a strategy; it is played in each configuration whose engine knows it
+    std::uint32_t latest_protocol_version;
+    std::filesystem::path data_dir;
+    const Store& store;  // the replica's; it must outlive this object
+    Clocks clocks;
+    bool is_controlled = false;  // see ReplicaOptions
+    std::string listen = {};     // likewise
+  };
+  ProcessHost(const ClusterConfig& cluster, Options options, spdlog::logger& log);
+
+  std::expected<EngineParts, std::string> make_parts(const Assignment& assignment) override;
+  std::uint32_t latest_protocol_version() const override { return options_.latest_protocol_version; }
+  std::string refusal_to_host(const Member& self, const Configuration& next) const override;
+
+  // Admits the clients and newcomers that the state names. A newcomer learns its own address here. Cheap if nothing
+  // has changed. The error is one line.
+  std::expected<void, std::string> admit(const GroupState& group);
+  // Set if the connections could not be made, for a cause that may pass. A running replica goes on meanwhile, and
+  // calls retry_connecting() now and then.
+  const std::optional<TransportError>& transport_error() const { return transport_error_; }
+  void retry_connecting() {
+    if (transport_error_) static_cast<void>(connect({}));
+  }
+  // As the state and cluster.toml know them together.
+  const Clients& clients() const { return clients_; }
+  bool has_role(ClientId id, ClientRole role) const;
+
+  // These are valid after the first make_parts(). The engine and the settings change with each one.
+  HostedEngine& engine() { return *engine_; }
+  const Configuration& latest() const { return latest_.configuration; }
+  ReplicaTransport& transport() { return *transport_; }
+  NetSender& message_sender() { return sender_; }
+  ClientRoutes& routes() { return routes_; }
+  LinkFaults& links() { return links_; }
+  const std::optional<Member>& address() const { return address_; }
+  // Where this process listens if the others reach it at `host`; `*` for every interface.
+  std::string listen_host(const std::string& host) const;
+
+  // The sender for the replica. Only with fault injection is it a wrapper around message_sender().
+  MessageSender& replica_sender() { return byzantine_sender_ ? *byzantine_sender_ : sender_; }
+  // The caller guarantees that the cluster allows fault injection. A refused request changes nothing, and neither does
+  // a repeated one.
+  std::expected<void, RejectReason> set_faults(const SetFaults& faults);
+  std::string byzantine() const { return faults_ && faults_->strategy() ? faults_->strategy()->text : ""; }
+  // True once the replica was told to lie in this configuration, by a strategy or a scenario. It outlasts a restart.
+  bool was_byzantine() const { return was_byzantine_; }
+  InjectedFaults injected_faults() const;
+  adversary::ReplicaFaults* faults() { return faults_.get(); }  // null without fault injection
+
+  // Called once the engine and the connections are those of the next configuration.
+  std::function<void()> on_reconfigure;
+
+ private:
+  ReplicaTransportConfig transport_config() const;
+  std::map<ClientId, TransportPublicKey> admitted() const;
+  std::expected<void, std::string> connect(ByteView final_frame);
+  void apply_strategy();
+  bool update_mark(std::string_view name, bool applies_now);
+  void announce(const Assignment& assignment, std::optional<MemberRole> before, bool has_reconfigured) const;
+
+  const ClusterConfig& cluster_;
+  const Options options_;
+  spdlog::logger& log_;
+  const Roster group_;  // all rosters of this process share its later keys
+  Clients clients_;
+  std::optional<std::uint64_t> changes_;  // of the state, when it was last admitted
+  std::map<ReplicaId, Member> newcomers_;
+
+  ChainEntry latest_;
+  std::vector<Member> leavers_;
+  std::optional<MemberRole> member_role_;
+  TransportKeyPair keys_;
+  std::optional<Member> address_;  // where the others reach it
+  std::optional<Roster> roster_;
+  std::unique_ptr<HostedEngine> engine_;
+
+  const std::unique_ptr<adversary::ReplicaFaults> faults_;  // null without fault injection
+  std::string strategy_, scenario_;                         // as they were last set
+  bool was_byzantine_ = false, was_mutant_ = false;
+
+  std::unique_ptr<ReplicaTransport> transport_;
+  std::optional<TransportError> transport_error_;
+  ClientRoutes routes_;
+  LinkFaults links_{random_u64()};
+  NetSender sender_{routes_, links_, faults_.get(), options_.clocks};
+  const std::unique_ptr<MessageSender> byzantine_sender_ = faults_ ? faults_->decorate(sender_) : nullptr;
+};
+
+}  // namespace breakwater

@@ -1,0 +1,35 @@
+// Waits until a condition of the host has passed: a missing address, a port in use, a full disk, a limit of the
+// process.
+#pragma once
+
+#include <spdlog/logger.h>
+
+#include "node/monitoring/health.hpp"
+#include "node/os/clocks.hpp"
+#include "node/os/replica_lock.hpp"
+
+namespace breakwater {
+
+// For a replica that does not run yet. `log` must outlive it.
+class HostWaiter {
+ public:
+  explicit HostWaiter(spdlog::logger& log) : log_(log) {}
+
+  // Waits for a process that is exiting or hangs. Returns false if a replica keeps answering from that directory.
+  bool take(ReplicaLock& lock, const std::filesystem::path& data_dir, const Clocks& clocks);
+
+  // Pauses before the next attempt. Meanwhile the log, systemd and `health` give `cause`, one line with its fix.
+  void pause(const std::string& cause, HealthListener& health);
+
+ private:
+  void announce(const std::string& cause);
+
+  spdlog::logger& log_;
+  std::string announced_;
+};
+
+// Throws std::system_error unless this process can start so many more threads, and open a few files. Without them,
+// ZeroMQ would abort, and a key would seem to be missing.
+void expect_resources(std::size_t threads);
+
+}  // namespace breakwater

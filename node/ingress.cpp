@@ -1,0 +1,250 @@
+// The node's gate: what happens to each frame, from its arrival to the replica.
+#include "node/ingress.hpp"
+
+#include <algorithm>
+
+#include "net/codec/hint.hpp"
+#include "net/codec/transfer.hpp"
+#include "node/node.hpp"
+#include "replica/reconfig/codec/codec.hpp"
+
+namespace breakwater {
+
+namespace {
+
+// What a worker's verification counts as, in the fair order and as waste.
+std::chrono::nanoseconds verification_time() { return std::chrono::nanoseconds(InputWork{.signatures = 1}.price()); }
+
+InputWork work_for_hint(const Hint& hint, std::size_t bytes) {
+  constexpr std::size_t kBytesPerMac = 1000;  // receiving so many takes as long as checking or storing a MAC
+  if (const auto* auths = std::get_if<RelayedAuths>(&hint)) return {.bytes = bytes + kBytesPerMac * auths->size()};
+  return {.bytes = bytes, .answer_bytes = std::holds_alternative<Echo>(hint) ? bytes : 0};
+}
+
+}  // namespace
+
+// Hints skip the fair queue. An echo must not measure a queue, and a request authenticator must arrive before its
+// proposal is checked.
+void Node::on_hint(ReplicaId peer, const Hint& hint) {
+  if (const auto* echo = std::get_if<Echo>(&hint)) return on_echo(peer, *echo);
+  const auto* auths = std::get_if<RelayedAuths>(&hint);
+  if (auths == nullptr) return replica_.count_rejected(RejectReason::unexpected_message);
+  for (const RelayedAuth& auth : *auths) on_relayed_auth(auth);
+}
+
+void Node::on_echo(ReplicaId peer, const Echo& echo) {
+  timing_estimator_.take(peer, echo, parts_.clocks.steady());
+  if (echo.state && quorums_.has(peer)) states_.heard(peer, *echo.state, replica_.executed());
+  SlowDiskDetector& disk = parts_.metrics.disk();
+  if (quorums_.has(peer)) disk.heard(peer, echo.sync_us);
+  if (echo.is_answer) return;
+  const Echo answer{echo.sent, true, states_.latest_root(), disk.last_sync()};
+  parts_.host.message_sender().send_frame(peer, encode_frame(answer));
+}
+
+void Node::on_hint(const FromClient& from, const Hint& hint) {
+  // The transport admits only the connections of the key that the host knows.
+  const auto client = parts_.host.clients().find(from.client);
+  if (client == parts_.host.clients().end()) return;
+  const KeyVersion version = client->second.version;
+
+  if (const auto* echo = std::get_if<Echo>(&hint)) {  // from a client of version 2.0
+    parts_.host.message_sender().send_frame(from.route, encode_frame(Echo{echo->sent, true}));
+  } else if (const auto* auth = std::get_if<DirectAuth>(&hint)) {
+    parts_.host.routes().asked(from.client, auth->request.number, from.route);  // the client may have several processes
+    replica_.add_request_auth(from.client, version, auth->request);
+    if (auth->key) auth_relay_.set_key(from.client, version, session_of(auth->request.number), *auth->key);
+  } else if (parts_.host.latest().protocol_version < kProtocolVersionOfRelease2_1) {
+    replica_.count_rejected(RejectReason::unexpected_message);
+  } else if (!auth_relay_.hold(from.client, std::get<RelayedAuths>(hint))) {
+    replica_.count_rejected(RejectReason::sender_mismatch);
+  }
+}
+
+// Called before the proposal is sent, so that the authenticators arrive first.
+void Node::relay_auths(const Batch& proposed) {
+  for (const auto& [backup, auths] : auth_relay_.take(proposed.keys)) {
+    if (quorums_.has(backup) && backup != parts_.self)
+      parts_.host.message_sender().send_frame(backup, encode_frame(auths));
+  }
+}
+
+void Node::on_relayed_auth(const RelayedAuth& auth) {
+  const auto client = parts_.host.clients().find(auth.client);
+  if (client == parts_.host.clients().end()) return replica_.count_rejected(RejectReason::unknown_client);
+  switch (auth_relay_.check(auth, client->second.version)) {
+    case AuthRelay::Verdict::no_key: return;  // this replica has restarted, or was the primary
+    case AuthRelay::Verdict::bad_mac: return replica_.count_rejected(RejectReason::digest_mismatch);
+    case AuthRelay::Verdict::authentic: break;
+  }
+  replica_.add_request_auth(auth.client, client->second.version, auth.request);
+  if (!auth.must_reply) parts_.host.routes().waive(auth.client, auth.request.number);
+}
+
+void Node::enqueue(const Principal& principal, ByteView frame, ClientRoute route) {
+  const Clock::time_point arrival = parts_.clocks.steady();
+  if (principal.is_replica && quorums_.has(ReplicaId(principal.id))) member_heard_at_ = arrival;
+  const std::int64_t now = nanoseconds(arrival.time_since_epoch());
+  if (!admission_queue_.admits(principal, frame.size(), now)) return;
+  if (const std::optional<Hint> hint = decode_hint_frame(frame)) {
+    if (principal.is_replica) on_hint(ReplicaId(principal.id), *hint);
+    else on_hint(FromClient{ClientId(principal.id), std::move(route)}, *hint);
+    return admission_queue_.drain(principal, work_for_hint(*hint, frame.size()), now);
+  }
+  // The others cannot know that this member has not reached the reconfiguration yet.
+  const bool expects_votes = votes() || parts_.reconfigurator.learner()->subscribes();
+  if (principal.is_replica && !expects_votes && !is_chain_frame(frame) && !is_transfer_frame(frame)) return;
+  admission_queue_.push(principal, {Bytes(frame.begin(), frame.end()), std::move(route)}, frame.size(), now);
+}
+
+void Node::on_flood(const Principal& principal, std::int64_t time_ns) {
+  if (principal == Principal::of(kAnonymousClient)) return;  // the transport limits each such connection
+  const auto seconds = std::chrono::ceil<std::chrono::seconds>(std::chrono::nanoseconds(time_ns));
+  parts_.log.warn("{} {} floods this replica with useless input; it is disconnected for {} s",
+                  principal.is_replica ? "replica" : "client", principal.id, seconds.count());
+  if (principal.is_replica) transport().disconnect(ReplicaId(principal.id), seconds);
+  else transport().disconnect(ClientId(principal.id), seconds);
+}
+
+void Node::on_frame(const Principal& principal, const Input& input) {
+  const std::uint64_t answered = parts_.host.message_sender().answer_bytes();
+  const auto [signatures, was_useful] = principal.is_replica
+                                            ? on_replica_frame(ReplicaId(principal.id), input.frame)
+                                            : on_client_frame({ClientId(principal.id), input.route}, input.frame);
+  account(principal, {input.frame.size(), signatures, parts_.host.message_sender().answer_bytes() - answered},
+          was_useful);
+}
+
+Node::Handled Node::reject(RejectReason reason) {
+  replica_.count_rejected(reason);
+  return {};
+}
+
+Node::Handled Node::on_replica_frame(ReplicaId from, ByteView frame) {
+  last_heard_[from] = parts_.clocks.steady();
+  const std::expected<MessagePtr, RejectReason> message = parts_.host.engine().decode(frame, from);
+  if (!message) return reject(message.error());
+  if (handle_chain_frame(from, **message)) return {};
+  parts_.metrics.note_vote(from, **message);  // the engine admits no vote that comes after the decision
+  const std::expected<MessagePtr, RejectReason> admitted = replica_.admit(*message, from);
+  if (!admitted) return reject(admitted.error());
+  if ((*message)->sender() == from) parts_.metrics.note_proposal(**message);
+  Authenticated checked = parts_.host.engine().authenticator().authenticate(*admitted, from);
+  peer_was_heard_ |= checked.good && (**checked.good)->relayed_client_request() == nullptr;
+  const std::size_t signatures = checked.signatures;
+  return {signatures, replica_.step(std::move(checked))};
+}
+
+bool Node::handle_chain_frame(ReplicaId from, const Message& message) {
+  bool was_useful = false;
+  if (const auto* vote = chain_body<EndVote>(message)) was_useful = parts_.reconfigurator.take(from, *vote);
+  else if (const auto* answer = chain_body<ChainResponse>(message)) was_useful = parts_.reconfigurator.take(*answer);
+  else return false;
+  peer_was_heard_ |= was_useful;
+  account(Principal::of(from), {.signatures = 1}, was_useful);
+  return true;
+}
+
+Node::Handled Node::on_client_frame(const FromClient& from, ByteView frame) {
+  if (chain_service_.take(from, frame)) return {};
+  std::expected<ClientFrame, RejectReason> decoded =
+      decode_client_frame(frame, [&](const RequestHead& request) { return refusal_of(from, request); });
+  if (!decoded) return reject(decoded.error());
+  if (const auto* query = std::get_if<StatusQuery>(&*decoded)) {
+    on_status_query(from, *query);
+    return {};
+  }
+  RequestPtr* const request = std::get_if<RequestPtr>(&*decoded);
+  if (request == nullptr) return reject(RejectReason::not_permitted);
+  return on_request(std::move(*request));
+}
+
+// The client pays for the verification before a worker begins it, so the pool gives no client more than its budget.
+Node::Handled Node::on_request(RequestPtr request) {
+  const bool uses_workers = pool_.threads() > 0 && is_leading(replica_.status().role);
+  if (!uses_workers && pool_.empty()) return {1, submit({std::move(request), std::nullopt})};
+
+  admission_queue_.charge(Principal::of(request->client), verification_time().count());
+  const std::optional<SignatureCheck> check = parts_.host.engine().check_for(*request);
+  pool_.push({std::move(request), check});
+  return {.signatures = 1, .was_useful = true};  // submit_verified() counts the waste
+}
+
+// Returns whether the replica took the request.
+bool Node::submit(VerificationPool::Entry entry) {
+  auto checked = parts_.host.engine().authenticate(std::move(entry.request), entry.check);
+  if (!checked) replica_.count_rejected(checked.error());
+  return checked && replica_.request(std::move(*checked));
+}
+
+// The replica may have changed while a request was in the pool, so it must admit the request again.
+void Node::submit_verified() {
+  for (auto entries = pool_.take(); !entries.empty(); entries = pool_.take()) {
+    for (VerificationPool::Entry& entry : entries) {
+      const Principal client = Principal::of(entry.request->client);
+      const std::uint64_t answered = parts_.host.message_sender().answer_bytes();
+      const bool has_left = parts_.reconfigurator.member_role() == MemberRole::leaves;
+      const std::optional<RejectReason> refusal = has_left ? RejectReason::not_leader : replica_.admit(*entry.request);
+      if (refusal) replica_.count_rejected(*refusal);
+      const bool was_useful = !refusal && submit(std::move(entry));
+
+      if (!was_useful) wasted_ += verification_time();
+      const std::uint64_t answer_bytes = parts_.host.message_sender().answer_bytes() - answered;
+      if (answer_bytes > 0) account(client, {.answer_bytes = answer_bytes}, was_useful);
+      else charge(client, was_useful);
+    }
+  }
+}
+
+void Node::wait_for_pool() {
+  pool_.wait();
+  charged_to_ = parts_.clocks.steady();  // the clients have paid for this time already
+  submit_verified();
+}
+
+std::optional<RejectReason> Node::refusal_of(const FromClient& from, const RequestHead& request) {
+  if (request.client != from.client) return RejectReason::sender_mismatch;
+  // Record the route even if the request is already pending, because the client may have reconnected.
+  parts_.host.routes().asked(from.client, request.number, from.route);
+  if (pool_.holds({request.client, request.number})) return RejectReason::already_pending;
+  return replica_.admit(request);
+}
+
+void Node::send_fresh_status(const FromClient& to) {
+  report_.reset();
+  on_status_query(to, StatusQuery{false});
+}
+
+void Node::on_status_query(const FromClient& from, const StatusQuery& query) {
+  if (query.session) parts_.host.routes().heard(from.client, from.route, *query.session);
+  const bool is_rate_limited = query.with_state_digest && !parts_.host.has_role(from.client, ClientRole::operator_role);
+  StatusReport& report = is_rate_limited ? recent_report_with_digest() : report_of_this_tick(query.with_state_digest);
+  report.last_request =
+      RequestNumber(replica_.application().last_position(from.client, query.session.value_or(kSharedSession)));
+  // Events show bookings, and a writer may not see those of the others.
+  const bool may_watch = parts_.host.has_role(from.client, ClientRole::operator_role) ||
+                         parts_.host.has_role(from.client, ClientRole::reader);
+  report.events = query.events && may_watch ? trace_buffer_.read(*query.events, replica_.executed()) : "";
+  parts_.host.message_sender().answer_query(from.route, encode_frame(report));
+}
+
+// A digest hashes all changed leaves. Clients other than operators get at most 5 % of a replica's time for it.
+StatusReport& Node::recent_report_with_digest() {
+  const Clock::time_point begun = parts_.clocks.steady();
+  if (begun < next_digest_) return digest_report_;
+  digest_report_ = report_of_this_tick(true);
+  next_digest_ = begun + std::min<Clock::duration>(20 * (parts_.clocks.steady() - begun), std::chrono::seconds(1));
+  return digest_report_;
+}
+
+StatusReport& Node::report_of_this_tick(bool with_state_digest) {
+  if (report_ && (!with_state_digest || report_->state_digest != Digest{})) return *report_;
+  report_ = make_status_report(parts_, with_state_digest);
+  report_->silent_peers = silent_peers();
+  states_.report(*report_);
+  report_->first_event = trace_buffer_.first();
+  report_->quorum_round_trip_us = timing_estimator_.round_trip_us();
+  return *report_;
+}
+
+}  // namespace breakwater

@@ -1,0 +1,42 @@
+// What a replica says about itself on its own host: to `breakwater health`, which needs no key, and to systemd.
+#pragma once
+
+#include <sys/types.h>
+
+#include <chrono>
+#include <filesystem>
+
+#include "net/codec/client.hpp"
+#include "node/os/unix_address.hpp"
+#include "store/files/file_descriptor.hpp"
+
+namespace breakwater {
+
+// Describes the replica in one line. admin/health/diagnosis.hpp judges it.
+std::string describe_replica(const StatusReport& report);
+
+// Any user of the host may ask, so the report holds no events and no figures of the load. The event loop answers, so a
+// replica that hangs is silent. One thread. Only the holder of the directory's lock may have one.
+class HealthListener {
+ public:
+  explicit HealthListener(const std::filesystem::path& data_dir);
+  // Answers a few waiting connections, even if the process has no free descriptor. It never blocks, and reads nothing.
+  void answer(const StatusReport& report);
+
+ private:
+  void listen();
+
+  const UnixAddress address_;
+  const FileDescriptor listener_;
+  std::optional<FileDescriptor> spare_;
+  bool is_listening_ = false;
+};
+
+// Asks the replica of that directory. Returns nothing if it has not answered in time, or is in another network
+// namespace.
+std::optional<StatusReport> ask_health(const std::filesystem::path& data_dir, std::chrono::milliseconds timeout);
+
+// Returns the process that would answer, if it is visible from here.
+std::optional<pid_t> health_listener_pid(const std::filesystem::path& data_dir);
+
+}  // namespace breakwater

@@ -1,0 +1,28 @@
+// A replica's log: one line an event, to stderr.
+#pragma once
+
+#include <spdlog/logger.h>
+
+#include <memory>
+#include <variant>
+
+#include "core/ids.hpp"
+
+namespace breakwater {
+
+struct LogSettings;
+
+// Text lines have the form "2026-01-31T12:00:00.123Z [replica 2] info: ...". A JSON line is one object with "time",
+// "level", "replica", "message" and the event's fields. If stderr is systemd's journal, each line tells it its level.
+// Any thread may log. The caller owns it: there is no global logger, so that two replicas of one process never mix.
+std::shared_ptr<spdlog::logger> make_log(ReplicaId self, const LogSettings& settings);
+
+// Like queue_stderr() in node/monitoring/log_queue.hpp, with a notice in the format of that log.
+void queue_log(ReplicaId self, const LogSettings& settings);
+
+// Logs `message`, with fields for programs. Text lines leave the fields out, so the message must be complete.
+using LogField = std::pair<std::string_view, std::variant<std::uint64_t, std::string_view>>;
+void log_event(spdlog::logger& log, spdlog::level::level_enum level, std::string_view event, const std::string& message,
+               std::initializer_list<LogField> fields);
+
+}  // namespace breakwater

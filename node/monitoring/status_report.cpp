@@ -1,0 +1,107 @@
+#include "node/monitoring/status_report.hpp"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <fstream>
+
+#include "breakwater/version.hpp"
+#include "node/monitoring/log_queue.hpp"
+#include "node/monitoring/shared_settings.hpp"
+#include "store/files/system_errors.hpp"
+
+namespace breakwater {
+
+namespace {
+
+// Returns 0 if the system does not report it.
+std::uint64_t resident_bytes() {
+  std::ifstream statm("/proc/self/statm");
+  std::uint64_t total_pages = 0, resident_pages = 0;
+  if (!(statm >> total_pages >> resident_pages)) return 0;
+  return resident_pages * static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE));
+}
+
+void add_counts(StatusReport& report, const ReplicaCounters& replica, const TransportCounters& transport) {
+  report.slots = replica.slots;
+  report.requests = replica.requests;
+  report.commands = replica.commands;
+  report.transactions = replica.transactions;
+  report.bytes_in = transport.bytes_in;
+  report.bytes_out = transport.bytes_out;
+  report.dropped_sends = transport.dropped_sends;
+  report.refused_handshakes = transport.refused_handshakes;
+  for (std::size_t reason = 0; reason < kRejectReasonCount; ++reason) {
+    if (replica.rejected[reason] > 0) report.rejected[static_cast<RejectReason>(reason)] = replica.rejected[reason];
+  }
+  report.debug_counters = {{"records", replica.records},
+                           {"messages_sent", replica.messages_sent},
+                           {"replies", replica.replies},
+                           {"evidence", replica.evidence},
+                           {"frames_in", transport.frames_in},
+                           {"frames_out", transport.frames_out},
+                           {"malformed_frames", transport.malformed_frames},
+                           {"unread_sends", transport.unread_sends},
+                           {"displaced_connections", transport.displaced_connections},
+                           {"early_anonymous_frames", transport.early_anonymous_frames},
+                           {"frames_under_other_rules", transport.frames_with_other_settings},
+                           {"dropped_log_lines", dropped_log_lines()}};
+}
+
+}  // namespace
+
+StatusReport make_brief_report(const NodeParts& parts) {
+  EngineStatus status = parts.reconfigurator.replica().status();
+  StatusReport report;
+  report.replica = parts.self;
+  report.engine = parts.host.latest().engine;
+  report.configuration = parts.host.latest().number;
+  report.role = status.role;
+  report.view = status.view;
+  report.chosen = status.chosen;
+  report.executed = parts.reconfigurator.replica().executed();
+  report.stable_checkpoint = status.stable_checkpoint;
+  report.suspects = {status.suspects.begin(), status.suspects.end()};
+  report.byzantine = parts.host.byzantine();
+  parts.host.injected_faults().add_to(report);
+  report.settled = parts.metrics.settled();
+  if (!FileDescriptor(::fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0)).is_open() && errno == EMFILE)
+    status.wait_for(WaitCause::descriptors,
+                    fmt::format("its host: it can open no connection; {}", fix_for_errno(EMFILE)));
+  else if (const auto& error = parts.host.transport_error())
+    status.wait_for(WaitCause::host, "its host: " + error->message);
+  report.cause = status.cause;
+  report.waiting_for = std::move(status.waiting_for);
+  return report;
+}
+
+StatusReport make_status_report(const NodeParts& parts, bool with_state_digest) {
+  StatusReport report = make_brief_report(parts);
+  Replica& replica = parts.reconfigurator.replica();
+  report.version = version();
+  report.open = replica.status(Detail::full).open_slot;
+  if (with_state_digest) {
+    report.state_digest = replica.state_digest();
+    report.settings.merge(shared_settings(parts.cluster, parts.host.latest()));
+  }
+  report.uptime_s = (parts.clocks.steady() - parts.started) / std::chrono::seconds(1);
+  report.rss_bytes = resident_bytes();
+  report.cut_off = parts.host.links().peers(true);
+  report.slowed = parts.host.links().peers(false);
+  report.clock_ms = parts.clocks.wall_ms();
+  report.agreed_time_ahead_ms = replica.time_ahead_us() / 1000;
+  report.capacity_used_percent = replica.application().capacity_used_percent();
+  report.call_table_used_percent =
+      static_cast<std::uint64_t>(100 * replica.application().call_table_usage(parts.clocks.wall_time()));
+  report.signatures_made = parts.host.engine().signatures_made();
+  report.verifications_done = parts.host.engine().signatures_verified();
+  const ReplicaTransport& transport = parts.host.transport();
+  add_counts(report, replica.counters(), transport.counters());
+  for (const auto& [peer, time] : transport.round_trips()) report.round_trips_us[peer] = time.count();
+  report.with_other_settings = transport.with_other_settings();
+  parts.metrics.report(report);
+  return report;
+}
+
+}  // namespace breakwater

@@ -1,0 +1,14 @@
+// What a replica answers to a status query.
+#pragma once
+
+#include "node/node_parts.hpp"
+
+namespace breakwater {
+
+// Only the replica's role, its progress, its suspects and what it waits for. It is cheap.
+StatusReport make_brief_report(const NodeParts& parts);
+
+// The state digest costs a Merkle update, and is zero unless requested. Call this on the replica's thread.
+StatusReport make_status_report(const NodeParts& parts, bool with_state_digest);
+
+}  // namespace breakwater

@@ -1,0 +1,41 @@
+// The latest events of a live replica, for a gateway that asks for them with the status.
+#pragma once
+
+#include <filesystem>
+#include <fstream>
+
+#include "net/codec/client.hpp"
+#include "node/events/ring_buffer.hpp"
+#include "node/events/tracer.hpp"
+#include "node/os/clocks.hpp"
+
+namespace breakwater {
+
+// One thread. `machine` must outlive it.
+class TraceBuffer {
+ public:
+  static constexpr const char* kFileName = "trace.jsonl";  // in a replica's data directory
+
+  // If `file` exists, the replica traces every slot, and also appends each event to that file.
+  TraceBuffer(ReplicaId self, Clocks clocks, const StateMachine& machine, const std::filesystem::path& file);
+
+  events::Tracer& tracer() { return tracer_; }
+  // The number of the first event. It comes from the clock, so the numbers go on after a restart.
+  std::uint64_t first() const { return first_; }
+  // Returns lines of events. `executed` is the slot that the machine has reached.
+  std::string read(const EventQuery& question, SequenceNumber executed) const;
+
+ private:
+  void add(const events::Event& event);
+
+  const ReplicaId self_;
+  Clocks clocks_;
+  const booking::BookingMachine* bookings_;  // null for another service
+  const std::uint64_t first_;
+  std::uint64_t last_ = first_ - 1;
+  events::RingBuffer ring_;
+  std::ofstream file_;
+  events::Tracer tracer_;
+};
+
+}  // namespace breakwater

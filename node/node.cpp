@@ -1,0 +1,399 @@
+#include "node/node.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "core/text/printable.hpp"
+#include "node/host/store_identity.hpp"
+#include "node/monitoring/systemd.hpp"
+#include "node/old_copy.hpp"
+#include "node/os/cores.hpp"
+#include "sdk/config/suggested_commands.hpp"
+
+namespace breakwater {
+
+namespace {
+
+// A tick this late means that the process was paused (suspended, or a slow disk). Handle the queued input first, or the
+// timers would wrongly conclude that the peers were silent. This work is bounded, so that a flood cannot stop time.
+constexpr int kPauseTicks = 20;
+constexpr std::uint32_t kMaxDrainRounds = 64;
+
+constexpr std::size_t kMaxFramesAtOnce = 128;  // read from each socket before any is served
+// A round ends with a synced transaction, so a busy replica needs long rounds. But a flood must not make every vote
+// wait that long.
+constexpr auto kMaxRoundTime = std::chrono::milliseconds(20), kMaxWastedTime = std::chrono::milliseconds(1);
+
+// Replicas of a PBFT group say something every second.
+constexpr auto kSilenceTimeout = std::chrono::seconds(3);
+// Under any engine and settings, members send each other echoes in turn.
+constexpr auto kIsolationTimeout = std::chrono::seconds(5);
+
+// A leader that is told to stop leads on for a moment. If the whole group is stopping, it then needs no successor.
+constexpr auto kHandOverDelay = std::chrono::milliseconds(50), kHandOverTimeout = std::chrono::milliseconds(450);
+constexpr int kRoundTripsOfHandOver = 4;
+
+constexpr auto kHealthCheckInterval = std::chrono::milliseconds(100);
+
+}  // namespace
+
+Node::Node(NodeParts parts)
+    : parts_(std::move(parts)),
+      replica_(parts_.reconfigurator.replica()),
+      chain_service_(parts_),
+      events_(parts_.log),
+      trace_buffer_(parts_.self, parts_.clocks, parts_.machine,
+                    parts_.cluster.fault_injection ? parts_.data_dir() / TraceBuffer::kFileName : "") {
+  parts_.host.on_reconfigure = [this] {
+    // An id may belong to other keys now.
+    for (ReplicaId id; id.value < kMaxReplicas; id = id.next()) admission_queue_.forget(Principal::of(id));
+    enter_configuration();
+  };
+  admission_queue_.on_drop = [this](RejectReason reason) { replica_.count_rejected(reason); };
+  admission_queue_.on_flood = std::bind_front(&Node::on_flood, this);
+  parts_.host.message_sender().on_send = [this](const Message& message) {
+    if (const BatchPtr batch = message.proposed_batch()) relay_auths(*batch);
+    parts_.metrics.note_proposal(message);
+    trace_buffer_.tracer().sent(message);
+  };
+  parts_.host.message_sender().on_transmit = [this](ReplicaId to, const Message& message, const auto& delivery) {
+    events::MessageTracer& tracer = trace_buffer_.tracer().messages();
+    tracer.sent(to, message, delivery);
+    if (delivery.copies > 0 && parts_.host.links().is_cut(to)) tracer.lost(to, message, "the link is cut");
+  };
+  if (events::ClientTracer* const tracer = client_tracer())
+    parts_.host.message_sender().on_reply = std::bind_front(&events::ClientTracer::reply, tracer);
+  enter_configuration();
+  replica_.add_observer(*this);
+  replica_.add_observer(trace_buffer_.tracer());
+  // Damaged evidence gives no event. The check of the store has reported it.
+  std::ignore = parts_.store.scan(Table::evidence, {}, [this](ByteView, ByteView evidence) {
+    trace_buffer_.tracer().convicted(evidence);
+    return true;
+  });
+}
+
+void Node::enter_configuration() {
+  const ProtocolSettings& protocol = parts_.host.latest().protocol;
+  quorums_ = parts_.host.latest().quorums();
+  tick_length_ = std::chrono::milliseconds(protocol.tick_ms);
+  configuration_since_ = parts_.clocks.steady();
+  last_heard_.clear();
+  report_.reset();
+  chain_service_.reset_discovery();
+  std::vector<ReplicaId> peers;
+  std::ranges::remove_copy(quorums_.ids(), std::back_inserter(peers), parts_.self);
+  timing_estimator_ = TimingEstimator(quorums_, peers);
+  parts_.metrics.disk() = SlowDiskDetector(quorums_.quorum);
+  parts_.metrics.begin_configuration(std::move(peers), replica_.executed());
+  trace_buffer_.tracer().begin_configuration(replica_.executed());
+  states_.begin_configuration(parts_.reconfigurator.chain().latest(), parts_.store);
+  resize_pool();
+}
+
+void Node::resize_pool() {
+  const bool verifies = parts_.host.engine().verifies_requests();
+  const std::uint32_t setting = parts_.host.latest().protocol.verify_threads;
+  const std::size_t wanted = verifies ? verification_threads(setting, usable_cores()) : 0;
+  if (wanted == pool_.threads()) return;
+
+  pool_.resize(wanted);
+  parts_.log.info("worker threads that verify requests: {}", pool_.threads());
+  if (pool_.threads() < wanted)
+    parts_.log.warn("the system refused to start {} worker threads; raise its limit on tasks", wanted);
+}
+
+void Node::on_execute(const Committed& slot, const Answers& answers) {
+  admission_queue_.executed(slot.batch, quorums_);
+  for (const Application::Answer& a : answers) {
+    if (a.verdict == SessionVerdict::fresh) admission_queue_.executed(*a.request, a.work);
+  }
+  parts_.metrics.executed(slot.sequence);
+  if (votes()) states_.executed(slot);
+  events_.executed(slot.sequence, answers, parts_.host.clients());
+}
+
+void Node::on_read(const Request& read, const Application::Done& done) { admission_queue_.executed(read, done.work); }
+
+void Node::on_deferred_verification_failed(const Message& proposal) {
+  parts_.log.warn("replica {} proposed a request with a bad signature in slot {}, and its client vouched for it",
+                  proposal.sender().value, proposal.phase()->slot.value);
+}
+
+void Node::answer_queries() {
+  next_tick_ = parts_.clocks.steady() + tick_length_;
+  report_.reset();
+  take_input();
+}
+
+std::expected<int, ConfigError> Node::run() {
+  report_to_systemd("READY=1");  // not only when the group works: its hosts start one after the other
+  const auto code = run_until_stopped();
+  report_to_systemd("STOPPING=1");
+  chain_service_.save();
+  return code;
+}
+
+std::expected<int, ConfigError> Node::run_until_stopped() {
+  next_tick_ = parts_.clocks.steady();
+  if (auto done = tick(); !done) return stop_after(done.error());  // an engine needs the time before it can propose
+  for (;;) {
+    if (const std::optional<int> signal = parts_.stop_signal(); signal && is_ready_to_stop()) {
+      parts_.log.info("stopping on signal {} at slot {}", *signal, replica_.executed().value);
+      return 0;
+    }
+    if (parts_.reconfigurator.is_released()) {
+      parts_.log.info("configuration {} has begun without this process; its keys are erased, and it stops at slot {}",
+                      parts_.host.latest().number, replica_.executed().value);
+      return 0;
+    }
+    const bool drained = take_input();
+    // A batch gets the time of the last tick. So a primary that was paused ticks before it proposes; otherwise a call
+    // would execute although its deadline has passed during the pause. One tick cannot make it suspect a peer.
+    const bool was_paused = parts_.clocks.steady() - next_tick_ > kPauseTicks * tick_length_;
+    const bool ticks_first = was_paused && is_leading(replica_.status().role);
+    if (!ticks_first) {
+      if (auto done = perform(); !done) return stop_after(done.error());
+    }
+    if (!tick_is_due(drained || ticks_first)) continue;
+    if (auto done = tick(); !done) return stop_after(done.error());
+    if (std::optional<ConfigError> refusal = check_rollback()) return std::unexpected(std::move(*refusal));
+    if (std::optional<ConfigError> refusal = check_peer_settings()) return std::unexpected(std::move(*refusal));
+  }
+}
+
+// Call it in each round after a stop signal. A leader stays until another replica leads, if the others are a quorum.
+bool Node::is_ready_to_stop() {
+  if (!votes() || replica_.is_paused() || transport().open_links() < quorums_.live_quorum()) return true;
+  const EngineStatus status = replica_.status();
+  const Clock::time_point now = parts_.clocks.steady();
+  if (!hand_over_at_) {
+    if (!is_leading(status.role)) return true;
+    hand_over_at_ = now + kHandOverDelay;
+  }
+
+  if (!is_leading(status.role) && status.cause != WaitCause::leader) {
+    parts_.log.info("handed over before stopping");
+    return true;
+  }
+  const std::chrono::microseconds round_trip(timing_estimator_.round_trip_us());
+  return now >= *hand_over_at_ + kHandOverTimeout + kRoundTripsOfHandOver * round_trip;
+}
+
+// --- one round
+
+// Returns true if no input is left for another round.
+bool Node::take_input() {
+  peer_was_heard_ = false;
+  wasted_ = {};
+  std::size_t taken = read_sockets(true);
+  const Clock::time_point end = parts_.clocks.steady() + kMaxRoundTime;
+  for (;;) {
+    charged_to_ = parts_.clocks.steady();
+    const bool may_go_on = serve(end);
+    pool_.dispatch();
+    submit_verified();
+    if (!may_go_on || peer_was_heard_ || wasted_ >= kMaxWastedTime) break;
+
+    if (!pool_.empty()) wait_for_pool();
+    taken = read_sockets(false);  // requests that arrived meanwhile join the same batch
+    if (!has_input()) break;
+  }
+  return taken < kMaxFramesAtOnce && !has_input();
+}
+
+// With `may_wait`, waits for input if there is nothing else to do before the next tick.
+std::size_t Node::read_sockets(bool may_wait) {
+  const Clock::time_point now = parts_.clocks.steady();
+  const Clock::time_point due = ingress_->release(now);
+  const std::chrono::microseconds wake_time(replica_.wake_time_us());
+  const Clock::time_point wake = wake_time.count() > 0 ? Clock::time_point(wake_time) : next_tick_;
+  const auto left = std::chrono::ceil<std::chrono::microseconds>(std::min({next_tick_, due, wake}) - now);
+  const std::chrono::microseconds none(0);
+  const bool waits = may_wait && !has_input();
+  return transport().poll(
+      waits ? std::max(left, none) : none, kMaxFramesAtOnce,
+      [this](ReplicaId from, ByteView frame) { ingress_->receive(from, frame); },
+      [this](const FromClient& from, ByteView frame) { ingress_->receive(from, frame); });
+}
+
+// Returns true if the round may go on.
+bool Node::serve(Clock::time_point end) {
+  do {
+    while (pool_.is_full()) wait_for_pool();
+    const auto input = admission_queue_.take(nanoseconds(charged_to_.time_since_epoch()));
+    if (!input) return charged_to_ < end;
+    on_frame(input->key, input->item.item);
+  } while (charged_to_ < end && wasted_ < kMaxWastedTime);
+  return false;
+}
+
+// Charges the sender for the time that its input took. On a busy host this includes time used by other processes. That
+// affects all senders alike, and reading the CPU clock would take longer than receiving a vote.
+void Node::charge(const Principal& principal, bool was_useful) {
+  const Clock::duration took = parts_.clocks.steady() - charged_to_;
+  charged_to_ += took;
+  admission_queue_.charge(principal, nanoseconds(took));
+  if (!was_useful) wasted_ += took;
+}
+
+// A client gets its tokens back when its request executes.
+void Node::account(const Principal& principal, const InputWork& work, bool was_useful) {
+  charge(principal, was_useful);
+  if (!was_useful || !principal.is_replica)
+    admission_queue_.drain(principal, work, nanoseconds(charged_to_.time_since_epoch()));
+}
+
+std::expected<void, StoreError> Node::perform() {
+  const auto now_us = static_cast<std::uint64_t>(nanoseconds(parts_.clocks.steady().time_since_epoch()) / 1000);
+  replica_.set_timing({.round_trip_us = timing_estimator_.round_trip_us(),
+                       .has_slow_disk = parts_.metrics.disk().is_slow(),
+                       .now_us = now_us,
+                       .closed_links = transport().closed_links(),
+                       .is_stopping = hand_over_at_ && parts_.clocks.steady() >= *hand_over_at_});
+  auto done = parts_.reconfigurator.run();
+  const auto admitted = done ? parts_.host.admit(replica_.group()) : std::expected<void, std::string>();
+  if (!admitted) return std::unexpected(StoreError::not_of_the_store(admitted.error()));
+  return done;
+}
+
+bool Node::tick_is_due(bool drained) {
+  const Clock::time_point now = parts_.clocks.steady();
+  if (now < next_tick_) return false;
+  const bool paused = now - next_tick_ > kPauseTicks * tick_length_;
+  if (paused && !drained && drain_rounds_ < kMaxDrainRounds) {
+    ++drain_rounds_;
+    return false;
+  }
+  drain_rounds_ = 0;
+  // Missed ticks coalesce into this one.
+  next_tick_ = std::max(next_tick_ + tick_length_, now);
+  return true;
+}
+
+std::expected<void, StoreError> Node::tick() {
+  if (auto in_place = parts_.store.check_in_place(); !in_place) return in_place;
+  report_.reset();
+  report_health();
+  chain_service_.tick();
+  if (auto kept = save_settings(); !kept) return kept;
+  if (auto echo = timing_estimator_.tick(parts_.clocks.steady()); echo && votes()) {
+    echo->second.sync_us = parts_.metrics.disk().last_sync();
+    echo->second.state = states_.next_root(replica_.executed());
+    parts_.host.message_sender().send_frame(echo->first, encode_frame(echo->second));
+  }
+  replica_.verify_deferred(parts_.host.engine().authenticator());
+  parts_.reconfigurator.tick(parts_.clocks.wall_time());
+  auto done = perform();
+  if (!done) return done;
+  const EngineStatus status = replica_.status();
+  admission_queue_.is_behind = status.fetches_state || replica_.is_paused();
+  events_.observe(status, replica_.counters(), parts_.clocks.steady());
+  parts_.metrics.observe(status);
+  trace_buffer_.tracer().observe(status);
+  if (status.quarantined && !status.old_copy) states_.add_mismatch(parts_.self, status.executed);
+  if (replica_.is_paused()) return {};
+  return states_.save(parts_.store);
+}
+
+std::set<ReplicaId> Node::silent_peers() const {
+  std::set<ReplicaId> peers;
+  for (const ReplicaId peer : quorums_.ids()) {
+    const auto heard = last_heard_.find(peer);
+    const Clock::time_point since = heard == last_heard_.end() ? configuration_since_ : heard->second;
+    if (votes() && peer != parts_.self && parts_.clocks.steady() - since > kSilenceTimeout) peers.insert(peer);
+  }
+  return peers;
+}
+
+void Node::report_to_systemd(const std::string& text) const {
+  if (parts_.health != nullptr) notify_systemd(text);
+}
+
+void Node::report_health() {
+  const Clock::time_point now = parts_.clocks.steady();
+  if (now < next_health_) return;
+  next_health_ = now + kHealthCheckInterval;
+  StatusReport report = make_brief_report(parts_);
+  // Without broadcasts, only a leader hears everybody. A new one has not heard the others for a long time.
+  if (parts_.host.latest().descriptor().broadcasts_votes) report.silent_peers = silent_peers();
+  states_.report(report);
+  report.chosen = std::max(report.chosen, states_.reached_by(quorums_.weak));
+  const bool hears_nobody = last_heard_.empty() || now - member_heard_at_ > kIsolationTimeout;
+  if (votes() && hears_nobody && report.cause <= WaitCause::clock)  // with the later causes, it is not ready anyway
+    std::tie(report.cause, report.waiting_for) = std::pair(WaitCause::members, "a message from another member");
+  events_.observe_silence(report.silent_peers);
+  events_.observe_host(report.has_host_problem() ? report.waiting_for : "");
+  if (parts_.health != nullptr) parts_.health->answer(report);
+  if (now >= next_connect_) {
+    next_connect_ = now + std::chrono::seconds(1);
+    parts_.host.retry_connecting();
+  }
+  std::string line = describe_replica(report);
+  if (!report.waiting_for.empty()) line += "; waits for " + printable(report.waiting_for);
+  if (now < next_systemd_status_ || line == last_systemd_status_) return;
+  next_systemd_status_ = now + std::chrono::seconds(1);
+  last_systemd_status_ = line;
+  report_to_systemd("STATUS=" + line);
+}
+
+std::expected<int, ConfigError> Node::stop_after(const StoreError& failure) {
+  if (failure.is_transient) {
+    parts_.log.error("{}", failure.message);
+    return kOpenStoreAgain;
+  }
+  if (failure.store_is_sound || !votes()) return std::unexpected(ConfigError{failure.message});
+  return std::unexpected(
+      ConfigError{fmt::format("{}; this replica stops at slot {}: it must not vote on a store that it cannot trust",
+                              failure.message, replica_.executed().value)});
+}
+
+// --- who may vote
+
+std::optional<ConfigError> Node::check_rollback() const {
+  const EngineStatus status = replica_.status();
+  if (!status.old_copy) return std::nullopt;
+  mark_old_copy(parts_.data_dir() / "store");
+  mark_lost_store(parts_.data_dir(), std::nullopt);
+  return ConfigError{fmt::format(
+      "{} is an old copy (it needs {}): a replica that forgot what it promised must not vote again; run: {}",
+      parts_.store.where(), status.waiting_for, lost_store_command(parts_.store.where(), parts_.self))};
+}
+
+// With other settings, the same slots would give different results, and a suite could be sold twice. So replicas with
+// other settings do not hear each other, and learners do not hear them. This one stops if more peers differ than liars
+// alone could explain.
+std::optional<ConfigError> Node::check_peer_settings() {
+  std::set<ReplicaId> others = transport().with_other_settings();
+  std::erase_if(others, [&](ReplicaId id) {  // those who have left are outside the fault budget
+    const Member* const member = parts_.host.latest().member(id);
+    return member == nullptr || member->is_vacant();
+  });
+  const bool is_reported = std::ranges::includes(with_other_settings_, others);
+  const bool is_isolated = others.size() > quorums_.n - quorums_.quorum;
+  if (is_reported && !is_isolated) return std::nullopt;
+  with_other_settings_.insert(others.begin(), others.end());
+  const std::string names = listed(others);
+  if (is_isolated) {
+    return ConfigError{
+        fmt::format("cluster.toml has other settings than that of replicas {}; copy theirs: the values under 'Settings "
+                    "that stay' in docs/operations.md must be the same everywhere, and so must the programs' engines",
+                    names)};
+  }
+  parts_.log.warn("replica {} uses other settings: its cluster.toml differs from this one", names);
+  return std::nullopt;
+}
+
+// Saves the settings in the store once a quorum with the same ones has been heard, or has decided a slot: a Raft
+// follower hears only its leader.
+std::expected<void, StoreError> Node::save_settings() {
+  if (are_settings_saved_ || !votes()) return {};
+  if (last_heard_.size() + 1 < quorums_.quorum && replica_.executed() == parts_.cluster.first_state.slot) return {};
+  auto kept = parts_.store.save_settings(store_identity(parts_.cluster, parts_.self).settings);
+  if (!kept && !kept.error().no_space) return kept;
+  are_settings_saved_ = kept.has_value();
+  return {};
+}
+
+}  // namespace breakwater

@@ -1,0 +1,29 @@
+// What a node and its services work with.
+#pragma once
+
+#include "node/host/process_host.hpp"
+#include "node/monitoring/health.hpp"
+#include "node/monitoring/metrics.hpp"
+
+namespace breakwater {
+
+// All parts must outlive the node.
+struct NodeParts {
+  ReplicaId self;
+  const ClusterConfig& cluster;  // as it was at the start
+  std::filesystem::path cluster_file;
+  Store& store;
+  ProcessHost& host;
+  Reconfigurator& reconfigurator;
+  Clocks clocks;
+  std::function<std::optional<int>()> stop_signal;  // called once in each round
+  spdlog::logger& log;
+  Metrics& metrics;
+  const StateMachine& machine;
+  HealthListener* health = nullptr;  // null if the process has other work; systemd then hears nothing from this node
+  std::chrono::steady_clock::time_point started = clocks.steady();
+
+  std::filesystem::path data_dir() const { return cluster_file.parent_path() / fmt::format("replica-{}", self.value); }
+};
+
+}  // namespace breakwater

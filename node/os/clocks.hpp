@@ -1,0 +1,25 @@
+// The clocks of a replica process. The caller of run_replica() chooses them; nothing in node/ reads a clock
+// directly.
+#pragma once
+
+#include <chrono>
+
+#include "core/ids.hpp"
+
+namespace breakwater {
+
+// Any thread may call these.
+struct Clocks {
+  std::chrono::steady_clock::time_point (*steady)();
+  std::chrono::system_clock::time_point (*wall)();
+
+  AgreedTime wall_time() const {
+    return AgreedTime(std::chrono::duration_cast<std::chrono::microseconds>(wall().time_since_epoch()).count());
+  }
+  std::uint64_t wall_ms() const { return wall_time().value / 1000; }  // since 1970
+};
+
+inline constexpr Clocks kSystemClocks{[] { return std::chrono::steady_clock::now(); },
+                                      [] { return std::chrono::system_clock::now(); }};
+
+}  // namespace breakwater

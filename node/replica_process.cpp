@@ -1,0 +1,275 @@
+#include "node/replica_process.hpp"
+
+#include <fmt/format.h>
+#include <signal.h>
+#include <sys/prctl.h>
+
+#include "breakwater/version.hpp"
+#include "core/mutant.hpp"
+#include "lab/injection/faulty_ingress.hpp"
+#include "node/host/store_identity.hpp"
+#include "node/host_waiter.hpp"
+#include "node/last_error.hpp"
+#include "node/monitoring/log.hpp"
+#include "node/monitoring/systemd.hpp"
+#include "node/old_copy.hpp"
+#include "node/os/scheduling.hpp"
+#include "node/os/signals.hpp"
+#include "node/restore_marks.hpp"
+#include "replica/command_failure.hpp"
+#include "sdk/config/key_files.hpp"
+#include "sdk/config/suggested_commands.hpp"
+#include "sdk/config/user_error.hpp"
+#include "store/files/system_errors.hpp"
+#include "store/layout.hpp"
+#include "store/lmdb/blank_store.hpp"
+#include "store/memory_disk.hpp"
+#include "store/wal/store_guard.hpp"
+
+namespace breakwater {
+
+namespace {
+
+// Why an attempt to run has failed.
+struct RunFailure {
+  std::string message;
+  bool is_transient;
+  bool has_run = false;  // so the line belongs in the log
+};
+using RunResult = std::expected<int, RunFailure>;
+
+std::unexpected<RunFailure> fault(std::string line, bool is_transient = false) {
+  return std::unexpected(RunFailure{std::move(line), is_transient});
+}
+std::unexpected<RunFailure> fault(const StoreError& error) {
+  return fault(error.message, error.is_transient || error.no_space);
+}
+
+// One replica's settings, read from the cluster directory.
+struct Inputs {
+  const ReplicaOptions& options;
+  ClusterConfig cluster;
+  std::filesystem::path data_dir;  // replica-N/
+  std::string mutant;              // the line that announces it, or empty
+
+  // The cluster directory is opened once, as the working directory. So the replica keeps its files if that is moved.
+  std::filesystem::path lasting_data_dir() const { return data_dir.filename(); }
+};
+
+// What lasts from one attempt to the next.
+struct HostParts {
+  spdlog::logger& log;
+  HostWaiter& waiter;
+  HealthListener& health;
+  std::optional<ExitOnStopSignal>& starting;
+};
+
+void check_faults(const ReplicaOptions& options, const ClusterConfig& cluster) {
+  if (!cluster.fault_injection && (options.byzantine || options.is_controlled || !requested_mutant().empty())) {
+    const char* const asked = options.byzantine ? "--byzantine" : options.is_controlled ? "--controlled" : "BW_MUTANT";
+    throw UserError(
+        fmt::format("{} needs fault_injection = true in {}; leave it out, or make a new cluster that has it: "
+                    "breakwater init --dir NEW_DIR --fault-injection",
+                    asked, (options.cluster / "cluster.toml").string()));
+  }
+  if (!options.byzantine) return;
+  const auto strategy = adversary::parse_strategy(*options.byzantine, cluster);
+  if (!strategy) throw UserError("--byzantine: " + strategy.error());
+}
+
+// The reconfigurator checks the keys fully. These checks need no store, so they run first.
+std::optional<ConfigError> check_keys(const ReplicaOptions& options, const ClusterConfig& cluster,
+                                      const std::filesystem::path& data_dir) {
+  std::error_code none;
+  if (options.reader) return std::nullopt;
+  if (std::filesystem::exists(data_dir / "key", none)) {
+    const auto keys = load_secret_keys(data_dir / "key");
+    return keys ? std::nullopt : std::optional(keys.error());
+  }
+  if (!KeyFiles(data_dir).spares().empty()) return std::nullopt;
+  if (cluster.member(options.id) == nullptr) {
+    return ConfigError{fmt::format("--id {}: {} has replicas {}; name one of them", options.id.value,
+                                   (options.cluster / "cluster.toml").string(), ids_of(cluster))};
+  }
+  return ConfigError{fmt::format("{}: the key is missing; restore it, or run: {}", (data_dir / "key").string(),
+                                 lost_store_command(data_dir / "store", options.id))};
+}
+
+Inputs read_inputs(const ReplicaOptions& options) {
+  ClusterConfig cluster = or_throw(load_cluster_config(options.cluster / "cluster.toml"));
+  const std::filesystem::path data_dir = options.cluster / fmt::format("replica-{}", options.id.value);
+  if (const auto lack = std::filesystem::exists(data_dir) ? std::nullopt : check_keys(options, cluster, data_dir))
+    throw UserError(lack->message);
+  expect_not_restored({options.cluster, cluster});
+  check_faults(options, cluster);
+  return {options, std::move(cluster), data_dir, or_throw(activate_mutant(requested_mutant()))};
+}
+
+void announce(spdlog::logger& log, const Inputs& in, const ProcessHost& host, const Replica& replica) {
+  const std::optional<Member>& self = host.address();
+  const std::string listeners = self ? fmt::format("replicas at {}, clients at {}",
+                                                   tcp_endpoint(host.listen_host(self->host), self->replica_port),
+                                                   tcp_endpoint(host.listen_host(self->host), self->client_port))
+                                     : "not listening";
+  log.info("breakwater {}: replica {}, {} with {} members, cluster {}, configuration {}, {}, view {}, executed {}",
+           version(), in.options.id.value, host.latest().engine, host.latest().replicas.size(),
+           to_hex(in.cluster.cluster.view()).substr(0, 16), host.latest().number, listeners,
+           replica.status().view.value, replica.executed().value);
+  if (!host.byzantine().empty()) {
+    log.warn("*** FAULT INJECTION: this replica is Byzantine and plays '{}' ***", host.byzantine());
+  }
+  if (!in.mutant.empty()) log.warn("*** FAULT INJECTION: {} ***", in.mutant);
+  if (const std::string warning = in.cluster.bench.warning(); !warning.empty()) log.warn("*** {} ***", warning);
+}
+
+// Creates the parts in dependency order, owns them and runs them.
+RunResult run_with_store(const Inputs& in, const HostParts& parts, Store& store, Metrics& metrics) {
+  spdlog::logger& log = parts.log;
+  const ReplicaOptions& options = in.options;
+  if (const auto fresh = refuse_old_copy(in.data_dir / "store", store); !fresh) return fault(fresh.error());
+  const std::unique_ptr<StateMachine> machine = options.program.make_service();
+  KeyFiles keys(in.lasting_data_dir());
+  ProcessHost host(in.cluster,
+                   {options.id, options.byzantine, options.program.latest_protocol_version, in.data_dir, store,
+                    options.clocks, options.is_controlled, options.listen},
+                   log);
+  notify_systemd("STATUS=loading its state");
+  const auto reconfigurator =
+      Reconfigurator::recover({options.id, store, *machine, host.replica_sender(), keys, host, options.reader,
+                               "run: " + lost_store_command(in.data_dir / "store", options.id)},
+                              in.cluster.chain());
+  if (!reconfigurator && host.transport_error()) return fault(host.transport_error()->message, true);
+  if (!reconfigurator) return fault(reconfigurator.error());
+  if (const auto admitted = host.admit((*reconfigurator)->replica().group()); !admitted) return fault(admitted.error());
+  while (const auto error = host.transport().listen()) {
+    if (!error->is_transient) return fault(error->message);
+    parts.waiter.pause(error->message, parts.health);
+  }
+  if (in.cluster.bench.in_memory) mark_old_copy(in.data_dir / "store");  // it will lack all votes from now on
+  announce(log, in, host, (*reconfigurator)->replica());
+  const NodeParts node_parts{options.id, in.cluster,       "./cluster.toml", store,
+                             host,       **reconfigurator, options.clocks,   noted_stop_signal,
+                             log,        metrics,          *machine,         &parts.health};
+  Node node(node_parts);
+  parts.starting.reset();
+  const auto code =
+      in.cluster.fault_injection ? FaultyIngress(node, node_parts, options.is_controlled).run() : node.run();
+  return code ? RunResult(*code) : std::unexpected(RunFailure{code.error().message, false, true});
+}
+
+// Checking a large store takes many seconds.
+void announce_check(spdlog::logger& log, const std::filesystem::path& store) {
+  constexpr std::uintmax_t kMinLoggedMib = 64;
+  std::error_code is_missing;
+  const std::uintmax_t mib = std::filesystem::file_size(store / kDataFile, is_missing) >> 20;
+  if (is_missing) return;
+  const std::string line = fmt::format("checking its store of {} MiB", mib);
+  notify_systemd("STATUS=" + line);
+  if (mib >= kMinLoggedMib) log.info("{}", line);
+}
+
+// A store is made with the replica's key. Only a learner, which never votes, makes its own.
+std::unexpected<RunFailure> lost_store(const Inputs& in) {
+  const std::filesystem::path store = in.data_dir / "store";
+  return fault(
+      fmt::format("{} is missing or empty: a replica that lost its store must not vote again. Mount its disk, or "
+                  "replace the replica ('group change --replace'); for that, run: {}",
+                  store.string(), lost_store_command(store, in.options.id)));
+}
+
+// Runs from the store on disk, after checking it.
+RunResult run_on_disk(const Inputs& in, const HostParts& parts) {
+  const ReplicaOptions& options = in.options;
+  spdlog::logger& log = parts.log;
+  const StoreIdentity identity = store_identity(in.cluster, options.id);
+  if (!options.reader && !has_store_file(in.data_dir / "store")) return lost_store(in);
+  announce_check(log, in.data_dir / "store");
+  Metrics metrics(options.clocks);
+  auto opened = open_trusted(in.data_dir / "store", identity);
+  if (!opened) return fault(opened.error());
+  opened->disk->lmdb().use_path(in.lasting_data_dir() / "store");
+  if (!options.reader && opened->store.is_empty() && !opened->store.was_blank()) return lost_store(in);
+  if (const auto same = refuse_replaced_store(in.lasting_data_dir(), opened->store); !same) return fault(same.error());
+  for (const std::string& line : opened->fixed) log.warn("{}", line);
+  opened->disk->on_commit = [&](std::chrono::nanoseconds time) { metrics.synced(time); };
+  RunResult code = run_with_store(in, parts, opened->store, metrics);
+  if (opened->disk->check_in_place()) return code;
+  if (options.reader)
+    return !noted_stop_signal() && std::filesystem::exists(in.data_dir) ? Node::kOpenStoreAgain : code;
+  if (!mark_lost_store(in.lasting_data_dir(), opened->store.head().transactions))
+    log.error("{} takes no mark of the lost store; never start this replica on a copy of it", in.data_dir.string());
+  // If only the log is lost, the disk saves its content when it closes.
+  const char* const unless = opened->disk->lmdb().check_in_place() ? "; start it again, and if it refuses, run: "
+                                                                   : "; unless you can put that very file back, run: ";
+  if (!code && !code.error().is_transient)
+    code.error().message += unless + lost_store_command(in.data_dir / "store", options.id);
+  return code;
+}
+
+// Runs with the same store code in memory. Every record is sealed and kept, but nothing is written or synced.
+RunResult run_in_memory(const Inputs& in, const HostParts& parts) {
+  MemoryDisk disk;
+  auto store = Store::open(disk, store_identity(in.cluster, in.options.id));
+  if (!store) return fault(store.error().message);
+  Metrics metrics(in.options.clocks);
+  return run_with_store(in, parts, *store, metrics);
+}
+
+RunResult attempt(const Inputs& in, const HostParts& parts) try {
+  expect_resources(4);  // ZeroMQ has three, and one looks up names
+  if (const auto lack = check_keys(in.options, in.cluster, in.data_dir)) return fault(lack->message);
+  return in.cluster.bench.in_memory ? run_in_memory(in, parts) : run_on_disk(in, parts);
+} catch (const std::system_error& error) {
+  if (!is_transient_errno(error.code().value())) throw;
+  return fault(fmt::format("{}; {}", error.what(), fix_for_errno(error.code().value())), true);
+} catch (const CommandFailure& failure) {
+  return fault(failure.what(), failure.is_out_of_memory());
+} catch (const std::bad_alloc&) {
+  return fault(fmt::format("out of memory; {}", fix_for_errno(ENOMEM)), true);
+}
+
+std::expected<int, ConfigError> run_locked(const Inputs& in, spdlog::logger& log) {
+  ReplicaLock lock(in.data_dir);
+  std::optional<ExitOnStopSignal> starting(&lock);
+  HostWaiter waiter(log);
+  if (!waiter.take(lock, in.data_dir, in.options.clocks)) {
+    return std::unexpected(ConfigError{fmt::format(
+        "{} is in use: replica {} runs already; to stop it, run: {}", (in.data_dir / "store").string(),
+        in.options.id.value, command_for(in.options.cluster, fmt::format("stop --id {}", in.options.id.value)))});
+  }
+  if (!lock.has_pid_file())
+    log.warn("{} cannot be written; the replica works without it", (in.data_dir / "pid").string());
+  HealthListener health(in.data_dir);
+  clear_last_error(in.lasting_data_dir());
+  for (;;) {
+    const RunResult code = attempt(in, {log, waiter, health, starting});
+    if (code && *code != Node::kOpenStoreAgain) return *code;
+    if (!code && !code.error().is_transient) {
+      save_last_error(in.lasting_data_dir(), code.error().message);
+      if (!code.error().has_run) return std::unexpected(ConfigError{code.error().message});
+      log.critical("{}", code.error().message);
+      return 2;
+    }
+    starting.emplace(&lock);
+    waiter.pause(code ? "its store has failed" : code.error().message, health);
+  }
+}
+
+}  // namespace
+
+int run_replica(const ReplicaOptions& options) {
+  prefer_throughput();  // before any thread starts
+  if (options.is_controlled) ::prctl(PR_SET_PDEATHSIG, SIGTERM);
+  const Inputs in = read_inputs(options);
+  std::filesystem::current_path(options.cluster);
+  const LogSettings settings{options.logs_json ? "json" : in.cluster.log.format, in.cluster.log.level};
+  queue_log(options.id, settings);
+  const std::shared_ptr<spdlog::logger> log = make_log(options.id, settings);
+  auto code = run_locked(in, *log);
+  if (code) return *code;
+  if (settings.format != "json") throw UserError(code.error().message);
+  log->critical("{}", code.error().message);  // the caller's line would not be JSON
+  return 2;
+}
+
+}  // namespace breakwater

@@ -1,0 +1,25 @@
+#include "node/timing_estimator.hpp"
+
+namespace breakwater {
+
+namespace {
+constexpr auto kEchoInterval = std::chrono::milliseconds(100);  // each echo wakes four threads
+
+std::uint64_t in_microseconds(TimingEstimator::Clock::time_point time) {
+  return time.time_since_epoch() / std::chrono::microseconds(1);
+}
+}  // namespace
+
+std::optional<std::pair<ReplicaId, Echo>> TimingEstimator::tick(Clock::time_point now) {
+  if (now < next_echo_ || peers_.empty()) return std::nullopt;
+  next_echo_ = now + kEchoInterval;
+  const std::uint64_t us = in_microseconds(now);
+  round_trip_ = round_trips_.to_quorum(quorums_, peers_.size(), us);
+  return std::pair(peers_[turn_++ % peers_.size()], Echo{us});
+}
+
+void TimingEstimator::take(ReplicaId from, const Echo& echo, Clock::time_point now) {
+  if (echo.is_answer && quorums_.has(from)) round_trips_.returned(from, echo.sent, in_microseconds(now));
+}
+
+}  // namespace breakwater

@@ -1,0 +1,68 @@
+// Verifies the signatures of requests on other cores (docs/adr/0040-requests-are-verified-on-a-thread-pool.md).
+#pragma once
+
+#include <deque>
+#include <future>
+#include <memory>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "core/request.hpp"
+#include "node/verification/signature_check.hpp"
+
+namespace breakwater {
+
+// Returns the `setting` verify_threads, up to 16. If that is 0, returns one thread for each core, up to 4, and none for
+// a single core. It leaves no core to backups on the same host, because they are idle while the primary verifies.
+std::uint32_t verification_threads(std::uint32_t setting, std::uint32_t cores);
+
+// A bounded queue of requests. Worker threads run their checks, and the requests leave in the order in which they
+// entered. One thread calls all functions. A worker touches only the checks of its task.
+class VerificationPool {
+ public:
+  static constexpr std::size_t kMaxRequestsPerTask = 16;    // about a millisecond, which bounds wait()
+  static constexpr std::size_t kMaxRequestsPerThread = 64;  // enough work for the time of a sync
+  static constexpr std::size_t kMaxBytes = std::size_t{4} << 20;
+
+  struct Entry {
+    RequestPtr request;
+    std::optional<SignatureCheck> check;  // without one, the request only keeps its place in the order
+  };
+
+  // Starts without threads.
+  VerificationPool();
+  // Waits for the workers, and drops all requests.
+  ~VerificationPool();
+
+  // Starts fewer threads if the system refuses more. All requests stay in the queue.
+  void resize(std::size_t wanted);
+  std::size_t threads() const;
+
+  // The caller guarantees that the pool is not full, and does not hold this request.
+  void push(Entry entry);
+  // Hands the pushed requests to the workers. If there is no worker, or the pool holds only one request, the checks do
+  // not run and take() returns them at once: the caller verifies one signature sooner than a worker that must wake up.
+  void dispatch();
+  // Dispatches, and blocks until take() has something. The caller guarantees that the pool is not empty.
+  void wait();
+  // Removes and returns the requests of the oldest task, or none if it has not ended. Never blocks.
+  std::vector<Entry> take();
+
+  bool holds(const RequestKey& key) const { return keys_.contains(key); }
+  bool empty() const { return keys_.empty(); }
+  bool is_full() const {
+    return !empty() && (keys_.size() >= threads() * kMaxRequestsPerThread || bytes_ >= kMaxBytes);
+  }
+
+ private:
+  class Workers;
+
+  std::unique_ptr<Workers> workers_;                   // null until threads are wanted
+  std::deque<std::future<std::vector<Entry>>> tasks_;  // oldest first
+  std::vector<Entry> undispatched_;                    // these came after all tasks
+  std::set<RequestKey> keys_;                          // of all requests in tasks_ and undispatched_
+  std::size_t bytes_ = 0;                              // of their bodies
+};
+
+}  // namespace breakwater

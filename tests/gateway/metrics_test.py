@@ -1,0 +1,124 @@
+"""The gateway's metrics, and what Prometheus makes of them."""
+
+import itertools
+import json
+import pathlib
+import re
+import subprocess
+import urllib.error
+import urllib.parse
+
+from gateway.alerts import MONITORING, write_rules
+from rig import ClusterTest, Gateway, free_port, get, needs, tool, wait_until
+
+HERE = pathlib.Path(__file__).parent
+
+
+class Metrics(ClusterTest):
+    def start_prometheus(self):
+        write_rules(self.cluster.tmp)
+        (self.cluster.tmp / "prometheus.yml").write_text(
+            json.dumps(
+                {
+                    "global": {"scrape_interval": "2s", "evaluation_interval": "500ms"},
+                    "rule_files": ["alerts.yml"],
+                    "scrape_configs": [
+                        {"job_name": "breakwater", "static_configs": [{"targets": [self.gateway.address]}]}
+                    ],
+                }
+            )
+        )
+        self.prometheus = f"127.0.0.1:{free_port()}"
+        self.cluster.spawn(
+            tool("prometheus"),
+            "--config.file=prometheus.yml",
+            "--storage.tsdb.path=series",
+            f"--web.listen-address={self.prometheus}",
+            cwd=self.cluster.tmp,
+            stderr=subprocess.DEVNULL,
+        )
+
+    def query(self, expression):
+        try:
+            status, text = get(f"http://{self.prometheus}/api/v1/query?query={urllib.parse.quote(expression)}")
+        except urllib.error.URLError:  # it does not listen yet
+            return []
+        self.assertIn(status, (200, 503), text)
+        return json.loads(text)["data"]["result"] if status == 200 else []
+
+    def test_the_metrics_agree_with_status_under_both_engines(self):
+        self.cluster.launch("--engine", "raft")
+        self.gateway = Gateway(self.cluster)
+        for change in (["--set", "pipeline=4"], ["--engine", "pbft", "--add", "127.0.0.1"]):
+            self.cluster.change(*change)
+            self.cluster.run("status", "--wait")
+            before = self.gateway.metrics()
+            self.cluster.reserve(len(change))
+            replicas, after = self.cluster.ask("status", "--wait")["replicas"], self.gateway.metrics()
+            for replica in replicas:
+                of = f'{{replica="{replica["id"]}"}}'
+                self.assertEqual(after["executed_slot" + of], replica["executed"])
+                self.assertEqual(after["commands_total" + of], before["commands_total" + of] + 1)
+                self.assertGreater(after["store_sync_seconds_count" + of], before["store_sync_seconds_count" + of])
+            self.assertTrue(
+                any(after[name] > before[name] for name in after if name.startswith("commit_seconds_count"))
+            )
+            self.assertEqual(after["faults_left"], 1)
+            self.assertGreater(after['peer_round_trip_seconds{replica="0",peer="1"}'], 0)
+
+    def test_the_documents_name_exactly_the_metrics_that_exist(self):
+        self.cluster.launch()
+        self.gateway = Gateway(self.cluster)
+        served = set(re.findall(r"^# TYPE (\w+)", get(self.gateway.url + "/metrics")[1], re.MULTILINE))
+
+        def named(file):
+            return {
+                re.sub("_(bucket|sum|count)$", "", name)
+                for name in re.findall(r"breakwater_\w+", (MONITORING / file).read_text())
+            }
+
+        self.assertEqual(named("monitoring.md"), served)
+        self.assertEqual((named("alerts.yml") | named("dashboard.json")) - served, set())
+
+    @needs("prometheus")
+    @needs("promtool")
+    def test_prometheus_accepts_the_metrics_the_rules_and_the_dashboards_queries(self):
+        promtool = tool("promtool")
+        self.cluster.launch()
+        self.gateway = Gateway(self.cluster)
+        self.start_prometheus()
+        subprocess.run(
+            [promtool, "check", "metrics"], input=get(self.gateway.url + "/metrics")[1], text=True, check=True
+        )
+        subprocess.run([promtool, "check", "rules", MONITORING / "alerts.yml"], check=True, stdout=subprocess.DEVNULL)
+        subprocess.run([promtool, "test", "rules", HERE / "gateway_alerts.yml"], check=True, stdout=subprocess.DEVNULL)
+        bookings = itertools.count(1)
+        for panel in json.loads((MONITORING / "dashboard.json").read_text())["panels"]:
+            query = (
+                panel["targets"][0]["expr"].replace("$gateway", self.gateway.address).replace("$__rate_interval", "1m")
+            )
+            wait_until(
+                lambda: self.query(query) or not self.cluster.reserve(next(bookings)), panel["title"] + " has data"
+            )
+        self.gateway.stop()
+        wait_until(
+            lambda: self.query('ALERTS{alertname="BreakwaterGatewayDown",alertstate="firing"}'), "the alert fires"
+        )
+
+    def test_without_a_group_it_is_alive_but_not_ready_and_keeps_its_port(self):
+        self.cluster.init()
+        self.gateway = Gateway(self.cluster)
+        self.assertEqual(get(self.gateway.url + "/healthz")[0], 200)
+        self.assertEqual(json.loads(get(self.gateway.url + "/readyz")[1])["reason"], "no_quorum")
+        second = self.cluster.begin("gateway", "--listen", self.gateway.address)
+        self.assertIn("waiting, and trying again: --listen", second.stderr.readline())
+        self.assertEqual(get(self.gateway.url + "/healthz")[0], 200)
+
+    def test_each_alert_is_tested_here_and_has_a_runbook_entry(self):
+        names = set(re.findall(r"alert: Breakwater(\w+)", (MONITORING / "alerts.yml").read_text()))
+        tests = "".join(file.read_text() for file in HERE.glob("*_test.py"))
+        tests += (HERE / "gateway_alerts.yml").read_text()
+        self.assertEqual(names, set(re.findall(r'(?:alerts.expect\("|alertname="Breakwater)(\w+)"', tests)))
+        self.assertEqual(
+            names, set(re.findall(r"^### Breakwater(\w+)", (MONITORING / "monitoring.md").read_text(), re.MULTILINE))
+        )

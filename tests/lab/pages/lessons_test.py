@@ -1,0 +1,81 @@
+"""The files of the course, and the server of `breakwater lab`."""
+
+import json
+import pathlib
+import re
+import subprocess
+import sys
+import tempfile
+import unittest
+import urllib.error
+import urllib.request
+
+from lab.pages.page import LESSON_FILES, LESSONS, Lab
+from rig import IS_FULL_TIER, NO_PROXY, PROGRAM, ROOT, SEED, TIMEOUT_S, get, run_program
+from rig.refusal import expect_refusal
+
+
+def play(*words):
+    return json.loads(run_program("scenario", "run", *words, "--json").stdout)
+
+
+class Lessons(unittest.TestCase):
+    def test_the_list_has_the_course_and_each_solution_does_what_it_expects(self):
+        self.assertEqual(json.loads(run_program("scenario", "list", "--json").stdout)["lessons"], list(LESSONS))
+        for name in LESSONS:
+            self.assertEqual(play(name)["differences"], [], name)
+
+    def test_a_solution_does_the_same_on_real_processes(self):
+        names = list(LESSONS)
+        for name in names if IS_FULL_TIER else [names[1 + SEED % 2]]:
+            self.assertEqual(play(name, "--live")["differences"], [], name)
+
+    def test_a_solution_needs_each_of_its_moves(self):
+        scratch = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())) / "fewer.toml"
+        for file, lesson in zip(LESSON_FILES, LESSONS.values(), strict=True):
+            tables = file.read_text(encoding="utf-8").split("\n\n")
+            moves = [table for table in tables if table.startswith("[[") and '"book"' not in table]
+            for move in moves[lesson["lesson"].get("given_rules", 0) :]:
+                scratch.write_text("\n\n".join(table for table in tables if table != move))
+                run = play(scratch)
+                self.assertEqual((run["told_twice"], run["live"]), ([], True), f"{file.name} without\n{move}")
+
+    def test_each_rule_is_where_its_lesson_says(self):
+        for lesson in LESSONS.values():
+            file, function = lesson["lesson"]["place"].split(", ")
+            self.assertRegex((ROOT / file).read_text(encoding="utf-8"), rf"\n\S.* {function}\(")
+
+    def test_the_document_follows_the_files(self):
+        script = [sys.executable, "-B", ROOT / "scripts/dev/why-each-rule", "--check", pathlib.Path(PROGRAM).parent]
+        subprocess.run(script, check=True, timeout=TIMEOUT_S)
+
+
+class Server(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.url = cls.enterClassContext(Lab()).url
+        cls.token = re.search(r'"token":"(\w+)"', get(cls.url)[1])[1]
+
+    def post(self, text, **headers):
+        headers = {"Authorization": f"Bearer {self.token}", **headers}
+        try:
+            with NO_PROXY.open(
+                urllib.request.Request(self.url + "lab/play", text.encode(), headers), timeout=TIMEOUT_S
+            ) as ok:
+                return ok.status, json.load(ok)
+        except urllib.error.HTTPError as refusal:
+            with refusal:
+                return refusal.code, json.load(refusal)["reason"]
+
+    def test_only_its_own_page_may_play(self):
+        self.assertEqual(self.post("slots = 2")[0], 200)
+        self.assertEqual(self.post("slots = 2", Authorization="Bearer other")[0], 401)
+        self.assertEqual(self.post("slots = 2", Origin="http://other.example"), (403, "foreign_origin"))
+        self.assertEqual(get(self.url, Host="other.example")[0], 403)
+        expect_refusal(run_program("lab", "--listen", "0.0.0.0:0"), "loopback")
+
+    def test_a_mistake_and_an_endless_run_are_refused_and_the_lab_goes_on(self):
+        self.assertEqual(self.post("replicas = 'many'"), (400, "malformed"))
+        self.assertEqual(self.post("replicas = 31\nslots = 10000"), (422, "no_verdict"))
+        self.assertEqual(self.post("slots = 2")[0], 200)
+        expect_refusal(run_program("lab", "no-such-lesson"), "scenario list")

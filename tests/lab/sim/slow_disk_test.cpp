@@ -1,0 +1,110 @@
+// A leader whose disk is slow hands over, under both engines.
+#include <boost/test/unit_test.hpp>
+
+#include "lab/sim/cluster/cluster.hpp"
+#include "raft/messages.hpp"
+
+namespace breakwater::sim::slow_disk_test {
+namespace {
+
+struct SlowWorld {
+  SlowWorld(std::string_view engine, std::uint32_t replicas) : world(options(engine, replicas)) {
+    world.clients().submit(0, booking::Open{"V", "A", 1, {}});
+    BOOST_REQUIRE(world.run_until([&] { return world.all_answered(); }, 30'000));
+  }
+  static ClusterOptions options(std::string_view engine, std::uint32_t replicas) {
+    ClusterOptions o;
+    o.engine = engine;
+    o.replicas = replicas;
+    o.primary_term_ticks = 1'000'000;  // no rotation
+    return o;
+  }
+
+  std::uint32_t leader() {
+    std::uint32_t id = 0;
+    const auto find = [&] {
+      for (id = 0; id < world.options().replicas; ++id) {
+        if (world.host(id).is_up() && is_leading(world.host(id).status().role)) return true;
+      }
+      return false;
+    };
+    BOOST_REQUIRE(world.run_until(find, 30'000));
+    return id;
+  }
+  void slow_down(std::uint32_t id) { world.faults().apply({world.now_ms(), FaultKind::slow_disk, id, 0, 400}); }
+  // Sends one request after another for this long. Returns how long the last one took.
+  std::uint64_t work_for(std::uint64_t ms) {
+    std::uint64_t began = 0;
+    for (const std::uint64_t end = world.now_ms() + ms; world.now_ms() < end;) {
+      began = world.now_ms();
+      world.clients().submit(1, booking::Cancel{"1"});
+      BOOST_REQUIRE(world.run_until([&] { return world.all_answered(); }, 30'000));
+    }
+    return world.now_ms() - began;
+  }
+
+  Cluster world;
+};
+
+constexpr std::pair<std::string_view, std::uint32_t> kSlowGroups[] = {{"raft", 3}, {"pbft", 4}};
+
+}  // namespace
+
+BOOST_AUTO_TEST_SUITE(slow_disk)
+
+BOOST_AUTO_TEST_CASE(a_slow_leader_hands_over_once_and_as_planned) {
+  for (const auto& [engine, replicas] : kSlowGroups) {
+    SlowWorld group(engine, replicas);
+    const std::uint32_t slow = group.leader();
+    const ViewNumber view = group.world.host(slow).status().view;
+    group.slow_down(slow);
+    BOOST_TEST(group.work_for(10'000) < 200u);
+    BOOST_TEST(group.leader() != slow);
+    for (std::uint32_t id = 0; id < replicas; ++id) {
+      BOOST_TEST(group.world.host(id).status().view.value == view.value + 1);
+      BOOST_TEST(group.world.host(id).status().view_change_reason == ViewChangeReason::planned_hand_over);
+    }
+  }
+}
+
+BOOST_AUTO_TEST_CASE(nobody_hands_over_when_all_disks_are_slow) {
+  for (const auto& [engine, replicas] : kSlowGroups) {
+    SlowWorld group(engine, replicas);
+    const ViewNumber view = group.world.host(group.leader()).status().view;
+    for (std::uint32_t id = 0; id < replicas; ++id) group.slow_down(id);
+    group.work_for(20'000);
+    BOOST_TEST(group.world.host(group.leader()).status().view.value == view.value);
+  }
+}
+
+BOOST_AUTO_TEST_CASE(a_raft_leader_asks_again_and_passes_over_a_slow_follower) {
+  SlowWorld group("raft", 5);
+  const std::uint32_t slow = group.leader(), also_slow = slow == 0 ? 1 : 0;
+  group.slow_down(also_slow);
+  group.work_for(5000);
+  std::size_t asked = 0;
+  group.world.network().filter([&](ReplicaId, ReplicaId, const Message& m) {
+    return m.kind() != MessageKind::timeout_now || ++asked > 1;  // the first is lost
+  });
+  group.slow_down(slow);
+  BOOST_TEST(group.work_for(30'000) < 200u);
+  BOOST_TEST(asked >= 2u);
+  BOOST_TEST((group.leader() != slow && group.leader() != also_slow));
+}
+
+BOOST_AUTO_TEST_CASE(a_slow_raft_follower_campaigns_last) {
+  for (std::uint32_t step = 1; step <= 2; ++step) {
+    SlowWorld group("raft", 3);
+    const std::uint32_t first = group.leader(), slow = (first + step) % 3;
+    group.slow_down(slow);
+    group.work_for(5000);
+    group.world.faults().apply({group.world.now_ms(), FaultKind::slow_disk, slow, 0, 30});  // its ticks must not lag
+    group.world.run_for(2000);
+    group.world.host(first).crash();
+    BOOST_TEST(group.leader() != slow);
+  }
+}
+
+BOOST_AUTO_TEST_SUITE_END()
+
+}  // namespace breakwater::sim::slow_disk_test

@@ -1,0 +1,217 @@
+// Events, from the replica that emits them to the gateway that must not trust them; and faulty links.
+#include <boost/test/unit_test.hpp>
+
+#include "gateway/dashboard/event_buffer.hpp"
+#include "gateway/dashboard/report_reader.hpp"
+#include "lab/injection/link_faults.hpp"
+#include "node/events/tracer.hpp"
+#include "raft/messages.hpp"
+
+namespace breakwater::events_test {
+namespace {
+
+using namespace events;
+using namespace std::chrono_literals;
+
+constexpr ReplicaId kOne{1}, kTwo{2};
+
+Event decided(std::uint64_t slot, ReplicaId by = kOne) { return {"decided", 5000, by, {{"slot", slot}}}; }
+
+BOOST_AUTO_TEST_SUITE(events_and_links)
+
+BOOST_AUTO_TEST_CASE(a_line_comes_back_and_hostile_ones_do_not) {
+  const Event note{"note", 7, std::nullopt, {{"text", "a \"line\"\n→"}}};
+  BOOST_TEST((read_event(line_of(note, 3)).value().event.fields == note.fields));
+  for (const std::string& line : std::vector<std::string>{
+           "", "[]", R"({"n":1,"t":1,"type":"other"})", R"({"n":1,"t":-1,"type":"note","text":""})",
+           R"({"n":1,"t":1,"type":"note","text":1})", R"({"n":1,"t":1,"type":"decided","slot":1})",
+           R"({"n":1,"t":1,"type":"note","text":[]})"}) {
+    BOOST_TEST(!read_event(line), line);
+  }
+  std::string longest = line_of(note, 3);
+  longest.resize(Event::kMaxBytes, ' ');
+  BOOST_TEST(read_event(longest).has_value());
+  BOOST_TEST(!read_event(longest + " "));
+}
+
+BOOST_AUTO_TEST_CASE(a_field_is_read_at_its_limit_and_refused_one_step_above) {
+  struct Limit {
+    const char* name;
+    std::uint64_t max;
+    std::string (*line_with)(std::uint64_t value);
+  };
+  const Limit limits[] = {
+      {"numbers in a list", 256,
+       [](std::uint64_t n) { return line_of({"sent", 1, kOne, {{"slots", Numbers(n)}}}, 1); }},
+      {"texts in a list", 256, [](std::uint64_t n) { return line_of({"heard", 1, kOne, {{"what", Texts(n)}}}, 1); }},
+      {"time", std::uint64_t{1} << 52, [](std::uint64_t ms) { return line_of({"down", ms, kOne}, 1); }},
+      {"replica", UINT32_MAX,
+       [](std::uint64_t id) { return R"({"n":1,"t":1,"type":"down","replica":)" + std::to_string(id) + "}"; }},
+  };
+  for (const Limit& limit : limits) {
+    BOOST_TEST(read_event(limit.line_with(limit.max)).has_value(), limit.name);
+    BOOST_TEST(!read_event(limit.line_with(limit.max + 1)).has_value(), limit.name);
+  }
+}
+
+BOOST_AUTO_TEST_CASE(a_live_replica_traces_one_slot_a_second_however_many_there_are) {
+  std::uint64_t now_ms = 1000;
+  std::vector<std::uint64_t> emitted;
+  Tracer tracer(
+      kOne, Tracer::Slots::one_a_second, [&] { return now_ms; },
+      [&](const Event& event) { emitted.push_back(event.number("slot")); });
+  const auto request =
+      std::make_shared<Request>(make_request(ClientId(1), RequestNumber(1), encode_commands({Bytes{0}}), {}));
+  for (std::uint64_t slot = 1; slot <= 3000; ++slot, ++now_ms) {
+    const raft::Entry entry{ViewNumber(1), make_batch(AgreedTime(now_ms * 1000), {request})};
+    const raft::AppendEntries append(kOne, entry.term, SequenceNumber(slot - 1), entry.term, {}, 0, {}, {entry});
+    for (int follower = 0; follower < 2; ++follower) tracer.sent(append);
+  }
+  BOOST_TEST((emitted == std::vector<std::uint64_t>{1, 1001, 2001}));
+}
+
+raft::AppendEntries append_of(ReplicaId leader, std::uint64_t term, std::uint64_t slot) {
+  return {leader, ViewNumber(term), SequenceNumber(slot - 1), {}, {}, 0, {}, {{ViewNumber(term), nullptr}}};
+}
+
+BOOST_AUTO_TEST_CASE(a_slot_that_is_traced_late_has_its_earlier_messages_but_no_repetitions) {
+  Texts emitted;
+  MessageTracer tracer(kOne, false, [] { return 0u; }, [&](const Event& event) { emitted.push_back(event.type); });
+  tracer.arrived(kTwo, append_of(kTwo, 1, 5), std::nullopt);
+  tracer.refused(append_of(kTwo, 1, 5), RejectReason::log_mismatch);
+  for (const std::uint64_t slot : {4, 5, 5, 6}) tracer.arrived(kTwo, append_of(kTwo, 1, slot), std::nullopt);
+  tracer.refused(append_of(kTwo, 1, 5), RejectReason::stale_term);  // of the repetition
+  BOOST_TEST(emitted.empty());
+  tracer.trace({Topic::Kind::slot, 5});
+  BOOST_TEST(emitted == (Texts{"arrived", "refused", "arrived"}));
+}
+
+BOOST_AUTO_TEST_CASE(a_slot_that_is_traced_late_tells_what_was_proposed_and_executed) {
+  Texts emitted;
+  Tracer tracer(
+      kOne, Tracer::Slots::one_a_second, [] { return 0u; },
+      [&](const Event& event) { emitted.push_back(event.type + " " + std::to_string(event.number("slot"))); });
+  for (const std::uint64_t slot : {4, 5}) {
+    tracer.sent(append_of(kOne, 1, slot));
+    tracer.on_execute({SequenceNumber(slot), ViewNumber(1), nullptr, false}, {});
+  }
+  BOOST_TEST(emitted.empty());
+  for (const std::uint64_t slot : {5, 6}) tracer.messages().trace({Topic::Kind::slot, slot});
+  tracer.on_execute({SequenceNumber(6), ViewNumber(1), nullptr, false}, {});
+  BOOST_TEST(emitted == (Texts{"quorum 5", "proposed 5", "decided 5", "executed 5",  //
+                               "quorum 6", "decided 6", "executed 6"}));
+}
+
+BOOST_AUTO_TEST_CASE(a_flood_gives_few_events_and_hides_no_other_peer) {
+  std::map<std::uint64_t, std::size_t> by_peer;
+  MessageTracer tracer(kOne, false, [] { return 0u; }, [&](const Event& event) { ++by_peer[event.number("peer")]; });
+  tracer.trace({Topic::Kind::slot, 5});
+  for (std::uint64_t term = 1; term <= 1000; ++term) {
+    tracer.arrived(kTwo, append_of(kTwo, term, 5), std::nullopt);
+    tracer.sent(kTwo, raft::RequestVoteResult(kOne, ViewNumber(term), false, true, {}), {});
+  }
+  tracer.arrived(ReplicaId(3), append_of(ReplicaId(3), 1, 5), std::nullopt);
+  BOOST_TEST(by_peer[2] < 50u);
+  BOOST_TEST(by_peer[3] == 1u);
+}
+
+BOOST_AUTO_TEST_CASE(a_call_is_traced_without_its_header_and_books_only_when_it_runs) {
+  const Bytes reserve = booking::encode(booking::Reserve{{{"V1", "V2"}, std::nullopt, "C"}, "b-1"});
+  const booking::BookingView view{"b-1", {"V1", "V2"}, "C-1", "C", ClientId(1)};
+  const Bytes booked = booking::encode(booking::Result{true, booking::Reason::none, view});
+  const auto request = std::make_shared<Request>(
+      make_request(ClientId(1), RequestNumber(1), encode_commands({encode(CallHeader{.key = "k"}), reserve}), {}));
+  const auto trace = [&](const CallResult& call, const Bytes& result) {
+    Texts texts;
+    Tracer tracer(
+        kOne, Tracer::Slots::all, [] { return 0u; },
+        [&](const Event& event) {
+          if (event.type == "booked") texts.push_back(event.text("voyage"));
+          if (event.type != "executed") return;
+          BOOST_TEST(event.number("commands") == 1u);
+          texts.push_back(std::get<Texts>(event.fields.at("what")).at(0));
+        });
+    tracer.on_execute({SequenceNumber(2), ViewNumber(0), make_batch(AgreedTime(1), {request}), false},
+                      {{request, SessionVerdict::fresh, SequenceNumber(2), {encode(call), result}}});
+    return texts;
+  };
+  BOOST_TEST(trace({}, booked) == (Texts{"V2", "V1", "Booking b-1 gets suite C-1"}));
+  BOOST_TEST(trace({CallStatus::repeated, SequenceNumber(1), {booked}}, {}) ==
+             Texts{"Booking b-1 repeats an earlier call"});
+  BOOST_TEST(trace({CallStatus::deadline_passed}, {}) == Texts{"Booking b-1 does not run (deadline passed)"});
+}
+
+BOOST_AUTO_TEST_CASE(a_replica_is_believed_only_about_itself_and_what_was_dropped_is_counted) {
+  RingBuffer ring({.usual = 2, .notable = 2, .bytes = 1000});
+  gateway::ReportReader report_reader(kOne);
+  const auto ask = [&](const std::string& more) {
+    std::vector<const RingBuffer::Line*> lines;
+    ring.collect(report_reader.question(false).after, SIZE_MAX, lines);
+    StatusReport report;
+    report.clock_ms = 6000;
+    report.events = joined(lines) + more;
+    std::vector<Event> out;
+    report_reader.take(report, 90'000, out);
+    return out;
+  };
+  ring.add(decided(1), 1);
+  BOOST_TEST(ask("").front().ms == 89'000u);
+  for (std::uint64_t n = 2; n <= 6; ++n) ring.add(decided(n), n);
+  const std::vector<Event> out = ask(line_of(decided(9, kTwo), 7) + "\n" + line_of({"down", 1, kOne}, 8) + "\n" +
+                                     line_of({"audited", 1, kOne}, 9));
+  BOOST_REQUIRE(out.size() == 3u);
+  BOOST_TEST(out.front().number("slot") == 5u);
+  BOOST_TEST(out.back().number("missed") == 3u + 3u);
+}
+
+BOOST_AUTO_TEST_CASE(a_replica_that_talks_too_much_is_cut_short) {
+  gateway::ReportReader report_reader(kOne);
+  std::vector<Event> out;
+  for (std::uint64_t n = 1; n <= 1000;) {
+    StatusReport report;
+    for (int i = 0; i < 10; ++i)
+      report.events += line_of({"view_left", 1, kOne, {{"why", std::string(20'000, 'x')}}}, n++) + "\n";
+    report_reader.take(report, 1, out);
+  }
+  BOOST_TEST(out.back().number("missed") > 800u);
+}
+
+BOOST_AUTO_TEST_CASE(a_flood_of_one_replica_pushes_out_nothing_of_another) {
+  gateway::EventBuffer event_buffer;
+  event_buffer.add(decided(424242, kTwo));
+  for (std::uint64_t slot = 0; slot < 10'000; ++slot) event_buffer.add(decided(slot));
+  BOOST_TEST(event_buffer.after(0).contains(R"("slot":424242)"));
+  BOOST_TEST(std::ranges::count(event_buffer.all(), '\n') < 5000);
+}
+
+BOOST_AUTO_TEST_CASE(a_thin_link_sends_one_frame_after_the_other) {
+  LinkFaults links(1);
+  links.set({{{kOne, {.delay_ms = 5, .kbit_per_s = 800}}}});
+  const LinkFaults::Clock::time_point start;
+  for (int i = 0; i < 10; ++i) links.hold(kOne, Bytes(1000), start);
+  int arrived = 0;
+  links.release(start + 44ms, [&](ReplicaId, ByteView) { ++arrived; });
+  BOOST_TEST((arrived == 3 && links.due() == start + 45ms));
+}
+
+BOOST_AUTO_TEST_CASE(a_faulty_link_delays_and_loses_but_keeps_the_order) {
+  LinkFaults links(1);
+  links.set({{{kOne, {.delay_ms = 50, .jitter_ms = 20, .loss_ppm = 250'000}}, {kTwo, kCut}}});
+  const LinkFaults::Clock::time_point start;
+  for (std::uint32_t i = 0; i < 1000; ++i) {
+    for (const ReplicaId to : {kOne, kTwo}) links.hold(to, Writer().u32(i).bytes(), start);
+  }
+  std::vector<std::uint32_t> arrived;
+  const LinkFaults::Send arrive = [&](ReplicaId, ByteView frame) { arrived.push_back(Reader(frame).u32()); };
+  links.release(start + 49ms, arrive);
+  BOOST_TEST((arrived.empty() && links.due() >= start + 50ms));
+  links.release(start + 70ms, arrive);
+  BOOST_TEST((arrived.size() > 700 && arrived.size() < 800 && std::ranges::is_sorted(arrived)));
+  links.set({{{kOne, {}}}});
+  BOOST_TEST((!links.is_faulty(kOne) && links.is_cut(kTwo)));
+}
+
+BOOST_AUTO_TEST_SUITE_END()
+
+}  // namespace
+}  // namespace breakwater::events_test
