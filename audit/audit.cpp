@@ -1,3 +1,4 @@
+// The audit (audit/audit.hpp): reads each store, compares their slots and states, and forms the verdict.
 #include "audit/audit.hpp"
 
 #include <fmt/format.h>
@@ -55,18 +56,17 @@ class Auditor {
   }
 
  private:
-  // What the audit knows about one store.
   struct StoreSummary {
     Findings findings;
     bool has_problems = false;  // in its file; the caller reports them
     std::optional<SequenceNumber> first;
     std::optional<SequenceNumber> read_to;  // a store may have grown since
-    SequenceNumber last_unknown;  // the last slot that it ran on a state that it gave up, and that no replay reaches
+    SequenceNumber last_unknown;  // the last slot executed on a state that was replaced, and that no replay reaches
     std::map<SequenceNumber, Digest> states;     // recomputed, after each checkpoint of its present history
     std::set<SequenceNumber> installed;          // the checkpoints whose states it took from others
     SequenceNumber replayed_to;                  // from slot 1 on
     std::optional<MembershipRecord> membership;  // nothing if it cannot be read
-    std::set<Digest> voted_in;                   // the names of those configurations
+    std::set<Digest> voted_in;  // the names of the configurations in which it voted
     InstalledStates installed_before;            // when the audit began to read it
   };
 
@@ -99,7 +99,7 @@ class Auditor {
     CallModel calls = {};
   };
 
-  // A running learner must not seem to be ahead of all members, so their stores are read last.
+  // The members' stores are read last, so that a running learner's store does not seem to be ahead of all of them.
   void read_all_slots() {
     CheckedReplay shared{Replay(group_)};
     for (const bool is_former : {true, false}) {
@@ -136,7 +136,7 @@ class Auditor {
           last_votes_[vote.signer] = std::max(last_votes_[vote.signer], slot.commits->statement.sequence);
       }
       Decision& decision = decided_[slot.sequence];
-      // Unsigned empty slots of different terms conflict too: no leader can continue both logs.
+      // Two empty Raft slots conflict too if their terms differ: no leader can continue both logs.
       const Digest digest =
           slot.commits || slot.batch ? slot.digest : hash("term", Writer().u64(slot.view.value).take());
       if (history.period.is_unproven_for(id)) {
@@ -177,7 +177,7 @@ class Auditor {
       if (audited.store == nullptr) continue;
       const auto end = summaries_[id].findings.check(end_of(*audited.store, group_));
       if (!end) continue;
-      // The store keeps no slots. A liar may claim the highest number, so next() may overflow.
+      // The store keeps no slots. A forged store may claim the highest possible number, so next() may overflow.
       if (!summaries_[id].first && end->decided.value > 0)
         summaries_[id].first = std::max(end->decided, end->decided.next());
       const Reconfiguration* const ahead = reconfiguration_ahead_of(group_, *audited.store);
@@ -187,7 +187,8 @@ class Auditor {
     }
   }
 
-  // A store forgets its votes when its configuration ends, and a replaced replica had another store.
+  // The member's last vote that its store must know. A store forgets the votes of ended configurations, and a replaced
+  // replica had another store.
   SequenceNumber last_vote_from_its_store(ReplicaId id) {
     const SequenceNumber last = last_votes_[id];
     const std::optional<MembershipRecord>& membership = summaries_[id].membership;
@@ -208,7 +209,7 @@ class Auditor {
                                 ? decision.from_non_members.count(digest) == decision.from_non_members.size()
                                 : decision.stores.contains(digest);
         if (agrees || !disputed_.insert(store).second) continue;
-        add_uncertainty("{} differs from another store in slot {}, which nobody signed; its replica was no member then",
+        add_uncertainty("{} differs from another store in the unsigned slot {}; its replica was not a member then",
                         store->where(), sequence.value);
       }
       if (decision.stores.size() > 1) report_.conflicts.push_back({sequence, decision.stores, decision.views, {}});
@@ -255,8 +256,8 @@ class Auditor {
     report_.evidence = signatures_.evidence();
   }
 
-  // A quorum vouches for the state of each stable checkpoint and each reconfiguration. That state must be unique, and
-  // must match the slots.
+  // A quorum vouches for the state at each stable checkpoint and reconfiguration. It must be unique, and match the
+  // slots.
   void compare_certified_states() {
     std::map<SequenceNumber, std::set<Digest>> certified;
     for (const Period& period : group_.periods()) {
@@ -280,7 +281,7 @@ class Auditor {
     }
   }
 
-  // The owner of a former store may have been correct while it used that store.
+  // A former store does not count as that of a convicted replica, which may have been correct while it used that store.
   bool is_of_convicted(const Source& source) const {
     return !source.is_former && report_.accused.contains(source.replica);
   }
@@ -315,7 +316,7 @@ class Auditor {
     }
   }
 
-  // Comes after the roots were read: an installation erases them, and changes what the slots before it mean.
+  // Must run after the roots were read: an installation meanwhile erases them, and changes what earlier slots mean.
   void compare_installed_states() {
     for (const Source& source : sources_) {
       if (is_of_convicted(source)) continue;
@@ -367,7 +368,7 @@ class Auditor {
 
   // Two replicas may have executed the same slots on different states. Their roots would show that, but an installation
   // erases them. So the verdict leaves out the slots before an installed state, unless a replay confirms both that
-  // state and the one that the replica gave up. Other stores' roots confirm nothing: f+1 liars can invent a state.
+  // state and the replaced one. Other stores' roots confirm nothing: f+1 faulty replicas can invent one.
   void exclude_unconfirmed(const Source& source) {
     for (const SequenceNumber n : source.summary->installed) {
       if (n < report_.to && !recomputed_.contains(n)) report_.from = std::max(report_.from, n.next());
@@ -377,7 +378,7 @@ class Auditor {
       report_.from = std::max(report_.from, last.next());
     } else if (last > SequenceNumber(0) && report_.from <= report_.to) {
       add_uncertainty(
-          "replica {} gave up a state that no replay confirms; audit again when every replica has executed "
+          "replica {} replaced a state that no replay confirms; audit again when every replica has executed "
           "a slot after {}",
           source.replica.value, std::max(last.value, report_.slots));
     }
@@ -393,7 +394,7 @@ class Auditor {
     SequenceNumber end(report_.slots);
     for (const auto& [id, summary] : summaries_) {
       if (summary.read_to && counts(id)) end = std::min(end, *summary.read_to);
-      // With the member's keys, it would vote as soon as it is in that configuration. So the member has another store.
+      // A store that is in the latest configuration without a vote lacks the member's keys, so the member has another.
       const bool is_learner =
           summary.membership && !summary.membership->votes && summary.membership->chain_entry == group_.latest().name();
       if (is_learner && group_.has_changed() && !report_.accused.contains(id))
@@ -502,9 +503,9 @@ class Auditor {
       }
     }
     for (const LaggingStore& store : report_.lagging_stores) {
-      // A store whose replica voted on no later slot is only an older copy than the others.
+      // A lagging store matters only if its replica voted on a slot that no store here holds.
       if (report_.accused.contains(store.replica) || store.voted.value <= report_.slots) continue;
-      add_uncertainty("replica {} decided more than any store here holds", store.replica.value);
+      add_uncertainty("replica {} voted on a slot that no store here holds", store.replica.value);
     }
     find_range();
     // If histories differ, one may lack its beginning or its end here, and the second sale may be in the missing part.
@@ -530,7 +531,7 @@ class Auditor {
     const bool has_unsigned = report_.signatures.requests_forged != 0;
     if (has_unsigned) {
       add_uncertainty(
-          "a decided request has no valid signature: either its client sent it so and a lying primary proposed it, or "
+          "a decided request has no valid signature: either a lying primary accepted it from its client, or "
           "a quorum lied; 'breakwater log --json' marks its slot as forged");
     }
     if (!report_.conflicts.empty() || !report_.double_sold.empty() || !report_.call_violations.empty() ||

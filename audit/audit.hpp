@@ -1,4 +1,4 @@
-// The audit finds what the signatures and contents in a group's stores prove. It does not know who was told to lie.
+// The audit reports what the signatures and contents in a group's stores prove. It trusts no replica.
 #pragma once
 
 #include "audit/coverage.hpp"
@@ -18,7 +18,7 @@ struct AuditedStore {
 
 enum class Verdict {
   safe,           // nothing was decided, executed or sold twice, and these stores would have shown it
-  violated,       // a promise was broken
+  violated,  // the stores prove that a guarantee was broken
   indeterminate,  // neither is proven: missing data may hide a violation
 };
 
@@ -65,7 +65,7 @@ struct FaultBoundExceeded {
 };
 
 enum class Accountability {
-  no_conflict,    // nothing to account for
+  no_conflict,  // there is no conflict to explain
   complete,       // each conflict has at least f+1 proven culprits, the number needed to break agreement
   indeterminate,  // fewer are proven; the evidence was not kept, or is not in these stores
 };
@@ -77,8 +77,8 @@ struct Report {
   SequenceNumber from{1};                    // every slot from here on was compared in all stores that have it
   SequenceNumber to;                         // up to here; 0 when there are no slots
   std::vector<LaggingStore> lagging_stores;  // why `to` is less than the last slot
-  std::vector<CoverageGap> coverage_gaps;    // why `from` is after a reconfiguration
-  std::vector<FaultBoundExceeded> fault_bound_exceeded;  // the same
+  std::vector<CoverageGap> coverage_gaps;  // why `from` may be later than slot 1
+  std::vector<FaultBoundExceeded> fault_bound_exceeded;  // the other reason for that
   bool sales_are_known = false;  // true if there is one history, and a store has it from slot 1 to `to`
   std::vector<Conflict> conflicts;
   std::vector<SequenceNumber> checkpoints_in_conflict;  // certified states differ from each other or from the slots
@@ -103,7 +103,6 @@ struct Report {
   bool violated() const { return verdict == Verdict::violated; }
 };
 
-// How far the audit has read one store.
 struct Progress {
   std::uint64_t slots_read, slots_left;
 };
@@ -117,18 +116,18 @@ using OnProgress = std::function<void(ReplicaId owner, Progress)>;
 // slot are then in conflict, and nothing shows which is right. That holds only for the members of the slot's
 // configuration. Any other store that differs there makes the verdict indeterminate.
 //
-// The verdict is "safe" if there is no contradiction, and every member that is not a proven liar has an intact store
+// The verdict is "safe" if there is no contradiction, and every member that is not proven Byzantine has an intact store
 // here. Such a store would show any different decision by its member. A member with a missing or damaged store may be
-// the one that the liars deceived. With more than f proven liars, nothing is guaranteed. A conviction counts
-// in later configurations too, until its member is replaced or pardoned.
+// the one that was deceived. With more than f proven Byzantine members, nothing is guaranteed. A conviction counts in
+// later configurations too, until its member is replaced or pardoned.
 //
 // Each slot is checked against the configuration that decided it. The members above are those of the latest one. After
 // a change, their stores may have no slot in common. It is then enough that one intact store replays from slot 1, and
 // confirms the slots and states that the others hold.
 //
-// An ended configuration must meet the same conditions. If it does not, the verdict begins after its reconfiguration,
-// because a lost disk or a leaked old key must not spoil all later audits. Right after that reconfiguration, the
-// verdict may have no slots.
+// An ended configuration must meet the same conditions. If it does not, the verdict covers only the slots after its
+// end, because a lost disk or a leaked old key must not spoil all later audits. Just after a reconfiguration, the
+// verdict may therefore cover no slots.
 Report run_audit(const AuditedGroup& group, const std::map<ReplicaId, AuditedStore>& stores, const OnProgress& progress,
                  const std::vector<FormerStore>& former = {}, const UnreadableData& unread = {});
 

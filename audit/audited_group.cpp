@@ -73,7 +73,7 @@ std::unique_ptr<StateMachine> AuditedGroup::make_service() const {
 
 void follow_reconfigurations_in(const Store& store, Chain& chain) {
   static_cast<void>(chain.follow(reconfigurations_of(store).value_or(
-      std::vector<Reconfiguration>{})));  // the reconfigurations before a false one stay
+      std::vector<Reconfiguration>{})));  // the reconfigurations before an invalid one stay
 }
 
 void note_foreign_reconfigurations(const AuditedGroup& group, const Store& store, Findings& findings) {

@@ -17,7 +17,7 @@ struct ReplaySettings {
   ExecutionSettings execution;
 };
 
-// One configuration as a reader sees it.
+// One configuration of the group, with what the audit needs to read and check its slots.
 struct Period {
   ReplaySettings replay;
   std::shared_ptr<const ProofChecker> signatures;  // null where replicas sign nothing
@@ -27,7 +27,7 @@ struct Period {
   const Digest& name() const { return replay.roster.cluster(); }
   SequenceNumber base() const { return chain_entry == nullptr ? SequenceNumber(0) : chain_entry->base; }
   bool ends_before(SequenceNumber n) const { return end != nullptr && end->slot < n; }
-  // True if nothing is signed here, and that replica was not a member. Its store then proves nothing about these slots.
+  // True if this period is unsigned and `id` was not a member. Its store then proves nothing about these slots.
   bool is_unproven_for(ReplicaId id) const;
 };
 
@@ -73,8 +73,8 @@ class AuditedGroup {
 void follow_reconfigurations_in(const Store& store, Chain& chain);
 // Reports a reconfiguration or a membership record of `store` that is not in the group's chain.
 void note_foreign_reconfigurations(const AuditedGroup& group, const Store& store, Findings& findings);
-// Returns the reconfiguration that the store has not applied yet, or null. Whatever it holds beyond that
-// reconfiguration is void.
+// Returns the reconfiguration that the store has not applied yet, or null. Any slots that the store holds beyond that
+// reconfiguration do not count.
 const Reconfiguration* reconfiguration_ahead_of(const AuditedGroup& group, const Store& store);
 
 }  // namespace breakwater::audit

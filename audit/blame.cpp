@@ -1,3 +1,4 @@
+// After a fork, finds the replicas whose signatures prove that they caused each conflict.
 #include "audit/blame.hpp"
 
 #include <fmt/format.h>
@@ -10,8 +11,7 @@ namespace breakwater::audit {
 
 namespace {
 
-// In a run of consecutive conflicting slots, only this many are examined. Agreement broke at the first slot, and the
-// others differ as a result.
+// Only so many slots of a run of conflicts are examined. Agreement broke at the first; the rest differ as a result.
 constexpr std::size_t kMaxConflictsInspected = 16;
 
 std::span<Conflict> conflicts_in(const Period& period, Report& report) {
@@ -34,12 +34,12 @@ void accuse(std::span<Conflict> conflicts, const EvidenceSummary& evidence, bool
     return;
   }
   auto [first, last] = std::ranges::equal_range(conflicts, evidence.sequence(), {}, &Conflict::sequence);
-  // The root of a later state commits to one outcome of the slot.
+  // A checkpoint's root depends on all earlier slots. So signing two certified roots counts for all conflicts so far.
   if (kind == StatementKind::checkpoint) first = between_certificates ? conflicts.begin() : last;
   for (Conflict& c : std::span(first, last)) c.guilty.insert(evidence.accused());
 }
 
-// Reports no damage, because the audit has read the store before.
+// Passes a store's certificates and transcripts to `finder`. It ignores damage, which the audit has already reported.
 void read_statements(const Store& store, const Period& period, const std::set<SequenceNumber>& disputed,
                      ContradictionFinder& finder) {
   const auto read_slot = [&](ByteView record) {
@@ -113,7 +113,7 @@ void account_for_conflicts(const AuditedGroup& group, Report& report) {
     report.indeterminate_because = "the members of this group sign nothing, so there is no proof";
   } else if (report.transcripts == 0) {
     report.indeterminate_because =
-        "no store here kept a new-view, so the promises made between the views of the decisions are not known";
+        "no store here kept a new-view, so the view changes between the conflicting decisions are not known";
   } else {
     report.indeterminate_because = "the new-views that these stores kept do not show who broke a promise";
   }

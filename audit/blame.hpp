@@ -1,4 +1,4 @@
-// Finds the replicas that broke agreement, separately for each conflict.
+// After a fork, finds the replicas that provably caused each conflict.
 #pragma once
 
 #include "audit/audit.hpp"

@@ -8,8 +8,8 @@ namespace breakwater::audit {
 
 namespace {
 
-// The members that brought a conviction into `period` (docs/protocol.md, "A conviction belongs to the member"). Its
-// configuration records that, or a weak quorum holds the evidence. One store is not enough: old keys may have leaked.
+// Returns the members that were convicted before `period` (docs/protocol.md, "A conviction belongs to the member"). Its
+// configuration must record that, or a weak quorum hold the evidence: with leaked old keys, one store can lie.
 std::set<ReplicaId> convicted_before(const AuditedGroup& group, const Period& period, const HeldConvictions& held) {
   if (period.chain_entry == nullptr) return {};
   const Configuration& configuration = period.chain_entry->configuration;

@@ -12,7 +12,7 @@ using HeldConvictions = std::map<ReplicaId, std::set<Signatures::Conviction>>;
 // Returns true if the latest configuration has more convicted members than it tolerates.
 bool count_convictions(const AuditedGroup& group, const HeldConvictions& held, Report& report);
 
-// Also counts these members as liars, although no store proves it. That may turn "safe" into "indeterminate". The
+// Also counts these members as Byzantine, although no store proves it. That may turn "safe" into "indeterminate". The
 // caller guarantees a finished report with a chain.
 void add_known_liars(Report& report, const std::set<ReplicaId>& liars);
 

@@ -13,9 +13,9 @@ std::expected<SequenceNumber, CoverageGap::Why> seen_from(const Period& period, 
   std::optional<SequenceNumber> from;
   CoverageGap::Why why = CoverageGap::Why::missing;
   for (const StoreCoverage& store : store_coverages) {
-    // A store that did not vote here knows these slots only from others, even if it voted before and after.
+    // A store that did not vote in this period knows its slots only from others, even if it voted before and after.
     if (store.replica != member || !store.voted_in.contains(period.name())) continue;
-    // The store of a replica that died looks like an old copy of one that went on.
+    // A store that ends early is not enough: it may be an old copy, from a replica that went on deciding.
     const bool is_complete = store.end >= last || (store.has_left && store.end > period.base());
     if (store.is_intact && is_complete) from = std::min(from.value_or(last.next()), store.holds_from);
     why = std::max(why, store.is_intact ? CoverageGap::Why::ends_early : CoverageGap::Why::damaged);

@@ -1,8 +1,7 @@
-// Finds the slots that a store could contradict although the audit has not seen it.
+// Finds the slots that the audit cannot vouch for, because it lacks the store of a member of an ended configuration.
 //
-// A member decides only slots of its own configuration, and the next configuration begins from the reconfiguration's
-// state. So what a member of an ended configuration decided can contradict the slots up to that reconfiguration, and no
-// later ones.
+// A member decides only slots of its own configuration, and the next one begins from the reconfiguration's state. So a
+// member of an ended configuration can contradict the slots up to that reconfiguration, and no later ones.
 #pragma once
 
 #include <set>
@@ -21,7 +20,7 @@ struct StoreCoverage {
   bool has_left;              // it heard that the configuration of slot `end` is over, and stopped voting there
 };
 
-// What a member of an ended configuration decided up to a slot is not known here.
+// A member of an ended configuration whose decisions the audit could not see.
 struct CoverageGap {
   enum class Why : std::uint8_t { missing, damaged, ends_early };  // what is wrong with its store of that time
 
@@ -36,7 +35,7 @@ struct Coverage {
   std::vector<CoverageGap> coverage_gaps;  // one per replica; none for slots that expired
 };
 
-// A convicted member is needed like any other: its key may have leaked after the end, so it may have been correct.
+// Convicted members' stores are needed too: a key may have leaked after the end, so its member may have been correct.
 Coverage coverage_of_ended(const AuditedGroup& group, std::span<const StoreCoverage> store_coverages);
 
 }  // namespace breakwater::audit

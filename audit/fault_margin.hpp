@@ -1,5 +1,5 @@
-// How many more faults a group survives. Every verdict gets that from here: those on a running group through
-// admin/health/diagnosis.hpp, and the audit's.
+// Computes how many more crashes and Byzantine faults a group survives. The audit uses it, and so does every verdict on
+// a running group (admin/health/diagnosis.hpp).
 #pragma once
 
 #include <string>
@@ -8,21 +8,20 @@
 
 namespace breakwater {
 
-// Liars and crashes have separate bounds. Agreement needs a correct replica in any two quorums, and only liars endanger
-// that. Progress needs a quorum, and a liar may withhold its vote like a replica that has crashed.
+// The two kinds of faults have separate bounds. Agreement needs a correct replica in any two quorums, and only
+// Byzantine replicas endanger that. Progress needs a quorum, and both kinds may withhold their votes.
 struct FaultMargin {
   bool is_compromised = false;     // more replicas lie than the group tolerates; both counts are 0 then
   std::uint32_t crashes_left = 0;  // how many more replicas may fail
   std::uint32_t liars_left = 0;    // how many of those may lie
 };
 
-// `signs` says whether the replicas sign their votes.
 inline std::uint32_t tolerated_liars(const Quorums& quorums, bool signs) { return signs ? quorums.f : 0; }
 
 // `liars` members are known to lie. `spare` reliable voters remain beyond a quorum.
 FaultMargin fault_margin(const Quorums& quorums, bool signs, std::size_t liars, std::uint32_t spare = 0);
 
-// Completes "the group survives": "2 more crashes or 1 more liar".
+// Returns the words that follow "the group survives", such as "2 more crashes or 1 more liar".
 std::string margin_text(const FaultMargin& margin);
 
 }  // namespace breakwater

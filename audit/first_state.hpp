@@ -11,8 +11,7 @@ using Leaves = std::vector<std::pair<Bytes, Bytes>>;  // key and value
 // Returns the root of the state that has these leaves, in any order.
 Digest root_of(const Leaves& leaves);
 
-// Records of Table::meta. The key is "first state " and a number; the value has a key blob and a value blob for each of
-// some leaves.
+// Returns records for Table::meta. Each has the key "first state " and a number, and holds some leaves as blobs.
 std::vector<Record> first_state_records(const Leaves& leaves);
 
 // Returns the leaves of `first`, in no order, or nothing unless the store has all of them. A group that was not

@@ -1,3 +1,4 @@
+// Walks one store's decided slots in order, checks their signatures, and replays them as long as none is missing.
 #include "audit/history.hpp"
 
 #include <fmt/format.h>
@@ -81,13 +82,13 @@ class HistoryWalker {
   void forget_impossible_states() {
     const auto checkpoint = checkpoint_of(store_);
     if (!checkpoint || installed_checkpoints_.empty() || *installed_checkpoints_.rbegin() <= *checkpoint) return;
-    findings_.add(fmt::format("{}: it names a state that was taken over at slot {}, after its last checkpoint",
+    findings_.add(fmt::format("{}: it claims to have installed a state at slot {}, after its last checkpoint",
                               store_.where(), installed_checkpoints_.rbegin()->value));
     installed_checkpoints_.erase(installed_checkpoints_.upper_bound(*checkpoint), installed_checkpoints_.end());
   }
 
-  // Any store can claim that it installed a state. Only a reconfiguration or a stable certificate proves how far the
-  // group got.
+  // Returns how much of `state`, the slot of an installed state, is proven. Any store can claim such a state; only a
+  // reconfiguration or a stable certificate proves how far the group got.
   SequenceNumber proven_part(SequenceNumber state) const {
     const Period& period = group_.of_slot(state);
     if (!period.signatures || period.end != nullptr) return state;
@@ -188,7 +189,7 @@ class HistoryWalker {
     }
   }
 
-  // Replicas archive each slot once and in order, so a missing slot must have been lost.
+  // Reports a gap in the archive. Replicas archive each slot once and in order, so a missing slot must have been lost.
   void note_gap(SequenceNumber n) {
     is_whole_ = can_apply_ = false;
     if (mutant(Mutant::audit_skips_gap)) {

@@ -15,11 +15,10 @@ struct HistorySlot {
   std::optional<std::vector<Application::Answer>> answers;
   std::optional<Digest> state;  // recomputed, at a checkpoint, at a reconfiguration, or where a state was given up
   AgreedTime now;               // after the slot
-  const GroupState& group;      // the same; meaningless unless the answers are known
+  const GroupState& group;  // after the slot; meaningless unless the answers are known
   std::vector<booking::Event> inherited = {};  // see Replay::AppliedSlot
 };
 
-// A summary of a store's history.
 struct HistoryReport {
   std::optional<SequenceNumber> first;  // the oldest slot of the archive
   SequenceNumber last;                  // every slot from there to here is proven; 0 when there is none
@@ -31,8 +30,8 @@ struct HistoryReport {
 // The replica may be running.
 HistoryReport walk_history(const Store& store, const AuditedGroup& group, Signatures& signatures, Findings& findings,
                            const std::function<bool(const HistorySlot&)>& visit);
-// The same with a replay that other stores have begun; see Replay::can_continue_with(). A slot that it has executed
-// already comes with an empty list of answers, and with the time and the group of its last slot.
+// Like the above, but continues a replay that other stores have begun; see Replay::can_continue_with(). A slot that the
+// replay has already executed comes with no answers, and with the time and the group of the replay's last slot.
 HistoryReport walk_history(const Store& store, const AuditedGroup& group, Replay& replay, Signatures& signatures,
                            Findings& findings, const std::function<bool(const HistorySlot&)>& visit);
 

@@ -10,7 +10,7 @@
 
 namespace breakwater::audit {
 
-// A replay tells its roster of new keys. It gets a roster of its own, so that no store can plant keys for the others.
+// Replaying adds new client keys to the roster. So each replay has its own, and no store can plant keys for others.
 Replay::Replay(const AuditedGroup& group)
     : group_(group),
       machine_(group.make_service()),
@@ -74,7 +74,7 @@ Replay::AppliedSlot Replay::apply(const StoredSlot& slot, bool wants_state) {
     const bool is_last = (period.end != nullptr && period.end->slot == n) || application_.group().end() == n;
     if (is_checkpoint || is_last || wants_state) {
       states_[n] = application_.root();
-      application_.take_unsaved();  // nobody saves them
+      application_.take_unsaved();  // discarded, as a replay saves no leaves
     }
   }
   if (const auto state = states_.find(n); state != states_.end()) outcome.state = state->second;

@@ -1,4 +1,4 @@
-// Executes a history from its first slot. Stores that hold the same history share one, so each slot runs once.
+// Executes a history again from its first slot. Stores with the same history share one Replay, so each slot runs once.
 #pragma once
 
 #include <map>
@@ -10,8 +10,7 @@
 
 namespace breakwater::audit {
 
-// Execution is deterministic, so equal batches on one first state lead to equal states. One thread; `group` must
-// outlive it.
+// Execution is deterministic, so equal batches lead to equal states. One thread; `group` must outlive it.
 class Replay {
  public:
   explicit Replay(const AuditedGroup& group);
@@ -19,9 +18,9 @@ class Replay {
   // True if `n` is the group's first slot, and the state before it is known. If the group was restored, this loads that
   // state from the first store that has it.
   bool begin_at(SequenceNumber n, const Store& store);
-  // True if `store` has one history only, and that has the same batch wherever this one has executed a slot.
+  // True if `store` holds a single history, which has the same batch in every slot that this replay has executed.
   bool can_continue_with(const Store& store) const;
-  // False if it has executed another batch in that slot.
+  // False if this replay has executed another batch in that slot.
   bool agrees_with(const StoredSlot& slot) const;
 
   struct AppliedSlot {

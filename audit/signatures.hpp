@@ -21,7 +21,7 @@ class Signatures {
   using Conviction = std::pair<ReplicaId, Digest>;
   // Reads a store's evidence, but no more than a correct replica would keep. Returns what that evidence proves.
   std::set<Conviction> read_evidence(const AuditedGroup& group, const Store& store, Findings& findings);
-  // Returns true if the evidence convicts a replica.
+  // Keeps the evidence if it convicts a replica, and returns whether it does.
   bool add_evidence(const ProofChecker& checker, const EvidenceSummary& evidence);
 
   struct Counts {

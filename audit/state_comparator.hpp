@@ -12,8 +12,8 @@ namespace breakwater::audit {
 
 class StateComparator {
  public:
-  // `is_proof`: nothing is signed in that slot's configuration, and the root comes from a member or from the
-  // reconfiguration that ends it.
+  // Notes one state root. `is_proof`: a difference proves a violation, because nothing is signed in that slot's
+  // configuration, and the root comes from a member or from the reconfiguration that ends it.
   void note(SequenceNumber slot, const Digest& root, const std::string& where, bool is_proof) {
     if (is_proof) proofs_differ_ |= proofs_.try_emplace(slot, root).first->second != root;
     const auto& [first_root, first_store] = first_.try_emplace(slot, root, where).first->second;

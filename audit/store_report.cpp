@@ -41,7 +41,7 @@ class StoreInspector {
     if (!scanned) findings_.add(scanned.error().message);
     if (!checkpoint || !scanned) return;
     if (checkpoint->value == 0) {
-      if (leaves != 0) findings_.add("there are leaves of a checkpoint, but none is named");
+      if (leaves != 0) findings_.add("the store has a checkpoint's leaves, but no record of its slot");
       return;
     }
     report_.checkpoint = *checkpoint;

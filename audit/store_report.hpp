@@ -24,7 +24,7 @@ StoreReport read_store(const AuditedGroup& group, const Store& store);
 // The certificate of the latest stable checkpoint that a replica's journal holds; unverified.
 std::expected<std::optional<Certificate>, StoreError> stable_certificate(const Store& store, const ProofFormat& format);
 std::expected<std::optional<Certificate>, StoreError> stable_certificate(const Store& store, const AuditedGroup& group);
-// The same, but nothing unless a quorum of `period`, whose members must sign, has signed it.
+// Like stable_certificate(), but nothing unless a quorum of `period` has signed it. Its members must be ones that sign.
 std::optional<Certificate> verified_stable_certificate(const Store& store, const Period& period);
 
 struct StoreEnd {
@@ -32,7 +32,7 @@ struct StoreEnd {
   SequenceNumber known;    // the last slot for which it holds any record, such as a vote
 };
 std::expected<StoreEnd, StoreError> end_of(const Store& store, const AuditedGroup& group);
-// The group's first slot follows `base`. False also if the archive cannot be read.
+// Whether the archive begins with the group's first slot, the one after `base`. False if the archive cannot be read.
 bool begins_with_the_first_slot(const Store& store, SequenceNumber base);
 
 // True if the checkpoint has valid signatures from a quorum of the configuration that decided its slot.

@@ -1,3 +1,4 @@
+// The booking state machine: decodes and prices each command, runs it, and ends the holds whose time is up.
 #include "booking/booking_machine.hpp"
 
 #include <algorithm>
@@ -92,8 +93,8 @@ Applied BookingMachine::read(ByteView bytes, const CommandContext& context) cons
   return answer(bytes, context, [&](const Command& command, std::uint64_t&) { return read_command(command, context); });
 }
 
-// Stays within the request's budget. The cost of a command is known before it runs, except that of its search for a
-// suite. That search comes before any change, and stops when it has used all that is left.
+// Runs a command within the request's work budget. The cost is known in advance, except that of a search for a suite.
+// That search comes before any change, and stops when it has used up the budget.
 template <class Run>
 Applied BookingMachine::answer(ByteView bytes, const CommandContext& context, const Run& run) const {
   const std::optional<Command> command = decode_under(bytes, context);
@@ -232,7 +233,7 @@ Result BookingMachine::on(const Open& open, const CommandContext& context) {
   return add_suites(open.voyage, open.suite_class, names, Event::Type::opened, context);
 }
 
-// `names` are new. They may be none, if the class exists.
+// The caller guarantees that `names` are new to the voyage. They may be empty if the class exists.
 Result BookingMachine::add_suites(const std::string& voyage, const std::string& suite_class,
                                   const std::vector<std::string>& names, Event::Type type,
                                   const CommandContext& context) {
@@ -254,7 +255,7 @@ void BookingMachine::release(const Leg& leg) {
   serve_waitlist(leg.voyage, inventory_.suite(leg).suite_class);
 }
 
-// For a booking that has a suite.
+// The caller guarantees that the booking has a suite.
 BookingView BookingMachine::view_of(Booking booking) const {
   const Leg& first = booking.legs.front();
   const Suite& suite = inventory_.suite(first);

@@ -67,8 +67,8 @@ class BookingMachine final : public StateMachine {
 
   // Called with each change, in order. It stays after clear().
   std::function<void(Event)> on_event;
-  // Like the command `show`, but a hold counts until a command has ended it. So the result agrees with the events so
-  // far.
+  // Like the command `show`, but an overdue hold still shows until a command has ended it. So it agrees with the
+  // events.
   Result show(const Show& query) const { return on(query, CommandContext{}); }
   const Inventory& inventory() const { return inventory_; }
   const Bookings& bookings() const { return bookings_; }
@@ -76,8 +76,8 @@ class BookingMachine final : public StateMachine {
     return holds_.empty() ? std::nullopt : std::optional(AgreedTime(holds_.begin()->first));
   }
 
-  // The first `limit` suites of a voyage, and how many it has. An unknown name stands for the voyage that this machine
-  // added last. Returns nothing if there is no voyage.
+  // The first `limit` suites of a voyage, and how many it has. For an unknown name, summarizes the voyage that was
+  // added last instead. Returns nothing if there is no voyage.
   struct VoyageSummary {
     VoyageView first;
     std::size_t suites;
@@ -103,7 +103,7 @@ class BookingMachine final : public StateMachine {
                     Event::Type type, const CommandContext& context);
   Result set_closed(const std::string& voyage, const std::string& suite, bool is_closed, const CommandContext& context);
 
-  // booking/sales.cpp: what `reserve`, `hold`, `party` and `wait` ask for. It refers to the command.
+  // The bookings that `reserve`, `hold`, `party` or `wait` ask for (booking/sales.cpp). It points into the command.
   struct NewBookings {
     std::span<const BookingId> ids;
     std::span<const std::string> voyages;

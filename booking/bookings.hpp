@@ -1,4 +1,4 @@
-// The bookings, each as one record of a table.
+// The booking service's table of bookings, with one record for each.
 #pragma once
 
 #include <optional>
@@ -10,14 +10,14 @@ namespace breakwater::booking {
 
 enum class BookingState : std::uint8_t { held = 1, reserved = 2, confirmed = 3, expired = 4, waiting = 5 };
 
-// A decoded copy. Call Bookings::save() to store a change.
+// A booking, as a decoded copy of its record. Call Bookings::save() to store a change.
 struct Booking {
   BookingId id;
-  Legs legs;  // at least one; while it waits: one, with the position of its class in place of a suite
+  Legs legs;  // its suite on each voyage; a waiting booking has one leg, which names a class instead
   ClientId owner;
   BookingState state = BookingState::reserved;
   std::uint32_t hold_seconds = 0;  // as last asked for, also after `confirm`; 0 if it never was a hold
-  std::uint64_t expires_us = 0;    // of a hold, current or expired; while it waits: its ticket
+  std::uint64_t expires_us = 0;  // when a hold ends or ended; for a waiting booking, its waitlist ticket
 };
 
 // A record's key is the id. Its value is varints: the state, the owner, hold_seconds, expires_us, and then the voyage

@@ -1,4 +1,4 @@
-// Canonical bytes of commands: a kind byte, then the fields in the order of their declaration.
+// Encodes and decodes booking commands: a kind byte, then the fields in the order of their declaration.
 //
 // A guard comes before its command, and has its own kind byte. Then follow a bit mask of its conditions (1: fence, 2:
 // epoch, 4: unless cancelled), the fence's job and token, and the epoch. Because the guard comes first, a truncated

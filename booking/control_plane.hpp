@@ -1,4 +1,4 @@
-// Who may write: leases of jobs with fencing tokens, owners of shards, and the cluster's epoch.
+// The control plane decides who may write: job leases with fencing tokens, shard owners, and the cluster's epoch.
 #pragma once
 
 #include <functional>
@@ -42,7 +42,7 @@ class ControlPlane {
   // Only a restore calls these two, for the first state of its group. `floor` must be above every token and epoch that
   // an abandoned history may have granted.
   void raise_floor(std::uint64_t floor);
-  // Ends all leases and all present epochs, because lost slots may have ended them. Shards keep their owners.
+  // Ends all leases and raises all epochs, as slots lost in the restore may have done so. Shards keep their owners.
   void fence_all();
 
   // See StateMachine. `owns` is true for any key of a control plane leaf, even a malformed one.

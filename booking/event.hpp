@@ -1,4 +1,4 @@
-// What happened to a suite or a booking. The change feed consists of these; docs/booking-site.md describes them.
+// Events: the changes to suites and bookings that the change feed reports. docs/booking-site.md describes them.
 #pragma once
 
 #include <optional>
@@ -11,7 +11,7 @@
 
 namespace breakwater::booking {
 
-// A text that does not apply to the type is empty.
+// One change. A field that does not apply to its type is empty.
 struct Event {
   enum class Type : std::uint8_t {
     opened,
@@ -41,7 +41,7 @@ struct Event {
 
 struct Booking;
 class Inventory;
-// An event about a booking, as that is now.
+// Makes an event that describes the booking as it is now.
 Event event_of(Event::Type type, const Booking& booking, const Inventory& inventory);
 
 }  // namespace breakwater::booking

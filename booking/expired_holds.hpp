@@ -1,4 +1,4 @@
-// An index of the expired holds that the state still has.
+// An index of the holds that have expired, but that the state still remembers.
 #pragma once
 
 #include <map>

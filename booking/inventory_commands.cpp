@@ -1,4 +1,4 @@
-// Waitlists, and what operators do: more suites, and closed suites and voyages.
+// The booking commands for waitlists, and the operators' commands that add suites, or close suites and voyages.
 #include <algorithm>
 
 #include "booking/booking_machine.hpp"
@@ -41,7 +41,7 @@ Result BookingMachine::on(const Wait& wait, const CommandContext& context) {
   return accepted(wait_view_of(booking));
 }
 
-// Runs in the step that frees a suite. So no other command can come between, not even one of the same request.
+// Gives free suites to waiting bookings. It runs in the step that frees a suite, so no other command can come between.
 void BookingMachine::serve_waitlist(VoyageIndex at, std::uint32_t position) {
   Voyage& voyage = inventory_.voyage(at);
   const SuiteClass& suite_class = voyage.suite_class(position);
@@ -57,7 +57,7 @@ void BookingMachine::serve_waitlist(VoyageIndex at, std::uint32_t position) {
   }
 }
 
-// A read cannot serve a waitlist. This inspects only a few legs, because asking for a slot is always safe.
+// True if an expired hold may free a suite for a waitlist, which a read cannot serve. In doubt, true is always safe.
 bool BookingMachine::is_overdue(AgreedTime now) const {
   constexpr std::size_t kMaxInspected = 16;
   const auto has_waiters = [this](const Leg& leg) { return inventory_.voyage(leg.voyage).waiting() > 0; };
@@ -129,7 +129,7 @@ Result BookingMachine::set_closed(const std::string& voyage_name, const std::str
   return accepted(VoyageView{voyage_name, {line_of(voyage, index, context.now)}});
 }
 
-// A booking ends with its last voyage.
+// Removes a voyage from a booking, and the booking itself if that was its last voyage.
 void BookingMachine::drop_leg(Booking booking, VoyageIndex voyage) {
   if (std::erase_if(booking.legs, [&](const Leg& leg) { return leg.voyage == voyage; }) == 0) return;
   if (booking.legs.empty()) forget(booking);

@@ -1,5 +1,5 @@
-// The booking machine's leaves belong to its parts: the bookings, the inventory, the tombstones and the control plane.
-// Everything else is derived from those.
+// Saves and loads the BookingMachine's state as Merkle leaves. Each leaf belongs to one part: the bookings, the
+// inventory, the tombstones or the control plane. Everything else is derived from those.
 #include <algorithm>
 #include <iterator>
 

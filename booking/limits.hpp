@@ -1,5 +1,4 @@
-// The internal limits of the booking service. docs/limits.md explains them. The public ones are in
-// breakwater/booking.hpp.
+// The booking service's internal limits (docs/limits.md). The public ones are in breakwater/booking.hpp.
 #pragma once
 
 #include <algorithm>
@@ -21,7 +20,7 @@ inline constexpr std::size_t kMaxWaitingPerVoyage = 10000;
 inline constexpr std::size_t kMaxJobs = 10000;
 inline constexpr std::size_t kMaxShards = 10000;
 
-// A refusal sells nothing, but the group keeps it under its idempotency key. So it leaves out a longer split.
+// A refusal leaves out a longer SplitView, because the group must keep each refusal under its idempotency key.
 inline constexpr std::size_t kMaxSplitBytes = std::size_t{16} * 1024;
 
 // Costs in addition to kWorkPerCommand. tests/booking/prices/ compares them with the instructions that commands take.

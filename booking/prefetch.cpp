@@ -1,6 +1,6 @@
-// A sale reads eight places in memory, and each tells where the next one is. So all commands take one step before any
-// takes the next, and the processor waits for their reads together (Chen et al., "Improving Hash Join Performance
-// through Prefetching", ICDE 2004: group prefetching).
+// Prefetches the memory that a slot's commands will read. A sale reads eight places, each pointing to the next. So all
+// commands take one step before any takes the next, and their cache misses overlap (Chen et al., "Improving Hash Join
+// Performance through Prefetching", ICDE 2004: group prefetching).
 #include "booking/booking_machine.hpp"
 #include "booking/command_kind.hpp"
 

@@ -1,5 +1,5 @@
-// Canonical bytes of results: a flag (accepted), the reason, the view's number, then its fields in the order of their
-// declaration.
+// Encodes and decodes booking results: a flag (accepted), the reason, the view's number, then the view's fields in the
+// order of their declaration.
 #include "booking/results.hpp"
 
 #include <algorithm>

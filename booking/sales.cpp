@@ -12,7 +12,7 @@ namespace breakwater::booking {
 
 // --- names and suites
 
-// `find` returns the position of a suite or class in one voyage. An unknown voyage counts before an unknown suite.
+// `find` returns the position of a suite or class in one voyage. An unknown voyage is reported before an unknown suite.
 template <class Found>
 std::expected<std::vector<Found>, Result> BookingMachine::find_legs(std::span<const std::string> voyages,
                                                                     const auto& find) const {
@@ -48,7 +48,7 @@ ClassLegs BookingMachine::classes_of(const Legs& legs) const {
   return classes;
 }
 
-// Returns why the booking cannot have these suites. It may keep those that it has.
+// Returns why the booking cannot have these suites, or Reason::none. Suites that it already has count as free.
 Reason BookingMachine::check_free(const Legs& legs, const BookingId& id) const {
   for (const Leg& leg : legs) {
     const Suite& suite = inventory_.suite(leg);
@@ -83,7 +83,7 @@ Result BookingMachine::on(const Party& party, const CommandContext& context) {
               context);
 }
 
-// A party of one.
+// Handles a single booking as a party of one.
 Result BookingMachine::take_one(const Target& target, const BookingId& id, std::optional<std::uint64_t> hold_seconds,
                                 const Guard& guard, const CommandContext& context) {
   const auto suites = target.suite ? std::span(&*target.suite, 1) : std::span<const std::string>();
@@ -124,7 +124,7 @@ Result BookingMachine::take(const NewBookings& asked, const CommandContext& cont
   return make_bookings(asked, suites, context);
 }
 
-// `suites` has the legs of each booking.
+// Creates the bookings. `suites` has the legs of each one.
 Result BookingMachine::make_bookings(const NewBookings& asked, std::span<Legs> suites, const CommandContext& context) {
   PartyView party;
   for (std::size_t i = 0; i < suites.size(); ++i) {
@@ -138,7 +138,7 @@ Result BookingMachine::make_bookings(const NewBookings& asked, std::span<Legs> s
   return {true, Reason::none, std::move(party)};
 }
 
-// `reason` is that of a SuiteSearch. `own` has the suites of a booking that changes.
+// Builds the refusal for a failed SuiteSearch, with a split if any. `own` has the suites of a booking that moves.
 Result BookingMachine::refuse_class(Reason reason, std::span<const BookingId> ids, const ClassLegs& classes,
                                     const Legs& own, const CommandContext& context) {
   if (reason != Reason::sold_out || classes.size() == 1 || context.protocol_version < kProtocolVersionOfRelease2)
@@ -154,7 +154,7 @@ Result BookingMachine::refuse_class(Reason reason, std::span<const BookingId> id
   return result;
 }
 
-// The refusal shows the bookings only if the command repeats what made them.
+// Refuses ids that are in use. The refusal shows those bookings only if the command repeats the one that made them.
 Result BookingMachine::refuse_existing(const NewBookings& asked, const ClassLegs& classes,
                                        const std::vector<Legs>& suites, ClientId client) const {
   PartyView view;
@@ -171,7 +171,6 @@ Result BookingMachine::refuse_existing(const NewBookings& asked, const ClassLegs
   return {false, Reason::booking_exists, std::move(view)};
 }
 
-// The last checks before new bookings are made.
 Reason BookingMachine::check_new_bookings(std::size_t count, const Guard& guard, bool are_held,
                                           const CommandContext& context) const {
   if (const Reason stale = control_.check_guard(guard, context.now); stale != Reason::none) return stale;
@@ -184,7 +183,7 @@ Reason BookingMachine::check_new_bookings(std::size_t count, const Guard& guard,
   return has_room || context.protocol_version < kProtocolVersionOfRelease2 ? Reason::none : Reason::too_many_tombstones;
 }
 
-// Forgets an expired hold with that id. The caller saves the new booking.
+// Makes a new booking, and forgets any expired hold with that id. The caller saves the booking.
 Booking BookingMachine::create(const BookingId& id, Legs legs, ClientId owner) {
   if (const std::optional<Booking> expired = expired_.all().empty() ? std::nullopt : bookings_.find(id))
     forget(*expired);
@@ -193,7 +192,7 @@ Booking BookingMachine::create(const BookingId& id, Legs legs, ClientId owner) {
 
 // --- changes
 
-// The booking keeps its suite if that has the class on the same voyages. Otherwise its suite is one of the candidates.
+// A booking keeps its suite if that already has the class on the same voyages. Otherwise that suite counts as free.
 std::expected<Legs, Reason> BookingMachine::lowest_suite_for(const Booking& booking,
                                                              std::span<const std::string> voyages,
                                                              const ClassLegs& classes, const CommandContext& context) {

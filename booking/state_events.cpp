@@ -22,7 +22,7 @@ std::optional<Event> StateEvents::next() {
   return std::nullopt;
 }
 
-// The class, and then each suite.
+// Step 0 gives the event that opens the class. Each later step looks at one suite, and gives an event if it is closed.
 std::optional<Event> StateEvents::of_inventory(const ClassLeg& at, std::size_t step) const {
   const Voyage& voyage = inventory_.voyage(at.voyage);
   const SuiteClass& suite_class = voyage.suite_class(at.suite_class);
@@ -36,7 +36,7 @@ std::optional<Event> StateEvents::of_inventory(const ClassLeg& at, std::size_t s
   return Event{Event::Type::suite_closed, {voyage.name()}, suite_class.name, std::string(voyage.suite_name(index))};
 }
 
-// Each suite, and then the waitlist.
+// The first steps give the booking of each suite, and the later steps the waitlist.
 std::optional<Event> StateEvents::of_bookings(const ClassLeg& at, std::size_t step) const {
   using enum Event::Type;
   const SuiteClass& suite_class = inventory_.voyage(at.voyage).suite_class(at.suite_class);

@@ -20,8 +20,8 @@ class StateEvents {
   const Inventory& inventory_;
   const Bookings& bookings_;
   std::set<std::string, std::less<>>::const_iterator next_closed_;
-  ClassLegs classes_;     // by the names of voyage and class; it goes through them twice
-  std::size_t done_ = 0;  // classes
+  ClassLegs classes_;  // sorted by voyage and class; visited twice, for inventory and for bookings
+  std::size_t done_ = 0;  // how many of those visits are finished
   std::size_t step_ = 0;  // within a class
 };
 

@@ -19,7 +19,7 @@ Bytes Writer::take() {
 }
 
 void Writer::grow_by(ByteView more) {
-  constexpr std::size_t kMaxSpareBytes = 1024;  // they must be filled
+  constexpr std::size_t kMaxSpareBytes = 1024;  // small, because spare bytes must be zero-filled
   if (long_.empty()) long_.assign(bytes().begin(), bytes().end());
   long_.resize(size_);
   long_.insert(long_.end(), more.begin(), more.end());

@@ -98,7 +98,7 @@ class Writer {
 
   std::array<std::uint8_t, 128> short_;
   Bytes long_;
-  std::span<std::uint8_t> room_ = short_;  // all of `short_`, or else of `long_`, so that most writes are only a copy
+  std::span<std::uint8_t> room_ = short_;  // all of `short_`, or once that is full, all of `long_`
   std::size_t size_ = 0;
 };
 
@@ -120,7 +120,7 @@ class Reader {
     return byte == 1;
   }
   std::uint64_t ordered_u64() { return __builtin_bswap64(u64()); }
-  // Fails above `max`, and unless Writer::varint would write the number so.
+  // Fails if the number is above `max`, or is not in the shortest form, which Writer::varint writes.
   std::uint64_t varint(std::uint64_t max = UINT64_MAX) {
     std::uint64_t v = 0;
     for (unsigned shift = 0;; shift += 7) {
@@ -140,7 +140,7 @@ class Reader {
     rest_ = rest_.subspan(size);
     return out;
   }
-  // At most `max` bytes: a longer length is a failure, so no hostile length is ever allocated.
+  // Reads a length and that many bytes. A length above `max` fails, so a hostile length causes no allocation.
   ByteView blob(std::size_t max) {
     const std::uint32_t size = u32();
     if (size > max) failed_ = true;

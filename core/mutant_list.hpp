@@ -10,9 +10,9 @@
   /* quorums */                                                                         \
   X(commit_at_2f, "a slot is decided one commit short of a quorum")                     \
   X(prepared_early, "a slot is prepared one prepare short")                             \
-  X(primary_prepare_counted, "the primary's prepare counts beside its pre-prepare")     \
+  X(primary_prepare_counted, "a primary's prepare counts as a second vote")             \
   X(quorum_2f_plus_1, "a quorum is 2f+1 whatever n is")                                 \
-  X(duplicate_signers, "votes are counted, not voters")                                 \
+  X(duplicate_signers, "one replica's repeated votes all count")                        \
   X(match_ignores_view, "votes of other views count")                                   \
   X(match_ignores_digest, "votes for other batches count")                              \
   /* authentication */                                                                  \
@@ -27,9 +27,9 @@
   X(any_named_key, "a request executes under a key that is not its client's")           \
   X(operator_deferred, "the signature of an operator's request is checked late")        \
   X(check_predictable, "a primary can foresee which signature is checked late")         \
-  X(fresh_in_new_view, "a primary may propose afresh in a slot of its new-view")        \
+  X(fresh_in_new_view, "a primary may propose a new batch in a slot of its O set")      \
   X(never_checked_later, "a deferred signature is never checked")                       \
-  X(repeated_body_judged, "the body of a repeated proposal needs good signatures")      \
+  X(repeated_body_judged, "signatures in a batch of the O set are checked again")       \
   /* view change */                                                                     \
   X(new_view_skips_certificates, "a new-view's view-changes are taken as valid")        \
   X(o_unchecked, "a new-view's O set is taken as it is")                                \
@@ -38,7 +38,7 @@
   X(min_s_unproven, "a view-change's low watermark needs no proof")                     \
   X(gaps_not_filled, "a new view leaves gaps instead of null requests")                 \
   X(votes_after_asking, "still votes in v after asking for v+1")                        \
-  X(no_join, "f+1 view-changes move nobody")                                            \
+  X(no_join, "a replica does not join when f+1 others ask for a view")                  \
   X(no_back_off, "the view-change timeout never grows")                                 \
   X(bodies_unasked, "the certificates in every view-change are checked")                \
   X(timer_reset_by_any, "any execution resets every request's timer")                   \
@@ -52,16 +52,16 @@
   X(archive_unbounded, "decided slots are kept whatever space they take")               \
   X(send_before_sync, "messages leave before their transaction")                        \
   X(leads_again, "a primary that restarts goes on proposing in its view")               \
-  X(lead_unsaved, "a first proposal leaves before the store says who leads")            \
+  X(lead_unsaved, "a primary proposes before its view is on disk")                      \
   X(forget_view, "a restart loses the view and P")                                      \
   X(forget_votes, "a restart loses what was proposed and prepared, and signs again")    \
-  X(failed_write_condemns, "one failed write of a meta page condemns the store")        \
+  X(failed_write_condemns, "one failed write of a meta page makes the store unusable")  \
   X(dead_readers_stay, "the space that a dead reader held is never used again")         \
   /* transfer */                                                                        \
   X(one_donor_trusted, "fetched state is not checked against the certified root")       \
   X(installs_unverified, "a fetched state is committed before its root is checked")     \
   /* shares */                                                                          \
-  X(askers_not_charged, "what a peer asks for costs it nothing")                        \
+  X(askers_not_charged, "a peer may fetch any amount of data")                          \
   X(unread_not_counted, "answers wait for a client however much it leaves unread")      \
   X(connections_unbounded, "a key may have any number of connections")                  \
   X(key_change_unchecked, "a connection goes on under a key that was not proved")       \
@@ -78,7 +78,7 @@
   X(plans_after_the_end, "group commands still work in the rest of the last slot")      \
   X(one_operator_enough, "one operator's approval is always enough")                    \
   X(old_client_key_counts, "a request under a replaced or revoked key executes")        \
-  X(learner_believes, "a learner believes one member")                                  \
+  X(learner_believes, "a learner trusts the slots of a single member")                  \
   X(learner_runs_ahead, "a learner delivers slots while a reconfiguration may be due")  \
   X(leaves_at_once, "a member that leaves does not wait for the next to begin")         \
   X(reads_after_the_end, "a leader answers reads after its configuration has ended")    \
@@ -92,7 +92,7 @@
   /* clients */                                                                         \
   X(f_replies, "clients believe f replies")                                             \
   X(re_execute, "an equal request number executes again")                               \
-  X(results_spend_numbers, "long results spend the numbers below")                      \
+  X(results_spend_numbers, "dropping long results spends the earlier request numbers")  \
   X(request_without_nonce, "equal commands under one number are one request")           \
   /* calls */                                                                           \
   X(call_forgotten, "a call whose key is known executes again")                         \
@@ -102,10 +102,10 @@
   X(full_table_forgets, "a call executes though the table cannot remember it")          \
   /* liveness */                                                                        \
   X(work_is_free, "nobody is charged for the work that it causes")                      \
-  X(latecomer_refused, "the latest client is refused, not the greediest")               \
+  X(latecomer_refused, "a full queue refuses the latest client, not the greediest")     \
   X(bucket_not_drained, "useless input takes no tokens from its sender")                \
   X(proposal_not_forwarded, "backups do not pass on a proposal that some of them lack") \
-  X(votes_not_forwarded, "nobody passes on what a liar hid from the primary")           \
+  X(votes_not_forwarded, "nobody passes on the messages that the primary lacks")        \
   X(votes_far_ahead, "backups vote on a whole window behind a gap")                     \
   X(laggard_complains, "a backup that is far behind blames the primary")                \
   X(timer_not_restarted, "a timer runs on though its client was served")                \

@@ -19,7 +19,7 @@ ReplicaId lowest_of(std::uint64_t ids) { return ReplicaId(static_cast<std::uint3
 Quorums Quorums::byzantine(std::uint32_t n) {
   const std::uint32_t f = (n - 1) / 3;
   const std::uint32_t quorum = mutant(Mutant::quorum_2f_plus_1) ? 2 * f + 1 : (n + f + 2) / 2;
-  // Only the lab has three replicas. They count as if one might lie, but `f` says that they do not survive it.
+  // Only the lab has three replicas. Its weak quorum is sized for one Byzantine replica, though f = 0 tolerates none.
   const std::uint32_t weak = n == 3 ? 2 : f + 1;
   return {n, f, quorum, weak, ids_below(n), ReplicaId(0)};
 }

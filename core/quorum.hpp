@@ -19,23 +19,23 @@ struct Quorums {
   std::uint32_t quorum;
   std::uint32_t weak;
   std::uint64_t members;  // a bit per id
-  ReplicaId first;        // leads first
+  ReplicaId first;  // the member that leads in the first view
 
   // These two give the ids 0 to n-1, and replica 0 leads first.
   static Quorums byzantine(std::uint32_t n);
   // Crash faults only: any two majorities overlap, and every answer is trusted.
   static Quorums crash(std::uint32_t n);
-  // The same sizes with other members. The caller guarantees n ids, and that `leads_first` is one of them.
+  // Returns these quorum sizes for other ids. The caller guarantees n ids, and that `leads_first` is one of them.
   Quorums among(const std::set<ReplicaId>& ids, ReplicaId leads_first) const;
 
   bool has(ReplicaId id) const { return id.value < kIdLimit && (members >> id.value & 1) != 0; }
   std::vector<ReplicaId> ids() const;  // ascending
-  // The members take turns in ascending cyclic order. Turn 0 belongs to `first`.
+  // Returns the member that leads in this turn. Turn 0 belongs to `first`, and the others follow in cyclic id order.
   ReplicaId in_turn(std::uint64_t turn) const;
   // The index in ids(). The caller guarantees a member.
   std::uint32_t index_of(ReplicaId id) const;
-  // Any so many correct members can decide. An engine that tolerates no fault may depend on each member. The lab's
-  // three PBFT replicas do not: they tolerate no liar, but a crash.
+  // How many correct members are sure to make progress. An engine that tolerates no fault may need every member. The
+  // lab's group of three PBFT replicas is an exception: it tolerates no Byzantine fault, but does survive a crash.
   std::uint32_t live_quorum() const { return f == 0 && weak == 1 ? n : quorum; }
   // How many matching replies a client waits for.
   std::uint32_t replies_needed() const;

@@ -31,7 +31,7 @@ struct Reply {
   Results results;
   std::optional<ReplicaId> leader;  // only when redirected
 
-  // Proof part: the reply statement's signature over `root`, and the path of this result under it.
+  // For a receipt: the replica's signature on `root`, the Merkle root of the slot's results, and this result's path.
   bool signed_reply = false;
   Digest root;
   Signature signature;

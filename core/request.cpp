@@ -7,7 +7,7 @@ namespace breakwater {
 
 namespace {
 
-// Flags in the count field.
+// Flags in the highest bits of a request body's count of commands.
 constexpr std::uint32_t kHasNonce = 0x8000'0000, kHasKeyVersion = 0x4000'0000, kAcknowledges = 0x2000'0000;
 
 struct BodyHead {

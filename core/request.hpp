@@ -1,4 +1,4 @@
-// What clients ask for and what a slot decides.
+// A client's request, and the batch of requests that fills one slot, with their size limits.
 #pragma once
 
 #include <algorithm>
@@ -11,7 +11,7 @@
 
 namespace breakwater {
 
-// Limits on one request and one batch; anything beyond is refused at the gate.
+// Limits on one request and one batch. A replica refuses anything larger before its engine sees it.
 inline constexpr std::size_t kMaxCommandBytes = 16 * 1024;
 inline constexpr std::size_t kMaxCommandsPerRequest = 256;
 inline constexpr std::size_t kMaxRequestBodyBytes = 256 * 1024;
@@ -33,8 +33,8 @@ struct Request {
 };
 using RequestPtr = std::shared_ptr<const Request>;
 
-// The key that a request is signed with. Version 0 is in the group's first roster, and `key` is then zero. A later key
-// comes from the replicated state. The request names it, so that anybody can check the signature without that state.
+// The key that a request is signed with. Version 0 is in the group's first roster, and `key` is then zero. Later keys
+// are in the replicated state; the request names such a key, so that its signature can be checked without that state.
 struct ClientKey {
   KeyVersion version = {};
   PublicKey key = {};
@@ -59,8 +59,8 @@ std::size_t count_commands(ByteView body);
 // The earlier requests of its session whose results the client no longer needs (ADR 28).
 std::vector<RequestNumber> acknowledged_by(const Request& request);
 
-// A request authenticator. With it, a client tells a backup that it has sent this request to the primary.
-// crypto/batch.hpp makes it.
+// A request authenticator: a short note with which a client tells a backup, over their authenticated channel, that it
+// has sent this request to the primary. crypto/batch.hpp makes it.
 struct RequestAuth {
   RequestNumber number;
   Digest fingerprint;  // of the request's digest and signature
@@ -92,7 +92,7 @@ inline constexpr Digest kNullDigest{};
 // The cost of ordering and executing a request, in bytes: the size of its body plus this fixed cost.
 inline constexpr std::uint64_t kMinRequestWork = 4096;
 inline std::uint64_t work_of(const Request& request) { return kMinRequestWork + request.body.size(); }
-// The work that one client may have waiting for a slot. A replica refuses more, and a correct client sends no more.
+// The most work that one client may have waiting for a slot. A replica refuses more; a correct client sends no more.
 inline constexpr std::uint64_t kCreditWindow = std::uint64_t{2} << 20;
 
 // Enough of a request to decide whether there is capacity for it, before any work is spent on its body.

@@ -1,3 +1,4 @@
+// Implements ServiceSettings of breakwater/state_machine.hpp.
 #include "breakwater/state_machine.hpp"
 
 #include <algorithm>

@@ -1,4 +1,4 @@
-// Proof by type that a value is authentic.
+// Verified<T>: a wrapper whose type shows that a value has been authenticated.
 #pragma once
 
 #include <utility>
@@ -22,7 +22,7 @@ class Verified {
   T value_;
 };
 
-// Base of everything that may mint a Verified<T>: crypto/authenticator.hpp (signatures, and messages of an
+// Base of everything that may create a Verified<T>: crypto/authenticator.hpp (signatures, and messages of an
 // authenticated channel) and the simulator's stand-in. A test lists the classes that derive from it.
 class Authenticator {
  protected:

@@ -82,8 +82,8 @@ Authenticated SignatureAuthenticator::judge(MessagePtr message, ReplicaId channe
     return dropped(RejectReason::sender_mismatch, message);
   }
 
-  // Only the log says which keys clients got later, and this replica may be behind. So a key that it does not know
-  // proves nothing. But it must not hide a proof further on.
+  // This replica may be behind, and not know a client's newer key. So an unknown key proves no fault. The loop goes on
+  // all the same, because a later signature may prove one.
   bool has_unknown_key = false;
   for (const CarriedSignature& item : rest) {
     const Signatory& signer = item.signed_statement.statement.signer;

@@ -1,4 +1,4 @@
-// The classes that create Verified<T>.
+// The authenticators: they check who sent a message or request, and are the only classes that create Verified<T>.
 #pragma once
 
 #include <expected>
@@ -14,7 +14,7 @@ namespace breakwater {
 // The result of authentication: the message is good, or it convicts its sender, or it is dropped.
 struct Authenticated {
   std::optional<Verified<MessagePtr>> good = {};
-  std::optional<Verified<Fault>> fault = {};  // an unprovable one comes with `dropped`
+  std::optional<Verified<Fault>> fault = {};  // set together with `dropped` if the fault is not provable
   std::optional<RejectReason> dropped = {};
   MessagePtr dropped_message = nullptr;  // for traces; set with `dropped`
   std::size_t signatures = 0;            // how many were checked
@@ -22,14 +22,13 @@ struct Authenticated {
   bool convicts() const { return fault && (*fault)->is_provable; }
 };
 
-// The interface that the gate calls. One thread.
+// Authenticates a replica's input before its engine sees it. One thread.
 class GateAuthenticator : public Authenticator {
  public:
   virtual ~GateAuthenticator() = default;
   // `channel_sender` is the replica that the authenticated channel names.
   virtual Authenticated authenticate(MessagePtr message, ReplicaId channel_sender) const = 0;
-  // The caller guarantees that request.digest was recomputed from the body, and that the request came over its own
-  // client's channel.
+  // The caller guarantees that request.digest was recomputed, and that the request came over its client's channel.
   virtual std::expected<Verified<RequestPtr>, RejectReason> authenticate(RequestPtr request) const = 0;
 };
 
@@ -63,8 +62,8 @@ class ChannelAuthenticator final : public GateAuthenticator {
   std::expected<Verified<RequestPtr>, RejectReason> authenticate(RequestPtr request) const override;
 };
 
-// Trusts members by their channel, and clients only by their signature. This shows the cost of signed requests when
-// nothing else is signed. One thread.
+// Trusts members by their channel, and clients only by their signature. With it, the benchmark measures what signed
+// requests alone cost. One thread.
 class SignedRequestAuthenticator final : public GateAuthenticator {
  public:
   SignedRequestAuthenticator(const SignatureChecker& checker, Digest cluster) : signatures_(checker, cluster) {}

@@ -17,8 +17,7 @@ RequestAuth request_auth_of(const Request& request);
 // The digest covers the time and, per request, its client, number, signature and the digest of its body. So each body
 // is hashed once, and a batch with a forged request convicts its primary.
 BatchPtr make_batch(AgreedTime time, std::vector<RequestPtr> requests);
-// Null for bytes that are not exactly one canonical batch within the limits of core/request.hpp. Empty batches
-// are refused too.
+// Returns null unless the bytes are exactly one canonical, non-empty batch within the limits of core/request.hpp.
 BatchPtr decode_batch(ByteView bytes);
 
 }  // namespace breakwater

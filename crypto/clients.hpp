@@ -1,4 +1,4 @@
-// What a group knows about its clients.
+// A group's clients: their public keys, names and roles.
 #pragma once
 
 #include <map>
@@ -48,9 +48,9 @@ ClientEntry decode_client(Reader& in);
 
 using Clients = std::map<ClientId, ClientEntry>;
 Clients::const_iterator client_named(const Clients& clients, std::string_view name);
-// Returns the initial clients as they were at the beginning.
+// Returns only the clients that the group was created with, each with its first keys.
 Clients initial_clients_of(const Clients& clients);
-// Takes the new entries from `later`. An older entry never replaces a newer one. Returns whether it took any.
+// Copies the newer entries of `later` into `clients`. An older entry never replaces a newer one. True if any changed.
 bool merge(Clients& clients, const Clients& later);
 
 }  // namespace breakwater

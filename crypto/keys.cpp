@@ -75,7 +75,7 @@ bool is_valid_key(const PublicKey& key) {
 }
 
 bool verify_ed25519(const PublicKey& key, ByteView message, const Signature& signature) {
-  if (key.is_zero()) return false;  // the key of a vacant member
+  if (key.is_zero()) return false;  // a vacant seat in the group has the zero key
   const auto name = [&] { return hash("recalled check", Writer().fixed(key).fixed(signature).bytes(), message); };
   return MemoizationScope::memoized(name, [&] {
     return is_canonical(signature) &&

@@ -20,7 +20,7 @@ class SigningKey {
  public:
   static SigningKey from_seed(const Seed& seed);
   static SigningKey from_transport_key(const TransportSecretKey& secret);
-  static Seed random_seed();  // for new keys, nonces and local secrets; nothing else here is random
+  static Seed random_seed();  // for new keys, nonces and local secrets
   SigningKey(SigningKey&&) noexcept;
   SigningKey& operator=(SigningKey&&) noexcept;
   ~SigningKey();
@@ -33,7 +33,6 @@ class SigningKey {
   std::array<std::uint8_t, 64> secret_{};
 };
 
-// The secret keys of a client or a replica.
 struct SecretKeys {
   Seed seed;
   TransportSecretKey transport;
@@ -44,8 +43,8 @@ struct SecretKeys {
   bool operator==(const SecretKeys&) const = default;
 };
 
-// Replicas that disagree about one signature disagree about a certificate. So we apply these two rules ourselves,
-// however libsodium was built. Any thread.
+// is_canonical() and is_valid_key() apply two rules that libsodium may or may not apply, depending on its build.
+// Replicas that disagreed about one signature would disagree about a certificate. Any thread.
 // True if the second half of the signature is a reduced scalar (RFC 8032, §5.1.7).
 bool is_canonical(const Signature& signature);
 // True if the key is the canonical encoding of a point that generates the curve's prime-order subgroup. This costs
@@ -58,7 +57,7 @@ inline bool are_valid(const PublicKeys& keys) {
 // True if the signature is canonical, and `key` signed `message`. The caller guarantees a valid key. Any thread.
 bool verify_ed25519(const PublicKey& key, ByteView message, const Signature& signature);
 
-// Counts its signatures, for the cost figures.
+// Signs with an Ed25519 key, and counts its signatures for the statistics.
 class Ed25519Signer final : public Signer {
  public:
   Ed25519Signer(SigningKey key, Signatory identity) : key_(std::move(key)), identity_(identity) {}

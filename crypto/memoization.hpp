@@ -1,5 +1,5 @@
-// Lets one thread do each costly calculation on a curve only once. The members of a simulation all check the same
-// reconfigurations, and derive the same public keys again and again.
+// Memoizes costly elliptic-curve calculations on one thread. It speeds up the simulator, whose replicas all check the
+// same reconfigurations, and derive the same public keys again and again.
 #pragma once
 
 #include <map>
@@ -9,7 +9,7 @@
 
 namespace breakwater {
 
-// While one lives, its thread keeps every result of memoized(). It grows without a limit, so a replica has none.
+// While a scope exists, its thread keeps every result of memoized(). The cache is unbounded, so real replicas use none.
 class MemoizationScope {
  public:
   MemoizationScope() : outer_(std::exchange(active_, this)) {}
@@ -17,7 +17,7 @@ class MemoizationScope {
   MemoizationScope(const MemoizationScope&) = delete;
   MemoizationScope& operator=(const MemoizationScope&) = delete;
 
-  // Returns calculate(), which must depend only on what name() is the digest of.
+  // Returns calculate(), from the cache if possible. name() must return a digest of all the inputs of calculate().
   template <class Name, class Calculate>
   static auto memoized(Name name, Calculate calculate) {
     if (active_ == nullptr) return calculate();

@@ -77,7 +77,7 @@ std::expected<void, std::string> verify(const Receipt& receipt, const Roster& ro
   for (const Certificate::Entry& entry : receipt.replies.entries) {
     if (!checker.verifies(receipt.replies.signed_by(entry))) {
       return std::unexpected(
-          fmt::format("the signature of replica {} does not hold under this roster", entry.signer.value));
+          fmt::format("the signature of replica {} is not valid under this roster", entry.signer.value));
     }
   }
   return {};

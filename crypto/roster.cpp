@@ -2,7 +2,7 @@
 
 namespace breakwater {
 
-// Version 0 comes only from add_client(), because proofs against a primary rest on it.
+// Never learns version 0 of a key. Only add_client() sets that, because evidence against a primary depends on it.
 void Roster::learn_keys(ClientId id, const ClientEntry& entry) {
   for (std::uint32_t i = 0; i <= entry.earlier.size(); ++i) {
     const KeyVersion version = entry.first_version().plus(i);

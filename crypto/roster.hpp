@@ -1,4 +1,4 @@
-// Who may sign, and with which key.
+// The roster: the public keys of the replicas and clients that may sign.
 #pragma once
 
 #include <map>
@@ -15,14 +15,14 @@ namespace breakwater {
 class Roster {
  public:
   Roster() : Roster(Digest{}) {}
-  // For the first configuration, whose name is the group's id.
+  // Makes the roster of the first configuration, whose name is also the group's id.
   explicit Roster(Digest cluster) : group_(cluster), cluster_(cluster) {}
 
   void add_replica(ReplicaId id, PublicKey key) { replicas_[id] = key; }
   void add_client(ClientId id, ClientEntry entry) { clients_[id] = std::move(entry); }
   // Adds the keys of a client that was added or rotated later. All copies of this roster learn them.
   void learn_keys(ClientId id, const ClientEntry& entry);
-  // Returns a copy for the configuration of this name.
+  // Returns a copy with only the clients' keys, for the configuration whose digest is `name`.
   Roster without_replicas(const Digest& name) const;
 
   const Digest& cluster() const { return cluster_; }  // what members sign: the configuration's name

@@ -35,15 +35,15 @@ std::optional<std::string> check_known_signature(const KnownSignature& known) {
   const auto signature = fixed_from_hex<Signature>(known.signature);
   if (key.public_key() != fixed_from_hex<PublicKey>(known.public_key)) return "a known seed gives the wrong key";
   if (key.sign(message) != signature) return "a known message gets the wrong signature";
-  if (!verify_ed25519(key.public_key(), message, signature)) return "a known signature does not hold";
+  if (!verify_ed25519(key.public_key(), message, signature)) return "a known valid signature is refused";
   for (const std::size_t flipped : {std::size_t{0}, std::size_t{32}}) {  // in R, and in S
     Signature wrong = signature;
     wrong.bytes[flipped] ^= 1;
-    if (verify_ed25519(key.public_key(), message, wrong)) return "a signature holds with a flipped bit";
+    if (verify_ed25519(key.public_key(), message, wrong)) return "a signature with a flipped bit passes";
   }
   Bytes longer = message;
   longer.push_back(0);
-  if (verify_ed25519(key.public_key(), longer, signature)) return "a signature holds for another message";
+  if (verify_ed25519(key.public_key(), longer, signature)) return "a signature passes for another message";
   return std::nullopt;
 }
 

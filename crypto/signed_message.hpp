@@ -18,9 +18,9 @@ enum class SignatureScope : std::uint8_t {
 struct CarriedSignature {
   SignatureScope carriage;
   SignedStatement signed_statement;
-  std::optional<PublicKey> key = {};  // that a request names (ClientKey)
+  std::optional<PublicKey> key = {};  // the key that a request names (ClientKey), if it names one
 
-  // Says nothing on whether `key` belongs to the signer.
+  // Checks the signature. It does not check that `key` belongs to the signer.
   bool verifies(const SignatureChecker& checker) const {
     return key ? checker.verifies_under(*key, signed_statement) : checker.verifies(signed_statement);
   }

@@ -1,4 +1,4 @@
-// The one canonical byte string that anyone ever signs.
+// A Statement is the one canonical byte string that replicas and clients sign, whatever the message.
 #pragma once
 
 #include <optional>
@@ -27,7 +27,7 @@ std::string_view name_of(StatementKind kind);
 
 enum class SignerRole : std::uint8_t { replica = 1, client = 2 };
 
-// True if a byte from outside names an enumerator.
+// These check that an untrusted byte is a valid value of the enum.
 bool is_statement_kind(std::uint8_t kind);
 bool is_signer_role(std::uint8_t role);
 

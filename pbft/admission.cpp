@@ -1,5 +1,5 @@
-// Cheap checks before any signature is checked. Each part has the rules for its own messages. step() asks again,
-// because the state may move between the gate and the engine.
+// PBFT's admission control: cheap checks that refuse a message before any signature is checked. Each part has the rules
+// for its own messages. step() repeats the checks, because the state may change while signatures are checked.
 #include "core/mutant.hpp"
 #include "pbft/engine.hpp"
 
@@ -7,7 +7,7 @@ namespace breakwater::pbft {
 
 namespace {
 
-// Every message comes this way, and a cast that fails costs hundreds of instructions.
+// Compares the kind first, because this runs for every message and a failed cast costs hundreds of instructions.
 template <class Class>
 const Class* as(const Message& message, MessageKind kind) {
   return message.kind() == kind ? dynamic_cast<const Class*>(&message) : nullptr;
@@ -55,9 +55,10 @@ std::expected<MessagePtr, RejectReason> PbftEngine::admit(MessagePtr message, st
   return lighter != nullptr ? lighter : message;
 }
 
-// A liar may send a view-change for every view, each with thousands of genuine old certificates. One signature check is
-// enough to learn that a replica asks for a view. The body matters only if this replica is in that view or is changing
-// to it. So it checks one body per signer and view, and only after f+1 others or its own timer brought it to that view.
+// A Byzantine replica may send a view-change for every view, each with thousands of genuine old certificates. One
+// signature check is enough to learn that a replica asks for a view. The body matters only if this replica is in that
+// view or is changing to it. So it checks one body per signer and view, and only after f+1 others or its own timer
+// brought it to that view.
 MessagePtr PbftEngine::part_to_verify(MessagePtr message) const {
   if (const auto* body = as<BatchBody>(*message, MessageKind::batch_body)) {
     const MessagePtr proposal = catch_up_.as_proposal(*body);
@@ -98,7 +99,7 @@ std::optional<RejectReason> PbftEngine::refusal_of(const Message& message) const
     case new_view: {
       const auto& proposed = static_cast<const NewView&>(*m);
       if (const auto reason = view_changer_.refusal(proposed)) return reason;
-      // Even a known liar's new-view may be valid. If it is, other replicas have entered its view.
+      // Even a signer of invalid bodies may send a valid new-view. Check it only once a peer has entered its view.
       const bool is_doubted = faults_.has_sent_bad_body(m->sender()) && !peers_.has_any_entered(proposed.view());
       return is_doubted ? std::optional(RejectReason::known_evidence) : std::nullopt;
     }
@@ -111,12 +112,12 @@ std::optional<RejectReason> PbftEngine::refusal_of(const Message& message) const
   }
 }
 
-// A message that changed the state is refused when it comes again. One that left no trace could be repeated for ever.
+// Whether a message can be accepted only once. A message that changed the state is refused when it comes again.
 bool PbftEngine::is_single_use(const Message& message) const {
   if (!refusal_of(message)) return false;
   const auto* const proposal = as<PrePrepare>(message, MessageKind::pre_prepare);
   if (proposal != nullptr && deferred_.was_last_recheck(*proposal)) return false;
-  // A liar can make any number of different messages of these kinds.
+  // A Byzantine replica can make any number of different valid messages of these kinds.
   const MessageKind kind = message.kind();
   return kind != MessageKind::checkpoint && kind != MessageKind::view_change_header && kind != MessageKind::proof;
 }

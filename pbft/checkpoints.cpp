@@ -1,3 +1,4 @@
+// PBFT's checkpoints: replicas vote on the root of their state, and then discard their log (OSDI '99, section 4.3).
 #include "pbft/checkpoints.hpp"
 
 #include <fmt/format.h>
@@ -21,7 +22,7 @@ void Checkpoints::take_checkpoint(SequenceNumber n, const Digest& root) {
 }
 
 void Checkpoints::resume_voting() {
-  // A root above the executed slot belongs to a state that has been replaced.
+  // Skips checkpoints above the executed slot: they belong to a state that has since been replaced.
   for (const auto& [n, vote] : OwnCheckpoints::Votes(own_checkpoints_.votes())) {
     if (mode_.may_sign() && !is_signed(vote) && n <= decisions_.executed()) take_checkpoint(n, vote.statement.digest);
   }
@@ -50,7 +51,7 @@ void Checkpoints::on_checkpoint(const Checkpoint& m) {
     outbox_.reject(RejectReason::contradicts_vote, m);
   }
 
-  votes[m.sender()] = m.header;  // no view change would remove a false vote, so the later one counts
+  votes[m.sender()] = m.header;  // a new view never clears a false vote, so the later vote replaces it
   make_stable_if_certified(m.sequence());
 }
 
@@ -88,7 +89,7 @@ std::optional<RejectReason> Checkpoints::refusal(const StableCheckpoint& m) cons
 
 void Checkpoints::on_stable_checkpoint(const StableCheckpoint& m) {
   Certificate certificate = m.votes;
-  certificate.entries.resize(config_.quorums.quorum);  // a view-change has no space for more
+  certificate.entries.resize(config_.quorums.quorum);  // a view-change has room for only a quorum
   const Slot::Votes held = votes_on(certificate.statement.sequence);
   for (const Certificate::Entry& entry : certificate.entries) {
     if (held.contains(entry.signer)) faults_.report(held.at(entry.signer), certificate.signed_by(entry));
@@ -111,7 +112,7 @@ void Checkpoints::make_stable(const Certificate& certificate) {
   reconcile_with_stable();
 }
 
-// Nobody may trust a state whose root differs from a certified one. The replica stops voting, and fetches that state.
+// If its root differs from the certified one, the replica's state is wrong. It stops voting, and fetches the state.
 void Checkpoints::reconcile_with_stable() {
   const SequenceNumber n = log_.low_watermark();
   const SignedStatement* const own = own_checkpoints_.find(n);

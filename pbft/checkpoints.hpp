@@ -29,7 +29,7 @@ class Checkpoints {
   std::optional<RejectReason> refusal(const Checkpoint& m) const;
   std::optional<RejectReason> refusal(const StableCheckpoint& m) const;
 
-  // This replica's state after slot `n` has this root.
+  // Signs and sends this replica's checkpoint: `root` is the Merkle root of its state after slot `n`.
   void take_checkpoint(SequenceNumber n, const Digest& root);
   void on_checkpoint(const Checkpoint& m);
   void on_stable_checkpoint(const StableCheckpoint& m);
@@ -37,7 +37,7 @@ class Checkpoints {
   void make_stable(const Certificate& certificate);
   // Quarantines this replica if its root differs from that of the stable checkpoint.
   void reconcile_with_stable();
-  // Signs the roots that this replica kept while it might not sign.
+  // Signs the checkpoints that this replica took while it was not allowed to sign.
   void resume_voting();
 
   // Returns a checkpoint above `n` and between the watermarks whose root f+1 replicas have signed, the lowest first.
@@ -61,8 +61,8 @@ class Checkpoints {
   FaultDetector& faults_;
   Voter& voter_;
   Outbox& outbox_;
-  // The peers' votes between the watermarks. Those on the stable checkpoint stay, because a late vote that contradicts
-  // one still convicts its signer.
+  // The peers' votes between the watermarks. The votes on the stable checkpoint are kept, because a late vote that
+  // contradicts one still convicts its signer.
   std::map<SequenceNumber, Slot::Votes> near_votes_;
   // Each peer's highest vote above the high watermark. That is enough to see a quorum far ahead.
   Slot::Votes far_votes_;

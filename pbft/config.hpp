@@ -12,10 +12,10 @@ namespace breakwater::pbft {
 struct Config {
   Quorums quorums = Quorums::byzantine(4);
   ReplicaId self;
-  Digest cluster;               // the configuration's name
-  std::optional<Digest> group;  // the id that clients sign, if it differs from that name
+  Digest cluster;  // the digest that identifies this configuration
+  std::optional<Digest> group;  // the group id that clients sign, if it differs from `cluster`
   SequenceNumber base;          // the last slot of the previous configuration; it counts as the first stable checkpoint
-  std::set<ReplicaId> convicted;  // as the configuration records
+  std::set<ReplicaId> convicted;  // the members that the configuration records as Byzantine
 
   std::uint64_t checkpoint_interval = 128;    // K, slots
   std::uint64_t log_window = 512;             // L, slots: a multiple of K, at least 2K, at most kMaxLogWindow
@@ -24,13 +24,13 @@ struct Config {
   std::uint32_t pipeline = 8;  // outstanding sequence numbers of a primary; a node takes it from ProtocolSettings
   std::uint64_t tick_us = 10'000;
   std::uint64_t max_clock_skew_us = 5'000'000;
-  // After a restart, the longest wait for peers to return statements of this replica that its store lacks. 0 turns the
-  // check off.
+  // After a restart, how long the replica waits for peers to show it statements that it signed but its store lacks,
+  // which would mean that the store is an old copy. 0 turns the check off.
   std::uint64_t rollback_detection_ticks = 0;
   std::uint64_t view_change_timeout_ticks = 200;
   std::uint64_t view_change_timeout_cap_ticks = 3000;
   std::uint64_t primary_term_ticks = 2000;
-  std::uint64_t status_interval_ticks = 10;  // while something is outstanding
+  std::uint64_t status_interval_ticks = 10;  // between status messages, while work is outstanding
   std::uint64_t idle_status_interval_ticks = 100;
   std::uint64_t secret = 0;  // chooses which deferred signatures are checked; no other replica may know it
   bool checks_all_invariants = kIsDebugBuild;  // if false, only the cheap ones
@@ -38,7 +38,6 @@ struct Config {
   const Digest& signed_by_clients() const { return group ? *group : cluster; }
   ReplicaId primary_of(ViewNumber view) const { return quorums.in_turn(view.value); }
   Signatory signatory(ReplicaId id) const { return {SignerRole::replica, id.value}; }
-  // Whether `signer` is a replica of the group.
   bool knows(const Signatory& signer) const {
     const ReplicaId id(signer.id);
     return quorums.has(id) && signer == signatory(id);

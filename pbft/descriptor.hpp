@@ -1,4 +1,4 @@
-// PBFT, as the rest of the program sees it.
+// PBFT's EngineDescriptor: the settings, limits and factories through which shared code uses this engine.
 #pragma once
 
 #include "pbft/config.hpp"

@@ -1,3 +1,4 @@
+// The PBFT engine: hands each input to one of its parts, then changes the view or delivers slots as needed.
 #include "pbft/engine.hpp"
 
 #include "core/assert.hpp"
@@ -66,7 +67,7 @@ bool PbftEngine::step(Verified<MessagePtr> message) {
 
 void PbftEngine::dispatch(const MessagePtr& message) {
   const Message& m = *message;
-  // The state may have changed since the gate admitted the message, so check again.
+  // The state may have changed since admission control accepted the message, so check again.
   if (const std::optional<RejectReason> reason = refusal_of(m)) return outbox_.reject(*reason, m);
   if (m.sender() == config_.self) return rollback_.on_own_statement(static_cast<const StatementMessage&>(m));
 
@@ -130,7 +131,7 @@ void PbftEngine::tick(AgreedTime wall_clock) {
 
 // --- what follows from inputs
 
-// The only function that changes the view. No handler is running, so nothing refers into the log.
+// The only function that changes the view. No handler is running, so nobody holds a reference into the log.
 void PbftEngine::advance_view() {
   if (NewViewPtr received = view_changer_.take_new_view()) {
     const bool is_unasked = received->view() > view_.number();
@@ -155,7 +156,7 @@ void PbftEngine::advance_view() {
   if (view_changer_.lead_view(pacemaker_.is_new_view_late())) on_view_entered();
 }
 
-// The view number is about to change.
+// Tells the parts that the replica is about to leave its view.
 void PbftEngine::close_view(ViewChangeReason reason) {
   pacemaker_.close_view(reason);
   faults_.close_view();
@@ -163,14 +164,13 @@ void PbftEngine::close_view(ViewChangeReason reason) {
   early_.clear();
 }
 
-// The replica has entered a view.
 void PbftEngine::on_view_entered() {
   requests_.forget_proposals();
   proposer_.forget_proposals();
-  statuses_.send_at_next_tick();  // the others learn at once what is missing here
+  statuses_.send_at_next_tick();  // so the peers learn at once what this replica lacks
 }
 
-// Hands out the decided slots that are next in order. During an installation, the new state says which slot is next.
+// Hands out decided slots in order. It pauses while a fetched state is installed, because that changes the next slot.
 void PbftEngine::deliver() {
   while (!state_fetch_.is_installing()) {
     const std::optional<Decision> decision = decisions_.deliver_next();
@@ -215,7 +215,7 @@ Ready PbftEngine::finish_round() {
   return outbox_.take();
 }
 
-// The loop holds back the effects that wait for a token. No input comes between a round's end and this call.
+// Called when a transaction is on disk. The loop has held back the messages that had to wait for it.
 void PbftEngine::persisted(const Persisted& transaction) {
   archive_.note_dropped_below(transaction.archive_start);
   voter_.note_persisted();
@@ -237,7 +237,7 @@ void PbftEngine::executed(const Committed& slot, const Execution& execution) {
 
 void PbftEngine::installed(bool ok) {
   state_fetch_.installed(ok);
-  if (!ok) return deliver();  // what was decided meanwhile
+  if (!ok) return deliver();  // the installation failed: deliver the slots decided meanwhile
 
   requests_.clear();
   end_rollback_check_if_over();

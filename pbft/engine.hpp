@@ -9,8 +9,8 @@
 namespace breakwater::pbft {
 
 // One replica's engine. It has no state but its parts (pbft/README.md), and hands each input to one of them. A handler
-// never changes the view. When it has returned, advance_view() and deliver() act on what it has found.
-// One thread; `signer` must outlive it.
+// never changes the view. After the handler has returned, advance_view() changes the view if needed, and deliver()
+// hands out decided slots. One thread; `signer` must outlive it.
 class PbftEngine final : public Engine {
  public:
   // The error names the journal record that does not decode. After an error, do not trust the store.
@@ -37,7 +37,7 @@ class PbftEngine final : public Engine {
   EngineStatus status(Detail detail = Detail::brief) const override;
   std::uint64_t wake_time_us() const override { return proposer_.wake_time_us(); }
 
-  // Fault injection only; see the parts.
+  // For fault injection only; see the methods of the same names in Voter and Pacemaker.
   void skip_resignation() { voter_.skip_resignation(); }
   void set_overstays(bool overstays) { pacemaker_.set_overstays(overstays); }
 
@@ -86,7 +86,7 @@ class PbftEngine final : public Engine {
   DeferredVerification deferred_;
   FaultDetector faults_;
 
-  // The paper.
+  // The three protocols of the paper, and the Voter that signs for them.
   Voter voter_;
   NormalCase normal_case_;
   Checkpoints checkpoints_;

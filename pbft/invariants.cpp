@@ -1,3 +1,4 @@
+// Checks what must always hold in a correct PBFT replica. Each returned text states the rule that was broken.
 #include "pbft/invariants.hpp"
 
 #include <utility>

@@ -9,7 +9,7 @@
 
 namespace breakwater::pbft {
 
-// Checks each state, and its change from the state before. One thread.
+// Checks the engine's state, and how it has changed since the previous check. One thread.
 class Invariants {
  public:
   struct State {

@@ -43,7 +43,7 @@ struct Prepared {
   PreparedCertificate certificate;
   SignedStatement own_commit;
 };
-// In the order in which recovery needs them.
+// Recovery replays the entries in the order of these types.
 using Entry = std::variant<View, Stable, Accepted, Body, Prepared, OwnCheckpoint>;
 
 Record record_of(const Entry& entry);

@@ -1,4 +1,4 @@
-// Bounds on what peers can make an engine hold.
+// Limits on the memory and disk space that peers can make a PBFT engine use.
 #pragma once
 
 #include <cstddef>
@@ -6,11 +6,11 @@
 
 namespace breakwater::pbft {
 
-// A message for a view this far ahead is refused. Otherwise f+1 liars could use up all view numbers in one step.
+// A message for a view this far ahead is refused. Otherwise f+1 faulty replicas could use up all view numbers at once.
 inline constexpr std::uint64_t kMaxViewsAhead = std::uint64_t{1} << 40;
 inline constexpr std::size_t kMaxLogWindow = 1024;  // slots; bounds the configured window and the lists in a status
 inline constexpr std::size_t kMaxViewChangeBodyBytes = 4 * 1024 * 1024;
-// Nearly the largest frame (net/codec/frame.hpp): what arrives can be kept as evidence, read back and passed on.
+// Close to the largest frame (net/codec/frame.hpp), so that any message can be kept as evidence and passed on.
 inline constexpr std::size_t kMaxProofBodyBytes = 15 * 1024 * 1024;
 // The largest bodies of view-changes and new-views that a correct replica sends, in bytes.
 struct BodyLimits {
@@ -19,15 +19,15 @@ struct BodyLimits {
 inline constexpr BodyLimits kMaxBodyLimits{kMaxViewChangeBodyBytes, 16 * 1024 * 1024};
 // The limits for a group with this quorum, assuming that every slot of its window is prepared.
 BodyLimits body_limits(std::size_t quorum, std::uint64_t log_window);
-inline constexpr std::size_t kMaxBodiesPerSlot = 8;            // journalled bodies that only an old vote refers to
-inline constexpr std::size_t kMaxEvidencePerAccused = 16;      // pieces that are kept
+inline constexpr std::size_t kMaxBodiesPerSlot = 8;  // batches in the journal that only a vote of an old view names
+inline constexpr std::size_t kMaxEvidencePerAccused = 16;  // pieces of evidence kept against one replica
 inline constexpr std::size_t kTranscriptsKept = 64;            // new-views on disk, for this many latest view numbers
 inline constexpr std::size_t kMaxProposalFraming = 64 * 1024;  // bytes of framing around a batch's requests
 // Bytes of proposals that a backup holds above its last delivered slot. The next few slots are always accepted.
 inline constexpr std::size_t kMaxBytesAhead = 6 * 1024 * 1024;
-// How long a replica waits for what others have, beyond a round trip, before it asks a donor.
+// How long a replica waits for a proposal that its peers have, on top of a round trip, before it asks a donor.
 inline constexpr std::uint64_t kProposalTicks = 5;
-inline constexpr std::uint64_t kIdleTicks = 10;        // without a proposal; a replica then checks deferred signatures
+inline constexpr std::uint64_t kIdleTicks = 10;  // after so long without a proposal, a replica counts as idle
 inline constexpr std::size_t kMaxCatchUpSlots = 4096;  // decided slots buffered above a gap
 
 }  // namespace breakwater::pbft

@@ -93,8 +93,8 @@ Digest view_change_body_digest(ByteView encoded_body) { return hash("view-change
 
 void NewView::list_carried(std::vector<CarriedSignature>& out, const Digest&) const {
   out.push_back({SignatureScope::outer, header});
-  // List first what a liar cannot have: other replicas' view-changes for this view. The certificates inside come last,
-  // because a liar may have thousands of genuine old ones.
+  // Signatures are checked in this order. First come those that a Byzantine primary cannot have: the view-changes of
+  // others for this view. The certificates come last, because it may have thousands of genuine old ones.
   for (const ViewChangePtr& view_change : body.view_changes)
     out.push_back({SignatureScope::covered, view_change->header});
   for (const SignedStatement& pre_prepare : body.pre_prepares) out.push_back({SignatureScope::covered, pre_prepare});

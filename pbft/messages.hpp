@@ -1,4 +1,4 @@
-// The messages of PBFT. docs/protocol.md has the table: who sends what to whom, persisted when.
+// The messages of PBFT. A table in docs/protocol.md says who sends each to whom, and what must be on disk before.
 #pragma once
 
 #include <memory>
@@ -30,8 +30,7 @@ class StatementMessage : public PbftMessage {
   bool digests_match() const override { return true; }
 };
 
-// The primary's proposal. `batch` is null for a null request, and in a new-view's O set when the body is to be
-// fetched by digest.
+// The primary's proposal. `batch` is null for a null request, and in a new-view, whose batches are fetched by digest.
 class PrePrepare final : public StatementMessage {
  public:
   PrePrepare(SignedStatement s, BatchPtr b) : StatementMessage(s), batch(std::move(b)) {}
@@ -42,7 +41,7 @@ class PrePrepare final : public StatementMessage {
   BatchPtr proposed_batch() const override { return batch; }
   std::optional<SlotPhase> phase() const override { return SlotPhase{SlotPhase::Kind::proposal, sequence()}; }
   void list_carried(std::vector<CarriedSignature>& out,
-                    const Digest& cluster) const override;  // the client signatures: covered
+                    const Digest& cluster) const override;
   bool digests_match() const override { return batch == nullptr || batch->digest == digest(); }
 };
 
@@ -55,7 +54,7 @@ class Prepare final : public StatementMessage {
   Signature primary_signature;
   SignedStatement answered() const;  // the pre-prepare's statement with the primary's signature
   MessageKind kind() const override { return MessageKind::prepare; }
-  void list_carried(std::vector<CarriedSignature>& out, const Digest& cluster) const override;  // beside
+  void list_carried(std::vector<CarriedSignature>& out, const Digest& cluster) const override;
 };
 
 class Commit final : public StatementMessage {
@@ -65,14 +64,14 @@ class Commit final : public StatementMessage {
   std::optional<SlotPhase> phase() const override { return SlotPhase{SlotPhase::Kind::last_vote, sequence()}; }
 };
 
-// Digest: the Merkle root over state and sessions after `sequence`. View 0.
+// A checkpoint vote. Its digest is the Merkle root of the state and the sessions after `sequence`. Its view is 0.
 class Checkpoint final : public StatementMessage {
  public:
   using StatementMessage::StatementMessage;
   MessageKind kind() const override { return MessageKind::checkpoint; }
 };
 
-// The predicate prepared(m, v, n), transferable: a pre-prepare and quorum-1 prepares of distinct backups that match it.
+// The proof of prepared(m, v, n): a pre-prepare, and quorum-1 matching prepares of distinct backups.
 struct PreparedCertificate {
   SignedStatement pre_prepare;
   Certificate prepares;
@@ -98,7 +97,7 @@ class ViewChange final : public StatementMessage {
   Body body;
   Bytes encoded_body;
   MessageKind kind() const override { return MessageKind::view_change; }
-  void list_carried(std::vector<CarriedSignature>& out, const Digest& cluster) const override;  // certificates: covered
+  void list_carried(std::vector<CarriedSignature>& out, const Digest& cluster) const override;
   bool digests_match() const override;
 };
 using ViewChangePtr = std::shared_ptr<const ViewChange>;
@@ -127,7 +126,7 @@ class NewView final : public StatementMessage {
   Body body;
   Bytes encoded_body;
   MessageKind kind() const override { return MessageKind::new_view; }
-  void list_carried(std::vector<CarriedSignature>& out, const Digest& cluster) const override;  // covered
+  void list_carried(std::vector<CarriedSignature>& out, const Digest& cluster) const override;
   bool digests_match() const override;
 };
 using NewViewPtr = std::shared_ptr<const NewView>;
@@ -139,7 +138,7 @@ Digest new_view_body_digest(ByteView encoded_body);
 Bytes encode_transcript(const NewView& new_view);
 std::shared_ptr<const NewView> decode_transcript(ByteView bytes);
 
-// A message that the channel alone authenticates: it promises nothing.
+// A message without a signature of its sender. Only the channel authenticates it, so it is never evidence.
 class ChannelMessage : public PbftMessage {
  public:
   explicit ChannelMessage(ReplicaId f) : from(f) {}
@@ -171,10 +170,10 @@ class Status final : public ChannelMessage {
   std::vector<ReplicaId> view_changes;  // whose view-change for `view` the sender holds
   std::vector<Digest> wanted_batches;
   std::uint64_t number = 0;  // grows with each status of the sender
-  // The number of the last status that came from the receiver. What the receiver sent before that has arrived, or is
-  // lost. The default says that nothing is under way.
+  // The `number` of the last status that the sender got from the receiver. Anything that the receiver sent before that
+  // status has arrived or is lost. The default means that no message is still in transit.
   std::uint64_t echo = UINT64_MAX;
-  // If not 0, the receiver is the donor: it sends this many bytes of slots and batches, and then a status.
+  // If not 0, asks the receiver to act as donor: to send up to this many bytes of slots and batches, then a status.
   std::uint32_t window = 0;
   MessageKind kind() const override { return MessageKind::status; }
 };
@@ -186,7 +185,7 @@ class RelayedRequest final : public ChannelMessage {
   RequestPtr request;
   MessageKind kind() const override { return MessageKind::relayed_request; }
   RequestPtr relayed_client_request() const override { return request; }
-  void list_carried(std::vector<CarriedSignature>& out, const Digest& cluster) const override;  // the client's: beside
+  void list_carried(std::vector<CarriedSignature>& out, const Digest& cluster) const override;
 };
 
 // A batch body asked for by digest. Its client signatures are checked only if no prepared certificate vouches for it:
@@ -196,7 +195,7 @@ class BatchBody final : public ChannelMessage {
   BatchBody(ReplicaId f, BatchPtr b) : ChannelMessage(f), batch(std::move(b)) {}
   BatchPtr batch;
   MessageKind kind() const override { return MessageKind::batch_body; }
-  void list_carried(std::vector<CarriedSignature>& out, const Digest& cluster) const override;  // nothing
+  void list_carried(std::vector<CarriedSignature>& out, const Digest& cluster) const override;
 };
 
 // One decided slot with its commit certificate: valid in any view. `batch` is null for a null request.
@@ -207,7 +206,7 @@ class DecidedSlot final : public ChannelMessage {
   BatchPtr batch;
   SequenceNumber sequence() const { return commits.statement.sequence; }
   MessageKind kind() const override { return MessageKind::decided_slot; }
-  void list_carried(std::vector<CarriedSignature>& out, const Digest& cluster) const override;  // commits: beside
+  void list_carried(std::vector<CarriedSignature>& out, const Digest& cluster) const override;
   bool digests_match() const override;
 };
 
@@ -220,14 +219,14 @@ struct Decision {
 Bytes encode_archived(const Certificate& commits, const BatchPtr& batch);
 std::optional<Decision> decode_archived(ByteView bytes);
 
-// The certificate of the sender's stable checkpoint. It is checked as a whole: single votes could be shut out by other
-// votes of the same signers.
+// The certificate of the sender's stable checkpoint. It travels as a whole, because the receiver keeps only one vote of
+// each signer, and a Byzantine signer could displace its own vote with another.
 class StableCheckpoint final : public ChannelMessage {
  public:
   StableCheckpoint(ReplicaId f, Certificate c) : ChannelMessage(f), votes(std::move(c)) {}
   Certificate votes;
   MessageKind kind() const override { return MessageKind::stable_checkpoint; }
-  void list_carried(std::vector<CarriedSignature>& out, const Digest& cluster) const override;  // beside
+  void list_carried(std::vector<CarriedSignature>& out, const Digest& cluster) const override;
 };
 
 // Two signed statements that no correct replica signs together, passed on to replicas that have not seen them. `body`
@@ -240,7 +239,7 @@ class Proof final : public ChannelMessage {
   SignedStatement second;
   Bytes body;
   MessageKind kind() const override { return MessageKind::proof; }
-  void list_carried(std::vector<CarriedSignature>& out, const Digest& cluster) const override;  // beside
+  void list_carried(std::vector<CarriedSignature>& out, const Digest& cluster) const override;
 };
 
 using PbftMessagePtr = std::shared_ptr<const PbftMessage>;

@@ -1,3 +1,4 @@
+// PBFT's normal case: pre-prepare, prepare and commit (OSDI '99, section 4.2).
 #include "pbft/normal_case.hpp"
 
 #include <fmt/format.h>
@@ -35,7 +36,7 @@ bool NormalCase::on_pre_prepare(const PrePrepare& m) {
     outbox_.reject(reason, m);
     return false;
   };
-  // The new-view has settled every slot up to the last one of its O set, also those that are not adopted here yet.
+  // The new-view fixes every slot up to max-s, even one not yet adopted here, so the primary may not propose there.
   if (!view_.is_above_max_s(m.header.statement)) {
     if (const SignedStatement* repeated = view_.repeated_at(m.sequence())) faults_.report(*repeated, m.header);
     return reject(RejectReason::equivocation);
@@ -75,7 +76,7 @@ void NormalCase::add_body(SequenceNumber n, BatchPtr batch) {
 // A backup that has accepted a proposal sends its prepare. The votes of the others may be here already.
 void NormalCase::vote(Slot& slot) {
   const bool is_own_choice = view_.is_primary() && !view_.is_in_o_set(slot.pre_prepare->statement);
-  if (!is_own_choice) {  // otherwise it reaches the journal with the primary's commit
+  if (!is_own_choice) {  // the primary journals its own proposal later, with its commit
     const bool is_in_time = is_timely(slot);
     if (!is_in_time) outbox_.reject(RejectReason::time_skew, PrePrepare(*slot.pre_prepare, nullptr));
     if (!is_in_time || !voter_.prepare(slot)) log_.journal_accepted(slot);
@@ -84,8 +85,8 @@ void NormalCase::vote(Slot& slot) {
   decide_if_committed(slot);
 }
 
-// Section 4.6. A backup's clock decides only whether it sends a prepare; with a wrong clock it still counts the others'
-// votes. The proposals of the O set may have any time: a quorum prepared them, so a correct replica has checked it.
+// Checks the batch's timestamp (section 4.6). The local clock decides only whether a backup prepares; it still counts
+// others' votes. The O set is exempt: a quorum prepared it, so a correct replica has checked its times.
 bool NormalCase::is_timely(const Slot& slot) const {
   if (slot.batch == nullptr || mutant(Mutant::any_time)) return true;
   return clock_.is_within_skew(slot.batch->time) || view_.is_in_o_set(slot.pre_prepare->statement);

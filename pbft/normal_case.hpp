@@ -38,11 +38,11 @@ class NormalCase {
   // Logs a proposal of the current view in a slot that has none, and votes on it. `batch` is null for a null request,
   // and for a proposal of a new-view whose body is missing.
   void accept(const SignedStatement& pre_prepare, BatchPtr batch);
-  // Supplies that body. The caller guarantees that it has the proposal's digest.
+  // Supplies the missing batch of the proposal in slot `n`. The caller guarantees that it has the proposal's digest.
   void add_body(SequenceNumber n, BatchPtr batch);
   // The caller guarantees a valid commit certificate of any view, whose digest is the batch's.
   void decide(Decision decision);
-  // Casts the votes that this replica left out while it might not sign.
+  // Casts the votes that this replica skipped while it was not allowed to sign.
   void resume_voting();
 
  private:

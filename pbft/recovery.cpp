@@ -1,4 +1,4 @@
-// Starts the parts from the journal (pbft/journal_records.hpp).
+// Restores the engine's state after a restart, from the records of the journal (pbft/journal_records.hpp).
 #include <fmt/format.h>
 
 #include "core/mutant.hpp"
@@ -15,7 +15,7 @@ bool survives_restart(const journal::Entry& entry) {
   return !std::holds_alternative<journal::Accepted>(entry) || !mutant(Mutant::forget_votes);
 }
 
-// A view after the first is either being asked for, or has its new-view.
+// In a view record after view 0, the replica either is still changing to that view, or has the view's new-view.
 bool is_consistent(const journal::Entry& entry) {
   const auto* const view = std::get_if<journal::View>(&entry);
   if (view == nullptr) return true;
@@ -27,7 +27,7 @@ bool is_consistent(const journal::Entry& entry) {
 }  // namespace
 
 std::optional<std::string> PbftEngine::recover(const Recovered& recovered) {
-  // By kind, so the view comes first. It tells which records of slots belong to it.
+  // Sorted by type, so that the view is restored first. The view decides which slot records are current.
   std::multimap<std::size_t, journal::Entry> entries;
   for (const auto& [key, value] : recovered.journal) {
     std::optional<journal::Entry> entry = journal::read(key, value);

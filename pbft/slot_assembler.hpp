@@ -1,4 +1,4 @@
-// A learner's half of the normal case: it counts commits, and sends nothing.
+// How a learner follows PBFT without voting: it collects commits and batches until a slot is decided.
 #pragma once
 
 #include "core/engine/slot_assembler.hpp"

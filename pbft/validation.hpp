@@ -25,7 +25,7 @@ bool is_stable_certificate(const Certificate& certificate, const Config& config)
 // log window above it, at most one per sequence, ascending.
 bool is_valid(const ViewChange& view_change, const Config& config);
 
-// What V determines (section 4.4): min-s, its proof, and a digest per sequence in (min-s, max-s].
+// What the view-changes V determine (section 4.4): min-s, its certificate, and a digest per slot in (min-s, max-s].
 struct NewViewPlan {
   SequenceNumber min_s;
   std::optional<Certificate> stable_checkpoint;  // absent when min_s is the base of the configuration
@@ -39,18 +39,17 @@ NewViewPlan plan_new_view(const std::vector<ViewChangePtr>& view_changes);
 // The pre-prepare statements of the O set, in order, unsigned.
 std::vector<Statement> pre_prepares_of(const NewViewPlan& plan, ViewNumber view, const Config& config);
 
-// A valid new-view comes from the view's primary. V is a quorum of distinct valid view-changes for that view, and O and
-// min-s follow from V.
+// Valid if it is from the view's primary, V is a quorum of valid view-changes for that view, and O and min-s follow.
 bool is_valid(const NewView& new_view, const Config& config);
 
 // max-s: the last slot of the O set, or min-s if that is empty.
 SequenceNumber max_s_of(const NewView& new_view);
 
-// Whether `proposal` is the own choice of the signer of `new_view`, in a slot that the new-view does not repeat.
+// Whether the primary chose `proposal` itself in the view of `new_view`, rather than repeating it from the O set.
 bool is_free_to_propose(const NewView& new_view, const Statement& proposal);
 
-// Whether a correct replica could have signed this body. It ignores signatures, so an authenticator can call it before
-// checking them. True for messages without a body to check.
+// Whether a correct replica could have signed the message's body. It ignores signatures, so an authenticator can call
+// it before checking them. True for messages without a body to check.
 bool is_sound(const Message& message, const Config& config);
 
 }  // namespace breakwater::pbft

@@ -1,3 +1,4 @@
+// PBFT's view change: the view-change and new-view messages that replace a primary (OSDI '99, section 4.4).
 #include "pbft/view_change.hpp"
 
 #include <fmt/format.h>
@@ -27,7 +28,7 @@ void ViewChanger::ask_for_view(ViewNumber next) {
   if (ViewChangePtr own = voter_.ask_for_view(next)) view_changes_.add(std::move(own));
 }
 
-// Of each signer, a replica keeps the highest view that it asks for, and its view-change for the current view.
+// For each signer, a replica keeps only the highest view that it asks for, and its view-change for the current view.
 std::optional<RejectReason> ViewChanger::refusal_of_view_change(const StatementMessage& m) const {
   if (const auto reason = refusal_of_view(m.view(), view_.number())) return reason;
   const bool has_body = m.kind() == MessageKind::view_change;
@@ -76,7 +77,7 @@ bool ViewChanger::lead_view(bool is_late) {
   return true;
 }
 
-// Any quorum is safe. This one leaves out the replicas that owed a body most recently. Empty: wait for more.
+// Any quorum is safe. Prefers one without the replicas whose batches were missing most recently. Empty: wait for more.
 std::vector<ViewChangePtr> ViewChanger::choose_quorum(bool is_late) const {
   std::vector<ViewChangePtr> chosen = view_changes_.all_checked_for(view_.number());
   if (chosen.size() < config_.quorums.quorum) return {};
@@ -115,7 +116,7 @@ void ViewChanger::on_new_view(NewViewPtr m) {
   }
   if (!is_valid(*m, config_)) return faults_.report_invalid(m);
 
-  // A liar may have sent different view-changes to the new primary and to this replica, or one that hides its votes.
+  // A signer may have sent the new primary another view-change than this replica got, or one that hides its votes.
   for (const ViewChangePtr& included : m->body.view_changes) {
     report_if_contradicting(*included);
     faults_.report_hidden_certificates(*included);
@@ -155,16 +156,16 @@ void ViewChanger::adopt(const SignedStatement& pre_prepare) {
   if (!slot->decided || *slot->decided == proposal.digest || !later_views_keep_decisions())
     return normal_case_.accept(pre_prepare, slot->find_body(proposal.digest));
 
-  // A decision binds only later views. This replica may have heard of it before an older new-view arrived, or a lying
-  // primary may have made two new-views. The slot needs no vote then.
+  // A decision binds only later views. This replica may have heard of it before an older new-view arrived, or a
+  // Byzantine primary may have made two new-views. The slot needs no vote then.
   if (slot->decided_in >= proposal.view) return;
   mode_.quarantine(fmt::format("a new view proposes another batch for decided slot {}: more than f replicas lie",
                                proposal.sequence.value));
 }
 
-// A correct replica has the body of each batch that it prepared. A liar can show a certificate so old that all voters
-// have dropped the body, and a view that is built on it decides nothing. This runs on entering the view, because the
-// liar could supply the body just before the view ends.
+// Notes which replicas claim a prepared batch that is missing here. A Byzantine replica can show a certificate so old
+// that all others have dropped the batch, and a view that is built on it decides nothing. This runs on entering the
+// view, because that replica could supply the batch just before the view ends.
 void ViewChanger::note_missing_bodies() {
   for (const ViewChangePtr& view_change : view_.new_view()->body.view_changes) {
     for (const PreparedCertificate& prepared : view_change->body.prepared) {

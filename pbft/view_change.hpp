@@ -9,7 +9,7 @@
 
 namespace breakwater::pbft {
 
-// It says how a replica leaves and enters views. The Pacemaker says when.
+// Carries out the steps by which a replica leaves and enters views. The Pacemaker decides when to leave.
 class ViewChanger {
  public:
   ViewChanger(const Config& config, Mode& mode, const ViewState& view, const SlotLog& log, ViewChanges& view_changes,
@@ -35,21 +35,21 @@ class ViewChanger {
   // Keeps a valid new-view for take_new_view().
   void on_new_view(NewViewPtr m);
 
-  // --- Changes of the view. They end the proposals of all slots, so the caller must hold no Slot&.
+  // --- These change the view, which ends the proposals of all slots. So the caller must hold no Slot&.
 
   // Returns the new-view that has arrived since the last call, if this replica may enter it, or null.
   NewViewPtr take_new_view() { return std::exchange(received_, nullptr); }
   void ask_for_view(ViewNumber next);
   void enter_view(NewViewPtr new_view);
   // Begins the current view if this replica is its primary, and has a quorum of view-changes. Returns whether it did.
-  // Until `is_late`, it may wait for better ones.
+  // Until `is_late`, it may wait for more view-changes, to leave out a replica that withheld a batch.
   bool lead_view(bool is_late);
 
   // --- The O set
 
-  // Adopts its proposals above slot `n` that are in the window, and not adopted yet.
+  // Logs and votes on the proposals of the O set above slot `n` that are in the log window, and not adopted yet.
   void adopt_proposals_above(SequenceNumber n);
-  // The current view has decided a slot, so no missing body holds it up.
+  // Call when the current view decides a slot. No missing batch blocks the view then, so nobody stays under suspicion.
   void note_progress() { owed_body_in_.clear(); }
 
  private:
@@ -70,7 +70,7 @@ class ViewChanger {
   Checkpoints& checkpoints_;
   Outbox& outbox_;
   NewViewPtr received_;  // valid; null between two inputs
-  // For each peer, the last view that began without the body of a batch which the peer had shown as prepared.
+  // For each peer, the last view that began with a batch missing here which that peer's view-change showed as prepared.
   std::map<ReplicaId, ViewNumber> owed_body_in_;
 };
 

@@ -1,3 +1,4 @@
+// The only part of PBFT that signs. It writes each vote to the journal, and sends the vote once it is on disk.
 #include "pbft/voter.hpp"
 
 #include "core/mutant.hpp"
@@ -107,8 +108,8 @@ bool Voter::enter_view(NewViewPtr new_view) {
   view_.enter(std::move(new_view));
   log_.forget_proposals();
   lead();
-  // The transcript holds what a quorum said when it left the earlier views, for audits after more than f replicas lied.
-  // The keys form a ring by view number, which bounds the table without tracking its contents.
+  // Keeps the new-view, with a quorum's view-changes, so that an audit can find the culprits if more than f replicas
+  // lie. The key is the view number modulo a constant, so new entries overwrite old ones and the table stays bounded.
   outbox_.put(Table::transcripts, Writer().ordered_u64(view_.number().value % kTranscriptsKept).take(),
               encode_transcript(*view_.new_view()));
   return true;
@@ -134,7 +135,7 @@ bool Voter::send_new_view(std::vector<ViewChangePtr> view_changes) {
 
 // --- the journal
 
-// Writes the view, which tells who leads. Every replica does that at each change of the view.
+// Writes the current view to the journal. Every replica does so at each change of the view.
 void Voter::lead() {
   const journal::View entry{view_.number(), view_.is_changing(), own_view_change_, view_.new_view()};
   outbox_.persist(journal::record_of(entry));
@@ -167,7 +168,7 @@ SignedStatement Voter::sign(StatementKind kind, ViewNumber view, SequenceNumber 
 }
 
 void Voter::send_after_persist(MessagePtr message) {
-  BW_ASSERT(outbox_.has_records());  // the promise is among them
+  BW_ASSERT(outbox_.has_records());  // the record of this message's promise must be among them
   outbox_.send_after_persist(std::move(message), std::nullopt);
 }
 

@@ -33,25 +33,25 @@ class Voter {
 
   // --- checkpoints (section 4.3)
 
-  // A replica that may not sign keeps the root, and signs it at a later call.
+  // Signs and sends a checkpoint. A replica that may not sign now keeps the root, and signs it at a later call.
   void checkpoint(SequenceNumber n, const Digest& root);
 
   // --- the view change (section 4.4)
 
-  // Returns the view-change, or null.
+  // Leaves the current view, and signs and sends a view-change. Returns it, or null if the replica may not.
   ViewChangePtr ask_for_view(ViewNumber view);
   // The caller guarantees a valid new-view. Returns whether it has entered the view.
   bool enter_view(NewViewPtr new_view);
-  // The same with its own new-view. The caller guarantees valid view-changes for the current view, by signer.
+  // Builds, sends and enters its own new-view. The caller guarantees valid view-changes of this view, in signer order.
   bool send_new_view(std::vector<ViewChangePtr> view_changes);
 
   // --- the journal
 
-  // Takes the view from the journal. A primary no longer knows what it has proposed, so it has resigned.
+  // Restores the view from the journal. A restarted primary does not know what it has proposed, so it must resign.
   void restart(const journal::View& entry);
-  // All records so far are on disk.
+  // Call when all records so far are on disk.
   void note_persisted();
-  // Fault injection only, before the first input: a liar need not resign after a restart.
+  // For fault injection only, before the first input: lets a Byzantine primary keep its view after a restart.
   void skip_resignation();
 
   // --- queries
@@ -63,8 +63,8 @@ class Voter {
   bool must_resign() const { return lead_ == Lead::resigned; }
 
  private:
-  // What the store says about this replica as the primary of the current view. A proposal is not durable when it
-  // leaves, so the store must first say who leads (docs/protocol.md, "A proposal leaves before its transaction").
+  // Whether the current view is on disk. A proposal is sent before it is durable, so the store must first show that
+  // this replica is the primary (docs/protocol.md, "A proposal leaves before its transaction").
   //
   //   unrecorded -> recording   at its first proposal in view 0
   //   any        -> recording   when the view changes
@@ -85,7 +85,7 @@ class Voter {
   OwnCheckpoints& own_checkpoints_;
   Outbox& outbox_;
   Lead lead_ = Lead::unrecorded;
-  SequenceNumber last_used_;       // no pre-prepare of this view that it has signed, or that is in O, is above it
+  SequenceNumber last_used_;  // the highest slot that it has proposed in this view, or that the O set covers
   ViewChangePtr own_view_change_;  // its latest, or null; for no view above the current one
 };
 

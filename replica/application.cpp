@@ -1,3 +1,4 @@
+// Executes decided slots on the replicated state, each request and each call at most once, and keeps its Merkle root.
 #include "replica/application.hpp"
 
 #include <algorithm>
@@ -48,7 +49,7 @@ std::vector<Application::Answer> Application::apply(const Committed& slot) {
   calls_.begin_slot(before, context_of(ClientId()));
   for (const RequestPtr& request : slot.batch->requests) {
     if (const std::optional<std::size_t> bytes = cached_result_bytes(*request)) {
-      // A lying primary may repeat old requests in every slot. Long results are only for a client that asks again.
+      // A Byzantine primary may repeat old requests in every slot. So long results go only to a client that asks again.
       const Answer without_results{request, SessionVerdict::duplicate, SequenceNumber(0), {}};
       constexpr std::size_t kShortAnswerBytes = 4096, kBytesPerResult = 64;  // however short the result is
       const bool is_long =
@@ -102,8 +103,8 @@ void Application::execute_call(const CallHeader& header, std::span<const ByteVie
   const CallTable::Attempt attempt(header, commands, execution.context);
   if (const std::optional<Applied> answer = calls_.admit(attempt, machine_, execution.context))
     return skip_with(*answer);
-  // A call must not fail for good because other calls of its client came first in this slot. One command can simply
-  // try. Several cannot be undone, so they begin only with half of the budget to spare.
+  // A call must not fail permanently just because earlier calls of its client used up this slot's budget. A single
+  // command can simply be tried. Several cannot be undone, so they start only if half of the budget would remain.
   const bool shares_budget = execution.context.extra_work_left < kMaxExtraWork;
   if (shares_budget && commands.size() > 1) {
     std::uint64_t work = kMaxExtraWork / 2;
@@ -221,8 +222,7 @@ std::optional<Bytes> Application::leaf(ByteView key) const {
   return SessionTable::owns(key) ? sessions_.leaf(key) : machine_.leaf(key);
 }
 
-// Hashes the service's leaves and the call table. The few other leaves change in every slot, so they wait until the
-// root is needed.
+// Hashes the service's leaves and the call table. The few other leaves change in every slot, so they wait for root().
 void Application::refresh_tables() {
   unhashed_work_ = 0;
   refresh(machine_.take_changed());

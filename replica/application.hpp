@@ -1,5 +1,5 @@
-// The replicated state of one replica: client sessions, the outcomes of calls, the service, the group's state and
-// agreed time, under one Merkle root.
+// The replicated state of one replica, and the execution of slots on it. One Merkle root covers the client sessions,
+// the outcomes of calls, the service's state, the group's state and the agreed time.
 #pragma once
 
 #include <map>
@@ -15,7 +15,7 @@
 
 namespace breakwater {
 
-// Changed leaves are hashed after this much work, so that hashing does not pile up until a checkpoint.
+// Changed leaves are hashed after this much work, so that a checkpoint does not have to hash them all at once.
 inline constexpr std::uint64_t kWorkBetweenHashes = 4096 * kWorkPerCommand;
 
 // Applies decided slots, exactly once per (client, number) and per (client, idempotency key). Deterministic. One
@@ -62,7 +62,7 @@ class Application {
 
   // True when no command of the request can change anything.
   bool only_reads(const Request& request) const;
-  // True when a request lists so little that it hardly delays the next request.
+  // True if a request's commands cost so little work that they hardly delay the next request.
   bool is_cheap(const Request& request) const;
   // True when a read-only request would give the same results at the agreed time `later`, which no slot has reached
   // yet. That is the case if no hold or lease that it reads ends before then.
@@ -85,7 +85,7 @@ class Application {
   const StateNodes& nodes() const { return tree_.nodes(); }
   AgreedTime now() const { return now_; }
 
-  // The leaf writes since the last call, for one checkpoint's transaction: sealed, in the order of their keys.
+  // Returns the leaves changed since the last call, for a checkpoint's transaction: with checksums, in key order.
   std::vector<Record> take_unsaved();
   // Restores one leaf of a checkpoint into an empty application. `key` is the leaf's own key, without the bucket.
   // Returns false if the leaf does not decode.
@@ -119,7 +119,7 @@ class Application {
   std::map<ClientId, std::uint64_t> extra_work_;
   StateTree tree_;
   std::uint64_t unhashed_work_ = 0;
-  AgreedTime now_;  // leaf "t": max(previous, proposed)
+  AgreedTime now_;  // the highest time that a slot has proposed; stored in leaf "t"
   bool now_changed_ = false;
   std::vector<std::vector<Record>> unsaved_;  // per bucket, by key: leaves as they are in tree_, sealed
 };

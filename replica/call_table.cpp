@@ -1,3 +1,4 @@
+// The idempotency table: keeps the first outcome of each call that has a key, and gives it to all later attempts.
 #include "replica/call_table.hpp"
 
 #include <algorithm>
@@ -27,7 +28,7 @@ bool is_too_far(AgreedTime deadline, const CommandContext& context) {
   return deadline > context.now.plus(idempotency_window_us(context.settings));
 }
 
-// No setting would admit this deadline, and no record lasts until it.
+// Whether the deadline is so far ahead that even the longest idempotency window would not reach it.
 bool is_beyond_any_window(AgreedTime deadline, AgreedTime now) {
   return deadline > now.plus(kLongestIdempotencyWindow * 1'000'000);
 }
@@ -38,7 +39,7 @@ Digest key_with_deadline(const CallTable::Attempt& attempt) {
 
 }  // namespace
 
-// A reader changes nothing, not even this table.
+// A reader's call gets no key, because a reader must not change any state, not even this table.
 CallTable::Attempt::Attempt(const CallHeader& header, std::span<const ByteView> of_call, const CommandContext& context)
     : commands(of_call), deadline(header.deadline) {
   if (header.key.empty() || context.role == ClientRole::reader) return;
@@ -85,7 +86,7 @@ std::optional<Applied> CallTable::admit(const Attempt& attempt, const StateMachi
 Applied CallTable::repeat(const ExpiringTable::Entry& first, const Attempt& attempt, const CommandContext& context) {
   if (!as_text(first.value).starts_with(as_text(attempt.fingerprint.view().first(kFingerprintBytes))))
     return refusal(CallStatus::key_reused);
-  // Long results cost work each time that they are repeated. So the answer to a request stays bounded.
+  // Repeating a long result is charged as work, so that the size of the answer to a request stays bounded.
   constexpr std::size_t kFreeBytes = 1024, kBytesPerUnit = 32;
   static_assert(kMaxResultBytes / kBytesPerUnit + kWorkPerRewrittenPage <= kMaxExtraWork);
   const ByteView result = first.value.subspan(kFingerprintBytes);
@@ -93,7 +94,7 @@ Applied CallTable::repeat(const ExpiringTable::Entry& first, const Attempt& atte
   if (work > context.extra_work_left) return refusal(CallStatus::busy);
   Applied answer{Bytes(result.begin(), result.end()), work};
   if (attempt.deadline == AgreedTime() || has_older_protocol(context)) return answer;
-  // A stored refusal says nothing about an earlier deadline, whose record had already ended.
+  // The stored refusal may be of a later attempt; an earlier attempt may have executed, and its record expired.
   if (may_have_forgotten(attempt.deadline, context) && answer.result == refusal(CallStatus::deadline_passed).result)
     return refusal(CallStatus::too_old);
   if (context.protocol_version < kProtocolVersionOfRelease2_1)

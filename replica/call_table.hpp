@@ -1,4 +1,4 @@
-// The first outcome of each call with an idempotency key, as replicated state. docs/protocol.md gives the argument.
+// The idempotency table: replicated state with the first outcome of each call that has a key (docs/protocol.md).
 #pragma once
 
 #include "breakwater/state_machine.hpp"
@@ -16,7 +16,6 @@ class CallTable {
   // Longer results are not kept, so that no leaf grows large. A later attempt then learns only that the call executed.
   static constexpr std::size_t kMaxResultBytes = 256 * 1024;
 
-  // One attempt of a call.
   struct Attempt {
     Attempt(const CallHeader& header, std::span<const ByteView> of_call, const CommandContext& context);
     std::span<const ByteView> commands;
@@ -25,7 +24,7 @@ class CallTable {
     Digest fingerprint;
   };
 
-  // Call it before the requests of each slot. `before` is the time of the slot before, and the client does not count.
+  // Call it before each slot's requests. `before` is the previous slot's agreed time. The context's client is ignored.
   void begin_slot(AgreedTime before, const CommandContext& context);
   // Returns the result of the attempt's header if its commands must not run. Otherwise the caller runs them, and then
   // calls remember() if the attempt has a key and does not turn out to be `busy`.

@@ -1,4 +1,4 @@
-// What stops a replica when its service throws.
+// The exception that stops a replica when its service throws while it executes a command.
 #pragma once
 
 #include <array>

@@ -44,7 +44,7 @@ struct EngineDescriptor {
   Quorums (*quorums)(std::uint32_t n) = Quorums::crash;
   std::uint32_t min_replicas = 3;  // also the default size of a group
   std::string_view size_hint = "2f+1 survive f crashes";
-  std::string_view fault_model_text = "may crash; none may lie";  // it follows "1 of 3"
+  std::string_view fault_model_text = "may crash; none may lie";  // printed after "1 of 3"
   // If true, members sign their votes and replies, and clients sign their requests. If false, all trust the channel.
   // Only an engine that signs is expected to survive lies.
   bool signs = false;
@@ -54,7 +54,7 @@ struct EngineDescriptor {
   ReplicaRole leading_role = ReplicaRole::leader;      // of the replica that orders requests
   ReplicaRole following_role = ReplicaRole::follower;  // of the other working replicas
   std::string_view view_word = "view";                 // what the engine calls a ViewNumber
-  std::string_view slot_word = "slot";                 // and a SequenceNumber
+  std::string_view slot_word = "slot";  // what it calls a SequenceNumber
   // If true, a view has no leader until one wins an election. If false, Quorums::in_turn() gives each view's leader.
   bool elects_leader = false;
 
@@ -82,12 +82,11 @@ struct EngineDescriptor {
   // Optional. Without it, clients use a plain RoutingPolicy.
   std::unique_ptr<RoutingPolicy> (*make_routing_policy)(const Quorums&) = nullptr;
 
-  // --- the normal case, for the floors of `bench` and the diagnosis of broken links
+  // --- the engine's normal case, from which `bench` derives its lower bounds, and the health check finds broken links
 
   // How often the members vote on a slot; 0 if the leader decides alone. The leader's proposal is its first vote.
   std::uint32_t vote_phases = 0;
-  // If true, every member hears all others, counts the votes, and replies to the client. If false, only the leader
-  // does.
+  // If true, every member hears all others, counts the votes, and replies to clients. If false, only the leader does.
   bool broadcasts_votes = false;
 
   // --- the audit, exports and evidence
@@ -99,7 +98,7 @@ struct EngineDescriptor {
   bool has(const Setting& setting) const {
     return !setting.is_optional || std::ranges::count(settings, setting.name, &EngineSetting::name) > 0;
   }
-  // "1 of 3 may crash; none may lie". Some sizes survive more crashes than liars.
+  // Says which faults the group survives, as in "1 of 3 may crash; none may lie". Some sizes survive extra crashes.
   std::string survives(const Quorums& group) const {
     std::string text = std::to_string(group.f) + " of " + std::to_string(group.n) + " " + std::string(fault_model_text);
     const std::uint32_t crashes = group.n - group.live_quorum();
@@ -109,7 +108,7 @@ struct EngineDescriptor {
   std::unique_ptr<RoutingPolicy> routing_policy(const Quorums& group) const {
     return make_routing_policy != nullptr ? make_routing_policy(group) : std::make_unique<RoutingPolicy>(group, signs);
   }
-  // Returns the check of a replica's input. `factory` and `checker` must outlive it. `group` is the group's id.
+  // Returns the authenticator of a replica's input. `factory` and `checker` must outlive it. `group` is the group id.
   std::unique_ptr<GateAuthenticator> authenticator(const EngineFactory& factory, const SignatureChecker& checker,
                                                    const Digest& group) const {
     if (!signs) return std::make_unique<ChannelAuthenticator>();

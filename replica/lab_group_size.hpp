@@ -1,4 +1,4 @@
-// The lab may run a group that is too small to survive a liar, to show why. `init` and `group change` never make one.
+// The lab may run a group too small to survive a Byzantine replica, to show why. `init` and `group change` refuse one.
 #pragma once
 
 #include "replica/engine_descriptor.hpp"

@@ -1,5 +1,5 @@
-// Keys of Table::leaves and Table::staging: the leaf's bucket in the state tree, big-endian, then its own key; so the
-// leaves of a bucket lie together, in key order.
+// How the store keys the leaves of the state tree, in Table::leaves and Table::staging: the leaf's bucket, big-endian,
+// then the leaf's own key. So the leaves of a bucket lie together, in key order.
 #pragma once
 
 #include <limits>

@@ -1,3 +1,4 @@
+// The engine of a replica without a vote. It gets decided slots, or a checkpoint, from the members, and checks them.
 #include "replica/learner.hpp"
 
 #include <fmt/format.h>
@@ -13,7 +14,7 @@ namespace breakwater {
 namespace {
 
 constexpr std::size_t kCheckpointsPerSource = 4;
-// Each answer costs a member a turn, and the learner a synced write. So a reader of a busy group asks less often.
+// Each answer costs the member time, and the learner a synced write. So a reader of a busy group asks less often.
 constexpr std::size_t kBusyBytesPerTick = 2048;
 
 bool learner_checks_slots() { return !mutant(Mutant::learner_believes); }
@@ -89,7 +90,7 @@ bool Learner::on_response(ReplicaId from, const CatchUpResponse& m) {
   }
   pull_.received(from, bytes);
   const bool is_new = pull_.answered(from, m.number);
-  // A liar may be the only member with the old slots, and send them slowly. Only a reader has to put up with that.
+  // A Byzantine member may be the only one with the old slots, and send them slowly. Only a reader keeps waiting then.
   if (taken() > before && (parts_.wants_every_slot || !are_slots_gone())) stuck_ticks_ = 0;
   consider_fetch();
   return is_new;
@@ -102,7 +103,7 @@ bool Learner::are_slots_gone() const {
   return lacking >= (parts_.max_lag == kNever ? quorums.n - quorums.f : quorums.f + 1);
 }
 
-// Under Raft a checkpoint comes with its slot, which may be large. So the learner asks for one only shortly before use.
+// Under Raft a checkpoint comes with its slot, which may be large. So ask for one only shortly before it is needed.
 bool Learner::needs_checkpoint() const {
   const bool is_nearly_stuck = stuck_ticks_ + kStuckTicks / 2 >= stuck_limit();
   return !fetching_ && (is_nearly_stuck || has_diverged() || is_far_behind());
@@ -121,7 +122,7 @@ void Learner::take_slots(ReplicaId from, const CatchUpResponse& m) {
   take_pushed_slots();
 }
 
-// While pushes bring the slots, a request would only get them again.
+// Takes the slots that members have pushed, and puts off the next request, which would only get them again.
 void Learner::take_pushed_slots() {
   while (assembler_ != nullptr) {
     assembler_->forget_up_to(taken());
@@ -133,7 +134,7 @@ void Learner::take_pushed_slots() {
   deliver();
 }
 
-// Every slot comes this way, whether it was asked for or pushed.
+// Checks and accepts the next slot, whether the learner asked for it or members pushed it.
 bool Learner::take_next(const Bytes& record) {
   std::optional<Committed> slot = parts_.archive.read_archived(record);
   if (!slot || slot->sequence != taken().next() ||
@@ -146,7 +147,8 @@ bool Learner::take_next(const Bytes& record) {
 }
 
 bool Learner::is_witnessed(ReplicaId from, SequenceNumber n, ByteView record) {
-  // No member of a configuration without certificates may lie. Its reconfiguration's root will show whether one did.
+  // A member that has left is trusted for its own configuration: without certificates, no member may lie. If one did,
+  // the state root in the reconfiguration will show it.
   if (sources_.at(from).has_left) return parts_.chain.reconfigurations().back().previous == chain_entry_.name;
   if (weak_ == 1) return true;
   if (n > taken().plus(kMaxSlotsPerAnswer)) return false;
@@ -159,7 +161,7 @@ std::size_t Learner::witnesses_of(SequenceNumber n, const Digest& digest) const 
   return std::ranges::count(witnesses_.at(n) | std::views::values, digest);
 }
 
-// Slots beyond the end of a configuration can have valid certificates. So the learner waits as engines do.
+// Slots beyond the end of a configuration can have valid certificates. So stop after any slot that may end it.
 void Learner::deliver() {
   for (; !waiting_.empty() && executed_ >= may_end_ && delivered_ < last_ && !fetching_; waiting_.pop_front()) {
     Taken& next = waiting_.front();
@@ -217,7 +219,7 @@ void Learner::ask_for_slots() {
   if (source) ask(*source, pull_.ask(*source, requests_ + 1));
 }
 
-// False while the next slot needs other witnesses than this member.
+// False if this member has already sent the next slot, and the learner still needs other members to confirm it.
 bool Learner::is_worth_asking(ReplicaId source) const {
   const auto next = witnesses_.find(taken().next());
   return next == witnesses_.end() || !next->second.contains(source) ||
@@ -250,7 +252,7 @@ std::optional<Snapshot> Learner::best_checkpoint() const {
   return best;
 }
 
-// The owner would have replaced this learner if its state were the one that the chain names.
+// Whether the learner's state differs from one that the chain names. If it matched, its owner would have replaced it.
 bool Learner::has_diverged() const {
   if (executed_ < parts_.chain.first_state().slot) return true;  // no slots lead to the state of a restored group
   const Reconfiguration* const end = parts_.chain.end_of(chain_entry_);
@@ -288,9 +290,9 @@ void Learner::installed(bool ok) {
   if (!ok) return;
   delivered_ = executed_ = may_end_ = n;
   if (assembler_ != nullptr) assembler_->forget_up_to(n);
-  // The group moves on while a large state is loaded. That must not be a reason to fetch the next one, again and again.
+  // The group moves on while a large state loads. Double the allowed lag, or the learner would fetch for ever.
   parts_.max_lag = std::min(2 * parts_.max_lag, kNever);
-  // A checkpoint of Raft brings its slot along, and that must expire like any other.
+  // A Raft checkpoint comes with its slot, which must expire from the archive like any other.
   const bool has_older = oldest_archived_ != SequenceNumber(0) && oldest_archived_ < n;
   oldest_archived_ = has_older ? std::max(oldest_archived_, first_kept_at(n)) : n;
   has_moved_ = parts_.joins_latest || parts_.membership.chain_entry != parts_.chain.latest().name;

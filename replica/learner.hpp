@@ -15,13 +15,13 @@
 
 namespace breakwater {
 
-// It believes a slot if its certificate holds, and otherwise only if a weak quorum sent it. It believes a checkpoint if
-// the chain names it, or a weak quorum does. It works in one configuration; its owner replaces it at a reconfiguration.
-// One thread.
+// It accepts a slot that has a valid certificate or, under an engine without certificates, that a weak quorum sent. It
+// accepts a checkpoint that the chain of configurations names, or that a weak quorum names. It works in one
+// configuration; its owner replaces it at a reconfiguration. One thread.
 class Learner final : public Engine {
  public:
-  static constexpr std::uint64_t kStuckTicks = 100;  // without a slot, until it takes a checkpoint instead
-  // For Parts::max_lag: it takes a checkpoint only when members have answered without the slots that it needs.
+  static constexpr std::uint64_t kStuckTicks = 100;  // after so long without a slot, it fetches a checkpoint instead
+  // A value for Parts::max_lag: fetch a checkpoint only if members have answered that they lack the needed slots.
   static constexpr std::uint64_t kNever = UINT64_MAX / 2;
 
   // What it refers to must outlive the learner, and the chain must not grow while the learner gets input.
@@ -33,18 +33,17 @@ class Learner final : public Engine {
     std::function<bool(ByteView record)> proves;  // checks a slot's certificate; empty if that configuration has none
     std::vector<ReplicaId> sources;               // members, and those who just left; empty if this replica has left
     bool joins_latest;  // it will vote in the latest configuration, so it must not execute that configuration's slots
-    std::uint64_t max_lag;          // in slots; beyond this it takes a checkpoint, and doubles the limit
+    std::uint64_t max_lag;  // in slots; further behind, it fetches a checkpoint, and doubles this limit
     bool wants_every_slot = false;  // a reader: it takes slots however slowly they come
-    // A reader's own history digests. With these, it ignores the members whose history differs from its own.
+    // For a reader: returns its own history digest of a slot. It ignores the members whose history differs.
     std::function<HistoryDigest(SequenceNumber)> history_digest = {};
   };
   Learner(Parts parts, const Recovered& recovered);
 
-  // Differs from Parts::membership after a checkpoint of a later configuration was installed. The learner then does
-  // nothing more.
+  // Differs from Parts::membership once a later configuration's checkpoint is installed. The learner is idle then.
   const MembershipRecord& membership() const { return parts_.membership; }
   struct Sources {
-    std::size_t heard = 0, not_ahead = 0;          // those that answer, and those of them that claim no later slot
+    std::size_t heard = 0, not_ahead = 0;  // the members that answer; those of them that claim no later slot
     std::size_t recent = 0;                        // those that have answered lately
     std::optional<SequenceNumber> quorum_at_most;  // a quorum of those has executed no later slot
     bool contradict = false;                       // most members have another history than this reader
@@ -67,11 +66,11 @@ class Learner final : public Engine {
  private:
   struct Source {
     SequenceNumber executed;
-    std::optional<std::uint64_t> heard;  // the tick
+    std::optional<std::uint64_t> heard;  // the tick of its last answer
     bool leads = false;
     bool contradicts = false;          // its last history digest differed from this reader's
     bool lacks_next_slot = false;      // it is ahead, and has answered without the next slot
-    bool has_left = false;             // it is outside the latest fault budget, so it is never part of a weak quorum
+    bool has_left = false;  // it is not in the latest configuration, so it is never part of a weak quorum
     std::deque<Snapshot> checkpoints;  // the last few that it named
   };
   struct Taken {

@@ -79,8 +79,8 @@ class ProofChecker {
 
   // The error says in a few words why the evidence convicts nobody.
   virtual std::expected<Conviction, std::string> verify(ByteView evidence) const = 0;
-  // The same for a reader whose settings may differ from the group's, and whose keys come from a `roster` that may lack
-  // clients, as in a partly copied file. A conviction must still be correct in those cases.
+  // Like verify(), for a caller whose settings may differ from the group's, and whose `roster` may lack clients, as in
+  // a partly copied cluster.toml. A conviction must still be correct in those cases.
   virtual std::expected<Conviction, std::string> verify_by_roster(ByteView evidence, const Roster& roster) const = 0;
   // This checker must outlive the result.
   virtual std::unique_ptr<ContradictionFinder> make_finder(std::set<SequenceNumber> disputed) const = 0;

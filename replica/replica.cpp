@@ -1,3 +1,4 @@
+// A replica passes inputs to its consensus engine, and performs the engine's effects: it saves, sends and executes.
 #include "replica/replica.hpp"
 
 #include <fmt/format.h>
@@ -46,14 +47,14 @@ std::optional<RejectReason> Replica::admit(const RequestHead& request) const {
   if (is_paused()) return RejectReason::full_disk;
   if (group().client(request.client) == nullptr) return RejectReason::unknown_client;
   const std::optional<RejectReason> refusal = engine_->admit(request);
-  // A request beyond a full window gets no answer, so a check would be wasted too. Other refused requests are still
+  // Drop a request without a signature check only if it would get no answer anyway. Other refused requests are still
   // checked, because the client gets an answer: the refusal, or the result of an earlier execution.
   const bool is_wasted = refusal == RejectReason::already_pending || refusal == RejectReason::client_window_full ||
                          refusal == RejectReason::already_executed;
   return is_wasted ? refusal : std::nullopt;
 }
 
-// Every batch contains correctly signed old requests. A peer must not be able to fill the queue by relaying them again.
+// Any peer has correctly signed old requests, from batches. It must not be able to fill the queue by relaying them.
 std::expected<MessagePtr, RejectReason> Replica::admit(MessagePtr message, std::optional<ReplicaId> from) const {
   auto admitted = screen(message, from);
   const std::optional<RejectReason> refusal = admitted ? std::nullopt : std::optional(admitted.error());
@@ -142,7 +143,7 @@ bool Replica::request(Verified<RequestPtr> request) {
   }
   if (const ClientKey key = client_key_of((*request)->body); !group().accepts((*request)->client, key)) {
     count_rejected(RejectReason::not_permitted);
-    // A later key may still come into force here.
+    // Refuse only an outdated key. A newer key may still become valid when this replica has executed more slots.
     const EngineStatus status = engine_->status();
     if (group().is_outdated((*request)->client, key.version) && (status.answers || status.redirect))
       send_refusal(**request, ReplyStatus::key_refused);
@@ -157,7 +158,7 @@ bool Replica::request(Verified<RequestPtr> request) {
   }
   const RequestPtr taken = *request;
   engine_->submit(std::move(request), may_be_read(*taken));
-  // The direct way is shorter, so the client should try it.
+  // The request was relayed to the leader. Also redirect the client, so that it sends the next one there directly.
   if (engine_->has_relayed({taken->client, taken->number})) send_refusal(*taken, ReplyStatus::redirected);
   return true;
 }
@@ -197,7 +198,7 @@ void Replica::send_refusal(const Request& request, ReplyStatus status) {
 }
 
 std::expected<void, StoreError> Replica::run() {
-  // Retrying a large transaction can take longer than a tick, and input has priority.
+  // While paused, retry only now and then: a large transaction can take longer than a tick, and input has priority.
   if (is_paused() && ticks_since_retry_ < kRetryTicks) return {};
   ticks_since_retry_ = 0;
   if (is_paused() && !parts_->store.may_have_space()) return {};
@@ -235,8 +236,7 @@ void Replica::serve(const ArchiveRead& read) {
   }
 }
 
-// Answers a request for state or a learner's request. Beyond the peer's quota, the answer has no data and the request
-// counts as useless.
+// Answers a request for state, or a learner's request. A peer that is over its quota gets an answer without data.
 bool Replica::answer_peer(const Message& request) {
   constexpr std::size_t kEmptyAnswerCost = 16 * 1024;
   const ReplicaId peer = request.sender();
@@ -336,7 +336,7 @@ Execution Replica::execute(const Committed& slot) {
   }
   record_group_changes(slot.checkpoint_due);
   if (group().end()) engine_->end_at(*group().end());
-  // No primary takes their waiting requests, so no timer may run for them.
+  // No primary will propose the waiting requests of clients whose keys were invalidated, so their timers must stop.
   for (const ClientId id : application_.take_invalidated_clients())
     execution.spent.emplace_back(id, SpentNumbers::all());
   std::set<ClientId> served;
@@ -415,7 +415,7 @@ void Replica::answer(const Application::Answer& a, ViewNumber view) {
 
 // Answers a read. The state includes everything decided before the read arrived. The request number stays unspent.
 void Replica::answer(const RequestPtr& read) {
-  if (!application_.only_reads(*read)) return count_rejected(RejectReason::bad_structure);  // a leader has lied
+  if (!application_.only_reads(*read)) return count_rejected(RejectReason::bad_structure);  // a Byzantine leader
   const Application::Done done = application_.read(*read);
   notify(&ReplicaObserver::on_read, *read, done);
   answer({read, SessionVerdict::fresh, executed_, done.results}, engine_->status().view);
@@ -448,7 +448,7 @@ std::expected<void, StoreError> Replica::supersede_history(const Install& instal
     return install.keeps_slots_from && sequence_of_key(key) >= install.keeps_slots_from &&
            !mutant(Mutant::install_erases);
   };
-  // Do not read the slots that stay. They may be gigabytes, and meanwhile the group would get a window ahead again.
+  // Stop at the first slot that is kept. Reading gigabytes of kept slots would let the group get a window ahead again.
   const auto expired = parts_->store.scan_keys(Table::archive, [&](ByteView key) {
     if (is_kept(key)) return false;
     erase(Table::archive, key);
@@ -479,7 +479,7 @@ std::expected<void, StoreError> Replica::supersede_history(const Install& instal
   records.push_back(installed_checkpoints_record(*checkpoints));
   auto states = installed_states(parts_->store);
   if (!states) return std::unexpected(states.error());
-  // A state stays as long as a slot that was executed on it. An abandoned slot may have run on any earlier state.
+  // Keep an installed root as long as a slot that executed on it. A superseded slot may have run on any earlier state.
   const auto first_kept = states->lower_bound({install.keeps_slots_from.value_or(last), Digest{}});
   if (first_kept != states->begin() && !keeps_older_past) states->erase(states->begin(), std::prev(first_kept));
   states->emplace(last, install.snapshot.root);
@@ -491,7 +491,7 @@ std::expected<void, StoreError> Replica::supersede_history(const Install& instal
 }
 
 std::expected<bool, PersistError> Replica::install(const Install& install) {
-  // The records of close() describe the present state, and must reach the disk. The next engine can fetch again.
+  // After close(), pending records describe the present state and must reach the disk. The next engine can fetch again.
   if (is_closed_) return false;
 
   const Snapshot& snapshot = install.snapshot;
@@ -518,7 +518,6 @@ std::expected<bool, PersistError> Replica::install(const Install& install) {
   return reload(snapshot);
 }
 
-// Reloads the application from the store.
 std::expected<bool, PersistError> Replica::reload(const Snapshot& snapshot) {
   application_.clear();
   std::expected<void, StoreError> loaded = load_leaves();

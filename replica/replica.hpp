@@ -1,5 +1,5 @@
-// replica/ joins an engine, a store and the application. It has no socket and no clock, so both a process (node/)
-// and the simulator (lab/sim/) can run it.
+// A Replica joins a consensus engine, a store and the application. It has no socket and no clock, so both a process
+// (node/) and the simulator (lab/sim/) can run it.
 #pragma once
 
 #include <array>
@@ -52,12 +52,11 @@ struct ReplicaParts {
   std::uint64_t archive_bytes = 0;      // the disk space limit for decided slots; 0 limits only their number
   // These three come from a Reconfigurator. Without a configuration, the group cannot change.
   const ChainEntry* chain_entry = nullptr;
-  const Chain* chain = nullptr;                       // that holds it
+  const Chain* chain = nullptr;  // the chain that holds `chain_entry`
   std::optional<std::vector<ReplicaId>> donors = {};  // of state; by default, the others in the roster
   bool keys_are_new = false;                          // see Recovered
 };
 
-// Named counters, for metrics and tests.
 struct ReplicaCounters {
   std::array<std::uint64_t, kRejectReasonCount> rejected{};
   std::uint64_t transactions = 0, records = 0;
@@ -75,9 +74,8 @@ class Replica final : private EffectHandler {
   // names the damage. The store then cannot be trusted, and the replica does not start.
   static std::expected<std::unique_ptr<Replica>, StoreError> recover(const ReplicaParts& parts);
 
-  // Cheap checks for the gate.
-  // Returns the part of a peer's message to authenticate and pass to step(), or the reason to drop the message.
-  // `from` is the replica whose channel it came over, if that is known.
+  // Cheap checks before authentication. Returns the part of a peer's message to authenticate and pass to step(), or the
+  // reason to drop the message. `from` is the replica whose channel it came over, if that is known.
   std::expected<MessagePtr, RejectReason> admit(MessagePtr message, std::optional<ReplicaId> from = {}) const;
   // Returns nothing if the request should be authenticated and passed to request().
   std::optional<RejectReason> admit(const RequestHead& request) const;
@@ -95,7 +93,7 @@ class Replica final : private EffectHandler {
   void tick(AgreedTime wall_clock);
   void set_timing(const Timing& timing) { engine_->set_timing(timing); }
   std::uint64_t wake_time_us() const { return engine_->wake_time_us(); }
-  // Counts a rejection at the gate together with the engine's rejections.
+  // Counts an input that the caller has rejected, together with the engine's rejections.
   void count_rejected(RejectReason reason) { ++counters_.rejected[static_cast<std::size_t>(reason)]; }
 
   // Performs all effects. An error is a durability failure, and the caller must stop the replica. A full disk is not an
@@ -122,7 +120,7 @@ class Replica final : private EffectHandler {
   Digest state_digest() { return application_.root(); }
   SequenceNumber executed() const { return executed_; }
   const Application& application() const { return application_; }
-  // As much of it as this replica knows. For an old slot it reads the archive, and adds the bytes to `cost`.
+  // Returns what this replica knows of the slot's digests. For an old slot it reads the archive, and adds to `cost`.
   HistoryDigest history_digest(SequenceNumber slot, std::size_t* cost = nullptr);
   std::uint64_t fetched_bytes() const { return transfer_.fetched_bytes(); }  // of state, in all
   // How far agreed time is ahead of this replica's clock. No hold or lease ends until the clock has caught up.
@@ -196,7 +194,7 @@ class Replica final : private EffectHandler {
   SequenceNumber executed_;
   RecentHistoryDigests history_digests_;
   StateTransfer transfer_;
-  DonorQuota quota_;                                 // for state, and for learners
+  DonorQuota quota_;  // limits what each peer may fetch: state, or slots for a learner
   std::map<ReplicaId, SequenceNumber> subscribers_;  // learners, with the last slot that each has
   // The checkpoint that the next transaction saves: its sealed leaves and root, and the nodes of its tree.
   std::vector<Record> with_next_transaction_;

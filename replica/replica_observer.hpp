@@ -1,4 +1,4 @@
-// Sees what a replica does, in the order in which it takes effect. Logs, traces and oracles implement it.
+// Callbacks for what a replica does, in the order in which it takes effect. Logs, traces and oracles implement them.
 #pragma once
 
 #include <span>

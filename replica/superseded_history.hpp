@@ -1,6 +1,6 @@
-// The history that a replica keeps when it installs the state of a checkpoint. A quorum vouches for that state. But if
-// more than f replicas lie, another quorum may have vouched for what was decided here, and these certificates are the
-// only proof. So an installation never deletes them, and an audit reads them.
+// The old slots that a replica keeps when it installs a fetched state. A quorum vouches for that state. But if more
+// than f replicas lie, another quorum may have vouched for different slots here, and their certificates are the only
+// proof. So an installation never deletes them, and an audit reads them.
 //
 // Archived slots up to the checkpoint stay where they are. Later slots would be executed at the next start, so they
 // move to Table::transcripts. That table also holds the new-views, which have shorter keys.
@@ -33,7 +33,7 @@ inline Record installed_checkpoints_record(const std::set<SequenceNumber>& check
 }
 
 // This key in Table::meta lists the installed states: a u64 and a root each. The replica did not compute them, and more
-// than f liars can invent one. Later slots then have other results here, and only that root shows it.
+// than f Byzantine replicas can invent one. Later slots then have other results here, and only that root shows it.
 inline Bytes installed_states_key() { return to_bytes("installed states"); }
 using InstalledStates = std::set<std::pair<SequenceNumber, Digest>>;
 

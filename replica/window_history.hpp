@@ -1,4 +1,4 @@
-// Tells whether the call table may have forgotten a call.
+// The past values of the setting idempotency_window. They tell whether the call table may have forgotten a call.
 #pragma once
 
 #include <map>
@@ -8,8 +8,8 @@
 
 namespace breakwater {
 
-// A call is remembered for one window after its deadline, but that is the window under which it executed. So the group
-// keeps the windows that it has had. Deterministic; one thread.
+// A call is remembered for one window after its deadline, and that is the window that applied when it executed. So the
+// group keeps all the windows that it has had. Deterministic; one thread.
 //
 // Layout: first slot's time u64 | window u64 | for each window, its length u64 and its last deadline u64.
 class WindowHistory {

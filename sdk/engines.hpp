@@ -5,7 +5,7 @@
 
 namespace breakwater {
 
-// The engine of a new group, unless its maker chooses another.
+// The engine of a new group, unless the user chooses another.
 inline const EngineDescriptor& default_engine() { return *engines().front(); }
 
 // Adds a program's own engine. Call it in main(), before any other function of Breakwater and before any thread starts.

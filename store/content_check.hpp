@@ -1,4 +1,4 @@
-// Checks that a store holds exactly the records that its head describes, and that no value is damaged.
+// Checks that a store holds exactly the records that its head (store/head.hpp) sums up, and that no value is damaged.
 #pragma once
 
 #include <string>
@@ -23,7 +23,7 @@ struct ContentCheck {
   bool empty = true;              // no records at all
   std::optional<StoreHead> head;  // as stored; nothing when absent or damaged
   std::vector<std::string> problems() const;
-  // A store without any record is sound: it promised nothing.
+  // A store without any record is sound.
   bool sound() const;
   const TableCheck& of(Table table) const { return tables[static_cast<std::size_t>(table)]; }
 };
@@ -39,7 +39,7 @@ class ContentChecker {
   std::array<TableDigest, kTableCount> digests_;
 };
 
-// An error comes from the disk itself.
+// Damage is reported in the result. An error means that the disk could not be read.
 std::expected<ContentCheck, StoreError> check_content(const Disk& disk);
 
 void encode(Writer& out, const ContentCheck& check);

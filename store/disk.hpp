@@ -20,7 +20,7 @@ struct StoreError {
   // A commit found the disk full, or the store at its maximum size. Nothing was changed or synced. The caller may retry
   // the same transaction, but must not try a different one first.
   bool no_space = false;
-  bool store_is_sound = false;  // the error has another cause
+  bool store_is_sound = false;  // the store is not damaged: the error has another cause
   bool is_transient = false;    // opening the store again may succeed later: it is in use, or a resource is lacking
   WaitCause limit = WaitCause::full_disk;  // with `no_space`: which limit was reached
 
@@ -42,7 +42,7 @@ class FrozenTable {
   virtual std::expected<bool, StoreError> scan(ByteView from, const RecordVisitor& visit) const = 0;
 };
 
-// Raw key-value tables. One writer thread. Keys order as bytes. Values are opaque here; store/layout.hpp seals them.
+// Raw key-value tables. One writer thread. Keys order as bytes. Values are opaque; store/layout.hpp adds checksums.
 class Disk {
  public:
   virtual ~Disk() = default;

@@ -12,8 +12,7 @@ namespace breakwater {
 // checksums, it detects damage but not forgery.
 class TableDigest {
  public:
-  // `sealed` is a sealed value, or at least its checksum. A shorter value is damaged, and counts as a record without a
-  // checksum.
+  // `sealed` is a sealed value, or at least its checksum. A shorter value counts as a record without a checksum.
   void add(ByteView sealed);
   void remove(ByteView sealed);
   std::uint64_t records() const { return records_; }
@@ -26,7 +25,7 @@ class TableDigest {
   std::array<std::uint64_t, 2> sum_{};  // each modulo 2^64
 };
 
-// records u64, sum 2 u64.
+// Layout: the number of records u64, then the sum as two u64.
 
 // Every transaction writes the head under head_key() in Table::meta. The digest of that table leaves the head out.
 struct StoreHead {
@@ -38,7 +37,7 @@ struct StoreHead {
   auto operator<=>(const StoreHead&) const = default;
 };
 
-// transactions u64, then the digest of each table in the order of the enum.
+// Layout: transactions u64, then the digest of each table in the order of the enum.
 Bytes encode(const StoreHead& head);
 std::optional<StoreHead> decode_head(ByteView value);
 

@@ -1,5 +1,5 @@
-// How stored values are sealed, and how keys are laid out. This is independent of LMDB, so that the simulator can
-// damage the same bytes.
+// The layout of a store: its files, its keys, and how each value is sealed with a checksum. This is independent of
+// LMDB, so that the simulator can damage the same bytes.
 #pragma once
 
 #include <optional>
@@ -24,7 +24,7 @@ inline constexpr std::size_t kMaxValueBytes = std::size_t{32} << 20;
 // A sealed value is a 16-byte checksum over (table, key, value), then the value. So a value that moves to another key
 // or table counts as damaged, just like a value with a flipped bit.
 Bytes seal_value(Table table, ByteView key, ByteView value);
-// The record as it is stored.
+// Returns the record with its value sealed, as it is stored.
 Record sealed(const Record& record);
 // Returns nothing if the value is damaged or too long. The view points into `sealed`.
 std::optional<ByteView> unseal_value(Table table, ByteView key, ByteView sealed);

@@ -1,5 +1,5 @@
-// The handler allocates memory. That is safe here: the signal comes from an access to a mapped file in the same thread,
-// and the allocator makes no such access.
+// The SIGBUS handler for unreadable or unwritable pages of mapped files. It allocates memory. That is safe here: the
+// signal comes from an access to a mapped file in the same thread, and the allocator makes no such access.
 #include "store/mapping_faults.hpp"
 
 #include <fcntl.h>
@@ -52,7 +52,7 @@ void report_fault(const FaultedPage& page, std::string_view what) {
   std::ignore = ::write(STDERR_FILENO, line.data(), line.size());
 }
 
-// Counts the faults of this thread that follow each other closely on one page.
+// Returns how many faults in a row this thread has had on this page, each within a minute of the last.
 int count_fault(const FaultedPage& page) {
   thread_local const void* last_page = nullptr;
   thread_local std::chrono::steady_clock::time_point last_time;
@@ -64,7 +64,7 @@ int count_fault(const FaultedPage& page) {
   return count;
 }
 
-// These two return whether the access should be repeated.
+// This function and wait_to_write() return whether the faulting access should be repeated.
 
 bool recover_store_page(const FaultedPage& page) {
   constexpr int kMaxAttempts = 3;
@@ -72,7 +72,7 @@ bool recover_store_page(const FaultedPage& page) {
   Bytes content(page.bytes.size());
   const auto read = read_sectors(file.get(), content, page.offset);
   const bool is_in_file = read && read->bytes > 0;
-  // The bad sector may be in a neighboring page. This one is then in the page cache now.
+  // The bad sector may be in a neighboring page. If this page could be read, it is in the page cache now, so retry.
   if (is_in_file && !read->has_bad_sector && count_fault(page) <= kMaxAttempts) return true;
 
   if (open_writers > 0) {
@@ -87,7 +87,7 @@ bool recover_store_page(const FaultedPage& page) {
   return true;
 }
 
-// It must not open the file, because closing it would drop SQLite's locks.
+// For SQLite's -shm file. It must not open that file, because closing it again would drop SQLite's locks.
 bool wait_to_write(const FaultedPage& page) {
   int ends[2];
   if (::pipe2(ends, O_CLOEXEC) != 0) return false;

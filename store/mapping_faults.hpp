@@ -1,5 +1,4 @@
-// The kernel reports an error in a mapped file with SIGBUS. This handles that signal for the files that LMDB and SQLite
-// map (docs/disk.md).
+// Handles SIGBUS, with which the kernel reports an I/O error in a file that LMDB or SQLite has mapped (docs/disk.md).
 #pragma once
 
 namespace breakwater {
@@ -10,8 +9,8 @@ namespace breakwater {
 // - Any other SIGBUS goes to the previous handler.
 void handle_mapping_faults();
 
-// While one of these exists, an unreadable page of a store ends the process with a line and exit code 2 instead. A
-// writer could copy the damage into sound pages.
+// While an object of this class exists, an unreadable page of a store ends the process instead, with a message and exit
+// code 2. A writer needs that, because it could copy the damage into sound pages.
 class ExitOnUnreadablePage {
  public:
   ExitOnUnreadablePage();

@@ -1,4 +1,4 @@
-// A disk in memory, for the simulator, tests and measurements: the same sealed bytes, with faults on demand.
+// A Disk in memory, for the simulator, tests and benchmarks. It holds a real disk's bytes, and can fail on demand.
 #pragma once
 
 #include <array>
@@ -8,7 +8,7 @@
 
 namespace breakwater {
 
-// Survives a simulated restart: keep the object, drop the replica. One thread.
+// To simulate a restart, keep this object and destroy the replica. One thread.
 class MemoryDisk final : public Disk {
  public:
   MemoryDisk() { wipe(); }
@@ -34,7 +34,6 @@ class MemoryDisk final : public Disk {
   void set_low_on_space(bool is_low_on_space) { low_on_space_ = is_low_on_space; }
   // Flips the bits of `mask` in one byte of a stored value. False when there is no such byte.
   bool damage(Table table, ByteView key, std::size_t byte_index, std::uint8_t mask);
-  // Makes a stored record disappear.
   void lose(Table table, ByteView key) { rows(table).erase(Bytes(key.begin(), key.end())); }
   void wipe();  // acts like a new, empty disk that has space
   // Returns the key of the k-th stored value, counted across the tables in order. Returns nothing if k is too large.

@@ -23,8 +23,8 @@ struct ByTableAndKey {
 // The last write of each key. A record without a value hides the one in LMDB.
 using Memtable = std::set<RecordPtr, ByTableAndKey>;
 
-// The key of the log's manifest in Table::meta of LMDB. The store's head does not count it, so a program that knows no
-// log refuses the store. Without a manifest, LMDB holds the whole store.
+// The key of the write-ahead log's manifest in LMDB's Table::meta. The store's head does not count this record, so a
+// program that knows no such log refuses the store. Without a manifest, LMDB holds the whole store.
 inline constexpr std::string_view kWalManifestKey = "wal";
 inline RecordPtr erased_manifest() {
   return std::make_shared<Record>(Record{Table::meta, to_bytes(kWalManifestKey), std::nullopt});

@@ -42,7 +42,7 @@ void put_in_order(std::vector<Record>& records) {
   std::array<std::vector<Record*>, kTableCount> tables;
   for (Record& record : records) tables[static_cast<std::size_t>(record.table)].push_back(&record);
   std::vector<Record> ordered;
-  ordered.reserve(records.size() + 1);  // and the head
+  ordered.reserve(records.size() + 1);  // one more for the head
   const auto sort_key = [](const Record* record) { return std::pair(as_text(record->key), record); };
   for (auto& table : tables) {
     // Most records are the leaves of a checkpoint, and those are already sorted.
@@ -162,7 +162,7 @@ std::expected<Store, StoreError> Store::open(Disk& disk, const StoreIdentity& id
     const std::string differing = difference(kept.settings, identity.settings);
     const bool is_other_program = kept.settings.contains("engines") != identity.settings.contains("engines");
     return std::unexpected(StoreError{fmt::format(
-        "{} was made under other settings, by which its slots must be executed again; set back {}: {}", disk.where(),
+        "{} was made under other settings, which replaying its slots needs; set back {}: {}", disk.where(),
         is_other_program ? "by using the program that made it" : "in cluster.toml", differing)});
   }
   return store;
@@ -217,8 +217,8 @@ std::expected<void, StoreError> Store::commit_sealed(std::vector<Record>& record
   return done;
 }
 
-// A replaced value is subtracted using its stored checksum, which is not verified here. If that was damaged since the
-// start, the digest becomes wrong, and the next start detects it.
+// Updates the head for a transaction. A replaced value is subtracted by its stored checksum, which is not verified
+// here. If that was damaged since the start, the digest becomes wrong, and the next start detects it.
 std::expected<void, StoreError> Store::count(std::span<const Record> records, StoreHead& head) const {
   for (const Record& record : records) {
     if (record.value) head.of(record.table).add(*record.value);

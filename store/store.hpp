@@ -1,4 +1,4 @@
-// A replica's durable store: sealed values, identity, format version and head over a Disk.
+// A replica's durable store. On top of a Disk, it adds checksums, the owner's identity, a format version and a head.
 #pragma once
 
 #include <expected>
@@ -47,8 +47,8 @@ class Store {
   // Opens a store of any owner, for offline readers.
   static std::expected<Store, StoreError> open_any(Disk& disk);
 
-  // Writes a blank store, with `records`, to an empty disk. It is made together with a replica's first key, perhaps
-  // before the group has an id. open() treats it as empty, except that was_blank() is true.
+  // Writes a blank store, which has `records` but no identity yet, to an empty disk. It is made with a replica's first
+  // key, perhaps before the group has an id. open() treats it as empty, except that was_blank() is true.
   static std::expected<void, StoreError> make_blank(Disk& disk, ReplicaId replica, std::vector<Record> records);
 
   const StoreIdentity& identity() const { return identity_; }
@@ -65,8 +65,7 @@ class Store {
   // Seals the records, commits them with the updated head, and syncs. If several records have the same key, the last
   // one wins. Every error means fail-stop, except StoreError::no_space.
   std::expected<void, StoreError> commit(std::span<const Record> records);
-  // Like commit(), for records that are already sealed (store/layout.hpp). It sorts them into the disk's order; the
-  // caller still owns them.
+  // Like commit(), for records that are already sealed (store/layout.hpp). It sorts `records` in place.
   std::expected<void, StoreError> commit_sealed(std::vector<Record>& records);
   bool may_have_space() { return disk_->may_have_space(); }  // see Disk
   std::expected<void, StoreError> check_in_place() const { return disk_->check_in_place(); }

@@ -1,3 +1,4 @@
+// Makes an export from a store, encodes and verifies it, and fills a new store from it.
 #include "audit/export/export_file.hpp"
 
 #include <fmt/format.h>
@@ -47,7 +48,7 @@ std::expected<Chain, std::string> carried_chain(const ExportFile& file, const Ch
     if (reconfiguration == nullptr || reconfiguration->root == file.root) continue;
     return std::unexpected(fmt::format("configuration {} began with another state", reconfiguration->next.number));
   }
-  // Leaked keys of an ended configuration can sign another end of it.
+  // Compare each reconfiguration with the trusted one: leaked keys of an ended configuration could sign another.
   for (const Reconfiguration& reconfiguration : file.reconfigurations) {
     const ChainEntry* const ending = trusted.named(reconfiguration.previous);
     const Reconfiguration* const real = ending == nullptr ? nullptr : trusted.end_of(*ending);
@@ -110,7 +111,7 @@ std::optional<std::string> refusal_of_slots(const ExportFile& file, const Audite
 
 // Reads the checkpoint's slot, and its certificate or else this replica's vote.
 std::expected<void, StoreError> read_proof(const Store& store, const Chain& chain, ExportFile& file) {
-  // The chain vouches for the state with which a configuration begins, and that needs nothing but the state.
+  // The state with which a configuration begins needs no slot or certificate, because the chain vouches for it.
   if (file.sequence <= chain.first_state().slot || reconfiguration_at(file.sequence, chain) != nullptr) return {};
   const auto slot = store.get(Table::archive, sequence_key(file.sequence));
   if (!slot) return std::unexpected(slot.error());
@@ -167,7 +168,7 @@ bool has_small_whole_archive(const Store& store, const Chain& chain) {
          store.bytes_in(Table::archive) <= kSmallArchiveBytes;
 }
 
-// Leaves change only together with the checkpoint. So if that is still `checkpoint`, the frozen leaves belong to it.
+// Leaves change only together with the checkpoint. So if the store is still at `checkpoint`, the snapshot is its state.
 std::expected<void, StoreError> read_leaves(Store& store, SequenceNumber checkpoint, ExportFile& file) {
   const StoreError moved_on{fmt::format("{}: its replica made another checkpoint meanwhile; try again", store.where())};
   const auto frozen = store.freeze(Table::leaves);
@@ -213,7 +214,7 @@ bool has_all_leaves(const ExportFile& file, const Store& store, const Chain& cha
   return root && *root && Digest::from(**root) == file.root;
 }
 
-// If the record of a reconfiguration is lost, the slots after it do not verify.
+// Drops the slots whose proof fails, as happens to all slots after a reconfiguration whose record is lost.
 void drop_unproven_slots(ExportFile& file, const AuditedGroup& group) {
   for (Bytes& record : std::exchange(file.decided, {})) {
     const SequenceNumber n = file.last_decided().next();
@@ -233,7 +234,7 @@ void drop_broken_votes(ExportFile& file, const Period& period) {
   }
 }
 
-// Another export may fill the gap. Beyond the end of the store's own configuration, an unsigned slot may be void.
+// Reads the slots after a gap, which another export may fill. Unsigned slots past its configuration's end do not count.
 void read_after_gap(const Store& store, const AuditedGroup& group, ExportFile& file) {
   const Reconfiguration* const ahead = reconfiguration_ahead_of(group, store);
   static_cast<void>(
@@ -357,7 +358,7 @@ std::optional<std::string> refusal_of(const ExportFile& file, const Chain& trust
     return fmt::format("it belongs to cluster {}, but this is cluster {}", to_hex(file.cluster.view()).substr(0, 16),
                        to_hex(cluster.view()).substr(0, 16));
   }
-  if (file.sequence.value > INT64_MAX / 4) return "no group reaches its slot";
+  if (file.sequence.value > INT64_MAX / 4) return "its slot number is impossibly high";
   const auto carried = carried_chain(file, trusted);
   if (!carried) return carried.error();
   const std::string& engine = carried->of_slot(file.sequence).configuration.engine;
@@ -455,7 +456,7 @@ std::expected<void, StoreError> fill(Store& empty, const ExportFile& file, const
   records.push_back(membership_record({chain.of_slot(next).name, votes, votes ? next : SequenceNumber(0)}));
   for (const Reconfiguration& reconfiguration : chain.reconfigurations())
     records.push_back(reconfiguration_record(reconfiguration));
-  // The next configuration needs nothing but the state, and nobody vouches for an unsigned slot.
+  // At a reconfiguration, leave out an unsigned slot: nothing proves it, and the next configuration needs no slot.
   const bool is_needed = reconfiguration_at(file.sequence, chain) == nullptr || file.certificate;
   if (!file.slot.empty() && is_needed) records.push_back({Table::archive, sequence_key(file.sequence), file.slot});
   for (const auto& [key, value] : file.leaves) records.push_back({Table::leaves, stored_leaf_key(key), value});

@@ -1,3 +1,4 @@
+// For a restore: merges the exports of a group, and executes the longest history that they prove.
 #include "audit/export/longest_history.hpp"
 
 #include <fmt/format.h>
@@ -16,8 +17,8 @@ using SlotMap = std::map<SequenceNumber, StoredSlot>;
 
 constexpr std::string_view kChooseHistory = "audit the stores, and give only the exports of the history to keep";
 
-// An export does not know the changes that came after it. What it holds beyond the end of its configuration is void.
-// This is the configuration before its gap, if it has one.
+// Returns the configuration in which the export's slots end, or reach a gap. An export does not know later
+// reconfigurations, so any slots that it holds beyond the end of that configuration do not count.
 const Period& last_period_of(const ExportFile& file, const AuditedGroup& group) {
   const auto is_passed = [&](const Reconfiguration& end) { return end.slot <= file.last_decided(); };
   return group.periods()[static_cast<std::size_t>(std::ranges::count_if(file.reconfigurations, is_passed))];
@@ -54,7 +55,7 @@ std::expected<SlotMap, std::string> merge_decided(const Exports& exports, const 
   return merged;
 }
 
-// Chooses as a new leader would: the highest view of each slot, or the most up-to-date log.
+// Merges the exports' undecided slots as a new leader would: the highest view of each slot, or the most up-to-date log.
 SlotMap merge_undecided(const Exports& exports, const AuditedGroup& group, const Period& period) {
   SlotMap merged;
   std::pair<ViewNumber, SequenceNumber> newest_log;
@@ -76,7 +77,7 @@ SlotMap merge_undecided(const Exports& exports, const AuditedGroup& group, const
   return merged;
 }
 
-// One of f+1 members who have signed a state is correct.
+// A state is proven by a certificate, or by the votes of f+1 members in the exports, because one of those is correct.
 bool is_proven(const ExportFile& file, const Exports& exports, const AuditedGroup& group) {
   if (!lacks_certificate(file, *group.chain())) return true;
   std::set<std::uint32_t> voters;
@@ -119,7 +120,7 @@ std::optional<std::string> contradiction_at(SequenceNumber n, Application& appli
     }
   }
 
-  // Unsigned slots have no proof, but the end of their configuration has.
+  // Unsigned slots have no proof, but the reconfiguration that follows them names the state that they must reach.
   const Reconfiguration* const end = group.of_slot(n).end;
   if (end == nullptr || end->slot != n || end->root == application.root()) return std::nullopt;
   return fmt::format("{} does not lead to the state with which configuration {} began; {}", base, end->next.number,

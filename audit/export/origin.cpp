@@ -20,7 +20,7 @@ void encode_origin(Writer& out, const Origin& origin) {
 }
 
 Origin decode_origin(Reader& in) {
-  constexpr std::size_t kMaxTextBytes = 256, kMaxSettings = 2 * kMaxClients;  // each first client is one
+  constexpr std::size_t kMaxTextBytes = 256, kMaxSettings = 2 * kMaxClients;  // one setting for each founding client
   Origin origin;
   origin.made_at = AgreedTime(in.u64());
   for (std::uint32_t left = in.count(kMaxSettings, 2); left > 0; --left) {

@@ -5,8 +5,8 @@
 
 namespace breakwater::audit {
 
-// Only the evidence is proof. The rest is the word of the host that made the export. A restore uses it to refuse or to
-// claim less, and never to choose a slot or a setting.
+// Only the evidence is proof. The other fields are claims of the host that made the export. A restore uses them to
+// refuse, or to promise less, and never to choose a slot or a setting.
 struct Origin {
   AgreedTime made_at;               // by that host's clock
   SharedSettings settings;          // those with which the group began; the chain has all later ones
@@ -27,8 +27,7 @@ struct Origin {
 void encode_origin(Writer& out, const Origin& origin);
 Origin decode_origin(Reader& in);
 
-// Returns `settings`, `votes_in`, `transactions` and `evidence`, as far as the store has them. `group` must have a
-// chain.
+// Reads `settings`, `votes_in`, `transactions` and `evidence`, if the store has them. `group` must have a chain.
 Origin origin_of(const Store& store, const AuditedGroup& group);
 
 // Returns the present member that this evidence convicts, unless it has been replaced or pardoned since.

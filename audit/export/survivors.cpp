@@ -6,7 +6,7 @@ namespace breakwater::audit {
 
 namespace {
 
-// No file can show that its replica has stayed down. This limit keeps last night's backup of a stopped group out.
+// An export cannot show that its replica has stayed down since. So last night's backup must not count as a survivor.
 constexpr std::uint64_t kMaxSurvivorAgeUs = 3'600'000'000;
 
 std::optional<std::string_view> why_votes_may_be_missing(const ExportFile& file, const AuditedGroup& group,
@@ -19,7 +19,7 @@ std::optional<std::string_view> why_votes_may_be_missing(const ExportFile& file,
     return "its store does not vote in the latest configuration";
   if (origin.is_old_copy) return "its store is an old copy";
   if (!file.is_authentic)
-    return "its member has not signed it; export the store beside that member's key, if that is left";
+    return "its member has not signed it; export the store again on a host that still has that member's key";
   if (origin.was_live || origin.made_at < of_last_slot) return "it was made before the group had stopped for good";
   if (now > origin.made_at && now.value - origin.made_at.value > kMaxSurvivorAgeUs)
     return "it is more than an hour old, and its replica may have run since";

@@ -8,7 +8,7 @@ namespace breakwater::audit {
 
 struct Survivors {
   std::set<ReplicaId> members;
-  std::uint32_t needed = 0;  // so many share a member with every quorum
+  std::uint32_t needed = 0;  // how many survivors include a member of every quorum
   // Why each other export does not count, by its name. The restore still uses its slots.
   std::map<std::string, std::string_view> others;
   std::set<ReplicaId> convicted;  // present members, by the configuration or by evidence in any export
@@ -16,7 +16,7 @@ struct Survivors {
   SequenceNumber last_known;      // the last slot that one of `members` has decided or voted for
 };
 
-// Returns Survivors::convicted.
+// Returns the present members that the configuration, or evidence in any export, convicts.
 std::set<ReplicaId> convicted_members(const std::map<std::string, ExportFile>& exports, const AuditedGroup& group);
 
 // `history` is the longest_history() of `exports` and `group`. `now` is the time of the plan. `marked` are the

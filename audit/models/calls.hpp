@@ -1,5 +1,5 @@
-// Tracks the outcome of each call, using only the commands and their results. This model is independent of the call
-// table, so that each exposes bugs in the other.
+// An independent model of calls: it tracks the outcome of each from the commands and their results alone. It shares no
+// code with the call table, so that each exposes bugs in the other.
 #pragma once
 
 #include <map>
@@ -15,7 +15,7 @@
 
 namespace breakwater::audit {
 
-// A broken promise about a call.
+// A call for which the group broke a guarantee of idempotency or deadlines.
 struct CallViolation {
   SequenceNumber sequence;
   ClientId client;
@@ -45,7 +45,7 @@ class CallModel {
     std::optional<Digest> results;  // nothing if the deadline had passed
     SequenceNumber sequence;
     std::uint64_t promised_us = 0;  // the table must remember it until this time
-    std::uint64_t allowed_us = 0;   // and may until this one
+    std::uint64_t allowed_us = 0;  // and may remember it until this time
   };
 
   std::optional<std::string> note_attempt(const CallId& id, Attempt attempt, AgreedTime deadline,

@@ -1,3 +1,4 @@
+// The audit's model of leases and epochs. Each check describes a command that the service should have refused.
 #include "audit/models/fencing.hpp"
 
 #include <fmt/format.h>

@@ -1,5 +1,4 @@
-// Tracks who may write, using only the results. This model is independent of the booking machine, so that each exposes
-// bugs in the other.
+// The audit's model of leases and epochs. It shares no code with the booking machine, so each exposes the other's bugs.
 #pragma once
 
 #include <map>

@@ -161,7 +161,7 @@ std::vector<DoubleSale> OccupancyModel::note_booking(const booking::Command& com
                                                      const booking::BookingView& view) {
   using namespace booking;
   if (waits_for_.contains(view.booking)) return take(view);  // it was served out of turn
-  // A refusal sells nothing, but its view tells a customer that the suite is theirs.
+  // A refusal sells nothing, but the booking that it shows tells a customer that the suite is theirs.
   if (!is_accepted) return double_sales_of(view);
   if (std::holds_alternative<Cancel>(command)) free(view.booking);
   else if (std::holds_alternative<Confirm>(command)) end_hold(view.booking);

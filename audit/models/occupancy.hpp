@@ -1,5 +1,4 @@
-// Tracks who has which suite, using only the results. This model is independent of the booking machine, so that each
-// exposes bugs in the other.
+// The audit's model of who has which suite. It shares no code with the booking machine, so it can expose its bugs.
 #pragma once
 
 #include <deque>

@@ -1,3 +1,4 @@
+// The audit's model of permissions. note_new() and note_known() return the middle of "CLIENT ... booking ID".
 #include "audit/models/permissions.hpp"
 
 #include <fmt/format.h>
@@ -74,7 +75,7 @@ std::optional<std::string> PermissionModel::note(const Caller& caller, const boo
   note_inventory(command);
   const std::vector<booking::Target> targets = targets_of(command);
   if (!targets.empty() && !std::ranges::equal(targets, views, is_as_asked))
-    return fmt::format("{} was shown something else than it asked for with {}", who, kind);
+    return fmt::format("{} got a result that does not match its command {}", who, kind);
   const bool makes = result.accepted && !targets.empty() && kind != "change";
   for (const booking::BookingView& view : views) {
     const auto wrong = makes ? note_new(caller, guard_of(command), view) : note_known(caller, command, result, view);

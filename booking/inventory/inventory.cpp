@@ -1,5 +1,5 @@
-// The records of the inventory's table. In a key, a voyage and a suite are their numbers, together as a big-endian u64.
-// A name is encoded as in booking/fields.hpp.
+// Implements Inventory, whose table has the records below. In a key, a voyage and a suite are their numbers, together
+// as a big-endian u64. A name is encoded as in booking/fields.hpp.
 //
 //   "a" voyage suite   suites that were added together, from this one on: the names of the voyage, the class, and them
 //   "v" name           empty: this voyage is closed
@@ -105,7 +105,7 @@ void Inventory::close(VoyageIndex index) {
   suites_ -= closing->size();
 }
 
-// In the order of the keys, suites come in the order in which they were added, and before any closure.
+// Read in key order, the suites come in the order in which they were added, and before any record that closes one.
 bool Inventory::finish_loading() {
   if (!table_.finish_loading()) return false;
   std::map<std::string_view, ByteView> records;

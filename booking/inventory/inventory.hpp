@@ -31,11 +31,10 @@ struct ClassLeg {
 };
 using ClassLegs = std::vector<ClassLeg>;
 
-// It records what operators do in a table. Who has or waits for a suite follows from the bookings. One thread.
-// References into it are valid until suites are added.
+// A table records the operators' changes. Who has or waits for a suite is derived from the bookings. One thread.
+// References into the inventory are valid until suites are added.
 class Inventory {
  public:
-  // By name.
   const std::map<std::string, VoyageIndex, std::less<>>& voyages() const { return voyage_at_; }
   bool has(VoyageIndex index) const { return index < voyages_.size() && voyages_[index].has_value(); }
   Voyage& voyage(VoyageIndex index) { return *voyages_[index]; }
@@ -45,7 +44,7 @@ class Inventory {
   std::vector<std::string> voyage_names(const Legs& legs) const;
   std::optional<VoyageIndex> find(std::string_view name) const;
   const Voyage* find_voyage(std::string_view name) const;
-  // The voyage that most likely has this name, or null. It reads nothing of that voyage.
+  // For prefetching: the voyage that most likely has this name, or null. It does not read that voyage's memory.
   const std::optional<Voyage>* guess(std::string_view name) const {
     const VoyageIndex index = by_hash_[first_bucket(name)];
     return index == kNoVoyage ? nullptr : &voyages_[index];
@@ -58,7 +57,7 @@ class Inventory {
   // Adds the voyage and the class too, if they are new. The caller guarantees what Voyage::add_suites() checks.
   void add_suites(const std::string& voyage, const std::string& suite_class, const std::vector<std::string>& names);
   void set_closed(const Leg& leg, bool is_closed);
-  // Only the name of a closed voyage is kept.
+  // Removes a voyage for good. Only its name is kept.
   void close(VoyageIndex index);
 
   StateTable& table() { return table_; }
@@ -78,8 +77,8 @@ class Inventory {
 
   StateTable table_{"bi"};
   std::map<std::string, VoyageIndex, std::less<>> voyage_at_;
-  // The same for find(), with linear probing. Only operators choose the names, so the hash needs no key.
-  std::vector<VoyageIndex> by_hash_{kNoVoyage};  // a power of two
+  // A hash table of the voyages for find(), with linear probing. Only operators choose names, so the hash needs no key.
+  std::vector<VoyageIndex> by_hash_{kNoVoyage};  // its size is a power of two
   std::size_t hashed_ = 0;                       // its entries
   std::vector<std::optional<Voyage>> voyages_;   // nothing: the number is not in use
   std::set<VoyageIndex> unused_;                 // those numbers

@@ -1,4 +1,4 @@
-// What the searches over several voyages have in common: their candidate, and the price of their steps.
+// What the searches for a suite on several voyages share: the current candidate suite, and the budget of work.
 #pragma once
 
 #include <algorithm>

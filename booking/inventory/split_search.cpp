@@ -25,7 +25,7 @@ std::expected<SplitView, Reason> SplitSearch::find(std::span<const BookingId> id
   for (const FreeSuites& free : free_) {
     if (!free.has_at_least(ids.size())) return std::unexpected(Reason::sold_out);
   }
-  // This pays for some split and its result. The steps pay for making it the best one.
+  // This work pays for finding any split, and for its result. The search steps pay for finding the best one.
   const std::uint64_t work = ids.size() * classes_.size() * kWorkPerSplitVoyage;
   if (work > work_left_) return std::unexpected(Reason::too_much_at_once);
   work_left_ -= work;

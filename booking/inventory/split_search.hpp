@@ -1,4 +1,4 @@
-// Finds how a stay fits into a class with the fewest changes of suite.
+// If no suite of a class is free for a whole stay, finds how the stay fits with the fewest changes of suite.
 #pragma once
 
 #include <expected>

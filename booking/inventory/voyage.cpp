@@ -9,7 +9,7 @@
 namespace breakwater::booking {
 
 std::optional<std::uint32_t> Voyage::find_class(std::string_view name) const {
-  constexpr std::size_t kFewClasses = 8;  // then it is faster to compare them all, and the caller reads one next
+  constexpr std::size_t kFewClasses = 8;  // up to this many, a linear search is faster
   for (std::uint32_t position = 0; position < std::min(classes_.size(), kFewClasses); ++position) {
     if (classes_[position].name == name) return position;
   }

@@ -1,4 +1,4 @@
-// Inputs that have arrived at a replica and wait for its processor (docs/protocol.md, "Overload").
+// The fair, bounded queue of inputs that a replica has received but not yet handled (docs/protocol.md, "Overload").
 #pragma once
 
 #include <functional>
@@ -15,7 +15,7 @@ namespace breakwater {
 
 // The memory cap for all waiting input. It holds the largest messages of several peers.
 inline constexpr std::size_t kMaxWaitingInputBytes = std::size_t{64} << 20;
-// A short input counts as this many bytes. That covers its bookkeeping, and keeps a backlog from growing stale.
+// A shorter input counts as this many bytes. That covers its bookkeeping, and limits how many inputs can wait.
 inline constexpr std::size_t kMinInputBytes = 8192;
 
 // All input from peers and clients enters here. A replica's process uses it like this:
@@ -39,10 +39,10 @@ class AdmissionQueue {
 
   // Called for each input that is dropped here.
   std::function<void(RejectReason)> on_drop = [](RejectReason) {};
-  // Called when it costs too much even to drop a principal's input. Read nothing from it for the given time.
+  // Called when a principal floods so fast that even dropping its input costs too much. Stop reading it for that time.
   std::function<void(const Principal&, Time)> on_flood = [](const Principal&, Time) {};
-  // Set while this replica cannot follow the group. It then rejects what correct senders must send, so input drains a
-  // bucket only if it was checked or answered.
+  // Set while this replica lags behind the group. It then rejects even correct messages, so a rejected input costs its
+  // sender tokens only if it was checked or answered.
   bool is_behind = false;
 
   // Returns false, and drops the input, if the principal's bucket is empty. Call it before copying the input.
@@ -51,7 +51,7 @@ class AdmissionQueue {
     dropped(principal, bytes, RejectReason::throttled, now);
     return false;
   }
-  // Above the memory cap, the principal that holds most loses its latest inputs.
+  // Queues an input. Above the memory cap, the principal with the most waiting bytes loses its latest inputs.
   void push(const Principal& principal, Item item, std::size_t bytes, Time now) {
     waiting_.push(principal, {std::move(item), bytes}, std::max(bytes, kMinInputBytes));
     while (const auto lost = waiting_.evict()) dropped(lost->key, lost->item.bytes, RejectReason::overloaded, now);
@@ -67,15 +67,15 @@ class AdmissionQueue {
     if (is_behind && work.signatures == 0 && work.answer_bytes == 0) return;
     if (buckets_.drain(principal, work.price(), now)) on_flood(principal, TokenBuckets::kRefillTime);
   }
-  // A request has executed for the first time, or was answered as a read. `work` is in the state machine's units. The
-  // client pays for the execution at every replica. It gets tokens for the request, and for a late copy and its answer.
+  // Call when a request has executed for the first time, or was answered as a read. `work` is in the state machine's
+  // units. The client is charged for the execution, and refunded the tokens for the request and one late copy.
   void executed(const Request& request, std::uint64_t work) {
     constexpr Time kTimePerWork{500};
     const Time execution = kTimePerWork * static_cast<Time>(work);
     charge(Principal::of(request.client), execution);
     buckets_.refill(Principal::of(request.client), 2 * InputWork{request.body.size(), 1}.price() + execution);
   }
-  // A slot has executed. Each peer gets tokens for a checkpoint vote, late votes, and a late relay of each request.
+  // Call when a slot has executed. Each peer is credited tokens for a checkpoint vote, late votes and late relays.
   void executed(const BatchPtr& batch, const Quorums& quorums) {
     Time tokens = InputWork{.signatures = 1}.price();
     if (batch != nullptr) {
@@ -84,7 +84,7 @@ class AdmissionQueue {
     for (const ReplicaId peer : quorums.ids()) buckets_.refill(Principal::of(peer), tokens);
   }
 
-  // Call it when the principal's id may pass to another key.
+  // Drops the principal's waiting inputs and its bucket. Call it when the principal's id may pass to another key.
   void forget(const Principal& principal) {
     waiting_.drop(principal);
     buckets_.forget(principal);

@@ -1,12 +1,13 @@
+// Batching: decides when a primary or leader proposes its next slot, and which waiting requests go into it.
 #include "core/admission/batcher.hpp"
 
 #include <algorithm>
 
 namespace breakwater {
 
-// A light client does not fill its quantum, because it waits for its answers. If a flood could fill the batches
-// meanwhile, that client's next request would wait behind several long slots. One light client shortens no batch
-// (docs/adr/0020-one-fair-order-and-few-open-slots.md).
+// Returns each client's share of a batch, or nothing for no limit. A light client sends less than its share, because it
+// waits for its answers. If a flooding client could fill the batches, the light one would wait behind several long
+// slots. A single light client does not limit batches (docs/adr/0020-one-fair-order-and-few-open-slots.md).
 std::optional<std::uint64_t> Batcher::quantum_for(const RequestQueue& requests) const {
   if (active_.empty()) return std::nullopt;
   const std::uint64_t quantum = (max_batch_requests_ + active_.size() - 1) / active_.size() * kMinRequestWork;
@@ -14,7 +15,8 @@ std::optional<std::uint64_t> Batcher::quantum_for(const RequestQueue& requests) 
   return std::ranges::count_if(active_, is_light) >= 2 ? std::optional(quantum) : std::nullopt;
 }
 
-// A slot executes after the round that decides it. So only the next round can tell when its answers have left.
+// Updates the average slot time, and the number of requests to expect. A slot executes after the round that decides it,
+// so its time can be measured only in the next round.
 void Batcher::end_slots(const RequestQueue& requests, std::uint64_t open, std::uint64_t now_us) {
   if (decided_slot_opened_us_ && now_us > ended_at_us_) {
     slot_time_us_ = (3 * slot_time_us_ + std::min(now_us - *decided_slot_opened_us_, 4 * tick_us_)) / 4;
@@ -24,11 +26,11 @@ void Batcher::end_slots(const RequestQueue& requests, std::uint64_t open, std::u
   for (; open_.size() > open; open_.pop_front()) {
     const auto& [opened_at_us, clients] = open_.front();
     if (now_us == opened_at_us) continue;
-    // Slots that were open together end one after the other, and the clients of all are expected.
+    // Slots that were open at the same time end one after the other, so keep expecting the clients of the earlier ones.
     expected_ = std::max(requests.unproposed(), open_.back().opened_at_us < ended_at_us_ ? expected_ : 0);
     decided_slot_opened_us_ = opened_at_us;
     ended_at_us_ = now_us;
-    // The backups may answer first, so the one request that waits may be the next of a lone caller.
+    // The backups may have answered first, so a single waiting request may already be this lone client's next one.
     if (clients.size() == 1 && requests.unproposed() <= 1) continue;
     for (auto client = clients.begin(); client != clients.end(); client = clients.upper_bound(*client))
       expected_ += clients.count(*client) - std::min(clients.count(*client), requests.unproposed_of(*client));
@@ -41,12 +43,12 @@ std::optional<std::uint64_t> Batcher::linger_time_us(const RequestQueue& request
                                                      const Timing& timing) const {
   const std::size_t waiting = requests.unproposed(), in_flight = requests.size() - waiting;
   const auto has = [&](std::size_t wanted) { return waiting >= std::min(wanted, max_batch_requests_); };
-  // Two equal groups of clients would alternate forever and never share a slot, so a second slot needs one more
-  // request. Half a batch is always enough.
+  // Two equal groups of clients would alternate for ever and never share a slot. So while a slot is open, wait for one
+  // more request than expected. Never wait for more than half a batch.
   const std::size_t expected = std::min(expected_ + (open > 0 && expected_ > 1 ? 1 : 0), max_batch_requests_ / 2);
   const bool is_far = timing.round_trip_ticks(tick_us_) > 0, is_complete = is_far || has(expected);
   if (open == 0) return is_complete ? 0 : std::min(slot_time_us_ / 2, tick_us_);
-  // A backlog would keep every slot open with its quantum alone, and the light clients would wait behind all of them.
+  // A client with a backlog would fill every free slot with its quantum, and light clients would wait behind all these.
   const auto has_backlog = [&](const auto& client) {
     return requests.unproposed_work_of(client.first) >= max_batch_requests_ * kMinRequestWork;
   };
@@ -56,8 +58,8 @@ std::optional<std::uint64_t> Batcher::linger_time_us(const RequestQueue& request
                   (active_.size() < max_batch_requests_ && std::ranges::any_of(active_, has_backlog)));
   if (is_complete && has(in_flight) && !is_held_back) return 0;
   if (!is_far) return std::nullopt;
-  // Far clients come back several slots later, so all recent ones are expected, unless the load is too light for them
-  // to share slots. Half of the pipeline is kept for the requests that have waited.
+  // Distant clients send again only several slots later. So wait for all recent clients, unless the load is too light
+  // for them to share slots. Half of the pipeline is reserved for requests that have already waited.
   const auto is_back = [&](const auto& client) { return requests.unproposed_of(client.first) > 0; };
   const bool are_all_back = in_flight <= open || std::ranges::all_of(active_, is_back);
   return are_all_back && !is_held_back && open < max_open(timing) / 2 ? 0 : tick_us_;

@@ -1,4 +1,4 @@
-// When a primary or a leader opens its next slot.
+// Batching: decides when a primary or a Raft leader proposes its next slot, and how many requests go into it.
 #pragma once
 
 #include <deque>
@@ -12,21 +12,21 @@
 
 namespace breakwater {
 
-// Every slot costs a round of votes, so a primary lingers for the clients that it has just answered: for at most half
-// of a slot's time, and never for more than a tick (docs/protocol.md, "Lingering"). The clients of the latest batches
-// each get the same part of a batch, the quantum. Both engines use it. Times are values of Timing::now_us. One thread.
+// Every slot costs a round of votes. So a primary lingers: it waits briefly for the next requests of the clients that
+// it has just answered, for at most half of a slot's time or one tick (docs/protocol.md, "Lingering"). Each recently
+// active client gets an equal share of a batch, the quantum. Times are values of Timing::now_us. One thread.
 class Batcher {
  public:
   Batcher(std::size_t max_batch_requests, std::uint64_t pipeline, std::uint64_t tick_us)
       : max_batch_requests_(max_batch_requests), pipeline_(pipeline), tick_us_(tick_us) {}
 
-  // How many slots may be proposed and not decided. A client's turn comes only after these, so they are few.
+  // How many slots may be proposed but undecided. The number is small, because a new request waits behind all of them.
   static std::uint64_t max_open(std::uint64_t pipeline, std::uint64_t round_trip_ticks) {
     return pipeline * (1 + round_trip_ticks);
   }
-  // Returns the requests for the next slot, or none if it should not open yet. `open` slots are not decided.
+  // Returns the requests for the next slot, or none if it should not open yet. `open` counts the undecided slots.
   std::vector<RequestPtr> next_requests(RequestQueue& requests, std::uint64_t open, const Timing& timing);
-  // When to ask again; 0 if only an input can change the answer.
+  // When to call next_requests() again; 0 if only an input can change its answer.
   std::uint64_t wake_time_us(const Timing& timing) const { return wake_time_us_ > timing.now_us ? wake_time_us_ : 0; }
   void forget_proposals() { open_.clear(); }  // on leaving a view
 
@@ -48,7 +48,7 @@ class Batcher {
   std::uint64_t slot_time_us_ = 0;                       // from proposal to execution; a moving average
   std::optional<std::uint64_t> decided_slot_opened_us_;  // of the slot that this round has decided, until it executes
   std::optional<std::uint64_t> lingers_since_us_;
-  std::size_t expected_ = 0;  // how many requests wait once the answered clients are back
+  std::size_t expected_ = 0;  // how many requests will wait once the answered clients have sent their next
   std::uint64_t batches_ = 0;
   std::map<ClientId, std::uint64_t> active_;  // the clients of the latest batches, and the last batch of each
 };

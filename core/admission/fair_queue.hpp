@@ -35,7 +35,7 @@ class FairQueue {
     order_.enter(key);
   }
 
-  // Above the capacity, removes and returns the last item of the key that holds most. An only item always stays.
+  // If the queue is over capacity, removes and returns the newest item of the key that holds most. A sole item stays.
   std::optional<Entry> evict() {
     if (size_ <= capacity_ || items_ == 1) return std::nullopt;
     auto& [key, queue] = *std::ranges::max_element(queues_, {}, [](const auto& other) { return other.second.size; });
@@ -52,7 +52,6 @@ class FairQueue {
 
   void charge(const Key& key, std::uint64_t cost) { order_.charge(key, cost); }
 
-  // Drops all items of `key`.
   void drop(const Key& key) {
     for (SubQueue& queue = queues_[key]; !queue.items.empty();) remove(key, queue, queue.items.begin());
   }

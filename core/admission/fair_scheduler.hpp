@@ -29,7 +29,6 @@ class FairScheduler {
     schedule(key, account);
   }
 
-  // Marks `key` as no longer waiting.
   void leave(const Key& key) {
     const auto account = accounts_.find(key);
     if (account == accounts_.end() || !account->second.waits) return;
@@ -44,7 +43,7 @@ class FairScheduler {
     now_ = std::min(next_turn(), end);
     return now_ < end ? std::optional<Key>(std::in_place, queue_.back().second) : std::nullopt;
   }
-  // Virtual time is the cost that a key would have been served, had it always waited. `end` must not be below now().
+  // The virtual time: the total cost that a key would have been served if it had been waiting all the time.
   std::uint64_t now() const { return now_; }
   std::uint64_t next_turn() const { return queue_.empty() ? now_ : queue_.back().first; }
 

@@ -1,4 +1,4 @@
-// Who makes a replica work, and how peers and clients share its processor.
+// A principal is a peer or a client that gives a replica work. This file says how they share the replica's processor.
 #pragma once
 
 #include <compare>

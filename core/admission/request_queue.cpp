@@ -1,3 +1,4 @@
+// The queue of client requests that wait for a slot. Clients take turns, by the work that each has been served.
 #include "core/admission/request_queue.hpp"
 
 #include <algorithm>
@@ -23,7 +24,7 @@ std::uint64_t RequestQueue::unproposed_work_of(ClientId client) const {
   return backlog == backlogs_.end() ? 0 : backlog->second.work;
 }
 
-// The caller guarantees that a request is unproposed.
+// The caller guarantees that at least one request is unproposed.
 const RequestQueue::Backlogs::value_type& RequestQueue::largest_backlog() const {
   return *std::ranges::max_element(backlogs_, {}, [](const auto& entry) { return entry.second.work; });
 }
@@ -125,7 +126,7 @@ void RequestQueue::executed(const BatchPtr& batch, const Execution& execution) {
   for (const Key& key : batch->keys) {
     if (const auto it = waiting_.find(key); it != waiting_.end()) erase(it);
   }
-  // The whole budget of a slot costs as much as two of the largest requests.
+  // Converts extra work into bytes: a slot's whole budget of extra work costs as much as two of the largest requests.
   for (const auto& [client, work] : execution.extra_work)
     deferred_cost_[client] = std::min(work, kMaxExtraWork) * 2 * kMaxRequestBodyBytes / kMaxExtraWork;
   for (const auto& [client, spent] : execution.spent) {

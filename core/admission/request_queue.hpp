@@ -12,7 +12,7 @@
 
 namespace breakwater {
 
-// For all clients together, in units of work_of(): a few seconds of work.
+// The most work that may wait, for all clients together, in units of work_of(). It takes a few seconds to execute.
 inline constexpr std::uint64_t kMaxWaitingWork = 16 * kCreditWindow;
 // A batch ends with the request that takes it to this many bytes, because later requests wait for the whole slot.
 inline constexpr std::size_t kMaxProposedBytes = 128 * 1024;
@@ -24,9 +24,9 @@ inline constexpr std::size_t kMaxProposedBytes = 128 * 1024;
 // A client may have kCreditWindow of unproposed work here. A session with no request here may go beyond that, up to a
 // second window. When the queue is full, the client with the most unproposed work loses its newest request.
 //
-// So a correct primary promises each round to a client, and not to one request: the client may have filled its window
-// there with requests that no backup has seen. Whoever times the primary must count each request of that client that
-// executes for the first time (Execution::fresh) as progress.
+// So a correct primary promises a turn in each round to a client, not to any one request: the client may have filled
+// its window at the primary with requests that no backup has seen. A backup's request timer must therefore count every
+// first execution of a request of that client (Execution::fresh) as progress.
 //
 // Both engines use it. It has no timers. One thread. Bounded by kMaxWaitingWork and the number of clients.
 class RequestQueue {
@@ -38,9 +38,9 @@ class RequestQueue {
   // The caller guarantees that refusal() returned nothing. Returns how many requests were dropped to make room.
   std::size_t add(RequestPtr request);
 
-  // Returns the next requests that are not proposed in this view, and marks them as proposed.
-  // With a `quantum`, which is positive and in units of work_of(), a client gets no more once it has had that much.
-  // What its last request costs beyond it is its debt. A client that floods pays a whole quantum for each request.
+  // Returns the next requests that are not proposed in this view, and marks them as proposed. A `quantum`, positive and
+  // in units of work_of(), limits each client's share of the batch. What a client's last request costs beyond that
+  // share becomes its debt for later batches. A client that floods pays a whole quantum for each request.
   std::vector<RequestPtr> take_batch(std::size_t max_requests, std::optional<std::uint64_t> quantum = std::nullopt);
   std::uint64_t least_debt() const { return order_.next_turn() - order_.now(); }  // of the clients that wait
   void mark_proposed(const Key& key);  // it is in an accepted proposal: do not propose it again in this view
@@ -52,7 +52,7 @@ class RequestQueue {
   void decided(const Key& key);
   // Removes the requests of `batch`, which may be null, and those whose numbers the execution has spent.
   void executed(const BatchPtr& batch, const Execution& execution);
-  // Removes this very object, and no other request with its key. Returns whether it was here.
+  // Removes the request only if it is this very object, not another with its key. Returns whether it was queued.
   bool remove(const Request& request);
 
   bool holds(const Key& key) const { return waiting_.contains(key); }
@@ -89,7 +89,7 @@ class RequestQueue {
   Requests waiting_;
   Backlogs backlogs_;              // none is empty
   FairScheduler<ClientId> order_;  // the clients in `backlogs_`
-  // The cost of the searches and lists in each client's last slot. Its next request pays for them.
+  // For each client, the cost of the searches and lists in its last slot. It is charged with the client's next request.
   std::map<ClientId, std::uint64_t> deferred_cost_;
   std::uint64_t work_ = 0, arrivals_ = 0;
   std::size_t unproposed_ = 0;

@@ -1,4 +1,4 @@
-// Limits the work that each principal causes without result (docs/protocol.md, "Overload").
+// Token buckets that limit how much useless work each peer or client can cause (docs/protocol.md, "Overload").
 #pragma once
 
 #include <cstdint>
@@ -8,7 +8,7 @@
 
 namespace breakwater {
 
-// What a replica did for one input. These are counts and not times, so a busy or suspended host blames nobody.
+// What a replica did for one input. It counts operations, not time, so a slow or suspended host overcharges nobody.
 struct InputWork {
   std::size_t bytes = 0;         // received
   std::size_t signatures = 0;    // checked
@@ -29,8 +29,8 @@ class TokenBuckets {
   static constexpr Time kRefillTime = kTimePerToken * kCapacity;
 
   bool is_empty(const Principal& principal, Time now) const;
-  // Returns true if the debt has reached its limit. The clock needs kRefillTime to repay it. During that time, this
-  // does not return true again.
+  // Takes tokens from the principal's bucket. Returns true if its debt has reached the limit. Repaying that debt takes
+  // kRefillTime, and during that time this does not return true again.
   bool drain(const Principal& principal, Time tokens, Time now);
   void refill(const Principal& principal, Time tokens);
   void forget(const Principal& principal) { buckets_.erase(principal); }

@@ -1,5 +1,5 @@
-// core/ holds what all engines share. This file is their contract: inputs go in, effects come out.
-// replica/ joins an engine to a store and an application. node/ runs that as a process, with sockets and clocks.
+// The interface of a consensus engine, which PBFT and Raft implement: inputs go in, effects come out. replica/ joins an
+// engine to a store and an application. node/ runs that as a process, with sockets and clocks.
 //
 // "OSDI '99" is Castro & Liskov, "Practical Byzantine Fault Tolerance". "Dissertation" is Ongaro, "Consensus: Bridging
 // Theory and Practice" (2014). A Raft term is a ViewNumber, and a Raft index is a SequenceNumber.
@@ -46,30 +46,28 @@ class Engine {
   // --- inputs
 
   // Handles one message of another replica (OSDI '99, sections 4.2 to 4.4; dissertation, figure 3.1). Returns whether
-  // it was useful. Otherwise its sender could repeat such messages without limit, and the caller charges it.
+  // it was useful. The caller charges the sender for a useless one, which it could repeat without limit.
   virtual bool step(Verified<MessagePtr> message) = 0;
-  // The same for a message that relays a request for which submit() would get `is_read`.
+  // Like step(), for a message that relays a read-only request (see `is_read` of submit()).
   virtual bool step_read(Verified<MessagePtr> relayed) { return step(std::move(relayed)); }
-  // Lets the engine suspect or convict the sender. The engine reports the rejection if the fault is provable, and
-  // otherwise the caller counts it.
+  // Reports a message that no correct replica sends, so that the engine can suspect or convict its sender. If the fault
+  // is provable, the engine reports the rejection; otherwise the caller counts it.
   virtual void on_fault(Verified<Fault>) {}
   // Queues a client's request for a slot (OSDI '99, section 4.1; dissertation 6.2). `is_read` may be set only under
   // EngineFactory::serves_reads. The request may then appear in Ready::answer instead of a slot (dissertation 6.4).
   virtual void submit(Verified<RequestPtr> request, bool is_read) = 0;
-  // Records a request authenticator that came over the client's own channel, so that the check of the request's
-  // signature can be deferred (docs/protocol.md). `key` is the version of that channel's key. Returns whether it was
-  // useful.
+  // Records a request authenticator from the client's own channel, so that the request's signature check can be
+  // deferred (docs/protocol.md). `key` is the version of that channel's key. Returns whether it was useful.
   virtual bool add_request_auth(ClientId, KeyVersion /*key*/, const RequestAuth&) { return false; }
   // Advances all timers by one tick; they advance only here. Call it every Config::tick_us microseconds. `wall_clock`
   // is in microseconds since the Unix epoch. A primary proposes it as agreed time, and a backup checks proposals
   // against it (OSDI '99, section 4.6). After a pause, the caller drains its input and ticks once.
   virtual void tick(AgreedTime wall_clock) = 0;
-  // Passes what the host has last observed. Optional. The caller repeats it before each round's
-  // effects.
+  // Passes the host's latest measurements. Optional. The caller repeats it before each round's effects.
   virtual void set_timing(const Timing&) {}
-  // No slot after `last` may be proposed, handed out, archived or read from any more. `last` is executing or has
-  // executed. The engine still votes and answers, and its next effects archive all slots up to `last`. It hands out no
-  // slot after one that may_end_configuration() until that one has executed, so this call never comes too late.
+  // Ends the configuration at slot `last`, which is executing or has executed. No later slot is proposed, handed out,
+  // archived or read from. The engine still votes and answers, and its next effects archive all slots up to `last`.
+  // This call is never too late: no slot is handed out after one that may_end_configuration() until that has executed.
   virtual void end_at(SequenceNumber last) = 0;
 
   // --- effects, and their completions
@@ -88,16 +86,15 @@ class Engine {
   // checkpoint's complete state is stored beside the replica's own, ready for an Install. False: no peer holds that
   // checkpoint any more. The next fetch can reuse the parts that arrived.
   virtual void fetched(SequenceNumber, bool) {}
-  // Completes Ready::install, exactly once. False means that the fetched state no longer exists, and nothing has
-  // changed.
+  // Completes Ready::install, exactly once. False means that the fetched state is gone, and nothing has changed.
   virtual void installed(bool) {}
 
   // --- queries
 
   // Describes the engine as it is now. It allocates, so do not call it for each message.
   virtual EngineStatus status(Detail detail = Detail::brief) const = 0;
-  // Whether a submitted request went on to EngineStatus::redirect, and waits for its slot or its read index. This
-  // replica must answer it, even if EngineStatus::answers is false.
+  // Whether this replica has forwarded the submitted request to the leader, and waits for its slot or its read index.
+  // If so, this replica must answer the request, even if EngineStatus::answers is false.
   virtual bool has_relayed(const RequestKey&) const { return false; }
   // The Timing::now_us at which a lingering primary needs another round, even without input; 0 if it needs none.
   virtual std::uint64_t wake_time_us() const { return 0; }
@@ -119,8 +116,7 @@ struct Recovered {
 
 class SlotAssembler;  // core/engine/slot_assembler.hpp
 
-// Makes the engine of one configuration, and decodes the records that it left in the archive. Any thread may call the
-// const methods.
+// Makes the engine of one configuration, and decodes its archive records. Any thread may call the const methods.
 class EngineFactory {
  public:
   virtual ~EngineFactory() = default;
@@ -134,8 +130,8 @@ class EngineFactory {
   virtual MessagePtr slot_message(ByteView record) const = 0;
   // For a learner. Returns null if the votes of this engine prove nothing to others.
   virtual std::shared_ptr<SlotAssembler> make_assembler() const { return nullptr; }
-  // These two are for an engine that signs; the caller checks the signatures. They say whether a correct replica could
-  // sign this message, and whether a result of slot_message() has the votes that prove its slot.
+  // For engines that sign; the caller checks the signatures. is_sound() says whether a correct replica could sign this
+  // message. has_certificate() says whether a result of slot_message() has the votes that prove its slot.
   virtual bool is_sound(const Message&) const { return true; }
   virtual bool has_certificate(const Message& /*slot*/) const { return false; }
 

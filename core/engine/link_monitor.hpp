@@ -15,7 +15,7 @@ namespace breakwater {
 // Safety never depends on it. Time is in ticks. One thread.
 class LinkMonitor {
  public:
-  // So many closures of a link count. The count starts again when the link has stayed open for kStableTimeouts.
+  // Only the first kMaxClosures closures of a link count, until the link has stayed open for kStableTimeouts timeouts.
   static constexpr std::uint64_t kMaxClosures = 2, kStableTimeouts = 10;
 
   LinkMonitor(const Quorums& quorums, std::uint64_t timeout_ticks) : quorums_(quorums), timeout_(timeout_ticks) {}

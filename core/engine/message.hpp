@@ -1,5 +1,5 @@
-// A message between replicas, as everybody but its engine sees it. It is immutable once it is shared, so any thread
-// may read it.
+// The base class of the messages between replicas, as code outside their engine sees them. A message is immutable once
+// it is shared, so any thread may read it.
 #pragma once
 
 #include <cstdint>
@@ -23,16 +23,15 @@ struct SlotPhase {
 class Message {
  public:
   virtual ~Message() = default;
-  // It also tells the class of the message, among those of one engine.
+  // Within one engine, the kind also identifies the message's class.
   virtual MessageKind kind() const = 0;
   // A message of a custom_kind() overrides this. The text must live as long as the program.
   virtual std::string_view name() const { return name_of(kind()); }
   // The replica that the message names as its author. This is only a claim until the message is Verified.
   virtual ReplicaId sender() const = 0;
-  // If this message only relays a client's request, returns that request. A request that has already executed need not
-  // reach the engine.
+  // If this message only relays a client's request, returns it. An executed request then need not reach the engine.
   virtual RequestPtr relayed_client_request() const { return nullptr; }
-  // The batch of a proposal whose receivers can use request authenticators, or null.
+  // If this is a proposal whose receivers can use request authenticators, returns its batch; otherwise null.
   virtual BatchPtr proposed_batch() const { return nullptr; }
   // Returns nothing unless the message is a proposal or a last vote.
   virtual std::optional<SlotPhase> phase() const { return std::nullopt; }
@@ -42,8 +41,8 @@ using MessagePtr = std::shared_ptr<const Message>;
 // A message that no correct replica sends.
 struct Fault {
   MessagePtr message;  // never null
-  // True: its outer signature is valid, and what that covers is not, so anybody can convict the signer. False: it came
-  // over its sender's authenticated channel with a wrong signature or digest, which only the receiver knows.
+  // True: the outer signature is valid but the content is not, so anybody can convict the signer. False: the message
+  // came over its sender's authenticated channel with a wrong signature or digest, which only the receiver knows.
   bool is_provable;
 };
 

@@ -9,7 +9,7 @@ namespace breakwater {
 
 inline constexpr std::size_t kMaxUnwrittenRecords = 64;  // archive records that wait for a transaction
 
-// It numbers the transactions, so that a message can wait for the one that holds its promise. One thread.
+// It numbers the transactions, so that a message can wait until the records that back it are on disk. One thread.
 class Outbox {
  public:
   void persist(Record record) { ready_.persist.push_back(std::move(record)); }
@@ -32,7 +32,7 @@ class Outbox {
   }
   // Names the message that the engine is handling, or null, for Rejected::input.
   void set_input(MessagePtr input) { input_ = std::move(input); }
-  // For the other kinds of effects.
+  // Direct access, for the effects that have no method here.
   Ready& ready() { return ready_; }
 
   Ready take() {

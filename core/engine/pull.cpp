@@ -11,8 +11,8 @@ bool Pull::is_waiting() const {
   return current_ && owes_answer(*current_) && ticks_ - donors_.at(*current_).asked_at < timeout_ticks();
 }
 
-// Follows the fastest donor, once most donors have sent data. One of those is correct, so liars cannot raise it. It
-// also grows with each donor that is overdue, because the receiver's own link may be the cause.
+// The timeout follows the fastest donor once most donors have sent data. One of those is correct, so Byzantine donors
+// cannot raise it. It also grows with each overdue donor, because the receiver's own link may be the cause.
 std::uint64_t Pull::timeout_ticks() const {
   std::uint64_t needed = UINT64_MAX, measured = 0, overdue = 0;
   for (const auto& [id, donor] : donors_) {
@@ -23,7 +23,7 @@ std::uint64_t Pull::timeout_ticks() const {
   return std::max(kMinTimeoutTicks, 2 * measured > donors_.size() ? 4 * needed : 0) * (1 + overdue);
 }
 
-// Donors get equal shares of the receiver's time. So a slow or lying donor wastes only its own share.
+// Donors get equal shares of the receiver's time. So a slow or Byzantine donor wastes only its own share.
 std::optional<ReplicaId> Pull::choose(const std::vector<ReplicaId>& candidates) const {
   if (is_waiting() || (current_ && donors_.at(*current_).asked_at == ticks_)) return std::nullopt;
   const auto used = [&](ReplicaId id) {

@@ -25,18 +25,18 @@ class Pull {
   static constexpr std::uint64_t kPollTicks = 10;
 
   void tick() { ++ticks_; }
-  // Whether the last request is unanswered and its timeout has not passed.
+  // Whether the last request is unanswered, and its timeout has not passed.
   bool is_waiting() const;
   bool owes_answer(ReplicaId donor) const { return donors_.contains(donor) && donors_.at(donor).unanswered; }
   std::uint64_t timeout_ticks() const;
 
-  // Returns the candidate to ask now. Returns nothing while it waits, if it has asked in this tick, or if all
-  // candidates owe an answer.
+  // Returns the donor to ask now. Returns nothing while an answer is awaited, if a request was sent in this tick, or if
+  // all candidates owe an answer.
   std::optional<ReplicaId> choose(const std::vector<ReplicaId>& candidates) const;
   // Records a request, and returns its window in bytes.
   std::uint32_t ask(ReplicaId donor, std::uint64_t number);
-  // Returns true if the caller must now send a poll with this number: a request for no data. An answered donor gets one
-  // every `idle_ticks`.
+  // Returns true if the caller must now send a poll with this number: a request for no data. A donor that owes no
+  // answer gets one every `idle_ticks`.
   bool poll(ReplicaId donor, std::uint64_t number, std::uint64_t idle_ticks);
 
   // Records data of an answer. Call it before answered().
@@ -51,18 +51,18 @@ class Pull {
     std::size_t bytes = 0;                    // received since then
     std::uint64_t last_sent = 0, last_answered = 0, sent_at = 0, poll_pause = kPollTicks;
     std::uint64_t used_ticks = 0;
-    // Ticks that an answer with data took: the least ever, and a maximum that fades.
+    // How many ticks its answers with data took: the minimum ever, and a maximum that decays.
     std::optional<std::uint64_t> fastest, slowest;
   };
 
   std::map<ReplicaId, Donor> donors_;
   std::optional<ReplicaId> current_;
   std::uint64_t ticks_ = 0;
-  std::uint64_t least_used_ = 0;  // a donor saves up no time while it is not a candidate
+  std::uint64_t least_used_ = 0;  // the least time charged to a donor, so that one cannot save up a share
   std::uint32_t window_ = kMinWindowBytes;
 };
 
-// A short request can have a long answer, and a liar can ask for ever. So each peer gets kBytesPerTick on average.
+// A short request can have a long answer, and a Byzantine peer can ask for ever. So each gets kBytesPerTick on average.
 class DonorQuota {
  public:
   static constexpr std::size_t kBytesPerTick = 256 * 1024;

@@ -1,5 +1,5 @@
-// The effects that an engine hands out (core/engine/engine.hpp), and what their completions report. All are plain
-// values.
+// Ready: the effects that an engine (core/engine/engine.hpp) asks its caller to perform, and the results that the
+// caller reports back. All are plain values.
 #pragma once
 
 #include <cstdint>
@@ -61,14 +61,13 @@ struct Snapshot {
 };
 using SnapshotPtr = std::shared_ptr<const Snapshot>;
 
-// The state of a checkpoint that this replica needs, under a root that the engine knows to be right.
+// Asks for the state of a checkpoint from peers. The engine knows that `root` is the right Merkle root.
 struct Fetch {
   SequenceNumber sequence;
   Digest root;
 };
 
-// Replaces the state by the one that was fetched, and the archive by what follows it, in one transaction with
-// `records`.
+// Replaces the state by the fetched one, and the archive by what follows it, in one transaction with `records`.
 struct Install {
   Snapshot snapshot;  // `slot` may be empty
   std::vector<Record> records;
@@ -77,7 +76,7 @@ struct Install {
   std::optional<SequenceNumber> keeps_slots_from = {};
 };
 
-// A contradiction proved by signatures: canonical bytes that `evidence verify` convicts from.
+// New evidence against a replica, in the canonical bytes that the command `evidence verify` checks.
 struct EvidenceFound {
   ReplicaId accused;
   std::string kind;  // for example "conflicting_prepares"
@@ -85,7 +84,6 @@ struct EvidenceFound {
   Bytes bytes;       // also in `persist`
 };
 
-// An input that the engine ignored.
 struct Rejected {
   RejectReason reason;
   MessagePtr input = nullptr;  // for traces: the message, if the engine rejected it in step()

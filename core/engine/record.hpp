@@ -1,4 +1,4 @@
-// What an engine and the application write to the store.
+// The tables of a replica's store, and the records that an engine and the application write to them.
 #pragma once
 
 #include <cstddef>

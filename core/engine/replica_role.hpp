@@ -1,4 +1,4 @@
-// What a replica does at the moment, as it reports it.
+// The role that a replica reports in its status, such as primary, backup or learner.
 #pragma once
 
 #include <array>

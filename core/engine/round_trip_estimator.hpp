@@ -1,4 +1,4 @@
-// Measures how far away a quorum is.
+// Estimates the network round-trip time from this replica to a quorum.
 #pragma once
 
 #include <cstdint>
@@ -9,9 +9,9 @@
 
 namespace breakwater {
 
-// A replica sends echoes, and its peers return them. Each replica counts with its shortest recent time,
-// because longer times include queueing. The result leaves out the f slowest. So it lies between the times of two
-// correct replicas, whatever f liars return. Times are microseconds on a steady clock. One thread.
+// A replica sends echoes, and its peers return them. Each peer counts with its shortest recent time, because longer
+// times include queueing. The result leaves out the f slowest. So it lies between the times of two correct replicas,
+// whatever f Byzantine peers do. Times are microseconds on a steady clock. One thread.
 class RoundTripEstimator {
  public:
   static constexpr std::uint64_t kLongest = 1'000'000;  // the result is never more

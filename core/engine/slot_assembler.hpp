@@ -1,4 +1,4 @@
-// How a learner knows a slot as early as the members do (docs/adr/0027-learners-count-commits.md).
+// Lets a learner see that a slot is decided as early as members do (docs/adr/0027-learners-count-commits.md).
 #pragma once
 
 #include <expected>
@@ -9,19 +9,19 @@
 
 namespace breakwater {
 
-// A member pushes its messages on this many slots after the last one that a subscriber has named.
+// A member sends a subscribed learner its votes for at most this many slots beyond the last that the learner named.
 inline constexpr std::uint64_t kMaxPushedSlots = 64;
 
 // Collects the proposals and last votes that members push to a learner, and puts decided slots together from them. The
-// caller passes only messages that have a Message::step(), came over their sender's channel, and are at most
+// caller passes only messages that have a Message::phase(), came over their sender's channel, and are at most
 // kMaxPushedSlots ahead. One thread.
 class SlotAssembler {
  public:
   virtual ~SlotAssembler() = default;
   // Like Engine::admit(): returns the reason to drop the message, or what must be authenticated.
   virtual std::expected<MessagePtr, RejectReason> admit(MessagePtr message) const = 0;
-  // The caller guarantees that admit() accepts the message, and that it is authentic. Returns false if it only
-  // replaces one of an earlier view, which a liar could do without end.
+  // The caller guarantees that admit() accepts the message, and that it is authentic. Returns false if it only replaces
+  // one of an earlier view, which a Byzantine member could do without end.
   virtual bool add(const Message& message) = 0;
   // Returns the record of slot `n` as Table::archive holds it, or nothing while parts are missing.
   virtual std::optional<Bytes> assemble(SequenceNumber n) const = 0;

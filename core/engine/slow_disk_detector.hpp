@@ -8,8 +8,8 @@
 
 namespace breakwater {
 
-// A sync is slow only in comparison with a whole quorum of other replicas. That quorum holds correct ones, so liars
-// cannot make a disk look slow. All times are in microseconds. For one configuration. One thread.
+// A sync is slow only in comparison with a whole quorum of other replicas. That quorum holds correct ones, so Byzantine
+// peers cannot make a disk look slow. All times are in microseconds. For one configuration. One thread.
 class SlowDiskDetector {
  public:
   explicit SlowDiskDetector(std::uint32_t quorum = 1) : quorum_(quorum) {}
@@ -20,7 +20,7 @@ class SlowDiskDetector {
   void heard(ReplicaId peer, std::uint64_t us) { peers_[peer] = us; }
 
   std::uint64_t last_sync() const { return last_sync_; }  // 0 before the first
-  // It takes 3 s of slow syncs, and at least eight of them, to become true. Eight normal ones make it false again.
+  // Becomes true after about 3 s of slow syncs, and at least eight of them. Eight normal syncs make it false again.
   bool is_slow() const { return is_slow_; }
 
  private:

@@ -1,5 +1,5 @@
-// What a replica's host has observed. An engine derives its rate of proposals, its timeouts and who should lead from
-// this. Safety never depends on it.
+// What a replica's host has measured: the round trip, disk speed and closed links. An engine derives its rate of
+// proposals, its timeouts and who should lead from this. Safety never depends on it.
 #pragma once
 
 #include <cstdint>
@@ -10,7 +10,7 @@ namespace breakwater {
 
 // The default describes a network that takes no time.
 struct Timing {
-  std::uint64_t round_trip_us = 0;  // to a quorum; liars cannot choose it (round_trip_estimator.hpp)
+  std::uint64_t round_trip_us = 0;  // to a quorum; see round_trip_estimator.hpp
   bool has_slow_disk = false;       // this replica's syncs are far slower than those of a quorum, so it should not lead
   std::uint64_t now_us = 0;         // on a steady clock; while it stands still, a primary does not linger
   ReplicaSet closed_links = {};     // the peers whose connection was open, and is closed now (link_monitor.hpp)

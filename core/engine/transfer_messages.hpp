@@ -11,7 +11,7 @@ namespace breakwater {
 
 inline constexpr std::size_t kMaxStateWants = 1024;      // in one request
 inline constexpr std::size_t kMaxStateLeaves = 16384;    // leaves asked for in one request
-inline constexpr std::uint32_t kStateNodesPerWant = 64;  // a node is answered with the level six below it
+inline constexpr std::uint32_t kStateNodesPerWant = 64;  // a tree node is answered with its descendants six levels down
 
 class TransferMessage : public Message {
  public:

@@ -1,4 +1,4 @@
-// What a replica waits for. Programs read this code; the line that comes with it is only for people.
+// Why a replica is not making progress. Programs read this code; EngineStatus::waiting_for explains it to people.
 #pragma once
 
 #include <array>
@@ -19,7 +19,7 @@ enum class WaitCause : std::uint8_t {
   members,  // no member serves this learner, or this member hears no other
   full_disk,
   file_size_limit,  // of its process
-  full_store,       // the store has its greatest size
+  full_store,  // the store has reached its maximum size
   descriptors,
   host,  // it lacks an address, a port or another resource of its host
 };

@@ -1,5 +1,5 @@
-// Calls inside a request. A request executes once per number, but a caller who tries again makes a new request. So a
-// call has an identity of its own. docs/protocol.md gives the argument, and replica/call_table.hpp the rules.
+// Calls: groups of commands in a request that execute at most once, under an idempotency key. A caller that retries
+// makes a new request with a new number, so a call needs an identity of its own. The rules: replica/call_table.hpp.
 //
 // A header is a command that stands before the commands of its call. It gets a result like any other command. If the
 // call's commands do not run in this slot, their results are empty.
@@ -28,13 +28,13 @@ Bytes encode(const CallHeader& header);
 std::optional<CallHeader> decode_call_header(ByteView command);
 
 enum class CallStatus : std::uint8_t {
-  executed,          // now; the commands have their results
+  executed,  // executed in this slot; the commands have their results
   repeated,          // an earlier attempt executed
   results_dropped,   // an earlier attempt executed, but its results were too long to keep
   deadline_passed,   // the first attempt came too late, so no attempt with this key executes
   key_reused,        // the key belongs to other commands
   table_full,        // this attempt did nothing, and is not remembered
-  busy,              // the same, because the client has used up its work for this slot
+  busy,  // like table_full, but because the client has used up its work for this slot
   deadline_too_far,  // this attempt did nothing, because the key would have to be kept for too long
   too_old,           // it did nothing, and the table no longer knows whether an earlier attempt executed
 };
@@ -48,7 +48,7 @@ struct CallResult {
   bool operator==(const CallResult&) const = default;
 };
 Bytes encode(const CallResult& result);
-// Writes the result `repeated` from `count` results that are blobs already.
+// Encodes a CallResult with the status `repeated`. `blobs` holds `count` results, each already encoded as a blob.
 void write_repeated(Writer& out, SequenceNumber slot, std::size_t count, ByteView blobs);
 std::optional<CallResult> decode_call_result(ByteView bytes);
 

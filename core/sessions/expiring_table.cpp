@@ -1,3 +1,4 @@
+// ExpiringTable: replicated records that expire, packed into pages, with a share of the capacity for each client.
 #include "core/sessions/expiring_table.hpp"
 
 #include <algorithm>
@@ -64,7 +65,7 @@ std::uint64_t ExpiringTable::demand() const {
   return most + memory_;
 }
 
-// An idle group drops no page, because its agreed time stands still.
+// Expired pages may still be here: an idle group drops none, because its agreed time stands still.
 double ExpiringTable::usage(std::uint64_t capacity, AgreedTime now) const {
   if (pages_.empty() || std::max(pages_.begin()->second.expiry, pages_.rbegin()->second.expiry) < now) return 0;
   const double most = pages_.begin()->second.expiry < now ? 0.99 : 1;
@@ -77,7 +78,7 @@ std::uint64_t ExpiringTable::page_for(AgreedTime expiry, const Lookup& older, co
     constexpr std::uint64_t kSpansPerWindow = 16;
     span = idempotency_window_us(context.settings) / kSpansPerWindow + 1;
     first = (expiry.value / span + 1) * span;
-    // The index takes the last record of a key for the newest.
+    // The index treats a key's last record as its newest, so do not write to a page before that of the old record.
     if (older.newest) first = std::max(first, older.newest->page());
   }
   auto page = pages_.lower_bound(first + span);
@@ -108,7 +109,7 @@ void ExpiringTable::postpone(const Digest& key, AgreedTime expiry, const Command
   erase_superseded(old);
 }
 
-// The index must not point to that record. Afterwards the page is exactly as load_leaf() would make it.
+// Removes a record that the index no longer points to. Afterwards the page is exactly as load_leaf() would make it.
 void ExpiringTable::erase_superseded(const Location& location) {
   Page& page = pages_.at(location.page());
   const Record erased = record_at(location);

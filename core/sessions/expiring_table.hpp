@@ -55,7 +55,7 @@ class ExpiringTable {
   bool make_room(std::uint64_t capacity, const CommandContext& context);
   // Like make_room(), but it drops nothing.
   bool has_room(std::uint64_t capacity, const CommandContext& context) const;
-  // The largest capacity, in bytes, under which some owner has no room.
+  // The largest capacity, in bytes, at which some owner would have no room.
   std::uint64_t demand() const;
   // The demand as a share of `capacity`. It is 1 only if some owner would find no room at `now`.
   double usage(std::uint64_t capacity, AgreedTime now) const;
@@ -116,9 +116,9 @@ class ExpiringTable {
   detail::HashIndex<Location> index_;  // the newest record of each key
   std::uint64_t memory_ = 0;
   std::map<ClientId, std::uint64_t> memory_of_;
-  // The same, largest first. Only a full table reads it, so it is brought up to date only then.
+  // The owners by their memory, largest first. Only a full table reads it, so it is brought up to date only then.
   mutable std::set<std::pair<std::uint64_t, ClientId>, std::greater<>> by_memory_;
-  mutable std::vector<ClientId> unranked_;  // the owners whose entry there is missing
+  mutable std::vector<ClientId> unranked_;  // the owners whose entry in by_memory_ is missing
   std::set<std::uint64_t> changed_;
 };
 

@@ -1,3 +1,4 @@
+// The session table: which request numbers of each client have executed, and the results that are kept for repeats.
 #include "core/sessions/sessions.hpp"
 
 #include <algorithm>
@@ -31,7 +32,7 @@ std::optional<SessionId> session_in(ByteView key) {
   return session == kSharedSession ? std::nullopt : std::optional(session);
 }
 
-// The highest number that a session with this highest executed number has left behind.
+// Returns the highest number below the window of a session whose highest executed number is `highest`.
 RequestNumber end_of_window(RequestNumber highest) {
   return RequestNumber(highest.value - std::min(position_of(highest), kSessionWindow));
 }
@@ -46,7 +47,7 @@ std::ranges::subrange<SessionTable::Sessions::const_iterator> SessionTable::own_
   return {sessions_.upper_bound({client, kSharedSession}), sessions_.upper_bound({client, SessionId(UINT16_MAX)})};
 }
 
-// In a session that is not in the table, no higher position has ever executed.
+// The highest position that the client's evicted sessions executed. It is the floor of any session not in the table.
 std::uint64_t SessionTable::evicted_position(ClientId client) const {
   const auto evicted = evicted_.find(client);
   return evicted == evicted_.end() || mutant(Mutant::evicted_session_forgotten) ? 0 : evicted->second;
@@ -81,7 +82,7 @@ void SessionTable::evict(Sessions::const_iterator session) {
   sessions_.erase(session);
 }
 
-// The window's end follows the highest number, and the bytes kept are bounded.
+// Moves the session's floor up to follow its highest number, and drops the results below it or beyond the byte limit.
 void SessionTable::move_window(ClientId client, Session& session) {
   session.floor = std::max(session.floor, end_of_window(session.cached.rbegin()->first));
   while (session.cached.begin()->first <= session.floor) {
@@ -102,7 +103,7 @@ void SessionTable::drop(const RequestId& request_id, Session& session, Cached& c
   cached.results = {};
 }
 
-// Call this before the results are dropped.
+// Subtracts a request's results from the byte counts. Call this before the results are dropped.
 void SessionTable::discount(const RequestId& request_id, Session& session, const Cached& cached) {
   if (is_long(cached.bytes)) {
     changed_long_.insert(request_id);

@@ -1,4 +1,4 @@
-// Client sessions: exactly once per (client, request number), as replicated state.
+// Client sessions: the replicated table that makes each (client, request number) execute exactly once.
 #pragma once
 
 #include <deque>
@@ -35,7 +35,7 @@ inline constexpr std::size_t kMaxSharedResultBytes = 256;
 // sessions with most lose results first. Without this limit, a hundred clients that read long lists would take 125 MiB.
 inline constexpr std::size_t kMaxLongBytes = 32 * 1024 * 1024;
 
-// It must be equal on all replicas. So it omits the view: replicas may decide one slot in different views.
+// The outcome of an executed request. It omits the view, because replicas may decide one slot in different views.
 struct CachedResult {
   Digest request;  // of the body that executed
   SequenceNumber sequence;
@@ -60,13 +60,13 @@ class SessionTable {
   std::size_t result_bytes(ClientId client, RequestNumber number) const;  // as encoded; 0 when none are kept
   // The client's numbers that are permanently spent.
   SpentNumbers spent(ClientId client) const;
-  // The position above which a process continues in `session`; 0 if the client is new. For the shared session, that is
-  // its highest executed position. For any other, it is the highest of all the others, so that evicting one of them
-  // spends no new number.
+  // The position above which a new process must number its requests in `session`; 0 if the client is new. For the
+  // shared session, that is its highest executed position. For any other, it is the highest position in all sessions
+  // but the shared one, so that evicting one of them spends no new number.
   std::uint64_t last_position(ClientId client, SessionId session) const;
   // The caller guarantees classify(...) == fresh.
   void remember(ClientId client, RequestNumber number, const CachedResult& result);
-  // For long results of a read-only request. They stay outside the state, because losing them does no harm.
+  // Like remember(), for a read-only request's long results. They stay outside the state, as losing them is harmless.
   void remember_locally(ClientId client, RequestNumber number, const CachedResult& result);
   // Drops the results of that number, if it has any. The number stays spent.
   void acknowledge(ClientId client, RequestNumber number);

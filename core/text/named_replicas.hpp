@@ -1,4 +1,4 @@
-// Names replicas in messages. A bare "0" would read as "none".
+// Formats a set of replica ids for messages. It adds the noun, because a bare "0" would read as "none".
 #pragma once
 
 #include <set>

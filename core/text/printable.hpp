@@ -1,4 +1,4 @@
-// Text that somebody else chose, made safe to print.
+// Makes untrusted text safe to print in a log or on a terminal.
 #pragma once
 
 #include <string>

@@ -41,7 +41,7 @@ class Hasher {
 
 constexpr std::size_t kLongPartBytes = 512;
 
-// Poly1305 with a public key. Like a CRC, it finds damage but not forgery, and it is much faster than BLAKE2b.
+// Poly1305 with a key that is no secret. Like a CRC, it detects damage but not forgery. It is far faster than BLAKE2b.
 std::array<std::uint8_t, crypto_onetimeauth_BYTES> polynomial_hash(ByteView bytes) {
   static const Digest key = hash("checksum key", {});
   std::array<std::uint8_t, crypto_onetimeauth_BYTES> out;

@@ -21,7 +21,7 @@ class DigestCache {
  private:
   std::size_t index_of(const Digest& key) const { return Reader(key.view()).u64() % kept_.size(); }
 
-  std::vector<Digest> kept_;  // zero: nothing yet
+  std::vector<Digest> kept_;  // a zero digest marks an empty bucket
 };
 
 }  // namespace breakwater

@@ -28,7 +28,6 @@ class StateNodes {
   std::array<std::shared_ptr<Page>, kCount / kPage> pages_;
 };
 
-// The bucket of a leaf in a state tree.
 std::uint32_t state_bucket(ByteView key);
 
 // The root over a set of keyed leaves. Leaves fall into kBuckets buckets by the digest of their key; a bucket hashes
@@ -41,7 +40,7 @@ class StateTree {
   void put(ByteView key, ByteView value) { put(key, value, state_bucket(key)); }
   // Returns false if there was no such leaf.
   bool erase(ByteView key) { return erase(key, state_bucket(key)); }
-  // For a caller who knows the key's bucket already.
+  // Faster forms of put() and erase(), for a caller that has already computed the key's bucket.
   void put(ByteView key, ByteView value, std::uint32_t bucket);
   bool erase(ByteView key, std::uint32_t bucket);
   // Rehashes only what changed since the last call.

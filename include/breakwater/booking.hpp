@@ -60,7 +60,7 @@ struct Kind {
   std::uint8_t number;    // the first byte; never reuse one
   std::string_view name;  // the subcommand of `book`, and "kind" in JSON
   Effect effect;
-  std::string_view shown_by;  // the flag of `book show` that tells whether it happened; empty: just ask again
+  std::string_view shown_by;  // the flag of `book show` that tells whether the command took effect; may be empty
   std::string_view help;
   std::uint32_t since_protocol_version = kOldestProtocolVersion;  // before that version it is `malformed`
 };

@@ -28,9 +28,9 @@ struct ClientOptions {
   // How long the client tries each request, counted from send(). More than
   // Client::kMaxTimeout counts as that. Under overload, a request that was not sent yet is refused earlier.
   std::chrono::milliseconds timeout{30'000};
-  // Lets requests that wait together share one signature and one RequestNumber, which is much faster under load.
+  // Lets requests that wait together be sent as one, with one signature and RequestNumber. Much faster under load.
   bool bundling = true;
-  // Asks for a receipt with each answer. A receipt shows everything under one signature, so this turns bundling off.
+  // Asks for a receipt with each answer. This turns bundling off, as a receipt would show all the bundled requests.
   bool wants_receipts = false;
   // If this is not empty, the constructor refuses a cluster with another id: the 64 hex digits of `id` in cluster.toml.
   // In any case, a client never sends to another cluster than the one that its constructor found.
@@ -40,7 +40,7 @@ struct ClientOptions {
   std::function<void(const Error&)> on_error = {};
 };
 
-// The identity of a call: what makes several attempts take effect once. It is a plain value.
+// The identity of a call, which lets several attempts take effect only once. It is a plain value.
 struct Call {
   static constexpr std::size_t kMaxKeyBytes = 255;
 
@@ -60,8 +60,8 @@ struct Call {
 // It works on a thread of its own, and connects at the first request. Any thread may call it, also concurrently.
 class Client {
  public:
-  // How many requests may wait to be sent. More are answered with ErrorCode::overloaded. While requests keep coming
-  // faster than the group answers, so is each that would wait for more than half a second, or a quarter of its time.
+  // How many requests may wait to be sent. More are answered with ErrorCode::overloaded. Under lasting overload, so is
+  // any request that would wait for more than half a second, or for more than a quarter of its timeout.
   static constexpr std::size_t kMaxWaiting = 4096;
   // The longest timeout: a year.
   static constexpr std::chrono::milliseconds kMaxTimeout = std::chrono::days(365);
@@ -117,17 +117,17 @@ class Client {
   // idempotency_window ahead. So it executes at most once, and not after the client has given up. This machine's clock
   // must agree with the group's to well within that time.
   void send(std::vector<Bytes> commands, Done done);
-  // The same under an identity of your own: to repeat a call, or to pass on that of your own caller.
+  // Like send() above, but with your own Call: to retry an earlier call, or to pass on your caller's idempotency key.
   void send(std::vector<Bytes> commands, Call call, Done done);
 
   // Like send(), but waits for the answer. Failures are in the answer.
   Answer execute(std::vector<Bytes> commands);
   Answer execute(std::vector<Bytes> commands, Call call);
-  // The same for one booking command. For a Show, they ask for all pages and return one list, whose `slot` is that of
+  // execute() for one booking command. For a Show, they ask for all pages and return one list, whose `slot` is that of
   // the last page. Each page is read at its own slot. A client that wants receipts gets only one page.
   Answer execute(const booking::Command& command);
   Answer execute(const booking::Command& command, const Call& call);
-  // The same with a shorter timeout, which is also the deadline.
+  // execute() for one booking command, with a shorter timeout than ClientOptions::timeout. It is also the deadline.
   Answer execute(const booking::Command& command, std::chrono::milliseconds timeout);
 
  private:

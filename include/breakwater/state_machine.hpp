@@ -35,7 +35,7 @@ enum class ClientRole : std::uint8_t {
 // Work is counted and not timed, so that all replicas refuse the same commands. One unit is about 2,000 instructions,
 // from reading the state to writing the client's socket. Every command costs this many units.
 inline constexpr std::uint64_t kWorkPerCommand = 16;
-// The units that all commands of one client in one slot may cost in addition: about 10 ms. For an operator, the bound
+// The extra work units that all commands of one client may cost in one slot: about 10 ms. For an operator, the bound
 // applies to each request. Execution cannot be interrupted, so a client may keep a replica from voting for that long.
 inline constexpr std::uint64_t kMaxExtraWork = 20'000;
 
@@ -46,8 +46,8 @@ struct ServiceSetting {
 };
 
 // For how many seconds of agreed time the group remembers the outcome of a call with an idempotency key, and how many
-// bytes of memory it spends on that. One client gets at most half of them. A reserve of the same size takes
-// follow-ups when they are used up: see FollowUp. Both settings apply to every service.
+// bytes of memory it spends on that. One client gets at most half of those bytes. When they are used up, a reserve of
+// the same size takes follow-ups (FollowUp). Both settings apply to every service.
 inline constexpr ServiceSetting kIdempotencyWindow{"idempotency_window", 15 * 60};
 inline constexpr ServiceSetting kIdempotencyTableBytes{"idempotency_table_bytes", std::uint64_t{512} << 20};
 // The largest value of idempotency_window, in seconds.
@@ -98,7 +98,7 @@ struct CommandContext {
 struct Applied {
   Bytes result;                  // in the service's own encoding; the client gets these bytes, and receipts show them
   std::uint64_t extra_work = 0;  // units beyond kWorkPerCommand; at most CommandContext::extra_work_left
-  // True if it did nothing, only because too little work was left. A client may then send it again.
+  // True if the command did nothing, only because too little of the work budget was left. The client may send it again.
   bool is_over_budget = false;
 };
 
@@ -163,7 +163,7 @@ class StateMachine {
 
   // Returns how much of its capacity the state uses, in percent. It is shown to operators, and affects nothing.
   virtual std::uint64_t capacity_used_percent(const ServiceSettings&) const { return 0; }
-  // The same from 0 to 1, for records against late attempts that the service keeps within idempotency_table_bytes.
+  // The share, from 0 to 1, of idempotency_table_bytes that the service uses for tombstones, which stop late attempts.
   virtual double tombstone_usage(const ServiceSettings&, AgreedTime /*now*/) const { return 0; }
 };
 

@@ -107,8 +107,8 @@ class HashIndex {
 // clients may choose them. A view is valid until the next change. Several threads may read while none writes.
 class StateTable {
  public:
-  // Stands for a key until that is erased, so that other data can refer to it. It differs between replicas: no result
-  // and no leaf may depend on it.
+  // A handle for a key, valid until the key is erased, so that other data can refer to it. Rows differ between
+  // replicas, so no result and no leaf may depend on them.
   using Row = std::uint32_t;
   static constexpr Row kNoRow = UINT32_MAX;
 
@@ -134,7 +134,7 @@ class StateTable {
 
   // True if `leaf_key` begins with the prefix.
   bool owns(ByteView leaf_key) const { return as_text(leaf_key).starts_with(prefix_); }
-  // A StateMachine passes its calls of these four on to its tables. See <breakwater/state_machine.hpp>.
+  // A StateMachine forwards its four methods of these names to its tables. See <breakwater/state_machine.hpp>.
   std::vector<Bytes> take_changed();
   std::optional<Bytes> leaf(ByteView leaf_key) const;
   bool load_leaf(ByteView leaf_key, ByteView value);
@@ -162,7 +162,7 @@ class StateTable {
   std::deque<Bytes> pages_;
   std::uint64_t first_page_ = 0;
   std::uint64_t bytes_ = 0, live_bytes_ = 0;  // of all records, and of those in use
-  std::uint64_t credit_ = 0;                  // how many bytes of the oldest pages may be moved
+  std::uint64_t credit_ = 0;  // how many bytes compaction may still move from the oldest pages
   std::set<std::uint64_t> changed_pages_;
   bool is_credit_changed_ = false;
   std::map<std::uint64_t, Bytes> loaded_pages_;

@@ -1,4 +1,4 @@
-// Frames between a client and a replica. Either side may lie to the other.
+// Encodes and decodes the frames between a client and a replica. Either side may send hostile input to the other.
 #include "net/codec/client.hpp"
 
 #include <algorithm>

@@ -1,4 +1,4 @@
-// The frames between a client and a replica. Pure functions; any thread.
+// Encodes and decodes the frames between a client and a replica. Pure functions; any thread.
 #pragma once
 
 #include <expected>
@@ -23,7 +23,7 @@ struct EventQuery {
 struct StatusQuery {
   bool with_state_digest = true;
   std::optional<EventQuery> events = {};
-  // Set if the asker sends requests. It then gets that session's replies, and its highest number in the report.
+  // Set by a client that sends requests. It then gets that session's replies, and its highest number in the report.
   std::optional<SessionId> session = {};
 };
 struct LinkFault {
@@ -44,7 +44,7 @@ struct SetLinkFaults {
 struct SetFaults {
   std::optional<std::string> strategy = {};  // as --byzantine takes it; empty: none
   std::optional<std::string> scenario = {};  // a scenario file, of which the rules apply; empty: the rules end
-  // For a peer that runs twice: the replica port of its second process. That gets the same frames as the first.
+  // For each peer that runs as twins: the replica port of its second process, which gets the same frames as the first.
   std::map<ReplicaId, std::uint16_t> twins = {};
   bool operator==(const SetFaults&) const = default;
 };

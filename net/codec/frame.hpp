@@ -31,7 +31,7 @@ inline constexpr std::size_t kMaxClientFrameBytes = 512 * 1024;
 // A shorter frame has no file identifier.
 inline constexpr std::size_t kMinFrameBytes = sizeof(flatbuffers::uoffset_t) + flatbuffers::kFileIdentifierLength;
 
-// For the first size of a builder: the envelope and vtables of a message, and the table and padding of an element.
+// To estimate a builder's initial size: the overhead of a message's envelope, and that of each element.
 inline constexpr std::size_t kTableOverheadBytes = 512, kElementOverheadBytes = 64;
 
 // Verifies `frame` as a whole, and only then returns `read(envelope)`, which is a std::expected with a RejectReason.
@@ -57,7 +57,6 @@ std::invoke_result_t<Read, const Envelope&> read_frame(ByteView frame, const cha
   return read(*envelope);
 }
 
-// The finished buffer of `builder`.
 Bytes take_frame(const flatbuffers::FlatBufferBuilder& builder);
 
 // The bytes (as a view into the frame) or the size of a vector that may be absent.

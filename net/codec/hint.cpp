@@ -1,4 +1,4 @@
-// Echoes and request authenticators. Anybody may send them.
+// Encodes and decodes hints: echoes and request authenticators. Anybody may send one, so all input is hostile.
 #include "net/codec/hint.hpp"
 
 #include "core/quorum.hpp"

@@ -1,4 +1,5 @@
-// Hints as frames, on any connection. Losing one costs only time. Pure functions; any thread.
+// Hints are frames whose loss costs only time: echoes, which measure round trips, and request authenticators. This file
+// encodes and decodes them. Pure functions; any thread.
 #pragma once
 
 #include <optional>
@@ -19,12 +20,12 @@ struct Echo {
   std::optional<StateRoot> state = {};  // a recent state of the replica that sends it; only monitoring uses it
   std::uint64_t sync_us = 0;            // how long the last sync of that replica took; 0 if there was none
 };
-// An authenticator that the client's own channel vouches for.
+// A request authenticator that the client sends straight to a backup, so that its channel authenticates it.
 struct DirectAuth {
   RequestAuth request;
   std::optional<MacKey> key = {};  // with which this backup checks the session's relayed authenticators
 };
-// An authenticator that passes through the primary, so a MAC vouches for it.
+// A request authenticator that reaches a backup through the primary, so a MAC authenticates it.
 struct RelayedAuth {
   ClientId client;
   ReplicaId backup;

@@ -1,5 +1,5 @@
-// Layout: the fields in the order of fields(), then the events as a text. Numbers and codes are varints. A set, a map
-// or an optional is a varint count and its items.
+// Encodes and decodes a StatusReport. Layout: the fields in the order of fields(), then the events as a text. Numbers
+// and codes are varints. A set, a map or an optional is a varint count and its items.
 #include "net/codec/status.hpp"
 
 #include <limits>

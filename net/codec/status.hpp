@@ -1,4 +1,4 @@
-// What a replica says about itself. A Byzantine replica may put any value into any field.
+// The status report that a replica sends to clients, and its codec. A Byzantine replica may put any value in any field.
 #pragma once
 
 #include <map>
@@ -19,7 +19,7 @@ struct Durations {
   bool operator==(const Durations&) const = default;
 };
 
-// Claims about other replicas are sets and maps, so that each counts once, however often a liar repeats it.
+// Claims about other replicas are sets and maps, so that each counts once, however often a report repeats it.
 struct StatusReport {
   ReplicaId replica;
   std::string engine, version;
@@ -46,7 +46,7 @@ struct StatusReport {
   std::set<ReplicaId> silent_peers;                   // for some seconds
   std::map<ReplicaId, std::uint64_t> round_trips_us;  // of exactly the links that are open
   std::uint64_t quorum_round_trip_us = 0;
-  // The first slot after which a peer's state differed. For the replica itself, the slot at which it was quarantined.
+  // For each peer, the first slot after which its state differed. For this replica, the slot where it was quarantined.
   std::map<ReplicaId, SequenceNumber> mismatches;
 
   std::string byzantine;                // the announced strategy, or empty
@@ -62,7 +62,7 @@ struct StatusReport {
   std::map<std::string, std::uint64_t> debug_counters;  // for people; only `bench` reads one, "frames_out"
 
   RequestNumber last_request;     // the asker's session continues above this position
-  std::uint64_t first_event = 0;  // it changes with a restart
+  std::uint64_t first_event = 0;  // the number of the first event since the start; it changes with a restart
   std::string events;             // unchecked lines of node/events/event.hpp
 
   bool has_host_problem() const { return cause == WaitCause::descriptors || cause == WaitCause::host; }

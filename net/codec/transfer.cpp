@@ -1,4 +1,4 @@
-// State transfer frames. The verifier runs before any field is read, and sizes are checked before anything is copied.
+// Encodes and decodes state transfer frames. A frame is verified before it is read, and sizes before any copy.
 #include "net/codec/transfer.hpp"
 
 #include "net/codec/frame.hpp"
@@ -65,7 +65,7 @@ Bytes write(const StateAnswer& m) {
 
 bool is_known(StatePart part) { return part >= StatePart::nodes && part <= StatePart::leaves; }
 
-// Offsets may share a target, so copied data is counted once per reference.
+// Several FlatBuffers offsets may point to the same data, so the limits count that data once for each reference.
 Decoded read(const wire::transfer::StateRequest& in) {
   const auto part = static_cast<StatePart>(in.part());
   const std::size_t count = wire::size_of(in.wants());

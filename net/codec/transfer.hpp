@@ -1,4 +1,4 @@
-// The messages of a state transfer as frames, for any engine. Pure functions; any thread.
+// Encodes and decodes the frames of state transfer, for any engine. Pure functions; any thread.
 #pragma once
 
 #include <expected>

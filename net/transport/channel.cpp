@@ -1,3 +1,4 @@
+// One TLS 1.3 connection over OpenSSL, without a socket. It checks the peer's key, and splits the bytes into frames.
 #include "net/transport/channel.hpp"
 
 #include <openssl/err.h>
@@ -22,8 +23,8 @@ constexpr std::size_t aligned_size(std::size_t size) {
   return (size + kFrameHeaderBytes - 1) / kFrameHeaderBytes * kFrameHeaderBytes;
 }
 
-// True if the call that has just failed only lacks bytes. SSL_get_error() would also see errors that others left on
-// this thread, and SSL_want_read() stays true after some failures.
+// True if the OpenSSL call that has just failed only needs more input. SSL_get_error() would also see errors that other
+// code left on this thread, and SSL_want_read() stays true after some failures.
 bool has_starved(SSL* ssl) {
   BIO* const bio = SSL_get_rbio(ssl);
   const bool has_asked = BIO_should_retry(bio) != 0;
@@ -77,7 +78,7 @@ struct ChannelCallbacks {
     return is_accepted ? 1 : 0;
   }
 
-  // Tickets and key updates cost far more than their bytes. We send none, and take a few.
+  // Limits a peer's TLS handshake messages: session tickets and key updates cost far more to process than their bytes.
   static void count_message(int is_written, int, int type, const void*, std::size_t, SSL* ssl, void*) {
     constexpr int kMaxHandshakeMessages = 16;
     if (is_written != 0 || type != SSL3_RT_HANDSHAKE) return;
@@ -130,7 +131,7 @@ void OpenSslDeleter::operator()(SSL* ssl) const { SSL_free(ssl); }
 void OpenSslDeleter::operator()(X509* certificate) const { X509_free(certificate); }
 void OpenSslDeleter::operator()(EVP_PKEY* key) const { EVP_PKEY_free(key); }
 
-// The dates say "always" (RFC 5280, §4.1.2.5). Only other tools read them.
+// The certificate never expires (RFC 5280, §4.1.2.5). We never check its dates; only other tools read them.
 TlsIdentity::TlsIdentity(const TransportSecretKey& secret) : signer_(SigningKey::from_transport_key(secret)) {
   ChannelCallbacks::context();
   key_.reset(EVP_PKEY_new_raw_private_key(EVP_PKEY_ED25519, nullptr, secret.bytes.data(), secret.bytes.size()));
@@ -210,7 +211,7 @@ void Channel::advance_handshake() {
   if (is_open()) write(as_bytes(kWelcome));
 }
 
-// Makes space for that many bytes from the start of the unread ones. A large buffer goes when its frame has been read.
+// Makes room for `bytes`, counted from the first unread byte. A large buffer is freed when its frame has been read.
 void Channel::reserve_input(std::size_t bytes) {
   const ByteView kept = unread();
   if (bytes > capacity_ || capacity_ > bytes + 2 * std::size_t{SSL3_RT_MAX_PLAIN_LENGTH}) {
@@ -231,7 +232,7 @@ void Channel::decrypt() {
     std::size_t size = 0;
     if (SSL_read_ex(ssl_.get(), input_.get() + end_, capacity_ - end_, &size) == 1) end_ += size;
     else if (SSL_get_shutdown(ssl_.get()) != 0 && SSL_is_init_finished(ssl_.get()) == 1)
-      return;  // a goodbye, not an alert
+      return;  // the peer closed the channel cleanly
     else if (!has_starved(ssl_.get())) fail();
   }
 }

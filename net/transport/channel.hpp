@@ -1,4 +1,4 @@
-// One TLS connection, without its socket: bytes in, bytes out. Internal to net/.
+// One TLS connection without its socket: the caller passes bytes in, and sends those that come out. Internal to net/.
 #pragma once
 
 #include <openssl/types.h>
@@ -46,7 +46,7 @@ class Channel {
  public:
   enum class Role : std::uint8_t { client, server };
   using Accepts = std::function<bool(const TransportPublicKey&)>;
-  // The handshake fails unless `accepts` the peer's key. A client has output at once.
+  // The handshake fails unless `accepts` returns true for the peer's key. A client has bytes to send at once.
   Channel(Role role, const TlsIdentity& own, Accepts accepts, std::size_t max_frame_bytes);
   Channel(const Channel&) = delete;
   Channel& operator=(const Channel&) = delete;

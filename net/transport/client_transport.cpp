@@ -12,7 +12,7 @@
 
 namespace breakwater {
 
-// ZeroMQ's own poll asks every socket in turn; with hundreds of clients in one process that is most of their cost.
+// Waits for many sockets with epoll. ZeroMQ's own poll asks each in turn, which is too slow for hundreds of clients.
 class ClientIo {
  public:
   ClientIo() {
@@ -162,7 +162,7 @@ std::size_t ZmqClientTransport::poll(std::chrono::milliseconds timeout, const Fr
         on_frame(id, frame->bytes);
       }
     }
-    // Without a look at the descriptors, the next call would again find only a flooding replica.
+    // Check the descriptors without waiting, or the next call would again see only a replica that floods.
     if (may_have_input()) io_->wait({});
     if (delivered > 0 || now >= deadline) return delivered;
     io_->wait(std::chrono::ceil<std::chrono::milliseconds>(due(deadline) - now));

@@ -44,7 +44,7 @@ void HandshakeQuota::remove(Id id) {
 }
 
 std::optional<HandshakeQuota::Id> HandshakeQuota::take(Clock::time_point now) {
-  constexpr std::chrono::seconds kBurst{2};  // a quiet port saves up the handshakes of this long
+  constexpr std::chrono::seconds kBurst{2};  // an idle port saves up its quota of handshakes for this long
   if (now < due()) return std::nullopt;
   due_ = std::max(due_, now - kBurst) + interval_;
   const Id id = ready_.take_turn();

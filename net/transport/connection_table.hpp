@@ -1,4 +1,4 @@
-// Which connections a port keeps when it is full, and whose handshake runs next. No sockets and no clock. One thread.
+// Decides which connections a full port keeps, and whose handshake runs next. No sockets and no clock. One thread.
 #pragma once
 
 #include <chrono>
@@ -10,9 +10,9 @@
 
 namespace breakwater {
 
-// A table that holders share; a holder is a key or an address. The newest connection stays, and the holder with the
-// most loses its oldest. So a peer that returns after a crash always gets in, and one that keeps opening connections
-// cuts off only itself.
+// A bounded table of connections, each with a holder: a key or an address. When it is full, the newest connection
+// stays, and the holder with the most loses its oldest. So a peer that returns after a crash always gets in, and one
+// that keeps opening connections cuts off only itself.
 class ConnectionTable {
  public:
   using Id = std::uint64_t;  // rises with each connection

@@ -1,4 +1,4 @@
-// What connections may cost a process. docs/protocol.md, "Connections", explains the rules.
+// Limits on the connections, handshakes and buffer memory of a process. docs/protocol.md, "Connections", explains them.
 #pragma once
 
 #include <cstddef>
@@ -11,16 +11,16 @@ struct ConnectionLimits {
   std::size_t handshakes;        // open handshakes, in each of a listener's three tables
   std::size_t handshakes_per_s;  // from members' addresses, and as many from all others; each takes 0.7 ms
 };
-// A client's processes share its key.
+// One key may have many connections, because all processes of a client share its key.
 inline constexpr ConnectionLimits kClientConnectionLimits{2048, 64, 512, 256};
 // Each peer needs one connection. After a crash, its old connection may look alive for a while.
 inline constexpr ConnectionLimits kReplicaConnectionLimits{128, 2, 64, 32};
 
 // All that a peer may send before it has proved a key of its own: a handshake, and an anonymous peer's questions.
 inline constexpr std::size_t kMaxUnauthenticatedBytes = std::size_t{16} << 10;
-// The parts of frames that one port holds. A peer's frame has up to 16 MiB.
+// The bytes of incomplete frames that one port may hold. A peer's frame has up to 16 MiB.
 inline constexpr std::size_t kMaxPartialBytes = std::size_t{96} << 20;
-// Bytes that were sent and are not read yet. An answer has up to 4 MiB, and a new-view of 16 MiB goes to all peers.
+// Limits on sent bytes that receivers have not read. An answer has up to 4 MiB; a new-view of 16 MiB goes to all peers.
 inline constexpr std::size_t kMaxUnreadByClients = std::size_t{128} << 20, kMaxUnreadByPeers = std::size_t{192} << 20;
 inline constexpr std::size_t kMaxUnreadByPeer = std::size_t{40} << 20, kMaxUnreadByAnonymous = std::size_t{64} << 10;
 

@@ -1,3 +1,4 @@
+// An outgoing TLS connection to one peer, which is opened again whenever it ends.
 #include "net/transport/link.hpp"
 
 #include <fmt/format.h>
@@ -35,7 +36,7 @@ std::expected<std::unique_ptr<Link>, TransportError> Link::open(const Shared& sh
 
 // --- connecting
 
-// An address that swallows packets must not hide the next one for long, so the first rounds are short (as in RFC 8305).
+// An address that drops packets must not delay the next one for long, so the first timeouts are short (RFC 8305).
 void Link::connect(Clock::time_point now) {
   using std::chrono::milliseconds;
   constexpr milliseconds kLookupInterval{10}, kFirstConnectTimeout{250}, kConnectTimeout{3000};
@@ -48,7 +49,7 @@ void Link::connect(Clock::time_point now) {
   if (!socket_.connect(tcp_endpoint(addresses_[attempt_ % addresses_.size()], endpoint_.port))) give_up();
 }
 
-// An address that worked is tried first again. A peer that hangs up after each handshake gets growing pauses too.
+// Schedules the next attempt, at an address that has worked if there is one. Pauses grow, also after a peer's hang-up.
 void Link::disconnect(Clock::time_point now) {
   constexpr int kMaxPauseMs = 1000, kMaxSteps = 20, kFailuresPerStep = 3;
   socket_.disconnect();
@@ -80,14 +81,14 @@ void Link::suspend(Clock::time_point time) {
 
 void Link::maintain(Clock::time_point now) {
   std::size_t cost = 0;
-  // The owner watches the descriptors of a link that it reads. Polling that too would cost six system calls.
+  // The owner watches the descriptors of a link that it reads, so skip the periodic poll and its six system calls.
   if (is_connected() && is_read()) next_poll_ = now + kPollInterval;
   const bool is_poll_due = now >= next_poll_;
   if (is_poll_due) {
     next_poll_ = now + kPollInterval;
     socket_.wake();
     if (has_ended_) give_up();
-    if (peer_.max_frame_bytes == 0) receive(cost);  // a key change; a frame would break the channel
+    if (peer_.max_frame_bytes == 0) receive(cost);  // only a key change may arrive here
   }
   if ((is_poll_due || socket_.may_have_ended()) && socket_.has_ended() && !is_waiting_) {
     has_ended_ = true;
@@ -141,7 +142,7 @@ bool Link::read(std::optional<Channel::Frame>& frame, std::size_t& cost) {
     }
     const bool was_open = is_open_;
     check_peer();
-    is_paused_ |= was_open && !is_open_;  // what follows stays unread until renew() names that key
+    is_paused_ |= was_open && !is_open_;  // pause until renew() names the peer's new key
     return true;
   }
   if (std::exchange(has_unread_, false) && channel_->is_broken()) {
@@ -165,7 +166,7 @@ void Link::on_piece(const StreamSocket::Piece& piece, std::size_t& cost) {
     const auto accepts = [this](const TransportPublicKey& key) { return peer_.accepts_any_key || key == peer_.key; };
     channel_.emplace(Channel::Role::client, shared_.identity, accepts, peer_.max_frame_bytes);
   } else if (!channel_ || piece.route != route_) {
-    return;  // the rest of an earlier connection
+    return;  // left-over bytes of an earlier connection
   } else if (piece.bytes.empty()) {
     return give_up();
   } else {

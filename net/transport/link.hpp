@@ -1,4 +1,4 @@
-// A connection that this side opens, and opens again whenever it ends or its peer breaks a rule. Internal to net/.
+// An outgoing connection, which is opened again whenever it ends or its peer breaks a rule. Internal to net/.
 #pragma once
 
 #include "net/transport/resolver.hpp"
@@ -32,7 +32,7 @@ class Link {
   // Advances the handshake, and reconnects. Call it when has_work(), at due(), and at least every kPollInterval.
   void maintain(Clock::time_point now);
   Clock::time_point due() const { return until_; }
-  // True if input matters now. An open link that only sends is read at intervals, which saves system calls.
+  // True if the owner should watch for input. An open link that only sends is read at intervals, to save system calls.
   bool is_read() const { return !is_paused_ && (!is_open_ || peer_.max_frame_bytes != 0); }
   // True if maintain() or receive() may have something to do.
   bool has_work() const { return socket_.may_have_ended() || (is_read() && (has_unread_ || socket_.may_have_input())); }
@@ -51,8 +51,8 @@ class Link {
 
   // True if the handshake is over, so that the connection can go on under other keys.
   bool can_change_keys() const { return channel_ && channel_->is_open() && !has_ended_; }
-  // Drops the queued frames, and from now on expects this key of the peer. If `has_new_identity`, it proves that to
-  // the peer. The caller guarantees can_change_keys(), unless both keys stay.
+  // Drops the queued frames, and from now on expects `key` of the peer. If `has_new_identity`, it proves its own new
+  // key to the peer. The caller guarantees can_change_keys(), unless both keys stay the same.
   void renew(const TransportPublicKey& key, bool has_new_identity);
   // Ends the connection, and makes no other before `time`.
   void suspend(Clock::time_point time);
@@ -79,7 +79,7 @@ class Link {
   SendBuffer buffer_;
   std::vector<std::string> addresses_;
   std::size_t attempt_ = 0;  // selects the address
-  int failures_ = 0;         // rounds over all addresses in a row
+  int failures_ = 0;  // how many rounds over all addresses have failed in a row
 
   std::optional<Channel> channel_;  // while there is a connection
   StreamSocket::Route route_ = 0;
@@ -88,11 +88,11 @@ class Link {
   bool is_open_ = false;     // the peer has proved the expected key
   bool is_paused_ = false;   // nothing is read: the peer's key is ahead of ours, or the connection is about to end
   bool has_unread_ = false;  // the channel may hold frames
-  bool has_ended_ = false;   // it disconnects once those are read, or at the next interval
+  bool has_ended_ = false;  // the peer has closed; disconnect once the unread frames are read
   bool has_failed_ = false;  // it has disconnected, and has not been open since
   bool was_ever_open_ = false;
   std::optional<Clock::time_point> opened_;
-  Clock::time_point until_;  // the end of the wait, or of a connection that is not open
+  Clock::time_point until_;  // when the wait ends, or a connection that is not open times out
   Clock::time_point next_poll_, suspended_until_, frames_wait_until_;
 };
 

@@ -1,3 +1,4 @@
+// A listening port: accepts connections, runs their TLS handshakes, reads their frames, and decides which to close.
 #include "net/transport/listener.hpp"
 
 #include <algorithm>
@@ -32,7 +33,7 @@ void Listener::end(Id id) {
   ended_.emplace(StreamSocket::Route{connection.route}, std::move(node));
 }
 
-// The predicate may end connections itself. Returns how many it chose.
+// Ends the connections for which `predicate` is true, and returns their number. The predicate may end others itself.
 template <class Predicate>
 std::size_t Listener::end_if(const Predicate& predicate) {
   std::size_t count = 0;
@@ -63,7 +64,7 @@ void Listener::refuse(std::uint32_t owner, Clock::time_point time) {
   counters_.displaced_connections += end_if([&](Id, const Connection& c) { return c.owner == owner; });
 }
 
-// The owner that holds the most loses a connection, until the rest fits.
+// While incomplete frames take too much memory, the owner that holds the most loses a connection.
 void Listener::bound_partial_frames() {
   std::map<std::uint32_t, std::size_t> held;
   std::size_t all = 0;
@@ -89,7 +90,7 @@ Listener::Clock::time_point Listener::due() const {
 }
 
 void Listener::maintain(Clock::time_point now) {
-  constexpr int kHandshakesAtOnce = 8;                  // they delay votes
+  constexpr int kHandshakesAtOnce = 8;  // few, because handshakes delay votes
   constexpr std::chrono::seconds kShutdownTimeout{10};  // ZeroMQ reports a close within this time, or never
   constexpr Id kMaxNewerConnections = Id{1} << 31;      // ZeroMQ's routes have 32 bits, and must stay unique
   for (HandshakeQuota* quota : {&of_members_, &of_others_}) {
@@ -111,7 +112,7 @@ void Listener::maintain(Clock::time_point now) {
 
 // --- admitting connections
 
-// Unknown peers of one IPv6 network count as one.
+// All unknown peers in one IPv6 /64 network count as one holder.
 std::string Listener::holder_of(const Connection& connection) const {
   return connection.quota == &of_members_ ? connection.address : connection.address.substr(0, 8);
 }
@@ -135,7 +136,7 @@ void Listener::begin_handshake(Id id) {
   if (by_id_.contains(id)) displace(unauthenticated_.add(id, holder_of(connection)));
 }
 
-// Returns the work, in bytes.
+// Passes received bytes to the connection's channel. Returns the work that this took, in bytes.
 std::size_t Listener::feed(Id id, Connection& connection, ByteView bytes) {
   Channel& channel = *connection.channel;
   if (channel.is_broken()) return 0;
@@ -146,7 +147,7 @@ std::size_t Listener::feed(Id id, Connection& connection, ByteView bytes) {
     reading_ = id;
   } else if (channel.is_broken()) {
     ++counters_.refused_handshakes;
-    connection.until = Clock::now() + kPollInterval;  // the alert must leave first
+    connection.until = Clock::now() + kPollInterval;  // give the TLS alert time to leave
   } else if (channel.is_open()) {
     reading_ = id;
     authorize(id, connection, true);
@@ -177,7 +178,7 @@ void Listener::authorize(Id id, Connection& connection, bool may_change_owner) {
   }
 }
 
-// Everybody has the anonymous key. If its holders shared a limit, one of them could use that up for all.
+// Everybody has the anonymous key, so each anonymous connection gets its own limit. One could use up a shared limit.
 void Listener::set_owner(Id id, Connection& connection, std::uint32_t owner) {
   connection.owner = owner;
   if (connection.is_anonymous()) {
@@ -230,7 +231,7 @@ void Listener::on_piece(const StreamSocket::Piece& piece, std::size_t& cost) {
   }
 }
 
-// An anonymous peer asks four times a second.
+// Rate-limits the frames of an anonymous peer. A correct one asks four times a second.
 bool Listener::is_early(Connection& connection) {
   if (!connection.is_anonymous()) return false;
   const Clock::time_point now = Clock::now();

@@ -7,8 +7,8 @@
 
 namespace breakwater {
 
-// A connection waits in a handshake quota, then shakes hands, and then belongs to the owner of its key. A frame from
-// receive() stays valid across all calls but receive() and maintain(). One thread.
+// A new connection waits for its turn in a handshake quota, does the TLS handshake, and then belongs to the replica or
+// client that owns its key. A frame from receive() stays valid until the next receive() or maintain(). One thread.
 class Listener {
  public:
   using Clock = std::chrono::steady_clock;
@@ -26,11 +26,11 @@ class Listener {
   StreamSocket& socket() { return socket_; }
   // Frees the listener's address, and ends all its connections.
   void stop_listening();
-  // Replaces the admitted keys. If `has_new_identity`, it proves that on every open connection.
+  // Replaces the admitted keys. If `has_new_identity`, it proves its own new key on every open connection.
   void admit(Admitted admitted, bool has_new_identity);
   // Ends the owner's connections, and refuses its key until `time`.
   void refuse(std::uint32_t owner, Clock::time_point time);
-  // Connections from these results of whole_address_of() get a handshake quota of their own.
+  // Gives the connections from these addresses, as whole_address_of() returns them, a handshake quota of their own.
   void reserve_for(std::set<std::string> addresses) { reserved_for_ = std::move(addresses); }
   // Where each owner last connected from.
   const std::map<std::uint32_t, std::string>& last_addresses() const { return last_addresses_; }
@@ -59,13 +59,13 @@ class Listener {
     TcpConnection tcp;
     std::string address;  // from whole_address_of()
     HandshakeQuota* quota;
-    Clock::time_point until;  // the end of a connection that is not in use
+    Clock::time_point until;  // when to close it if it is still not in use
     SendBuffer buffer;
     Bytes hello = {};  // what arrived before the handshake began
     std::unique_ptr<Channel> channel = {};
     std::optional<std::uint32_t> owner = {};
     std::size_t unauthenticated_bytes = 0;
-    Clock::time_point next_frame = {};  // of an anonymous peer
+    Clock::time_point next_frame = {};  // the earliest time for an anonymous peer's next frame
 
     bool is_in_use() const { return until == Clock::time_point::max(); }
     bool is_anonymous() const { return owner == kAnonymousClient.value; }
@@ -104,7 +104,7 @@ class Listener {
   Connections by_id_;
   std::map<StreamSocket::Route, Id> ids_;
   Id last_id_ = 0;
-  std::optional<Id> reading_;  // its channel may hold frames
+  std::optional<Id> reading_;  // the connection whose channel may still hold frames
   std::vector<Id> unflushed_;
   // Connections that we have ended. We shut them down after reading the round's input. By then we know which were
   // already gone, so we leave a new connection with a reused descriptor alone.

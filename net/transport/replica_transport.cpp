@@ -129,7 +129,7 @@ class ZmqReplicaTransport final : public ReplicaTransport {
   }
 
   ReplicaTransportConfig config_;  // without the secret key
-  TlsIdentity identity_;           // listeners and links refer to this only copy
+  TlsIdentity identity_;  // the only copy; listeners and links refer to it
   TransportCounters counters_;
   // Clients have an I/O thread of their own, so that they never delay votes.
   zmq::context_t context_ = start_context(2);
@@ -138,7 +138,7 @@ class ZmqReplicaTransport final : public ReplicaTransport {
   Listener client_listener_;
   std::shared_ptr<UnreadBytes::Budget> budget_ = UnreadBytes::budget(kMaxUnreadByPeers, kMaxUnreadByPeer);
   std::map<ReplicaId, std::unique_ptr<Link>> links_;
-  std::multimap<Clock::time_point, std::unique_ptr<Link>> retired_;  // by their end; they only finish writing
+  std::multimap<Clock::time_point, std::unique_ptr<Link>> retired_;  // old links that finish writing, by their deadline
   bool listens_ = false;
   Clock::time_point next_reservation_;
   std::set<ReplicaId> with_other_settings_;
@@ -169,7 +169,7 @@ std::optional<TransportError> ZmqReplicaTransport::apply_config(bool has_new_key
 }
 
 std::optional<TransportError> ZmqReplicaTransport::renew(ReplicaTransportConfig config, ByteView final_frame) {
-  // ZeroMQ closes a listener a moment after it is told to, and a replica on this host may be about to free the port.
+  // Binding may have to wait: ZeroMQ closes a listener late, and a replica on this host may be about to free the port.
   constexpr std::chrono::milliseconds kBindTimeout{200};
   if (!final_frame.empty()) {
     for (const auto& [id, link] : links_) {

@@ -15,7 +15,7 @@ namespace breakwater {
 
 namespace {
 
-// For an address, and for `localhost` (RFC 6761, §6.3).
+// Resolves a literal address, or `localhost` (RFC 6761, §6.3), without a lookup. Empty for any other name.
 std::vector<std::string> addresses_without_lookup(const std::string& host) {
   if (host == "localhost") return {"127.0.0.1", "::1"};
   if (whole_address_of(host).empty()) return {};

@@ -50,7 +50,7 @@ bool SendBuffer::send_refused_write(StreamSocket& socket, StreamSocket::Route ro
 void SendBuffer::flush(Channel& channel, StreamSocket& socket, StreamSocket::Route route) {
   if (frames_ == 0 || !send_refused_write(socket, route)) return drop();
   channel.write(bytes_);
-  if (!channel.has_output()) return drop();  // it broke
+  if (!channel.has_output()) return drop();  // the channel has broken
   zmq::message_t write = outgoing_message(channel.take_output(), unread);
   if (!socket.send(route, write)) refused_ = std::move(write);
   ++counters_.writes;

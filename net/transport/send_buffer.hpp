@@ -1,5 +1,4 @@
-// The frames that wait to be written to one connection, and the bound on those that its peer has not read. Internal to
-// net/.
+// The frames that wait to be written to one connection, and the limit on its peer's unread bytes. Internal to net/.
 #pragma once
 
 #include <atomic>
@@ -13,7 +12,7 @@ namespace breakwater {
 // and one may have 16 MiB. One thread sends, and the I/O thread calls remove().
 class UnreadBytes {
  public:
-  // What receivers of one kind share.
+  // The limits that all receivers of one kind share.
   struct Budget {
     std::size_t total, per_receiver;
     std::atomic<std::size_t> used = 0;
@@ -47,7 +46,7 @@ class SendBuffer {
   explicit SendBuffer(TransportCounters& counters) : counters_(counters) {}
   std::shared_ptr<UnreadBytes> unread;  // if null, only the high-water mark applies
 
-  // False, and counted, if the receiver has too much unread for that many bytes more.
+  // Whether that many more bytes may be queued. If the receiver has too much unread, counts a drop and returns false.
   bool takes(std::size_t bytes);
   void add(ByteView frame, std::uint32_t settings_checksum);
   std::size_t frames() const { return frames_; }
@@ -56,7 +55,7 @@ class SendBuffer {
   // Encrypts and sends the frames. TLS cannot skip bytes, so a write that the socket refuses is kept, and goes before
   // the next. While it is refused, later frames are dropped. The caller guarantees that the channel is open.
   void flush(Channel& channel, StreamSocket& socket, StreamSocket::Route route);
-  // Sends what the channel has to say by itself. After false the connection must end.
+  // Sends the channel's own output, such as handshake messages. If it returns false, the connection must end.
   bool send_output(Channel& channel, StreamSocket& socket, StreamSocket::Route route);
   // Drops the frames that are not encrypted yet.
   void drop();
@@ -71,7 +70,7 @@ class SendBuffer {
   TransportCounters& counters_;
   Bytes bytes_;
   std::size_t frames_ = 0;
-  zmq::message_t refused_;  // encrypted, or empty
+  zmq::message_t refused_;  // the encrypted write that the socket refused, or empty
 };
 
 }  // namespace breakwater

@@ -1,3 +1,4 @@
+// A ZeroMQ STREAM socket, which carries the raw bytes of TCP connections.
 #include "net/transport/stream_socket.hpp"
 
 #include <fmt/format.h>

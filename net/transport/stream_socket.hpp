@@ -28,12 +28,11 @@ class StreamSocket {
  public:
   using Route = std::uint32_t;  // ZeroMQ's number of a connection
   struct Options {
-    int pieces_ahead;         // of 8 KiB, per connection; beyond this ZeroMQ stops reading, and nothing is lost
-    int kernel_buffer;        // per connection and direction; Linux doubles it; -1: it grows as distance requires
+    int pieces_ahead;  // how many 8 KiB pieces ZeroMQ reads ahead per connection; it drops none
+    int kernel_buffer;  // bytes per connection and direction; Linux doubles it; -1: automatic
     std::uint64_t io_thread;  // as a mask
   };
-  // Between replicas, ZeroMQ reads a whole batch ahead. A process may have thousands of client connections, so those
-  // get less.
+  // Between replicas, ZeroMQ reads a whole batch ahead. Client connections get less, as there may be thousands.
   static constexpr Options kForReplicas{128, -1, 1}, kForClients{8, 256 * 1024, 2};
   StreamSocket(zmq::context_t& context, const TransportLimits& limits, Options options);
   ~StreamSocket();
@@ -64,8 +63,7 @@ class StreamSocket {
   std::string_view host_of_last_piece();  // empty when the peer was gone at once
   TcpConnection connection_of_last_piece();
 
-  // Takes `bytes`, which must not be empty. Leaves them, and returns false, if the connection is gone or at its
-  // high-water mark.
+  // Sends `bytes`, which must not be empty. If the connection is gone or full, it returns false and leaves them.
   bool send(Route route, zmq::message_t& bytes);
 
   // The descriptor signals new events only once, and a send may consume the signal. So the caller calls wake() when it
@@ -77,7 +75,7 @@ class StreamSocket {
   Signal& input_signal() { return input_; }
   void wake() { input_.is_set = true; }
   bool may_have_input() const { return input_.is_set; }
-  // The same for has_ended().
+  // The signal for has_ended(), used like input_signal().
   Signal& end_signal() { return end_; }
   bool may_have_ended() const { return end_.is_set; }
 

@@ -19,8 +19,8 @@ std::uint64_t cookie_of(int descriptor) {
   return ::getsockopt(descriptor, SOL_SOCKET, SO_COOKIE, &cookie, &size) == 0 ? cookie : 0;
 }
 
-// Acts on a duplicate of the descriptor, because a duplicate keeps referring to the same socket. If no descriptor is
-// free, it uses the original, because only closing connections can free one.
+// Runs `action` on a duplicate of the descriptor, because a duplicate keeps referring to the same socket. If no
+// descriptor is free, it uses the original, because only closing connections can free one.
 template <class Action>
 void to_socket(int descriptor, std::uint64_t cookie, const Action& action) {
   if (cookie == 0 || cookie_of(descriptor) != cookie) return;
@@ -35,7 +35,7 @@ struct End {
   char port[NI_MAXSERV] = {};
 };
 
-// `get`: getpeername or getsockname.
+// Returns one end of the connection. `get` is getpeername or getsockname.
 End end_of(int descriptor, int (*get)(int, sockaddr*, socklen_t*)) {
   sockaddr_storage storage{};
   socklen_t size = sizeof storage;
@@ -55,7 +55,7 @@ TcpConnection::TcpConnection(int descriptor, std::string_view peer_host, std::st
     cookie_ = 0;
 }
 
-// The least round trip would hide a slow link. This one includes the peer's delayed acknowledgements.
+// Uses the smoothed round trip, as the minimum would hide a slow link. It includes the peer's delayed acknowledgements.
 std::optional<std::chrono::microseconds> TcpConnection::round_trip() const {
   std::optional<std::chrono::microseconds> time;
   to_socket(descriptor_, cookie_, [&](int socket) {

@@ -13,13 +13,13 @@ namespace breakwater {
 class TcpConnection {
  public:
   TcpConnection() = default;
-  // The descriptor may already belong to a later connection. We never touch that one, unless its endpoints match. An
-  // empty `own_port` matches any.
+  // The descriptor may already belong to a later connection, so it is used only if its endpoints match these. An empty
+  // `own_port` matches any.
   TcpConnection(int descriptor, std::string_view peer_host, std::string_view own_port);
 
   // The kernel's smoothed measurement. Nothing if the connection is gone.
   std::optional<std::chrono::microseconds> round_trip() const;
-  // ZeroMQ cleans up after we receive the connection's last pieces. We end connections only this way.
+  // Shuts the socket down; this is our only way to end a connection. ZeroMQ cleans up after its last pieces are read.
   void shut_down() const;
   // Makes the kernel drop unsent bytes when the socket closes. So a closed connection holds no memory.
   void discard_at_close() const;
@@ -32,7 +32,7 @@ class TcpConnection {
 // Returns the bytes that identify an unknown peer: the 4 bytes of an IPv4 address, or the first 8 of an IPv6 address (a
 // host has millions of IPv6 addresses). The result is empty if `host` is neither.
 std::string address_of(std::string_view host);
-// The same with all 16 bytes of an IPv6 address. It tells a member from other hosts in its network.
+// Like address_of(), but with all 16 bytes of an IPv6 address. It tells a member from other hosts in its network.
 std::string whole_address_of(std::string_view host);
 
 }  // namespace breakwater

@@ -58,7 +58,7 @@ struct FromClient {
 // leave out the overhead of TLS.
 struct TransportCounters {
   std::uint64_t frames_in = 0, frames_out = 0, bytes_in = 0, bytes_out = 0;
-  std::uint64_t writes = 0;                      // that carried the frames out
+  std::uint64_t writes = 0;  // socket writes; each carries one or more frames
   std::uint64_t refused_handshakes = 0;          // not TLS 1.3, no certificate, or a key that is not admitted
   std::uint64_t malformed_frames = 0;            // too large, or not authentic; each ended its connection
   std::uint64_t dropped_sends = 0;               // frames: too large, no connection, or at the high-water mark
@@ -161,8 +161,7 @@ class ReplicaTransport {
   // - The old secret key is wiped. A listener whose address changes loses its connections, and may block briefly.
   // The errors are those of prepare() and listen(). After an error, the rest of `config` is in effect.
   virtual std::optional<TransportError> renew(ReplicaTransportConfig config, ByteView final_frame) = 0;
-  // Flushes, and replaces the list of clients. A connection whose key is no longer admitted for its client ends as in
-  // renew().
+  // Flushes, and replaces the list of clients. A connection whose key is no longer admitted ends as in renew().
   virtual void admit_clients(const std::map<ClientId, TransportPublicKey>& clients) = 0;
   // The number of peers whose link has finished its handshake and has not ended, as of the last poll().
   virtual std::size_t open_links() const = 0;
@@ -194,7 +193,7 @@ struct ClientTransportConfig {
   struct Server {
     std::string endpoint;          // from tcp_endpoint(); every address of a name is tried in turn
     TransportPublicKey key;        // the replica must prove this key
-    bool accepts_any_key = false;  // if true, anybody may answer, so believe only what proves itself
+    bool accepts_any_key = false;  // if true, anybody may answer, so trust only signed content
 
     bool operator==(const Server&) const = default;
   };

@@ -1,4 +1,4 @@
-// PBFT's messages as frames. Pure functions; any thread.
+// Encodes PBFT's messages as network frames, and decodes them. Pure functions; any thread.
 #pragma once
 
 #include <expected>

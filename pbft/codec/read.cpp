@@ -1,5 +1,5 @@
-// Reads frames between replicas. The verifier runs before any field is read. Each function checks sizes before it
-// copies, and kinds before it decodes a body.
+// Decodes the frames that PBFT replicas exchange. FlatBuffers' verifier runs before any field is read. Each function
+// checks sizes before it copies, and kinds before it decodes a body.
 #include "net/codec/frame.hpp"
 #include "pbft/codec/codec.hpp"
 #include "pbft/limits.hpp"
@@ -14,7 +14,7 @@ using Decoded = std::expected<pbft::PbftMessagePtr, RejectReason>;
 
 constexpr std::uint32_t kMaxTables = 8;  // envelope, message, request
 constexpr std::uint8_t kKnownSlotBits = pbft::Status::kHasPrePrepare | pbft::Status::kPrepared | pbft::Status::kDecided;
-// Certificate of kMaxSigners, batch and its length; the archive holds nothing larger.
+// The largest archive record: a certificate with kMaxSigners signatures, then the batch's length and the batch.
 constexpr std::size_t kMaxArchivedBytes =
     Statement::kBytes + 4 + kMaxSigners * (4 + 4 + Signature::kSize) + 4 + kMaxBatchBytes;
 

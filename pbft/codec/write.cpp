@@ -1,5 +1,5 @@
-// Writes frames between replicas. Each offset is created in its own statement. Otherwise the bytes would depend on the
-// order in which arguments are evaluated.
+// Encodes the frames that PBFT replicas exchange. Each FlatBuffers offset is created in its own statement. Otherwise
+// the bytes would depend on the order in which arguments are evaluated.
 #include "core/assert.hpp"
 #include "net/codec/frame.hpp"
 #include "pbft/codec/codec.hpp"
@@ -42,7 +42,7 @@ Bytes write_vote(const pbft::PbftMessage& m, auto create) {
   return seal(builder, create(builder, &header));
 }
 
-// The same for a statement with a body.
+// Writes a message that consists of a statement and a body.
 Bytes write(const auto& m, auto create) {
   FlatBufferBuilder builder(wire::kTableOverheadBytes + m.encoded_body.size());
   const auto body = put_bytes(builder, m.encoded_body);

@@ -1,4 +1,4 @@
-// Finds contradictions in what replicas signed about slots that were decided twice.
+// For the audit of a fork: searches the stores for contradicting statements about the slots that were decided twice.
 #include <algorithm>
 
 #include "crypto/hash/digest.hpp"
@@ -10,8 +10,7 @@ namespace breakwater::pbft {
 
 namespace {
 
-// Two statements about the same thing are enough to convict. There are three kinds of votes, and each may contradict
-// another.
+// Two statements on one Subject can convict. Keep two for each of the three kinds of votes, as kinds can conflict too.
 constexpr std::size_t kKeptPerSubject = 6;
 
 // Collects the statements from stores that can prove who caused a conflict:
@@ -61,7 +60,7 @@ class StatementCollector final : public ContradictionFinder {
         for (auto b = std::next(a); b != statements.end(); ++b) note(contradiction(*a, *b, {}));
       }
     }
-    std::set<std::pair<Signatory, SequenceNumber>> hidden;  // one proof each is enough; it has a whole view-change
+    std::set<std::pair<Signatory, SequenceNumber>> hidden;  // one proof each is enough, and a proof is large
     for (const auto& [statement, m] : view_changes_) {
       if (!is_sound(*m, config_)) {
         note(Evidence{EvidenceKind::bad_view_change, m->header, std::nullopt, m->encoded_body});
@@ -149,7 +148,7 @@ class StatementCollector final : public ContradictionFinder {
     }
   }
 
-  // True for the first slot in a run of disputed slots. The later slots differ as a result.
+  // Whether `n` is the first slot in a run of disputed slots. The later slots differ only as a result.
   bool begins_a_conflict(SequenceNumber n) const {
     return disputed_.contains(n) && !disputed_.contains(SequenceNumber(n.value - 1));
   }

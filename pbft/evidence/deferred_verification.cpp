@@ -13,7 +13,7 @@ std::size_t bytes_held(const PrePrepare& proposal) {
   return 2 * proposal.batch->encoded.size() + kPerRequest * proposal.batch->requests.size();
 }
 
-// Sessions begin at similar positions. If two requests still meet in one place, the cost is one signature check.
+// Sessions start at similar numbers, so offset each by its id. A collision in the ring only costs one signature check.
 std::size_t ring_index(RequestNumber number) { return (number.value + session_of(number).value) % kSessionWindow; }
 }  // namespace
 
@@ -127,7 +127,7 @@ void DeferredVerification::restore() {
 }
 
 // A busy replica checks one request every f ticks, so the correct backups together check at least two in each tick. An
-// idle one catches up.
+// idle replica checks up to a whole batch in each tick.
 void DeferredVerification::tick() {
   const bool is_idle = clock_.ticks() - last_proposal_at_ >= kIdleTicks + 3 * clock_.round_trip_ticks();
   if (!is_idle && clock_.ticks() % std::max<std::uint64_t>(1, config_.quorums.f) != 0) return;

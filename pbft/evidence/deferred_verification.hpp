@@ -27,18 +27,18 @@ class RequestAuthTable {
 
  private:
   struct Received {
-    Digest fingerprint;  // zero: nothing
+    Digest fingerprint;  // zero: the entry is empty
     RequestNumber number;
     KeyVersion key;
   };
   struct ClientState {
-    std::vector<Received> ring = std::vector<Received>(kSessionWindow);  // by number
-    std::uint64_t unanswered = 0;  // authenticators less executions; at most twice the ring
+    std::vector<Received> ring = std::vector<Received>(kSessionWindow);  // indexed by request number
+    std::uint64_t unanswered = 0;  // authenticators received minus requests executed; at most twice the ring's size
   };
   std::map<ClientId, ClientState> clients_;  // only clients of the group
 };
 
-// Proposals with signatures that nobody has checked here. When there are too many, the oldest go. One thread.
+// Proposals with client signatures that this replica has not checked yet. When full, it drops the oldest. One thread.
 class DeferredVerificationQueue {
  public:
   static constexpr std::size_t kMaxBytes = 4 * 1024 * 1024;
@@ -49,10 +49,10 @@ class DeferredVerificationQueue {
   void add(const PrePrepare& proposal, NewViewPtr new_view);
   bool contains(const SignedStatement& proposal) const { return find(proposal) != entries_.end(); }
   void forget(const SignedStatement& proposal);
-  // Returns a proposal, or null. At most `limit` of its deferred signatures are no longer marked as deferred in the
-  // result. Those count as checked from now on. The secret chooses the proposal and the signatures.
+  // Picks a proposal at random, and returns a copy in which up to `limit` deferred signatures are marked for checking.
+  // They count as checked from now on. Returns null if the queue is empty.
   std::shared_ptr<const PrePrepare> take(std::size_t limit);
-  // For a proposal that is here, or that take() returned last. Returns nothing for any other.
+  // Returns the new-view that add() got with a proposal that is queued, or that take() returned last; else nothing.
   std::optional<NewViewPtr> new_view_of(const SignedStatement& proposal) const;
   std::size_t bytes() const { return bytes_; }
 
@@ -72,7 +72,7 @@ class DeferredVerificationQueue {
   std::size_t bytes_ = 0;       // of all entries; at most kMaxBytes
 };
 
-// Knows which proposals this replica holds without having checked all their signatures, and has them checked later.
+// Tracks the proposals whose client signatures this replica has not all checked, and schedules those checks.
 class DeferredVerification {
  public:
   DeferredVerification(const Config& config, const Clock& clock, const ViewState& view, const SlotLog& log,
@@ -88,17 +88,17 @@ class DeferredVerification {
   // null if none can.
   MessagePtr defer(const PrePrepare& m) const;
 
-  // The proposal waits for its turn, or is in the log now.
+  // The first is called when a proposal arrives, even too early, and the second when it enters the log.
   void note_received(const PrePrepare& m);
   void note_accepted(const PrePrepare& m);
-  // After a restart, any fresh proposal that this replica has prepared may be unchecked.
+  // Call after a restart. Marks the proposals that this replica has prepared as unchecked, because they may be.
   void restore();
-  // Asks the caller to check some signatures.
+  // Puts some deferred signatures into Ready::verify, for the engine's caller to check.
   void tick();
 
   // A backup that finds a bad signature passes the proposal on. The receiver then checks it again, in full.
   bool is_recheck(const PrePrepare& m) const;
-  // The caller guarantees that all its signatures hold.
+  // Call when all client signatures of the proposal have been checked, and are valid.
   void note_checked(const PrePrepare& m);
   bool was_last_recheck(const PrePrepare& m) const { return m.header.statement == last_recheck_; }
   void forget(const SignedStatement& proposal);

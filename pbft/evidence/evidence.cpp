@@ -61,8 +61,7 @@ std::optional<EvidenceKind> conflict_kind(const Statement& a, const Statement& b
   if (a.signer != b.signer || a.cluster != b.cluster || a.signer.role != SignerRole::replica) return std::nullopt;
   if (!remembers_view() && a.kind != StatementKind::checkpoint) return std::nullopt;
   if (a.kind == b.kind) {
-    // A replica signs one view-change or new-view per view, whatever the low watermark. It signs the other kinds once
-    // per (view, sequence).
+    // A replica signs one view-change and one new-view per view, and each other kind once per (view, sequence).
     const bool per_view = a.kind == StatementKind::view_change || a.kind == StatementKind::new_view;
     const bool same_position = a.view == b.view && (per_view || a.sequence == b.sequence);
     const bool differs = a.digest != b.digest || a.sequence != b.sequence;
@@ -94,7 +93,7 @@ std::string why_of(const Evidence& evidence) {
     case EvidenceKind::forged_request:
       return fmt::format("replica {} proposed at {} a batch with a request that its client never signed", id, at);
     case EvidenceKind::bad_view_change:
-      return fmt::format("replica {} signed a view-change to view {} whose certificates do not hold", id,
+      return fmt::format("replica {} signed a view-change to view {} whose certificates are not valid", id,
                          first.view.value);
     case EvidenceKind::bad_new_view:
       return fmt::format("replica {} signed a new-view for view {} that does not follow from its view-changes", id,
@@ -124,7 +123,7 @@ bool has_bad_certificates(const SignedMessage& message, const SignatureChecker& 
   return !is_sound(message, config) || carries_bad_signature(message, config.cluster, checker);
 }
 
-// True when `body` proves that no correct replica signs `header`.
+// Whether the evidence's body proves that no correct replica would have signed its first statement.
 bool body_convicts(const Evidence& evidence, const SignatureChecker& checker, const Config& config) {
   const SignedStatement& header = evidence.first;
   const auto names = [&](StatementKind kind, const Digest& digest) {
@@ -219,10 +218,10 @@ std::expected<Conviction, std::string> verify(const Evidence& evidence, const Si
       return std::unexpected(fmt::format("this roster has no replica {}", signer.id));
     return std::unexpected(fmt::format("client {0} signed it, which says nothing about replica {0}", signer.id));
   }
-  if (!checker.verifies(evidence.first)) return std::unexpected("the first signature does not hold under this roster");
+  if (!checker.verifies(evidence.first)) return std::unexpected("the first signature is not valid under this roster");
   if (evidence.second) {
     if (!checker.verifies(*evidence.second)) {
-      return std::unexpected("the second signature does not hold under this roster");
+      return std::unexpected("the second signature is not valid under this roster");
     }
     const std::optional<Evidence> found = contradiction(evidence.first, *evidence.second, evidence.body);
     if (!found || encode(*found) != encode(evidence)) {

@@ -1,5 +1,5 @@
-// Evidence is what no correct replica can sign. The list of kinds is closed by design. Anyone
-// with the roster can check evidence, and it convicts only the member that signed it.
+// Evidence of Byzantine behaviour: signed statements that no correct replica would sign. Anyone with the roster can
+// check evidence, and it convicts only the member that signed it. The list of kinds is closed by design.
 #pragma once
 
 #include "pbft/config.hpp"
@@ -15,10 +15,10 @@ enum class EvidenceKind : std::uint8_t {
   conflicting_prepare_commit = 4,  // a prepare and a commit of one (view, sequence) whose digests differ
   conflicting_checkpoints = 5,     // one sequence, two roots
   // 6 is unused. Replies are not evidence, because a reply is not a promise. A replica that crashes before it writes
-  // the slot's record forgets its reply, and with more than f liars another batch may be decided for that slot.
+  // the slot's record forgets its reply, and if more than f replicas lie, that slot may get another batch.
   conflicting_view_changes = 7,  // one view, two bodies
   conflicting_new_views = 8,
-  hidden_prepared = 9,   // a commit (v, n), and a view-change to a later view from below n without that certificate
+  hidden_prepared = 9,  // a commit (v, n), and a later view-change that omits n's prepared certificate
   forged_request = 10,   // a primary's own proposal, with a request that the client never signed
   bad_view_change = 11,  // a view-change with invalid certificates
   bad_new_view = 12,     // a new-view that does not follow from its view-changes
@@ -29,8 +29,8 @@ std::string_view name_of(EvidenceKind kind);
 // `second` is absent for the kinds that `body` alone proves (10 to 12). `body` is the canonical body that a digest
 // names: a batch, a view-change body (also for `second` in hidden_prepared) or a new-view body. Otherwise it is empty.
 // `new_view` is set for a forged_request after view 0, and holds the transcript of the signer's new-view. It is needed
-// because a new primary repeats prepared batches by digest without seeing them, and a quorum of liars may claim to have
-// prepared anything.
+// because a new primary repeats prepared batches by digest without seeing them, and a Byzantine quorum may claim to
+// have prepared anything.
 struct Evidence {
   EvidenceKind kind;
   SignedStatement first;
@@ -44,7 +44,7 @@ struct Evidence {
   SequenceNumber sequence() const { return first.statement.sequence; }
 };
 
-// With a commit, the signer promises to include the slot's certificate when it leaves the view.
+// Whether the view-change has the prepared certificate that its signer promised to carry when it signed `commit`.
 bool keeps_promise(const ViewChange::Body& body, const Statement& commit);
 
 // Returns the contradiction between two authentic statements, if it is of a listed kind. Their order does not matter:

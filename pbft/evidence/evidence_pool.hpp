@@ -1,4 +1,4 @@
-// Which evidence a replica keeps.
+// Tracks the evidence that a replica holds against each signer, and limits how much it keeps.
 #pragma once
 
 #include <map>
@@ -11,25 +11,25 @@
 
 namespace breakwater::pbft {
 
-// The pieces and bytes for each signer are bounded. More would add nothing to a conviction, and a liar could make every
-// correct replica store and forward it. The evidence itself is in the store. One thread.
+// The pieces and bytes for each signer are bounded. More would add nothing to a conviction, and a Byzantine replica
+// could make every correct replica store and forward it. The evidence itself is in the store. One thread.
 class EvidencePool {
  public:
   explicit EvidencePool(const Config& config);
 
   // Returns false if the evidence is known, or there is no capacity for it.
   bool add(const Evidence& evidence);
-  // For evidence that the store already holds.
+  // Counts evidence that the store already holds, after a restart.
   void restore(const Evidence& evidence);
-  // For evidence of an earlier configuration, which takes none of this one's capacity.
+  // Marks the signer as convicted by evidence of an earlier configuration. That evidence uses no capacity here.
   void inherit(const Evidence& evidence) { kept_.try_emplace(evidence.signer()); }
 
-  // Whether such evidence is kept already, or no more of its signer fits. It is cheap.
+  // Whether evidence of this kind on `s` is kept already, or its signer's quota is full. This check is cheap.
   bool is_known(EvidenceKind kind, const SignedStatement& s) const;
 
   bool convicts(const Signatory& signer) const { return kept_.contains(signer); }
   std::vector<Signatory> convicted() const;
-  // For each signer that has one, a piece that consists of two statements alone.
+  // For each signer, one piece of evidence that consists of two statements and no body, if there is such a piece.
   const std::map<ReplicaId, Evidence>& contradictions() const { return contradictions_; }
   ResourceUsage held_count() const;
   ResourceUsage max_bytes() const;

@@ -1,3 +1,4 @@
+// Finds, keeps and spreads evidence against Byzantine replicas, and notes when the current primary is one of them.
 #include "pbft/evidence/fault_detector.hpp"
 
 #include <algorithm>
@@ -43,8 +44,8 @@ std::optional<RejectReason> FaultDetector::refusal(const Proof& m) const {
 
 // --- one message
 
-// If the fault is not provable, the channel shows who sent this message, at least to this replica. No correct primary
-// does that, but the message is not evidence.
+// A fault that is not provable is no evidence for others. But the channel tells this replica who sent the bad message,
+// so if the sender is the primary, this replica suspects it.
 void FaultDetector::on_fault(const Fault& fault) {
   if (fault.is_provable) return report_invalid(fault.message);
   if (const auto* m = dynamic_cast<const StatementMessage*>(fault.message.get()))
@@ -68,7 +69,7 @@ void FaultDetector::report_invalid(const MessagePtr& message) {
 
 // After view 0, the evidence needs the new-view, to show that the primary chose this batch itself.
 void FaultDetector::report_forged_request(const PrePrepare& m) {
-  // The others may refuse the proposal before they check it, so this replica must not leave the view alone.
+  // Only suspect: peers may refuse the proposal unchecked, and this replica must not be the only one to leave the view.
   blame(m.sender(), m.view(), PrimaryFault::suspected);
   const NewViewPtr new_view = deferred_.new_view_of(m.header);
   deferred_.forget(m.header);
@@ -106,7 +107,7 @@ bool FaultDetector::keep(const Evidence& evidence) {
   return true;
 }
 
-// Before a view has begun, only its new-view counts against its primary. Another replica may have a valid one.
+// Before a view has begun, only an unusable new-view counts against its primary; a peer may hold a valid new-view.
 void FaultDetector::blame(ReplicaId accused, ViewNumber view, PrimaryFault fault) {
   if (view != view_.number() || accused != view_.primary() || accused == config_.self) return;
   if (view_.is_changing() && fault != PrimaryFault::unusable_new_view) return;

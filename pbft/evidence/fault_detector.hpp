@@ -15,18 +15,18 @@ enum class PrimaryFault : std::uint8_t {
   none,
   suspected,          // the primary has lied, but the others may not know
   proved,             // this replica has sent the proof to all
-  unusable_new_view,  // the same, and the proof is its new-view, which no correct replica can follow
+  unusable_new_view,  // as `proved`, and the proof is its new-view, which no correct replica can follow
 };
 
-// Handlers report to it, and go on. It changes neither the log nor the view: the Pacemaker reads primary_fault() later.
-// All statements that it gets are authentic.
+// Message handlers report suspicious statements here, and continue. The detector changes neither the log nor the view:
+// the Pacemaker reads primary_fault() later. Callers pass only statements whose signatures are valid.
 class FaultDetector {
  public:
   FaultDetector(const Config& config, const ViewState& view, const SlotLog& log, DeferredVerification& deferred,
                 Outbox& outbox)
       : config_(config), view_(view), log_(log), deferred_(deferred), outbox_(outbox), pool_(config) {}
 
-  // --- These convict the signer if what they get is evidence, and otherwise do nothing.
+  // --- These convict the signer if their arguments are evidence, and otherwise do nothing.
 
   // If one statement is a view-change, `view_change_body` may be its body.
   void report(const SignedStatement& a, const SignedStatement& b, ByteView view_change_body = {});
@@ -34,13 +34,13 @@ class FaultDetector {
   void report_against_votes(const Slot& slot, const StatementMessage& vote);
   // Looks for commits of the sender whose prepared certificate is missing from its view-change.
   void report_hidden_certificates(const ViewChange& m);
-  // The outer signature is valid, but the body is not, or a signature inside it. Also counts the rejection.
+  // For a validly signed message whose body, or a signature inside it, is invalid. Also counts the rejection.
   void report_invalid(const MessagePtr& message);
   void on_fault(const Fault& fault);
   std::optional<RejectReason> refusal(const Proof& m) const;
   void on_proof(const Proof& m) { report(m.first, m.second, m.body); }
 
-  // Takes a record of Table::evidence.
+  // Loads a record of Table::evidence, after a restart.
   void restore(ByteView record);
   // The replica is about to move to another view.
   void close_view() { in_view_ = {}; }

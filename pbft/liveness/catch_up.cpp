@@ -1,3 +1,4 @@
+// A replica that lacks decided slots, batches or a new-view asks one peer at a time, its donor, to send them.
 #include "pbft/liveness/catch_up.hpp"
 
 #include <algorithm>
@@ -12,7 +13,7 @@ namespace breakwater::pbft {
 
 // --- asking
 
-// Some peer is nearly always a little ahead. So a replica asks only when votes decide nothing, or too little.
+// Some peer is nearly always a little ahead. So a replica asks only if votes decide no slot, or it is far behind.
 std::optional<ReplicaId> CatchUp::tick() {
   constexpr std::uint64_t kFarBehindSlots = 32;
   pull_.tick();
@@ -56,7 +57,7 @@ std::vector<ReplicaId> CatchUp::donor_candidates() const {
   return {ids.begin(), ids.end()};
 }
 
-// Whether others vote on a proposal that has not arrived here. A lying primary may send a proposal to only some
+// Whether others vote on a proposal that has not arrived here. A Byzantine primary may send a proposal to only some
 // backups. Then neither set of backups can decide anything alone, or be sure that the primary lies. So backups share
 // what they have.
 bool CatchUp::is_withheld(SequenceNumber n, const Slot& slot) const {
@@ -88,8 +89,8 @@ std::optional<RejectReason> CatchUp::refusal(const BatchBody& m) const {
   return std::ranges::any_of(log_.slots(), wants_it) ? std::nullopt : std::optional(RejectReason::unwanted_batch);
 }
 
-// Such a proposal gets its body only when its turn has come. Otherwise two liars could use votes to bypass the limit on
-// the bytes of early proposals.
+// A proposal known only from a vote gets its batch only when its slot is due. Otherwise two Byzantine replicas could
+// use votes to bypass the limit on the bytes of early proposals.
 MessagePtr CatchUp::as_proposal(const BatchBody& m) const {
   if (m.batch == nullptr || !refusal(m)) return nullptr;
   for (const auto& [n, slot] : log_.slots()) {

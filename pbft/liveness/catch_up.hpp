@@ -28,7 +28,7 @@ class CatchUp {
 
   // Returns the donor to ask now, if any.
   std::optional<ReplicaId> tick();
-  // The status with this number asks the donor. Returns its window, in bytes.
+  // Notes that the status with this number is a request to `donor`. Returns how many bytes to ask for.
   std::uint32_t ask(ReplicaId donor, std::uint64_t status_number) { return pull_.ask(donor, status_number); }
   std::vector<Digest> wanted_batches() const;
   bool is_waiting() const { return pull_.is_waiting(); }
@@ -38,11 +38,11 @@ class CatchUp {
   // These return why a message is not worth a signature check, or nothing.
   std::optional<RejectReason> refusal(const BatchBody& m) const;
   std::optional<RejectReason> refusal(const DecidedSlot& m) const;
-  // A prepared certificate vouches for the body of a repeated proposal. Any other body is checked as its proposal,
-  // which this replica knows from a vote. Returns null for the first kind, and for a body that nobody wants.
+  // Wraps a fetched batch in the proposal that this replica knows from a vote, so that it is checked as a proposal.
+  // Returns null if no slot wants the batch, or if it is of the O set, where a prepared certificate vouches for it.
   MessagePtr as_proposal(const BatchBody& m) const;
   void on_batch_body(const BatchBody& m);
-  // A commit certificate of any view decides its slot, even during a view change. A signed view-change stays as it is.
+  // A commit certificate of any view decides its slot, even during a view change. The view-change is not signed again.
   void on_decided_slot(const DecidedSlot& m);
   void on_status(const Status& m) { pull_.answered(m.sender(), m.echo); }
 
@@ -63,7 +63,7 @@ class CatchUp {
   const StateFetch& state_fetch_;
   Pull pull_;                       // its request numbers are those of this replica's statuses
   std::uint64_t next_pull_at_ = 0;  // no donor is asked before this tick
-  SequenceNumber accounted_for_;    // slots up to here were delivered at the last tick, or thanks to a donor
+  SequenceNumber accounted_for_;  // only slots delivered above this one show that votes make progress
 };
 
 }  // namespace breakwater::pbft

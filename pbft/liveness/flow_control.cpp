@@ -20,10 +20,10 @@ void Proposer::propose_batches() {
   }
 }
 
-// A primary does not use the whole window, because a checkpoint may become stable later at its backups.
+// Leaves the last checkpoint interval of the window unused, because the backups' windows may move later than this one.
 std::optional<SequenceNumber> Proposer::next_slot() const {
   SequenceNumber n = std::max({voter_.first_unused(), log_.low_watermark().next(), decisions_.delivered().next()});
-  while (log_.find(n) != nullptr && log_.find(n)->pre_prepare) n = n.next();  // only a liar leads on after a restart
+  while (log_.find(n) != nullptr && log_.find(n)->pre_prepare) n = n.next();  // if it did not resign after a restart
 
   const SequenceNumber last = log_.low_watermark().plus(config_.log_window - config_.checkpoint_interval);
   return n <= std::min(last, decisions_.last()) && log_.in_window(n) ? std::optional(n) : std::nullopt;
@@ -36,7 +36,7 @@ bool EarlyProposals::may_vote_on(SequenceNumber n) const {
   return log_.in_window(n) && (is_near || mutant(Mutant::votes_far_ahead));
 }
 
-// A lying primary must not fill the backups' memory. A backup asks again for a proposal that it had no room for.
+// Bounds the memory that a Byzantine primary can fill. A backup asks again for a proposal that it had no room for.
 std::optional<RejectReason> EarlyProposals::refusal(const PrePrepare& m) const {
   if (m.sequence() > log_.high_watermark().plus(config_.checkpoint_interval)) return RejectReason::outside_watermarks;
   if (const auto held = held_.find(m.sequence()); held != held_.end()) {

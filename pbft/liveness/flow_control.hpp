@@ -1,4 +1,4 @@
-// Limits how many slots are open at once: for a primary that proposes, and for a backup that votes.
+// Flow control: limits how many slots a primary proposes at once, and how far ahead a backup votes.
 #pragma once
 
 #include <map>
@@ -44,8 +44,8 @@ class Proposer {
 // Holds the proposals that a backup may not vote on yet.
 //
 // A correct primary runs only a few slots ahead of what it has delivered, and is seldom further ahead of a backup. A
-// lying primary could skip one slot and get all other slots in the window prepared, each with as much work as it can
-// hold. The next primary would have to get them all executed, and the group would stall for minutes.
+// Byzantine primary could skip one slot and get all other slots in the window prepared, each with as much work as it
+// can hold. The next primary would have to get them all executed, and the group would stall for minutes.
 class EarlyProposals {
  public:
   EarlyProposals(const Config& config, const Clock& clock, const Decisions& decisions, const SlotLog& log,
@@ -53,7 +53,7 @@ class EarlyProposals {
       : config_(config), clock_(clock), decisions_(decisions), log_(log), faults_(faults), outbox_(outbox) {}
 
   bool may_vote_on(SequenceNumber n) const;
-  // For a proposal that NormalCase does not refuse. Returns why there is no room for it, or nothing.
+  // Returns why an otherwise valid proposal cannot be held, or nothing.
   std::optional<RejectReason> refusal(const PrePrepare& m) const;
   // Returns false, and reports the primary, if another proposal is held for that slot.
   bool hold(const PrePrepare& m);

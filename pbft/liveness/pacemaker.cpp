@@ -1,3 +1,4 @@
+// Decides when a PBFT replica leaves its view, and which view it asks for. A primary's time to lead is its tenure.
 #include "pbft/liveness/pacemaker.hpp"
 
 #include <algorithm>
@@ -8,8 +9,8 @@ namespace breakwater::pbft {
 
 // --- timers
 
-// The tenure counts the ticks that a busy replica has missed, because a liar can keep its backups busy. The request
-// timers do not.
+// The tenure also counts the ticks that this replica was too busy to take, because a Byzantine primary could keep its
+// backups busy. The request timers count only real ticks.
 void Pacemaker::tick(std::uint64_t passed_ticks) {
   stable_at_last_tick_ = log_.low_watermark();
   if (view_.is_changing()) return;
@@ -17,7 +18,7 @@ void Pacemaker::tick(std::uint64_t passed_ticks) {
   if (has_work()) tenure_.working_ticks += std::min(passed_ticks, quarter_timeout);
   if (!mode_.may_sign() || is_behind_by(config_.pipeline + clock_.max_open_slots())) return;
 
-  // A relay may be lost or refused. So it is repeated three times before the client's timer expires, and so on.
+  // A relayed request may be lost or refused, so it is relayed again at every quarter of the timeout.
   std::vector<ClientId> clients = requests_.queue().waiting_clients();
   timers_.tick(clients);
   std::erase_if(clients, [&](ClientId client) { return timers_.waited(client) % quarter_timeout != 0; });
@@ -30,7 +31,7 @@ void Pacemaker::note_execution(const Execution& execution) {
   for (const auto& [client, number] : execution.fresh) timers_.served(client);
 }
 
-// A peer that has entered the view counts too: it may never have asked for it.
+// A peer that has already entered the view counts towards the quorum too: it may never have asked for that view.
 void Pacemaker::await_new_view() {
   if (tenure_.new_view_deadline || mode_.needs_repair()) return;
   const auto is_there = [&](ReplicaId id) {
@@ -71,8 +72,8 @@ std::optional<Departure> Pacemaker::departure() const {
   if (const std::optional<ViewNumber> joined = view_changes_.view_to_join(view_.number()))
     return Departure{is_hand_over_planned() ? planned_hand_over : others_left, std::max(*joined, next_eligible_view())};
 
-  // A view without its primary decides nothing. A liar could resign to one backup only, so each backup tells the
-  // others. The view that the primary names does not matter, so it cannot choose its successor.
+  // The primary has resigned, so the view can decide nothing. A Byzantine primary could tell only one backup, so each
+  // backup passes the resignation on. The view that it names is ignored, so a primary cannot choose its successor.
   const bool lacks_quorum_for_view = view_.is_changing() && !tenure_.new_view_deadline;
   if (view_changes_.has_left(view_.primary(), view_.number()) && !lacks_quorum_for_view) {
     return Departure{is_hand_over_planned() ? planned_hand_over : primary_left, next_eligible_view(),
@@ -111,8 +112,8 @@ ViewChangeReason Pacemaker::complaint() const {
   return overstays && !mutant(Mutant::term_unenforced) ? primary_overstays : none;
 }
 
-// Clients or its own machine sometimes mislead a single backup. If that backup left alone, the group would lack its
-// votes for the rest of the tenure. A backup that has left the view counts as complaining.
+// Whether f other replicas complain about the primary. One backup may be misled by clients or by its own machine. If it
+// left alone, the group would lack its votes for the rest of the tenure. A backup that has left counts too.
 bool Pacemaker::do_others_complain() const {
   std::set<ReplicaId> others;
   for (const auto& [id, record] : view_changes_.records()) {
@@ -137,15 +138,15 @@ bool Pacemaker::is_tenure_over() const {
 
 // Returns how long a primary leads before it must resign. The last timeout of a tenure is for the hand-over, so that
 // even a primary that does not resign is replaced in time. But a short tenure keeps up to one timeout for leading. The
-// back-off lengthens the tenure too. Otherwise, on a slow network, each could end before anybody is served.
+// back-off lengthens the tenure too. Otherwise, on a slow network, no tenure might serve any client.
 std::uint64_t Pacemaker::leading_ticks() const {
   const std::uint64_t tenure = config_.primary_term_ticks, timeout = config_.view_change_timeout_ticks;
   return std::min(tenure, std::max(tenure, 2 * timeout) - timeout) + timers_.timeout() - timeout;
 }
 
-// A backup does not see a request that waits only at the primary, so work lasts for a while after each decision. A
-// replica that waits in a later view comes back only when the group gets there, so that is work too. But a view must
-// have decided something first, or one liar could keep an idle group rotating.
+// Whether this tick counts towards the tenure. A backup does not see requests that wait only at the primary, so the
+// time just after a decision counts. So does the time in which a peer waits in a later view for the group to get there,
+// but only once this view has decided a slot. Otherwise one Byzantine replica could keep an idle group rotating.
 bool Pacemaker::has_work() const {
   if (requests_.queue().size() > 0) return true;
   if (!tenure_.decided_at) return false;
@@ -174,8 +175,8 @@ bool Pacemaker::is_hand_over_planned() const {
 // --- who leads next
 
 // Returns the next view whose primary can lead, as far as this replica knows. A replica that hears no quorum may be the
-// one that was cut off, so it skips nobody. If replicas disagree, the lower view times out or succeeds, and the others
-// wait in theirs. Neither does harm.
+// one that is cut off, so it skips nobody. If replicas choose different views, no harm is done: the lower view succeeds
+// or times out, while the others wait in their higher view.
 //
 // A member that declines is skipped only in favour of another, and not after a view that failed to begin. Otherwise the
 // only willing member would always ask for its own view, even if the others do not let it lead and need its vote.
@@ -205,8 +206,8 @@ bool Pacemaker::wants_to_lead(ReplicaId id) const {
   return peer == nullptr || !peer->declines_lead;
 }
 
-// With more than f convicted or unheard members, every quorum needs a convicted one. Replicas may then know of
-// different convictions, and would never meet in one view.
+// A convicted member may not lead, unless more than f members are convicted or unheard. In that case replicas may know
+// of different convictions, would skip different views, and would never meet in one.
 bool Pacemaker::is_barred_from_leading(ReplicaId id) const {
   const auto is_convicted = [&](ReplicaId member) {
     return config_.convicted.contains(member) || faults_.evidence().convicts(config_.signatory(member));
@@ -215,14 +216,14 @@ bool Pacemaker::is_barred_from_leading(ReplicaId id) const {
   return is_convicted(id) && std::ranges::count_if(config_.quorums.ids(), is_faulty) <= config_.quorums.f;
 }
 
-// If f+1 others have another time, too few backups would accept this replica's proposals.
+// The last test: if the clocks of f+1 peers differ from this one, too few backups would accept its proposals.
 bool Pacemaker::is_unfit_to_lead() const {
   const auto has_other_clock = [](const Peers::Peer& peer) { return peer.has_other_clock; };
   return clock_.timing().should_not_lead() || mode_.needs_repair() || state_fetch_.is_fetching() ||
          is_behind_by(config_.log_window) || peers_.count(has_other_clock) >= config_.quorums.weak;
 }
 
-// One of f+1 replicas that report being ahead is correct. A stable checkpoint proves the same.
+// A stable checkpoint proves that this replica is behind. So do the reports of f+1 peers, as one of them is correct.
 bool Pacemaker::is_behind_by(std::uint64_t slots) const {
   const SequenceNumber limit = decisions_.delivered().plus(slots);
   const auto is_ahead = [&](const Peers::Peer& peer) { return peer.decided > limit; };

@@ -1,6 +1,6 @@
-// When a view ends, and who leads next (docs/protocol.md, "Judging the primary"). Deviations from OSDI '99, sections
-// 4.4 and 4.5.2: a backup leaves only if f others complain too, and a primary leads for one tenure, as in SmartBFT
-// (Barger et al., 2021).
+// Decides when a view ends, and who leads next (docs/protocol.md, "Judging the primary"). Deviations from OSDI '99,
+// sections 4.4 and 4.5.2: a backup leaves only if f others complain too, and a primary leads for one tenure, as in
+// SmartBFT (Barger et al., 2021).
 #pragma once
 
 #include "pbft/liveness/request_timers.hpp"
@@ -10,15 +10,15 @@
 
 namespace breakwater::pbft {
 
-// Why the replica should leave its view now, and for which.
+// Why the replica should leave its view now, and which view it should ask for.
 struct Departure {
   ViewChangeReason reason;
   ViewNumber next;                                  // above the current view
-  std::optional<SignedStatement> resignation = {};  // of the primary, if the replica follows it, and must pass it on
+  std::optional<SignedStatement> resignation = {};  // the primary's view-change, to pass on, if that is the reason
 };
 
-// It repeats relays, and says when to leave a view; it never changes the view. Safety does not depend on it, because a
-// replica may leave at any time.
+// Runs the timers, relays waiting requests again, and says when to leave a view. It never changes the view itself.
+// Safety does not depend on it, because a replica may leave a view at any time.
 class Pacemaker {
  public:
   Pacemaker(const Config& config, const Clock& clock, const Mode& mode, const ViewState& view,
@@ -39,7 +39,7 @@ class Pacemaker {
         state_fetch_(state_fetch),
         timers_(config, clock) {}
 
-  // --- what happens
+  // --- events
 
   // `passed_ticks` is what Clock::tick() has returned.
   void tick(std::uint64_t passed_ticks);
@@ -50,22 +50,22 @@ class Pacemaker {
   void await_new_view();
   // The replica is about to move to another view.
   void close_view(ViewChangeReason reason);
-  // Fault injection only: a liar need not resign at the end of its tenure.
+  // For fault injection only: lets a Byzantine primary keep leading after the end of its tenure.
   void set_overstays(bool overstays) { overstays_ = overstays; }
 
-  // --- what should happen
+  // --- decisions
 
   std::optional<Departure> departure() const;
   // Whether the view ends as planned, as far as this replica can tell.
   bool is_hand_over_planned() const;
   // Whether a quarter of the time for the new-view has passed.
   bool is_new_view_late() const;
-  // These two go into the status. The others cannot tell by themselves that their messages do not arrive here.
+  // Both go into the status message. Peers cannot see for themselves that this replica does not hear a quorum.
   bool complains() const { return voter_.must_resign() || complaint() != ViewChangeReason::none; }
   bool declines_lead() const { return is_unfit_to_lead() || !peers_.hears_quorum(); }
 
   ViewChangeReason last_reason() const { return last_reason_; }
-  // A planned hand-over is normal operation, unless it takes long.
+  // Whether a view change is disrupting service. A planned hand-over does not count, unless it takes long.
   bool is_interrupted() const;
 
  private:
@@ -95,14 +95,14 @@ class Pacemaker {
   Requests& requests_;
   const StateFetch& state_fetch_;
   RequestTimers timers_;  // they run only while this replica votes in a view, and keeps up
-  // Since the view number last changed. Times are ticks.
+  // The current view's times, in ticks. Reset whenever the view number changes.
   struct Tenure {
-    std::uint64_t asked_at = 0;                      // when it changed
+    std::uint64_t asked_at = 0;  // when the view number changed
     std::optional<std::uint64_t> new_view_deadline;  // set once a quorum has asked for this view or a later one
-    std::uint64_t working_ticks = 0;                 // in which the view had begun, and had work
+    std::uint64_t working_ticks = 0;  // how long the view has been running with work to do
     std::optional<std::uint64_t> decided_at;         // when the view last decided a slot
   } tenure_;
-  SequenceNumber stable_at_last_tick_;                               // at most the low watermark
+  SequenceNumber stable_at_last_tick_;  // the low watermark at the last tick
   ViewChangeReason last_reason_ = ViewChangeReason::before_restart;  // why the view number last changed
   bool overstays_ = false;                                           // false in a correct replica
 };

@@ -1,5 +1,5 @@
-// What each peer has said in its last status, and whether its link is closed. A liar chooses both, so safety never
-// depends on them.
+// What each peer has said in its last status message, and whether its link is closed. A Byzantine peer controls both,
+// so safety never depends on them.
 #pragma once
 
 #include <algorithm>
@@ -37,17 +37,17 @@ class Peers {
   std::size_t count(const auto& predicate) const {
     return std::ranges::count_if(peers_, [&](const auto& entry) { return predicate(entry.second); });
   }
-  // Whether its last status is at most so many idle status intervals old.
+  // Whether the peer's last status is at most `intervals` idle status intervals old.
   bool is_recent(const Peer& peer, std::uint64_t intervals) const {
     return clock_.ticks() - peer.heard_at <= intervals * config_.idle_status_interval_ticks;
   }
-  // A peer that has never been heard counts as heard when this replica started.
+  // Whether the peer has sent a status recently. A peer that has sent none counts as heard when this replica started.
   bool is_heard(ReplicaId id) const;
   bool hears_quorum() const;
   // True for a while after its link closes. When that time ends, is_heard() is false for a dead peer.
   bool is_disconnected(ReplicaId id) const { return id != config_.self && links_.is_disconnected(id); }
-  // Whether a backup of `view` has entered that view or a later one. One is enough: a lying primary may give its
-  // new-view to a single correct replica, which must then be able to bring in all the others.
+  // Whether a backup of `view` has entered that view or a later one. One is enough: a Byzantine primary may give its
+  // new-view to a single correct replica, which must then be able to bring in the others.
   bool has_any_entered(ViewNumber view) const;
 
  private:

@@ -1,4 +1,4 @@
-// How long each client has waited, and how long a replica waits for a primary.
+// The request timers of a backup: how long each client has waited, and the timeout after which the primary has failed.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +11,7 @@ namespace breakwater::pbft {
 
 // The timer of OSDI '99, section 4.4, kept for each client. It runs while the client has an undecided request, and
 // restarts when any request of that client executes for the first time. The timeout doubles with each view that fails.
-// It halves when it has been far too long for as long as it lasts. So it never shrinks while a client starves
+// It halves when no timer has reached a quarter of it for one whole timeout. So it never shrinks while a client starves
 // (docs/protocol.md, "Why no client starves").
 //
 // Time is in ticks, and passes only in tick(). One thread. Bounded by the number of waiting clients.
@@ -34,8 +34,8 @@ class RequestTimers {
   std::uint64_t longest_wait() const;
 
   const Clock& clock_;
-  const std::uint64_t shortest_, longest_;    // timeouts
-  std::uint64_t backed_off_ = shortest_;      // between those two
+  const std::uint64_t shortest_, longest_;  // the bounds of the timeout
+  std::uint64_t backed_off_ = shortest_;  // the current timeout, between those bounds
   std::uint64_t in_view_ = 0;                 // ticks since the last close_view()
   std::uint64_t without_long_wait_ = 0;       // ticks since a timer was last at a quarter of the timeout
   std::map<ClientId, std::uint64_t> waited_;  // for the waiting clients; at most in_view_

@@ -32,8 +32,8 @@ void Requests::relay(RequestPtr request) {
   outbox_.send_now(std::make_shared<RelayedRequest>(config_.self, std::move(request)), view_.primary());
 }
 
-// The clients share a limit in equal parts, because full queues from all backups would delay the votes. A client's
-// first request always goes.
+// The clients get equal shares of a byte limit, because full queues from all backups would delay the votes. A client's
+// first request is always relayed.
 void Requests::relay_all_of(std::span<const ClientId> clients) {
   constexpr std::size_t kMaxRelayedBytes = 1024 * 1024;
   if (clients.empty() || view_.is_primary()) return;
@@ -46,8 +46,8 @@ void Requests::relay_all_of(std::span<const ClientId> clients) {
   }
 }
 
-// A request counts as proposed only when its slot and all earlier slots are proposed. Otherwise a lying primary could
-// make it wait behind a gap.
+// A request counts as proposed only when its slot and all earlier slots are proposed. Otherwise a Byzantine primary
+// could make it wait behind a gap.
 void Requests::note_proposals() {
   for (proposed_ = std::max(proposed_, decisions_.delivered());; proposed_ = proposed_.next()) {
     const Slot* const next = log_.find(proposed_.next());

@@ -1,4 +1,4 @@
-// The requests that wait. Every replica queues them, and a backup relays them to the primary. OSDI '99, section 4.1.
+// The client requests that wait for a slot. Each replica queues them; a backup relays them to the primary (OSDI, 4.1).
 #pragma once
 
 #include <span>
@@ -13,22 +13,22 @@ class Requests {
   Requests(const Config& config, const ViewState& view, const Decisions& decisions, const SlotLog& log, Outbox& outbox)
       : config_(config), view_(view), decisions_(decisions), log_(log), outbox_(outbox) {}
 
-  // For a request that comes from its client. During a view change, it goes on to the next primary.
+  // Queues a request from its client. A backup also relays it; during a view change, to the next primary.
   void submit(RequestPtr request);
-  // For a relayed request that the queue does not refuse. Any replica takes it, because it may be the next primary
-  // without knowing it yet.
+  // Queues a request that a peer has relayed, and that the queue does not refuse. Any replica takes it, because it may
+  // be the next primary without knowing it yet.
   void enqueue(RequestPtr request);
   // Relays the undecided requests of `clients`, which are ascending.
   void relay_all_of(std::span<const ClientId> clients);
   void relay_all() { relay_all_of(queue_.waiting_clients()); }
 
-  // Marks the requests of the proposals that the log has gained.
+  // Marks as proposed the requests of the proposals that have entered the log since the last call.
   void note_proposals();
   void note_decided(const BatchPtr& batch);
   void note_executed(const BatchPtr& batch, const Execution& execution) { queue_.executed(batch, execution); }
-  // A state was installed. Only that state knows which requests have executed, and their clients will ask again.
+  // Call when a fetched state is installed. The waiting requests may have executed in it; if not, clients resend them.
   void clear() { queue_.clear(); }
-  // A view has begun, and nothing is proposed in it yet.
+  // Call when a view begins: all requests count as unproposed again.
   void forget_proposals();
 
   // Returns the requests that `batcher` chooses for the next slot, and marks them as proposed.

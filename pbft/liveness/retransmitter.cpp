@@ -1,3 +1,4 @@
+// Answers a peer's status message by resending the votes, proposals and certificates that the peer lacks.
 #include "pbft/liveness/retransmitter.hpp"
 
 #include <algorithm>
@@ -10,7 +11,7 @@ namespace breakwater::pbft {
 
 namespace {
 
-constexpr std::size_t kStatusCost = 8 * 1024, kVoteCost = 1024;  // of the processor, in bytes of a batch
+constexpr std::size_t kStatusCost = 8 * 1024, kVoteCost = 1024;  // processor time, counted as so many bytes sent
 
 std::size_t cost_of_sending(const Message& m) {
   const auto bytes_in = [](const BatchPtr& batch) { return batch == nullptr ? 0 : batch->encoded.size(); };
@@ -47,13 +48,13 @@ void Retransmitter::on_status(const Status& m, bool has_come_back) {
     resend_evidence(m, sent);
     if (m.window > 0) donate(m);
   }
-  if (m.window > 0) statuses_.send(peer);  // it ends the donor's answer
+  if (m.window > 0) statuses_.send(peer);  // a status marks the end of a donor's answer
 }
 
 void Retransmitter::resend_view_changes(const Status& m, Sent& sent) {
   if (!view_.is_changing()) return;
   const ViewNumber view = view_.number();
-  // The new primary may have ignored a view-change that came before its own. It need not wait for an echo.
+  // The new primary may have ignored a view-change that came before its own, so resend it without waiting for an echo.
   const bool is_new_primary = m.view == view && m.sender() == view_.primary();
   const bool is_urgent = is_new_primary && std::exchange(sent.view_change_repeated, view) < view;
   if (!is_urgent && (m.echo < statuses_.first_in_view() || m.echo <= sent.before_retransmission)) return;
@@ -64,13 +65,13 @@ void Retransmitter::resend_view_changes(const Status& m, Sent& sent) {
   const ViewChangePtr own = view_changes_.checked_for(config_.self, view);
   if (own != nullptr && lacks(config_.self)) send(own, m.sender());
 
-  // A peer in an earlier view gets what may have moved this replica: a resignation, or the headers of f+1 others.
+  // A peer in an earlier view gets the headers that may have moved this replica: a resignation, or those of f+1 others.
   for (const auto& [signer, record] : view_changes_.records()) {
     if (m.view < view && record.highest.statement.view > m.view)
       forward(std::make_shared<ViewChangeHeader>(record.highest), m.sender());
   }
 
-  // Other replicas' view-changes are long, and are usually already on their way to the new primary.
+  // Forward others' view-changes only if the new-view is late. They are long, and usually already on their way.
   if (!is_new_primary || !pacemaker_.is_new_view_late()) return;
   for (const ViewChangePtr& held : view_changes_.all_checked_for(view)) {
     if (lacks(held->sender())) forward(held, m.sender());
@@ -79,7 +80,7 @@ void Retransmitter::resend_view_changes(const Status& m, Sent& sent) {
 
 // A peer that has not reached the stable checkpoint gets the slots first, if the archive has them. With only the votes,
 // it would fetch the state instead. If the slots are gone, or the peer is already fetching a state, it needs the votes
-// of a quorum. It gets the whole certificate, because one voter may be a liar that sends the peer nothing.
+// of a quorum. It gets the whole certificate, because a Byzantine voter may send the peer nothing.
 void Retransmitter::resend_checkpoints(const Status& m) {
   const SequenceNumber stable = log_.low_watermark();
   const bool needs_no_slots = m.decided >= stable || m.decided.next() < archive_.first_served() || m.fetching;
@@ -107,7 +108,7 @@ void Retransmitter::resend_slots(const Status& m) {
     if ((has & Status::kDecided) || m.echo < marks.after_prepare) continue;
 
     if (!(has & Status::kHasPrePrepare)) {
-      // The peer gets an executed slot from its donor. A later proposal may be there already, and wait for its turn.
+      // Skip executed slots, which the peer gets from its donor, and far slots, whose proposal it may be holding back.
       if (n <= decisions_.executed() || n > m.decided.plus(clock_.max_open_slots())) continue;
       if (view_.is_primary() && slot.batch != nullptr)
         send(std::make_shared<PrePrepare>(*slot.pre_prepare, slot.batch), peer);
@@ -126,7 +127,7 @@ void Retransmitter::resend_slots(const Status& m) {
   }
 }
 
-// A peer that was away has missed the evidence. Its echo shows that messages reach it again.
+// A peer that was unreachable may have missed evidence. Resend it once its echo shows that messages arrive again.
 void Retransmitter::resend_evidence(const Status& m, Sent& sent) {
   if (!sent.before_return || m.echo <= *sent.before_return) return;
   sent.before_return.reset();
@@ -136,7 +137,7 @@ void Retransmitter::resend_evidence(const Status& m, Sent& sent) {
   }
 }
 
-// Answers a status with a window.
+// Acts as the donor of a peer whose status asks for data: sends the new-view, slots and batches that the peer lacks.
 void Retransmitter::donate(const Status& m) {
   const bool lacks_view = m.view < view_.number() || (m.view == view_.number() && m.view_changing);
   if (lacks_view && view_.new_view() != nullptr) send(view_.new_view(), m.sender());
@@ -162,14 +163,14 @@ void Retransmitter::donate(const Status& m) {
   }
 }
 
-// Passes on a third replica's message. A liar may send a message to everyone except the primary. The primary could then
-// not continue, and would be blamed.
+// Passes on a third replica's message. A Byzantine replica may send a message to everyone except the primary. The
+// primary could then not continue, and would be blamed.
 void Retransmitter::forward(MessagePtr message, ReplicaId to) {
   const bool is_of_third = message->sender() != to && message->sender() != config_.self;
   if (is_of_third && !mutant(Mutant::votes_not_forwarded)) send(std::move(message), to);
 }
 
-// Every message waits for the last transaction. It may hold a statement of this replica that is not durable yet.
+// Every message waits for the last transaction, because it may carry an own statement that is not yet durable.
 void Retransmitter::send(MessagePtr message, ReplicaId to) {
   quota_.charge(to, cost_of_sending(*message));
   outbox_.send_after_persist(std::move(message), to);

@@ -1,5 +1,5 @@
-// Answers a peer's status with what the peer lacks, because the transport may drop anything. Each replica sends its own
-// votes again. Large things come only from the donor that the peer has chosen (pbft/liveness/catch_up.hpp).
+// Answers a peer's status message by resending what the peer lacks, because the transport may drop any message. Each
+// replica resends its own votes. Only the donor that the peer has chosen sends batches and slots (catch_up.hpp).
 #pragma once
 
 #include "pbft/liveness/rollback_detector.hpp"
@@ -7,7 +7,7 @@
 
 namespace breakwater::pbft {
 
-// It only sends what other parts hold, and makes no promise.
+// It only sends messages that other parts hold, and never signs anything.
 class Retransmitter {
  public:
   Retransmitter(const Config& config, const Clock& clock, const Mode& mode, const ViewState& view,
@@ -36,9 +36,9 @@ class Retransmitter {
  private:
   // What was sent to one peer. The first two are numbers of this replica's statuses.
   struct Sent {
-    std::uint64_t before_retransmission = 0;     // the last one before it sent something again
-    std::optional<std::uint64_t> before_return;  // the last one before the peer came back, until it gets the evidence
-    ViewNumber view_change_repeated;             // the last view whose view-change the peer got as the new primary
+    std::uint64_t before_retransmission = 0;  // the last status before the latest retransmission to the peer
+    std::optional<std::uint64_t> before_return;  // the last status before the peer came back, until it has the evidence
+    ViewNumber view_change_repeated;  // the last view for which the peer, as its primary, got the view-change again
   };
 
   void resend_view_changes(const Status& m, Sent& sent);

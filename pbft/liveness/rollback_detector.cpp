@@ -1,3 +1,4 @@
+// Detects that a replica's store is an old copy: peers send back statements that it signed, but that its store lacks.
 #include "pbft/liveness/rollback_detector.hpp"
 
 #include <fmt/format.h>
@@ -8,7 +9,7 @@
 
 namespace breakwater::pbft {
 
-// A copy of the whole directory from before a reconfiguration has an empty journal, and keys that have voted since.
+// An empty journal does not prove new keys: the directory may be a copy from before a reconfiguration.
 RollbackDetector::RollbackDetector(const Config& config, const Recovered& recovered, const Clock& clock, Mode& mode,
                                    const ViewState& view, const Decisions& decisions, const SlotLog& log,
                                    const OwnCheckpoints& own_checkpoints, const ViewChanges& view_changes,
@@ -67,7 +68,7 @@ void RollbackDetector::on_own_statement(const StatementMessage& m) {
                   m.view().value, m.sequence().value));
 }
 
-// This happens on every status, not only after a restart.
+// Runs for every status, not only after a peer's restart.
 std::vector<MessagePtr> RollbackDetector::statements_to_return(const Status& m) const {
   constexpr std::size_t kMaxCommits = 4;  // one commit that the peer has forgotten is enough
   std::vector<MessagePtr> returned;

@@ -1,6 +1,5 @@
 // Detects a store that was restored from an old copy, and so lacks statements that the replica has signed. Peers send
-// the replica's statements back, and the signatures are the proof. This is best effort: docs/threat-model.md lists the
-// cases that it misses.
+// those statements back as proof. This is best effort: docs/threat-model.md lists the cases that it misses.
 #pragma once
 
 #include "pbft/checkpoints.hpp"
@@ -16,13 +15,13 @@ class RollbackDetector {
                    const OwnCheckpoints& own_checkpoints, const ViewChanges& view_changes,
                    const Checkpoints& checkpoints, const Peers& peers);
 
-  // Whether the peers have had their chance since the start. Once true, it stays true.
+  // Whether the peers have had enough time since the start to send statements back. Once true, it stays true.
   bool is_over() const;
 
   // For a message that names this replica as its sender. It matters only if it is a statement that the store lacks.
   std::optional<RejectReason> refusal(const PbftMessage& m) const;
   void on_own_statement(const StatementMessage& m);
-  // Returns those of a peer's own statements that its status does not account for.
+  // Returns the statements that the sender of this status has signed, but that its status shows it has forgotten.
   std::vector<MessagePtr> statements_to_return(const Status& m) const;
 
  private:

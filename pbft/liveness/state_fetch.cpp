@@ -1,3 +1,4 @@
+// Decides when a replica that is far behind, or whose state is wrong, fetches a checkpoint's state from its peers.
 #include "pbft/liveness/state_fetch.hpp"
 
 namespace breakwater::pbft {
@@ -5,8 +6,8 @@ namespace breakwater::pbft {
 namespace {
 constexpr std::uint64_t kRetryTicks = 20;  // after a fetch that found no donor
 constexpr std::uint64_t kStuckTicks = 500;
-// A fetch needs the digests of all leaves in each bucket that changed. So with a large state, slots are cheaper: up to
-// one for this many bytes of state.
+// A fetch needs the digests of all leaves in each bucket that changed. So with a large state, catching up by slots is
+// cheaper, as long as the replica is behind by at most one slot for each so many bytes of state.
 constexpr std::uint64_t kStateBytesPerSlot = 8192;
 }  // namespace
 
@@ -20,7 +21,7 @@ void StateFetch::tick(bool is_waiting_for_donor) {
   else if (!is_waiting_for_donor && peers_.count(is_ahead) > 0) ++stuck_ticks_;
 }
 
-// A slot does not end the wait, because a liar may send slots slowly.
+// One delivered slot only reduces the count of stuck ticks, because a Byzantine donor may send slots slowly.
 void StateFetch::note_delivery() { stuck_ticks_ -= std::min(stuck_ticks_, config_.status_interval_ticks); }
 
 // A fetch keeps its checkpoint while the group moves on, because donors keep a state that is being fetched. If they
@@ -40,11 +41,11 @@ bool StateFetch::needs_state() const {
   return log_.stable_certificate() && (is_behind || is_wrong || is_stuck);
 }
 
-// Returns the stable checkpoint, unless no donor had it. Peers keep their latest states, and a liar can keep those from
-// becoming stable until this replica votes on one. So a later checkpoint is also acceptable if f+1 replicas signed its
-// root: one of them is correct (the weak certificate of TOCS 2002, section 5.3).
-// All such checkpoints are tried in turn. One of them works: the correct peer that is furthest behind holds its own
-// last state, and the correct peers ahead of it have signed that state too.
+// Returns the stable checkpoint, unless no donor had it. Peers keep their latest states, and a Byzantine replica can
+// keep those from becoming stable until this replica votes on one. So a later checkpoint is also acceptable if f+1
+// replicas signed its root: one of them is correct (the weak certificate of TOCS 2002, section 5.3). All such
+// checkpoints are tried in turn. One of them works: the correct peer that is furthest behind holds its own last state,
+// and the correct peers ahead of it have signed that state too.
 Statement StateFetch::checkpoint_to_fetch() const {
   const Statement& stable = log_.stable_certificate()->statement;
   if (without_donor_ < stable.sequence || mode_.needs_repair()) return stable;
@@ -59,17 +60,17 @@ void StateFetch::fetched(SequenceNumber sequence, bool whole) {
     next_fetch_at_ = clock_.ticks() + kRetryTicks;
     return;
   }
-  // Only a stable checkpoint ends a quarantine. Otherwise the replica may have executed the slots meanwhile.
+  // Is the fetched state still needed? Only a stable checkpoint ends a quarantine; otherwise slots may have caught up.
   const bool is_needed = mode_.needs_repair() ? sequence <= log_.low_watermark() : sequence > decisions_.delivered();
   if (!is_needed) return;
 
-  // This replica's votes up to the checkpoint no longer bind it: the checkpoint is stable without them.
+  // Erase this replica's votes up to the checkpoint. They no longer bind it: the checkpoint is certified without them.
   Install install = archive_.prepare_install(checkpoint_);
   for (const auto& [n, vote] : own_checkpoints_.votes()) {
     if (n <= sequence) install.records.push_back({Table::journal, journal::checkpoint_key(n), std::nullopt});
   }
-  // This slot is never executed here, and the group may need the vote, so its root goes into the same transaction. But
-  // a replica that went back from a wrong state may have signed another root for this slot.
+  // This replica never executes the checkpoint's slot, but the group may need its vote. So the vote is installed with
+  // the state, unless the replica is repairing a wrong state: it may then have signed another root for this slot.
   const bool has_not_voted = own_checkpoints_.votes().lower_bound(sequence) == own_checkpoints_.votes().end();
   if (sequence >= log_.low_watermark() && !mode_.needs_repair() && has_not_voted) {
     own_vote_ = own_checkpoints_.unsigned_vote(sequence, checkpoint_.digest);

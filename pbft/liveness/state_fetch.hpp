@@ -1,6 +1,6 @@
 // A replica that fell behind the log window, or whose state is wrong, takes the state of a certified checkpoint from
 // its peers instead of executing what led there (OSDI '99, section 4.3; TOCS 2002, section 5.3). This part decides when
-// and which. The caller of the engine fetches and installs it.
+// to fetch, and which checkpoint. The engine's caller fetches and installs the state.
 #pragma once
 
 #include "pbft/checkpoints.hpp"
@@ -42,7 +42,7 @@ class StateFetch {
 
   bool is_installing() const { return stage_ == Stage::installing; }
   bool is_fetching() const { return stage_ == Stage::fetching; }
-  // Slots would slow a fetch. But if one has failed, they may be the only way.
+  // Whether to ask peers for decided slots. They would slow a fetch, but after a failed fetch they may be the only way.
   bool wants_slots() const { return !is_fetching() || without_donor_ > decisions_.delivered(); }
 
  private:

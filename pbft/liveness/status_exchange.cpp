@@ -4,7 +4,7 @@
 
 namespace breakwater::pbft {
 
-// --- when
+// --- when to send a status
 
 void StatusExchange::tick() {
   const std::uint64_t now = clock_.ticks();
@@ -36,14 +36,14 @@ bool StatusExchange::is_busy() const {
          std::ranges::any_of(log_.slots(), is_open);
 }
 
-// The peer's echo of the next status will tell what is lost.
+// A peer that lags gets a status soon, because its echo of that status will show which messages it has lost.
 void StatusExchange::on_status(const Status& m) {
   const bool lags =
       m.decided < decisions_.delivered() || m.view < view_.number() || m.stable_checkpoint < log_.low_watermark();
   if (m.echo == 0 || (lags && !m.fetching && m.echo >= sent_[m.sender()].number)) send_soon(m.sender());
 }
 
-// --- what
+// --- what a status says
 
 Status StatusExchange::make_status() {
   Status status(config_.self);

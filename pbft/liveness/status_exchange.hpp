@@ -1,5 +1,5 @@
-// Sends this replica's statuses: what it has and lacks. A status echoes the last one of its receiver, so the receiver
-// can tell what is lost from what is still under way.
+// Sends this replica's status messages, which tell peers what it has and lacks. Each status echoes the number of the
+// last status from its receiver, so the receiver can tell a lost message from one that is still in transit.
 #pragma once
 
 #include "pbft/liveness/catch_up.hpp"
@@ -9,8 +9,8 @@ namespace breakwater::pbft {
 
 class StatusExchange {
  public:
-  // The numbers of the first statuses that followed this replica's messages for one slot in the current view. A peer
-  // that echoes such a number has that message, or has lost it.
+  // For one slot, the number of the first status that this replica sent after each of its votes in the current view. A
+  // peer that echoes that number has either received the vote or lost it.
   struct SlotMarks {
     std::uint64_t after_prepare = UINT64_MAX;  // or after the primary's proposal
     std::uint64_t after_commit = UINT64_MAX;
@@ -39,7 +39,7 @@ class StatusExchange {
   // Without `to`, to all peers.
   void send(std::optional<ReplicaId> to = std::nullopt) { send(make_status(), to); }
   void send_at_next_tick() { next_at_ = clock_.ticks(); }
-  // Sends it when a status interval has passed since the last one to that peer.
+  // Sends the peer a status as soon as one status interval has passed since the last one to it.
   void send_soon(ReplicaId to) { sent_[to].is_due = true; }
   // The replica is about to move to another view.
   void close_view() { in_view_ = {}; }

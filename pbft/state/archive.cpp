@@ -29,8 +29,7 @@ void Archive::finish_round() {
 }
 
 // Stops before the next checkpoint, whose slot must enter the archive together with this replica's checkpoint vote.
-// Archived slots are not executed again after a restart, so the vote could otherwise be lost, and the group may need
-// it.
+// Otherwise a restart would skip that slot and lose the vote, which the group may need.
 void Archive::write() {
   const std::uint64_t interval = config_.checkpoint_interval;
   const SequenceNumber next_checkpoint((decisions_.executed().value / interval + 1) * interval);
@@ -42,8 +41,8 @@ void Archive::write() {
   is_due_ = false;
 }
 
-// With more than f liars, the slots decided here may contradict the fetched state. Their certificates are then the
-// proof, and the latest ones may not be on disk yet.
+// If more than f replicas lie, the slots decided here may contradict the fetched state. Their certificates are then the
+// proof, so write those that are not on disk yet.
 Install Archive::prepare_install(const Statement& checkpoint) {
   write();
   const SequenceNumber first = first_to_keep(checkpoint.sequence);

@@ -24,7 +24,7 @@ class Archive {
 
   // Takes the slot that was just delivered. Drops the oldest slots, including those from before a state transfer.
   void add(const Decision& decision);
-  // The next transaction holds a checkpoint, or erases slots from the journal. So it must hold those slots too.
+  // Call when the next transaction holds a checkpoint or erases slots from the journal: it must archive them too.
   void join_next_transaction() { is_due_ = true; }
   // Records that have waited for a whole tick get a transaction of their own.
   void tick();
@@ -32,7 +32,7 @@ class Archive {
   // The store has dropped the slots below `first`, because it ran out of space.
   void note_dropped_below(SequenceNumber first) { first_served_ = std::max(first_served_, first); }
 
-  // Returns the installation of a fetched checkpoint, with the slots that must outlive it.
+  // Returns the Install effect for a fetched checkpoint. It says which archived slots the store must keep.
   Install prepare_install(const Statement& checkpoint);
   void restart_after(SequenceNumber installed);
 

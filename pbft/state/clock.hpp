@@ -1,4 +1,4 @@
-// The time, as far as the engine knows it.
+// The engine's notion of time: its tick count, the wall clock at the last tick, and the measured round trip.
 #pragma once
 
 #include <algorithm>

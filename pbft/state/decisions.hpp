@@ -38,8 +38,8 @@ class Decisions {
   std::map<SequenceNumber, Decision> waiting_;  // all above delivered_
   SequenceNumber delivered_;                    // at most a log window above executed_; only skip_to() lowers it
   SequenceNumber executed_;                     // at most delivered_
-  SequenceNumber may_end_;           // it may end the configuration, so nothing is delivered until it has executed
-  SequenceNumber last_{UINT64_MAX};  // of the configuration; no later slot is delivered
+  SequenceNumber may_end_;  // a slot that may end the configuration; delivery waits until it has executed
+  SequenceNumber last_{UINT64_MAX};  // the configuration's last slot; no later slot is delivered
 };
 
 }  // namespace breakwater::pbft

@@ -1,4 +1,4 @@
-// Whether a replica may trust its own store and state.
+// A replica's mode: whether it may trust its own store and state, and so whether it may sign.
 #pragma once
 
 #include <optional>
@@ -26,8 +26,8 @@ class Mode {
   explicit Mode(Outbox& outbox) : outbox_(outbox) {}
 
   void begin_voting() { become(State::voting); }
-  // The certified state of checkpoint `wrong_at`, or of a later one, ends the quarantine. Without `wrong_at`, the
-  // replica fetches a state only if it falls behind. An old copy stays one.
+  // Stops signing until the certified state of checkpoint `wrong_at`, or a later one, is installed. Without `wrong_at`,
+  // the replica fetches a state only if it falls behind. A replica in `old_copy` stays in that state.
   void quarantine(std::string reason, std::optional<SequenceNumber> wrong_at = std::nullopt);
   void end_quarantine() { become(State::rollback_check); }
   void stop_as_old_copy(std::string reason);
@@ -43,7 +43,7 @@ class Mode {
 
   Outbox& outbox_;
   State state_ = State::rollback_check;     // only become() writes it
-  std::string reason_;                      // a clause for people; empty unless needs_repair()
+  std::string reason_;  // why the replica may not sign, for operators; empty unless needs_repair()
   std::optional<SequenceNumber> wrong_at_;  // absent unless quarantined
 };
 

@@ -8,8 +8,8 @@
 
 namespace breakwater::pbft {
 
-// A replica that may not sign keeps its root as a vote without a signature. That is no promise. It is compared with the
-// certified root, and signed later.
+// A replica that may not sign keeps its state root as a vote without a signature. Such a vote binds nobody. It is
+// compared with the certified root, and signed later.
 inline bool is_signed(const SignedStatement& own_vote) { return !own_vote.signature.is_zero(); }
 
 class OwnCheckpoints {
@@ -22,15 +22,15 @@ class OwnCheckpoints {
   SignedStatement unsigned_vote(SequenceNumber n, const Digest& root) const;
   // Writes the vote to the journal, and drops the oldest if there are too many.
   void keep(const SignedStatement& vote);
-  // For a vote that the journal holds already.
+  // Like keep(), for a vote that the journal holds already.
   void restore(const SignedStatement& vote) { votes_[vote.statement.sequence] = vote; }
   void forget_below(SequenceNumber n);
 
   const Votes& votes() const { return votes_; }
   // Returns null if there is no vote.
   const SignedStatement* find(SequenceNumber n) const;
-  // A replica with a wrong state goes back to a certified one, and executes later checkpoints again. It must not sign
-  // one of them twice, even if it has dropped its first vote.
+  // Whether a vote for `n` may have been dropped. A replica with a wrong state goes back to a certified one, and
+  // executes later checkpoints again. It must not sign one of them twice, even if it has dropped its first vote.
   bool may_have_dropped(SequenceNumber n) const;
   std::size_t capacity() const { return config_.log_window / config_.checkpoint_interval + 1; }
 

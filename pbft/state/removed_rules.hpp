@@ -1,5 +1,5 @@
-// What PBFT becomes when a mutant removes one of its rules (docs/scenarios.md, "Remove a rule"). Those who make a
-// certificate and those who check it must ask the same function. Without a mutant, each of these is true.
+// Switches for the lab's mutants that remove a rule of PBFT (docs/scenarios.md, "Remove a rule"). The code that makes a
+// certificate and the code that checks it must ask the same function. Without a mutant, each returns true.
 #pragma once
 
 namespace breakwater::pbft {
@@ -15,8 +15,8 @@ bool view_change_carries_p();
 // If false, a correct replica may contradict itself after a restart, so two of its statements prove no lie.
 bool remembers_view();
 
-// The other rules ensure that no later view proposes another batch for a decided slot. So our replica refuses such a
-// proposal. The paper's replica has no such check, and it would hide the harm that a removed rule does.
+// If true, a replica refuses a later view's proposal of another batch for a decided slot; PBFT's rules make that
+// impossible. The paper has no such check, and it would hide the harm of a removed rule, so it is then off.
 bool later_views_keep_decisions();
 
 }  // namespace breakwater::pbft

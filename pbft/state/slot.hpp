@@ -28,14 +28,14 @@ struct Slot {
   std::shared_ptr<const Commit> own_commit;    // for `prepared`, or null
 
   // Of any view.
-  Votes prepares, commits;                      // the own ones too
+  Votes prepares, commits;  // including this replica's own
   std::optional<PreparedCertificate> prepared;  // of the highest view in which this replica has committed
   BatchPtr prepared_batch;                      // its body; null only for a null request
   std::optional<Digest> decided;                // it never changes once it is set
   ViewNumber decided_in;                        // the view of those commits
   BatchPtr decided_batch;                       // its body; null only for a null request
   // Every body in the journal, oldest first. Another replica may build a certificate from this replica's vote, and name
-  // a body long after its view ended. At most kMaxBodiesPerSlot bodies stay that nothing in this slot refers to.
+  // a body long after its view ended. Of the bodies that no field above names, at most kMaxBodiesPerSlot stay.
   std::vector<BatchPtr> bodies;
 
   bool proposes_null() const { return pre_prepare && pre_prepare->statement.digest == kNullDigest; }
@@ -53,7 +53,6 @@ struct Slot {
     all.insert(all.end(), bodies.begin(), bodies.end());
     return all;
   }
-  // A held body with that digest, or null.
   BatchPtr find_body(const Digest& digest) const {
     for (const BatchPtr& body : {batch, prepared_batch, decided_batch}) {
       if (body != nullptr && body->digest == digest) return body;
@@ -81,7 +80,7 @@ void keep_vote(Slot::Votes& votes, const SignedStatement& vote);
 // Returns a certificate of `signers` votes for the view and digest of `subject`, if there are that many.
 std::optional<Certificate> collect(const Slot::Votes& votes, const Statement& subject, std::size_t signers);
 
-// The primary's pre-prepare stands for its prepare.
+// How many prepares make a slot prepared. The primary sends none, because its pre-prepare counts as its vote.
 std::size_t prepares_needed(const Config& config);
 bool may_prepare(ReplicaId replica, ViewNumber view, const Config& config);
 
@@ -93,7 +92,7 @@ std::size_t commits_needed(const Config& config);
 // Returns the certificate of the commits that match the view and digest of `subject`, if they are enough.
 std::optional<Certificate> commit_certificate(const Slot::Votes& commits, Statement subject, const Config& config);
 std::size_t checkpoints_needed(const Config& config);
-// Each replica has one vote in a view.
+// Whether `votes` already has a vote of this signer in this view.
 bool has_voted(const Slot::Votes& votes, const StatementMessage& vote);
 
 }  // namespace breakwater::pbft

@@ -11,7 +11,7 @@
 
 namespace breakwater::pbft {
 
-// It also keeps the journal's records of its slots. Only discard_up_to() invalidates a Slot&.
+// The slots of the log window, and their records in the journal. Only discard_up_to() invalidates a Slot&.
 class SlotLog {
  public:
   using Slots = std::map<SequenceNumber, Slot>;

@@ -12,7 +12,7 @@ namespace breakwater::pbft {
 class ViewChanges {
  public:
   struct Record {
-    SignedStatement highest;  // the header for the highest view that the signer has asked for; that view never falls
+    SignedStatement highest;  // the header with the highest view that the signer has asked for
     ViewChangePtr checked;    // the last one whose body was checked, or null; valid, and for no view above `highest`
   };
   using Records = std::map<ReplicaId, Record>;
@@ -28,12 +28,12 @@ class ViewChanges {
   const SignedStatement* highest_of(ReplicaId signer) const;
   const SignedStatement* header_for(ReplicaId signer, ViewNumber view) const;
   ViewChangePtr checked_for(ReplicaId signer, ViewNumber view) const;
-  // By signer.
+  // The checked view-changes for `view`, in the order of their signers.
   std::vector<ViewChangePtr> all_checked_for(ViewNumber view) const;
   bool has_left(ReplicaId signer, ViewNumber view) const;
 
   // Returns the highest view above `current` that f+1 others ask for or exceed (OSDI '99, section 4.5.2). So one
-  // replica's huge number moves nobody, and one low number drags nobody down.
+  // replica can neither push the group to a far view, nor hold it in a low one.
   std::optional<ViewNumber> view_to_join(ViewNumber current) const;
 
  private:

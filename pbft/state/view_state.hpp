@@ -27,7 +27,7 @@ class ViewState {
 
   ViewNumber number() const { return number_; }
   bool is_changing() const { return phase_ == Phase::view_change; }
-  // Whether a new-view for `view` would still be news.
+  // Whether `view` is a later one, or the one that the replica is changing to.
   bool has_yet_to_enter(ViewNumber view) const { return view > number_ || (view == number_ && is_changing()); }
   ReplicaId primary() const { return primary_; }
   bool is_primary() const { return primary_ == config_.self; }
@@ -38,7 +38,7 @@ class ViewState {
   // Returns the pre-prepare for slot `n` in the O set of this view, or null.
   const SignedStatement* repeated_at(SequenceNumber n) const;
   bool is_in_o_set(const Statement& proposal) const;
-  // Whether the new-view leaves the proposal's slot to the primary's choice.
+  // Whether the proposal's slot lies above the new-view's O set, so that the primary may choose its batch.
   bool is_above_max_s(const Statement& proposal) const;
 
  private:

@@ -1,5 +1,4 @@
-// The chain: a first configuration that its reader trusts, and the reconfigurations that lead from there to the latest
-// one.
+// The chain of a group's configurations: a trusted first one, and the signed reconfigurations that lead to the latest.
 #pragma once
 
 #include <deque>
@@ -23,9 +22,9 @@ struct Reconfiguration {
   SequenceNumber slot;  // its last slot
   Digest root;          // of the state after that slot
   Configuration next;
-  Signatures votes = {};  // the end certificate
+  Signatures votes = {};  // the end certificate: the ending configuration's members sign statement()
 
-  // The name of `next`. It covers everything but the votes.
+  // The digest that identifies `next`. It covers all fields but the votes.
   Digest name() const;
   // What a member of the ending configuration signs.
   Statement statement(std::uint32_t signer) const;
@@ -55,7 +54,7 @@ struct FirstState {
   bool operator==(const FirstState&) const = default;
 };
 
-// It only grows, and references to its configurations stay valid meanwhile. One thread.
+// A verified chain of configurations. It only grows, and references to its entries stay valid. One thread.
 class Chain {
  public:
   Chain(const Digest& group, Configuration first, const FirstState& state = {})
@@ -74,8 +73,7 @@ class Chain {
   const ChainEntry* named(const Digest& name) const;
   // The configuration that decides slot `n`.
   const ChainEntry& of_slot(SequenceNumber n) const;
-  // The reconfigurations from the end of that configuration on. Empty for the latest configuration and for an unknown
-  // name.
+  // Returns the reconfigurations that follow the configuration `name`. Empty for the latest, or for an unknown name.
   std::span<const Reconfiguration> after(const Digest& name) const;
   // Null for the latest configuration. The pointer is valid until the chain grows.
   const Reconfiguration* end_of(const ChainEntry& chain_entry) const;

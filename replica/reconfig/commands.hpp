@@ -1,4 +1,4 @@
-// Ordered commands about the group itself. The application executes them, not the service that it replicates.
+// The commands that change the group or its clients. They get slots like any other, but GroupState executes them.
 #pragma once
 
 #include <set>
@@ -9,7 +9,7 @@
 namespace breakwater {
 
 inline constexpr std::size_t kMaxClientNameBytes = 64;
-// A name is also a directory's name: letters, digits, '-' and '_'.
+// A client's name also names a directory, so it may have only letters, digits, '-' and '_'.
 bool is_client_name(std::string_view name);
 
 // --- What operators approve.
@@ -59,7 +59,7 @@ std::string describe(const Proposal& proposal);
 struct Approve {
   Proposal proposal;
 };
-// Each replica and learner notes the root after this slot, so that their states can be compared.
+// Makes each replica and learner note its state root after this slot, so that an operator can compare their states.
 struct ReadinessCheck {};
 // Ends the configuration at this slot. It must be the first command of its request (see may_end_configuration()).
 struct Reconfigure {

@@ -1,5 +1,5 @@
-// replica/reconfig/ describes a group as a chain of configurations (docs/protocol.md, "Configurations"). It has no I/O.
-// This file defines one configuration, which never changes.
+// A configuration: a group's members, their keys, its engine, protocol version and settings. It never changes; a group
+// moves to a new one instead (docs/protocol.md, "Configurations").
 #pragma once
 
 #include <map>
@@ -35,7 +35,7 @@ struct Member {
     key = keys.key;
     transport_key = keys.transport_key;
   }
-  // A member that was absent from a change could not make new keys. Its place stays empty until a later change.
+  // A member that was absent from a reconfiguration could not make new keys. Its seat is vacant until a later one.
   bool is_vacant() const { return key.is_zero(); }
   bool operator==(const Member&) const = default;
 };
@@ -77,8 +77,8 @@ void encode(Writer& out, const Configuration& configuration);
 // Fails the reader unless the bytes are canonical. The result may still be invalid.
 Configuration decode_configuration(Reader& in);
 
-// A member that moves leaves its old process behind, and nobody can ask that process for the last slot, because the
-// new one has its id.
+// Returns the members that change their address. Nobody can ask such a member's old process for the last slot, because
+// the new process has taken over its id.
 std::set<ReplicaId> moved_members(const Configuration& from, const Configuration& to);
 
 }  // namespace breakwater

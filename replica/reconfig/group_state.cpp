@@ -62,7 +62,7 @@ const ClientEntry* GroupState::client(ClientId id) const {
   return found == clients_.end() ? nullptr : &found->second;
 }
 
-// An unknown client's request can be in a slot only if the group's fault model is broken. It has a writer's rights.
+// An unknown client's request reaches a slot only if the fault model is broken. It then runs with a writer's rights.
 bool GroupState::accepts(ClientId id, const ClientKey& key) const {
   const ClientEntry* const entry = client(id);
   if (entry == nullptr) return key.version == KeyVersion(0);

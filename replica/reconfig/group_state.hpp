@@ -7,8 +7,8 @@
 
 namespace breakwater {
 
-inline constexpr std::size_t kMaxClients = 10'000;  // with those that were revoked
-// Readiness goes stale: a member that was ready long ago may be gone.
+inline constexpr std::size_t kMaxClients = 10'000;  // including revoked clients
+// How long a readiness check counts. It must expire, because a member that was ready long ago may be down now.
 inline constexpr std::uint64_t kReadinessLifetimeUs = 30'000'000;
 
 // The changes that were proposed or approved, but have not happened yet.
@@ -24,8 +24,7 @@ void encode(Writer& out, const PendingChanges& pending_changes);
 PendingChanges decode_pending_changes(Reader& in);
 
 // Deterministic: it depends only on the executed commands, the founding clients and the configuration. Entering a
-// configuration changes no leaf, so a configuration begins with exactly the root that the last one ended with. One
-// thread.
+// configuration changes no leaf, so it begins with exactly the root that the last one ended with. One thread.
 class GroupState {
  public:
   // Takes the founding clients from `roster`, and tells it of each later key.
@@ -67,7 +66,7 @@ class GroupState {
   GroupResult approve(const Proposal& proposal, ClientId by);
   GroupResult reconfigure(const Reconfigure& command, AgreedTime now, SequenceNumber slot);
 
-  // Each kind of proposal has these three. A client that missed the answer may ask again for what is in effect.
+  // Each kind of proposal has these three methods. A client that missed the answer may repeat what is in effect.
   bool is_in_effect(const PlannedChange& plan) const;
   bool is_in_effect(const DropPlan& drop) const;
   bool is_in_effect(const AddClient& add) const;
@@ -95,7 +94,7 @@ class GroupState {
   PendingChanges pending_changes_;
   SequenceNumber readiness_check_;
   AgreedTime readiness_check_time_;
-  SequenceNumber end_;  // of the configuration that the plan ends; 0 while it lasts
+  SequenceNumber end_;  // the last slot of the configuration that the plan ends; 0 until then
   std::vector<ClientId> invalidated_clients_;
   std::set<Bytes> changed_;
   std::uint64_t changes_ = 0;

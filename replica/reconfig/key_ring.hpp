@@ -9,8 +9,8 @@
 namespace breakwater {
 
 // A spare key has never voted. It becomes the current key only after the store has recorded that the replica votes in
-// the key's configuration. So a current key beside a store without that record shows that the store was lost.
-// Every change is durable when it returns. An error is one line. One thread.
+// the key's configuration. So if the store lacks that record for the current key, the store was lost. Every change is
+// durable when its method returns. An error is one line. One thread.
 class KeyRing {
  public:
   using Changed = std::expected<void, std::string>;
@@ -22,7 +22,7 @@ class KeyRing {
   // Replaces the current keys, and erases the old ones. If `keys` were a spare, they stop being one.
   virtual Changed make_current(const SecretKeys& keys) = 0;
   virtual Changed erase(const SecretKeys& keys) = 0;
-  // Names the current keys in messages.
+  // Says where the current keys are kept, for error messages.
   virtual std::string where() const = 0;
 
   // Returns a spare that no configuration of the chain has used.

@@ -1,5 +1,4 @@
-// The messages about configurations, for every engine. They pass between members, learners, clients and anonymous
-// peers.
+// The messages about configurations, for every engine. Members, learners, clients and anonymous peers send them.
 #pragma once
 
 #include <variant>
@@ -20,7 +19,7 @@ struct EndVote {
   Signature signature;  // on end_statement()
 };
 
-// Anybody may ask what follows the configuration of this name. The answer proves itself.
+// Asks for the reconfigurations that follow the configuration `known`. Anybody may ask, and the answer is signed.
 struct ChainRequest {
   Digest known;
 };
@@ -29,7 +28,7 @@ struct ChainResponse {
   std::uint32_t votes_in = 0;  // the configuration that the sender has begun, or 0; only the channel vouches for this
 };
 
-// Learner to member.
+// A learner asks a member for the decided slots after `after`.
 struct CatchUpRequest {
   SequenceNumber after;
   std::uint32_t window = 0;  // bytes of slots (core/engine/pull.hpp)
@@ -42,13 +41,13 @@ struct CatchUpResponse {
   SequenceNumber executed;
   bool leads = false;
   std::optional<Snapshot> checkpoint = {};       // the sender's last one; with its slot only if that has no certificate
-  SequenceNumber after = {};                     // as asked
+  SequenceNumber after = {};  // repeated from the request
   std::optional<std::vector<Bytes>> slots = {};  // the archive's records from there on; absent in a poll's answer
-  std::uint64_t number = 0;                      // as asked
+  std::uint64_t number = 0;  // repeated from the request
   std::optional<HistoryDigest> history_digest = {};  // of the slot `after` or `executed`, whichever is earlier
 };
 
-// Client to replica.
+// A client asks a replica about the group's configuration and pending changes.
 struct GroupQuery {
   bool with_clients = false;
   bool with_next_keys = false;           // for operators: the replica makes them if it has none

@@ -1,5 +1,5 @@
-// A receipt or a piece of evidence, with the reconfigurations that lead to the configuration in which it was made. A
-// reader who trusts any earlier configuration can then check it offline.
+// A proof file: a receipt or a piece of evidence, with the reconfigurations that lead to the configuration in which it
+// was made. A reader who trusts any earlier configuration can then check it offline.
 #pragma once
 
 #include "replica/reconfig/chain.hpp"
@@ -16,8 +16,7 @@ struct ProofEnvelope {
   ByteView proof;  // within the file
   Digest made_in;  // the name of the configuration that the file's reconfigurations lead to
 };
-// Checks each reconfiguration of the file, and adds to `trusted` those that continue it. The error says why the file is
-// refused.
+// Checks the file's reconfigurations, and adds to `trusted` those that continue it. The error says what is wrong.
 std::expected<ProofEnvelope, std::string> open_proof_envelope(ByteView file, Chain& trusted);
 
 }  // namespace breakwater

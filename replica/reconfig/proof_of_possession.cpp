@@ -6,8 +6,8 @@ namespace breakwater {
 
 namespace {
 
-// It names the member and both keys, so a liar cannot pass on another's proof, or half of it. Statements, certificates
-// and TLS handshakes are longer than a digest, so the signatures mean nothing there.
+// The digest covers the member and both keys, so nobody can reuse another member's proof, or half of it. Statements,
+// certificates and TLS handshakes are longer than a digest, so these signatures cannot be misused as one of those.
 Digest possession_digest(ReplicaId member, const PublicKeys& keys, const Digest& challenge) {
   Writer out;
   encode(out.u32(member.value).fixed(challenge), keys);

@@ -1,5 +1,5 @@
-// How a member shows an operator that it has the secret halves of the keys that it offers. Everybody knows public keys,
-// so a liar can offer those of a correct member.
+// Proof of possession: a member shows an operator that it has the secret keys for the public keys that it offers.
+// Without it, a Byzantine member could offer the public keys of a correct one.
 #pragma once
 
 #include "crypto/keys.hpp"

@@ -12,7 +12,7 @@ namespace breakwater {
 
 inline constexpr std::uint64_t kLongestLogWindow = 1024;  // slots
 
-// With their defaults.
+// The [protocol] section of cluster.toml, with its defaults.
 struct ProtocolSettings {
   std::uint64_t checkpoint_interval = 128;  // K, in slots
   std::uint64_t log_window = 512;           // L, in slots: a multiple of K, at least 2K
@@ -26,7 +26,7 @@ struct ProtocolSettings {
   // These six are optional: each keeps its default unless EngineDescriptor::settings lists it.
   std::uint32_t view_change_timeout_ms = 2000;
   std::uint32_t view_change_timeout_cap_ms = 30000;
-  std::uint32_t primary_term_ms = 20000;  // only time with work counts
+  std::uint32_t primary_term_ms = 20000;  // a primary's tenure; idle time does not count
   std::uint32_t verify_threads = 0;       // workers that verify requests; 0: each replica chooses by its cores
   std::uint32_t election_timeout_ms = 1000;
   std::uint32_t heartbeat_ms = 100;

@@ -1,3 +1,4 @@
+// Fetches a checkpoint's state from donors. It walks down the Merkle tree, and asks only for the parts that differ.
 #include "replica/transfer/state_fetcher.hpp"
 
 #include <fmt/format.h>
@@ -13,7 +14,7 @@ namespace breakwater {
 namespace {
 
 constexpr std::size_t kMaxEarlierBuckets = std::size_t{4} * StateTree::kBuckets;
-constexpr std::size_t kLeavesPerStep = 16384;  // to look for locally; that takes some 30 ms
+constexpr std::size_t kLeavesPerStep = 16384;  // how many leaves one step searches for locally, in about 30 ms
 constexpr std::uint32_t kRoot = 1;
 constexpr std::uint32_t kMiddle = kStateNodesPerWant;  // the level between the root and the buckets
 static_assert(kMiddle * kStateNodesPerWant == StateTree::kBuckets);
@@ -22,7 +23,7 @@ bool checks_each_part() { return !mutant(Mutant::one_donor_trusted); }
 
 constexpr std::uint32_t node_of_bucket(std::uint32_t bucket) { return StateTree::kBuckets + bucket; }
 
-// Digests serve only to skip leaves that are here. The search for leaves reports a damaged store.
+// Whether no leaf of the bucket is here, so that its digests are of no use. find_locally() reports a damaged store.
 bool has_no_leaf_of(std::uint32_t bucket, const FrozenCheckpoint* local, const Store& store) {
   if (local != nullptr && local->nodes[node_of_bucket(bucket)] != Digest{}) return false;
   bool is_staged = false;
@@ -90,7 +91,7 @@ void StateFetcher::stop() {
   disputed_targets_ = 0;
 }
 
-// A late answer is as good as a prompt one, since the root proves it.
+// A late answer is as good as a prompt one, since every part is checked against the root.
 std::optional<RejectReason> StateFetcher::admit(const StateAnswer& answer) const {
   const auto donor = donors_.find(answer.sender());
   const bool is_wanted = target_ && answer.checkpoint == target_->sequence && answer.id >= first_id_ &&
@@ -145,8 +146,8 @@ void StateFetcher::open_bucket(std::uint32_t index, std::vector<Digest> leaves) 
   last_opened_[index] = nodes_[node_of_bucket(index)];
 }
 
-// A new target shares most buckets with the last one. Hashing their leaves again would take so long that the donors
-// drop the new target too.
+// A new target shares most buckets with the last one, so reuse what is known about them. Hashing their leaves again
+// would take so long that the donors would drop the new target too.
 void StateFetcher::reopen_bucket(std::uint32_t index, Bucket earlier) {
   const auto last = last_opened_.find(index);
   if (earlier.statuses.empty() || last == last_opened_.end() || last->second != nodes_[node_of_bucket(index)])
@@ -231,7 +232,7 @@ std::expected<StateFetcher::State, StoreError> StateFetcher::advance(LocalCheckp
       if (bucket.missing > 0) to_search_.insert(index);
     }
   }
-  // Look only when all fetched leaves are in the store.
+  // Search for leaves locally only when all fetched leaves have been written to the store.
   for (std::size_t leaves = 0; staged_.empty() && !to_search_.empty() && leaves < kLeavesPerStep;) {
     const std::uint32_t index = *to_search_.begin();
     Bucket& bucket = buckets_.at(index);
@@ -246,7 +247,7 @@ std::expected<StateFetcher::State, StoreError> StateFetcher::advance(LocalCheckp
   return State::working;
 }
 
-// Polls tell who holds the target, and make donors keep it.
+// Polls find out which donors hold the target, and make them keep it.
 void StateFetcher::send_requests(LocalCheckpoint local, const Store& store) {
   const auto empty_request = [&] {
     return std::make_shared<StateRequest>(self_, next_id_++, target_->sequence, StatePart::nodes,
@@ -272,8 +273,8 @@ std::vector<ReplicaId> StateFetcher::donors_that(Donor answer) const {
   return ids;
 }
 
-// A donor that lacks the target may have moved on, and the others may be silent, or liars that send one leaf a second.
-// So the engine gets to choose again after a while. That time doubles, so that a single correct donor can finish.
+// If one donor lacks the target, the group may have moved on, and the other donors may be silent or send one leaf a
+// second. So give up after a while, and let the engine choose again. The time doubles, so that one donor can finish.
 bool StateFetcher::should_give_up() {
   const bool is_disputed = !donors_that(Donor::lacks).empty();
   if (donors_that(Donor::holds).empty())

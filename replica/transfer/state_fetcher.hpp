@@ -20,7 +20,7 @@ bool checks_whole_state();
 // One thread. Fetched data is kept in Table::staging, so it is not fetched again after a crash or a newer checkpoint.
 class StateFetcher {
  public:
-  // Between two polls of an idle donor. Also how long donors have to say that they hold the target.
+  // The interval between polls of an idle donor. Also how long donors have to report that they hold the target.
   static constexpr std::uint64_t kDonorPollTicks = 100;
 
   // `donors` may include `self`, which is never asked.
@@ -38,8 +38,7 @@ class StateFetcher {
   void tick();
 
   enum class State : std::uint8_t { working, complete, no_donor };
-  // Takes the next step: looks for the wanted parts locally, and requests the rest. `local` is this replica's last
-  // checkpoint, or null.
+  // Looks for the wanted parts locally, and requests the rest. `local` is this replica's last checkpoint, or null.
   std::expected<State, StoreError> advance(const FrozenCheckpoint* local, const Store& store);
   struct Outgoing {
     ReplicaId to;
@@ -57,7 +56,7 @@ class StateFetcher {
   std::expected<std::optional<std::vector<Record>>, StoreError> installation(const FrozenCheckpoint* local,
                                                                              const Store& store) const;
 
-  // One line for the status.
+  // Describes the progress of the fetch in one line, for the status report.
   std::string progress() const;
   std::uint64_t bytes() const { return bytes_; }
 
@@ -93,7 +92,7 @@ class StateFetcher {
   Pull pull_;
   std::uint64_t next_id_ = 1, first_id_ = 1;  // of requests; the first for this target
   std::uint64_t ticks_ = 0;                   // since the last start()
-  std::uint64_t disputed_targets_ = 0;        // given up although a donor held them
+  std::uint64_t disputed_targets_ = 0;  // how many targets were given up although a donor held them
 
   std::optional<Fetch> target_;
   std::vector<Digest> nodes_;  // the target's nodes, as far as known
@@ -103,9 +102,9 @@ class StateFetcher {
   std::uint32_t last_asked_ = 0;             // the bucket with which the last request ended
   std::map<std::uint32_t, Bucket> buckets_;  // those that differ, once their leaves' digests are known
   std::set<std::uint32_t> to_search_;        // buckets whose leaves we must still look for locally
-  // The buckets of earlier targets, by their digests. They have no statuses if we had not looked for their leaves.
+  // The buckets of earlier targets, by their digests. `statuses` is empty if their leaves were not searched for yet.
   std::map<Digest, Bucket> earlier_buckets_;
-  // The latest version of each bucket. Only its statuses are still right: it may have overwritten others in staging.
+  // The digest of each bucket's latest version. Older statuses are stale: it may have overwritten their staged leaves.
   std::map<std::uint32_t, Digest> last_opened_;
   SequenceNumber local_sequence_;
   std::vector<Outgoing> requests_;

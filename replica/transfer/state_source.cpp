@@ -10,7 +10,7 @@ namespace breakwater {
 namespace {
 
 constexpr std::size_t kSearchBytes = 1024;  // searching a bucket costs as much as reading this many bytes
-// A whole bucket cannot be split, so a larger one is answered with digests.
+// A bucket's leaves are sent all at once only up to this size. For a larger bucket, the answer has their digests.
 constexpr std::size_t kMaxWholeBucketBytes = 64 * 1024;
 
 bool is_sound(StatePart part, const StateRequest::Want& want) {
@@ -72,7 +72,7 @@ std::expected<StateSource::Answer, StoreError> StateSource::answer(const StateRe
   std::size_t leaves = 0;
   for (const StateRequest::Want& want : request.wants) {
     if (leaves >= kMaxStateLeaves / 2 && request.part == StatePart::bucket) break;
-    if (spent.given >= spent.window || spent.read >= kMaxWindowBytes) break;  // a part that does not exist is searched
+    if (spent.given >= spent.window || spent.read >= kMaxWindowBytes) break;  // a search costs even if it finds nothing
     StateAnswer::Given given{want.index, {}, {}};
     const auto shown = give(held->checkpoint, request.part, want, given, spent);
     if (!shown) return std::unexpected(shown.error());

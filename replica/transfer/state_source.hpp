@@ -1,4 +1,4 @@
-// Serves a replica's last checkpoints, frozen on its disk, to peers that fetch state.
+// The donor's side of state transfer: serves this replica's last checkpoints, from snapshots of its disk, to peers.
 #pragma once
 
 #include <deque>
@@ -13,7 +13,6 @@
 
 namespace breakwater {
 
-// A snapshot of one checkpoint.
 struct FrozenCheckpoint {
   SequenceNumber sequence;
   StateNodes nodes;
@@ -25,13 +24,12 @@ struct FrozenCheckpoint {
 // One thread. Bounded: kRecent checkpoints, and one for each peer.
 class StateSource {
  public:
-  // Older checkpoints keep LMDB from reusing pages. So this many are kept only for kPinTicks after a request for state,
-  // and otherwise one. A peer's first request may miss its checkpoint; its retry finds a newer one.
+  // Each kept checkpoint stops LMDB from reusing pages. So a replica keeps one, and this many only for kPinTicks after
+  // a request for state. A peer's first request may therefore miss its checkpoint; its retry finds a newer one.
   static constexpr std::size_t kRecent = 3;
-  // An older checkpoint stays while a peer fetches it. Each peer pins the one that it last asked for, and other peers
-  // cannot evict it.
+  // An older checkpoint stays while a peer fetches it: each peer pins the one that it last asked for.
   static constexpr std::uint64_t kPinTicks = 500;      // since the peer last asked
-  static constexpr std::uint64_t kMaxPinTicks = 6000;  // in total, because a frozen disk grows
+  static constexpr std::uint64_t kMaxPinTicks = 6000;  // in total, because the store grows while a snapshot is held
 
   explicit StateSource(ReplicaId self) : self_(self) {}
 

@@ -14,7 +14,7 @@ class StateTransfer {
   StateTransfer(ReplicaId self, const std::vector<ReplicaId>& donors, Store& store, MessageSender& message_sender)
       : store_(store), sender_(message_sender), source_(self), fetcher_(self, donors) {}
 
-  // Cheap checks for the gate.
+  // Cheap checks before authentication. Returns the reason to drop the message, or nothing.
   std::optional<RejectReason> admit(const Message& message) const;
   // Returns the reason if the answer was useless, otherwise nothing.
   std::optional<RejectReason> step(const StateAnswer& answer) { return fetcher_.take(answer); }
@@ -22,11 +22,11 @@ class StateTransfer {
   std::expected<std::size_t, StoreError> answer(const StateRequest& request, bool with_parts);
   void tick();
 
-  // Holds the checkpoint that the last commit saved. `nodes` are the nodes of its tree.
+  // Keeps a snapshot of the checkpoint that the last commit saved, to serve it. `nodes` are the nodes of its tree.
   std::expected<void, StoreError> hold(SequenceNumber sequence, const StateNodes& nodes);
 
   void fetch(const Fetch& target);
-  // Ends a fetch that is under way.
+  // Replaces the donors, and ends any fetch that is under way.
   void change_donors(const std::vector<ReplicaId>& donors) {
     is_over_ = true;
     fetcher_.change_donors(donors);
@@ -43,7 +43,7 @@ class StateTransfer {
     if (!fetcher_.target() || fetcher_.target()->root != root) return std::nullopt;
     return fetcher_.installation(source_.latest(), store_);
   }
-  // The installed state replaces every checkpoint that was held. Fetching is over.
+  // Call when the fetched state is installed. Ends the fetch, and drops the checkpoints that were being served.
   void installed();
 
   // Returns one line during a fetch, otherwise an empty string.

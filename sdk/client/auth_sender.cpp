@@ -8,7 +8,7 @@ namespace breakwater {
 
 namespace {
 constexpr std::chrono::seconds kRepliersLifetime{5};       // of a choice of repliers
-constexpr std::chrono::seconds kCrowdedAfterLargeSlot{1};  // so long, authenticators may be relayed
+constexpr std::chrono::seconds kCrowdedAfterLargeSlot{1};  // how long relaying lasts after a large slot
 constexpr std::chrono::seconds kRelaySuspension{1};
 }  // namespace
 
@@ -18,7 +18,7 @@ AuthSender::AuthSender(ClientTransport& transport, const Quorums& quorums, bool 
   for (const ReplicaId id : quorums.ids()) keys_[id] = *MacKey::from(random_bytes(MacKey::kSize));
 }
 
-// Authenticators must not pile up for a replica that is down.
+// Skips a replica whose link is closed, so that authenticators do not pile up while it is down.
 void AuthSender::send_directly(const Request& request, ReplicaId primary) {
   DirectAuth auth{request_auth_of(request)};
   const ReplicaSet closed = transport_.closed_links();
@@ -29,7 +29,7 @@ void AuthSender::send_directly(const Request& request, ReplicaId primary) {
   }
 }
 
-// Several processes use the shared session, and each would replace the keys of the others.
+// Never relays in the shared session: several processes use it, and each would replace the MAC keys of the others.
 bool AuthSender::relay(const Request& request, ReplicaId primary, Clock::time_point now) {
   const bool have_keys = !keys_.empty() && session_ != kSharedSession && session_of(request.number) == session_;
   if (!have_keys || now >= std::min(chosen_until_, crowded_until_) || transport_.closed_links()[primary.value])

@@ -11,8 +11,8 @@
 
 namespace breakwater {
 
-// A direct authenticator goes to each backup, and all replicas reply. While slots are large, the authenticators are
-// relayed by the primary instead, and only it and f backups reply. One for each configuration. One thread.
+// Normally the client sends an authenticator to each backup, and all replicas reply. While slots are large, the primary
+// relays the authenticators, and only it and f backups reply. One object for each configuration. One thread.
 class AuthSender {
  public:
   using Clock = std::chrono::steady_clock;
@@ -25,11 +25,11 @@ class AuthSender {
   void send_directly(const Request& request, ReplicaId primary);
   bool relay(const Request& request, ReplicaId primary, Clock::time_point now);
 
-  // These replicas were the first to agree on a request that all were asked to answer. They reply for the next seconds.
+  // Takes the replicas that agreed first on a request that all were asked to answer. Only they reply for a few seconds.
   void choose_repliers(RequestNumber number, std::vector<ReplicaId> replicas, Clock::time_point now);
   // A request has executed in a slot of so many requests.
   void note_slot(std::size_t requests, Clock::time_point now);
-  // All replicas are asked for the next second.
+  // Stops relaying for a second, so that all replicas are asked to reply.
   void suspend(Clock::time_point now);
 
  private:

@@ -1,3 +1,4 @@
+// Implements Client (breakwater/client.hpp). Calls wait in a queue, and one thread sends them in bundles.
 #include "breakwater/client.hpp"
 
 #include <algorithm>
@@ -44,8 +45,7 @@ Bytes header_of(const Call& call, std::size_t commands) {
   return encode(header);
 }
 
-// Random idempotency keys of 90 bits. They are short enough for a string without an allocation, and one system call
-// gives many. Any thread.
+// Makes random idempotency keys of 90 bits, short enough for a string without an allocation. Any thread.
 class RandomKeys {
  public:
   std::string next() {
@@ -63,7 +63,7 @@ class RandomKeys {
   Bytes unused_;
 };
 
-// `answer` has the results of a header and its commands. Returns nothing if the call must be sent again.
+// Turns the results of a call's header and commands into the caller's answer. Returns nothing if it must be resent.
 std::optional<Client::Answer> without_header(Client::Answer answer) {
   using enum Client::Status;
   std::optional<CallResult> header = decode_call_result(answer.results.front());
@@ -114,7 +114,7 @@ class Client::Inner {
     return {random_keys_.next(), std::chrono::system_clock::now() + std::min(timeout, longest_deadline_.load())};
   }
 
-  // A receipt proves the result of one request, so it is for one page.
+  // Fetches all pages of a Show. A client that wants receipts gets one page, because a receipt covers one request.
   Answer with_all_pages(const booking::Command& command, const std::function<Answer(Bytes)>& execute) const {
     const auto* const show = std::get_if<booking::Show>(&command);
     if (show == nullptr || !books_ || options_.wants_receipts) return execute(booking::encode(command));
@@ -148,21 +148,21 @@ class Client::Inner {
       return attempt.complete({Status::not_sent, error});
     }
 
-    // Under overload most calls are refused, so only those that are taken get a header.
-    // A read may be repeated freely, and without a header an engine may answer it without a slot.
+    // The header is added only now, because under overload most calls are refused before. A read needs none: it may be
+    // repeated freely, and without a header an engine may answer it without a slot.
     attempt.has_header = !books_ || !std::ranges::all_of(attempt.commands, is_booking_read);
     if (attempt.has_header)
       attempt.commands.insert(attempt.commands.begin(), header_of(attempt.call, attempt.commands.size()));
     const Clock::time_point was_due = bundle_due();
     waiting_.push_back(std::move(attempt));
     if (waiting_.size() > 1 && bundle_due() == was_due) return;  // the thread takes this call with the others
-    // The thread waits for work if nothing is in flight, and otherwise for its sockets.
+    // Wake the client's thread, which waits on `wake_` if nothing is in flight, and otherwise on its sockets.
     if (io_ && !is_idle_) interrupt_wait(*io_);
     lock.unlock();
     wake_.notify_one();
   }
 
-  // An idle client has no request under way.
+  // An idle client ignores the report, because it has no request in flight.
   void report_execution(OwnExecution execution) {
     const std::lock_guard lock(mutex_);
     if (is_idle_ || execution.client != id_ || io_ == nullptr) return;
@@ -193,14 +193,14 @@ class Client::Inner {
   static constexpr std::chrono::seconds kReconnect{3};
   static constexpr std::size_t kBundleBytes = std::size_t{32} * 1024;
 
-  // After its deadline, an attempt only asks for the call's outcome. It has the whole timeout for that.
+  // An attempt whose deadline has passed only asks for the call's outcome, and gets the whole timeout for that.
   Clock::duration time_limit_of(const Call& call) const {
     const auto now = std::chrono::system_clock::now();
     if (!call.deadline || *call.deadline <= now) return options_.timeout;
     return std::min<Clock::duration>(*call.deadline - now, options_.timeout);
   }
 
-  // The other half of the window is left for a difference between the clocks.
+  // Deadlines are at most half the idempotency window ahead. The other half allows for a difference between clocks.
   void note_window(const Configuration& latest) {
     longest_deadline_ = std::chrono::milliseconds(latest.protocol.service.get(kIdempotencyWindow) * 1000 / 2);
   }
@@ -270,20 +270,20 @@ class Client::Inner {
     had_quorum_at_ = Clock::now();
   }
 
-  // With a key that was replaced, the requests under way would never get an answer.
+  // Reconnects if the client's key was replaced, because requests under the old key would never get an answer.
   void check_for_new_key() {
     had_quorum_at_ = Clock::now();
     if (in_flight_.empty() || keys_of_client(current_cluster(), options_.client) != keys_)
       disconnect(ErrorCode::no_quorum);
   }
 
-  // Without a quorum, requests stay here. Their callers then know for sure that nothing has happened.
+  // Without a quorum, requests are not sent at all. Their callers then know for sure that nothing has happened.
   bool has_quorum() { return reaches_quorum() || Clock::now() < probe_answered_at_ + 2 * kProbeInterval; }
   bool reaches_quorum() {
     return client_->transport().open_links() >= client_->chain().latest().configuration.quorums().quorum;
   }
 
-  // One Raft replica is enough if it relays to a quorum. The answer to a request without effect shows that it does.
+  // Under Raft, one replica is enough if it relays to a quorum. A request without effect tests whether it does.
   void probe_through_relay() {
     const Clock::time_point now = Clock::now();
     if (now < next_probe_ || (!has_quorum() && now < had_quorum_at_ + kOpenLinks)) return;
@@ -291,7 +291,7 @@ class Client::Inner {
     if (const std::lock_guard lock(mutex_); waiting_.empty()) return;
     next_probe_ = now + kProbeInterval;
     std::vector<Bytes> probe{booking::encode(booking::ShowEpoch{})};
-    // Another service must not run that command, so it gets a deadline that has passed.
+    // The probe is a booking command. Any other service must not run it, so it gets a deadline that has passed.
     if (!books_) probe.insert(probe.begin(), encode(CallHeader{1, AgreedTime(1), ""}));
     client_->submit(std::move(probe), kReconnect, [this](const RequestOutcome& outcome) {
       if (outcome.status == ReplyStatus::executed) probe_answered_at_ = Clock::now();
@@ -314,7 +314,7 @@ class Client::Inner {
     return std::chrono::round<std::chrono::milliseconds>(bundle_due() - Clock::now());
   }
 
-  // Input and send() end the sleep. A client without calls sleeps in await_work() instead.
+  // How long the client's thread may sleep, unless input or send() wakes it. An idle one sleeps in await_work().
   std::chrono::milliseconds sleep_time() {
     if (!has_quorum()) return std::chrono::milliseconds(1);
     const std::lock_guard lock(mutex_);
@@ -370,7 +370,7 @@ class Client::Inner {
     if (waiting_.empty() && in_flight_.size() == 1) shedder_ = {};  // the client becomes idle
   }
 
-  // Takes the results out of `outcome`.
+  // Gives each call of the bundle its answer. It moves the results out of `outcome`.
   void answer(const Bundle& bundle, RequestOutcome& outcome) {
     std::size_t commands = 0;
     for (const Attempt& attempt : bundle) commands += attempt.commands.size();

@@ -1,3 +1,4 @@
+// The client's side of the protocol: sends requests, resends them, and accepts a result when enough replicas agree.
 #include "sdk/client/client_proxy.hpp"
 
 #include <algorithm>
@@ -13,7 +14,6 @@ namespace {
 constexpr auto kLeaderSearchPause = std::chrono::milliseconds(100);  // between two searches for the leader
 constexpr auto kShortestWaitForRepliers = std::chrono::milliseconds(50);
 
-// True if two replies to one request say the same.
 bool agree(const Reply& a, const Reply& b) {
   return a.status == b.status && a.request == b.request && a.sequence == b.sequence && a.results == b.results;
 }
@@ -71,7 +71,7 @@ const ClientProxy::ReceiptsWanted* ClientProxy::receipt_for(const Reply& agreed)
   return wanted.signers > 0 ? &wanted : nullptr;
 }
 
-// Replies of two configurations must never be counted together: each may have its own liars.
+// Replies from two configurations must never be counted together, because each may have f Byzantine members.
 void ClientProxy::follow(std::unique_ptr<RoutingPolicy> routing_policy, Clock::time_point now) {
   routing_policy_ = std::move(routing_policy);
   quorums_ = routing_policy_->quorums();
@@ -136,7 +136,7 @@ void ClientProxy::submit(RequestNumber number, const std::vector<Bytes>& command
   pending_.emplace(number, std::move(pending));
 }
 
-// Numbers that are further back have left the session's window, or belong to another session.
+// Lists the answered requests as distances below `next`. A larger distance is outside the window, or another session.
 Bytes ClientProxy::take_acknowledgements(RequestNumber next) {
   Bytes distances;
   for (const RequestNumber number : std::exchange(to_acknowledge_, {})) {
@@ -181,7 +181,7 @@ void ClientProxy::note_view(ReplicaId from, ViewNumber view, Clock::time_point n
   ViewNumber& claimed = claimed_views_[from];
   if (view == claimed) return;
   claimed = view;
-  if (current_view() <= highest_view_) return;  // a liar that goes back and forth must not restart the timer
+  if (current_view() <= highest_view_) return;  // a replica that flips views must not restart the timer
   highest_view_ = current_view();
   timer_.forget_leader(now);
 }
@@ -194,7 +194,7 @@ void ClientProxy::handle_chain_frame(ReplicaId from, ByteView frame) {
 }
 
 void ClientProxy::on_reply(ReplicaId from, Reply reply, Clock::time_point now) {
-  // The connection says who answers; a replica speaks for itself only.
+  // The connection authenticates the sender, so ignore a reply that names another replica.
   if (reply.replica != from || reply.client != identity_.id) return;
   note_view(from, reply.view, now);
   if (routing_policy_->heard(from, reply)) redirect();
@@ -220,7 +220,7 @@ void ClientProxy::on_reply(ReplicaId from, Reply reply, Clock::time_point now) {
   }
 }
 
-// One of the replicas that agree is correct, so liars cannot make the slot seem larger.
+// Takes the smallest slot size among the agreeing replies. One of them is correct, so no replica can inflate it.
 void ClientProxy::note_repliers(const Pending& pending, Clock::time_point now) {
   std::uint32_t requests = UINT32_MAX;
   for (const ReplicaId id : pending.outcome->replicas)
@@ -230,7 +230,7 @@ void ClientProxy::note_repliers(const Pending& pending, Clock::time_point now) {
     auth_sender_->choose_repliers(pending.request.number, pending.outcome->replicas, now);
 }
 
-// A replica that has executed a request answers its repetition from the session table.
+// Resends a request to all replicas if its chosen repliers are late. Each answers from its session table.
 void ClientProxy::ask_all_if_overdue(Clock::time_point now) {
   next_replies_due_ = Clock::time_point::max();
   for (auto& [number, pending] : pending_) {
@@ -260,7 +260,7 @@ void ClientProxy::finish(const Pending& pending, RequestOutcome outcome, const R
   const RequestNumber number = outcome.number;
   if (SessionTable::are_long(results)) {
     to_acknowledge_.insert(number);
-    // Long results push others out of the session table, from which a backup that was not asked would reply later.
+    // Long results evict others from the session table, from which a backup that was not asked would have to reply.
     if (auth_sender_) auth_sender_->suspend(now);
   }
   if (number == first_outstanding()) timer_.stop(now, pending.was_broadcast);
@@ -352,8 +352,8 @@ void ClientProxy::send_to_leader(Pending& pending) {
   transport_.send(*choice, pending.frame);
 }
 
-// A request that went to one replica alone may be lost with its connection, so it does not wait for the timer. A
-// replica that does not lead gets no such request, and causes no retransmission by closing its link again and again.
+// A request that went to only one replica may be lost when that link closes, so resend it without waiting for the
+// timer. A backup never gets such a request, so it cannot cause retransmissions by closing its link again and again.
 void ClientProxy::watch_links(Clock::time_point now) {
   const ReplicaSet before = std::exchange(closed_links_, transport_.closed_links());
   const ReplicaSet newly_closed = closed_links_ & ~before;

@@ -1,4 +1,4 @@
-// The protocol of a client: sends requests and reports outcomes. It trusts only what a weak quorum of replicas says.
+// The client's side of the protocol: sends requests, and accepts an outcome only if a weak quorum of replicas agrees.
 #pragma once
 
 #include <chrono>
@@ -19,8 +19,7 @@
 
 namespace breakwater {
 
-// The outcome of a request. `status` is empty if no weak quorum agreed in time. The outcome is then unknown: neither
-// success nor failure.
+// The outcome of a request. `status` is empty if no weak quorum agreed in time: the request may or may not have run.
 struct RequestOutcome {
   RequestNumber number;
   std::optional<ReplyStatus> status;
@@ -36,7 +35,7 @@ struct RequestOutcome {
 struct ClientIdentity {
   ClientId id;
   Digest cluster;
-  std::uint64_t nonce = 0;  // random per ClientProxy, to tell its requests from another ClientProxy's (encode_commands)
+  std::uint64_t nonce = 0;  // random; tells this proxy's requests from another's with the same number
   ClientKey key = {};
 };
 
@@ -53,8 +52,8 @@ class ClientProxy {
   ClientProxy(ClientIdentity identity, std::unique_ptr<RoutingPolicy> routing_policy, ClientTransport& transport,
               Signer& signer);
 
-  // From now on, an executed request is done only when f+1 agreeing replies carry a valid proof part. The client keeps
-  // asking for them until `timeout` after the outcome is known, or until the request's timeout. `roster` and `checker`
+  // From now on, an executed request is done only when f+1 agreeing replies are validly signed. The client keeps asking
+  // for signatures until `timeout` after the outcome is known, or until the request's timeout. `roster` and `checker`
   // must outlive the client. They apply to the slots after `base`, up to the `base` of a later call. Slots of an engine
   // that does not sign have no receipts.
   struct Signers {
@@ -68,19 +67,19 @@ class ClientProxy {
   // check its signature. `protocol_version` is that of the configuration.
   void enable_request_auths(std::uint32_t protocol_version);
 
-  // Called from receive() with what a replica says about later configurations. Nothing of it is checked yet.
+  // receive() calls these with what a replica says about later configurations. The content is not checked yet.
   std::function<void(const ChainResponse&)> on_reconfigurations;
   std::function<void(ReplicaId, const GroupReport&)> on_report;
   void handle_chain_frame(ReplicaId from, ByteView frame);  // for callers that poll the transport themselves
-  // Continues in another configuration, to which the transport must already lead. Sends all waiting requests again.
+  // Continues in another configuration, and resends all waiting requests. The transport must be switched already.
   void follow(std::unique_ptr<RoutingPolicy> routing_policy, Clock::time_point now);
 
   // Makes this client known to all replicas, so that each can answer it, and asks them for their view and for spent().
   // Without it the first request waits for its retransmission.
   void announce();
-  // Names the session of the next numbers. It takes effect with the next question to the replicas.
+  // Sets the session of the next request numbers. It takes effect with the next status query to the replicas.
   void use_session(SessionId session) { session_ = session; }
-  // Asks again, and keeps the answers received so far.
+  // Repeats the query of announce(), but keeps the answers received so far.
   void announce_again();
   // How many replicas have answered since the last announce().
   std::size_t announce_replies() const { return last_requests_.size(); }
@@ -102,7 +101,7 @@ class ClientProxy {
   void drive(Clock::time_point now);
 
   std::size_t outstanding() const { return pending_.size(); }
-  // The lowest number among them, or 0.
+  // The lowest number of an outstanding request, or 0.
   RequestNumber first_outstanding() const { return pending_.empty() ? RequestNumber() : pending_.begin()->first; }
   ClientTransport& transport() { return transport_; }
 
@@ -114,7 +113,7 @@ class ClientProxy {
     Clock::time_point started, deadline;
     bool was_broadcast = false;
     bool asks_few = false;                                     // only f+1 replicas were asked to reply
-    Clock::time_point replies_due = Clock::time_point::max();  // for the rest of those, once one has replied
+    Clock::time_point replies_due = Clock::time_point::max();  // when to ask all, if the others stay silent
     std::map<ReplicaId, Reply> replies;
     std::optional<RequestOutcome> outcome;  // once set, the request only waits for a receipt
     Reply agreed;                           // what f+1 said, once `outcome` is known
@@ -168,7 +167,7 @@ class ClientProxy {
   Clock::time_point next_deadline_;   // no request must be given up before this
   ReplicaSet closed_links_;           // at the last drive()
   ReplicaSet sole_receivers_;         // each got a request that no other replica got, since its link last closed
-  Clock::time_point link_closed_at_;  // the last time that any link did
+  Clock::time_point link_closed_at_;  // when any link last closed
 };
 
 }  // namespace breakwater

@@ -20,7 +20,7 @@ std::unique_ptr<RoutingPolicy> routing_policy_of(const Configuration& configurat
 }
 
 std::shared_ptr<NumberSource> numbers_from(const std::filesystem::path& client_dir, std::uint64_t at_a_time) {
-  // A directory that is mounted as a secret cannot hold a counter. Nor can a full disk, which `doctor` must report.
+  // A read-only directory, such as a mounted secret, cannot hold the counter. Nor can a full disk.
   constexpr std::uintmax_t kMinFreeBytes = std::uintmax_t{4} << 20;
   std::error_code is_unknown;
   const bool is_full = std::filesystem::space(client_dir, is_unknown).available < kMinFreeBytes;
@@ -78,14 +78,14 @@ void ClusterClient::drive(ClientProxy::Clock::time_point now, bool may_discover)
 void ClusterClient::discover(ClientProxy::Clock::time_point now) {
   constexpr std::chrono::seconds kDiscoveryInterval{5};
   const Quorums quorums = chain_.latest().configuration.quorums();
-  // A correct member announces a reconfiguration. While one is connected, links to new members get time to open.
+  // A correct member announces each reconfiguration. While one is connected, give links to new members time to open.
   const bool hears_correct = quorums.weak > 1 && transport_->open_links() >= quorums.weak;
   const std::chrono::milliseconds timeout(hears_correct ? 800 : 0);
   if (transport_->open_links() >= quorums.quorum) {
     discovery_.reset();
     next_discovery_ = now + Discovery::kAfter;
   } else if (now >= next_discovery_ + timeout) {
-    // Only the file can reveal a restore, or a group that has left all its hosts.
+    // Read cluster.toml again: only it can reveal a restore, or a group that has moved away from all known hosts.
     if (const auto file = load_cluster_config(cluster_file_)) learn(file->chain());
     discovery_.emplace(chain_, Discovery::Asks::anybody, limits_, io_);
     next_discovery_ = now + kDiscoveryInterval;

@@ -1,4 +1,4 @@
-// A client that is made from a cluster directory, and the loop that drives such clients.
+// ClusterClient: a client with the keys and addresses from a cluster directory, and the loop that drives such clients.
 #pragma once
 
 #include <deque>
@@ -12,7 +12,7 @@
 namespace breakwater {
 
 // A client of the group with its keys and connections. It follows the group from configuration to configuration, and
-// adds those to cluster.toml when it ends. It cannot be moved, because its members refer to each other.
+// saves new ones in cluster.toml when it is destroyed. It cannot be moved, because its members refer to each other.
 class ClusterClient {
  public:
   // `numbers`: how many request numbers it takes from the client's directory at a time; kOne for commands that send one
@@ -43,7 +43,6 @@ class ClusterClient {
   const Chain& chain() const { return chain_; }
   // Adopts reconfigurations that the caller has checked.
   void learn(const Chain& checked);
-  // See ClientProxy::want_receipts().
   void want_receipts(ClientProxy::Clock::duration timeout);
 
  private:
@@ -75,8 +74,7 @@ class ClusterClient {
   std::unique_ptr<ClientSession> session_;
 };
 
-// Sends what was submitted, and waits at most `timeout` for input of any of the clients. Then it receives and drives
-// all.
+// Sends what was submitted, waits at most `timeout` for input to any client, and then handles the input of all.
 void poll_clients(const std::vector<ClusterClient*>& clients,
                   std::chrono::milliseconds timeout = std::chrono::milliseconds(5));
 

@@ -1,4 +1,4 @@
-// How much a client may have in flight (docs/protocol.md, "Overload").
+// Congestion control: limits how many commands a client has in flight (docs/protocol.md, "Overload").
 #pragma once
 
 #include <algorithm>
@@ -23,7 +23,7 @@ class CongestionWindow {
     std::size_t in_flight;  // just after it left
   };
 
-  // `bundles`: the client joins calls. `timeout` is that of its calls.
+  // `bundles`: whether the client joins several calls into one request. `timeout` is the timeout of its calls.
   CongestionWindow(bool bundles, Clock::duration timeout)
       : min_request_size_(bundles ? kMaxCommandsPerRequest / 8 : kMaxCommandsPerRequest),
         min_limit_(bundles ? 2 * min_request_size_ : min_request_size_),
@@ -63,15 +63,15 @@ class CongestionWindow {
   static constexpr double kSlowStartHeadroom = 0.875;  // the delay is below an eighth of the target
   static constexpr std::size_t kFirstLimit = std::size_t{4} * kMaxCommandsPerRequest;
 
-  // If even the smallest window stays late, the group has become slower or more distant. But the requests of other
-  // clients look the same. Without the bound, clients would raise each other's base latency without end.
+  // If latency stays high even with the smallest window, the group is slower or further away, so raise the base. Load
+  // from other clients looks the same, so the base is bounded: otherwise clients would raise each other's for ever.
   void update_base_latency(Clock::duration latency) {
     constexpr int kLateRounds = 8;
     if (late_rounds_ >= kLateRounds) base_latency_ = std::max(base_latency_, std::min(2 * kTarget, max_target_));
     base_latency_ = std::min(base_latency_, latency);
   }
 
-  // A window that is not used proves nothing, so it stays within twice the use (RFC 7661).
+  // A window that is not filled shows nothing about capacity, so it stays within twice what was used (RFC 7661).
   void grow(const Sent& request, double headroom) {
     const std::size_t used = std::max(in_flight_, request.in_flight);
     const std::size_t ceiling = std::min(std::max({2 * used, limit_, kFirstLimit}), max_limit_);

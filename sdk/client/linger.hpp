@@ -1,4 +1,4 @@
-// When a client sends the calls that wait (docs/protocol.md, "Lingering").
+// Decides how long a client waits for more calls before it sends them as one request (docs/protocol.md, "Lingering").
 #pragma once
 
 #include <algorithm>
@@ -11,7 +11,7 @@ namespace breakwater {
 class Linger {
  public:
   using Clock = std::chrono::steady_clock;
-  static constexpr std::chrono::milliseconds kShortest{1}, kLongest{10};  // the range of that limit
+  static constexpr std::chrono::milliseconds kShortest{1}, kLongest{10};  // the bounds on that wait
 
   void sent(std::size_t calls) {
     in_flight_ += calls;

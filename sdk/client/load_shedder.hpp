@@ -1,4 +1,4 @@
-// When a client refuses new calls (docs/protocol.md, "Overload").
+// Load shedding: decides when an overloaded client refuses new calls (docs/protocol.md, "Overload").
 #pragma once
 
 #include <algorithm>
@@ -8,9 +8,9 @@
 
 namespace breakwater {
 
-// As in PIE (RFC 8033), a newcomer's wait is estimated from the queue's length and the rate of answers. The client is
-// overloaded if its queue has stood for several intervals, in which calls came faster than answers. So a single burst
-// is no overload, and neither are callers that each wait for their answer. Not thread-safe.
+// As in PIE (RFC 8033), a new call's wait is estimated from the queue's length and the rate of answers. The client is
+// overloaded if it had a standing queue for several intervals, in which calls came faster than answers. So a single
+// burst is no overload, and neither are callers that each wait for their answer. Not thread-safe.
 class LoadShedder {
  public:
   using Clock = std::chrono::steady_clock;
@@ -23,8 +23,8 @@ class LoadShedder {
     stands,      // calls wait, and the window has stopped growing fast: a standing queue
   };
 
-  // How long an admitted call may wait for the window. If it left just before its `time_limit`, it would take the
-  // group's time, and still end as unknown. Under overload, this also ends the backlog from before the first refusal.
+  // How long an admitted call may wait to be sent. If it left just before its `time_limit`, it would cost the group
+  // work, and still end as unknown. Under overload, this also clears the backlog from before the first refusal.
   Clock::duration longest_wait(Clock::duration time_limit) const {
     return time_per_call_ ? std::min<Clock::duration>(time_limit / 2, 2 * kTargetWait) : time_limit * 3 / 4;
   }
@@ -59,7 +59,7 @@ class LoadShedder {
 
   // An interval lasts at least a round trip, and ends with an answer. So a pause of the group falls into one interval.
   struct Interval {
-    std::size_t offered = 0, answered = 0;  // calls; the refused ones were offered too
+    std::size_t offered = 0, answered = 0;  // numbers of calls; `offered` includes the refused ones
     Clock::duration length{};
   };
 
@@ -80,7 +80,7 @@ class LoadShedder {
     return sum.length / static_cast<Clock::rep>(sum.answered);
   }
 
-  std::deque<Interval> intervals_;  // the latest in which the queue stood, since it last flowed
+  std::deque<Interval> intervals_;  // the latest intervals with a standing queue, since it was last empty
   Interval current_;
   Clock::time_point begun_;                       // of `current_`
   bool has_waited_ = false, has_stood_ = false;   // in `current_`

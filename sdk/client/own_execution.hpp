@@ -1,4 +1,5 @@
-// Lets a program that executes the log itself tell its Client the outcomes (docs/adr/0027-learners-count-commits.md).
+// Lets a program with an embedded learner pass outcomes straight to its Client
+// (docs/adr/0027-learners-count-commits.md).
 #pragma once
 
 #include "core/ids.hpp"
@@ -17,8 +18,8 @@ struct OwnExecution {
   Results results;
 };
 
-// If `client` waits for that request and needs no receipt, it takes this outcome in place of replies. It does not
-// block; any thread.
+// If `client` waits for that request and needs no receipt, it takes this outcome as the answer. Never blocks; any
+// thread.
 void report_execution(Client& client, OwnExecution execution);
 
 }  // namespace breakwater

@@ -8,8 +8,8 @@
 
 namespace breakwater {
 
-// It draws its session at random and needs no file, so it does not depend on any other process of its client, on this
-// host or another. It draws a new session when it meets another process in its own.
+// It picks its session at random and needs no file, so it does not depend on any other process of its client, on this
+// host or another. It picks a new session if another process turns out to use the same one.
 class PrivateNumbers final : public NumberSource {
  public:
   explicit PrivateNumbers(std::function<std::uint64_t()> random);

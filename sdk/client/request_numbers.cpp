@@ -1,3 +1,4 @@
+// Takes a client's request numbers from a counter file, which several processes share through byte-range locks.
 #include "sdk/client/request_numbers.hpp"
 
 #include <fcntl.h>
@@ -138,7 +139,7 @@ bool RequestNumbers::lock_counter() const {
   return true;
 }
 
-// For each number n in use, the counter stays below n + kSessionWindow.
+// Takes a number while holding the lock. For each number n in use, the counter must stay below n + kSessionWindow.
 std::expected<std::optional<RequestNumber>, std::string> RequestNumbers::take_locked(std::uint64_t spent) {
   const std::filesystem::path file = directory_ / "counter";
   const std::expected<std::uint64_t, std::string> counter = read_counter(file);

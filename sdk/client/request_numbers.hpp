@@ -1,4 +1,4 @@
-// Request numbers of a client, taken durably from its directory, which several processes may share.
+// Takes a client's request numbers from a durable counter in its directory, which several processes may share.
 #pragma once
 
 #include <chrono>

@@ -8,7 +8,7 @@ void RetransmissionTimer::start(Clock::time_point now) {
   if (!started_) started_ = last_sent_ = now;
 }
 
-// If only a retransmission got the answer, the wait is no sample: it consists of this timer's length (Karn's rule).
+// Karn's rule: a request that was answered only after a retransmission gives no sample; its wait measures this timer.
 void RetransmissionTimer::stop(Clock::time_point now, bool was_broadcast) {
   const bool needed_retransmission = expiries_ > 0 && retransmitted_in_a_row_ > 0;
   if (started_ && !needed_retransmission) add_sample(std::min<Clock::duration>(now - *started_, kMaxFirstTimeout));
@@ -51,7 +51,7 @@ void RetransmissionTimer::retry_early(Clock::time_point now) {
   early_retries_left_ = kEarlyRetries;
 }
 
-// Under a steady load the deviation tends to zero, so the mean counts twice.
+// Under a steady load the deviation tends to zero, so the timeout is at least twice the mean.
 RetransmissionTimer::Clock::duration RetransmissionTimer::length() const {
   if (is_early()) return kMinTimeout / (1 << early_retries_left_);
   const auto first =

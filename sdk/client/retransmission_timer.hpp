@@ -9,9 +9,9 @@ namespace breakwater {
 // One timer for a client's oldest request. Its length follows the times between answers, as in TCP (RFC 6298). So a
 // group that is busy or distant gets each request once.
 //
-// A broadcast costs every backup a signature check. It is worth that only if the primary does not get or ignores what
-// the client sends to it. So new requests go to all replicas while the oldest is late, and for a growing time after
-// several requests in a row were answered only when they were sent again. One thread.
+// A broadcast costs every backup a signature check. That pays only if the primary misses or ignores the client's
+// requests. So new requests go to all replicas while the oldest is late, and for a growing time after several requests
+// in a row were answered only when they were sent again. One thread.
 class RetransmissionTimer {
  public:
   using Clock = std::chrono::steady_clock;
@@ -30,9 +30,9 @@ class RetransmissionTimer {
   // The caller has sent its requests again, because the timer expired. The timeout doubles, up to twice
   // kMaxFirstTimeout. `was_broadcast` tells whether the oldest had gone to all replicas before.
   void back_off(Clock::time_point now, bool was_broadcast);
-  // All requests were given up. The next one inherits at most one doubling.
+  // Call when all requests were given up. The next request inherits at most one doubling of the timeout.
   void limit_back_off();
-  // Another replica leads now. The wait for its predecessor says nothing about it.
+  // Call when another replica leads. The time spent waiting for the old leader says nothing about the new one.
   void forget_leader(Clock::time_point now);
   // The next expiries come after an eighth, a quarter and a half of kMinTimeout. They do not make a request late.
   void retry_early(Clock::time_point now);
@@ -53,7 +53,7 @@ class RetransmissionTimer {
   int early_retries_left_ = 0;                // while there are any, `expiries_` is 0
   Clock::duration mean_{}, deviation_{};      // SRTT and RTTVAR; zero before the first sample
   int retransmitted_in_a_row_ = 0;            // requests that were late, and answered after one broadcast
-  // New requests go to all replicas until both have run out. Time alone would also run out while the client is idle.
+  // New requests go to all replicas until both this time and this count run out. Time alone would pass while idle.
   Clock::time_point broadcasts_until_;
   int broadcasts_left_ = 0;
 };

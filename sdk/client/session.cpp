@@ -6,7 +6,7 @@ namespace breakwater {
 
 namespace {
 constexpr auto kQuestionPause = std::chrono::milliseconds(250);  // a question may be lost
-constexpr auto kWaitForQuorum = std::chrono::milliseconds(100);  // a single replica may be behind
+constexpr auto kWaitForQuorum = std::chrono::milliseconds(100);  // wait for more answers, as one replica may be behind
 }  // namespace
 
 void ClientSession::submit(std::vector<Bytes> commands, Clock::time_point now, Clock::duration timeout,
@@ -71,7 +71,7 @@ void ClientSession::send(RequestNumber number, Waiting waiting, Clock::time_poin
                    numbers_.release(number);
                    work_in_flight_ -= request->work;
                    const bool is_reused = outcome.status == ReplyStatus::number_reused;
-                   if (is_reused || outcome.status == ReplyStatus::expired) {  // others used more numbers than we knew
+                   if (is_reused || outcome.status == ReplyStatus::expired) {  // another process has used more numbers
                      numbers_.collided(number);
                      client_.use_session(numbers_.session());
                      spent_.reset();

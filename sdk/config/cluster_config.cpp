@@ -1,3 +1,4 @@
+// Parses, checks and writes cluster.toml and the files of secret keys.
 #include "sdk/config/cluster_config.hpp"
 
 #include <fcntl.h>
@@ -29,7 +30,7 @@ namespace {
 
 constexpr std::size_t kMaxLineBytes = 16 * 1024;  // checked before the text is parsed
 
-// The settings that the engine lacks are unknown keys.
+// Reads [protocol]. A setting that the engine does not have counts as an unknown key.
 void read_protocol(const toml::table& table, ClusterConfig& config, std::string& first_error) {
   TomlSection s(table, "protocol", first_error);
   for (const Setting& setting : all_settings()) {
@@ -53,8 +54,8 @@ void read_bench(const toml::table& table, ClusterConfig& config, std::string& fi
   b.insecure_unsigned_requests = s.flag("insecure_unsigned_requests");
 }
 
-// The first item is the first configuration, and each other item is a reconfiguration. They must lead to what the file
-// says.
+// Reads [chain]: the first configuration, then each reconfiguration. They must lead to the file's present
+// configuration.
 void read_chain(const toml::table& table, ClusterConfig& config, std::string& first_error) {
   TomlSection s(table, "chain", first_error);
   const std::vector<Bytes> links = s.blobs("links");
@@ -108,7 +109,7 @@ void read_limits(const toml::table& table, TransportLimits& limits, std::string&
   whole("linger_ms", limits.linger_ms, 0, 10000);
 }
 
-// A replica reads the file again whenever a client changes, and thousands of checks would stall it each time.
+// Caches valid keys: a replica rereads the file whenever a client changes, and thousands of checks would stall it.
 void check_key(TomlSection& s, const char* name, const PublicKey& key) {
   thread_local std::set<PublicKey> valid;
   if (valid.contains(key) || is_valid_key(key)) valid.insert(key);
@@ -289,7 +290,7 @@ std::expected<ClusterConfig, ConfigError> parse_cluster_config(const std::string
     first_error = fmt::format("lists {} of the group's {} replicas; take the group's whole cluster.toml",
                               config.replicas.size(), size);
   }
-  // The file of a lab run may state a smaller size.
+  // The cluster.toml of a lab run may have fewer replicas than the engine's minimum.
   const auto is_of_lab = [&] { return config.fault_injection && size >= min_lab_replicas(config.descriptor()); };
   if (first_error.empty() && config.replicas.size() < config.descriptor().min_replicas && !is_of_lab()) {
     first_error = fmt::format("a {} group needs at least {} replicas ({}); list the others", config.engine,
@@ -475,7 +476,7 @@ std::expected<SecretKeys, ConfigError> load_secret_keys(const std::filesystem::p
   // Containers get their secrets on a read-only mount, by default with a mode that lets all their users read.
   struct statvfs mount{};
   const bool is_read_only = ::statvfs(file.c_str(), &mount) == 0 && (mount.f_flag & ST_RDONLY) != 0;
-  // For `fsGroup`, Kubernetes opens all files of a volume to a group of this process. The owner takes that back.
+  // Kubernetes' `fsGroup` gives a group of this process access to all files of a volume. If we own the key, undo that.
   const bool is_of_fs_group =
       (info.st_mode & 0777) == 0660 && (info.st_gid == ::getegid() || ::group_member(info.st_gid) != 0);
   if (is_of_fs_group && info.st_uid == ::geteuid()) ::chmod(file.c_str(), 0600);

@@ -1,4 +1,4 @@
-// cluster.toml: the public description of a cluster. Comments in that file explain the settings.
+// Reads and writes cluster.toml, the public description of a cluster. Comments in that file explain the settings.
 #pragma once
 
 #include <chrono>
@@ -40,7 +40,7 @@ struct LogSettings {
   std::string level = "info";   // or "debug", which adds each request, or "warning"
 };
 
-// The base class is the latest configuration that the file knows.
+// The content of cluster.toml. The base class is the latest configuration that the file knows.
 struct ClusterConfig : Configuration {
   Digest cluster;                        // the group's id: fixed at init, or by a restore
   FirstState first_state;                // of a restored group
@@ -73,9 +73,9 @@ std::string to_toml(const ClusterConfig& config);
 // Replaces the file atomically: a reader sees the old file or the new one, even after a power loss.
 std::expected<void, ConfigError> save_cluster_config(const std::filesystem::path& file, const ClusterConfig& config);
 
-// Adds to the file what it lacks of `chain` and `clients`, and returns its content. The file never goes back. Several
-// processes may call this at once. One of them may be suspended while it has the lock, so the others give up after
-// `lock_timeout`, with a transient error.
+// Adds to the file what it lacks of `chain` and `clients`, and returns its content. It never removes newer data.
+// Several processes may call this at once. One of them may be suspended while it has the lock, so the others give up
+// after `lock_timeout`, with a transient error.
 std::expected<ClusterConfig, ConfigError> update_cluster_config(
     const std::filesystem::path& file, const Chain& chain, const Clients& clients = {},
     std::chrono::milliseconds lock_timeout = std::chrono::seconds(5));

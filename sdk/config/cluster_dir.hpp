@@ -24,7 +24,7 @@ struct ClusterDir {
   std::set<ReplicaId> data_dir_ids() const;
 };
 
-// Throws UserError if a cluster lost its cluster.toml. Creating a new cluster in its place would lose the bookings.
+// Throws UserError if `dir` has a cluster's files but no cluster.toml. A new cluster there would lose the bookings.
 void expect_cluster_file_of(const std::filesystem::path& dir);
 
 // Throws UserError. If there is no cluster, the error says how to start one. Unless `id` is empty, it refuses a cluster
@@ -37,7 +37,6 @@ inline ClusterDir open_again(const ClusterDir& known) { return open_cluster(know
 // Starts the cryptography library. Returns an error if it does not work on this machine.
 std::optional<UserError> start_crypto();
 
-// Returns the command that starts the cluster.
 std::string start_command(const ClusterDir& cluster);
 
 // Returns the keys that cluster.toml names for this client. Throws UserError.

@@ -1,3 +1,4 @@
+// The names of the error codes in breakwater/error.hpp.
 #include "breakwater/error.hpp"
 
 namespace breakwater {

@@ -1,4 +1,4 @@
-// The form of a host in cluster.toml and on the command line.
+// Checks the syntax of a host name or address, as given in cluster.toml or on the command line.
 #pragma once
 
 #include <string>

@@ -49,7 +49,7 @@ std::filesystem::path KeyFiles::file_of_spare(const SecretKeys& keys) const {
 KeyRing::Changed KeyFiles::can_change() const {
   if (::access(directory_.c_str(), W_OK) != 0 && errno != ENOENT) {
     return std::unexpected(
-        fmt::format("{} must take new keys, but cannot be written; {}", directory_.string(), fix_for_errno(errno)));
+        fmt::format("cannot write the new keys to {}; {}", directory_.string(), fix_for_errno(errno)));
   }
   struct statx key{};
   if (::statx(AT_FDCWD, where().c_str(), AT_SYMLINK_NOFOLLOW, 0, &key) != 0 ||
@@ -101,7 +101,7 @@ KeyRing::Changed KeyFiles::destroy(const std::filesystem::path& old, const std::
       fmt::format("{} cannot be changed; its directory must belong to the user of this process", old.string()));
 }
 
-// A key file that cannot be read counts, so that the user learns what is wrong with it.
+// A client counts even if its key file cannot be read, so that the user then gets the error about that file.
 std::optional<std::string> local_client_name(const std::filesystem::path& dir, const Clients& clients,
                                              std::optional<ClientRole> role) {
   for (const auto& [id, client] : clients) {

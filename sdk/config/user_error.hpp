@@ -7,8 +7,7 @@
 
 namespace breakwater {
 
-// A user's mistake or a broken environment: one line that names the problem and how to fix it. run() catches it once,
-// and exits with code 2.
+// A user's mistake or a broken environment, as one line with the problem and the fix. run() turns it into exit code 2.
 struct UserError : Error {
   explicit UserError(const std::string& message, ErrorCode why = ErrorCode::environment) : Error(why, message) {}
   UserError passing_if(bool condition) && {
@@ -16,7 +15,7 @@ struct UserError : Error {
     return std::move(*this);
   }
 
-  bool is_transient = false;  // the cause may pass, so a process that runs for long waits, and tries again
+  bool is_transient = false;  // the cause may go away, so a long-running process waits and tries again
 };
 
 // Returns the value of `result`, or throws its error as a UserError. The error is a string, or has a `message`.

@@ -11,7 +11,7 @@ class Counters final : public breakwater::TextStateMachine {
   // A cluster records this name, and other programs refuse that cluster.
   static constexpr std::string_view kName = "counter";
 
-  // The simulator sends these.
+  // Makes the commands that the simulator sends.
   static std::string sample_command(std::uint64_t random) {
     const std::string name = "c" + std::to_string(random / 4 % 5);
     if (random % 4 == 0) return "get " + name;

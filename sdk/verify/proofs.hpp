@@ -1,4 +1,4 @@
-// Checks a receipt or a piece of evidence by the configuration in which it was made, using only a chain.
+// Checks a receipt or a piece of evidence against the keys of its own configuration, which a trusted chain supplies.
 #pragma once
 
 #include "breakwater/error.hpp"
@@ -18,8 +18,7 @@ struct DecodedProof {
   const ChainEntry& chain_entry;  // the one that the file's reconfigurations lead to; it belongs to the reader's chain
 };
 
-// These check the file's form and its reconfigurations, and add the new reconfigurations to `trusted`. Each error is a
-// few words.
+// These check the file's form and its reconfigurations, and add the new ones to `trusted`. Each error is a few words.
 std::expected<DecodedProof<Receipt>, std::string> open_receipt(ByteView file, Chain& trusted);
 std::expected<DecodedProof<EvidenceSummary>, std::string> open_evidence(ByteView file, Chain& trusted);
 
@@ -36,7 +35,7 @@ struct CheckedEvidence {
   std::expected<Conviction, std::string> conviction;  // or why it convicts nobody
   bool configuration_has_ended;
 };
-// The same for `evidence verify` and verify_evidence(). Errors: insecure_cluster or malformed_proof.
+// Opens and verifies evidence, for `evidence verify` and verify_evidence(). Errors: insecure_cluster, malformed_proof.
 std::expected<CheckedEvidence, Error> check_evidence(ByteView file, const ClusterConfig& config, Chain& trusted);
 
 // Returns a client's name, or "client ID" if `clients` lacks it.

@@ -1,3 +1,4 @@
+// Implements breakwater/verify.hpp: the public functions that check a receipt or evidence offline.
 #include "breakwater/verify.hpp"
 
 #include "core/sessions/call.hpp"
@@ -15,7 +16,7 @@ std::expected<ClusterConfig, Error> load_trusted_config(const std::filesystem::p
   return std::move(*config);
 }
 
-// The bookings of a party have one owner.
+// Returns the name of the client that owns the booking in a result. All bookings of a party have one owner.
 std::string owner_in(ByteView encoded, const ClusterConfig& config) {
   const auto result = config.service == kBookingService ? booking::decode_result(encoded) : std::nullopt;
   if (!result) return "";

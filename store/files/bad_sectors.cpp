@@ -16,12 +16,12 @@ namespace {
 
 constexpr std::size_t kMinSectorBytes = 512;
 
-// A direct read passes on the device's own error, and some file systems have their own for a wrong checksum.
+// Besides EIO: a direct read passes on the device's own error, and some file systems have one for a wrong checksum.
 bool is_bad_sector_errno(int error) {
   return error == EIO || error == ENODATA || error == EILSEQ || error == EBADMSG || error == EUCLEAN;
 }
 
-// Headers are zero, so that nothing follows them. The rest is not, because a value may well consist of zeros.
+// Each sector's header is zeroed, so that it points nowhere. The rest is not, as a valid value may consist of zeros.
 void fill_as_damaged(std::span<std::uint8_t> bytes) {
   constexpr std::size_t kHeaderBytes = 16;
   for (std::size_t i = 0; i < bytes.size(); ++i)
@@ -39,7 +39,7 @@ int read_range(int file, std::span<std::uint8_t> into, std::size_t offset, std::
   return 0;
 }
 
-// Reads the halves of a range that has failed. A part that is smaller than the device's sectors fails with EINVAL.
+// Retries a failed range in halves, down to single sectors. A part smaller than the device's sector fails with EINVAL.
 void read_halves(int file, std::span<std::uint8_t> into, std::size_t offset, std::size_t file_bytes) {
   if (into.size() <= kMinSectorBytes) return fill_as_damaged(into);
   const std::size_t half = std::bit_floor(into.size() - 1);
@@ -68,7 +68,7 @@ std::expected<SectorRead, int> read_sectors(int file, std::span<std::uint8_t> in
 }
 
 std::expected<SectorRead, int> copy_sectors(int from, int to, std::size_t begin, std::size_t end) {
-  struct alignas(1 << 16) Piece {  // for a direct read
+  struct alignas(1 << 16) Piece {  // aligned for a direct read
     std::array<std::uint8_t, 1 << 20> bytes;
   };
   const auto piece = std::make_unique<Piece>();

@@ -1,4 +1,4 @@
-// Reads a file whose disk refuses some sectors.
+// Reads a file even if some of its disk sectors are unreadable.
 #pragma once
 
 #include <cstdint>
@@ -12,8 +12,8 @@ struct SectorRead {
   bool has_bad_sector = false;
 };
 
-// Like pread(), but each unreadable sector gets bytes that pass no checksum, and are no page of LMDB. The error is any
-// other errno. `offset` is a multiple of 512.
+// Like pread(), but fills each unreadable sector with bytes that pass no checksum, and are no valid LMDB page. Any
+// other failure returns its errno. `offset` must be a multiple of 512.
 std::expected<SectorRead, int> read_sectors(int file, std::span<std::uint8_t> into, std::size_t offset);
 
 // Copies the bytes from `begin` up to `end` to the same place in `to`, as read_sectors() shows them. It stops at the

@@ -54,7 +54,7 @@ bool write_and_sync(int fd, ByteView content) {
 bool rename_into_place(const char* from, const char* to, bool replaces) {
   if (replaces) return ::rename(from, to) == 0;
   if (::renameat2(AT_FDCWD, from, AT_FDCWD, to, RENAME_NOREPLACE) == 0) return true;
-  // Some file systems, such as NFS, lack that flag. A hard link never replaces a file either.
+  // Some file systems, such as NFS, lack RENAME_NOREPLACE. A hard link never replaces a file either.
   if (errno == EEXIST || ::link(from, to) != 0) return false;
   ::unlink(from);
   return true;

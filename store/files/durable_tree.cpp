@@ -8,7 +8,7 @@ namespace breakwater {
 
 namespace {
 
-// A user may write to a directory without the right to read it, and some file systems cannot sync one.
+// If the directory may be written but not read, this syncs everything. It ignores a file system that cannot sync.
 void sync_or_throw(const std::filesystem::path& path) {
   const FileDescriptor file(::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
   if (file.is_open() && (::fsync(file.get()) == 0 || errno == EINVAL)) return;

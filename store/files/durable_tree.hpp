@@ -1,5 +1,5 @@
-// Operations of std::filesystem whose result survives a power failure. Like those, they throw filesystem_error, or set
-// the error code that they are given.
+// Creates, copies and removes files and directories so that the result survives a power failure. Like std::filesystem,
+// these functions throw filesystem_error, or set the error code that they are given.
 #pragma once
 
 #include <filesystem>
@@ -17,8 +17,8 @@ void copy_durably(const std::filesystem::path& from, const std::filesystem::path
 // Removes a file or an empty directory, if it exists.
 void remove_durably(const std::filesystem::path& path);
 
-// Syncs a file, or a directory with all that is in it, and then its name. It skips a missing path, devices, pipes, and
-// the links within a directory. Use it for what a stream or a library has written.
+// Syncs a file, or a directory with all that is in it, and then its entry in the parent. It skips a missing path,
+// devices, pipes, and the links within a directory. Use it for what a stream or a library has written.
 void sync_tree(const std::filesystem::path& path);
 
 }  // namespace breakwater

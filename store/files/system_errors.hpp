@@ -1,11 +1,11 @@
-// What an error of the operating system means for the person who reads it.
+// Classifies errors of the operating system, and suggests a fix for each, for error messages.
 #pragma once
 
 #include <cerrno>
 
 namespace breakwater {
 
-// Whether the cause of this errno may end while the process waits.
+// Whether the cause of this errno may go away if the process waits and tries again.
 inline bool is_transient_errno(int error) {
   return error == ENOSPC || error == EDQUOT || error == EMFILE || error == ENFILE || error == ENOMEM ||
          error == EAGAIN || error == EADDRINUSE || error == EADDRNOTAVAIL;
@@ -13,7 +13,7 @@ inline bool is_transient_errno(int error) {
 
 inline bool is_no_space_errno(int error) { return error == ENOSPC || error == EDQUOT || error == EFBIG; }
 
-// Returns the fix for an errno, or `otherwise`. A limit of the process looks like a fault of the disk or the machine.
+// Returns the fix for an errno, or `otherwise`. It keeps users from taking a ulimit for a fault of the disk.
 inline const char* fix_for_errno(int error, const char* otherwise = "check the disk and its permissions") {
   switch (error) {
     case ENOSPC:

@@ -86,7 +86,7 @@ std::vector<Record> intact_records(const std::filesystem::path& file, LmdbTree t
   if (const auto pages = lmdb::PageFile::open(mapped))
     return intact_records_of(*pages, tree == LmdbTree::newest ? pages->newest() : pages->older());
 
-  // A meta page is damaged, so their order is not known.
+  // A meta page is damaged, so it is not known which is newer. Page 0 then stands for the newest tree.
   keep_one_meta_page(mapped, tree == LmdbTree::newest ? 0 : 1);
   const auto pages = lmdb::PageFile::open(mapped);
   return pages ? intact_records_of(*pages, pages->newest()) : std::vector<Record>{};

@@ -1,3 +1,4 @@
+// Checks a store's LMDB file for damage: walks all its trees page by page, and compares the records with the head.
 #include "store/lmdb/lmdb_check.hpp"
 
 #include <fmt/format.h>
@@ -13,8 +14,7 @@ namespace {
 using namespace lmdb;
 
 constexpr std::uint16_t kFreeListFlags = 0x08;  // MDB_INTEGERKEY
-// MDB_NOSUBDIR. LMDB uses these flags to record how the file was created, and store/lmdb/lmdb_disk.cpp first creates it
-// under another name.
+// MDB_NOSUBDIR. LMDB records this flag because the file was first created under another name.
 constexpr std::uint16_t kMadeAsFile = 0x4000;
 
 class TreeWalker {
@@ -159,7 +159,7 @@ class TreeWalker {
     const std::uint64_t transaction = Reader(node.key).u64(), count = in.u64();
     if (node.flags > Node::kInOverflow || transaction > meta_.transaction || in.failed() ||
         in.remaining() % sizeof(std::uint64_t) != 0 || count > in.remaining() / sizeof(std::uint64_t)) {
-      return fmt::format("the free list's record of transaction {} makes no sense", transaction);
+      return fmt::format("the free list's record of transaction {} is malformed", transaction);
     }
     std::uint64_t before = kNoPage;
     for (std::uint64_t i = 0; i < count; ++i) {

@@ -1,4 +1,4 @@
-// Checks a store's file page by page. It reads only raw bytes, and no input can crash it.
+// Checks a store's LMDB file for damage, page by page. It reads only raw bytes, and no input can crash it.
 #pragma once
 
 #include "store/content_check.hpp"

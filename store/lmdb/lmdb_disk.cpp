@@ -1,3 +1,4 @@
+// LMDB behind the Disk interface. One process writes; others may open the same store read-only meanwhile.
 #include "store/lmdb/lmdb_disk.hpp"
 
 #include <fcntl.h>
@@ -36,7 +37,7 @@ constexpr std::size_t kPreallocatedBytes = std::size_t{4} << 20;
 
 // How much of its store a process keeps mapped (store/lmdb/mapped_pages.hpp), and how often it checks this.
 constexpr std::size_t kMaxMappedBytes = std::size_t{32} << 20;
-// An idle replica may be read by a peer without end. The kernel maps whole groups of pages, however little is read.
+// Reads trigger that check too, as peers may read an idle replica for ever. Even a short read maps kMinRead bytes.
 constexpr std::size_t kReadBetweenCleanups = std::size_t{8} << 20, kMinRead = std::size_t{64} << 10;
 
 // A read-only disk reads this much per transaction, so that it pins the writer's pages only briefly.
@@ -46,15 +47,15 @@ constexpr std::size_t kPieceBytes = std::size_t{1} << 20;
 
 struct LmdbDisk::Environment {
   std::filesystem::path directory;  // as it was opened; for messages
-  std::filesystem::path path;       // where it must stay
+  std::filesystem::path path;  // where check_in_place() expects the store
   MDB_env* env = nullptr;
   int data_fd = -1;  // LMDB's; set for a writer, as are the next two
   std::optional<FileIdentity> identity;
   std::uint64_t transaction = 0;     // the last one that this process has seen
   int lock_fd = -1;                  // held by a writer
-  std::optional<SnapshotPins> pins;  // set for a writer, as is the next
+  std::optional<SnapshotPins> pins;  // set for a writer, as is the next field
   std::optional<ExitOnUnreadablePage> exit_on_unreadable_page;
-  mutable std::multiset<std::uint64_t> locked_snapshots;  // a reader's
+  mutable std::multiset<std::uint64_t> locked_snapshots;  // of a read-only disk
   std::array<MDB_dbi, kTableCount> tables{};
   std::array<bool, kTableCount> present{};  // a reader may find that a table does not exist yet
   std::size_t map_bytes = 0;
@@ -68,7 +69,7 @@ struct LmdbDisk::Environment {
   bool cannot_overwrite = false;  // the last commit found no space for copy-on-write
   bool failed = false;            // a commit failed: nothing more may be written
   std::optional<Salvaged> salvaged;
-  bool is_marked = false;    // nothing could be written since it was salvaged
+  bool is_marked = false;  // nothing could be written since the salvage, so the mark of a failed write stays
   std::set<Frozen*> frozen;  // the live snapshots
 
   ~Environment() {
@@ -84,7 +85,6 @@ struct LmdbDisk::Environment {
                                           const RecordVisitor& visit) const;
   std::expected<bool, StoreError> scan_at_once(Table table, ByteView from, const RecordVisitor& visit) const;
   bool lock_directory();
-  // Opens LMDB's files, and the tables in them.
   std::expected<void, StoreError> open_files(bool writes);
   std::expected<void, StoreError> open_tables(Transaction& txn, bool writes);
 
@@ -170,8 +170,7 @@ int LmdbDisk::Environment::reserve_space(std::size_t bytes) {
   return is_disk_full && map_bytes > allocated_bytes() ? set_map(allocated_bytes()) : 0;
 }
 
-// Returns 0 if the map has grown, or MDB_MAP_FULL if it cannot grow. Call it only after MDB_MAP_FULL, because growing
-// is costly for readers.
+// Returns 0 if the map has grown, or else MDB_MAP_FULL. Growing is costly for readers, so wait until the map is full.
 int LmdbDisk::Environment::grow() {
   const std::size_t limit = is_disk_full ? allocated_bytes() : size.max_map_bytes;
   return map_bytes >= limit ? MDB_MAP_FULL : set_map(std::min(2 * map_bytes, limit));
@@ -248,7 +247,7 @@ std::string LmdbDisk::where() const { return environment_->directory.string(); }
 void LmdbDisk::use_path(const std::filesystem::path& directory) { environment_->path = directory; }
 const std::filesystem::path& LmdbDisk::path() const { return environment_->path; }
 
-// A file that was overwritten keeps its inode. It is then too short to be read, or shows another transaction.
+// A file that was overwritten keeps its inode. So this also checks its size and its last transaction.
 std::expected<void, StoreError> LmdbDisk::check_in_place() const {
   const Environment& e = *environment_;
   if (!e.identity) return {};
@@ -280,7 +279,7 @@ std::expected<bool, StoreError> LmdbDisk::copy_to(const std::filesystem::path& d
   const ReadSnapshot txn = e.snapshot();
   if (txn->status() != 0) return failure(txn->status());
 
-  // The meta pages come first. If they are of a later commit, the snapshot protects that one's pages too.
+  // The meta pages are copied first. If they are of a later commit, the snapshot protects that commit's pages too.
   const int in = descriptor_of(e.env);
   auto copied = copy_sectors(in, out.get(), 0, 2 * page_bytes(e.env));
   if (copied) copied = copy_sectors(in, out.get(), copied->bytes, used_bytes(e.env));
@@ -305,7 +304,7 @@ std::expected<std::unique_ptr<LmdbDisk>, StoreError> LmdbDisk::open(const std::f
   const bool writes = mode == OpenMode::read_write;
   std::error_code failure;
   const bool has_file = std::filesystem::exists(directory / kDataFile, failure);
-  // A new store must not inherit the mark, because the check would then accept the loss of a transaction.
+  // A new store must not inherit an old mark of a failed write: the check would then accept the loss of a transaction.
   if (writes && !has_file && !failure && std::filesystem::exists(write_failure_marker(directory), failure)) {
     return std::unexpected(StoreError{fmt::format(
         "{} marks a store that is not there; mount its disk, or remove this mark if that store is gone for good",
@@ -381,7 +380,7 @@ std::expected<void, StoreError> LmdbDisk::Environment::open_files(bool writes) {
   preallocator = Preallocator(data_fd);
   status = preallocator.cut_at_hole(used_bytes(env));
   if (status == 0) status = reserve_space(kPreallocatedBytes);
-  if (status != 0) return std::unexpected(error("cannot take space", status));
+  if (status != 0) return std::unexpected(error("cannot reserve disk space", status));
   Transaction txn(env, 0);
   return open_tables(txn, writes);
 }
@@ -435,8 +434,8 @@ std::expected<void, StoreError> LmdbDisk::commit_all(std::span<const Record* con
   e.is_out_of_space = status == MDB_MAP_FULL;
   if (status == 0) {
     e.transaction = last_transaction(e.env);
-    if (auto in_place = check_in_place(); !in_place) return in_place;  // after the sync, so that no moment is missed
-    // While the mark exists, the check accepts the loss of this transaction. So remove it before anybody relies on it.
+    if (auto in_place = check_in_place(); !in_place) return in_place;  // after the sync, to cover the whole commit
+    // While the mark of a failed write exists, the check would accept the loss of this transaction. So remove it now.
     if (std::exchange(e.is_marked, false)) clear_write_failure(e.path);
     limit_mapped_pages(e.data_fd, 0);  // the next checkpoint needs other pages
     return {};
@@ -447,7 +446,7 @@ std::expected<void, StoreError> LmdbDisk::commit_all(std::span<const Record* con
   if (e.lock_fd >= 0 && !mark_write_failure(e.path, last_good)) {  // a reader's commit was refused, and wrote nothing
     failure.message += fmt::format(
         "; {} cannot be written: if this process ends before it is, restart this machine before this replica, or it "
-        "may trust what is not on disk",
+        "may trust data that never reached the disk",
         write_failure_marker(e.directory).string());
   }
   return std::unexpected(std::move(failure));

@@ -10,7 +10,6 @@
 
 namespace breakwater {
 
-// The initial and the maximum size of a store.
 struct StoreSize {
   std::size_t initial_map_bytes = std::size_t{1} << 30;
   std::size_t max_map_bytes = std::size_t{1} << 40;
@@ -45,8 +44,8 @@ class LmdbDisk final : public Disk {
   std::expected<void, StoreError> commit_all(std::span<const Record* const> records);
   bool may_have_space() override;
   std::expected<void, StoreError> check_in_place() const override;
-  // From now on, the store must stay at this path instead of the one that opened it. With a path relative to the
-  // working directory, that directory may be moved.
+  // Makes check_in_place() look for the store at this path instead of the one that opened it. If the path is relative
+  // to the working directory, that directory may be moved.
   void use_path(const std::filesystem::path& directory);
   const std::filesystem::path& path() const;
   std::expected<std::optional<Bytes>, StoreError> get(Table table, ByteView key) const override;
@@ -62,11 +61,11 @@ class LmdbDisk final : public Disk {
   std::expected<std::unique_ptr<FrozenTable>, StoreError> freeze(Table table) override;
   std::string where() const override;
   // Writes a new, synced data.mdb into `directory`, as of the last commit. A writer in another process goes on
-  // meanwhile, but cannot reuse pages until the copy is done. Returns false if it may have done so all the same.
+  // meanwhile, but cannot reuse pages until the copy is done. Returns false if it may have reused some anyway.
   std::expected<bool, StoreError> copy_to(const std::filesystem::path& directory) const;
   // Writes a synced copy without the free pages to a new file of this user. After an error, a part of it may be left.
   std::expected<void, StoreError> copy_compacted_to(const std::filesystem::path& file) const;
-  // Describes the copy that was made at opening, if a sync had failed.
+  // Describes the salvage (store/lmdb/salvage.hpp) that open() did, if an earlier sync had failed.
   const std::optional<Salvaged>& salvaged() const;
 
  private:

@@ -13,7 +13,7 @@
 
 namespace breakwater {
 
-// It asks for no times. After such a question, newer kernels update the inode at the next write.
+// It does not ask for the file's times: once they were read, newer kernels update the inode at the next write.
 std::optional<FileIdentity> identity_of(int fd, const std::filesystem::path& path) {
   struct statx file{};
   if (::statx(fd, path.c_str(), AT_EMPTY_PATH, STATX_INO | STATX_SIZE, &file) != 0) return std::nullopt;
@@ -24,14 +24,14 @@ StoreError store_in_use(const std::filesystem::path& directory) {
   return StoreError::transient(fmt::format("{} is in use by another process", directory.string()));
 }
 
-// LMDB looks for both files in one directory. So it gets a temporary one with two links.
+// LMDB looks for its data file and its lock file in one directory. So it gets a temporary one with a link to each.
 int open_with_private_lock_file(MDB_env* env, const std::filesystem::path& directory) {
   const FileDescriptor store(::open(directory.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
   if (!store.is_open()) return errno;
   const FileDescriptor memory(::memfd_create(kLockFile, MFD_CLOEXEC));
   if (!memory.is_open()) return errno;
   const auto path_of = [](const FileDescriptor& file) { return fmt::format("/proc/self/fd/{}", file.get()); };
-  const bool has_proc = ::access(path_of(memory).c_str(), F_OK) == 0;  // without it, LMDB makes a file beside the link
+  const bool has_proc = ::access(path_of(memory).c_str(), F_OK) == 0;  // without /proc, LMDB makes its own lock file
   const auto data = (has_proc ? std::filesystem::path(path_of(store)) : absolute(directory)) / kDataFile;
 
   std::error_code error, ignored;

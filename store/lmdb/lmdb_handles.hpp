@@ -38,7 +38,7 @@ class Transaction {
   Transaction& operator=(const Transaction&) = delete;
   int status() const { return status_; }
   MDB_txn* get() const { return txn_; }
-  // LMDB frees it, whatever the outcome. It reports a write that a full disk has cut short as EIO, without an errno.
+  // LMDB frees the transaction, whatever the outcome. It reports a short write on a full disk as EIO, without an errno.
   int commit() {
     errno = 0;
     const int status = mdb_txn_commit(std::exchange(txn_, nullptr));
@@ -86,8 +86,7 @@ class Cursor {
   int status_;
 };
 
-// A cursor in one table at a time. For sorted keys, LMDB searches from the current position, and usually finds the next
-// key in the same page.
+// A cursor in one table at a time. With sorted keys, LMDB usually finds the next key in the current page.
 class TableCursor {
  public:
   TableCursor(MDB_txn* txn, const std::array<MDB_dbi, kTableCount>& tables) : txn_(txn), tables_(tables) {}

@@ -131,7 +131,7 @@ std::expected<Page, Damage> PageFile::page(const Meta& meta, std::uint64_t numbe
   if (header.flags != kBranch && header.flags != kLeaf) return wrong("it is not a tree page");
   if (header.lower < kHeaderBytes || header.lower % 2 != 0 || header.upper % 2 != 0 || header.lower > header.upper ||
       header.upper > bytes->size()) {
-    return wrong("its bounds make no sense");
+    return wrong("the bounds of its free space are invalid");
   }
   Page page{number, header.flags == kLeaf, {}};
   const std::size_t count = (header.lower - kHeaderBytes) / 2;

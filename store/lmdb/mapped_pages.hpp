@@ -1,4 +1,4 @@
-// Limits how much of a mapped file counts as the memory of a process.
+// Limits how much of a mapped file counts towards the resident memory of a process.
 #pragma once
 
 #include <cstddef>

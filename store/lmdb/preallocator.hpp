@@ -1,4 +1,4 @@
-// Reserves space for a file before it is needed.
+// Reserves disk space for a file before it is needed.
 #pragma once
 
 #include <cstddef>

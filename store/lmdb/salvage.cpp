@@ -1,3 +1,4 @@
+// After a failed write or sync, a mark file is left beside the store. The next open copies what the disk really holds.
 #include "store/lmdb/salvage.hpp"
 
 #include <fcntl.h>
@@ -25,7 +26,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// The marks that found no space. They must outlive the disk that failed.
+// A mark of a failed write that could not be written yet. These are global, so that they outlive the LmdbDisk.
 struct OwedMark {
   FileIdentity data_file;
   std::optional<std::uint64_t> last_good;
@@ -87,13 +88,13 @@ std::expected<std::size_t, StoreError> copy_file_past_cache(const fs::path& from
   if (!copied)
     return std::unexpected(copied.error() == ENOSPC ? no_space : failure(from, "cannot be copied", copied.error()));
   if (::fsync(out.get()) != 0) return std::unexpected(failure(to, "cannot be synced", errno));
-  // The disk may read that sector again later. So a copy that lacks a record must not replace the original.
+  // An unreadable sector may become readable again. So a copy that lacks a record must not replace the original.
   if (copied->has_bad_sector && !has_all_records(out.get(), copied->bytes, last_good_transaction(from.parent_path())))
     return std::unexpected(failure(from, "is damaged", EIO));
   return copied->bytes;
 }
 
-// Returns false if a write by any process has failed, and this process is the first to learn of it.
+// Syncs the file. Returns false if the kernel reports a failed write, by any process, that nobody has seen yet.
 bool syncs(const fs::path& path) {
   const FileDescriptor file = open_file(path, O_RDWR);
   return !file.is_open() || ::fdatasync(file.get()) == 0;
@@ -106,7 +107,7 @@ fs::path write_failure_marker(const fs::path& directory) {
   return whole.string() + ".doubtful";
 }
 
-// If the content is lost, the mark names no transaction. That only makes the check stricter.
+// If the mark's content is lost, it names no transaction. That only makes the check of the store stricter.
 bool mark_write_failure(const fs::path& directory, std::optional<std::uint64_t> last_good) {
   const std::optional<FileIdentity> file = identity_of(AT_FDCWD, directory / kDataFile);
   const bool exists =

@@ -22,7 +22,6 @@ std::optional<std::uint64_t> last_good_transaction(const std::filesystem::path& 
 // still hold the remains of the failed write (store/lmdb/lmdb_check.hpp).
 void clear_write_failure(const std::filesystem::path& directory);
 
-// What was copied.
 struct Salvaged {
   std::size_t bytes = 0;
 };

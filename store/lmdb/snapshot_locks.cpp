@@ -14,7 +14,7 @@ namespace {
 constexpr std::uint64_t kLockableIds = std::uint64_t{1} << 61, kWanted = 0, kPinned = kLockableIds;
 constexpr std::size_t kMaxPins = 64;  // LMDB has room for 126 read transactions
 
-// If this fails, nothing is pinned, and the reader notices that.
+// A failure is ignored: the snapshot is then not pinned, and ReadSnapshot::is_intact() tells the reader so.
 void set_lock(MDB_env* env, short kind, std::uint64_t base, std::uint64_t id) {
   const struct flock byte{kind, SEEK_SET, static_cast<off_t>(base + id % kLockableIds), 1, 0};
   ::fcntl(descriptor_of(env), F_OFD_SETLK, &byte);
@@ -27,7 +27,7 @@ bool is_any_locked(int file, std::uint64_t first, std::uint64_t bytes) {
 
 }  // namespace
 
-// The lock must be there before the next commit is, because the writer looks for it just after that commit.
+// The reader's lock must exist before the writer's next commit, because the writer looks for it just after that commit.
 ReadSnapshot::ReadSnapshot(MDB_env* env, std::multiset<std::uint64_t>* locked) : env_(env), locked_(locked) {
   for (;; end()) {
     if (locked_ != nullptr) {
@@ -46,7 +46,7 @@ void ReadSnapshot::end() {
   if (!locked_->contains(id_)) set_lock(env_, F_UNLCK, kWanted, id_);
 }
 
-// Even without a pin, the next two commits leave its pages alone.
+// Even without a pin, the next two commits do not reuse a snapshot's pages.
 bool ReadSnapshot::is_intact() const {
   return locked_ == nullptr || last_transaction(env_) - id_ <= 1 ||
          is_any_locked(descriptor_of(env_), kPinned, id_ % kLockableIds + 1);

@@ -37,7 +37,7 @@ class SnapshotPins {
   SnapshotPins(MDB_env* env, int directory) : env_(env), directory_(directory) {}
   // Call it after each commit, with a read transaction that began just before that commit.
   void keep_if_locked(std::unique_ptr<Transaction> before);
-  // Ends those whose readers have left or died. Returns whether there was one.
+  // Ends the pins whose readers have finished or died. Returns whether there were any.
   bool release_unlocked();
 
  private:

@@ -16,7 +16,7 @@ std::size_t used_bytes(MDB_env* env) {
   return (info.me_last_pgno + 1) * page_bytes(env);
 }
 
-// It counts
+// The estimate counts
 // - the tree pages on the path to each key, once each;
 // - the pages that splits add (a split leaves each page at least a quarter full);
 // - the overflow pages of values that are too large for one page;

@@ -1,4 +1,4 @@
-// How much space a transaction can need. Internal to store/lmdb/.
+// Estimates how much disk space an LMDB transaction can need. Internal to store/lmdb/.
 #pragma once
 
 #include <span>

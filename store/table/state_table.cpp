@@ -1,4 +1,4 @@
-// The leaves of a table:
+// Implements StateTable (breakwater/state_table.hpp). The keys and values of a table's leaves are:
 //
 //   prefix + page number (u64, big-endian)   records. Each has the length of its key, the length of its value plus one
 //                                            (0 for an erased key), both as varints, and then the key and the value.
@@ -98,8 +98,8 @@ StateTable::Position StateTable::append(std::string_view key, std::optional<Byte
   return position;
 }
 
-// Each obsolete byte pays for two bytes of the oldest pages, so no change takes long. The record of an erased key is
-// dropped there, because all older records of that key are gone by then.
+// Frees the oldest pages by moving their live records. Each obsolete byte allows two bytes of that work, so no change
+// takes long. The record of an erased key is dropped, because all older records of that key are gone by then.
 void StateTable::compact(std::size_t obsolete_bytes) {
   const std::uint64_t credit_before = credit_;
   credit_ = bytes_ > 2 * live_bytes_ && pages_.size() > 1 ? credit_ + 2 * obsolete_bytes : 0;
@@ -126,7 +126,7 @@ StateTable::Row StateTable::find(std::string_view wanted, std::uint64_t hash) co
   return index_.find(hash, [&](Row row) { return key(row) == wanted; }).value_or(kNoRow);
 }
 
-// The caller sets the position.
+// Adds a row to the index. The caller then sets the row's position in the log.
 StateTable::Row StateTable::add_row(std::uint64_t hash) {
   const Row row = unused_rows_.empty() ? static_cast<Row>(positions_.size()) : unused_rows_.back();
   if (unused_rows_.empty()) positions_.push_back(kUnusedRow);
@@ -187,7 +187,7 @@ bool StateTable::finish_loading() {
     if (number != first_page_ + pages_.size()) return false;
     const Bytes& page = pages_.emplace_back(std::move(loaded));
     bytes_ += page.size();
-    // The index entries of a page are all over the memory. Fetching them together takes a fraction of the time.
+    // The index entries of a page are scattered in memory. Prefetching them together takes a fraction of the time.
     records.clear();
     for (std::size_t offset = 0; offset < page.size(); offset += records.back().first.bytes) {
       const Record record = record_in(page, offset);

@@ -1,3 +1,4 @@
+// Checks a store's files in a child process before the replica opens them, and repairs the damage that is harmless.
 #include "store/wal/store_guard.hpp"
 
 #include <fcntl.h>
@@ -115,7 +116,6 @@ std::optional<std::expected<GuardVerdict, StoreError>> read_answer(ByteView byte
   ::_exit(0);
 }
 
-// Reads the child's output until the child exits.
 Bytes read_from_child(int from) {
   Bytes output;
   std::array<std::uint8_t, 4096> chunk;
@@ -143,7 +143,7 @@ std::expected<GuardVerdict, StoreError> run_in_child(Check check, const std::fil
   if (WIFEXITED(ended) && WEXITSTATUS(ended) == 0) {
     if (auto answer = read_answer(output)) return *answer;
   }
-  if (WIFSIGNALED(ended) && WTERMSIG(ended) == SIGKILL) {  // which says nothing about the store
+  if (WIFSIGNALED(ended) && WTERMSIG(ended) == SIGKILL) {  // a kill says nothing about the store
     return std::unexpected(StoreError::transient(
         fmt::format("{}: the process that checked it was killed; free memory and try again", directory.string())));
   }

@@ -1,4 +1,4 @@
-// Opens a replica's store. Nothing in it is trusted until a child process has checked every byte that matters.
+// Opens a replica's store safely: a child process first checks its files, so that damage cannot crash the replica.
 #pragma once
 
 #include <filesystem>
@@ -32,7 +32,7 @@ struct CheckedDisk {
   std::unique_ptr<WalDisk> disk;
   FileCheck check;  // it may still name damaged records
 };
-// Opens the file for writing, but only after a check like check_in_child(): the first write could erase the sign of a
+// Opens the file for writing, but only after a check like check_in_child(): the first write could erase the trace of a
 // lost transaction. The error for a damaged file ends with `advice`.
 std::expected<CheckedDisk, StoreError> open_checked(const std::filesystem::path& directory, const std::string& advice);
 

@@ -1,7 +1,7 @@
-// A manifest: the log's key 16 | the previous generation u64, and its blocks u32 | the retained keys of the journal,
-// each as a blob.
-// A transaction, for each record: table u8 | key blob | has a value u8 | the value's beginning, as a blob | the length
-// u32 of the end that it shares with a value of the journal | if that is not 0, their last kTailBytes.
+// The write-ahead log's two layouts. A manifest: the log's key 16 | the previous generation u64, and its blocks u32 |
+// the retained keys of the journal, each as a blob. A transaction, for each record: table u8 | key blob | has a value
+// u8 | the value's beginning, as a blob | the length u32 of the end that it shares with a value of the journal | if
+// that is not 0, their last kTailBytes.
 #include "store/wal/wal.hpp"
 
 #include <algorithm>
@@ -117,7 +117,7 @@ bool Wal::has_room_for(std::span<const Record> records) const {
   return may_append_ && WalFile::after(end_, bytes);
 }
 
-// It decodes what it has written, so that the memtable is the same as after a replay.
+// The memtable gets the records by decoding what was written, so that it is the same as after a replay.
 std::expected<void, StoreError> Wal::append(std::span<const Record> records) {
   const Bytes transaction = encode(records);
   if (auto written = file_.write(end_, transaction); !written) return written;
@@ -171,7 +171,7 @@ bool Wal::apply(ByteView transaction, LostBatch lost_batch) {
   return true;
 }
 
-// A vote can stay for only one flush, because the generation after the next overwrites its half of the file.
+// A vote can stay in the log for only one flush, because the generation after the next overwrites its half of the file.
 Memtable Wal::votes_to_retain(std::span<const Record> records) const {
   Memtable votes;
   for (const RecordPtr& record : memtable_) {

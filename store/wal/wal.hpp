@@ -13,8 +13,8 @@ class Wal {
  public:
   // Makes an empty log with a new key. It takes no transaction until a flush ends `generation`.
   static std::expected<Wal, StoreError> create(const std::filesystem::path& directory, std::uint64_t generation);
-  // Replays the log that the sealed `manifest` names. It takes no further transaction, because its last generation
-  // may end in a torn record. For a writer, it also checks the end, and makes sure that the last record is durable.
+  // Replays the log that the sealed `manifest` names. The result accepts no appends, because its last generation may
+  // end in a torn record. For a writer, it also checks the end, and makes sure that the last record is durable.
   static std::expected<Wal, StoreError> replay(const std::filesystem::path& directory, ByteView manifest,
                                                OpenMode mode);
   // What a damaged log still holds. No replica may start from it. A vote that is lost appears as erased.
@@ -33,11 +33,11 @@ class Wal {
   // and the caller must append no more.
   std::expected<void, StoreError> append(std::span<const Record> records);
 
-  // A flush takes three steps. The first chooses the votes that stay in the log, if the flush also commits `records`.
+  // A flush to LMDB has three steps. First, choose the votes that stay in the log, if it also commits `records`.
   Memtable votes_to_retain(std::span<const Record> records) const;
-  // The second commits this record to LMDB, together with the rest of the memtable.
+  // Second, commit this record to LMDB, together with the rest of the memtable.
   Record next_manifest(const Memtable& retained) const;
-  // The third follows once that is durable.
+  // Third, once that commit is durable, begin the next generation of the log.
   void begin_generation(Memtable retained);
 
   // Returns false if the file has lost the last transaction, or is another log.
@@ -59,7 +59,7 @@ class Wal {
   bool may_append_ = false;
   Memtable memtable_;
   Memtable retained_;  // what the last flush left in the previous generation
-  // This generation's long values of the journal, by their last bytes. One decided slot may refer to each.
+  // This generation's batches in the journal, by their last bytes. A decided slot refers to one instead of copying it.
   std::map<std::string_view, RecordPtr> batches_;
 };
 

@@ -1,3 +1,4 @@
+// A replica's disk: votes go to a write-ahead log, whose records are flushed to LMDB with each checkpoint.
 #include "store/wal/wal_disk.hpp"
 
 #include <fcntl.h>
@@ -17,7 +18,7 @@ namespace breakwater {
 namespace {
 
 constexpr std::uintmax_t kMinFreeBytes = 4 * WalFile::kFileBytes;  // a log must not take the space that its flush needs
-// A reader may meet a sector that is being written, or a generation that has just ended.
+// A reader retries, because it may meet a sector that is being written, or a generation that has just ended.
 constexpr int kReplayAttempts = 8;
 constexpr std::chrono::milliseconds kReplayPause(5);
 
@@ -43,8 +44,8 @@ std::expected<std::unique_ptr<WalDisk>, StoreError> WalDisk::open(const std::fil
   return disk;
 }
 
-// A crash may leave a log that no manifest names. But each flush adds a transaction to LMDB, so a generation's number
-// is never above LMDB's count of them. If it is, LMDB has lost the manifest.
+// Deletes a log that no manifest names, as a crash may leave. Each flush adds a transaction to LMDB, so a log's
+// generation is never above LMDB's count of transactions. If it is, data.mdb is an old copy, and the log must stay.
 std::expected<void, StoreError> WalDisk::delete_unnamed_log() {
   const std::uint64_t flushed = flushed_transactions();
   if (flushed > 0 && WalFile::newest_generation(lmdb_->path()) > flushed) {
@@ -65,7 +66,7 @@ std::uint64_t WalDisk::flushed_transactions() const {
       .transactions;
 }
 
-// This also saves the votes of a log that was deleted or replaced meanwhile.
+// The final flush also saves the votes of a log whose file was deleted or replaced meanwhile.
 WalDisk::~WalDisk() {
   if (std::exchange(own_log_, std::nullopt) && lmdb_->check_in_place()) static_cast<void>(flush({}));
 }
@@ -92,7 +93,7 @@ std::expected<void, StoreError> WalDisk::commit(std::span<const Record> records)
     return std::unexpected(StoreError{where() + ": an earlier transaction failed; this replica must stop"});
   const auto begun = std::chrono::steady_clock::now();
   auto done = write(records);
-  if (done) done = check_in_place();  // after the sync, so that no moment is missed
+  if (done) done = check_in_place();  // after the sync, to cover the whole commit
   has_failed_ = !done && !done.error().no_space;
   if (done && on_commit) on_commit(std::chrono::steady_clock::now() - begun);
   return done;
@@ -108,15 +109,14 @@ std::expected<void, StoreError> WalDisk::write(std::span<const Record> records) 
     own_log_.reset();  // reserved space can still run out, with copy-on-write or a lowered limit
   }
   auto flushed = flush(records);
-  if (flushed && is_checkpoint(records) && wants_log_ && !log_) static_cast<void>(start_log());  // it works without one
+  if (flushed && is_checkpoint(records) && wants_log_ && !log_) static_cast<void>(start_log());  // a log is optional
   return flushed;
 }
 
 // Commits the memtable and `records` to LMDB. Our own log then begins a generation, and any other log is deleted.
 std::expected<void, StoreError> WalDisk::flush(std::span<const Record> records) {
   if (!log_) return lmdb_->commit(records);
-  // Only a checkpoint is followed by the erasure of its votes. Others that stayed would just make that checkpoint
-  // longer.
+  // Votes stay in the log only at a checkpoint, because they are erased soon after one, and then need not reach LMDB.
   Memtable retained = own_log_ && is_checkpoint(records) ? log_->votes_to_retain(records) : Memtable();
   const Record manifest = own_log_ ? log_->next_manifest(retained) : *erased_manifest();
   std::vector<const Record*> all{&manifest};
@@ -146,7 +146,7 @@ bool WalDisk::note_log_modified() const {
   return std::exchange(log_modified_, time) != time;
 }
 
-// A file that was overwritten keeps its inode, so only its content tells.
+// A file that was overwritten keeps its inode, so read its content back if its modification time has changed.
 bool WalDisk::is_log_overwritten() const { return is_log_overwritten_ |= note_log_modified() && !log_->read_back(); }
 
 std::expected<void, StoreError> WalDisk::check_in_place() const {
@@ -194,7 +194,7 @@ const Record* WalDisk::logged(Table table, ByteView key) const {
   return found == log_->memtable().end() ? nullptr : found->get();
 }
 
-// It returns a copy, because a reader's memtable changes with each read. The manifest is hidden from callers.
+// Returns a copy of the table's records in the memtable, which may change at each read. It leaves out the manifest.
 std::vector<RecordPtr> WalDisk::logged_from(Table table, ByteView from) const {
   std::vector<RecordPtr> records;
   if (!log_) return records;

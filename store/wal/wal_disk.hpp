@@ -16,9 +16,9 @@ class WalDisk final : public Disk {
   // Opens LMDB, and replays the log that its manifest names. Until start_log(), every commit goes to LMDB.
   static std::expected<std::unique_ptr<WalDisk>, StoreError> open(const std::filesystem::path& directory, OpenMode mode,
                                                                   const LmdbDisk::FileVerifier& verify = {});
-  // Flushes and deletes the log that it has started. If that fails, the next opening replays the log.
+  // Flushes the log to LMDB and deletes it, if this object started it. If that fails, the next open() replays the log.
   ~WalDisk() override;
-  // Flushes a replayed log, and creates a new one. A nearly full disk is no error: each checkpoint then tries again.
+  // Flushes a replayed log, and creates a new one. A nearly full disk is no error: it tries again at each checkpoint.
   std::expected<void, StoreError> start_log();
   bool has_log() const { return own_log_.has_value(); }
 
@@ -38,7 +38,7 @@ class WalDisk final : public Disk {
   std::string where() const override { return lmdb_->where(); }
 
   LmdbDisk& lmdb() { return *lmdb_; }
-  // Gets the duration of each commit that succeeded.
+  // Called with the duration of each commit that succeeded.
   std::function<void(std::chrono::nanoseconds)> on_commit;
 
  private:
@@ -62,7 +62,7 @@ class WalDisk final : public Disk {
   bool wants_log_ = false;
   std::optional<FileIdentity> own_log_;  // set if this process has created `log_`, and so may append to it
   bool has_failed_ = false;
-  mutable std::chrono::nanoseconds log_modified_{};  // after our last write
+  mutable std::chrono::nanoseconds log_modified_{};  // the log's modification time after our last write
   mutable bool is_log_overwritten_ = false;
 };
 

@@ -41,7 +41,7 @@ bool write_at(int file, ByteView bytes, std::size_t offset) {
   return true;
 }
 
-// An unreadable sector is no failure: it is not intact, like one with a wrong checksum.
+// An unreadable sector is not an error here. It reads as damaged, like a sector with a wrong checksum.
 bool read_at(int file, std::span<std::uint8_t> bytes, std::size_t offset) {
   auto read = read_sectors(file, bytes, offset);
   if (!read && leaves_direct_io(file, read.error())) read = read_sectors(file, bytes, offset);
@@ -144,7 +144,7 @@ std::uint64_t WalFile::newest_generation(const std::filesystem::path& directory)
   return newest;
 }
 
-// The offset counts, so that a write that went to the wrong place is damage.
+// The checksum covers the sector's offset, so that a write that went to the wrong place counts as damage.
 std::uint64_t WalFile::checksum_of(ByteView sector, std::size_t offset) const {
   ShortHashKey key = key_;
   for (std::size_t i = 0; i < sizeof offset; ++i) key.bytes[i] ^= static_cast<std::uint8_t>(offset >> (8 * i));

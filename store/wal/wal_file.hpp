@@ -1,5 +1,5 @@
-// The file of the write-ahead log: one record for each transaction, in checksummed sectors. docs/disk.md argues why
-// damage never passes for a torn end.
+// The file of the write-ahead log: one record for each transaction, in checksummed sectors. docs/disk.md explains why
+// damage is never mistaken for a write that a crash has torn.
 #pragma once
 
 #include <filesystem>
@@ -33,7 +33,7 @@ class WalFile {
                                                  OpenMode mode);
   // Returns the last generation that has a record, or 0, for a log whose key is not known.
   static std::uint64_t newest_generation(const std::filesystem::path& directory);
-  // Returns where the record after one of `bytes` begins, or nothing if that one does not fit into its half.
+  // Returns where the next record begins, after one of `bytes` at `at`; nothing if that one does not fit into its half.
   static std::optional<WalPosition> after(WalPosition at, std::size_t bytes);
 
   // Writes a record that fits and is not empty, and syncs it. After an error, any part of it may be written.

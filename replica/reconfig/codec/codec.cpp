@@ -1,4 +1,4 @@
-// Frames about configurations. Anybody may send them.
+// Encodes and decodes the frames of the messages about configurations. Anybody may send one, so all input is hostile.
 #include "replica/reconfig/codec/codec.hpp"
 
 #include "net/codec/frame.hpp"

@@ -1,4 +1,4 @@
-// Messages about configurations as frames, on any connection. Pure functions; any thread.
+// Encodes and decodes the frames of the messages about configurations. Pure functions; any thread.
 #pragma once
 
 #include <expected>

@@ -7,21 +7,21 @@
 
 namespace breakwater {
 
-// Everybody who knows the group's id knows these keys. Their holder may only ask for the chain.
+// The connection keys of an anonymous peer, derived from the group's id. Their holder may only ask for the chain.
 TransportKeyPair anonymous_keys(const Digest& group);
 
 // Returns the client port and the key of each member of a configuration.
 std::map<ReplicaId, ClientTransportConfig::Server> servers_of(const Configuration& configuration);
 
-// One thread.
+// Asks all members of the latest known configuration for later reconfigurations. One thread.
 class Discovery {
  public:
   using Clock = std::chrono::steady_clock;
   // A process that cannot reach a quorum for this long may have missed a reconfiguration.
   static constexpr std::chrono::milliseconds kAfter{200};
 
-  // `anybody` at the members' addresses may answer, because reconfigurations prove themselves. `members` answer only
-  // while they have the keys of that configuration.
+  // Who may answer. `anybody`: any process at a member's address, because reconfigurations are signed. `members`: only
+  // a process that still has the member's keys of that configuration.
   enum class Asks : std::uint8_t { anybody, members };
   Discovery(const Chain& chain, Asks whom, const TransportLimits& limits, std::shared_ptr<ClientIo> io = nullptr);
 

@@ -7,7 +7,7 @@ namespace breakwater {
 namespace {
 // These keys are part of the store format.
 constexpr std::string_view kMembershipKey = "seat",
-                           kReconfigurationKey = "reconfiguration ";  // and the number of what follows
+                           kReconfigurationKey = "reconfiguration ";  // followed by the next configuration's number
 }  // namespace
 
 Record membership_record(const MembershipRecord& membership) {

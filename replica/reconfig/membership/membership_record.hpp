@@ -1,4 +1,4 @@
-// What a store remembers about configurations. All of it is in Table::meta.
+// The records in Table::meta that hold a store's configuration, whether its replica votes there, and the chain.
 #pragma once
 
 #include "replica/reconfig/chain.hpp"
@@ -10,7 +10,7 @@ namespace breakwater {
 struct MembershipRecord {
   Digest chain_entry;  // the name of the configuration that decides the slot after the store's state
   bool votes;          // the journal holds all that this replica has promised in that configuration
-  // The store holds this replica's decisions from this slot on. It knows earlier slots only from others. 0: none yet.
+  // The replica has taken part in deciding the slots from this one on; it got earlier ones from others. 0: none yet.
   SequenceNumber votes_from;
   bool operator==(const MembershipRecord&) const = default;
 };

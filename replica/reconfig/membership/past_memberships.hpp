@@ -1,4 +1,4 @@
-// What a store remembers for an audit about its replica's own part in earlier configurations. It is in Table::meta.
+// Records in Table::meta for the audit: the earlier configurations in which a replica voted, and the states it gave up.
 #pragma once
 
 #include <set>
@@ -8,7 +8,7 @@
 
 namespace breakwater {
 
-inline constexpr std::string_view kVotedInKey = "voted in ";  // and the name of a configuration
+inline constexpr std::string_view kVotedInKey = "voted in ";  // followed by the name of a configuration
 
 // Goes into the transaction in which the store stops voting in that configuration.
 inline Record voted_in_record(const Digest& chain_entry) {
@@ -31,8 +31,8 @@ inline std::expected<std::set<Digest>, StoreError> voted_in(const Store& store, 
   return entries;
 }
 
-// A state that the replica computed itself, and gave up for another. Under Raft, clients believed its answers from that
-// state. Its slots do not show if the state was wrong, and an installation erases its roots.
+// A state that the replica computed itself, and then replaced with a fetched one. Under Raft, clients trusted answers
+// from that state. The audit needs its root: the slots alone cannot show that the state was wrong.
 struct AbandonedState {
   Digest chain_entry;  // the configuration in which the replica computed it
   SequenceNumber slot;
@@ -60,7 +60,7 @@ inline std::expected<Record, StoreError> abandon_state(const Store& store, const
   if (!checkpoint) return std::unexpected(checkpoint.error());
   const auto value = store.get(Table::roots, sequence_key(*checkpoint));
   if (!value) return std::unexpected(value.error());
-  // A replica that missed the end of its configuration has a present state that nothing can be compared with.
+  // Also keep the last checkpoint: if the replica ran past its configuration's end, no peer has its present state.
   const std::optional<Digest> root = *value ? Digest::from(**value) : std::nullopt;
   if (root && *checkpoint != present.slot) states->push_back({present.chain_entry, *checkpoint, *root});
   states->push_back(present);

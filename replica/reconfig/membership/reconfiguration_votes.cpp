@@ -1,5 +1,4 @@
-// What a replica signs about a reconfiguration: that it is ready for the next configuration, and that its own has
-// ended.
+// The Reconfigurator's signed votes: that a replica is ready for the next configuration, and that its own has ended.
 #include <fmt/format.h>
 #include <algorithm>
 #include <utility>
@@ -30,7 +29,7 @@ void Reconfigurator::vote_for_end() {
   count_end_votes();
 }
 
-// A vote may come before this replica has executed the last slot. It keeps one for each member.
+// A vote may arrive before this replica has executed the last slot, so it keeps one vote of each member.
 bool Reconfigurator::take(ReplicaId from, const EndVote& vote) {
   const Member* const member = chain_entry().configuration.member(from);
   std::optional<RejectReason> refusal;
@@ -84,8 +83,8 @@ GroupReport Reconfigurator::answer(const GroupQuery& question) {
   return report;
 }
 
-// A new plan gets new keys: an old spare may have been stolen from the disk long ago. But where several operators must
-// agree, the same command must lead each of them to the same plan.
+// Chooses the keys that this member offers for the next configuration. A new plan gets new keys, as an old spare may
+// have been stolen. But if several operators must approve, all must get the same keys, to arrive at the same plan.
 std::expected<SecretKeys, std::string> Reconfigurator::keys_to_offer(const GroupQuery& question) {
   const std::vector<PublicKeys> planned = replica_->group().pending_changes().planned_keys_of(parts_.self);
   if (!question.challenge || chain_.latest().configuration.protocol.operators_needed > 1) {
@@ -95,18 +94,18 @@ std::expected<SecretKeys, std::string> Reconfigurator::keys_to_offer(const Group
       if (spare != spares.end() && chain_.entry_with_key(keys.transport_key) == nullptr) return *spare;
     }
   }
-  // A newcomer learns under its spare, and must find the same one after a restart.
+  // A newcomer connects as a learner under its spare key, so it must find the same key after a restart.
   if (!question.challenge || !is_member_) return parts_.keys.next_or_new(chain_);
   const auto known = std::ranges::find(offers_, *question.challenge, &Offer::challenge);
   if (known != offers_.end()) return known->keys;
-  // Readiness outlives its plan, which may be approved again. So a key that has signed it stays until the
-  // reconfiguration.
+  // A plan may be approved again, with the old signature of readiness. So a key that signed one is kept until the
+  // change.
   const auto is_unused = [&](const Offer& offer) {
     const PublicKeys keys = offer.keys.public_keys();
     return std::ranges::count(planned, keys) == 0 && !ready_keys_.contains(keys.key);
   };
   if (std::cmp_greater_equal(std::ranges::count_if(offers_, is_unused), kMaxOffers)) {
-    // The plan with an offer may still be on its way. So an operator that asks too often gets the latest keys again.
+    // A plan with the oldest offer may still arrive, so keep it. An operator that asks too often gets the latest again.
     const auto oldest = std::ranges::find_if(offers_, is_unused);
     if (wall_clock_ < oldest->made.plus(kOfferLifetimeUs)) return offers_.back().keys;
     if (const auto erased = parts_.keys.erase(oldest->keys); !erased) return std::unexpected(erased.error());

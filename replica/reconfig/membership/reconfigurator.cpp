@@ -1,5 +1,5 @@
-// Decides where a replica belongs, and moves it there. replica/reconfig/membership/reconfiguration_votes.cpp has the
-// end votes and the readiness.
+// Decides in which configuration and role a replica belongs, and moves it there. Its votes are in
+// reconfiguration_votes.cpp.
 #include "replica/reconfig/membership/reconfigurator.hpp"
 
 #include <fmt/format.h>
@@ -19,7 +19,7 @@ std::string name_of(const ChainEntry& chain_entry) {
   return fmt::format("configuration {}", chain_entry.configuration.number);
 }
 
-// The caller guarantees a reconfiguration.
+// Returns the members that left at the last reconfiguration. The caller guarantees that the chain has one.
 std::vector<Member> last_leavers(const Chain& chain) {
   const Reconfiguration& reconfiguration = chain.reconfigurations().back();
   std::vector<Member> leavers;
@@ -51,8 +51,8 @@ class LearnerFactory final : public EngineFactory {
 std::expected<std::unique_ptr<Reconfigurator>, StoreError> Reconfigurator::recover(Parts parts, Chain known) {
   std::unique_ptr<Reconfigurator> self(new Reconfigurator(std::move(parts), std::move(known)));
   if (auto read = self->read_store(); !read) return std::unexpected(read.error());
-  // The state is not loaded yet, so it starts in the store's configuration. Without a vote there, run() then moves it
-  // on.
+  // The state is not loaded yet, so start in the store's configuration. If the replica has no vote there, run() moves
+  // it on.
   Store& store = self->parts_.store;
   auto transition = self->choose(self->membership_);
   if (!transition) return std::unexpected(transition.error());
@@ -123,11 +123,11 @@ std::expected<Reconfigurator::Transition, StoreError> Reconfigurator::choose(Mem
   }
   if (current && is_members(*current)) {
     if (has_voted) return Transition{membership, MemberRole::votes, *current};
-    return fatal_error(fmt::format("{} lacks what {} did in {}: a replica that lost its store must not vote again; {}",
+    return fatal_error(fmt::format("{} lacks {}'s votes of {}: a replica that lost its store must not vote again; {}",
                                    parts_.store.where(), who, name_of(latest), parts_.lost_store_advice));
   }
   if (spare != spares.end()) {
-    // If it has voted, it died just before it made the spare its current key.
+    // If the store says that it has voted, the replica crashed just before it made the spare its current key.
     if (has_voted) return Transition{membership, MemberRole::votes, *spare};
     if (membership.chain_entry != latest.name) return Transition{without_vote, MemberRole::learns, *spare};
     const SequenceNumber from = membership.votes_from == SequenceNumber(0) ? latest.base.next() : membership.votes_from;
@@ -143,13 +143,13 @@ std::expected<Reconfigurator::Transition, StoreError> Reconfigurator::choose(Mem
   if (own && (!has_voted || parts_.store.is_empty())) return Transition{without_vote, MemberRole::learns, *own};
   if (member == nullptr) {
     return fatal_error(
-        fmt::format("{} is not a member of {}; 'breakwater group change --add' makes one", who, name_of(latest)));
+        fmt::format("{} is not a member of {}; 'breakwater group change --add' adds it", who, name_of(latest)));
   }
   return fatal_error(
       fmt::format("{}: the key is missing; restore it, or {}", parts_.keys.where(), parts_.lost_store_advice));
 }
 
-// A state that is exactly the one at a reconfiguration lies in the configuration after that reconfiguration.
+// If the state is exactly the one at which a configuration ended, it belongs to the next configuration.
 MembershipRecord Reconfigurator::current_membership() {
   const MembershipRecord membership = learner_ != nullptr ? learner_->membership() : membership_;
   const Reconfiguration* const end = learned_chain_.end_of(*learned_chain_.named(membership.chain_entry));
@@ -222,7 +222,7 @@ std::expected<void, StoreError> Reconfigurator::finish_transition() {
   return {};
 }
 
-// No plan can use these keys any more. An operator reaches a member only under the keys of the plan's configuration.
+// Erases the offered keys that the new configuration does not use. No later plan can name them.
 std::expected<void, StoreError> Reconfigurator::erase_unused_offers() {
   for (const auto& [challenge, keys, made] : std::exchange(offers_, {})) {
     if (learned_chain_.entry_with_key(keys.public_keys().transport_key) != nullptr) continue;
@@ -231,8 +231,8 @@ std::expected<void, StoreError> Reconfigurator::erase_unused_offers() {
   return {};
 }
 
-// Nobody may sign for a configuration that has ended, even if this host is compromised later. A replica that leaves
-// needs only the key of its connections.
+// Erases the signing keys of ended configurations, so that nobody can sign for one even if this host is compromised
+// later. A replica that leaves keeps only the key of its connections.
 std::expected<void, StoreError> Reconfigurator::retire_keys(const Transition& transition) {
   if (parts_.reader) return {};
   KeyRing& key_ring = parts_.keys;
@@ -321,7 +321,7 @@ void Reconfigurator::tick(AgreedTime wall_clock) {
   replica_->tick(wall_clock);
 }
 
-// If n-f members report that they have begun, enough of them are correct to serve all others.
+// A former member may stop once n-f members have begun the new configuration: the correct ones can serve the rest.
 std::expected<void, StoreError> Reconfigurator::release() {
   if (member_role_ != MemberRole::leaves || is_released_) return {};
   const Quorums quorums = chain_.latest().configuration.quorums();

@@ -1,4 +1,4 @@
-// Carries one replica from configuration to configuration (docs/protocol.md, "Configurations"). Like Replica, it has no
+// Moves one replica from each configuration to the next (docs/protocol.md, "Configurations"). Like Replica, it has no
 // socket and no clock, so both a process and the simulator run it.
 #pragma once
 
@@ -11,8 +11,8 @@ namespace breakwater {
 
 enum class MemberRole : std::uint8_t {
   votes,   // in the latest configuration
-  learns,  // a newcomer, a member that is not at the reconfiguration yet, or a reader
-  leaves,  // it only serves what it has, until the latest configuration has begun
+  learns,  // a newcomer, a member that has not yet executed up to the reconfiguration, or a reader
+  leaves,  // a former member: it serves its slots and state until the latest configuration has begun
 };
 
 // A replica's current configuration, role and keys.
@@ -21,9 +21,8 @@ struct Assignment {
   const ChainEntry& chain_entry;  // decides the slot after its state; the latest configuration if it votes
   MemberRole member_role;
   SecretKeys keys;  // for its connections. Only a replica that votes signs with them.
-  // Set for a member that is not at the reconfiguration yet: those who left there. They may be the only ones that have
-  // the last slot. The host must connect to them as a learner too, under their ids and old keys, and deliver their
-  // answers.
+  // For a member that has not yet executed up to the last reconfiguration: the members that left at it. Only they may
+  // have the last slot. The host must connect to them as a learner, under their old keys, and deliver their answers.
   std::vector<Member> leavers = {};
 };
 
@@ -36,7 +35,7 @@ struct EngineParts {
   std::function<std::unique_ptr<Engine>(std::unique_ptr<Engine>)> decorate = {};  // only used with a vote
 };
 
-// The process or the simulated world around a reconfigurator.
+// What a Reconfigurator needs from its host: a real process, or the simulator.
 class ReplicaHost {
  public:
   virtual ~ReplicaHost() = default;
@@ -49,7 +48,7 @@ class ReplicaHost {
   virtual std::string refusal_to_host(const Member& /*self*/, const Configuration&) const { return {}; }
 };
 
-// One thread. The parts must outlive it.
+// Owns a Replica, and replaces its engine and keys at each reconfiguration. One thread. The parts must outlive it.
 class Reconfigurator {
  public:
   static constexpr std::uint64_t kVoteTicks = 5;  // between two copies of an end vote
@@ -99,14 +98,14 @@ class Reconfigurator {
   bool is_released() const { return is_released_; }
 
  private:
-  // Where this replica belongs.
+  // The configuration, role and keys that this replica should change to.
   struct Transition {
     MembershipRecord membership;
     MemberRole member_role;
     SecretKeys keys;
   };
 
-  // A spare for a plan that would end the latest configuration.
+  // Spare keys that this member has offered to an operator for the next configuration.
   struct Offer {
     Digest challenge;
     SecretKeys keys;
@@ -145,7 +144,7 @@ class Reconfigurator {
   Learner* learner_ = nullptr;  // the replica's engine, unless it votes
   std::unique_ptr<Replica> replica_;
 
-  std::optional<Reconfiguration> ending_;  // what this replica voted for, with the matching votes
+  std::optional<Reconfiguration> ending_;  // the reconfiguration that it voted for, with the matching votes
   std::map<ReplicaId, EndVote> end_votes_;
   std::uint64_t ticks_ = 0, next_vote_tick_ = 0;
   AgreedTime wall_clock_;

@@ -49,9 +49,9 @@ HistoryDigest Replica::history_digest(SequenceNumber slot, std::size_t* cost) {
   return {slot};
 }
 
-// Returns the bytes of data in the answer.
+// Answers a learner's request for slots or a checkpoint. Returns the bytes of data in the answer.
 std::size_t Replica::answer_learner(ReplicaId learner, const CatchUpRequest& question, bool with_data) {
-  // Before the first push, the learner must get the history digest of the slot that the pushed ones follow.
+  // Subscribe only with an answer that has the history digest, which the learner needs before it takes pushed slots.
   const bool may_subscribe = subscribers_.contains(learner) || (with_data && question.after <= executed_);
   if (question.subscribes && may_subscribe) subscribers_[learner] = question.after;
   const EngineStatus status = engine_->status();

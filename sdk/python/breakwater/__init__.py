@@ -63,7 +63,7 @@ def _list(names: str | Sequence[str] | None) -> list[str] | None:
 class Client:
     """Repeats each request, at the gateways in turn, until it has an answer or `timeout_s` have passed.
     Every gateway is tried in the first half of that time. If all stay silent, a write then asks each for its
-    outcome, which can take `timeout_s` again for each. It reads what it wrote.
+    outcome, which can take `timeout_s` again for each. Its reads see its own earlier writes.
     Threads may share it.
 
     Each write takes effect at most once, and never after its timeout: all its attempts carry one idempotency key and

@@ -37,7 +37,7 @@ class Answer:
 
     @property
     def is_refused_by_the_group(self) -> bool:
-        """Only such a refusal also tells the outcome of earlier attempts."""
+        """Whether the group, not just a gateway, refused. Only then is the outcome of earlier attempts known too."""
         return "slot" in self.problem or (self.status in (404, 409, 422) and self.reason != "unknown_path")
 
 
@@ -50,7 +50,7 @@ class _Turn:
 
 
 class Gateways:
-    """Threads may share it."""
+    """The gateways of one client, and the slot of its last write. Threads may share this object."""
 
     def __init__(self, urls: Sequence[str], token: str | None, timeout_s: float, window_s: float) -> None:
         self._urls = [urllib.parse.urlsplit(url) for url in urls]
@@ -61,7 +61,7 @@ class Gateways:
         self._window_s = window_s
         self._turn = 0
         self._written = 0  # the slot of the last write
-        self._written_at = 0.0  # when it rose
+        self._written_at = 0.0  # when `_written` last rose
         self._lock = threading.Lock()
 
     def try_another(self) -> None:
@@ -79,8 +79,8 @@ class Gateways:
             raise
 
     def read(self, path: str, *, follows_writes: bool = True, is_stream: bool = False) -> Answer:
-        """Raises Refused or NotSent."""
-        others = len(self._urls) - 1  # that may still have the history
+        """Returns the first successful answer to a GET. Raises Refused or NotSent."""
+        others = len(self._urls) - 1  # how many other gateways may still have the history
         for turn in self._turns(self.timeout_s):
             written = self._written
             answer = self._attempt(
@@ -202,7 +202,7 @@ class Gateways:
             return Answer(f"{url.netloc}: {error}", is_connected)
 
     def _note_write(self, slot: int, known_before: int) -> None:
-        """Slots only fall when the group was restored from a backup. Reads must then not wait for the lost ones."""
+        """Records the last write's slot. It falls only after a restore; reads must then not wait for lost slots."""
         with self._lock:
             if slot > self._written:
                 self._written_at = time.monotonic()
