@@ -66,7 +66,7 @@ class Auditor {
     std::set<SequenceNumber> installed;          // the checkpoints whose states it took from others
     SequenceNumber replayed_to;                  // from slot 1 on
     std::optional<MembershipRecord> membership;  // nothing if it cannot be read
-    std::set<Digest> voted_in;  // the names of the configurations in which it voted
+    std::set<Digest> voted_in;                   // the names of the configurations in which it voted
     InstalledStates installed_before;            // when the audit began to read it
   };
 

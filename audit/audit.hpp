@@ -18,7 +18,7 @@ struct AuditedStore {
 
 enum class Verdict {
   safe,           // nothing was decided, executed or sold twice, and these stores would have shown it
-  violated,  // the stores prove that a guarantee was broken
+  violated,       // the stores prove that a guarantee was broken
   indeterminate,  // neither is proven: missing data may hide a violation
 };
 
@@ -65,7 +65,7 @@ struct FaultBoundExceeded {
 };
 
 enum class Accountability {
-  no_conflict,  // there is no conflict to explain
+  no_conflict,    // there is no conflict to explain
   complete,       // each conflict has at least f+1 proven culprits, the number needed to break agreement
   indeterminate,  // fewer are proven; the evidence was not kept, or is not in these stores
 };
@@ -77,7 +77,7 @@ struct Report {
   SequenceNumber from{1};                    // every slot from here on was compared in all stores that have it
   SequenceNumber to;                         // up to here; 0 when there are no slots
   std::vector<LaggingStore> lagging_stores;  // why `to` is less than the last slot
-  std::vector<CoverageGap> coverage_gaps;  // why `from` may be later than slot 1
+  std::vector<CoverageGap> coverage_gaps;    // why `from` may be later than slot 1
   std::vector<FaultBoundExceeded> fault_bound_exceeded;  // the other reason for that
   bool sales_are_known = false;  // true if there is one history, and a store has it from slot 1 to `to`
   std::vector<Conflict> conflicts;

@@ -15,7 +15,7 @@ struct HistorySlot {
   std::optional<std::vector<Application::Answer>> answers;
   std::optional<Digest> state;  // recomputed, at a checkpoint, at a reconfiguration, or where a state was given up
   AgreedTime now;               // after the slot
-  const GroupState& group;  // after the slot; meaningless unless the answers are known
+  const GroupState& group;      // after the slot; meaningless unless the answers are known
   std::vector<booking::Event> inherited = {};  // see Replay::AppliedSlot
 };
 

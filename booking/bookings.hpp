@@ -17,7 +17,7 @@ struct Booking {
   ClientId owner;
   BookingState state = BookingState::reserved;
   std::uint32_t hold_seconds = 0;  // as last asked for, also after `confirm`; 0 if it never was a hold
-  std::uint64_t expires_us = 0;  // when a hold ends or ended; for a waiting booking, its waitlist ticket
+  std::uint64_t expires_us = 0;    // when a hold ends or ended; for a waiting booking, its waitlist ticket
 };
 
 // A record's key is the id. Its value is varints: the state, the owner, hold_seconds, expires_us, and then the voyage

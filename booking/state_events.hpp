@@ -20,7 +20,7 @@ class StateEvents {
   const Inventory& inventory_;
   const Bookings& bookings_;
   std::set<std::string, std::less<>>::const_iterator next_closed_;
-  ClassLegs classes_;  // sorted by voyage and class; visited twice, for inventory and for bookings
+  ClassLegs classes_;     // sorted by voyage and class; visited twice, for inventory and for bookings
   std::size_t done_ = 0;  // how many of those visits are finished
   std::size_t step_ = 0;  // within a class
 };

@@ -19,7 +19,7 @@ struct Quorums {
   std::uint32_t quorum;
   std::uint32_t weak;
   std::uint64_t members;  // a bit per id
-  ReplicaId first;  // the member that leads in the first view
+  ReplicaId first;        // the member that leads in the first view
 
   // These two give the ids 0 to n-1, and replica 0 leads first.
   static Quorums byzantine(std::uint32_t n);

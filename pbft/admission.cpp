@@ -72,7 +72,8 @@ MessagePtr PbftEngine::part_to_verify(MessagePtr message) const {
   if (m == nullptr || mutant(Mutant::bodies_unasked)) return message;
   const bool is_resignation = m->sender() == view_.primary() && m->view() > view_.number() && !view_.is_changing();
   const bool hands_over_here = is_resignation && mode_.may_sign() && config_.primary_of(m->view()) == config_.self;
-  if ((m->view() == view_.number() || hands_over_here) && !faults_.has_sent_bad_body(m->sender())) return message;
+  if ((m->view() == view_.number() || hands_over_here) && !fault_detector_.has_sent_bad_body(m->sender()))
+    return message;
   return std::make_shared<ViewChangeHeader>(m->header);
 }
 
@@ -95,19 +96,21 @@ std::optional<RejectReason> PbftEngine::refusal_of(const Message& message) const
     case checkpoint: return checkpoints_.refusal(static_cast<const Checkpoint&>(*m));
     case stable_checkpoint: return checkpoints_.refusal(static_cast<const StableCheckpoint&>(*m));
     case view_change:
-    case view_change_header: return view_changer_.refusal_of_view_change(static_cast<const StatementMessage&>(*m));
+    case view_change_header:
+      return view_change_protocol_.refusal_of_view_change(static_cast<const StatementMessage&>(*m));
     case new_view: {
       const auto& proposed = static_cast<const NewView&>(*m);
-      if (const auto reason = view_changer_.refusal(proposed)) return reason;
+      if (const auto reason = view_change_protocol_.refusal(proposed)) return reason;
       // Even a signer of invalid bodies may send a valid new-view. Check it only once a peer has entered its view.
-      const bool is_doubted = faults_.has_sent_bad_body(m->sender()) && !peers_.has_any_entered(proposed.view());
+      const bool is_doubted =
+          fault_detector_.has_sent_bad_body(m->sender()) && !peers_.has_any_entered(proposed.view());
       return is_doubted ? std::optional(RejectReason::known_evidence) : std::nullopt;
     }
     case MessageKind::status: return std::nullopt;
     case relayed_request: return admit(*static_cast<const RelayedRequest&>(*m).request);
     case batch_body: return catch_up_.refusal(static_cast<const BatchBody&>(*m));
     case decided_slot: return catch_up_.refusal(static_cast<const DecidedSlot&>(*m));
-    case proof: return faults_.refusal(static_cast<const Proof&>(*m));
+    case proof: return fault_detector_.refusal(static_cast<const Proof&>(*m));
     default: return RejectReason::unexpected_message;
   }
 }

@@ -47,7 +47,7 @@ void Checkpoints::on_checkpoint(const Checkpoint& m) {
   Slot::Votes& votes = is_near(m.sequence()) ? near_votes_[m.sequence()] : far_votes_;
   const auto held = votes.find(m.sender());
   if (held != votes.end() && held->second.statement.sequence == m.sequence()) {
-    faults_.report(held->second, m.header);
+    fault_detector_.report(held->second, m.header);
     outbox_.reject(RejectReason::contradicts_vote, m);
   }
 
@@ -92,7 +92,7 @@ void Checkpoints::on_stable_checkpoint(const StableCheckpoint& m) {
   certificate.entries.resize(config_.quorums.quorum);  // a view-change has room for only a quorum
   const Slot::Votes held = votes_on(certificate.statement.sequence);
   for (const Certificate::Entry& entry : certificate.entries) {
-    if (held.contains(entry.signer)) faults_.report(held.at(entry.signer), certificate.signed_by(entry));
+    if (held.contains(entry.signer)) fault_detector_.report(held.at(entry.signer), certificate.signed_by(entry));
   }
   make_stable(certificate);
 }

@@ -14,14 +14,14 @@ namespace breakwater::pbft {
 class Checkpoints {
  public:
   Checkpoints(const Config& config, Mode& mode, const Decisions& decisions, SlotLog& log, Archive& archive,
-              OwnCheckpoints& own_checkpoints, FaultDetector& faults, Voter& voter, Outbox& outbox)
+              OwnCheckpoints& own_checkpoints, FaultDetector& fault_detector, Voter& voter, Outbox& outbox)
       : config_(config),
         mode_(mode),
         decisions_(decisions),
         log_(log),
         archive_(archive),
         own_checkpoints_(own_checkpoints),
-        faults_(faults),
+        fault_detector_(fault_detector),
         voter_(voter),
         outbox_(outbox) {}
 
@@ -58,7 +58,7 @@ class Checkpoints {
   SlotLog& log_;
   Archive& archive_;
   OwnCheckpoints& own_checkpoints_;
-  FaultDetector& faults_;
+  FaultDetector& fault_detector_;
   Voter& voter_;
   Outbox& outbox_;
   // The peers' votes between the watermarks. The votes on the stable checkpoint are kept, because a late vote that

@@ -12,7 +12,7 @@ namespace breakwater::pbft {
 struct Config {
   Quorums quorums = Quorums::byzantine(4);
   ReplicaId self;
-  Digest cluster;  // the digest that identifies this configuration
+  Digest cluster;               // the digest that identifies this configuration
   std::optional<Digest> group;  // the group id that clients sign, if it differs from `cluster`
   SequenceNumber base;          // the last slot of the previous configuration; it counts as the first stable checkpoint
   std::set<ReplicaId> convicted;  // the members that the configuration records as Byzantine

@@ -16,28 +16,29 @@ PbftEngine::PbftEngine(Config config, Signer& signer, const Recovered& recovered
       log_(config_, decisions_, outbox_),
       archive_(config_, recovered, decisions_, log_, outbox_),
       own_checkpoints_(config_, log_, outbox_),
-      view_changes_(config_),
+      view_change_log_(config_),
       deferred_(config_, clock_, view_, log_, outbox_),
-      faults_(config_, view_, log_, deferred_, outbox_),
+      fault_detector_(config_, view_, log_, deferred_, outbox_),
       voter_(config_, signer, mode_, view_, log_, own_checkpoints_, outbox_),
-      normal_case_(config_, clock_, mode_, view_, decisions_, log_, faults_, voter_, outbox_),
-      checkpoints_(config_, mode_, decisions_, log_, archive_, own_checkpoints_, faults_, voter_, outbox_),
-      view_changer_(config_, mode_, view_, log_, view_changes_, faults_, voter_, normal_case_, checkpoints_, outbox_),
+      normal_case_(config_, clock_, mode_, view_, decisions_, log_, fault_detector_, voter_, outbox_),
+      checkpoints_(config_, mode_, decisions_, log_, archive_, own_checkpoints_, fault_detector_, voter_, outbox_),
+      view_change_protocol_(config_, mode_, view_, log_, view_change_log_, fault_detector_, voter_, normal_case_,
+                            checkpoints_, outbox_),
       peers_(config_, clock_),
-      rollback_(config_, recovered, clock_, mode_, view_, decisions_, log_, own_checkpoints_, view_changes_,
+      rollback_(config_, recovered, clock_, mode_, view_, decisions_, log_, own_checkpoints_, view_change_log_,
                 checkpoints_, peers_),
       requests_(config_, view_, decisions_, log_, outbox_),
       proposer_(config_, clock_, decisions_, log_, voter_, normal_case_, requests_),
-      early_(config_, clock_, decisions_, log_, faults_, outbox_),
+      early_(config_, clock_, decisions_, log_, fault_detector_, outbox_),
       state_fetch_(config_, recovered, clock_, mode_, decisions_, log_, archive_, own_checkpoints_, checkpoints_,
                    peers_, outbox_),
       catch_up_(config_, clock_, mode_, view_, decisions_, log_, normal_case_, peers_, early_, state_fetch_),
-      pacemaker_(config_, clock_, mode_, view_, decisions_, log_, view_changes_, faults_, voter_, peers_, requests_,
-                 state_fetch_),
-      statuses_(config_, clock_, mode_, view_, decisions_, log_, view_changes_, peers_, requests_, state_fetch_,
+      pacemaker_(config_, clock_, mode_, view_, decisions_, log_, view_change_log_, fault_detector_, voter_, peers_,
+                 requests_, state_fetch_),
+      statuses_(config_, clock_, mode_, view_, decisions_, log_, view_change_log_, peers_, requests_, state_fetch_,
                 catch_up_, pacemaker_, outbox_),
-      retransmitter_(config_, clock_, mode_, view_, decisions_, log_, archive_, own_checkpoints_, view_changes_,
-                     faults_, rollback_, pacemaker_, statuses_, outbox_) {}
+      retransmitter_(config_, clock_, mode_, view_, decisions_, log_, archive_, own_checkpoints_, view_change_log_,
+                     fault_detector_, rollback_, pacemaker_, statuses_, outbox_) {}
 
 std::expected<std::unique_ptr<PbftEngine>, std::string> PbftEngine::create(Config config, Signer& signer,
                                                                            const Recovered& recovered) {
@@ -78,14 +79,15 @@ void PbftEngine::dispatch(const MessagePtr& message) {
     case commit: return normal_case_.on_commit(static_cast<const Commit&>(m));
     case checkpoint: return checkpoints_.on_checkpoint(static_cast<const Checkpoint&>(m));
     case stable_checkpoint: return checkpoints_.on_stable_checkpoint(static_cast<const StableCheckpoint&>(m));
-    case view_change: return view_changer_.on_view_change(std::static_pointer_cast<const ViewChange>(message));
-    case view_change_header: return view_changer_.on_view_change_header(static_cast<const ViewChangeHeader&>(m));
-    case new_view: return view_changer_.on_new_view(std::static_pointer_cast<const NewView>(message));
+    case view_change: return view_change_protocol_.on_view_change(std::static_pointer_cast<const ViewChange>(message));
+    case view_change_header:
+      return view_change_protocol_.on_view_change_header(static_cast<const ViewChangeHeader&>(m));
+    case new_view: return view_change_protocol_.on_new_view(std::static_pointer_cast<const NewView>(message));
     case MessageKind::status: return on_status(static_cast<const Status&>(m));
     case relayed_request: return requests_.enqueue(static_cast<const RelayedRequest&>(m).request);
     case batch_body: return catch_up_.on_batch_body(static_cast<const BatchBody&>(m));
     case decided_slot: return catch_up_.on_decided_slot(static_cast<const DecidedSlot&>(m));
-    case proof: return faults_.on_proof(static_cast<const Proof&>(m));
+    case proof: return fault_detector_.on_proof(static_cast<const Proof&>(m));
     default: BW_ASSERT(false);  // refusal_of() has refused all other kinds
   }
 }
@@ -108,7 +110,7 @@ void PbftEngine::on_status(const Status& m) {
 
 void PbftEngine::on_fault(Verified<Fault> fault) {
   outbox_.set_input(fault->message);
-  faults_.on_fault(*fault);
+  fault_detector_.on_fault(*fault);
   outbox_.set_input(nullptr);
   advance_view();
 }
@@ -133,11 +135,11 @@ void PbftEngine::tick(AgreedTime wall_clock) {
 
 // The only function that changes the view. No handler is running, so nobody holds a reference into the log.
 void PbftEngine::advance_view() {
-  if (NewViewPtr received = view_changer_.take_new_view()) {
+  if (NewViewPtr received = view_change_protocol_.take_new_view()) {
     const bool is_unasked = received->view() > view_.number();
     if (is_unasked)
       close_view(pacemaker_.is_hand_over_planned() ? ViewChangeReason::planned_hand_over : ViewChangeReason::none);
-    view_changer_.enter_view(std::move(received));
+    view_change_protocol_.enter_view(std::move(received));
     on_view_entered();
     if (is_unasked) requests_.relay_all();
   }
@@ -145,21 +147,21 @@ void PbftEngine::advance_view() {
   if (const std::optional<Departure> departure = pacemaker_.departure()) {
     if (departure->resignation) outbox_.send_now(std::make_shared<ViewChangeHeader>(*departure->resignation), {});
     close_view(departure->reason);
-    view_changer_.ask_for_view(departure->next);
+    view_change_protocol_.ask_for_view(departure->next);
     // This replica ignored the bodies of view-changes that came before its own. As the primary, it needs them now.
-    if (view_.is_primary() && view_changes_.records().size() > 1) statuses_.send();
+    if (view_.is_primary() && view_change_log_.records().size() > 1) statuses_.send();
     requests_.relay_all();
   }
 
   if (!view_.is_changing()) return;
   pacemaker_.await_new_view();
-  if (view_changer_.lead_view(pacemaker_.is_new_view_late())) on_view_entered();
+  if (view_change_protocol_.lead_view(pacemaker_.is_new_view_late())) on_view_entered();
 }
 
 // Tells the parts that the replica is about to leave its view.
 void PbftEngine::close_view(ViewChangeReason reason) {
   pacemaker_.close_view(reason);
-  faults_.close_view();
+  fault_detector_.close_view();
   statuses_.close_view();
   early_.clear();
 }
@@ -184,7 +186,7 @@ void PbftEngine::deliver() {
     const bool is_progress_of_this_view = decision->batch != nullptr && !view_.refusal(commit.view);
     if (!is_progress_of_this_view) continue;
     pacemaker_.note_progress();
-    view_changer_.note_progress();
+    view_change_protocol_.note_progress();
   }
   requests_.note_proposals();
 }
@@ -204,7 +206,7 @@ Ready PbftEngine::finish_round() {
     if (!refusal_of(*due)) on_pre_prepare(*due);
     deliver();
   }
-  view_changer_.adopt_proposals_above(decisions_.delivered());
+  view_change_protocol_.adopt_proposals_above(decisions_.delivered());
   advance_view();
   deliver();
 

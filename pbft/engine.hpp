@@ -80,17 +80,17 @@ class PbftEngine final : public Engine {
   SlotLog log_;
   Archive archive_;
   OwnCheckpoints own_checkpoints_;
-  ViewChanges view_changes_;
+  ViewChangeLog view_change_log_;
 
   // evidence/
   DeferredVerification deferred_;
-  FaultDetector faults_;
+  FaultDetector fault_detector_;
 
   // The three protocols of the paper, and the Voter that signs for them.
   Voter voter_;
   NormalCase normal_case_;
   Checkpoints checkpoints_;
-  ViewChanger view_changer_;
+  ViewChangeProtocol view_change_protocol_;
 
   // liveness/
   Peers peers_;

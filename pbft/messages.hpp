@@ -40,8 +40,7 @@ class PrePrepare final : public StatementMessage {
   MessageKind kind() const override { return MessageKind::pre_prepare; }
   BatchPtr proposed_batch() const override { return batch; }
   std::optional<SlotPhase> phase() const override { return SlotPhase{SlotPhase::Kind::proposal, sequence()}; }
-  void list_carried(std::vector<CarriedSignature>& out,
-                    const Digest& cluster) const override;
+  void list_carried(std::vector<CarriedSignature>& out, const Digest& cluster) const override;
   bool digests_match() const override { return batch == nullptr || batch->digest == digest(); }
 };
 

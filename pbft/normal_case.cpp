@@ -26,7 +26,7 @@ std::optional<RejectReason> NormalCase::refusal(const PrePrepare& m) const {
   const Slot* const slot = log_.find(m.sequence());
   if (slot == nullptr || !slot->pre_prepare) return std::nullopt;
   if (slot->pre_prepare->statement.digest == m.digest()) return RejectReason::duplicate;
-  if (faults_.is_known(EvidenceKind::conflicting_pre_prepares, m.header)) return RejectReason::known_evidence;
+  if (fault_detector_.is_known(EvidenceKind::conflicting_pre_prepares, m.header)) return RejectReason::known_evidence;
   return std::nullopt;
 }
 
@@ -38,14 +38,14 @@ bool NormalCase::on_pre_prepare(const PrePrepare& m) {
   };
   // The new-view fixes every slot up to max-s, even one not yet adopted here, so the primary may not propose there.
   if (!view_.is_above_max_s(m.header.statement)) {
-    if (const SignedStatement* repeated = view_.repeated_at(m.sequence())) faults_.report(*repeated, m.header);
+    if (const SignedStatement* repeated = view_.repeated_at(m.sequence())) fault_detector_.report(*repeated, m.header);
     return reject(RejectReason::equivocation);
   }
   if (!log_.in_window(m.sequence())) return reject(RejectReason::outside_watermarks);
 
   Slot& slot = log_.find_or_add(m.sequence());
   if (slot.claimed && slot.claimed->statement != m.header.statement) {
-    faults_.report(*slot.claimed, m.header);
+    fault_detector_.report(*slot.claimed, m.header);
     return reject(RejectReason::equivocation);
   }
   slot.claimed = m.header;
@@ -108,7 +108,7 @@ std::optional<RejectReason> NormalCase::refusal_of_vote(const StatementMessage& 
   if ((slot->*votes).at(m.sender()).statement.digest == m.digest()) return RejectReason::duplicate;
   const auto conflict =
       votes == &Slot::prepares ? EvidenceKind::conflicting_prepares : EvidenceKind::conflicting_commits;
-  if (faults_.is_known(conflict, m.header)) return RejectReason::known_evidence;
+  if (fault_detector_.is_known(conflict, m.header)) return RejectReason::known_evidence;
   return std::nullopt;
 }
 
@@ -126,8 +126,8 @@ std::optional<RejectReason> NormalCase::refusal(const Prepare& m) const {
 // signatures convict the primary.
 void NormalCase::on_prepare(const Prepare& m) {
   Slot& slot = log_.find_or_add(m.sequence());
-  faults_.report_against_votes(slot, m);
-  if (slot.claimed) faults_.report(*slot.claimed, m.answered());
+  fault_detector_.report_against_votes(slot, m);
+  if (slot.claimed) fault_detector_.report(*slot.claimed, m.answered());
   else slot.claimed = m.answered();
   if (has_voted(slot.prepares, m)) return outbox_.reject(RejectReason::contradicts_vote, m);
 
@@ -152,7 +152,7 @@ std::optional<RejectReason> NormalCase::refusal(const Commit& m) const {
 
 void NormalCase::on_commit(const Commit& m) {
   Slot& slot = log_.find_or_add(m.sequence());
-  faults_.report_against_votes(slot, m);
+  fault_detector_.report_against_votes(slot, m);
   if (has_voted(slot.commits, m)) return outbox_.reject(RejectReason::contradicts_vote, m);
 
   keep_vote(slot.commits, m.header);

@@ -12,14 +12,14 @@ namespace breakwater::pbft {
 class NormalCase {
  public:
   NormalCase(const Config& config, const Clock& clock, Mode& mode, const ViewState& view, Decisions& decisions,
-             SlotLog& log, FaultDetector& faults, Voter& voter, Outbox& outbox)
+             SlotLog& log, FaultDetector& fault_detector, Voter& voter, Outbox& outbox)
       : config_(config),
         clock_(clock),
         mode_(mode),
         view_(view),
         decisions_(decisions),
         log_(log),
-        faults_(faults),
+        fault_detector_(fault_detector),
         voter_(voter),
         outbox_(outbox) {}
 
@@ -58,7 +58,7 @@ class NormalCase {
   const ViewState& view_;
   Decisions& decisions_;
   SlotLog& log_;
-  FaultDetector& faults_;
+  FaultDetector& fault_detector_;
   Voter& voter_;
   Outbox& outbox_;
 };

@@ -38,7 +38,7 @@ std::optional<std::string> PbftEngine::recover(const Recovered& recovered) {
   for (const auto& [kind, entry] : entries) {
     if (const auto* view = std::get_if<journal::View>(&entry)) {
       voter_.restart(*view);
-      if (view->own_view_change != nullptr) view_changes_.add(view->own_view_change);
+      if (view->own_view_change != nullptr) view_change_log_.add(view->own_view_change);
     }
     if (const auto* checkpoint = std::get_if<journal::OwnCheckpoint>(&entry))
       own_checkpoints_.restore(checkpoint->vote);
@@ -48,7 +48,7 @@ std::optional<std::string> PbftEngine::recover(const Recovered& recovered) {
     if (slot.prepared && slot.prepared_batch == nullptr && slot.prepared->digest() != kNullDigest)
       return fmt::format("the body of prepared slot {} is missing from the journal", n.value);
   }
-  for (const Bytes& record : recovered.evidence) faults_.restore(record);
+  for (const Bytes& record : recovered.evidence) fault_detector_.restore(record);
   deferred_.restore();
 
   checkpoints_.reconcile_with_stable();  // a state that was wrong before the restart is wrong after it
@@ -57,7 +57,7 @@ std::optional<std::string> PbftEngine::recover(const Recovered& recovered) {
   if (const SnapshotPtr& joined = recovered.checkpoint; joined && config_.is_checkpoint(joined->sequence))
     checkpoints_.take_checkpoint(joined->sequence, joined->root);
   // The journal lacks the proposals of the O set whose bodies were missing.
-  view_changer_.adopt_proposals_above(log_.low_watermark());
+  view_change_protocol_.adopt_proposals_above(log_.low_watermark());
   return std::nullopt;
 }
 

@@ -22,7 +22,7 @@ EngineStatus PbftEngine::status(Detail detail) const {
   status.chosen = log_.highest_decided();
   status.executed = decisions_.executed();
   status.stable_checkpoint = log_.low_watermark();
-  for (const Signatory& accused : faults_.evidence().convicted()) status.suspects.emplace_back(accused.id);
+  for (const Signatory& accused : fault_detector_.evidence().convicted()) status.suspects.emplace_back(accused.id);
 
   if (status.quarantined) {
     status.wait_for(WaitCause::repair, fmt::format("a repair, because {}", mode_.reason()));
@@ -62,7 +62,7 @@ std::optional<OpenSlot> PbftEngine::open_slot() const {
   };
   if (view_.is_changing()) {
     Slot::Votes asked;
-    for (const auto& [signer, record] : view_changes_.records()) asked.emplace(signer, record.highest);
+    for (const auto& [signer, record] : view_change_log_.records()) asked.emplace(signer, record.highest);
     return OpenSlot{n, "view-change", without(asked)};
   }
 
@@ -80,13 +80,13 @@ std::vector<ResourceUsage> PbftEngine::resource_usage() const {
   for (const auto& [n, slot] : log_.slots()) bodies = std::max(bodies, slot.bodies.size());
   std::vector<ResourceUsage> held = {{"slots", log_.slots().size(), config_.log_window},
                                      {"bodies of a slot", bodies, kMaxBodiesPerSlot + 3},
-                                     {"view-changes", view_changes_.records().size(), config_.quorums.n},
+                                     {"view-changes", view_change_log_.records().size(), config_.quorums.n},
                                      {"decided slots ahead", decisions_.waiting(), kMaxCatchUpSlots},
                                      {"work of requests", requests_.queue().work(), kMaxWaitingWork},
                                      {"peers", peers_.all().size(), config_.quorums.n},
                                      early_.resource_usage(),
-                                     faults_.evidence().held_count(),
-                                     faults_.evidence().max_bytes()};
+                                     fault_detector_.evidence().held_count(),
+                                     fault_detector_.evidence().max_bytes()};
   for (const auto& more : {checkpoints_.resource_usage(), deferred_.resource_usage()})
     held.insert(held.end(), more.begin(), more.end());
   return held;

@@ -24,62 +24,62 @@ std::optional<RejectReason> refusal_of_view(ViewNumber asked, ViewNumber current
 // --- view-change
 
 // The replica stops accepting the messages of the normal case, and sends its view-change to all.
-void ViewChanger::ask_for_view(ViewNumber next) {
-  if (ViewChangePtr own = voter_.ask_for_view(next)) view_changes_.add(std::move(own));
+void ViewChangeProtocol::ask_for_view(ViewNumber next) {
+  if (ViewChangePtr own = voter_.ask_for_view(next)) view_change_log_.add(std::move(own));
 }
 
 // For each signer, a replica keeps only the highest view that it asks for, and its view-change for the current view.
-std::optional<RejectReason> ViewChanger::refusal_of_view_change(const StatementMessage& m) const {
+std::optional<RejectReason> ViewChangeProtocol::refusal_of_view_change(const StatementMessage& m) const {
   if (const auto reason = refusal_of_view(m.view(), view_.number())) return reason;
   const bool has_body = m.kind() == MessageKind::view_change;
 
-  const SignedStatement* const held = view_changes_.header_for(m.sender(), m.view());
+  const SignedStatement* const held = view_change_log_.header_for(m.sender(), m.view());
   if (held == nullptr) {
-    const bool is_needed = !view_changes_.has_left(m.sender(), m.view()) || (has_body && m.view() == view_.number());
+    const bool is_needed = !view_change_log_.has_left(m.sender(), m.view()) || (has_body && m.view() == view_.number());
     return is_needed ? std::nullopt : std::optional(RejectReason::superseded);
   }
   if (held->statement != m.header.statement) {
-    const bool is_known = faults_.is_known(EvidenceKind::conflicting_view_changes, std::min(*held, m.header));
+    const bool is_known = fault_detector_.is_known(EvidenceKind::conflicting_view_changes, std::min(*held, m.header));
     return is_known ? std::optional(RejectReason::known_evidence) : std::nullopt;
   }
-  const bool brings_body = has_body && view_changes_.checked_for(m.sender(), m.view()) == nullptr;
+  const bool brings_body = has_body && view_change_log_.checked_for(m.sender(), m.view()) == nullptr;
   return brings_body ? std::nullopt : std::optional(RejectReason::duplicate);
 }
 
-void ViewChanger::on_view_change_header(const ViewChangeHeader& m) {
+void ViewChangeProtocol::on_view_change_header(const ViewChangeHeader& m) {
   if (report_if_contradicting(m)) return outbox_.reject(RejectReason::contradicts_vote, m);
-  view_changes_.add_header(m.header);
+  view_change_log_.add_header(m.header);
 }
 
-void ViewChanger::on_view_change(ViewChangePtr m) {
+void ViewChangeProtocol::on_view_change(ViewChangePtr m) {
   if (report_if_contradicting(*m)) return outbox_.reject(RejectReason::contradicts_vote, *m);
-  view_changes_.add_header(m->header);
-  if (!is_valid(*m, config_)) return faults_.report_invalid(m);
+  view_change_log_.add_header(m->header);
+  if (!is_valid(*m, config_)) return fault_detector_.report_invalid(m);
 
-  faults_.report_hidden_certificates(*m);
-  view_changes_.add(std::move(m));
+  fault_detector_.report_hidden_certificates(*m);
+  view_change_log_.add(std::move(m));
 }
 
 // Returns whether the signer has signed another view-change for that view.
-bool ViewChanger::report_if_contradicting(const StatementMessage& view_change) {
-  const SignedStatement* const held = view_changes_.header_for(view_change.sender(), view_change.view());
+bool ViewChangeProtocol::report_if_contradicting(const StatementMessage& view_change) {
+  const SignedStatement* const held = view_change_log_.header_for(view_change.sender(), view_change.view());
   if (held == nullptr || held->statement == view_change.header.statement) return false;
-  faults_.report(*held, view_change.header);
+  fault_detector_.report(*held, view_change.header);
   return true;
 }
 
 // --- new-view
 
 // When the primary of the new view has a quorum of view-changes for it, it sends a new-view to all.
-bool ViewChanger::lead_view(bool is_late) {
+bool ViewChangeProtocol::lead_view(bool is_late) {
   if (!view_.is_primary() || !voter_.send_new_view(choose_quorum(is_late))) return false;
   adopt_new_view();
   return true;
 }
 
 // Any quorum is safe. Prefers one without the replicas whose batches were missing most recently. Empty: wait for more.
-std::vector<ViewChangePtr> ViewChanger::choose_quorum(bool is_late) const {
-  std::vector<ViewChangePtr> chosen = view_changes_.all_checked_for(view_.number());
+std::vector<ViewChangePtr> ViewChangeProtocol::choose_quorum(bool is_late) const {
+  std::vector<ViewChangePtr> chosen = view_change_log_.all_checked_for(view_.number());
   if (chosen.size() < config_.quorums.quorum) return {};
   const bool more_may_come = chosen.size() < config_.quorums.n && !is_late;
 
@@ -95,7 +95,7 @@ std::vector<ViewChangePtr> ViewChanger::choose_quorum(bool is_late) const {
   return chosen;
 }
 
-std::optional<RejectReason> ViewChanger::refusal(const NewView& m) const {
+std::optional<RejectReason> ViewChangeProtocol::refusal(const NewView& m) const {
   if (const auto reason = refusal_of_view(m.view(), view_.number())) return reason;
   if (m.sender() != config_.primary_of(m.view())) return RejectReason::not_primary;
   if (m.view() < view_.number()) return RejectReason::stale_view;
@@ -103,35 +103,35 @@ std::optional<RejectReason> ViewChanger::refusal(const NewView& m) const {
 
   const SignedStatement& entered = view_.new_view()->header;
   if (entered.statement == m.header.statement) return RejectReason::duplicate;
-  if (faults_.is_known(EvidenceKind::conflicting_new_views, std::min(entered, m.header)))
+  if (fault_detector_.is_known(EvidenceKind::conflicting_new_views, std::min(entered, m.header)))
     return RejectReason::known_evidence;
   return std::nullopt;
 }
 
 // A backup accepts a new-view if its view-changes are valid for that view, and O follows from them.
-void ViewChanger::on_new_view(NewViewPtr m) {
+void ViewChangeProtocol::on_new_view(NewViewPtr m) {
   if (!view_.has_yet_to_enter(m->view())) {
-    faults_.report(view_.new_view()->header, m->header);
+    fault_detector_.report(view_.new_view()->header, m->header);
     return outbox_.reject(RejectReason::contradicts_vote, *m);
   }
-  if (!is_valid(*m, config_)) return faults_.report_invalid(m);
+  if (!is_valid(*m, config_)) return fault_detector_.report_invalid(m);
 
   // A signer may have sent the new primary another view-change than this replica got, or one that hides its votes.
   for (const ViewChangePtr& included : m->body.view_changes) {
     report_if_contradicting(*included);
-    faults_.report_hidden_certificates(*included);
+    fault_detector_.report_hidden_certificates(*included);
   }
   if (voter_.may_enter(m->view())) received_ = std::move(m);
 }
 
-void ViewChanger::enter_view(NewViewPtr new_view) {
+void ViewChangeProtocol::enter_view(NewViewPtr new_view) {
   if (voter_.enter_view(std::move(new_view))) adopt_new_view();
 }
 
 // --- the O set
 
 // The replica takes min-s as its stable checkpoint if its own is lower, logs the pre-prepares of O, and votes on them.
-void ViewChanger::adopt_new_view() {
+void ViewChangeProtocol::adopt_new_view() {
   const NewViewPlan plan = plan_new_view(view_.new_view()->body.view_changes);
   if (plan.min_s > log_.low_watermark()) checkpoints_.make_stable(*plan.stable_checkpoint);
   adopt_proposals_above(log_.low_watermark());
@@ -139,7 +139,7 @@ void ViewChanger::adopt_new_view() {
 }
 
 // A replica that is behind adopts some of them only later, when its window has reached them.
-void ViewChanger::adopt_proposals_above(SequenceNumber n) {
+void ViewChangeProtocol::adopt_proposals_above(SequenceNumber n) {
   if (view_.new_view() == nullptr || max_s_of(*view_.new_view()) <= n) return;
   for (const SignedStatement& pre_prepare : view_.new_view()->body.pre_prepares) {
     const SequenceNumber slot = pre_prepare.statement.sequence;
@@ -148,7 +148,7 @@ void ViewChanger::adopt_proposals_above(SequenceNumber n) {
 }
 
 // If the body is missing, the replica fetches it by its digest before it votes.
-void ViewChanger::adopt(const SignedStatement& pre_prepare) {
+void ViewChangeProtocol::adopt(const SignedStatement& pre_prepare) {
   const Statement& proposal = pre_prepare.statement;
   const Slot* const slot = log_.find(proposal.sequence);
   if (slot == nullptr) return normal_case_.accept(pre_prepare, nullptr);
@@ -166,7 +166,7 @@ void ViewChanger::adopt(const SignedStatement& pre_prepare) {
 // Notes which replicas claim a prepared batch that is missing here. A Byzantine replica can show a certificate so old
 // that all others have dropped the batch, and a view that is built on it decides nothing. This runs on entering the
 // view, because that replica could supply the batch just before the view ends.
-void ViewChanger::note_missing_bodies() {
+void ViewChangeProtocol::note_missing_bodies() {
   for (const ViewChangePtr& view_change : view_.new_view()->body.view_changes) {
     for (const PreparedCertificate& prepared : view_change->body.prepared) {
       const Slot* const slot = log_.find(prepared.sequence());

@@ -5,21 +5,22 @@
 
 #include "pbft/checkpoints.hpp"
 #include "pbft/normal_case.hpp"
-#include "pbft/state/view_changes.hpp"
+#include "pbft/state/view_change_log.hpp"
 
 namespace breakwater::pbft {
 
 // Carries out the steps by which a replica leaves and enters views. The Pacemaker decides when to leave.
-class ViewChanger {
+class ViewChangeProtocol {
  public:
-  ViewChanger(const Config& config, Mode& mode, const ViewState& view, const SlotLog& log, ViewChanges& view_changes,
-              FaultDetector& faults, Voter& voter, NormalCase& normal_case, Checkpoints& checkpoints, Outbox& outbox)
+  ViewChangeProtocol(const Config& config, Mode& mode, const ViewState& view, const SlotLog& log,
+                     ViewChangeLog& view_change_log, FaultDetector& fault_detector, Voter& voter,
+                     NormalCase& normal_case, Checkpoints& checkpoints, Outbox& outbox)
       : config_(config),
         mode_(mode),
         view_(view),
         log_(log),
-        view_changes_(view_changes),
-        faults_(faults),
+        view_change_log_(view_change_log),
+        fault_detector_(fault_detector),
         voter_(voter),
         normal_case_(normal_case),
         checkpoints_(checkpoints),
@@ -63,8 +64,8 @@ class ViewChanger {
   Mode& mode_;
   const ViewState& view_;
   const SlotLog& log_;
-  ViewChanges& view_changes_;
-  FaultDetector& faults_;
+  ViewChangeLog& view_change_log_;
+  FaultDetector& fault_detector_;
   Voter& voter_;
   NormalCase& normal_case_;
   Checkpoints& checkpoints_;

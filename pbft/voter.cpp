@@ -22,11 +22,11 @@ bool Voter::may_propose() const {
 std::shared_ptr<const PrePrepare> Voter::propose(SequenceNumber n, BatchPtr batch) {
   if (!may_propose() || n < first_unused() || !log_.in_window(n)) return nullptr;
 
-  if (lead_ == Lead::unrecorded) lead();
+  if (view_record_ == ViewRecord::unrecorded) record_view();
   last_used_ = n;
   const SignedStatement header = sign(StatementKind::pre_prepare, view_.number(), n, batch->digest);
   auto proposal = std::make_shared<const PrePrepare>(header, std::move(batch));
-  if (lead_ == Lead::recorded || mutant(Mutant::lead_unsaved)) outbox_.send_now(proposal, std::nullopt);
+  if (view_record_ == ViewRecord::recorded || mutant(Mutant::lead_unsaved)) outbox_.send_now(proposal, std::nullopt);
   else outbox_.send_after_persist(proposal, std::nullopt);
   return proposal;
 }
@@ -96,7 +96,7 @@ ViewChangePtr Voter::ask_for_view(ViewNumber view) {
 
   view_.leave_for(view);
   if (!mutant(Mutant::votes_after_asking)) log_.forget_proposals();
-  lead();
+  record_view();
   send_after_persist(own_view_change_);
   return own_view_change_;
 }
@@ -107,7 +107,7 @@ bool Voter::enter_view(NewViewPtr new_view) {
   last_used_ = max_s_of(*new_view);
   view_.enter(std::move(new_view));
   log_.forget_proposals();
-  lead();
+  record_view();
   // Keeps the new-view, with a quorum's view-changes, so that an audit can find the culprits if more than f replicas
   // lie. The key is the view number modulo a constant, so new entries overwrite old ones and the table stays bounded.
   outbox_.put(Table::transcripts, Writer().ordered_u64(view_.number().value % kTranscriptsKept).take(),
@@ -136,14 +136,14 @@ bool Voter::send_new_view(std::vector<ViewChangePtr> view_changes) {
 // --- the journal
 
 // Writes the current view to the journal. Every replica does so at each change of the view.
-void Voter::lead() {
+void Voter::record_view() {
   const journal::View entry{view_.number(), view_.is_changing(), own_view_change_, view_.new_view()};
   outbox_.persist(journal::record_of(entry));
-  lead_ = Lead::recording;
+  view_record_ = ViewRecord::recording;
 }
 
 void Voter::note_persisted() {
-  if (lead_ == Lead::recording) lead_ = Lead::recorded;
+  if (view_record_ == ViewRecord::recording) view_record_ = ViewRecord::recorded;
 }
 
 void Voter::restart(const journal::View& entry) {
@@ -154,11 +154,11 @@ void Voter::restart(const journal::View& entry) {
     last_used_ = max_s_of(*entry.new_view);
   }
   const bool was_leading = view_.is_primary() && !view_.is_changing();
-  lead_ = was_leading && !mutant(Mutant::leads_again) ? Lead::resigned : Lead::recorded;
+  view_record_ = was_leading && !mutant(Mutant::leads_again) ? ViewRecord::resigned : ViewRecord::recorded;
 }
 
 void Voter::skip_resignation() {
-  if (must_resign()) lead_ = Lead::recorded;
+  if (must_resign()) view_record_ = ViewRecord::recorded;
 }
 
 SignedStatement Voter::sign(StatementKind kind, ViewNumber view, SequenceNumber n, const Digest& digest) {

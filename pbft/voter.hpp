@@ -60,7 +60,7 @@ class Voter {
   bool may_enter(ViewNumber view) const { return !mode_.needs_repair() && view_.has_yet_to_enter(view); }
   // The first slot that this replica, as the primary, has not used in this view.
   SequenceNumber first_unused() const { return last_used_.next(); }
-  bool must_resign() const { return lead_ == Lead::resigned; }
+  bool must_resign() const { return view_record_ == ViewRecord::resigned; }
 
  private:
   // Whether the current view is on disk. A proposal is sent before it is durable, so the store must first show that
@@ -70,9 +70,9 @@ class Voter {
   //   any        -> recording   when the view changes
   //   recording  -> recorded    when that transaction is on disk
   //   (restart)  -> resigned    if it was the primary; otherwise recorded
-  enum class Lead : std::uint8_t { unrecorded, recording, recorded, resigned };
+  enum class ViewRecord : std::uint8_t { unrecorded, recording, recorded, resigned };
 
-  void lead();
+  void record_view();
   bool may_vote_in(ViewNumber view) const;
   SignedStatement sign(StatementKind kind, ViewNumber view, SequenceNumber n, const Digest& digest);
   void send_after_persist(MessagePtr message);
@@ -84,8 +84,8 @@ class Voter {
   SlotLog& log_;
   OwnCheckpoints& own_checkpoints_;
   Outbox& outbox_;
-  Lead lead_ = Lead::unrecorded;
-  SequenceNumber last_used_;  // the highest slot that it has proposed in this view, or that the O set covers
+  ViewRecord view_record_ = ViewRecord::unrecorded;
+  SequenceNumber last_used_;       // the highest slot that it has proposed in this view, or that the O set covers
   ViewChangePtr own_view_change_;  // its latest, or null; for no view above the current one
 };
 

@@ -54,7 +54,7 @@ struct EngineDescriptor {
   ReplicaRole leading_role = ReplicaRole::leader;      // of the replica that orders requests
   ReplicaRole following_role = ReplicaRole::follower;  // of the other working replicas
   std::string_view view_word = "view";                 // what the engine calls a ViewNumber
-  std::string_view slot_word = "slot";  // what it calls a SequenceNumber
+  std::string_view slot_word = "slot";                 // what it calls a SequenceNumber
   // If true, a view has no leader until one wins an election. If false, Quorums::in_turn() gives each view's leader.
   bool elects_leader = false;
 

@@ -33,7 +33,7 @@ class Learner final : public Engine {
     std::function<bool(ByteView record)> proves;  // checks a slot's certificate; empty if that configuration has none
     std::vector<ReplicaId> sources;               // members, and those who just left; empty if this replica has left
     bool joins_latest;  // it will vote in the latest configuration, so it must not execute that configuration's slots
-    std::uint64_t max_lag;  // in slots; further behind, it fetches a checkpoint, and doubles this limit
+    std::uint64_t max_lag;          // in slots; further behind, it fetches a checkpoint, and doubles this limit
     bool wants_every_slot = false;  // a reader: it takes slots however slowly they come
     // For a reader: returns its own history digest of a slot. It ignores the members whose history differs.
     std::function<HistoryDigest(SequenceNumber)> history_digest = {};
@@ -43,7 +43,7 @@ class Learner final : public Engine {
   // Differs from Parts::membership once a later configuration's checkpoint is installed. The learner is idle then.
   const MembershipRecord& membership() const { return parts_.membership; }
   struct Sources {
-    std::size_t heard = 0, not_ahead = 0;  // the members that answer; those of them that claim no later slot
+    std::size_t heard = 0, not_ahead = 0;          // the members that answer; those of them that claim no later slot
     std::size_t recent = 0;                        // those that have answered lately
     std::optional<SequenceNumber> quorum_at_most;  // a quorum of those has executed no later slot
     bool contradict = false;                       // most members have another history than this reader
@@ -70,7 +70,7 @@ class Learner final : public Engine {
     bool leads = false;
     bool contradicts = false;          // its last history digest differed from this reader's
     bool lacks_next_slot = false;      // it is ahead, and has answered without the next slot
-    bool has_left = false;  // it is not in the latest configuration, so it is never part of a weak quorum
+    bool has_left = false;             // it is not in the latest configuration, so it is never part of a weak quorum
     std::deque<Snapshot> checkpoints;  // the last few that it named
   };
   struct Taken {

@@ -52,7 +52,7 @@ struct ReplicaParts {
   std::uint64_t archive_bytes = 0;      // the disk space limit for decided slots; 0 limits only their number
   // These three come from a Reconfigurator. Without a configuration, the group cannot change.
   const ChainEntry* chain_entry = nullptr;
-  const Chain* chain = nullptr;  // the chain that holds `chain_entry`
+  const Chain* chain = nullptr;                       // the chain that holds `chain_entry`
   std::optional<std::vector<ReplicaId>> donors = {};  // of state; by default, the others in the roster
   bool keys_are_new = false;                          // see Recovered
 };
@@ -194,7 +194,7 @@ class Replica final : private EffectHandler {
   SequenceNumber executed_;
   RecentHistoryDigests history_digests_;
   StateTransfer transfer_;
-  DonorQuota quota_;  // limits what each peer may fetch: state, or slots for a learner
+  DonorQuota quota_;                                 // limits what each peer may fetch: state, or slots for a learner
   std::map<ReplicaId, SequenceNumber> subscribers_;  // learners, with the last slot that each has
   // The checkpoint that the next transaction saves: its sealed leaves and root, and the nodes of its tree.
   std::vector<Record> with_next_transaction_;

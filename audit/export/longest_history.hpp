@@ -18,7 +18,7 @@ struct LongestHistory {
   std::string unproven = {};
   SequenceNumber available = {};  // the exports lead up to this slot; above `last` only if `until` has cut them
   SequenceNumber reached = {};    // the group has decided at least this slot
-  std::string claimant = {};  // the name of the export that claims `reached`, if nothing proves it
+  std::string claimant = {};      // the name of the export that claims `reached`, if nothing proves it
   // Slot `last` ends its configuration, and the chain lacks the next one, which may have decided more.
   bool ends_configuration = false;
 };

@@ -45,7 +45,7 @@ class CallModel {
     std::optional<Digest> results;  // nothing if the deadline had passed
     SequenceNumber sequence;
     std::uint64_t promised_us = 0;  // the table must remember it until this time
-    std::uint64_t allowed_us = 0;  // and may remember it until this time
+    std::uint64_t allowed_us = 0;   // and may remember it until this time
   };
 
   std::optional<std::string> note_attempt(const CallId& id, Attempt attempt, AgreedTime deadline,

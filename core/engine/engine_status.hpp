@@ -36,7 +36,7 @@ struct EngineStatus {
   ReplicaRole role = ReplicaRole::rollback_check;
   bool quarantined = false;          // its state is known to be wrong: it must not sign that state or answer from it
   bool old_copy = false;             // the store was restored from a copy: it lacks signed statements that peers hold
-  bool withholds_replies = false;  // it answers no client: it is a learner, or its store may be an old copy
+  bool withholds_replies = false;    // it answers no client: it is a learner, or its store may be an old copy
   ViewNumber view;                   // the view or term that it is in, or is changing to
   SequenceNumber chosen;             // highest sequence number known decided by a quorum
   SequenceNumber executed;           // every slot up to here is applied

@@ -19,7 +19,7 @@ enum class WaitCause : std::uint8_t {
   members,  // no member serves this learner, or this member hears no other
   full_disk,
   file_size_limit,  // of its process
-  full_store,  // the store has reached its maximum size
+  full_store,       // the store has reached its maximum size
   descriptors,
   host,  // it lacks an address, a port or another resource of its host
 };

@@ -28,13 +28,13 @@ Bytes encode(const CallHeader& header);
 std::optional<CallHeader> decode_call_header(ByteView command);
 
 enum class CallStatus : std::uint8_t {
-  executed,  // executed in this slot; the commands have their results
+  executed,          // executed in this slot; the commands have their results
   repeated,          // an earlier attempt executed
   results_dropped,   // an earlier attempt executed, but its results were too long to keep
   deadline_passed,   // the first attempt came too late, so no attempt with this key executes
   key_reused,        // the key belongs to other commands
   table_full,        // this attempt did nothing, and is not remembered
-  busy,  // like table_full, but because the client has used up its work for this slot
+  busy,              // like table_full, but because the client has used up its work for this slot
   deadline_too_far,  // this attempt did nothing, because the key would have to be kept for too long
   too_old,           // it did nothing, and the table no longer knows whether an earlier attempt executed
 };

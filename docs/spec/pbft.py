@@ -91,9 +91,9 @@ def all_checkpointed(signers, n, root):
 # --- The normal case (section 4.2)
 
 
-@action("Voter::lead")
-def lead(r: Replica, v: View):
-    """The store says that this replica leads v."""
+@action("Voter::record_view")
+def record_view(r: Replica, v: View):
+    """The store says that this replica is in view v. That matters only if it leads v."""
     leads.add(r, v)
 
 

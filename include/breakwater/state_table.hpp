@@ -162,7 +162,7 @@ class StateTable {
   std::deque<Bytes> pages_;
   std::uint64_t first_page_ = 0;
   std::uint64_t bytes_ = 0, live_bytes_ = 0;  // of all records, and of those in use
-  std::uint64_t credit_ = 0;  // how many bytes compaction may still move from the oldest pages
+  std::uint64_t credit_ = 0;                  // how many bytes compaction may still move from the oldest pages
   std::set<std::uint64_t> changed_pages_;
   bool is_credit_changed_ = false;
   std::map<std::uint64_t, Bytes> loaded_pages_;

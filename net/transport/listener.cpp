@@ -90,7 +90,7 @@ Listener::Clock::time_point Listener::due() const {
 }
 
 void Listener::maintain(Clock::time_point now) {
-  constexpr int kHandshakesAtOnce = 8;  // few, because handshakes delay votes
+  constexpr int kHandshakesAtOnce = 8;                  // few, because handshakes delay votes
   constexpr std::chrono::seconds kShutdownTimeout{10};  // ZeroMQ reports a close within this time, or never
   constexpr Id kMaxNewerConnections = Id{1} << 31;      // ZeroMQ's routes have 32 bits, and must stay unique
   for (HandshakeQuota* quota : {&of_members_, &of_others_}) {

@@ -129,7 +129,7 @@ class ZmqReplicaTransport final : public ReplicaTransport {
   }
 
   ReplicaTransportConfig config_;  // without the secret key
-  TlsIdentity identity_;  // the only copy; listeners and links refer to it
+  TlsIdentity identity_;           // the only copy; listeners and links refer to it
   TransportCounters counters_;
   // Clients have an I/O thread of their own, so that they never delay votes.
   zmq::context_t context_ = start_context(2);

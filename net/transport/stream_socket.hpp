@@ -28,8 +28,8 @@ class StreamSocket {
  public:
   using Route = std::uint32_t;  // ZeroMQ's number of a connection
   struct Options {
-    int pieces_ahead;  // how many 8 KiB pieces ZeroMQ reads ahead per connection; it drops none
-    int kernel_buffer;  // bytes per connection and direction; Linux doubles it; -1: automatic
+    int pieces_ahead;         // how many 8 KiB pieces ZeroMQ reads ahead per connection; it drops none
+    int kernel_buffer;        // bytes per connection and direction; Linux doubles it; -1: automatic
     std::uint64_t io_thread;  // as a mask
   };
   // Between replicas, ZeroMQ reads a whole batch ahead. Client connections get less, as there may be thousands.

@@ -58,7 +58,7 @@ struct FromClient {
 // leave out the overhead of TLS.
 struct TransportCounters {
   std::uint64_t frames_in = 0, frames_out = 0, bytes_in = 0, bytes_out = 0;
-  std::uint64_t writes = 0;  // socket writes; each carries one or more frames
+  std::uint64_t writes = 0;                      // socket writes; each carries one or more frames
   std::uint64_t refused_handshakes = 0;          // not TLS 1.3, no certificate, or a key that is not admitted
   std::uint64_t malformed_frames = 0;            // too large, or not authentic; each ended its connection
   std::uint64_t dropped_sends = 0;               // frames: too large, no connection, or at the high-water mark

@@ -61,7 +61,7 @@ class StatementCollector final : public ContradictionFinder {
       }
     }
     std::set<std::pair<Signatory, SequenceNumber>> hidden;  // one proof each is enough, and a proof is large
-    for (const auto& [statement, m] : view_changes_) {
+    for (const auto& [statement, m] : view_change_log_) {
       if (!is_sound(*m, config_)) {
         note(Evidence{EvidenceKind::bad_view_change, m->header, std::nullopt, m->encoded_body});
         continue;
@@ -137,9 +137,9 @@ class StatementCollector final : public ContradictionFinder {
   }
 
   void add(const ViewChangePtr& view_change) {
-    if (view_changes_.contains(view_change->header.statement) || !view_change->digests_match()) return;
+    if (view_change_log_.contains(view_change->header.statement) || !view_change->digests_match()) return;
     if (!add_header(*view_change, StatementKind::view_change)) return;
-    view_changes_.emplace(view_change->header.statement, view_change);
+    view_change_log_.emplace(view_change->header.statement, view_change);
     if (!is_sound(*view_change, config_)) return;  // it convicts its signer, but nobody else
     if (view_change->body.stable_checkpoint) add(*view_change->body.stable_checkpoint);
     for (const PreparedCertificate& prepared : view_change->body.prepared) {
@@ -159,7 +159,7 @@ class StatementCollector final : public ContradictionFinder {
   std::set<Digest> invalid_;  // statements with an invalid signature
   std::map<Subject, std::vector<SignedStatement>> statements_;
   std::map<Statement, Signature> first_commits_;  // from the certificates that begin a conflict
-  std::map<Statement, ViewChangePtr> view_changes_;
+  std::map<Statement, ViewChangePtr> view_change_log_;
   std::map<Statement, NewViewPtr> new_views_;
 };
 

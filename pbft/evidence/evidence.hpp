@@ -18,10 +18,10 @@ enum class EvidenceKind : std::uint8_t {
   // the slot's record forgets its reply, and if more than f replicas lie, that slot may get another batch.
   conflicting_view_changes = 7,  // one view, two bodies
   conflicting_new_views = 8,
-  hidden_prepared = 9,  // a commit (v, n), and a later view-change that omits n's prepared certificate
-  forged_request = 10,   // a primary's own proposal, with a request that the client never signed
-  bad_view_change = 11,  // a view-change with invalid certificates
-  bad_new_view = 12,     // a new-view that does not follow from its view-changes
+  hidden_prepared = 9,                  // a commit (v, n), and a later view-change that omits n's prepared certificate
+  forged_request = 10,                  // a primary's own proposal, with a request that the client never signed
+  bad_view_change = 11,                 // a view-change with invalid certificates
+  bad_new_view = 12,                    // a new-view that does not follow from its view-changes
   conflicting_pre_prepare_commit = 13,  // a primary's proposal and its commit of one (view, sequence) that differ
 };
 std::string_view name_of(EvidenceKind kind);

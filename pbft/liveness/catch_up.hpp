@@ -63,7 +63,7 @@ class CatchUp {
   const StateFetch& state_fetch_;
   Pull pull_;                       // its request numbers are those of this replica's statuses
   std::uint64_t next_pull_at_ = 0;  // no donor is asked before this tick
-  SequenceNumber accounted_for_;  // only slots delivered above this one show that votes make progress
+  SequenceNumber accounted_for_;    // only slots delivered above this one show that votes make progress
 };
 
 }  // namespace breakwater::pbft

@@ -42,7 +42,7 @@ std::optional<RejectReason> EarlyProposals::refusal(const PrePrepare& m) const {
   if (const auto held = held_.find(m.sequence()); held != held_.end()) {
     if (held->second->digest() == m.digest()) return RejectReason::duplicate;
     const SignedStatement& first = std::min(held->second->header, m.header);
-    if (faults_.is_known(EvidenceKind::conflicting_pre_prepares, first)) return RejectReason::known_evidence;
+    if (fault_detector_.is_known(EvidenceKind::conflicting_pre_prepares, first)) return RejectReason::known_evidence;
     return std::nullopt;
   }
   if (may_vote_on(m.sequence())) return std::nullopt;
@@ -53,7 +53,7 @@ std::optional<RejectReason> EarlyProposals::refusal(const PrePrepare& m) const {
 bool EarlyProposals::hold(const PrePrepare& m) {
   const auto [held, is_first] = held_.emplace(m.sequence(), std::make_shared<PrePrepare>(m));
   if (is_first) return true;
-  faults_.report(held->second->header, m.header);
+  fault_detector_.report(held->second->header, m.header);
   outbox_.reject(RejectReason::equivocation, m);
   return false;
 }

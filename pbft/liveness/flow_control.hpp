@@ -49,8 +49,13 @@ class Proposer {
 class EarlyProposals {
  public:
   EarlyProposals(const Config& config, const Clock& clock, const Decisions& decisions, const SlotLog& log,
-                 FaultDetector& faults, Outbox& outbox)
-      : config_(config), clock_(clock), decisions_(decisions), log_(log), faults_(faults), outbox_(outbox) {}
+                 FaultDetector& fault_detector, Outbox& outbox)
+      : config_(config),
+        clock_(clock),
+        decisions_(decisions),
+        log_(log),
+        fault_detector_(fault_detector),
+        outbox_(outbox) {}
 
   bool may_vote_on(SequenceNumber n) const;
   // Returns why an otherwise valid proposal cannot be held, or nothing.
@@ -69,7 +74,7 @@ class EarlyProposals {
   const Clock& clock_;
   const Decisions& decisions_;
   const SlotLog& log_;
-  FaultDetector& faults_;
+  FaultDetector& fault_detector_;
   Outbox& outbox_;
   // Of the current view, and at most a checkpoint interval above the high watermark. Bounded by kMaxBytesAhead.
   std::map<SequenceNumber, std::shared_ptr<const PrePrepare>> held_;

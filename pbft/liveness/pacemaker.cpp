@@ -35,7 +35,7 @@ void Pacemaker::note_execution(const Execution& execution) {
 void Pacemaker::await_new_view() {
   if (tenure_.new_view_deadline || mode_.needs_repair()) return;
   const auto is_there = [&](ReplicaId id) {
-    const SignedStatement* const asked = view_changes_.highest_of(id);
+    const SignedStatement* const asked = view_change_log_.highest_of(id);
     const Peers::Peer* const peer = peers_.find(id);
     return (asked != nullptr && asked->statement.view >= view_.number()) ||
            (peer != nullptr && peer->entered >= view_.number());
@@ -69,15 +69,15 @@ std::optional<Departure> Pacemaker::departure() const {
   if (!mode_.may_sign()) return std::nullopt;
   if (voter_.must_resign()) return Departure{restarted_as_primary, next_eligible_view()};
 
-  if (const std::optional<ViewNumber> joined = view_changes_.view_to_join(view_.number()))
+  if (const std::optional<ViewNumber> joined = view_change_log_.view_to_join(view_.number()))
     return Departure{is_hand_over_planned() ? planned_hand_over : others_left, std::max(*joined, next_eligible_view())};
 
   // The primary has resigned, so the view can decide nothing. A Byzantine primary could tell only one backup, so each
   // backup passes the resignation on. The view that it names is ignored, so a primary cannot choose its successor.
   const bool lacks_quorum_for_view = view_.is_changing() && !tenure_.new_view_deadline;
-  if (view_changes_.has_left(view_.primary(), view_.number()) && !lacks_quorum_for_view) {
+  if (view_change_log_.has_left(view_.primary(), view_.number()) && !lacks_quorum_for_view) {
     return Departure{is_hand_over_planned() ? planned_hand_over : primary_left, next_eligible_view(),
-                     *view_changes_.highest_of(view_.primary())};
+                     *view_change_log_.highest_of(view_.primary())};
   }
 
   const ViewChangeReason reason = own_reason_to_leave();
@@ -86,7 +86,7 @@ std::optional<Departure> Pacemaker::departure() const {
 
 ViewChangeReason Pacemaker::own_reason_to_leave() const {
   using enum ViewChangeReason;
-  switch (faults_.primary_fault()) {  // a proof ends the view without a timer, because all replicas get it
+  switch (fault_detector_.primary_fault()) {  // a proof ends the view without a timer, because all replicas get it
     case PrimaryFault::unusable_new_view: return unusable_new_view;
     case PrimaryFault::proved: return primary_lies;
     case PrimaryFault::suspected:
@@ -106,7 +106,8 @@ ViewChangeReason Pacemaker::complaint() const {
   using enum ViewChangeReason;
   if (peers_.is_disconnected(view_.primary())) return primary_left;
   if (view_.is_changing() || view_.is_primary()) return none;
-  if (faults_.primary_fault() != PrimaryFault::none || is_barred_from_leading(view_.primary())) return primary_lies;
+  if (fault_detector_.primary_fault() != PrimaryFault::none || is_barred_from_leading(view_.primary()))
+    return primary_lies;
   if (timers_.has_expired()) return request_timeout;
   const bool overstays = tenure_.working_ticks >= leading_ticks() + timers_.timeout() / 2;
   return overstays && !mutant(Mutant::term_unenforced) ? primary_overstays : none;
@@ -116,7 +117,7 @@ ViewChangeReason Pacemaker::complaint() const {
 // left alone, the group would lack its votes for the rest of the tenure. A backup that has left counts too.
 bool Pacemaker::do_others_complain() const {
   std::set<ReplicaId> others;
-  for (const auto& [id, record] : view_changes_.records()) {
+  for (const auto& [id, record] : view_change_log_.records()) {
     if (record.highest.statement.view > view_.number()) others.insert(id);
   }
   for (const auto& [id, peer] : peers_.all()) {
@@ -152,19 +153,20 @@ bool Pacemaker::has_work() const {
   if (!tenure_.decided_at) return false;
   const auto waits_ahead = [&](const auto& entry) {
     const Statement& asked = entry.second.highest.statement;
-    return asked.view > view_.number() && !faults_.evidence().convicts(asked.signer);
+    return asked.view > view_.number() && !fault_detector_.evidence().convicts(asked.signer);
   };
   return clock_.ticks() - *tenure_.decided_at < config_.view_change_timeout_ticks ||
-         std::ranges::any_of(view_changes_.records(), waits_ahead);
+         std::ranges::any_of(view_change_log_.records(), waits_ahead);
 }
 
 // A primary also leaves after a restart, or when f+1 backups have left; earlier statuses show both as complaints. If
 // its resignation has not arrived yet, the hand-over counts as planned when the tenure is nearly over.
 bool Pacemaker::is_hand_over_planned() const {
-  if (view_.is_changing() || faults_.primary_fault() != PrimaryFault::none || timers_.has_expired()) return false;
+  if (view_.is_changing() || fault_detector_.primary_fault() != PrimaryFault::none || timers_.has_expired())
+    return false;
   const auto complains = [&](const Peers::Peer& peer) { return peer.suspected == view_.number(); };
   const std::size_t complaints = peers_.count(complains);
-  if (!view_changes_.has_left(view_.primary(), view_.number())) {
+  if (!view_change_log_.has_left(view_.primary(), view_.number())) {
     const bool is_nearly_over = tenure_.working_ticks >= leading_ticks() * 3 / 4;
     return complaints == 0 && complaint() == ViewChangeReason::none && is_nearly_over;
   }
@@ -197,7 +199,7 @@ bool Pacemaker::can_lead(ViewNumber view) const {
   const ReplicaId id = config_.primary_of(view);
   if (is_barred_from_leading(id)) return false;
   return id == config_.self ||
-         (peers_.is_heard(id) && !peers_.is_disconnected(id) && !view_changes_.has_left(id, view));
+         (peers_.is_heard(id) && !peers_.is_disconnected(id) && !view_change_log_.has_left(id, view));
 }
 
 bool Pacemaker::wants_to_lead(ReplicaId id) const {
@@ -210,7 +212,7 @@ bool Pacemaker::wants_to_lead(ReplicaId id) const {
 // of different convictions, would skip different views, and would never meet in one.
 bool Pacemaker::is_barred_from_leading(ReplicaId id) const {
   const auto is_convicted = [&](ReplicaId member) {
-    return config_.convicted.contains(member) || faults_.evidence().convicts(config_.signatory(member));
+    return config_.convicted.contains(member) || fault_detector_.evidence().convicts(config_.signatory(member));
   };
   const auto is_faulty = [&](ReplicaId member) { return is_convicted(member) || !peers_.is_heard(member); };
   return is_convicted(id) && std::ranges::count_if(config_.quorums.ids(), is_faulty) <= config_.quorums.f;

@@ -6,7 +6,7 @@
 #include "pbft/liveness/request_timers.hpp"
 #include "pbft/liveness/requests.hpp"
 #include "pbft/liveness/state_fetch.hpp"
-#include "pbft/state/view_changes.hpp"
+#include "pbft/state/view_change_log.hpp"
 
 namespace breakwater::pbft {
 
@@ -22,8 +22,8 @@ struct Departure {
 class Pacemaker {
  public:
   Pacemaker(const Config& config, const Clock& clock, const Mode& mode, const ViewState& view,
-            const Decisions& decisions, const SlotLog& log, const ViewChanges& view_changes,
-            const FaultDetector& faults, const Voter& voter, const Peers& peers, Requests& requests,
+            const Decisions& decisions, const SlotLog& log, const ViewChangeLog& view_change_log,
+            const FaultDetector& fault_detector, const Voter& voter, const Peers& peers, Requests& requests,
             const StateFetch& state_fetch)
       : config_(config),
         clock_(clock),
@@ -31,8 +31,8 @@ class Pacemaker {
         view_(view),
         decisions_(decisions),
         log_(log),
-        view_changes_(view_changes),
-        faults_(faults),
+        view_change_log_(view_change_log),
+        fault_detector_(fault_detector),
         voter_(voter),
         peers_(peers),
         requests_(requests),
@@ -88,8 +88,8 @@ class Pacemaker {
   const ViewState& view_;
   const Decisions& decisions_;
   const SlotLog& log_;
-  const ViewChanges& view_changes_;
-  const FaultDetector& faults_;
+  const ViewChangeLog& view_change_log_;
+  const FaultDetector& fault_detector_;
   const Voter& voter_;
   const Peers& peers_;
   Requests& requests_;
@@ -97,12 +97,12 @@ class Pacemaker {
   RequestTimers timers_;  // they run only while this replica votes in a view, and keeps up
   // The current view's times, in ticks. Reset whenever the view number changes.
   struct Tenure {
-    std::uint64_t asked_at = 0;  // when the view number changed
+    std::uint64_t asked_at = 0;                      // when the view number changed
     std::optional<std::uint64_t> new_view_deadline;  // set once a quorum has asked for this view or a later one
-    std::uint64_t working_ticks = 0;  // how long the view has been running with work to do
+    std::uint64_t working_ticks = 0;                 // how long the view has been running with work to do
     std::optional<std::uint64_t> decided_at;         // when the view last decided a slot
   } tenure_;
-  SequenceNumber stable_at_last_tick_;  // the low watermark at the last tick
+  SequenceNumber stable_at_last_tick_;                               // the low watermark at the last tick
   ViewChangeReason last_reason_ = ViewChangeReason::before_restart;  // why the view number last changed
   bool overstays_ = false;                                           // false in a correct replica
 };

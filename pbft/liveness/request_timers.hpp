@@ -34,8 +34,8 @@ class RequestTimers {
   std::uint64_t longest_wait() const;
 
   const Clock& clock_;
-  const std::uint64_t shortest_, longest_;  // the bounds of the timeout
-  std::uint64_t backed_off_ = shortest_;  // the current timeout, between those bounds
+  const std::uint64_t shortest_, longest_;    // the bounds of the timeout
+  std::uint64_t backed_off_ = shortest_;      // the current timeout, between those bounds
   std::uint64_t in_view_ = 0;                 // ticks since the last close_view()
   std::uint64_t without_long_wait_ = 0;       // ticks since a timer was last at a quarter of the timeout
   std::map<ClientId, std::uint64_t> waited_;  // for the waiting clients; at most in_view_

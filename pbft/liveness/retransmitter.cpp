@@ -29,7 +29,8 @@ std::size_t cost_of_sending(const Message& m) {
 void Retransmitter::on_status(const Status& m, bool has_come_back) {
   const ReplicaId peer = m.sender();
   Sent& sent = sent_[peer];
-  if (has_come_back && !faults_.evidence().contradictions().empty()) sent.before_return = statuses_.last_number();
+  if (has_come_back && !fault_detector_.evidence().contradictions().empty())
+    sent.before_return = statuses_.last_number();
 
   if (quota_.allows(peer) && !mutant(Mutant::no_retransmission)) {
     quota_.charge(peer, kStatusCost);
@@ -62,18 +63,18 @@ void Retransmitter::resend_view_changes(const Status& m, Sent& sent) {
   const auto lacks = [&](ReplicaId signer) {
     return m.view < view || (m.view == view && std::ranges::count(m.view_changes, signer) == 0);
   };
-  const ViewChangePtr own = view_changes_.checked_for(config_.self, view);
+  const ViewChangePtr own = view_change_log_.checked_for(config_.self, view);
   if (own != nullptr && lacks(config_.self)) send(own, m.sender());
 
   // A peer in an earlier view gets the headers that may have moved this replica: a resignation, or those of f+1 others.
-  for (const auto& [signer, record] : view_changes_.records()) {
+  for (const auto& [signer, record] : view_change_log_.records()) {
     if (m.view < view && record.highest.statement.view > m.view)
       forward(std::make_shared<ViewChangeHeader>(record.highest), m.sender());
   }
 
   // Forward others' view-changes only if the new-view is late. They are long, and usually already on their way.
   if (!is_new_primary || !pacemaker_.is_new_view_late()) return;
-  for (const ViewChangePtr& held : view_changes_.all_checked_for(view)) {
+  for (const ViewChangePtr& held : view_change_log_.all_checked_for(view)) {
     if (lacks(held->sender())) forward(held, m.sender());
   }
 }
@@ -131,7 +132,7 @@ void Retransmitter::resend_slots(const Status& m) {
 void Retransmitter::resend_evidence(const Status& m, Sent& sent) {
   if (!sent.before_return || m.echo <= *sent.before_return) return;
   sent.before_return.reset();
-  for (const auto& [accused, evidence] : faults_.evidence().contradictions()) {
+  for (const auto& [accused, evidence] : fault_detector_.evidence().contradictions()) {
     if (accused != m.sender())
       send(std::make_shared<Proof>(config_.self, evidence.first, *evidence.second, Bytes{}), m.sender());
   }

@@ -12,8 +12,9 @@ class Retransmitter {
  public:
   Retransmitter(const Config& config, const Clock& clock, const Mode& mode, const ViewState& view,
                 const Decisions& decisions, const SlotLog& log, const Archive& archive,
-                const OwnCheckpoints& own_checkpoints, const ViewChanges& view_changes, const FaultDetector& faults,
-                const RollbackDetector& rollback, const Pacemaker& pacemaker, StatusExchange& statuses, Outbox& outbox)
+                const OwnCheckpoints& own_checkpoints, const ViewChangeLog& view_change_log,
+                const FaultDetector& fault_detector, const RollbackDetector& rollback, const Pacemaker& pacemaker,
+                StatusExchange& statuses, Outbox& outbox)
       : config_(config),
         clock_(clock),
         mode_(mode),
@@ -22,8 +23,8 @@ class Retransmitter {
         log_(log),
         archive_(archive),
         own_checkpoints_(own_checkpoints),
-        view_changes_(view_changes),
-        faults_(faults),
+        view_change_log_(view_change_log),
+        fault_detector_(fault_detector),
         rollback_(rollback),
         pacemaker_(pacemaker),
         statuses_(statuses),
@@ -36,7 +37,7 @@ class Retransmitter {
  private:
   // What was sent to one peer. The first two are numbers of this replica's statuses.
   struct Sent {
-    std::uint64_t before_retransmission = 0;  // the last status before the latest retransmission to the peer
+    std::uint64_t before_retransmission = 0;     // the last status before the latest retransmission to the peer
     std::optional<std::uint64_t> before_return;  // the last status before the peer came back, until it has the evidence
     ViewNumber view_change_repeated;  // the last view for which the peer, as its primary, got the view-change again
   };
@@ -57,8 +58,8 @@ class Retransmitter {
   const SlotLog& log_;
   const Archive& archive_;
   const OwnCheckpoints& own_checkpoints_;
-  const ViewChanges& view_changes_;
-  const FaultDetector& faults_;
+  const ViewChangeLog& view_change_log_;
+  const FaultDetector& fault_detector_;
   const RollbackDetector& rollback_;
   const Pacemaker& pacemaker_;
   StatusExchange& statuses_;

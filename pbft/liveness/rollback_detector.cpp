@@ -12,7 +12,7 @@ namespace breakwater::pbft {
 // An empty journal does not prove new keys: the directory may be a copy from before a reconfiguration.
 RollbackDetector::RollbackDetector(const Config& config, const Recovered& recovered, const Clock& clock, Mode& mode,
                                    const ViewState& view, const Decisions& decisions, const SlotLog& log,
-                                   const OwnCheckpoints& own_checkpoints, const ViewChanges& view_changes,
+                                   const OwnCheckpoints& own_checkpoints, const ViewChangeLog& view_change_log,
                                    const Checkpoints& checkpoints, const Peers& peers)
     : config_(config),
       clock_(clock),
@@ -21,7 +21,7 @@ RollbackDetector::RollbackDetector(const Config& config, const Recovered& recove
       decisions_(decisions),
       log_(log),
       own_checkpoints_(own_checkpoints),
-      view_changes_(view_changes),
+      view_change_log_(view_change_log),
       checkpoints_(checkpoints),
       peers_(peers),
       may_have_voted_(!recovered.journal.empty() || (config.base.value > 0 && !recovered.keys_are_new)) {}
@@ -75,8 +75,8 @@ std::vector<MessagePtr> RollbackDetector::statements_to_return(const Status& m) 
   if (!is_on()) return returned;
   const ReplicaId peer = m.sender();
 
-  if (view_changes_.has_left(peer, m.view))
-    returned.push_back(std::make_shared<ViewChangeHeader>(*view_changes_.highest_of(peer)));
+  if (view_change_log_.has_left(peer, m.view))
+    returned.push_back(std::make_shared<ViewChangeHeader>(*view_change_log_.highest_of(peer)));
   for (const SignedStatement& vote : checkpoints_.votes_of(peer, m.decided))
     returned.push_back(std::make_shared<Checkpoint>(vote));
 

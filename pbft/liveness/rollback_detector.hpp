@@ -4,7 +4,7 @@
 
 #include "pbft/checkpoints.hpp"
 #include "pbft/liveness/peers.hpp"
-#include "pbft/state/view_changes.hpp"
+#include "pbft/state/view_change_log.hpp"
 
 namespace breakwater::pbft {
 
@@ -12,7 +12,7 @@ class RollbackDetector {
  public:
   RollbackDetector(const Config& config, const Recovered& recovered, const Clock& clock, Mode& mode,
                    const ViewState& view, const Decisions& decisions, const SlotLog& log,
-                   const OwnCheckpoints& own_checkpoints, const ViewChanges& view_changes,
+                   const OwnCheckpoints& own_checkpoints, const ViewChangeLog& view_change_log,
                    const Checkpoints& checkpoints, const Peers& peers);
 
   // Whether the peers have had enough time since the start to send statements back. Once true, it stays true.
@@ -35,7 +35,7 @@ class RollbackDetector {
   const Decisions& decisions_;
   const SlotLog& log_;
   const OwnCheckpoints& own_checkpoints_;
-  const ViewChanges& view_changes_;
+  const ViewChangeLog& view_change_log_;
   const Checkpoints& checkpoints_;
   const Peers& peers_;
   const bool may_have_voted_;  // before this start, with these keys

@@ -52,7 +52,7 @@ Status StatusExchange::make_status() {
 
   status.view = view_.number();
   status.view_changing = view_.is_changing();
-  for (const ViewChangePtr& held : view_changes_.all_checked_for(view_.number()))
+  for (const ViewChangePtr& held : view_change_log_.all_checked_for(view_.number()))
     status.view_changes.push_back(held->sender());
   status.suspects_primary = pacemaker_.complains();
   status.declines_lead = pacemaker_.declines_lead();

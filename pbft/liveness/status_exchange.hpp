@@ -17,16 +17,16 @@ class StatusExchange {
   };
 
   StatusExchange(const Config& config, const Clock& clock, const Mode& mode, const ViewState& view,
-                 const Decisions& decisions, const SlotLog& log, const ViewChanges& view_changes, const Peers& peers,
-                 const Requests& requests, const StateFetch& state_fetch, CatchUp& catch_up, const Pacemaker& pacemaker,
-                 Outbox& outbox)
+                 const Decisions& decisions, const SlotLog& log, const ViewChangeLog& view_change_log,
+                 const Peers& peers, const Requests& requests, const StateFetch& state_fetch, CatchUp& catch_up,
+                 const Pacemaker& pacemaker, Outbox& outbox)
       : config_(config),
         clock_(clock),
         mode_(mode),
         view_(view),
         decisions_(decisions),
         log_(log),
-        view_changes_(view_changes),
+        view_change_log_(view_change_log),
         peers_(peers),
         requests_(requests),
         state_fetch_(state_fetch),
@@ -61,7 +61,7 @@ class StatusExchange {
   const ViewState& view_;
   const Decisions& decisions_;
   const SlotLog& log_;
-  const ViewChanges& view_changes_;
+  const ViewChangeLog& view_change_log_;
   const Peers& peers_;
   const Requests& requests_;
   const StateFetch& state_fetch_;

@@ -38,7 +38,7 @@ class Decisions {
   std::map<SequenceNumber, Decision> waiting_;  // all above delivered_
   SequenceNumber delivered_;                    // at most a log window above executed_; only skip_to() lowers it
   SequenceNumber executed_;                     // at most delivered_
-  SequenceNumber may_end_;  // a slot that may end the configuration; delivery waits until it has executed
+  SequenceNumber may_end_;           // a slot that may end the configuration; delivery waits until it has executed
   SequenceNumber last_{UINT64_MAX};  // the configuration's last slot; no later slot is delivered
 };
 

@@ -43,7 +43,7 @@ class Mode {
 
   Outbox& outbox_;
   State state_ = State::rollback_check;     // only become() writes it
-  std::string reason_;  // why the replica may not sign, for operators; empty unless needs_repair()
+  std::string reason_;                      // why the replica may not sign, for operators; empty unless needs_repair()
   std::optional<SequenceNumber> wrong_at_;  // absent unless quarantined
 };
 

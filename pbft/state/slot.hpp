@@ -28,7 +28,7 @@ struct Slot {
   std::shared_ptr<const Commit> own_commit;    // for `prepared`, or null
 
   // Of any view.
-  Votes prepares, commits;  // including this replica's own
+  Votes prepares, commits;                      // including this replica's own
   std::optional<PreparedCertificate> prepared;  // of the highest view in which this replica has committed
   BatchPtr prepared_batch;                      // its body; null only for a null request
   std::optional<Digest> decided;                // it never changes once it is set

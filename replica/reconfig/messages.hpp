@@ -41,9 +41,9 @@ struct CatchUpResponse {
   SequenceNumber executed;
   bool leads = false;
   std::optional<Snapshot> checkpoint = {};       // the sender's last one; with its slot only if that has no certificate
-  SequenceNumber after = {};  // repeated from the request
+  SequenceNumber after = {};                     // repeated from the request
   std::optional<std::vector<Bytes>> slots = {};  // the archive's records from there on; absent in a poll's answer
-  std::uint64_t number = 0;  // repeated from the request
+  std::uint64_t number = 0;                      // repeated from the request
   std::optional<HistoryDigest> history_digest = {};  // of the slot `after` or `executed`, whichever is earlier
 };
 

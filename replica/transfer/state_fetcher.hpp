@@ -92,7 +92,7 @@ class StateFetcher {
   Pull pull_;
   std::uint64_t next_id_ = 1, first_id_ = 1;  // of requests; the first for this target
   std::uint64_t ticks_ = 0;                   // since the last start()
-  std::uint64_t disputed_targets_ = 0;  // how many targets were given up although a donor held them
+  std::uint64_t disputed_targets_ = 0;        // how many targets were given up although a donor held them
 
   std::optional<Fetch> target_;
   std::vector<Digest> nodes_;  // the target's nodes, as far as known

@@ -47,7 +47,7 @@ constexpr std::size_t kPieceBytes = std::size_t{1} << 20;
 
 struct LmdbDisk::Environment {
   std::filesystem::path directory;  // as it was opened; for messages
-  std::filesystem::path path;  // where check_in_place() expects the store
+  std::filesystem::path path;       // where check_in_place() expects the store
   MDB_env* env = nullptr;
   int data_fd = -1;  // LMDB's; set for a writer, as are the next two
   std::optional<FileIdentity> identity;
@@ -69,7 +69,7 @@ struct LmdbDisk::Environment {
   bool cannot_overwrite = false;  // the last commit found no space for copy-on-write
   bool failed = false;            // a commit failed: nothing more may be written
   std::optional<Salvaged> salvaged;
-  bool is_marked = false;  // nothing could be written since the salvage, so the mark of a failed write stays
+  bool is_marked = false;    // nothing could be written since the salvage, so the mark of a failed write stays
   std::set<Frozen*> frozen;  // the live snapshots
 
   ~Environment() {

@@ -150,7 +150,7 @@ class Model:
             if entered["sender"] == r:
                 self.take("send_new_view", r, v, m, about=entered)
         if not record["is_changing"] and spec.primary(v) == r:
-            self.take("lead", r, v, about=None)
+            self.take("record_view", r, v, about=None)
 
     def send(self, r, message):
         spec, kind, (v, n, d) = self.spec, message["kind"], self.vote(message)

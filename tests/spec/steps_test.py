@@ -19,7 +19,7 @@ import steps
 
 ATTACKS = ROOT / "lab/scenario/attacks"
 ACTIONS = {
-    "lead",
+    "record_view",
     "propose",
     "restart",
     "prepare",

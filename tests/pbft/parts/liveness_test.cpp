@@ -118,7 +118,7 @@ BOOST_AUTO_TEST_CASE(the_pacemaker_needs_another_complaint_and_changes_no_view) 
 }
 
 BOOST_AUTO_TEST_CASE(a_resignation_is_passed_on_and_does_not_choose_the_successor) {
-  view_changes.add_header(view_change(0, 7)->header);
+  view_change_log.add_header(view_change(0, 7)->header);
   const Departure departure = pacemaker.departure().value();
   BOOST_TEST(departure.next.value == 1u);
   BOOST_TEST(departure.resignation.has_value());
@@ -151,7 +151,7 @@ BOOST_AUTO_TEST_CASE(a_vote_is_sent_again_only_when_an_echo_shows_that_it_is_los
 
 BOOST_AUTO_TEST_CASE(only_an_own_statement_that_the_store_lacks_shows_an_old_copy) {
   config.rollback_detection_ticks = 50;
-  view_changer.ask_for_view(ViewNumber(2));
+  view_change_protocol.ask_for_view(ViewNumber(2));
   BOOST_TEST(text_of(rollback.refusal(*view_change(1, 2))) == "from_self");
   BOOST_TEST(text_of(rollback.refusal(*view_change(1, 3))) == "admitted");
   rollback.on_own_statement(*view_change(1, 3));

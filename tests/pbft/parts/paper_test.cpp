@@ -20,22 +20,22 @@ BOOST_AUTO_TEST_CASE(the_normal_case_decides_a_slot_in_three_phases) {
 BOOST_AUTO_TEST_CASE(a_handler_reports_an_equivocation_and_leaves_the_view_alone) {
   normal_case.on_pre_prepare(*pre_prepare(0, 1, batch(1)));
   BOOST_TEST(!normal_case.on_pre_prepare(*pre_prepare(0, 1, batch(2))));
-  BOOST_CHECK(faults.primary_fault() == PrimaryFault::proved);
+  BOOST_CHECK(fault_detector.primary_fault() == PrimaryFault::proved);
   BOOST_TEST(sent<Proof>() == 1u);
   BOOST_TEST(!view.is_changing());
   BOOST_TEST(log.find(slot(1))->has_body());
 }
 
 BOOST_AUTO_TEST_CASE(only_the_present_primary_is_blamed_and_only_until_the_view_closes) {
-  faults.report(commit(2, 0, 1, kNullDigest)->header, commit(2, 0, 1, batch(1)->digest)->header);
-  faults.report(proposal(4, 1, kNullDigest), proposal(4, 1, batch(1)->digest));
-  BOOST_TEST(faults.evidence().convicted().size() == 2u);
-  BOOST_CHECK(faults.primary_fault() == PrimaryFault::none);
+  fault_detector.report(commit(2, 0, 1, kNullDigest)->header, commit(2, 0, 1, batch(1)->digest)->header);
+  fault_detector.report(proposal(4, 1, kNullDigest), proposal(4, 1, batch(1)->digest));
+  BOOST_TEST(fault_detector.evidence().convicted().size() == 2u);
+  BOOST_CHECK(fault_detector.primary_fault() == PrimaryFault::none);
 
-  faults.on_fault({.message = commit(0, 0, 1, kNullDigest), .is_provable = false});
-  BOOST_CHECK(faults.primary_fault() == PrimaryFault::suspected);
-  faults.close_view();
-  BOOST_CHECK(faults.primary_fault() == PrimaryFault::none);
+  fault_detector.on_fault({.message = commit(0, 0, 1, kNullDigest), .is_provable = false});
+  BOOST_CHECK(fault_detector.primary_fault() == PrimaryFault::suspected);
+  fault_detector.close_view();
+  BOOST_CHECK(fault_detector.primary_fault() == PrimaryFault::none);
 }
 
 BOOST_AUTO_TEST_CASE(a_deferred_proposal_may_be_checked_again_once) {
@@ -84,10 +84,10 @@ BOOST_AUTO_TEST_CASE(a_root_that_was_taken_in_quarantine_is_never_signed) {
 }
 
 BOOST_AUTO_TEST_CASE(a_new_view_waits_until_its_handler_has_returned) {
-  view_changer.on_new_view(new_view_with(2, {prepared(0, 2, batch(2)->digest, {2, 3})}));
+  view_change_protocol.on_new_view(new_view_with(2, {prepared(0, 2, batch(2)->digest, {2, 3})}));
   BOOST_TEST(view.number().value == 0u);
 
-  view_changer.enter_view(view_changer.take_new_view());
+  view_change_protocol.enter_view(view_change_protocol.take_new_view());
   BOOST_TEST(view.number().value == 2u);
   BOOST_TEST(sent<Prepare>() == 1u);  // for the null request; the other body is missing
   normal_case.add_body(slot(2), batch(2));
@@ -95,12 +95,12 @@ BOOST_AUTO_TEST_CASE(a_new_view_waits_until_its_handler_has_returned) {
 }
 
 BOOST_AUTO_TEST_CASE(a_quorum_of_view_changes_begins_no_view_by_itself) {
-  view_changer.ask_for_view(ViewNumber(1));
-  view_changer.on_view_change(view_change(2, 1));
-  BOOST_TEST(!view_changer.lead_view(false));
-  view_changer.on_view_change(view_change(3, 1));
+  view_change_protocol.ask_for_view(ViewNumber(1));
+  view_change_protocol.on_view_change(view_change(2, 1));
+  BOOST_TEST(!view_change_protocol.lead_view(false));
+  view_change_protocol.on_view_change(view_change(3, 1));
   BOOST_TEST(view.is_changing());
-  BOOST_TEST(view_changer.lead_view(false));
+  BOOST_TEST(view_change_protocol.lead_view(false));
   BOOST_TEST(!view.is_changing());
 }
 

@@ -29,7 +29,7 @@ struct StateParts : PbftMessages {
   SlotLog log{config, decisions, outbox};
   Archive archive{config, recovered, decisions, log, outbox};
   OwnCheckpoints own_checkpoints{config, log, outbox};
-  ViewChanges view_changes{config};
+  ViewChangeLog view_change_log{config};
   Peers peers{config, clock};
 
   Decision decision(std::uint64_t n) const {
@@ -67,30 +67,31 @@ struct PaperParts : StateParts {
 
   sim::FakeSigner signer{crypto(), config.signatory(config.self)};
   DeferredVerification deferred{config, clock, view, log, outbox};
-  FaultDetector faults{config, view, log, deferred, outbox};
+  FaultDetector fault_detector{config, view, log, deferred, outbox};
   Voter voter{config, signer, mode, view, log, own_checkpoints, outbox};
-  NormalCase normal_case{config, clock, mode, view, decisions, log, faults, voter, outbox};
-  Checkpoints checkpoints{config, mode, decisions, log, archive, own_checkpoints, faults, voter, outbox};
-  ViewChanger view_changer{config, mode, view, log, view_changes, faults, voter, normal_case, checkpoints, outbox};
+  NormalCase normal_case{config, clock, mode, view, decisions, log, fault_detector, voter, outbox};
+  Checkpoints checkpoints{config, mode, decisions, log, archive, own_checkpoints, fault_detector, voter, outbox};
+  ViewChangeProtocol view_change_protocol{config,         mode,  view,        log,         view_change_log,
+                                          fault_detector, voter, normal_case, checkpoints, outbox};
 };
 
 struct LivenessParts : PaperParts {
   using PaperParts::PaperParts;
 
-  RollbackDetector rollback{config, recovered,       clock,        mode,        view, decisions,
-                            log,    own_checkpoints, view_changes, checkpoints, peers};
+  RollbackDetector rollback{config, recovered,       clock,           mode,        view, decisions,
+                            log,    own_checkpoints, view_change_log, checkpoints, peers};
   Requests requests{config, view, decisions, log, outbox};
   Proposer proposer{config, clock, decisions, log, voter, normal_case, requests};
-  EarlyProposals early{config, clock, decisions, log, faults, outbox};
+  EarlyProposals early{config, clock, decisions, log, fault_detector, outbox};
   StateFetch state_fetch{config,  recovered,       clock,       mode,  decisions, log,
                          archive, own_checkpoints, checkpoints, peers, outbox};
   CatchUp catch_up{config, clock, mode, view, decisions, log, normal_case, peers, early, state_fetch};
-  Pacemaker pacemaker{config,       clock,  mode,  view,  decisions, log,
-                      view_changes, faults, voter, peers, requests,  state_fetch};
-  StatusExchange statuses{config, clock,    mode,        view,     decisions, log,   view_changes,
+  Pacemaker pacemaker{config,          clock,          mode,  view,  decisions, log,
+                      view_change_log, fault_detector, voter, peers, requests,  state_fetch};
+  StatusExchange statuses{config, clock,    mode,        view,     decisions, log,   view_change_log,
                           peers,  requests, state_fetch, catch_up, pacemaker, outbox};
-  Retransmitter retransmitter{config,          clock,        mode,   view,     decisions, log,      archive,
-                              own_checkpoints, view_changes, faults, rollback, pacemaker, statuses, outbox};
+  Retransmitter retransmitter{config,          clock,           mode,           view,     decisions, log,      archive,
+                              own_checkpoints, view_change_log, fault_detector, rollback, pacemaker, statuses, outbox};
 };
 
 }  // namespace breakwater::testing

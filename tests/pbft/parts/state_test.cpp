@@ -114,19 +114,19 @@ BOOST_AUTO_TEST_CASE(own_checkpoints_know_which_votes_they_may_have_dropped) {
 }
 
 BOOST_AUTO_TEST_CASE(a_signers_highest_view_never_falls) {
-  view_changes.add_header(view_change(3, 900)->header);
-  view_changes.add(view_change(3, 1));
-  BOOST_TEST(view_changes.highest_of(ReplicaId(3))->statement.view.value == 900u);
-  BOOST_TEST(view_changes.all_checked_for(ViewNumber(1)).size() == 1u);
+  view_change_log.add_header(view_change(3, 900)->header);
+  view_change_log.add(view_change(3, 1));
+  BOOST_TEST(view_change_log.highest_of(ReplicaId(3))->statement.view.value == 900u);
+  BOOST_TEST(view_change_log.all_checked_for(ViewNumber(1)).size() == 1u);
 }
 
 BOOST_AUTO_TEST_CASE(the_view_to_join_is_the_highest_that_a_weak_quorum_reaches) {
-  view_changes.add_header(view_change(3, 900)->header);
-  BOOST_TEST(!view_changes.view_to_join(ViewNumber(0)));
-  view_changes.add_header(view_change(2, 6)->header);
-  view_changes.add_header(view_change(0, 2)->header);
-  BOOST_TEST(view_changes.view_to_join(ViewNumber(0)).value().value == 6u);
-  BOOST_TEST(!view_changes.view_to_join(ViewNumber(6)));
+  view_change_log.add_header(view_change(3, 900)->header);
+  BOOST_TEST(!view_change_log.view_to_join(ViewNumber(0)));
+  view_change_log.add_header(view_change(2, 6)->header);
+  view_change_log.add_header(view_change(0, 2)->header);
+  BOOST_TEST(view_change_log.view_to_join(ViewNumber(0)).value().value == 6u);
+  BOOST_TEST(!view_change_log.view_to_join(ViewNumber(6)));
 }
 
 BOOST_AUTO_TEST_SUITE_END()

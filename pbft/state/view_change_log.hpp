@@ -9,7 +9,7 @@
 
 namespace breakwater::pbft {
 
-class ViewChanges {
+class ViewChangeLog {
  public:
   struct Record {
     SignedStatement highest;  // the header with the highest view that the signer has asked for
@@ -17,7 +17,7 @@ class ViewChanges {
   };
   using Records = std::map<ReplicaId, Record>;
 
-  explicit ViewChanges(const Config& config) : config_(config) {}
+  explicit ViewChangeLog(const Config& config) : config_(config) {}
 
   void add_header(const SignedStatement& header);
   // The caller guarantees a valid body.

@@ -1,4 +1,4 @@
-#include "pbft/state/view_changes.hpp"
+#include "pbft/state/view_change_log.hpp"
 
 #include <algorithm>
 
@@ -6,35 +6,35 @@
 
 namespace breakwater::pbft {
 
-void ViewChanges::add_header(const SignedStatement& header) {
+void ViewChangeLog::add_header(const SignedStatement& header) {
   Record& record = records_.try_emplace(ReplicaId(header.statement.signer.id), header, nullptr).first->second;
   if (header.statement.view > record.highest.statement.view) record.highest = header;
 }
 
-void ViewChanges::add(ViewChangePtr view_change) {
+void ViewChangeLog::add(ViewChangePtr view_change) {
   add_header(view_change->header);
   const ReplicaId signer = view_change->sender();
   records_.at(signer).checked = std::move(view_change);
 }
 
-const SignedStatement* ViewChanges::highest_of(ReplicaId signer) const {
+const SignedStatement* ViewChangeLog::highest_of(ReplicaId signer) const {
   const auto record = records_.find(signer);
   return record == records_.end() ? nullptr : &record->second.highest;
 }
 
-const SignedStatement* ViewChanges::header_for(ReplicaId signer, ViewNumber view) const {
+const SignedStatement* ViewChangeLog::header_for(ReplicaId signer, ViewNumber view) const {
   if (const ViewChangePtr checked = checked_for(signer, view)) return &checked->header;
   const SignedStatement* const highest = highest_of(signer);
   return highest != nullptr && highest->statement.view == view ? highest : nullptr;
 }
 
-ViewChangePtr ViewChanges::checked_for(ReplicaId signer, ViewNumber view) const {
+ViewChangePtr ViewChangeLog::checked_for(ReplicaId signer, ViewNumber view) const {
   const auto record = records_.find(signer);
   const ViewChangePtr checked = record == records_.end() ? nullptr : record->second.checked;
   return checked != nullptr && checked->view() == view ? checked : nullptr;
 }
 
-std::vector<ViewChangePtr> ViewChanges::all_checked_for(ViewNumber view) const {
+std::vector<ViewChangePtr> ViewChangeLog::all_checked_for(ViewNumber view) const {
   std::vector<ViewChangePtr> all;
   for (const auto& [signer, record] : records_) {
     if (record.checked != nullptr && record.checked->view() == view) all.push_back(record.checked);
@@ -42,12 +42,12 @@ std::vector<ViewChangePtr> ViewChanges::all_checked_for(ViewNumber view) const {
   return all;
 }
 
-bool ViewChanges::has_left(ReplicaId signer, ViewNumber view) const {
+bool ViewChangeLog::has_left(ReplicaId signer, ViewNumber view) const {
   const SignedStatement* const highest = highest_of(signer);
   return highest != nullptr && highest->statement.view > view;
 }
 
-std::optional<ViewNumber> ViewChanges::view_to_join(ViewNumber current) const {
+std::optional<ViewNumber> ViewChangeLog::view_to_join(ViewNumber current) const {
   std::vector<ViewNumber> asked;
   for (const auto& [signer, record] : records_) {
     if (record.highest.statement.view > current) asked.push_back(record.highest.statement.view);
