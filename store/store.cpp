@@ -161,9 +161,9 @@ std::expected<Store, StoreError> Store::open(Disk& disk, const StoreIdentity& id
   if (!kept.settings.empty() && kept.settings != identity.settings) {
     const std::string differing = difference(kept.settings, identity.settings);
     const bool is_other_program = kept.settings.contains("engines") != identity.settings.contains("engines");
-    return std::unexpected(StoreError{
-        fmt::format("{} was made under other settings, and needs them to replay its slots; set back {}: {}", disk.where(),
-                    is_other_program ? "by using the program that made it" : "in cluster.toml", differing)});
+    return std::unexpected(StoreError{fmt::format(
+        "{} was made under other settings, and needs them to replay its slots; set back {}: {}", disk.where(),
+        is_other_program ? "by using the program that made it" : "in cluster.toml", differing)});
   }
   return store;
 }
