@@ -91,7 +91,7 @@ breakwater_part(server feed -O1 gateway/feed)
 breakwater_part(server gateway -O1 gateway gateway/api gateway/dashboard UNITS 2)
 breakwater_part(server admin -Og admin admin/backup admin/health admin/process admin/reconfig
                 admin/stores UNITS 2)
-breakwater_part(server scenario -Og lab/scenario lab/scenario/file lab/live UNITS 3)
+breakwater_part(server scenario -Og lab/scenario lab/scenario/file lab/live lab/pages UNITS 3)
 breakwater_part(server report -Og bench/report)
 breakwater_part(server cli -Og cli cli/commands cli/commands/lab cli/output UNITS 4)
 breakwater_part(server parser -Og cli/parser)
