@@ -36,17 +36,20 @@ foreach(suite unit pbft hazards disk codec mutants)
 endforeach()
 add_test(NAME sim COMMAND test_sim --color_output=no --run_test=!swarm/every_seed_*)
 add_test(NAME sim_long COMMAND test_sim --color_output=no --run_test=swarm/every_seed_*)
-set_tests_properties(sim_long PROPERTIES LABELS long)  # only scripts/test --full runs this label
 
-# Floods and liars against real processes. Only the full tier builds it.
+# Only scripts/test --full builds the target `full_tier`, and runs the tests with that label.
+add_custom_target(full_tier)
+add_dependencies(full_tier test_damage test_overload bench_micro)
+set_target_properties(test_damage PROPERTIES EXCLUDE_FROM_ALL ON)
+set_tests_properties(sim_long PROPERTIES LABELS full_tier)
+
+# Floods and liars against real processes.
 file(GLOB overload CONFIGURE_DEPENDS system/overload/*.cpp)
 add_executable(test_overload EXCLUDE_FROM_ALL ${overload})
 target_link_libraries(test_overload PRIVATE bw_internal breakwater::server ${allocator})
 breakwater_optimize(test_overload -O1)  # or the attackers would be too slow
 add_test(NAME overload COMMAND test_overload)
-add_test(NAME overload_build COMMAND ${CMAKE_COMMAND} --build ${PROJECT_BINARY_DIR} --target test_overload)
-set_tests_properties(overload_build PROPERTIES LABELS long FIXTURES_SETUP overload RUN_SERIAL TRUE)
-set_tests_properties(overload PROPERTIES LABELS long FIXTURES_REQUIRED overload RUN_SERIAL TRUE)  # it takes all processors
+set_tests_properties(overload PROPERTIES LABELS full_tier RUN_SERIAL TRUE)  # it takes all processors
 
 # The Python modules: FOLDER/NAME_test.py is the test FOLDER_NAME.
 set(environment BREAKWATER_PROGRAM=$<TARGET_FILE:breakwater> BREAKWATER_HAS_LIBPQ=${has_libpq}
@@ -109,11 +112,12 @@ endif()
 # `prices` compares the worst command of each kind with what its client pays.
 if(CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo")
   add_test(NAME instructions COMMAND Python3::Interpreter -B ${PROJECT_SOURCE_DIR}/scripts/dev/bench-smoke --build ${PROJECT_BINARY_DIR})
-  add_executable(price_rows booking/prices/rows.cpp)
+  add_executable(price_rows EXCLUDE_FROM_ALL booking/prices/rows.cpp)
   target_link_libraries(price_rows PRIVATE bw_internal breakwater::server ${allocator})
   breakwater_optimize(price_rows -Og)
   add_test(NAME prices COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/booking/prices/check.py $<TARGET_FILE:price_rows>)
-  set_tests_properties(instructions prices PROPERTIES SKIP_RETURN_CODE 77)
+  add_dependencies(full_tier bench_smoke price_rows)
+  set_tests_properties(instructions prices PROPERTIES LABELS full_tier SKIP_RETURN_CODE 77)
 endif()
 
 # A new build directory knows no durations. The longest suites must start first all the same.

@@ -114,6 +114,7 @@ class OwnGroups(ClusterTest):
         page.unlink()
         self.expect_nothing_left()
 
+    @full_tier
     def test_the_other_kinds_of_case_answer(self):
         """What the headline leaves out: Raft with signed requests, stores in memory, bundles and large commands."""
         output = self.ask(
@@ -145,6 +146,7 @@ class OwnGroups(ClusterTest):
         bench.kill()
         wait_until(lambda: not self.cluster.processes(), "all replicas have ended")
 
+    @full_tier
     def test_an_interruption_keeps_the_finished_points(self):
         bench = self.begin("--json", "--vary", "distance=0,400", *SHORT_WINDOWS)
         while "point 2 of 2" not in (line := bench.stderr.readline()):
@@ -156,6 +158,7 @@ class OwnGroups(ClusterTest):
         )
         self.expect_nothing_left()
 
+    @full_tier
     def test_the_load_rises_beyond_saturation(self):
         output = self.ask("--vary", "load=50,1000000", "--engine", "raft", "--p99-ms", 60000, *SHORT_WINDOWS)
         light, heavy = output["cases"]
@@ -202,6 +205,7 @@ class RunningGroup(ClusterTest):
         endless.send_signal(signal.SIGINT)
         self.assertGreater(json.loads(cluster.finish(endless, expect=None).stdout)["accepted"], 0)
 
+    @full_tier
     def test_bench_gives_up_on_a_group_that_falls_silent(self):
         cluster = self.cluster
         cluster.launch()

@@ -23,11 +23,13 @@ class Faults(ClusterTest):
         self.assertRegex(result["headline"]["sentence"], r"Raft .* \d[\d,]* suites? twice.*; PBFT .* no suite twice")
         self.assertRegex(page.read_text(), rf"PBFT .*sells no suite twice and convicts replica {pbft['struck'][0]}")
 
+    @full_tier
     def test_a_crash_sells_nothing_twice_and_the_others_go_on(self):
         for case in self.measure("crash")["cases"]:
             self.assertEqual((len(case["struck"]), case["sold_twice"], case["convicted"]), (1, 0, []), case)
             self.assertGreater(case["throughput_per_s"], 0)
 
+    @full_tier
     def test_an_outage_is_not_cut_off_by_the_end_of_the_timeline(self):
         (case,) = self.measure("silent", "--engine", "raft")["cases"]
         self.assertTrue(case["outage_ended"])

@@ -6,7 +6,7 @@ import json
 import re
 from xml.etree import ElementTree
 
-from rig import ClusterTest, run_program
+from rig import ClusterTest, full_tier, run_program
 
 MATRIX = """region,north,east,south,west
 north,2,10,20,30
@@ -257,6 +257,7 @@ class Results(ClusterTest):
         self.assertIsNone(found["ended_early"])
         return found
 
+    @full_tier
     def test_bench_puts_the_leader_into_each_region(self):
         self.save(
             "m.csv", "\ufeff" + MATRIX.replace("\n", "\r\n").replace("east", ' "east"') + "\r\n"
@@ -281,6 +282,7 @@ class Results(ClusterTest):
         )
         self.assertEqual(len(re.findall(r"With the leader in \w+: latency", self.read("a.svg"))), 2)
 
+    @full_tier
     def test_a_running_group_gets_the_delays_of_its_regions(self):
         self.save("m.csv", MATRIX)
         self.cluster.init("--desks", 1, "--engine", "raft", "--fault-injection")

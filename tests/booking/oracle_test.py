@@ -6,7 +6,7 @@ One desk sends one request at a time.
 import sys
 
 from booking.oracle import booking_oracle
-from rig import FREQUENT_CHECKPOINTS, PROGRAM, ROOT, ClusterTest
+from rig import FREQUENT_CHECKPOINTS, PROGRAM, ROOT, ClusterTest, full_tier
 from rig.replay import expect_certified, make_trace
 
 
@@ -28,6 +28,7 @@ class Oracle(ClusterTest):
         self.compare(make_trace(self.cluster, 1, 400), "default=3", 4)
         expect_certified(self.cluster)
 
+    @full_tier
     def test_each_stay_gets_the_suite_that_the_oracle_gives_it(self):
         """A full bundle of these stays would cost more work than one slot allows."""
         trace = self.cluster.tmp / "stays.csv"

@@ -6,7 +6,7 @@ import pty
 import re
 import subprocess
 
-from rig import PROGRAM, ClusterTest, needs, tool, wait_until
+from rig import PROGRAM, ClusterTest, needs, tool, wait_until, why_missing
 
 
 class Terminal:
@@ -62,7 +62,7 @@ class InTerminal(ClusterTest):
                 re.findall(r"^  (--[\w-]+)", self.cluster.run(*page.stem.split("-")[1:], "--help").stdout, re.MULTILINE)
             ):
                 self.assertIn(option, text, page)
-        groff = tool("groff") or self.skipTest("groff is not installed (Debian: scripts/setup --test-tools)")
+        groff = tool("groff") or self.skipTest(why_missing("groff"))
         self.assertEqual(
             subprocess.run(
                 [groff, "-man", "-ww", "-z", *(self.cluster.tmp / "man").iterdir()], capture_output=True

@@ -23,6 +23,7 @@ MOUNTS = """
 """
 
 
+@full_tier
 class Archive(SharedClusterTest):
     @classmethod
     def prepare(cls):
@@ -105,7 +106,6 @@ class Archive(SharedClusterTest):
         status, page = get(json.loads(gateway.stdout.readline())["url"])
         self.assertEqual((status, "Dygraph" in page), (200, True))
 
-    @full_tier
     def test_the_demo_shows_the_three_uses_on_two_screens_and_leads_to_the_dashboard(self):
         lines = self.shell("demo").splitlines()
         self.assertLessEqual(sum(max(1, -(-len(line) // 80)) for line in lines), 48, lines)

@@ -8,7 +8,7 @@ import json
 import re
 import sys
 
-from rig import ROOT, tool, wait_until
+from rig import ROOT, tool, wait_until, why_missing
 
 MONITORING = ROOT / "docs/operations"
 
@@ -27,10 +27,7 @@ class Alerts:
         self.cluster, self.gateway, self.first = cluster, gateway, gateway.metrics()
         self.used = tuple(re.findall(r"breakwater_(\w+)", write_rules(cluster.tmp)))
         if not tool("promtool"):
-            print(
-                "\nskipped: the alerts, because promtool is not installed (Debian: scripts/setup --test-tools)",
-                file=sys.stderr,
-            )
+            print(f"\nskipped: the check of alerts: {why_missing('promtool')}", file=sys.stderr)
 
     def has_result(self, query):
         series = [

@@ -32,6 +32,7 @@ class Lab(ClusterTest):
         self.cluster.run("book", "show", "--booking", 1)
 
 
+@full_tier
 class FormerlyByzantine(Lab):
     def test_a_group_of_convicted_members_books_and_survives_a_crash(self):
         self.assertEqual(["warning" in self.convict(number) for number in range(4)], [False, True, True, True])
@@ -77,7 +78,6 @@ class FormerlyByzantine(Lab):
         self.cluster.run("fault", "reset")
         self.expect_as_good_as_new()
 
-    @full_tier
     def test_a_reset_says_when_only_a_restore_can_help(self):
         self.leave_replica_3_in_a_far_view()
         self.cluster.kill(0)
@@ -100,6 +100,7 @@ class Convictions(Lab):
         cluster.change("--replace", 2)
         self.expect_as_good_as_new()
 
+    @full_tier
     def test_a_lie_during_a_change_counts(self):
         self.cluster.run("group", "lead", 0)
         self.cluster.run("fault", "set", "0=equivocate")
@@ -109,6 +110,7 @@ class Convictions(Lab):
         wait_until(lambda: self.convicted() == [0], "the replicas report their evidence")
         self.assertEqual(self.cluster.change("--rotate", 1)["convicted"], [0])
 
+    @full_tier
     def test_a_replica_that_was_down_gets_the_evidence(self):
         self.cluster.run("group", "lead", 0)
         self.cluster.kill(3)

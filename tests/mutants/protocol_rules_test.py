@@ -89,6 +89,7 @@ class Attacked(LabTest):
     def test_each_pair_shows_its_harm_in_the_simulator(self):
         self.check_pairs(PAIRS)
 
+    @full_tier
     def test_pairs_show_their_harm_on_real_processes(self):
         self.check_pairs([pair for pair in PAIRS if IS_FULL_TIER or pair[1] in QUICK_LIVE], "--live")
 
@@ -99,6 +100,7 @@ class Attacked(LabTest):
 
 
 class NotAttacked(LabTest):
+    @full_tier
     def test_each_protocol_survives_crashes_and_restarts(self):
         for mutant in protocol_rules():
             with self.subTest(mutant):
@@ -121,6 +123,7 @@ class NotAttacked(LabTest):
 
 
 class ThreeReplicas(LabTest):
+    @full_tier
     def test_they_survive_crashes(self):
         self.assert_works(self.play("replicas = 3\n" + NO_ATTACK))
 

@@ -51,6 +51,7 @@ class LyingLeader(RaftByzantineTest):
         self.start(f"0={strategy}")
         wait_until(lambda: leader(self.cluster) == 0, "the liar leads")
 
+    @full_tier
     def test_an_equivocating_leader_answers_everybody_and_splits_the_logs(self):
         cluster = self.cluster
         self.start_leader("equivocate")
@@ -95,6 +96,7 @@ class LyingLeader(RaftByzantineTest):
 
         self.assertNotEqual(buyer_at(1), buyer_at(2))
 
+    @full_tier
     def test_a_censored_client_waits_in_vain(self):
         cluster = self.cluster
         self.start_leader("censor:client=desk-2")

@@ -5,4 +5,4 @@ from .cluster import DEFAULT_TIMERS, FREQUENT_CHECKPOINTS, LONG_TIMERS, Cluster
 from .gateway import NO_PROXY, Gateway, get
 from .load import Load
 from .ports import free_port
-from .program import IS_FULL_TIER, PROGRAM, ROOT, SEED, TIMEOUT_S, run_program, tool, wait_until
+from .program import IS_FULL_TIER, PROGRAM, ROOT, SEED, TIMEOUT_S, run_program, tool, wait_until, why_missing

@@ -5,22 +5,21 @@ import unittest
 
 from .cluster import Cluster
 from .load import Load
-from .program import IS_FULL_TIER, tool
+from .program import FULL_TIER_ONLY, IS_FULL_TIER, tool, why_missing
 
-full_tier = unittest.skipUnless(IS_FULL_TIER, "only scripts/test --full runs it")
+full_tier = unittest.skipUnless(IS_FULL_TIER, FULL_TIER_ONLY)
 
 
 def needs(name):
     """Skips a case or a class if the program `name` is missing."""
-    return unittest.skipUnless(tool(name), f"{name} is not installed (Debian: scripts/setup --test-tools)")
+    return unittest.skipUnless(tool(name), why_missing(name))
 
 
 def for_each_engine(cases):
-    """Runs the cases of a class under PBFT, and again, as the class <Name>UnderRaft, under Raft."""
+    """Runs the cases of a class under PBFT, and in the full tier again under Raft, as the class <Name>UnderRaft."""
     name = cases.__name__ + "UnderRaft"
-    setattr(
-        sys.modules[cases.__module__], name, type(name, (cases,), {"engine": "raft", "__module__": cases.__module__})
-    )
+    under_raft = type(name, (cases,), {"engine": "raft", "__module__": cases.__module__})
+    setattr(sys.modules[cases.__module__], name, full_tier(under_raft))
     return cases
 
 

@@ -11,6 +11,12 @@ PROGRAM = os.environ.get("BREAKWATER_PROGRAM", str(ROOT / "build/release/breakwa
 IS_FULL_TIER = "BREAKWATER_FULL" in os.environ
 SEED = int(os.environ.get("BREAKWATER_SEED", 1))  # where a sample begins
 TIMEOUT_S = 120  # only a test that fails waits so long
+FULL_TIER_ONLY = "only scripts/test --full runs it"
+# The programs of `scripts/setup --full-tools`. The quick tier never uses them, so it is the same on every machine.
+FULL_TIER_TOOLS = {
+    *"bindfs mkfs.btrfs mkfs.ext4 mkfs.xfs doxygen groff fish zsh java node mypy".split(),
+    *"haproxy nginx pgbouncer prometheus promtool wrk".split(),
+}
 
 
 def run_program(*words, **how):
@@ -21,10 +27,19 @@ def run_program(*words, **how):
 
 
 def tool(name):
-    """Returns the path of a program that scripts/setup may have installed, or None."""
+    """Returns the path of a program that scripts/setup has installed for this tier of the tests, or None."""
+    if name in FULL_TIER_TOOLS and not IS_FULL_TIER:
+        return None
     return shutil.which(
         name, path=f"{ROOT}/build/tools/usr/bin:{ROOT}/build/tools/usr/sbin:{os.environ['PATH']}:/usr/sbin"
     )
+
+
+def why_missing(name):
+    """Returns the reason for skipping a check that needs the program `name`."""
+    if name not in FULL_TIER_TOOLS:
+        return f"{name} is not installed (Debian: scripts/setup --test-tools)"
+    return f"{name} is not installed (Debian: scripts/setup --full-tools)" if IS_FULL_TIER else FULL_TIER_ONLY
 
 
 def wait_until(condition, what):

@@ -128,9 +128,11 @@ class Quick(StepsTest):
     def test_seeds(self):
         self.assert_seeds_are_accepted(range(1, 9))
 
+    @full_tier
     def test_simulated_attacks(self):
         self.assert_attacks_are_accepted(pbft_attacks())  # a correct replica obeys also among too many liars
 
+    @full_tier
     def test_real_processes(self):
         self.assertEqual(self.actions_of(self.play(RESTARTS, "--live")), ACTIONS)
         self.assert_attacks_are_accepted([ATTACKS / "two_buyers.toml"], "--live")

@@ -8,7 +8,8 @@ import subprocess
 import tempfile
 import unittest
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
+from rig import ROOT, needs
+
 DETAIL = re.compile(r"^namespace detail \{.*?^\}  // namespace detail", re.MULTILINE | re.DOTALL)
 # A comment and a declaration, both outside any class. The groups are the comment, and the name of a class or function.
 DECLARATION = re.compile(
@@ -25,7 +26,7 @@ def write_reference(root, output):
     return subprocess.run([root / "scripts/dev/reference", "--output", output], capture_output=True, text=True)
 
 
-@unittest.skipUnless(shutil.which("doxygen"), "there is no doxygen; scripts/setup --doc-tools installs it")
+@needs("doxygen")
 class Reference(unittest.TestCase):
     @classmethod
     def setUpClass(cls):

@@ -2,7 +2,7 @@
 
 import random
 
-from rig import DEFAULT_TIMERS, FREQUENT_CHECKPOINTS, ClusterTest, for_each_engine, wait_until
+from rig import DEFAULT_TIMERS, FREQUENT_CHECKPOINTS, ClusterTest, for_each_engine, full_tier, wait_until
 from rig.groups import expect_one_history, followers, leader
 from rig.replay import Replay, count_accepted, executed, slots_of
 
@@ -54,6 +54,7 @@ class Crashes(ClusterTest):
         expect_one_history(cluster)
         self.expect_nothing_lost(summary, numbers)
 
+    @full_tier
     def test_followers_die_one_after_the_other(self):
         cluster, victims = self.cluster, random.Random(4)
         cluster.init(settings=FREQUENT_CHECKPOINTS)

@@ -87,6 +87,7 @@ class ClaimsTest(ApiTest):
 
 @for_each_engine
 class Claims(ClaimsTest):
+    @full_tier
     def test_only_stopped_voters_of_the_latest_configuration_count(self):
         self.cluster.launch()
         self.cluster.stop()
@@ -134,6 +135,7 @@ class Claims(ClaimsTest):
 
 
 class OneEngine(ClaimsTest):
+    @full_tier
     def test_a_readers_copy_is_kept_and_restores_what_the_backup_lacks(self):
         self.cluster.launch(settings=OFTEN)
         nightly = self.exports(0)

@@ -7,7 +7,7 @@ import re
 import shutil
 
 from admin.health.doctor import DoctorTest
-from rig import LONG_TIMERS, PROGRAM, Gateway, get, wait_until
+from rig import LONG_TIMERS, PROGRAM, Gateway, full_tier, get, wait_until
 
 BAD_HOST = pathlib.Path(PROGRAM).parent / "tests/libbw_bad_host.so"
 
@@ -77,6 +77,7 @@ class Doctor(DoctorTest):
         self.alerts.expect("ReplicaNotVoting", replica=5)
         self.alerts.expect("DiskSlow", replica=4)
 
+    @full_tier
     def test_a_change_refuses_a_time_limit_that_the_quorum_cannot_keep(self):
         self.cluster.launch()
         self.restart_on_bad_host(2, BW_CLOCK_AHEAD_S="3")
@@ -90,6 +91,7 @@ class Doctor(DoctorTest):
         self.cluster.launch("--fault-injection", start=("--byzantine", "0=silent:from=2"))
         self.expect("degraded", ("silent", 0), ("injected_fault", 0))
 
+    @full_tier
     def test_a_replica_that_fetches_state(self):
         """It has missed a reconfiguration, and no donor runs. So it goes on trying for as long as the test needs."""
         self.cluster.launch()

@@ -37,6 +37,7 @@ class Judged(ClusterTest):
 
 
 class Liars(Judged):
+    @full_tier
     def test_six_replicas_survive_two_crashes_but_one_liar(self):
         cluster = self.cluster
         cluster.launch("--fault-injection", "--replicas", 6, timers=LONG_TIMERS)
@@ -51,6 +52,7 @@ class Liars(Judged):
         cluster.kill(5)
         self.expect("compromised", crashes_left=0, liars_left=0, liars=[4, 5])
 
+    @full_tier
     def test_raft_survives_a_slow_replica_but_no_liar(self):
         self.cluster.launch("--fault-injection", "--engine", "raft")
         self.expect("healthy", crashes_left=1, liars_left=0)

@@ -8,7 +8,7 @@ import resource
 import shutil
 
 from gateway.alerts import Alerts
-from rig import DEFAULT_TIMERS, ROOT, ClusterTest, Gateway, get, run_program, tool, wait_until
+from rig import DEFAULT_TIMERS, ROOT, ClusterTest, Gateway, full_tier, get, run_program, tool, wait_until
 from rig.browser import Browser
 from rig.replay import reserve_many
 
@@ -193,6 +193,7 @@ class Verdicts(ClusterTest):
         audit = self.audit_as_on_several_hosts(range(4), expect=0)
         self.assertEqual((audit["verdict"], audit["accused"], audit["damage"]), ("safe", [0], []))
 
+    @full_tier
     def test_two_liars_without_a_fork(self):
         self.stage_liar("0=equivocate:from=2")
         self.expect("a convicted liar")
@@ -235,6 +236,7 @@ class Verdicts(ClusterTest):
     def states(self):
         return [(replica["executed"], replica["state_digest"]) for replica in self.cluster.replicas().values()]
 
+    @full_tier
     def test_two_colluders(self):
         """The honest replicas cannot hear each other, so neither can convict a liar."""
         self.cluster.launch(
@@ -249,6 +251,7 @@ class Verdicts(ClusterTest):
         self.alerts.expect("Forked")
         self.expect_dashboard_to_name_the_liars()
 
+    @full_tier
     def test_a_fork_whose_one_loser_has_fetched_the_other_state(self):
         """This fork leaves one replica against three. By their reports alone, that one might just be faulty."""
         attack = ROOT / "lab/scenario/attacks/two_colluders.toml"

@@ -4,7 +4,7 @@ import shutil
 import subprocess
 
 from admin.reconfig.operators import copy_with_keys_of, copy_without_replicas
-from rig import ClusterTest, for_each_engine, wait_until
+from rig import ClusterTest, for_each_engine, full_tier, wait_until
 
 
 @for_each_engine
@@ -33,6 +33,7 @@ class Maintenance(ClusterTest):
 
 
 class Members(ClusterTest):
+    @full_tier
     def test_from_three_that_may_crash_to_seven_that_may_lie_and_back(self):
         self.cluster.launch("--engine", "raft")
         self.load.start()

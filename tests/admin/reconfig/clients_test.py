@@ -4,7 +4,7 @@ import shutil
 import subprocess
 
 from admin.reconfig.operators import copy_with_keys_of, copy_without_replicas, launch_with_two_operators
-from rig import DEFAULT_TIMERS, ClusterTest, wait_until
+from rig import DEFAULT_TIMERS, ClusterTest, full_tier, wait_until
 
 
 class Clients(ClusterTest):
@@ -49,6 +49,7 @@ class Clients(ClusterTest):
         (proposal,) = self.cluster.ask("group", "show")["pending"]["proposals"]
         return proposal
 
+    @full_tier
     def test_the_second_operator_sees_the_proposed_keys(self):
         launch_with_two_operators(self.cluster, "--engine", "raft")
         host = copy_with_keys_of(self.cluster, "host")
@@ -79,6 +80,7 @@ class Clients(ClusterTest):
             self.cluster.ask("evidence", "verify", evidence[0]["file"], "--roster", first_roster)["convicts"]
         )
 
+    @full_tier
     def test_a_rotation_never_takes_keys_that_were_in_use(self):
         launch_with_two_operators(self.cluster, "--engine", "raft")
         office = copy_with_keys_of(self.cluster, "office", "operator")
@@ -97,6 +99,7 @@ class Clients(ClusterTest):
             )
         self.assertEqual(versions, [1, 2, 3, 4])
 
+    @full_tier
     def test_a_rotation_makes_no_keys_where_its_cluster_was(self):
         self.cluster.launch()
         with self.cluster.paused(0, 1, 2, 3):
@@ -111,6 +114,7 @@ class Clients(ClusterTest):
         moved.rename(self.cluster.dir)
         self.cluster.ask("client", "rotate", "operator")
 
+    @full_tier
     def test_an_operator_whose_keys_no_longer_count_is_told_so(self):
         launch_with_two_operators(self.cluster, "--engine", "raft")
         office, stale = (

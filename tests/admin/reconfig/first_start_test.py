@@ -53,6 +53,7 @@ class FirstStart(ClusterTest):
         self.cluster.reserve(1)  # which needs the late member's vote
         return late
 
+    @full_tier
     def test_a_raft_member_may_start_late(self):
         self.late_member("raft", 3)
 
@@ -163,6 +164,7 @@ class OnVolumes(ClusterTest):
         pod.process.terminate()
         self.assertEqual(pod.process.wait(TIMEOUT_S), 0)
 
+    @full_tier
     def test_a_group_grows_and_replaces_a_lost_volume_with_a_stale_file(self):
         pods = self.form("pbft", 4)
         self.admit(newcomer := Pod(self.cluster, 4))

@@ -9,7 +9,7 @@ import subprocess
 
 from gateway.api.books import Books
 from gateway.api.case import SESSION_WINDOW, ApiTest
-from rig import ROOT, wait_until
+from rig import ROOT, tool, wait_until, why_missing
 
 
 class Bookings(ApiTest):
@@ -178,8 +178,10 @@ class Bookings(ApiTest):
             self.assertEqual(self.exchange("PATCH", re.sub("{.*?}", "1", path))[0], 405, path)
             self.assertEqual(set(self.response.getheader("Allow").lower().split(", ")) - {"head"}, set(methods), path)
         validator = ROOT / "build/tools/node_modules/.bin/validate-api"
+        if not tool("node"):
+            self.skipTest(why_missing("node"))
         if not validator.exists():
-            self.skipTest("the validator is not installed; run scripts/setup --test-tools")
+            self.skipTest("the validator is not installed; run scripts/setup --full-tools")
         subprocess.run([validator, self.cluster.tmp / "api.json"], check=True, stdout=subprocess.DEVNULL)
 
     def test_a_gateway_serves_no_other_group_that_takes_its_directory(self):

@@ -5,11 +5,12 @@ import shutil
 
 from gateway.api.books import Books
 from gateway.api.case import ApiTest
-from rig import TIMEOUT_S
+from rig import TIMEOUT_S, full_tier
 from rig.replay import reserve_many
 
 
 class Feed(ApiTest):
+    @full_tier
     def test_a_group_at_its_capacity_and_a_checkpoint_of_many_pages(self):
         self.cluster.launch(settings={"max_suites": 6000})
         reserve_many(self.cluster, 900, "--desks", 1, "--bundle", 64)

@@ -5,7 +5,7 @@ import keyword
 import shutil
 
 from gateway.api.case import SharedApiTest
-from rig import ROOT, Gateway, full_tier, needs, tool
+from rig import ROOT, Gateway, needs, tool
 
 MODULES = ROOT / "build/tools/node_modules"
 RUN_SITE = "require('./out/site.js').run(...process.argv.slice(1)).then((seen) => console.log(JSON.stringify(seen)))"
@@ -60,7 +60,7 @@ class GeneratedClients(SharedApiTest):
 
         (folder := self.cluster.tmp / site).mkdir()
         if not (MODULES / ".bin" / generator).exists():
-            self.skipTest(f"{generator} is not installed; run scripts/setup --test-tools")
+            self.skipTest(f"{generator} is not installed; run scripts/setup --full-tools")
         if [int(part) for part in node("-p", "process.versions.node").split(".")[:2]] < [20, 19]:
             self.skipTest("the generators need Node.js 20.19")
         (folder / "node_modules").symlink_to(MODULES)
@@ -83,7 +83,6 @@ class GeneratedClients(SharedApiTest):
         plugins = "@hey-api/typescript", "@hey-api/sdk", "@hey-api/client-fetch", "zod"
         self.book_with("hey_api", "openapi-ts", "-i", "./api.json", "-p", *plugins)
 
-    @full_tier
     @needs("node")
     def test_swagger_typescript_api(self):
         self.book_with("swagger", "swagger-typescript-api", "generate", "-p", "api.json")

@@ -17,7 +17,7 @@ import unittest.mock
 
 import breakwater
 from gateway.api.case import ApiTest
-from rig import ROOT, free_port, needs
+from rig import ROOT, free_port, full_tier, needs
 
 BOOKING = {
     "booking": "1",
@@ -192,6 +192,7 @@ class Installed(ApiTest):
             self.cluster.spawn(sys.executable, "-E", *words)
         ).stdout  # -E: without the PYTHONPATH of the tests
 
+    @full_tier
     @unittest.skipUnless(importlib.util.find_spec("pip"), "pip is not installed")
     def test_pip_installs_the_python_library(self):
         self.python(

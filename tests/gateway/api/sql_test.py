@@ -14,7 +14,7 @@ from booking.oracle import booking_oracle
 from gateway.api.books import Books
 from gateway.api.case import ApiTest
 from gateway.api.postgresql import PGBOUNCER, CommitCutter, Postgresql, why_no_postgresql
-from rig import ROOT, TIMEOUT_S, free_port, wait_until
+from rig import ROOT, TIMEOUT_S, free_port, full_tier, wait_until, why_missing
 from rig.replay import make_trace
 
 postgresql = None
@@ -214,11 +214,8 @@ class Sql(ApiTest):
             self.enterContext(pool)
             self.addCleanup(pool.kill)
             targets.append(postgresql.url(postgresql.new_database(), port))
-        else:
-            print(
-                "\nskipped: PgBouncer, because it or PostgreSQL is missing (Debian: scripts/setup --test-tools)",
-                file=sys.stderr,
-            )
+        elif postgresql:
+            print(f"\nskipped: the run through PgBouncer: {why_missing('pgbouncer')}", file=sys.stderr)
         for turn, target in enumerate(targets, 1):
             followers = [self.cluster.begin("changes", "--follow", "--to", target) for _ in range(2)]
             self.cluster.reserve(turn)
@@ -242,6 +239,7 @@ class Sql(ApiTest):
                 [],
             )
 
+    @full_tier
     def test_the_books_agree_while_replicas_gateways_and_read_models_are_killed(self):
         commands = booking_oracle.read(os.environ.get("BREAKWATER_TRACE") or make_trace(self.cluster, 7, 480))
         self.cluster.launch()

@@ -65,7 +65,7 @@ def parse_options():
     if not shutil.which(options.program):
         parser.error(f"{options.program} is no program; run scripts/build release, or give --program")
     if not options.replay and not has_hypothesis():
-        parser.error("Hypothesis is not installed; run scripts/setup --test-tools, or: pip install hypothesis")
+        parser.error("Hypothesis is not installed; run scripts/setup --full-tools, or: pip install hypothesis")
     return options
 
 

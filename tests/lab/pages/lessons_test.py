@@ -11,7 +11,7 @@ import urllib.error
 import urllib.request
 
 from lab.pages.page import LESSON_FILES, LESSONS, Lab
-from rig import IS_FULL_TIER, NO_PROXY, PROGRAM, ROOT, SEED, TIMEOUT_S, get, run_program
+from rig import IS_FULL_TIER, NO_PROXY, PROGRAM, ROOT, SEED, TIMEOUT_S, full_tier, get, run_program
 from rig.refusal import expect_refusal
 
 
@@ -25,11 +25,13 @@ class Lessons(unittest.TestCase):
         for name in LESSONS:
             self.assertEqual(play(name)["differences"], [], name)
 
+    @full_tier
     def test_a_solution_does_the_same_on_real_processes(self):
         names = list(LESSONS)
         for name in names if IS_FULL_TIER else [names[1 + SEED % 2]]:
             self.assertEqual(play(name, "--live")["differences"], [], name)
 
+    @full_tier
     def test_a_solution_needs_each_of_its_moves(self):
         scratch = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())) / "fewer.toml"
         for file, lesson in zip(LESSON_FILES, LESSONS.values(), strict=True):

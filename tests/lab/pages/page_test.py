@@ -7,7 +7,7 @@ import tomllib
 import unittest
 
 from lab.pages.page import LESSONS, Lab, Page, message
-from rig import IS_FULL_TIER, SEED, needs, run_program, wait_until
+from rig import SEED, full_tier, needs, run_program, wait_until
 from rig.browser import DOWN, ENTER, ESCAPE, TAB, Browser
 
 ADA_HEARS = ".rows button[aria-label^='Ada: accepted']"
@@ -100,6 +100,7 @@ class LabPage(unittest.TestCase):
                 self.assertRegex(self.focused(), first_difference)
         self.assertEqual(self.browser.complaints(), [])
 
+    @full_tier
     def test_a_move_leaves_all_before_it_as_it_was(self):
         """Random moves on random exercises. A move acts when its message is sent, or at the red line."""
         draw = random.Random(SEED)
@@ -117,7 +118,7 @@ class LabPage(unittest.TestCase):
             .filter(({ why }) => why !== "from_self")
             .map((event) => JSON.stringify({ ...event, n: 0 }))"""
         self.browser.run(record)
-        for name in draw.sample(names[1:], len(names) - 1 if IS_FULL_TIER else 4):
+        for name in draw.sample(names[1:], len(names) - 1):
             self.page.choose(name)
             for _ in range(3):
                 rows = len(self.browser.texts(".rows [data-kind]"))
@@ -140,6 +141,7 @@ class LabPage(unittest.TestCase):
                 else:
                     self.browser.press(ESCAPE)
 
+    @full_tier
     def test_undo_a_link_and_a_saved_file_that_runs_on_real_processes(self):
         self.page.choose("view-change-certificates")
         start = self.page.file()
@@ -162,6 +164,7 @@ class LabPage(unittest.TestCase):
         self.assertRegex(self.browser.text("#problem"), "this is not TOML")
         self.assertEqual(self.page.file(), start)
 
+    @full_tier
     def test_a_move_can_be_taken_back_and_an_attack_takes_a_mutant(self):
         self.page.replica(0, "crash")
         self.assertIn("At 900 ms, replica 0 crashes.", self.page.rows())

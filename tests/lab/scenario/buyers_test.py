@@ -7,7 +7,7 @@ import subprocess
 import tempfile
 import unittest
 
-from rig import DEFAULT_TIMERS, PROGRAM, ClusterTest, run_program
+from rig import DEFAULT_TIMERS, PROGRAM, ClusterTest, full_tier, run_program
 
 LOCKSTEP = "simulator = {min_delay_ms = 5, max_delay_ms = 5, whole_rounds = true}\n"
 RAFT_LIE = "engine = 'raft'\nbyzantine = [0]\nrule = [{to = 2, message = 'append-entries', action = 'equivocate'}]\n"
@@ -80,6 +80,7 @@ class Receipts(BuyersTest):
 
 
 class ToldTwice(BuyersTest):
+    @full_tier
     def test_a_raft_leader_accepts_both_buyers_with_each_seed(self):
         for attack in ("raft-equivocation", "two-colluders"):
             self.run_here("scenario", "run", attack, "--seeds", "1..10")
@@ -156,6 +157,7 @@ class BeforeTheLie(BuyersTest):
 
 
 class Colluders(ClusterTest):
+    @full_tier
     def test_two_strategies_give_both_buyers_a_receipt(self):
         cluster = self.cluster
         cluster.launch("--fault-injection", timers=DEFAULT_TIMERS)

@@ -231,6 +231,7 @@ class Simulated(ScenarioTest):
 
 
 class Live(ScenarioTest):
+    @full_tier
     def test_some_attacks_on_real_processes(self):
         # A Raft leader must stay in office if the machine stalls it for a second. PBFT waits 2 s anyway.
         self.play_live(

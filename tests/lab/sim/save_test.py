@@ -9,7 +9,7 @@ import pathlib
 import tempfile
 import unittest
 
-from rig import IS_FULL_TIER, run_program
+from rig import IS_FULL_TIER, full_tier, run_program
 
 SEEDS = int(os.environ.get("BREAKWATER_SEEDS", 2 if IS_FULL_TIER else 1))
 PROFILES = {
@@ -58,6 +58,7 @@ class InFolder(unittest.TestCase):
 
 
 class Save(InFolder):
+    @full_tier
     def test_a_saved_seed_sends_the_same_messages(self):
         for engine, profiles in PROFILES.items():
             for profile, seed in ((profile, seed) for profile in profiles for seed in range(1, SEEDS + 1)):
@@ -92,6 +93,7 @@ class Save(InFolder):
         self.assertLessEqual(self.report("scenario", "shrink", command[-1])["steps"], 10)
         self.assertFalse(self.report("scenario", "run", command[-1])["safe"])
 
+    @full_tier
     def test_a_seed_that_only_an_oracle_fails_also_fails_as_a_scenario(self):
         seeded = self.report(
             "sim",

@@ -7,7 +7,7 @@ import os
 import subprocess
 import unittest
 
-from rig import tool
+from rig import tool, why_missing
 
 
 def shell(*words):
@@ -20,7 +20,7 @@ class Volume:
     def __init__(self, kind, path, sector_bytes=512, mib=400):
         self.path, self.image, self.sector_bytes = path, path.with_suffix(".image"), sector_bytes
         if not tool(f"mkfs.{kind}"):
-            raise unittest.SkipTest(f"mkfs.{kind} is not installed (Debian: scripts/setup --test-tools)")
+            raise unittest.SkipTest(why_missing(f"mkfs.{kind}"))
         path.mkdir(exist_ok=True)
         self.image.touch()
         os.truncate(self.image, mib << 20)

@@ -19,6 +19,7 @@ def slot_in(database):
     return 0
 
 
+@full_tier
 @unittest.skipUnless(enter_namespaces("--mount"), "this user may not mount anything")
 class OnVolume(ClusterTest):
     def launch(self, kind, sector_bytes=512):
@@ -80,11 +81,9 @@ class FullVolume(OnVolume):
         (directory := self.volume.path / "copies").mkdir()
         return directory
 
-    @full_tier
     def test_ext4(self):
         self.expect_all_to_resume("ext4", must_pause=False)  # the reserved space lasts long
 
-    @full_tier
     def test_xfs_with_shared_blocks(self):
         self.expect_all_to_resume("xfs", must_pause=True)
 
@@ -92,7 +91,6 @@ class FullVolume(OnVolume):
         self.expect_all_to_resume("btrfs", must_pause=True)
 
 
-@full_tier
 @needs("strace")
 class FullVolumeOfADatabase(OnVolume):
     def test_a_write_to_the_mapped_index_waits_if_nothing_has_checked_for_space(self):
@@ -111,7 +109,6 @@ class FullVolumeOfADatabase(OnVolume):
         wait_until(lambda: slot_in(database) >= executed(self.cluster), "the feed resumes")
 
 
-@full_tier
 class PowerCut(OnVolume):
     def expect_nothing_lost(self, *volume):
         self.launch(*volume)
@@ -147,7 +144,6 @@ class PowerCut(OnVolume):
         self.expect_nothing_lost("xfs", 16384)
 
 
-@full_tier
 class UnreadableSector(OnVolume):
     def setUp(self):
         super().setUp()

@@ -149,7 +149,7 @@ class Setup(unittest.TestCase):
         machine.install("libraries", "dygraphs")
         machine.add_apt()
         for _ in range(2):
-            self.assertRegex(machine.set_up("--test-tools").stderr, "are skipped:.* nginx")
+            self.assertRegex(machine.set_up("--full-tools").stderr, "are skipped:.* nginx")
 
     def test_without_apt_the_tests_use_what_there_is(self):
         machine = self.machine()
