@@ -5,13 +5,12 @@ endif()
 add_compile_options("$<$<CONFIG:RelWithDebInfo>:-Og;-g0>")
 add_link_options($<$<CONFIG:RelWithDebInfo>:-Wl,--strip-debug>)
 
-breakwater_precompile(bw_precompiled_tests <boost/test/unit_test.hpp> <boost/test/data/test_case.hpp>
+# What all C++ suites share: their precompiled header, their main(), and the code that reports an assertion.
+breakwater_precompile(bw_test_main <boost/test/unit_test.hpp> <boost/test/data/test_case.hpp>
                       <boost/test/data/monomorphic.hpp> <fstream> <random> <thread>
-                      [["booking/booking_machine.hpp"]] [["lab/sim/run.hpp"]])
-target_link_libraries(bw_precompiled_tests PUBLIC bw_internal Boost::unit_test_framework)
-add_library(bw_test_main OBJECT support/main.cpp)
+                      [["booking/booking_machine.hpp"]] [["lab/sim/run.hpp"]] [["tests/support/assertions.hpp"]])
+target_sources(bw_test_main PRIVATE support/main.cpp support/assertions.cpp)
 target_link_libraries(bw_test_main PUBLIC bw_internal Boost::unit_test_framework)
-target_precompile_headers(bw_test_main REUSE_FROM bw_precompiled_tests)
 
 # The C++ suites. Each of these folders is a program test_<folder>, and test_unit has all other files *_test.cpp.
 file(GLOB_RECURSE unit_tests CONFIGURE_DEPENDS *_test.cpp)
@@ -25,7 +24,7 @@ endforeach()
 add_executable(test_unit ${unit_tests})
 foreach(suite unit ${suites})
   target_link_libraries(test_${suite} PRIVATE bw_test_main breakwater::server)
-  target_precompile_headers(test_${suite} REUSE_FROM bw_precompiled_tests)
+  target_precompile_headers(test_${suite} REUSE_FROM bw_test_main)
 endforeach()
 target_compile_definitions(test_codec PRIVATE BREAKWATER_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 foreach(suite sim hazards mutants)  # the simulator runs faster with it

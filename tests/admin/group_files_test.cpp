@@ -3,6 +3,7 @@
 
 #include "admin/reconfig/key_request.hpp"
 #include "sdk/config/key_files.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/chain_samples.hpp"
 #include "tests/support/scratch.hpp"
 
@@ -22,13 +23,13 @@ ClusterConfig config_at(const Chain& chain, const Clients& clients = samples::cl
 
 std::string replaced(std::string text, const std::string& from, const std::string& to) {
   const std::size_t at = text.find(from);
-  BOOST_REQUIRE_MESSAGE(at != std::string::npos, "the text has no " << from);
+  BOOST_REQUIRE(at != std::string::npos, "the text has no " << from);
   return text.replace(at, from.size(), to);
 }
 
 void expect_refused(const std::string& text, const std::string& reason) {
   const auto parsed = parse_cluster_config(text, "f");
-  BOOST_REQUIRE_MESSAGE(!parsed.has_value(), "accepted, but expected: " << reason);
+  BOOST_REQUIRE(!parsed.has_value(), "accepted, but expected: " << reason);
   BOOST_TEST(parsed.error().message.contains(reason), parsed.error().message);
 }
 
@@ -37,10 +38,10 @@ BOOST_AUTO_TEST_SUITE(chain_in_cluster_config)
 BOOST_AUTO_TEST_CASE(a_chain_and_rotated_clients_are_read_back) {
   const ClusterConfig written = config_at(samples::chain());
   const auto parsed = parse_cluster_config(to_toml(written), "f");
-  BOOST_REQUIRE_MESSAGE(parsed.has_value(), (parsed ? "" : parsed.error().message));
+  BOOST_REQUIRE(parsed.has_value(), (parsed ? "" : parsed.error().message));
   BOOST_TEST(parsed->number == 3u);
-  BOOST_TEST((parsed->chain().latest().name == samples::chain().latest().name));
-  BOOST_TEST((parsed->clients == samples::clients()));
+  BOOST_TEST(parsed->chain().latest().name == samples::chain().latest().name);
+  BOOST_TEST(parsed->clients == samples::clients());
   BOOST_TEST(to_toml(*parsed) == to_toml(written));
 }
 
@@ -86,14 +87,17 @@ BOOST_AUTO_TEST_CASE(a_spare_becomes_current_and_the_old_key_is_overwritten) {
   const testing::Scratch scratch;
   const fs::path data_dir = scratch.path() / "replica-0", witness = scratch.path() / "same-blocks";
   KeyFiles files(data_dir);
-  BOOST_TEST((!files.current() && files.spares().empty()));
+  BOOST_TEST(!files.current());
+  BOOST_TEST(files.spares().empty());
   BOOST_REQUIRE(files.make_spare().has_value());
   const SecretKeys spare = files.spares().at(0), old = SecretKeys::random();
   BOOST_REQUIRE(files.make_current(old).has_value());
-  BOOST_TEST((KeyFiles(data_dir).current() == old && files.has_spare(spare.public_keys())));
+  BOOST_TEST(KeyFiles(data_dir).current() == old);
+  BOOST_TEST(files.has_spare(spare.public_keys()));
   fs::create_hard_link(data_dir / "key", witness);
   BOOST_REQUIRE(files.make_current(spare).has_value());
-  BOOST_TEST((files.current() == spare && files.spares().empty()));
+  BOOST_TEST(files.current() == spare);
+  BOOST_TEST(files.spares().empty());
   BOOST_TEST(std::ranges::all_of(testing::content_of_file(witness), [](std::uint8_t byte) { return byte == 0; }));
   BOOST_REQUIRE(files.erase(spare).has_value());
   BOOST_TEST(fs::is_empty(data_dir));
@@ -103,10 +107,13 @@ BOOST_AUTO_TEST_CASE(erasing_a_spare_leaves_the_other_keys) {
   const testing::Scratch scratch;
   KeyFiles files(scratch.path());
   const SecretKeys current = SecretKeys::random();
-  BOOST_REQUIRE((files.make_current(current) && files.make_spare() && files.make_spare()));
+  BOOST_REQUIRE(files.make_current(current));
+  BOOST_REQUIRE(files.make_spare());
+  BOOST_REQUIRE(files.make_spare());
   const std::vector<SecretKeys> spares = files.spares();
   for (int i = 0; i < 2; ++i) BOOST_TEST(files.erase(spares.at(0)).has_value());  // a crash may repeat it
-  BOOST_TEST((files.current() == current && files.spares() == std::vector{spares.at(1)}));
+  BOOST_TEST(files.current() == current);
+  BOOST_TEST(files.spares() == std::vector{spares.at(1)});
 }
 
 BOOST_AUTO_TEST_CASE(a_damaged_or_misnamed_file_counts_as_missing) {
@@ -114,7 +121,8 @@ BOOST_AUTO_TEST_CASE(a_damaged_or_misnamed_file_counts_as_missing) {
   KeyFiles files(scratch.path());
   BOOST_REQUIRE(write_secret_keys(scratch.path() / "key.next-0", SecretKeys::random()).has_value());
   testing::write_to_file(scratch.path() / "key", to_bytes("damaged"));
-  BOOST_TEST((!files.current() && files.spares().empty()));
+  BOOST_TEST(!files.current());
+  BOOST_TEST(files.spares().empty());
   BOOST_TEST(files.erase_current().has_value());
   BOOST_TEST(!fs::exists(scratch.path() / "key"));
 }
@@ -132,7 +140,7 @@ BOOST_FIXTURE_TEST_SUITE(request_files, Requests)
 
 BOOST_AUTO_TEST_CASE(a_members_request_is_read_back_by_its_group_only) {
   write_request(file, cluster.id(), member);
-  BOOST_TEST((read_member_request(file, cluster.id()) == member));
+  BOOST_TEST(read_member_request(file, cluster.id()) == member);
   BOOST_CHECK_THROW(read_client_request(file, cluster.id(), "desk-1"), UserError);
   cluster.config.cluster = Digest{{8}};
   BOOST_CHECK_THROW(read_member_request(file, cluster.id()), UserError);
@@ -140,7 +148,7 @@ BOOST_AUTO_TEST_CASE(a_members_request_is_read_back_by_its_group_only) {
 
 BOOST_AUTO_TEST_CASE(a_clients_request_is_for_one_name) {
   write_request(file, cluster.id(), "night-desk", member.keys());
-  BOOST_TEST((read_client_request(file, cluster.id(), "night-desk") == member.keys()));
+  BOOST_TEST(read_client_request(file, cluster.id(), "night-desk") == member.keys());
   BOOST_CHECK_THROW(read_client_request(file, cluster.id(), "operator"), UserError);
   BOOST_CHECK_THROW(read_member_request(file, cluster.id()), UserError);
 }

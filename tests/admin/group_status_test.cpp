@@ -3,6 +3,8 @@
 
 #include <boost/test/unit_test.hpp>
 
+#include "tests/support/assertions.hpp"
+
 namespace breakwater::group_status_test {
 namespace {
 
@@ -20,8 +22,8 @@ BOOST_AUTO_TEST_CASE(a_replica_with_a_skewed_clock_does_not_vote) {
   group.can_decide = true;
   BOOST_TEST(group.spare(Quorums::byzantine(4)).value() == 1u);
   group.find_skewed_clocks(Quorums::byzantine(4), milliseconds(5'000));
-  BOOST_TEST((group.voting() == std::set{ReplicaId(1), ReplicaId(2), ReplicaId(3)}));
-  BOOST_TEST((group.skewed_clocks.at(ReplicaId(0)) == milliseconds(59'000)));
+  BOOST_TEST(group.voting() == (std::set{ReplicaId(1), ReplicaId(2), ReplicaId(3)}));
+  BOOST_TEST(group.skewed_clocks.at(ReplicaId(0)) == milliseconds(59'000));
   BOOST_TEST(group.spare(Quorums::byzantine(4)).value() == 0u);
   // In Raft the replica still follows. But it cannot lead, so the group has no replica to spare.
   group.follows_any_clock = true;
@@ -47,7 +49,8 @@ BOOST_AUTO_TEST_CASE(one_in_the_middle_vouches_for_no_two_others) {
   const int clocks[] = {0, 0, 4'000, 8'000};
   for (std::uint32_t id = 0; id < 4; ++id) group.clocks_ahead[ReplicaId(id)] = std::chrono::milliseconds(clocks[id]);
   group.find_skewed_clocks(Quorums::byzantine(4), std::chrono::milliseconds(5'000));
-  BOOST_TEST((group.skewed_clocks.size() == 1 && group.skewed_clocks.contains(ReplicaId(3))));
+  BOOST_TEST(group.skewed_clocks.size() == 1);
+  BOOST_TEST(group.skewed_clocks.contains(ReplicaId(3)));
 }
 
 BOOST_AUTO_TEST_CASE(no_byzantine_replica_makes_a_correct_clock_look_skewed) {
@@ -83,7 +86,7 @@ BOOST_AUTO_TEST_CASE(no_byzantine_replica_can_say_that_a_correct_one_is_not_hear
 // It has moved, and the others still send to its old address. If it lies about this, it discounts only itself.
 BOOST_AUTO_TEST_CASE(a_replica_that_hears_nobody_does_not_vote) {
   const GroupStatus group = group_with({{}, {}, {}, {ReplicaId(0), ReplicaId(1), ReplicaId(2)}});
-  BOOST_TEST((group.voting() == std::set{ReplicaId(0), ReplicaId(1), ReplicaId(2)}));
+  BOOST_TEST(group.voting() == (std::set{ReplicaId(0), ReplicaId(1), ReplicaId(2)}));
   BOOST_TEST(group.disconnected_peers.empty());
   BOOST_TEST(group.spare(Quorums::byzantine(4)).value() == 0u);
 }
@@ -91,15 +94,15 @@ BOOST_AUTO_TEST_CASE(a_replica_that_hears_nobody_does_not_vote) {
 BOOST_AUTO_TEST_CASE(two_that_do_not_hear_each_other_still_vote_and_cost_the_spare) {
   const GroupStatus group = group_with({{ReplicaId(3)}, {}, {}, {ReplicaId(0)}});
   BOOST_TEST(group.voting().size() == 4u);
-  BOOST_TEST((group.disconnected_peers.at(ReplicaId(0)) == std::set{ReplicaId(3)}));
-  BOOST_TEST((group.disconnected_peers.at(ReplicaId(3)) == std::set{ReplicaId(0)}));
+  BOOST_TEST(group.disconnected_peers.at(ReplicaId(0)) == std::set{ReplicaId(3)});
+  BOOST_TEST(group.disconnected_peers.at(ReplicaId(3)) == std::set{ReplicaId(0)});
   BOOST_TEST(group.spare(Quorums::byzantine(4)).value() == 0u);
 }
 
 BOOST_AUTO_TEST_CASE(a_replica_that_most_do_not_hear_does_not_vote) {
   const std::set<ReplicaId> mute = {ReplicaId(3)};  // replica 3 itself reports no problem
   const GroupStatus group = group_with({mute, mute, {}, {}});
-  BOOST_TEST((group.voting() == std::set{ReplicaId(0), ReplicaId(1), ReplicaId(2)}));
+  BOOST_TEST(group.voting() == (std::set{ReplicaId(0), ReplicaId(1), ReplicaId(2)}));
   BOOST_TEST(group.spare(Quorums::byzantine(4)).value() == 0u);
 }
 
@@ -113,8 +116,8 @@ BOOST_AUTO_TEST_CASE(byzantine_replicas_hide_no_connected_quorum) {
                                         {},
                                         {ReplicaId(1), ReplicaId(2)}});
   const Quorums seven = Quorums::byzantine(7);
-  BOOST_TEST((group.largest_connected_subset(group.voting(), seven) ==
-              std::set{ReplicaId(0), ReplicaId(3), ReplicaId(4), ReplicaId(5), ReplicaId(6)}));
+  BOOST_TEST(group.largest_connected_subset(group.voting(), seven) ==
+             (std::set{ReplicaId(0), ReplicaId(3), ReplicaId(4), ReplicaId(5), ReplicaId(6)}));
   BOOST_TEST(group.spare(seven).value() == 0u);
 }
 

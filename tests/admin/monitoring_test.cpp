@@ -10,6 +10,7 @@
 #include "gateway/metrics.hpp"
 #include "node/monitoring/metrics.hpp"
 #include "node/monitoring/state_comparison.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::monitoring_test {
 
@@ -98,7 +99,7 @@ struct HealthCheckFixture {
 };
 
 BOOST_FIXTURE_TEST_CASE(one_byzantine_replica_gets_nobody_blamed, HealthCheckFixture) {
-  BOOST_TEST((diagnose(health_check).verdict == Verdict::healthy));
+  BOOST_TEST(diagnose(health_check).verdict == Verdict::healthy);
   report(3).settings = {{"pipeline", "7"}};
   report(3).call_table_used_percent = report(3).capacity_used_percent = 100;
   BOOST_TEST(diagnose(health_check).findings.empty());
@@ -106,7 +107,7 @@ BOOST_FIXTURE_TEST_CASE(one_byzantine_replica_gets_nobody_blamed, HealthCheckFix
   report(3).with_other_settings = {ReplicaId(1)};
   report(3).executed = SequenceNumber(1'000'000);
   const Diagnosis diagnosis = diagnose(health_check);
-  BOOST_TEST((diagnosis.verdict == Verdict::degraded));
+  BOOST_TEST(diagnosis.verdict == Verdict::degraded);
   for (const Finding& finding : diagnosis.findings)
     BOOST_TEST(finding.replica.value_or(ReplicaId(3)).value == 3u, finding.what);
 }
@@ -140,25 +141,26 @@ BOOST_FIXTURE_TEST_CASE(one_replica_with_a_wrong_digest_is_no_fork_but_two_are, 
   for (std::uint32_t id = 0; id < 4; ++id) report(3).mismatches.emplace(id, 7);
   report(3).suspects = {ReplicaId(0), ReplicaId(1), ReplicaId(2)};
   const Diagnosis diagnosis = diagnose(health_check);
-  BOOST_TEST((diagnosis.verdict == Verdict::degraded && diagnosis.faults_left == 0u));
+  BOOST_TEST(diagnosis.verdict == Verdict::degraded);
+  BOOST_TEST(diagnosis.faults_left == 0u);
   for (std::uint32_t id = 0; id < 4; ++id)
     BOOST_TEST(problem_of(report(id), diagnosis, Quorums::byzantine(4)).has_value() == (id == 3));
   report(2).state_digest = report(3).state_digest;
-  BOOST_TEST((diagnose(health_check).verdict == Verdict::forked));
+  BOOST_TEST(diagnose(health_check).verdict == Verdict::forked);
 }
 
 BOOST_FIXTURE_TEST_CASE(more_faulty_replicas_than_f_are_never_fine, HealthCheckFixture) {
   report(2).suspects = report(3).suspects = {ReplicaId(0)};
-  BOOST_TEST((diagnose(health_check).verdict == Verdict::degraded));
+  BOOST_TEST(diagnose(health_check).verdict == Verdict::degraded);
   report(3).mismatches = {{ReplicaId(3), SequenceNumber(7)}};  // it was quarantined once
-  BOOST_TEST((diagnose(health_check).verdict == Verdict::compromised));
+  BOOST_TEST(diagnose(health_check).verdict == Verdict::compromised);
   report(3).mismatches.clear();
   report(2).suspects = report(3).suspects = {ReplicaId(0), ReplicaId(1)};
-  BOOST_TEST((diagnose(health_check).verdict == Verdict::compromised));
+  BOOST_TEST(diagnose(health_check).verdict == Verdict::compromised);
   report(3).mismatches = {{ReplicaId(2), SequenceNumber(7)}};
-  BOOST_TEST((diagnose(health_check).verdict == Verdict::forked));
+  BOOST_TEST(diagnose(health_check).verdict == Verdict::forked);
   health_check.cluster.config.number = 2;  // the reports are now about a configuration that has ended
-  BOOST_TEST((diagnose(health_check).verdict != Verdict::forked));
+  BOOST_TEST(diagnose(health_check).verdict != Verdict::forked);
   BOOST_TEST(health_check.group.convicted(health_check.cluster.config).empty());
 }
 
@@ -219,9 +221,9 @@ BOOST_FIXTURE_TEST_CASE(silence_means_stuck_only_if_a_weak_quorum_confirms_it, H
   silence(2);
   silence(3);
   report(0).silent_peers = {ReplicaId(2), ReplicaId(3)};
-  BOOST_TEST((diagnose(health_check).verdict == Verdict::cannot_tell));
+  BOOST_TEST(diagnose(health_check).verdict == Verdict::cannot_tell);
   report(1).silent_peers = report(0).silent_peers;
-  BOOST_TEST((diagnose(health_check).verdict == Verdict::stuck));
+  BOOST_TEST(diagnose(health_check).verdict == Verdict::stuck);
 }
 
 BOOST_FIXTURE_TEST_CASE(a_replica_that_is_only_out_of_reach_may_keep_the_group_working, HealthCheckFixture) {
@@ -229,7 +231,7 @@ BOOST_FIXTURE_TEST_CASE(a_replica_that_is_only_out_of_reach_may_keep_the_group_w
   silence(2);
   report(3).role = ReplicaRole::paused;  // a lie
   health_check.group.can_decide = false;
-  BOOST_TEST((diagnose(health_check).verdict == Verdict::cannot_tell));
+  BOOST_TEST(diagnose(health_check).verdict == Verdict::cannot_tell);
 }
 
 BOOST_FIXTURE_TEST_CASE(a_byzantine_replica_chooses_neither_the_open_slot_nor_who_is_missing, HealthCheckFixture) {
@@ -238,7 +240,7 @@ BOOST_FIXTURE_TEST_CASE(a_byzantine_replica_chooses_neither_the_open_slot_nor_wh
   for (const OpenSlot& false_claim :
        {OpenSlot{SequenceNumber(3), "prepare", {}}, OpenSlot{SequenceNumber(7), "commit", {ReplicaId(0)}}}) {
     report(3).open = false_claim;
-    BOOST_TEST((diagnose(health_check).open == report(0).open));
+    BOOST_TEST(diagnose(health_check).open == report(0).open);
   }
 }
 
@@ -265,17 +267,19 @@ BOOST_FIXTURE_TEST_CASE(a_time_limit_must_fit_the_disks_that_a_quorum_needs, Hea
 
 BOOST_FIXTURE_TEST_CASE(a_group_is_stuck_if_nobody_hears_a_quorum_or_too_many_wait_in_vain, HealthCheckFixture) {
   report(0).stalled_ms = 11'000;
-  BOOST_TEST((verdict_from_reports() != Verdict::stuck));
+  BOOST_TEST(verdict_from_reports() != Verdict::stuck);
   report(1).stalled_ms = 11'000;
-  BOOST_TEST((verdict_from_reports() == Verdict::stuck));
+  BOOST_TEST(verdict_from_reports() == Verdict::stuck);
   report(0).stalled_ms = report(1).stalled_ms = 0;
   const auto after_cut = [&](std::uint32_t a, std::uint32_t b) {
     report(a).silent_peers.emplace(b);
     report(b).silent_peers.emplace(a);
     return verdict_from_reports();
   };
-  BOOST_TEST((after_cut(0, 1) == Verdict::degraded && after_cut(2, 3) == Verdict::degraded));
-  BOOST_TEST((after_cut(1, 2) == Verdict::degraded && after_cut(0, 3) == Verdict::stuck));
+  BOOST_TEST(after_cut(0, 1) == Verdict::degraded);
+  BOOST_TEST(after_cut(2, 3) == Verdict::degraded);
+  BOOST_TEST(after_cut(1, 2) == Verdict::degraded);
+  BOOST_TEST(after_cut(0, 3) == Verdict::stuck);
 }
 
 BOOST_FIXTURE_TEST_CASE(one_backup_that_hears_a_quorum_cannot_replace_the_primary, HealthCheckFixture) {
@@ -305,9 +309,9 @@ BOOST_FIXTURE_TEST_CASE(a_raft_leader_that_only_its_followers_reach_still_leads,
     }
     return verdict_from_reports();
   };
-  BOOST_TEST((with(ReplicaRole::follower, 0) == Verdict::degraded));
-  BOOST_TEST((with(ReplicaRole::candidate, 1000) == Verdict::cannot_tell));
-  BOOST_TEST((with(ReplicaRole::candidate, 6000) == Verdict::stuck));
+  BOOST_TEST(with(ReplicaRole::follower, 0) == Verdict::degraded);
+  BOOST_TEST(with(ReplicaRole::candidate, 1000) == Verdict::cannot_tell);
+  BOOST_TEST(with(ReplicaRole::candidate, 6000) == Verdict::stuck);
 }
 
 BOOST_AUTO_TEST_CASE(a_body_that_is_being_read_is_evicted_last) {
@@ -322,7 +326,8 @@ BOOST_AUTO_TEST_CASE(a_body_that_is_being_read_is_evicted_last) {
   SharedBodies::response("", finished, 0).more();
 
   const auto fourth = SharedBodies::response("", add(), 0);
-  BOOST_TEST((finished->bytes.empty() && !stalled->bytes.empty()));
+  BOOST_TEST(finished->bytes.empty());
+  BOOST_TEST(!stalled->bytes.empty());
   add();
   BOOST_TEST(!idle.more().has_value());
   texts.add(bytes + bytes + bytes + bytes, 3 * bytes.size());  // too long by itself

@@ -3,6 +3,8 @@
 
 #include <boost/test/unit_test.hpp>
 
+#include "tests/support/assertions.hpp"
+
 namespace breakwater::newcomer_progress_test {
 
 constexpr ReplicaId kStays(3), kNew(4);

@@ -3,6 +3,7 @@
 
 #include "pbft/validation.hpp"
 #include "replica/superseded_history.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/audit_rig.hpp"
 
 namespace breakwater::audit::accountability_test {
@@ -70,7 +71,7 @@ BOOST_AUTO_TEST_CASE(without_transcripts_two_views_are_indeterminate) {
   BOOST_TEST(report.conflicts.size() == 1u);
   BOOST_TEST(sales(report.double_sold) == "V/C-1: 11 12;");
   BOOST_TEST(report.accused.empty());
-  BOOST_TEST((report.accountability == Accountability::indeterminate));
+  BOOST_TEST(report.accountability == Accountability::indeterminate);
   BOOST_TEST(report.indeterminate_because.find("no store here kept a new-view") != std::string::npos);
 }
 
@@ -81,8 +82,8 @@ BOOST_AUTO_TEST_CASE(a_replica_that_hides_a_commit_on_leaving_a_view_is_named) {
                                        cluster.view_change(3, 1, {})}));
   const Report report = cluster.run_audit({2, 3});
   BOOST_TEST(names(report.accused) == "0 1 ");
-  BOOST_TEST((kinds(report) == std::set{EvidenceKind::hidden_prepared}));
-  BOOST_TEST((report.accountability == Accountability::complete));
+  BOOST_TEST(kinds(report) == std::set{EvidenceKind::hidden_prepared});
+  BOOST_TEST(report.accountability == Accountability::complete);
   BOOST_TEST(report.transcripts == 1u);
 }
 
@@ -96,10 +97,10 @@ BOOST_AUTO_TEST_CASE(the_lie_may_be_in_a_view_between) {
                                        cluster.view_change(3, 3, {later})}));
   Report report = cluster.run_audit({2, 3});
   BOOST_TEST(names(report.accused) == "0 1 ");
-  BOOST_TEST((report.accountability == Accountability::complete));
+  BOOST_TEST(report.accountability == Accountability::complete);
   // Without the store that kept the lie, the later new-view shows nothing: carrying a later certificate is honest.
   report = TwoViews(3).run_audit({2, 3});
-  BOOST_TEST((report.accountability == Accountability::indeterminate));
+  BOOST_TEST(report.accountability == Accountability::indeterminate);
 }
 
 // Replica 2 honestly carries its prepared certificate. The new primary ignores it.
@@ -112,8 +113,8 @@ BOOST_AUTO_TEST_CASE(a_new_view_that_drops_a_certificate_convicts_its_primary) {
                                    true));
   const Report report = cluster.run_audit({2, 3});
   BOOST_TEST(names(report.accused) == "0 1 ");
-  BOOST_TEST((kinds(report) == std::set{EvidenceKind::hidden_prepared, EvidenceKind::bad_new_view}));
-  BOOST_TEST((report.accountability == Accountability::complete));
+  BOOST_TEST(kinds(report) == (std::set{EvidenceKind::hidden_prepared, EvidenceKind::bad_new_view}));
+  BOOST_TEST(report.accountability == Accountability::complete);
 }
 
 // Two batches were prepared in one view, and one was decided there. The votes inside a view-change convict the liars.
@@ -124,9 +125,9 @@ BOOST_AUTO_TEST_CASE(votes_inside_view_changes_convict) {
                                        cluster.view_change(3, 1, {other})}));
   const Report report = cluster.run_audit({2, 3});
   BOOST_TEST(names(report.accused) == "0 1 ");
-  BOOST_TEST((kinds(report) ==
-              std::set{EvidenceKind::conflicting_prepare_commit, EvidenceKind::conflicting_pre_prepare_commit}));
-  BOOST_TEST((report.accountability == Accountability::complete));
+  BOOST_TEST(kinds(report) ==
+             (std::set{EvidenceKind::conflicting_prepare_commit, EvidenceKind::conflicting_pre_prepare_commit}));
+  BOOST_TEST(report.accountability == Accountability::complete);
 }
 
 // An honest replica carries its certificate, is already past the slot, or never committed. None of these accuses it.
@@ -140,7 +141,7 @@ BOOST_AUTO_TEST_CASE(honest_view_changes_accuse_nobody) {
   const Report report = cluster.run_audit({2, 3});
   BOOST_TEST(report.accused.empty());
   BOOST_TEST(report.transcripts == 2u);
-  BOOST_TEST((report.accountability == Accountability::indeterminate));
+  BOOST_TEST(report.accountability == Accountability::indeterminate);
   BOOST_TEST(report.indeterminate_because.find("do not show") != std::string::npos);
 }
 
@@ -162,7 +163,7 @@ BOOST_AUTO_TEST_CASE(forged_transcripts_accuse_nobody) {
   cluster.replica_stores[2]->put(Table::transcripts, to_bytes("damaged"), to_bytes("no transcript"));
   const Report report = cluster.run_audit({2, 3});
   BOOST_TEST(report.accused.empty());
-  BOOST_TEST((report.accountability == Accountability::indeterminate));
+  BOOST_TEST(report.accountability == Accountability::indeterminate);
 }
 
 // Two replicas are known to have lied long ago. That does not make them guilty of anything else.
@@ -174,7 +175,7 @@ BOOST_AUTO_TEST_CASE(an_old_conviction_explains_no_new_conflict) {
   BOOST_TEST(names(report.accused) == "0 2 ");
   BOOST_REQUIRE(report.conflicts.size() == 1u);
   BOOST_TEST(report.conflicts[0].guilty.empty());
-  BOOST_TEST((report.accountability == Accountability::indeterminate));
+  BOOST_TEST(report.accountability == Accountability::indeterminate);
 }
 
 class CountingChecker final : public SignatureChecker {

@@ -2,6 +2,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "audit/store_report.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/chain_rig.hpp"
 
 namespace breakwater::audit::audit_chain_test {
@@ -56,7 +57,9 @@ BOOST_AUTO_TEST_CASE(any_two_engines_replay_as_one_history_from_the_first_roster
       group.decide_up_to(9);
       const Report report = group.run_audit();
       BOOST_TEST(objections(report) == "", before << " to " << after << ": " << objections(report));
-      BOOST_TEST((report.from.value == 1 && report.to.value == 9 && report.sales_are_known));
+      BOOST_TEST(report.from.value == 1);
+      BOOST_TEST(report.to.value == 9);
+      BOOST_TEST(report.sales_are_known);
       BOOST_TEST(report.chain->latest().configuration.number == 2u);
       BOOST_TEST(read_store(group.group(group.first), group[1].store).problems.empty());
     }
@@ -71,7 +74,7 @@ BOOST_AUTO_TEST_CASE(a_reconfiguration_with_another_state_than_the_slots_lead_to
     group.change_to("pbft");
     const Report report = group.run_audit();
     BOOST_TEST(report.violated());
-    BOOST_TEST((report.states_differ_at == SequenceNumber(2)));
+    BOOST_TEST(report.states_differ_at == SequenceNumber(2));
     BOOST_TEST(report.checkpoints_in_conflict.size() == (engine == "pbft" ? 1u : 0u));
   }
 }
@@ -151,14 +154,18 @@ BOOST_AUTO_TEST_CASE(too_many_liars_are_counted_in_each_configuration) {
     group.decide_up_to(3);
     group.change_to(after);
     group[0].keep_evidence(contradiction_in(group.first.latest(), 1));
-    BOOST_TEST((group.run_audit().verdict == Verdict::safe && group.run_audit().from.value == 1));
+    BOOST_TEST(group.run_audit().verdict == Verdict::safe);
+    BOOST_TEST(group.run_audit().from.value == 1);
     group[0].keep_evidence(contradiction_in(group.first.latest(), 2));
     BOOST_TEST(group.run_audit().verdict == Verdict::indeterminate);
     group.decide();
     const Report report = group.run_audit();
-    BOOST_TEST((report.verdict == Verdict::safe && report.from.value == 4 && report.accused.empty()));
+    BOOST_TEST(report.verdict == Verdict::safe);
+    BOOST_TEST(report.from.value == 4);
+    BOOST_TEST(report.accused.empty());
     BOOST_REQUIRE(report.fault_bound_exceeded.size() == 1u);
-    BOOST_TEST((report.fault_bound_exceeded[0].configuration == 1 && report.fault_bound_exceeded[0].to.value == 3));
+    BOOST_TEST(report.fault_bound_exceeded[0].configuration == 1);
+    BOOST_TEST(report.fault_bound_exceeded[0].to.value == 3);
   }
 }
 
@@ -180,10 +187,14 @@ BOOST_AUTO_TEST_CASE(the_verdict_begins_after_what_a_lost_store_could_contradict
       for (const std::uint64_t last : {2, 5}) {
         group.decide_up_to(last);
         const Report report = group.run_audit();
-        BOOST_TEST((report.verdict == Verdict::safe && report.from.value == 3 && report.to.value == last));
+        BOOST_TEST(report.verdict == Verdict::safe);
+        BOOST_TEST(report.from.value == 3);
+        BOOST_TEST(report.to.value == last);
         BOOST_REQUIRE(report.coverage_gaps.size() == 1u);
         const CoverageGap& gap = report.coverage_gaps[0];
-        BOOST_TEST((gap.replica.value == 3 && gap.to.value == 2 && gap.why == CoverageGap::Why::missing));
+        BOOST_TEST(gap.replica.value == 3);
+        BOOST_TEST(gap.to.value == 2);
+        BOOST_TEST(gap.why == CoverageGap::Why::missing);
       }
       BOOST_TEST(audit_with(group, {ReplicaId(3), &lost}).violated());
     }
@@ -214,7 +225,7 @@ BOOST_AUTO_TEST_CASE(only_a_whole_store_vouches_for_a_member_that_left) {
       const Report report = audit_with(group, {ReplicaId(3), &left.store, has_problems});
       BOOST_TEST(objections(report) == "");
       BOOST_TEST(report.from.value == from);
-      BOOST_TEST((why == (report.coverage_gaps.empty() ? std::nullopt : std::optional(report.coverage_gaps[0].why))));
+      BOOST_TEST(why == (report.coverage_gaps.empty() ? std::nullopt : std::optional(report.coverage_gaps[0].why)));
     }
   }
 }
@@ -227,7 +238,7 @@ BOOST_AUTO_TEST_CASE(a_conflict_is_blamed_on_the_members_of_its_configuration) {
   const Report report = group.run_audit();
   BOOST_TEST(report.violated());
   BOOST_TEST(names(report.accused) == "0 1 ");
-  BOOST_TEST((report.accountability == Accountability::complete));
+  BOOST_TEST(report.accountability == Accountability::complete);
 }
 
 BOOST_AUTO_TEST_CASE(one_replay_joins_a_dead_member_and_a_newcomer) {
@@ -242,10 +253,12 @@ BOOST_AUTO_TEST_CASE(one_replay_joins_a_dead_member_and_a_newcomer) {
     group.decide_up_to(9);
     const Report report = group.run_audit();
     BOOST_TEST(objections(report) == "");
-    BOOST_TEST((report.from.value == 7 && report.to.value == 9 && report.sales_are_known));
+    BOOST_TEST(report.from.value == 7);
+    BOOST_TEST(report.to.value == 9);
+    BOOST_TEST(report.sales_are_known);
     BOOST_REQUIRE(report.coverage_gaps.size() == 2u);
-    BOOST_TEST((report.coverage_gaps[0].why == CoverageGap::Why::missing &&
-                report.coverage_gaps[1].why == CoverageGap::Why::ends_early));
+    BOOST_TEST(report.coverage_gaps[0].why == CoverageGap::Why::missing);
+    BOOST_TEST(report.coverage_gaps[1].why == CoverageGap::Why::ends_early);
     for (const std::uint32_t id : {0u, 1u})
       ChangingGroup::write(group[id], {Table::archive, sequence_key(SequenceNumber(1)), std::nullopt});
     BOOST_TEST(group.run_audit().verdict == Verdict::indeterminate);
@@ -259,7 +272,8 @@ BOOST_AUTO_TEST_CASE(one_replay_does_not_vouch_for_slots_that_a_member_has_dropp
   for (const std::uint64_t n : {1, 2, 3})
     ChangingGroup::write(group[3], {Table::archive, sequence_key(SequenceNumber(n)), std::nullopt});
   const Report report = group.run_audit();
-  BOOST_TEST((report.verdict == Verdict::safe && report.from.value == 5));
+  BOOST_TEST(report.verdict == Verdict::safe);
+  BOOST_TEST(report.from.value == 5);
 }
 
 BOOST_AUTO_TEST_CASE(a_raft_learner_gets_the_last_slot_with_a_state_and_keeps_its_older_slots) {

@@ -2,6 +2,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "replica/superseded_history.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/audit_rig.hpp"
 
 namespace breakwater::audit::audit_former_test {
@@ -32,14 +33,14 @@ BOOST_AUTO_TEST_CASE(two_former_stores_contradict_each_other) {
   before[2].decide(2, before.reservation(kWriter, 11), {0, 1, 2});
   before[3].decide(2, before.reservation(kOtherWriter, 12), {0, 1, 3});
   const AuditRig present;
-  BOOST_TEST((run_audit(present, {}).verdict == Verdict::safe));
+  BOOST_TEST(run_audit(present, {}).verdict == Verdict::safe);
   const Report report = run_audit(present, {put_aside(before, 2), put_aside(before, 3)});
   BOOST_TEST(report.violated());
   BOOST_REQUIRE(report.conflicts.size() == 1u);
   BOOST_TEST(names(report.conflicts[0].replicas.at(before.reservation(kWriter, 11)->digest)) == "2 ");
   BOOST_TEST(sales(report.double_sold) == "V/C-1: 11 12;");
   BOOST_TEST(names(report.accused) == "0 1 ");
-  BOOST_TEST((report.accountability == Accountability::complete));
+  BOOST_TEST(report.accountability == Accountability::complete);
 }
 
 BOOST_AUTO_TEST_CASE(a_former_store_contradicts_its_own_replica) {
@@ -55,19 +56,20 @@ BOOST_AUTO_TEST_CASE(damage_in_a_former_store_leaves_the_verdict_safe) {
   present.decide(2, nullptr);
   before[2].put(Table::archive, sequence_key(SequenceNumber(2)), to_bytes("no slot"));
   const Report report = run_audit(present, {put_aside(before, 2), put_aside(before, 3)});
-  BOOST_TEST((report.verdict == Verdict::safe));
+  BOOST_TEST(report.verdict == Verdict::safe);
   BOOST_TEST(report.damage.empty());
   BOOST_TEST(report.former_damage.size() == 1u);
   BOOST_TEST(report.lagging_stores.empty());
-  BOOST_TEST((report.from == SequenceNumber(1) && report.to == SequenceNumber(2)));
+  BOOST_TEST(report.from == SequenceNumber(1));
+  BOOST_TEST(report.to == SequenceNumber(2));
 }
 
 // The store may hold anything, and a user with the right permissions could read it.
 BOOST_AUTO_TEST_CASE(an_unreadable_former_store_makes_the_verdict_indeterminate) {
   const AuditRig present;
   const Report report = present.audit_all(present.audited_stores(), [](auto, auto) {}, {}, {"run as root"});
-  BOOST_TEST((report.verdict == Verdict::indeterminate));
-  BOOST_TEST((report.uncertainties == std::vector<std::string>{"run as root"}));
+  BOOST_TEST(report.verdict == Verdict::indeterminate);
+  BOOST_TEST(report.uncertainties == std::vector<std::string>{"run as root"});
 }
 
 // Replicas signed for slots that none of their present stores has.
@@ -76,7 +78,7 @@ BOOST_AUTO_TEST_CASE(lost_decisions_make_the_verdict_indeterminate) {
   const AuditRig present;
   before[2].decide(2, before.reservation(kWriter, 11), {0, 1, 2});
   const Report report = run_audit(present, {put_aside(before, 2)});
-  BOOST_TEST((report.verdict == Verdict::indeterminate));
+  BOOST_TEST(report.verdict == Verdict::indeterminate);
   BOOST_TEST(report.uncertainties.size() == 3u);
 }
 
@@ -90,7 +92,7 @@ BOOST_AUTO_TEST_CASE(a_state_from_nowhere_is_a_finding_of_its_store) {
   BOOST_TEST(report.slots == 2u);
   BOOST_TEST(report.lagging_stores.empty());
   BOOST_REQUIRE(report.damage.size() == 1u);
-  BOOST_TEST((report.damage[0].replica == ReplicaId(1)));
+  BOOST_TEST(report.damage[0].replica == ReplicaId(1));
 }
 
 // Replica 3 installed a state at checkpoint 2, executed slots on it, and installed another state later.
@@ -116,14 +118,15 @@ BOOST_AUTO_TEST_CASE(the_verdict_begins_after_slots_that_no_store_holds) {
   }
   const Report report = cluster.run_audit();
   BOOST_TEST(report.verdict == Verdict::safe);
-  BOOST_TEST((report.from == SequenceNumber(7) && !report.sales_are_known));
+  BOOST_TEST(report.from == SequenceNumber(7));
+  BOOST_TEST(!report.sales_are_known);
 }
 
 BOOST_AUTO_TEST_CASE(an_empty_store_that_ends_at_the_highest_number_is_not_complete) {
   AuditRig cluster;
   expire(cluster[3], 1);
   cluster[3].put(Table::roots, sequence_key(SequenceNumber(UINT64_MAX)), Bytes(32, 1));
-  BOOST_TEST((cluster.run_audit().verdict != Verdict::safe));
+  BOOST_TEST(cluster.run_audit().verdict != Verdict::safe);
 }
 
 // No store begins with slot 1, so nothing is replayed. The other stores' roots may be those of liars.
@@ -157,7 +160,7 @@ BOOST_AUTO_TEST_CASE(the_verdict_begins_after_slots_that_ran_on_an_unknown_state
     cluster[3].put(Table::transcripts, superseded_slot_key(SequenceNumber(last), slot), slot);
     const Report report = cluster.run_audit();
     BOOST_TEST(report.verdict == (last == 5 ? Verdict::safe : Verdict::indeterminate));
-    BOOST_TEST((last == 7 || report.from.value == 6u));
+    if (last != 7) BOOST_TEST(report.from.value == 6u);
   }
 }
 
@@ -169,7 +172,7 @@ BOOST_AUTO_TEST_CASE(roots_are_compared_between_any_two_stores) {
   cluster[3].put(Table::roots, sequence_key(SequenceNumber(40)), Bytes(Digest::kSize, 3));
   const Report report = cluster.run_audit();
   BOOST_TEST(report.verdict == Verdict::indeterminate);
-  BOOST_TEST((report.states_differ_at == SequenceNumber(40)));
+  BOOST_TEST(report.states_differ_at == SequenceNumber(40));
 }
 
 // Slot 2 was decided twice, and has expired everywhere except at replica 3. That replica has no roots any more.
@@ -182,7 +185,7 @@ BOOST_AUTO_TEST_CASE(a_replay_is_compared_with_the_roots_of_other_stores) {
   cluster[3].forget_roots();
   const Report report = cluster.run_audit();
   BOOST_TEST(report.verdict == Verdict::indeterminate);
-  BOOST_TEST((report.states_differ_at == SequenceNumber(2)));
+  BOOST_TEST(report.states_differ_at == SequenceNumber(2));
 }
 
 BOOST_AUTO_TEST_CASE(the_roots_of_a_former_store_are_compared_too) {
@@ -196,7 +199,8 @@ BOOST_AUTO_TEST_CASE(the_roots_of_a_former_store_are_compared_too) {
   // The present key of replica 3 is convicted. That says nothing about its earlier store.
   present[0].keep_evidence(contradiction_of(present.keys, 3));
   const Report report = run_audit(present, {put_aside(before, 3)});
-  BOOST_TEST((names(report.accused) == "3 " && report.verdict == Verdict::indeterminate));
+  BOOST_TEST(names(report.accused) == "3 ");
+  BOOST_TEST(report.verdict == Verdict::indeterminate);
 }
 
 // The installation erases the root that differs, after the audit has read that store's slots.
@@ -221,7 +225,8 @@ BOOST_AUTO_TEST_CASE(a_verdict_begins_after_a_checkpoint) {
   BOOST_TEST(cluster.run_audit().verdict == Verdict::indeterminate);
   cluster.decide(5, nullptr);
   const Report report = cluster.run_audit();
-  BOOST_TEST((report.verdict == Verdict::safe && report.from == SequenceNumber(5)));
+  BOOST_TEST(report.verdict == Verdict::safe);
+  BOOST_TEST(report.from == SequenceNumber(5));
 }
 
 // Replica 3 once went back to an earlier state. Its archive has expired since, but the abandoned slot is still there.

@@ -3,6 +3,7 @@
 
 #include "raft/descriptor.hpp"
 #include "raft/entry.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/audit_rig.hpp"
 
 namespace breakwater::audit::audit_raft_test {
@@ -53,9 +54,9 @@ BOOST_AUTO_TEST_CASE(equal_logs_of_different_lengths_are_safe) {
   BOOST_TEST(!report.violated());
   BOOST_TEST(report.slots == 3u);
   BOOST_TEST(report.conflicts.empty());
-  BOOST_TEST((report.common_checkpoint == SequenceNumber(2)));
+  BOOST_TEST(report.common_checkpoint == SequenceNumber(2));
   BOOST_TEST(report.signatures.certificates_checked == 0u);
-  BOOST_TEST((report.accountability == Accountability::no_conflict));
+  BOOST_TEST(report.accountability == Accountability::no_conflict);
 }
 
 BOOST_AUTO_TEST_CASE(two_orders_of_one_slot_sell_a_suite_twice_and_nobody_can_be_named) {
@@ -69,7 +70,7 @@ BOOST_AUTO_TEST_CASE(two_orders_of_one_slot_sell_a_suite_twice_and_nobody_can_be
   BOOST_TEST(sales(report.double_sold) == "V/C-1: 8841 8849;");
   BOOST_TEST(report.states_differ_at.has_value());
   BOOST_TEST(report.accused.empty());
-  BOOST_TEST((report.accountability == Accountability::indeterminate));
+  BOOST_TEST(report.accountability == Accountability::indeterminate);
 }
 
 BOOST_AUTO_TEST_CASE(a_root_that_does_not_follow_from_the_log_is_reported) {

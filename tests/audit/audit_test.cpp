@@ -3,6 +3,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "replica/superseded_history.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/audit_rig.hpp"
 
 namespace breakwater::audit::audit_test {
@@ -34,13 +35,13 @@ BOOST_AUTO_TEST_CASE(a_clean_group_is_safe) {
   BOOST_TEST(report.signatures.requests_checked == 7u);  // each batch once, though four stores have it
   BOOST_TEST(report.signatures.requests_forged == 0u);
   BOOST_TEST(report.conflicts.empty());
-  BOOST_TEST((report.accountability == Accountability::no_conflict));
+  BOOST_TEST(report.accountability == Accountability::no_conflict);
   BOOST_TEST(sales(report.double_sold) == "");
   BOOST_TEST(report.evidence.empty());
   BOOST_TEST(report.signatures.evidence_rejected == 0u);
   BOOST_TEST(report.damage.empty());
   BOOST_TEST(!report.states_differ_at);
-  BOOST_TEST((report.common_checkpoint == SequenceNumber(4)));
+  BOOST_TEST(report.common_checkpoint == SequenceNumber(4));
 }
 
 BOOST_AUTO_TEST_CASE(stores_may_lag_or_be_empty) {
@@ -62,14 +63,15 @@ BOOST_AUTO_TEST_CASE(a_store_that_ends_before_its_replicas_votes_is_an_old_copy)
   for (const std::uint32_t id : {0u, 2u, 3u}) cluster[id].decide(2, nullptr, {0, 1, 2});
   const Report report = cluster.run_audit();
   BOOST_TEST(report.verdict == Verdict::safe);  // stores are copied one after the other while the group goes on
-  BOOST_TEST((report.slots == 2u && report.to == SequenceNumber(1)));  // the verdict omits slot 2
+  BOOST_TEST(report.slots == 2u);               // the verdict omits slot 2
+  BOOST_TEST(report.to == SequenceNumber(1));
   BOOST_REQUIRE(report.lagging_stores.size() == 1u);
-  BOOST_TEST((report.lagging_stores[0].replica == ReplicaId(1)));
+  BOOST_TEST(report.lagging_stores[0].replica == ReplicaId(1));
   BOOST_TEST(report.lagging_stores[0].is_old_copy());
   BOOST_TEST(report.damage.empty());
   // The store has the vote but not the decision. With more than f liars, the replica may have decided another batch.
   cluster[1].vote_on(2);
-  BOOST_TEST((cluster.run_audit().to == SequenceNumber(1)));
+  BOOST_TEST(cluster.run_audit().to == SequenceNumber(1));
   BOOST_TEST(cluster.run_audit().verdict == Verdict::safe);
 }
 
@@ -115,7 +117,8 @@ BOOST_AUTO_TEST_CASE(nothing_is_said_of_slots_that_a_store_does_not_reach) {
   for (const std::uint32_t id : {0u, 2u, 3u}) cluster[id].decide(2, nullptr, {0, 2, 3});
   const Report report = cluster.run_audit();
   BOOST_TEST(report.verdict == Verdict::safe);
-  BOOST_TEST((report.slots == 2u && report.to == SequenceNumber(1)));
+  BOOST_TEST(report.slots == 2u);
+  BOOST_TEST(report.to == SequenceNumber(1));
   BOOST_REQUIRE(report.lagging_stores.size() == 1u);
   BOOST_TEST(!report.lagging_stores[0].is_old_copy());
 }
@@ -128,7 +131,8 @@ BOOST_AUTO_TEST_CASE(nothing_is_said_of_slots_that_came_while_stores_were_read) 
     if (store == ReplicaId(1) && !std::exchange(has_grown, true)) cluster.decide(2, nullptr);
   });
   BOOST_TEST(report.verdict == Verdict::safe);
-  BOOST_TEST((report.slots == 2u && report.to == SequenceNumber(1)));
+  BOOST_TEST(report.slots == 2u);
+  BOOST_TEST(report.to == SequenceNumber(1));
 }
 
 // The missing replica may be the one to which the liars gave another history.
@@ -166,18 +170,18 @@ BOOST_AUTO_TEST_CASE(two_decisions_of_one_slot_convict_those_who_signed_both) {
   BOOST_TEST(report.violated());
   BOOST_REQUIRE(report.conflicts.size() == 1u);
   const Conflict& conflict = report.conflicts[0];
-  BOOST_TEST((conflict.sequence == SequenceNumber(2)));
+  BOOST_TEST(conflict.sequence == SequenceNumber(2));
   BOOST_REQUIRE(conflict.replicas.size() == 2u);
   BOOST_TEST(names(conflict.replicas.at(cluster.reservation(kWriter, 11)->digest)) == "2 ");
   BOOST_TEST(names(conflict.replicas.at(cluster.reservation(kOtherWriter, 12)->digest)) == "3 ");
   BOOST_TEST(sales(report.double_sold) == "V/C-1: 11 12;");
   BOOST_TEST(names(report.accused) == "0 1 ");
   BOOST_TEST(names(conflict.guilty) == "0 1 ");
-  BOOST_TEST((report.accountability == Accountability::complete));
+  BOOST_TEST(report.accountability == Accountability::complete);
   BOOST_REQUIRE(report.evidence.size() == 2u);
   for (const EvidenceSummary& evidence : report.evidence) {
     BOOST_TEST(evidence.kind == "conflicting_commits");
-    BOOST_TEST((evidence.sequence() == SequenceNumber(2)));
+    BOOST_TEST(evidence.sequence() == SequenceNumber(2));
   }
   BOOST_TEST(report.signatures.certificates_invalid == 0u);
 }
@@ -303,7 +307,7 @@ BOOST_AUTO_TEST_CASE(the_private_history_of_an_accused_replica_violates_nothing)
   BOOST_TEST(names(report.accused) == "3 ");
   BOOST_TEST(report.signatures.certificates_invalid == 1u);  // it is still reported
   BOOST_TEST(!report.states_differ_at);
-  BOOST_TEST((report.common_checkpoint == SequenceNumber(2)));
+  BOOST_TEST(report.common_checkpoint == SequenceNumber(2));
   BOOST_TEST(report.verdict == Verdict::safe);
   // An invalid certificate in another replica's store is not excused.
   cluster[2].decide(3, nullptr, {0, 1});
@@ -329,7 +333,7 @@ BOOST_AUTO_TEST_CASE(a_request_that_its_client_never_signed_is_forged) {
     const Report report = cluster.run_audit();
     BOOST_TEST(report.signatures.requests_checked == 3u);
     BOOST_TEST(report.signatures.requests_forged == 1u);
-    BOOST_TEST((report.verdict == Verdict::indeterminate));  // its client may have vouched for it
+    BOOST_TEST(report.verdict == Verdict::indeterminate);  // its client may have vouched for it
     BOOST_TEST(report.signatures.certificates_invalid == 0u);
   }
   AuditRig cluster;
@@ -353,7 +357,7 @@ BOOST_AUTO_TEST_CASE(different_roots_at_the_common_checkpoint_are_seen) {
   const Report report = cluster.run_audit();
   BOOST_TEST(report.states_differ_at.has_value());
   BOOST_TEST(report.verdict == Verdict::indeterminate);  // anybody may have written that root
-  BOOST_TEST((report.common_checkpoint == SequenceNumber(2)));
+  BOOST_TEST(report.common_checkpoint == SequenceNumber(2));
 }
 
 // The stores may agree on a state that does not follow from what was decided.
@@ -462,7 +466,7 @@ BOOST_AUTO_TEST_CASE(damage_hides_nothing_that_comes_after_it) {
     if (what[0] == 'l') cluster[1].disk.lose(Table::archive, second);
     const Report report = cluster.run_audit();
     BOOST_REQUIRE(!report.damage.empty());
-    for (const Damage& damage : report.damage) BOOST_TEST((damage.replica == ReplicaId(1)), damage.what);
+    for (const Damage& damage : report.damage) BOOST_TEST(damage.replica == ReplicaId(1), damage.what);
     BOOST_TEST(report.conflicts.size() == 1u, what);
     BOOST_TEST(report.violated());
     BOOST_TEST(names(report.accused) == "2 3 ");

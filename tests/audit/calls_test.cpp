@@ -4,6 +4,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "crypto/batch.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::audit::calls_test {
 namespace {

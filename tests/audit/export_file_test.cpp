@@ -7,6 +7,7 @@
 #include "replica/leaf_keys.hpp"
 #include "store/content_check.hpp"
 #include "store/lmdb/lmdb_disk.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/chain_rig.hpp"
 #include "tests/support/scratch.hpp"
 
@@ -39,7 +40,7 @@ struct Fixture {
   }
   ExportFile file() {
     auto read = make_export(cluster[0].store, chain);
-    BOOST_REQUIRE_MESSAGE(read.has_value(), (read ? "" : read.error().message));
+    BOOST_REQUIRE(read.has_value(), (read ? "" : read.error().message));
     return *read;
   }
   std::string refusal(const ExportFile& file) const { return refusal_of(file, chain).value_or(""); }
@@ -60,7 +61,7 @@ BOOST_AUTO_TEST_CASE(a_checkpoint_travels_and_is_believed) {
   BOOST_TEST(!file.leaves.empty());
   const auto again = decode_export(encode(file));
   BOOST_REQUIRE(again.has_value());
-  BOOST_TEST((encode(*again) == encode(file)));
+  BOOST_TEST(encode(*again) == encode(file));
   BOOST_TEST(fixture.refusal(*again) == "");
 }
 
@@ -144,11 +145,11 @@ BOOST_AUTO_TEST_CASE(an_imported_store_is_a_learners) {
   BOOST_TEST(check_content(disk).value().sound());
   Store again = Store::open(disk, ours).value();
   BOOST_TEST(!again.is_empty());
-  BOOST_TEST((membership_of(again).value() == MembershipRecord{ours.cluster, false, SequenceNumber(0)}));
+  BOOST_TEST(membership_of(again).value() == (MembershipRecord{ours.cluster, false, SequenceNumber(0)}));
   BOOST_TEST(!again.last_key(Table::journal).value().has_value());
   const StoreReport report = read_store(fixture.group, again);
   BOOST_TEST(report.problems.empty());
-  BOOST_TEST((report.root == file.root));
+  BOOST_TEST(report.root == file.root);
 }
 
 // A reader of a running replica has a read-only disk.
@@ -162,7 +163,7 @@ BOOST_AUTO_TEST_CASE(a_checkpoint_is_read_from_a_read_only_disk) {
     const auto disk = LmdbDisk::open(directory.path() / "store", mode).value();
     Store store = Store::open(*disk, ours).value();
     if (mode == OpenMode::read_write) BOOST_REQUIRE(fill(store, file, group.first));
-    BOOST_TEST((encode(make_export(store, group.first).value()) == encode(file)));
+    BOOST_TEST(encode(make_export(store, group.first).value()) == encode(file));
   }
 }
 

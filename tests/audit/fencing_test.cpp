@@ -4,6 +4,8 @@
 
 #include <boost/test/unit_test.hpp>
 
+#include "tests/support/assertions.hpp"
+
 namespace breakwater::audit::fencing_test {
 namespace {
 

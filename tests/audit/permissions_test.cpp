@@ -5,6 +5,8 @@
 
 #include <boost/test/unit_test.hpp>
 
+#include "tests/support/assertions.hpp"
+
 namespace breakwater::audit::permissions_test {
 namespace {
 

@@ -2,6 +2,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "audit/history.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/audit_rig.hpp"
 
 namespace breakwater::audit::replay_test {
@@ -32,7 +33,8 @@ BOOST_AUTO_TEST_CASE(stores_with_one_history_share_one_replay) {
     walk_history(cluster[id].store, group, replay, signatures, findings,
                  [](const HistorySlot& slot) { return slot.answers.has_value(); });
   }
-  BOOST_TEST((executed == 1 && findings.lines().empty()));
+  BOOST_TEST(executed == 1);
+  BOOST_TEST(findings.lines().empty());
   BOOST_TEST(!replay.can_continue_with(cluster[3].store));
   walk_history(cluster[3].store, group, replay, signatures, findings, [](const HistorySlot&) { return true; });
   BOOST_TEST(findings.lines().size() == 1u);

@@ -7,6 +7,7 @@
 #include <ostream>
 
 #include "bench/headline.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::bench::bench_floor_test {
 namespace {
@@ -48,14 +49,14 @@ BOOST_AUTO_TEST_SUITE(bench_floor)
 
 BOOST_DATA_TEST_CASE(a_slot_takes_so_many_signatures, boost::unit_test::data::make(kSlots), slot) {
   const SignatureCounts counted = signatures_per_slot(slot.kind, slot.requests, kNoCheckpoints);
-  BOOST_TEST(counted.signs == slot.signs, boost::test_tools::tolerance(1e-9));
-  BOOST_TEST(counted.verifies == slot.verifies, boost::test_tools::tolerance(1e-9));
+  BOOST_CHECK_CLOSE_FRACTION(counted.signs, slot.signs, 1e-9);
+  BOOST_CHECK_CLOSE_FRACTION(counted.verifies, slot.verifies, 1e-9);
 }
 
 BOOST_AUTO_TEST_CASE(checkpoints_count_in_proportion) {
   const SignatureCounts counted = signatures_per_slot(kProduct, 0, 128);
-  BOOST_TEST(counted.signs == 12 + 4.0 / 128, boost::test_tools::tolerance(1e-9));
-  BOOST_TEST(counted.verifies == 16 + 8.0 / 128, boost::test_tools::tolerance(1e-9));
+  BOOST_CHECK_CLOSE_FRACTION(counted.signs, 12 + 4.0 / 128, 1e-9);
+  BOOST_CHECK_CLOSE_FRACTION(counted.verifies, 16 + 8.0 / 128, 1e-9);
 }
 
 // Three examples of the counts in docs/performance.md, "How the floor is computed".
@@ -65,18 +66,18 @@ BOOST_AUTO_TEST_CASE(the_floors_of_the_performance_page) {
     const BenchCase bench_case{kProduct, true, bundle, 256, 16};
     return floor_of(bench_case, {requests_per_slot, static_cast<double>(bundle)}, 128, unit, 2).cpu_us_per_command;
   };
-  BOOST_TEST(cpu(58, 1) == 80.6, boost::test_tools::tolerance(0.01));
-  BOOST_TEST(cpu(8.2, 1) == 181, boost::test_tools::tolerance(0.01));
-  BOOST_TEST(cpu(120 / 16.0, 16) == 12, boost::test_tools::tolerance(0.01));
+  BOOST_CHECK_CLOSE_FRACTION(cpu(58, 1), 80.6, 0.01);
+  BOOST_CHECK_CLOSE_FRACTION(cpu(8.2, 1), 181, 0.01);
+  BOOST_CHECK_CLOSE_FRACTION(cpu(120 / 16.0, 16), 12, 0.01);
 }
 
 BOOST_AUTO_TEST_CASE(signatures_bound_the_throughput_of_all_cores) {
   const UnitCosts unit{10, 50, 0};
   const Floor one = floor_of({kProduct, true, 1, 64, 16}, {10, 1}, kNoCheckpoints, unit, 1);
-  BOOST_TEST(one.cpu_us_per_command == (22 * 10 + 26 * 50) / 10.0, boost::test_tools::tolerance(1e-9));
-  BOOST_TEST(*one.throughput_per_s == 1e6 / one.cpu_us_per_command, boost::test_tools::tolerance(1e-9));
+  BOOST_CHECK_CLOSE_FRACTION(one.cpu_us_per_command, (22 * 10 + 26 * 50) / 10.0, 1e-9);
+  BOOST_CHECK_CLOSE_FRACTION(*one.throughput_per_s, 1e6 / one.cpu_us_per_command, 1e-9);
   const Floor four = floor_of({kProduct, true, 1, 64, 16}, {10, 1}, kNoCheckpoints, unit, 4);
-  BOOST_TEST(*four.throughput_per_s == 4 * *one.throughput_per_s, boost::test_tools::tolerance(1e-9));
+  BOOST_CHECK_CLOSE_FRACTION(*four.throughput_per_s, 4 * *one.throughput_per_s, 1e-9);
   BOOST_TEST(!floor_of({kRaft, true, 1, 64, 16}, {10, 1}, kNoCheckpoints, unit, 4).throughput_per_s.has_value());
 }
 
@@ -85,14 +86,12 @@ BOOST_AUTO_TEST_CASE(signatures_bound_the_throughput_of_all_cores) {
 BOOST_AUTO_TEST_CASE(a_request_alone_waits_for_two_transactions) {
   const UnitCosts unit{10, 50, 1000};
   const BenchCase alone{kProduct, true, 1, 1, 16};
-  BOOST_TEST(floor_of(alone, {1, 1}, kNoCheckpoints, unit, 2).latency_us == 2000 + 5 * 10 + 5 * 50,
-             boost::test_tools::tolerance(1e-9));
+  BOOST_CHECK_CLOSE_FRACTION(floor_of(alone, {1, 1}, kNoCheckpoints, unit, 2).latency_us, 2000 + 5 * 10 + 5 * 50, 1e-9);
   BOOST_TEST(floor_of({kNothing, false, 1, 1, 16, 40}, {1, 1}, kNoCheckpoints, unit, 2).latency_us == 100'000);
   const BenchCase in_memory{kProduct, false, 1, 1, 16};
-  BOOST_TEST(floor_of(in_memory, {1, 1}, kNoCheckpoints, unit, 2).latency_us == 5 * 10 + 5 * 50,
-             boost::test_tools::tolerance(1e-9));
-  BOOST_TEST(floor_of({kNothing, true, 1, 1, 16}, {1, 1}, kNoCheckpoints, unit, 2).latency_us == 2000,
-             boost::test_tools::tolerance(1e-9));
+  BOOST_CHECK_CLOSE_FRACTION(floor_of(in_memory, {1, 1}, kNoCheckpoints, unit, 2).latency_us, 5 * 10 + 5 * 50, 1e-9);
+  BOOST_CHECK_CLOSE_FRACTION(floor_of({kNothing, true, 1, 1, 16}, {1, 1}, kNoCheckpoints, unit, 2).latency_us, 2000,
+                             1e-9);
 }
 
 // The transactions of the leader and the followers run in parallel.

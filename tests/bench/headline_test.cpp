@@ -7,11 +7,10 @@
 #include <cmath>
 
 #include "core/random.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::bench::headline_test {
 namespace {
-
-namespace tt = boost::test_tools;
 
 // In each round, the machine has the speed in `speeds`. Each group has half the throughput of the one before it, and
 // twice the latency. The first can book 6,400 a second.
@@ -50,9 +49,9 @@ BOOST_AUTO_TEST_SUITE(bench_headline)
 BOOST_AUTO_TEST_CASE(an_interval_by_hand) {
   const Estimate estimate = estimate_of({1, std::exp(2), 1, std::exp(2), 0});
   BOOST_TEST(estimate.samples == 4u);
-  BOOST_TEST(std::log(estimate.value) == 1, tt::tolerance(1e-9));
-  BOOST_TEST(std::log(estimate.high) == 1 + 2.598, tt::tolerance(1e-3));
-  BOOST_TEST(std::log(estimate.low) == 1 - 2.598, tt::tolerance(1e-3));
+  BOOST_CHECK_CLOSE_FRACTION(std::log(estimate.value), 1, 1e-9);
+  BOOST_CHECK_CLOSE_FRACTION(std::log(estimate.high), 1 + 2.598, 1e-3);
+  BOOST_CHECK_CLOSE_FRACTION(std::log(estimate.low), 1 - 2.598, 1e-3);
   BOOST_TEST(!estimate_of({5}).has_interval());
 }
 
@@ -72,7 +71,8 @@ BOOST_AUTO_TEST_CASE(intervals_hold_the_truth_under_slow_drift) {
     const Estimate estimate = estimate_of(samples);
     held += estimate.low < 1 && 1 < estimate.high;
   }
-  BOOST_TEST((held > 1860 && held < 1960), held << " of 2000");
+  BOOST_TEST(held > 1860, held << " of 2000");
+  BOOST_TEST(held < 1960, held << " of 2000");
 }
 
 BOOST_AUTO_TEST_CASE(what_slows_all_groups_cancels_out) {
@@ -171,7 +171,7 @@ BOOST_AUTO_TEST_CASE(a_ratio_leaves_out_a_round_with_an_invalid_window) {
   stalled.window.commands = 1;
   stalled.invalid = "4 replicas did not report";
   BOOST_TEST(headline_in(result).rounds == 5u);
-  BOOST_TEST(headline_in(result).ratio.high == 4, tt::tolerance(1e-9));
+  BOOST_CHECK_CLOSE_FRACTION(headline_in(result).ratio.high, 4, 1e-9);
 }
 
 BOOST_AUTO_TEST_CASE(too_few_rounds_are_not_reliable) {

@@ -5,6 +5,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "core/random.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::bench::bench_histogram_test {
 namespace {

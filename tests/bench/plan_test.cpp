@@ -8,6 +8,7 @@
 #include "bench/headline.hpp"
 #include "bench/workload.hpp"
 #include "booking/booking_machine.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::bench::plan_test {
 namespace {
@@ -59,7 +60,7 @@ BOOST_AUTO_TEST_CASE(the_groups_of_a_point) {
 }
 
 BOOST_AUTO_TEST_CASE(only_one_list_makes_a_curve) {
-  BOOST_TEST((Choice{.outstanding = {8}, .round_trips_ms = {0, 40}}.axis() == Axis::distance));
+  BOOST_TEST((Choice{.outstanding = {8}, .round_trips_ms = {0, 40}}.axis()) == Axis::distance);
   BOOST_TEST(!Choice({.outstanding = {1, 8}, .round_trips_ms = {0, 40}}).axis().has_value());
   BOOST_TEST(!Choice({.outstanding = {8, 8}}).axis().has_value());
 }
@@ -67,7 +68,10 @@ BOOST_AUTO_TEST_CASE(only_one_list_makes_a_curve) {
 BOOST_AUTO_TEST_CASE(names_are_unique_and_the_full_list_has_the_suite) {
   const auto suite = names_in(plan_of(suite_runs())), full = names_in(plan_of(full_runs()));
   for (const std::string& name : full) BOOST_TEST(full.count(name) == 1u, name);
-  for (const std::string& name : suite) BOOST_TEST((suite.count(name) == 1 && full.contains(name)), name);
+  for (const std::string& name : suite) {
+    BOOST_TEST(suite.count(name) == 1, name);
+    BOOST_TEST(full.contains(name), name);
+  }
 }
 
 BOOST_AUTO_TEST_CASE(choosing_by_name) {
@@ -88,7 +92,8 @@ booking::Result execute(const Workload& workload, booking::BookingMachine& machi
   for (std::uint64_t i = 0; i < commands; ++i) {
     machine.apply(booking::encode(workload.opening(workload.voyage_of(i))), context);
     result = booking::decode_result(machine.apply(workload.command(i), context).result);
-    BOOST_REQUIRE((result && workload.is_expected(*result)));
+    BOOST_REQUIRE(result);
+    BOOST_REQUIRE(workload.is_expected(*result));
   }
   return *result;
 }
@@ -115,7 +120,7 @@ BOOST_AUTO_TEST_CASE(bookings_stay_and_two_runs_do_not_collide) {
     execute(workload, machine, 10);
     const CommandContext context{ClientId(0), ClientRole::operator_role, AgreedTime(1)};
     const auto again = booking::decode_result(machine.apply(workload.command(0), context).result);
-    BOOST_TEST((again->reason == booking::Reason::booking_exists));
+    BOOST_TEST(again->reason == booking::Reason::booking_exists);
   }
 }
 

@@ -7,6 +7,7 @@
 
 #include "pbft/descriptor.hpp"
 #include "raft/descriptor.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::bench::regions_test {
 namespace {
@@ -31,8 +32,8 @@ BOOST_AUTO_TEST_SUITE(regions)
 
 BOOST_AUTO_TEST_CASE(a_message_takes_half_the_round_trip_of_its_senders_row) {
   const Delays delays = delays_in("region,a,b\nb,40,6\na,2,20\n", Placement{{"b", "a", "a"}, "b"}.rotated(1));
-  BOOST_TEST((delays.between == std::vector<std::vector<double>>{{0, 1, 10}, {1, 0, 10}, {20, 20, 0}}));
-  BOOST_TEST((delays.client == std::vector<double>{15, 15, 3}));
+  BOOST_TEST(delays.between == (std::vector<std::vector<double>>{{0, 1, 10}, {1, 0, 10}, {20, 20, 0}}));
+  BOOST_TEST(delays.client == (std::vector<double>{15, 15, 3}));
 }
 
 BOOST_AUTO_TEST_CASE(equal_links_cost_raft_two_round_trips_and_pbft_two_and_a_half) {

@@ -7,6 +7,7 @@
 #include <fstream>
 
 #include "sdk/config/user_error.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/scratch.hpp"
 
 namespace breakwater::trace_file_test {
@@ -35,7 +36,7 @@ std::string fault_of(const std::string& text) {
     read_trace(trace.path());
   } catch (const UserError& error) {
     const std::string what = error.what();
-    BOOST_REQUIRE_MESSAGE(what.starts_with(trace.path().string()), what);
+    BOOST_REQUIRE(what.starts_with(trace.path().string()), what);
     return what.substr(trace.path().string().size());
   }
   return "none";
@@ -59,9 +60,9 @@ BOOST_DATA_TEST_CASE(a_good_file_is_read_in_order, kSpellings, text) {
   const std::vector<TraceEvent> events = read_trace(trace.path());
   BOOST_REQUIRE(events.size() == 3u);
   const booking::Reserve reserve{{{"V1"}, std::nullopt, "Inside"}, "7"};
-  BOOST_TEST((events[0].command == booking::Command(reserve)));
-  BOOST_TEST((events[1].command == booking::Command(booking::Confirm{"7"})));
-  BOOST_TEST((events[2].command == booking::Command(booking::Cancel{"Ab-0.7_z"})));
+  BOOST_TEST(events[0].command == booking::Command(reserve));
+  BOOST_TEST(events[1].command == booking::Command(booking::Confirm{"7"}));
+  BOOST_TEST(events[2].command == booking::Command(booking::Cancel{"Ab-0.7_z"}));
   BOOST_TEST(events[1].voyages.at(0) == "V1");
   BOOST_TEST(events[1].suite_class == "Inside");
   BOOST_TEST(events[2].voyages.at(0) == "V\xc3\xa9");
@@ -75,7 +76,7 @@ BOOST_AUTO_TEST_CASE(a_stay_reserves_one_voyage_for_each_night) {
   const std::vector<TraceEvent> events = read_trace(trace.path());
   BOOST_REQUIRE(events.size() == 2u);
   const booking::Reserve first{{{"2016-02-28", "2016-02-29", "2016-03-01"}, std::nullopt, "A"}, "1"};
-  BOOST_TEST((events[0].command == booking::Command(first)));
+  BOOST_TEST(events[0].command == booking::Command(first));
   BOOST_TEST(events[1].booking == "2");
   BOOST_TEST(events[1].voyages.size() == 128u);
   BOOST_TEST(events[1].voyages.back() == "2017-05-07");

@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <boost/test/unit_test.hpp>
 
+#include "tests/support/assertions.hpp"
+
 namespace breakwater::trace_queue_test {
 namespace {
 

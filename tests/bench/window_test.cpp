@@ -7,6 +7,7 @@
 #include <ostream>
 
 #include "bench/result.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::bench::bench_window_test {
 namespace {
@@ -94,7 +95,9 @@ BOOST_AUTO_TEST_CASE(the_better_of_two_calibrations_counts) {
   second.commit_us = {{1, 300}, {4, 400}};
   first.improve(second);
   const UnitCosts unit = first.unit_costs(4);
-  BOOST_TEST((unit.verify_us == 45 && unit.sign_us == 10 && unit.commit_us == 400));
+  BOOST_TEST(unit.verify_us == 45);
+  BOOST_TEST(unit.sign_us == 10);
+  BOOST_TEST(unit.commit_us == 400);
   BOOST_TEST(first.commit_us.at(1) == 200);
 }
 
@@ -104,7 +107,7 @@ BOOST_AUTO_TEST_CASE(calls_that_share_a_signature_share_its_cost) {
     w.work.bookings *= calls_per_request;
     return floor_of(Measurement{{}, {{w, std::nullopt}}}, calibration()).cpu_us_per_command;
   };
-  BOOST_TEST(10 * floor_us(10) == floor_us(1), boost::test_tools::tolerance(1e-9));
+  BOOST_CHECK_CLOSE_FRACTION(10 * floor_us(10), floor_us(1), 1e-9);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -10,6 +10,8 @@
 #include <random>
 #include <set>
 
+#include "tests/support/assertions.hpp"
+
 namespace breakwater::booking::booking_machine_test {
 namespace {
 
@@ -109,7 +111,7 @@ BOOST_DATA_TEST_CASE(the_first_reason_that_applies_is_given, kRefusals, refusal)
   BOOST_REQUIRE(group.open({"V", "D", 0, {"X"}}) == "accepted");
   const auto before = group.ask(show_voyage("V"));
   BOOST_TEST(group.execute(refusal.command, refusal.role) == refusal.answer);
-  BOOST_TEST((group.ask(show_voyage("V")) == before));  // a refusal changes nothing
+  BOOST_TEST(group.ask(show_voyage("V")) == before);  // a refusal changes nothing
 }
 
 BOOST_AUTO_TEST_CASE(a_class_takes_its_lowest_free_suite_counted_as_numbers) {
@@ -143,8 +145,8 @@ BOOST_AUTO_TEST_CASE(a_class_never_takes_a_suite_of_another_class_or_voyage) {
   BOOST_TEST(group.execute(Reserve{any_of("C"), "2"}) == "accepted C-1");
   BOOST_TEST(group.execute(Reserve{any_of("C"), "3"}) == "sold_out");
   const Result other = group.ask(Reserve{suite("C-1", "W"), "3"});
-  BOOST_TEST(
-      (other.view == decltype(other.view)(BookingView{"3", {"W"}, "C-1", "C", ClientId(1), SuiteState::reserved, {}})));
+  BOOST_TEST(other.view ==
+             decltype(other.view)(BookingView{"3", {"W"}, "C-1", "C", ClientId(1), SuiteState::reserved, {}}));
 }
 
 BOOST_AUTO_TEST_CASE(a_name_of_another_voyage_is_free_to_use) {
@@ -160,7 +162,7 @@ BOOST_AUTO_TEST_CASE(confirm_accepts_reserved_held_and_confirmed) {
     BOOST_TEST(group.execute(Confirm{"2"}) == "accepted C-2");
     BOOST_TEST(group.execute(Confirm{"3"}) == "accepted C-3");
   }
-  for (const auto& occupied : occupied_suites(group.machine)) BOOST_TEST((occupied.state == SuiteState::confirmed));
+  for (const auto& occupied : occupied_suites(group.machine)) BOOST_TEST(occupied.state == SuiteState::confirmed);
   group.now_us += 100 * kSecond;
   BOOST_TEST(group.execute(Confirm{"3"}) == "accepted C-3");  // no longer a hold
   BOOST_TEST(occupied_suites(group.machine).size() == 3u);
@@ -266,9 +268,9 @@ BOOST_AUTO_TEST_CASE(the_bound_on_expired_holds_spares_a_number_in_use) {
 BOOST_AUTO_TEST_CASE(open_tells_what_it_opened) {
   Group group;
   const Result numbered = group.ask(opening("C", 3), kOperator);
-  BOOST_TEST((numbered == Result{true, Reason::none, OpenView{"V", "C", 3}}));
+  BOOST_TEST(numbered == (Result{true, Reason::none, OpenView{"V", "C", 3}}));
   const Result named = group.ask(Open{"V", "D", 0, {"a", "b"}}, kOperator);
-  BOOST_TEST((named == Result{true, Reason::none, OpenView{"V", "D", 2}}));
+  BOOST_TEST(named == (Result{true, Reason::none, OpenView{"V", "D", 2}}));
 }
 
 BOOST_AUTO_TEST_CASE(a_class_and_a_voyage_have_limits) {
@@ -301,18 +303,18 @@ BOOST_AUTO_TEST_CASE(show_of_a_voyage_lists_by_class_then_number) {
                              {"Z", "C", SuiteState::held, "2"},
                              {"S9", "D", SuiteState::reserved, "1"},
                              {"S10", "D", SuiteState::free, std::nullopt}}};
-  BOOST_TEST((group.ask(show_voyage("V")) == Result{true, Reason::none, expected}));
+  BOOST_TEST(group.ask(show_voyage("V")) == (Result{true, Reason::none, expected}));
   const Result one = group.ask(Show{"V", "S9", std::nullopt});
-  BOOST_TEST((one == Result{true, Reason::none, VoyageView{"V", {expected.suites[2]}}}));
+  BOOST_TEST(one == (Result{true, Reason::none, VoyageView{"V", {expected.suites[2]}}}));
 }
 
 BOOST_AUTO_TEST_CASE(show_of_a_booking_tells_state_and_expiry) {
   Group group = full_voyage();
   const auto view = [&](std::uint64_t number) { return std::get<BookingView>(group.ask(show_booking(number)).view); };
-  BOOST_TEST((view(1) == BookingView{"1", {"V"}, "C-1", "C", ClientId(1), SuiteState::reserved, std::nullopt}));
-  BOOST_TEST((view(2) == BookingView{"2", {"V"}, "C-2", "C", ClientId(1), SuiteState::confirmed, std::nullopt}));
-  BOOST_TEST(
-      (view(3) == BookingView{"3", {"V"}, "C-3", "C", ClientId(1), SuiteState::held, group.now_us + 10 * kSecond}));
+  BOOST_TEST(view(1) == (BookingView{"1", {"V"}, "C-1", "C", ClientId(1), SuiteState::reserved, std::nullopt}));
+  BOOST_TEST(view(2) == (BookingView{"2", {"V"}, "C-2", "C", ClientId(1), SuiteState::confirmed, std::nullopt}));
+  BOOST_TEST(view(3) ==
+             (BookingView{"3", {"V"}, "C-3", "C", ClientId(1), SuiteState::held, group.now_us + 10 * kSecond}));
 }
 
 BOOST_AUTO_TEST_CASE(occupied_lists_what_is_not_free) {
@@ -320,8 +322,12 @@ BOOST_AUTO_TEST_CASE(occupied_lists_what_is_not_free) {
   group.execute(Cancel{"1"});
   const auto occupied = occupied_suites(group.machine);
   BOOST_REQUIRE(occupied.size() == 2u);
-  BOOST_TEST((occupied[0].suite == "C-2" && occupied[0].booking == "2" && occupied[0].state == SuiteState::confirmed));
-  BOOST_TEST((occupied[1].suite == "C-3" && occupied[1].booking == "3" && occupied[1].state == SuiteState::held));
+  BOOST_TEST(occupied[0].suite == "C-2");
+  BOOST_TEST(occupied[0].booking == "2");
+  BOOST_TEST(occupied[0].state == SuiteState::confirmed);
+  BOOST_TEST(occupied[1].suite == "C-3");
+  BOOST_TEST(occupied[1].booking == "3");
+  BOOST_TEST(occupied[1].state == SuiteState::held);
 }
 
 // Random commands over few voyages, suites and numbers, so that they often collide.
@@ -392,7 +398,7 @@ using Leaves = std::map<Bytes, Bytes>;
 void refresh(Leaves& leaves, BookingMachine& machine) {
   const std::vector<Bytes> changed = machine.take_changed();
   BOOST_TEST(std::ranges::is_sorted(changed));
-  BOOST_TEST((std::ranges::adjacent_find(changed) == changed.end()));
+  BOOST_TEST(std::set(changed.begin(), changed.end()).size() == changed.size());
   for (const Bytes& key : changed) {
     if (const auto value = machine.leaf(key)) leaves[key] = *value;
     else leaves.erase(key);
@@ -424,8 +430,8 @@ BOOST_DATA_TEST_CASE(leaves_restore_an_equal_machine, kSeeds, seed) {
   restore(restored, leaves, traffic.random());
   BOOST_TEST(restored.take_changed().empty());  // loading does not count as a change
   for (const auto& [key, value] : leaves) {
-    BOOST_TEST((original.leaf(key) == value));  // take_changed reported every change
-    BOOST_TEST((restored.leaf(key) == value));
+    BOOST_TEST(original.leaf(key) == value);  // take_changed reported every change
+    BOOST_TEST(restored.leaf(key) == value);
     BOOST_TEST(!restored.load_leaf(key, value));  // a leaf cannot be loaded twice
   }
 }
@@ -440,11 +446,11 @@ BOOST_DATA_TEST_CASE(a_restored_machine_goes_on_like_the_original, kSeeds, seed)
   restored_leaves = leaves;
   for (int i = 0; i < 200; ++i) {
     const Traffic::Asked asked = traffic.next();
-    BOOST_TEST((answer(original, asked) == answer(restored, asked)));
+    BOOST_TEST(answer(original, asked) == answer(restored, asked));
   }
   refresh(leaves, original);
   refresh(restored_leaves, restored);
-  BOOST_TEST((leaves == restored_leaves));
+  BOOST_TEST(leaves == restored_leaves);
 }
 
 // Otherwise a replica that was restarted would remember what the others forget, and its state would differ.
@@ -481,10 +487,10 @@ BOOST_DATA_TEST_CASE(the_same_commands_give_the_same_results_and_leaves, kSeeds,
   };
   std::vector<Bytes> first, second, other;
   const Leaves leaves = run(seed, first);
-  BOOST_TEST((run(seed, second) == leaves));
-  BOOST_TEST((first == second));
+  BOOST_TEST(run(seed, second) == leaves);
+  BOOST_TEST(first == second);
   run(seed + 1000, other);
-  BOOST_TEST((first != other));
+  BOOST_TEST(first != other);
 }
 
 // Guards the three cases above: traffic that never meets a rule tests nothing.
@@ -513,15 +519,15 @@ BOOST_AUTO_TEST_CASE(malformed_bytes_are_told_so) {
     return decode_result(out).value();
   };
   const Result malformed{false, Reason::malformed, {}};
-  BOOST_TEST((ask({}) == malformed));
+  BOOST_TEST(ask({}) == malformed);
   const Bytes good = encode(Reserve{any_of("C"), "9"});
-  for (std::size_t size = 0; size < good.size(); ++size) BOOST_TEST((ask(ByteView(good).first(size)) == malformed));
+  for (std::size_t size = 0; size < good.size(); ++size) BOOST_TEST(ask(ByteView(good).first(size)) == malformed);
 
   std::mt19937 random(7);
   for (int i = 0; i < 2000; ++i) {
     Bytes bytes = Traffic(static_cast<std::uint32_t>(random())).next().command;
     for (int flips = 0; flips < 3; ++flips) bytes[random() % bytes.size()] ^= static_cast<std::uint8_t>(random());
-    if (!decode_command(bytes)) BOOST_TEST((ask(bytes) == malformed));
+    if (!decode_command(bytes)) BOOST_TEST(ask(bytes) == malformed);
     else ask(bytes);  // another well-formed command: any result, and no throw
   }
 }

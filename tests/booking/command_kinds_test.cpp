@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "lab/sim/plan/plan.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/sample_commands.hpp"
 
 namespace breakwater::booking::command_kinds_test {
@@ -34,7 +35,7 @@ BOOST_AUTO_TEST_CASE(each_kind_has_its_own_number_and_one_encoding) {
     BOOST_TEST_INFO_SCOPE(kind_of(command));
     BOOST_TEST(numbers.insert(describe_kind(command).number).second);
     Bytes bytes = encode(command);
-    BOOST_TEST((decode_command(bytes) == command));
+    BOOST_TEST(decode_command(bytes) == command);
     for (std::size_t size = 0; size < bytes.size(); ++size) BOOST_TEST(!decode_command(ByteView(bytes).first(size)));
     bytes.push_back(0);
     BOOST_TEST(!decode_command(bytes));

@@ -11,6 +11,7 @@
 #include "booking/results.hpp"
 #include "breakwater/booking.hpp"
 #include "core/bytes.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::booking::booking_commands_test {
 namespace {
@@ -107,7 +108,7 @@ void check_one_spelling(const Bytes& bytes, Decode decode) {
       Bytes other = bytes;
       other[i] ^= static_cast<std::uint8_t>(mask);
       const auto decoded = decode(other);
-      BOOST_TEST((!decoded || encode(*decoded) == other), "byte " << i << " mask " << mask);
+      if (decoded) BOOST_TEST(encode(*decoded) == other, "byte " << i << " mask " << mask);
     }
   }
 }
@@ -123,16 +124,14 @@ void check_length(Bytes bytes, Decode decode) {
 
 BOOST_AUTO_TEST_SUITE(booking_commands)
 
-BOOST_DATA_TEST_CASE(a_command_comes_back, kCommands, c) {
-  BOOST_TEST((decode_command(encode(c.command)) == c.command));
-}
+BOOST_DATA_TEST_CASE(a_command_comes_back, kCommands, c) { BOOST_TEST(decode_command(encode(c.command)) == c.command); }
 
 BOOST_DATA_TEST_CASE(a_command_has_one_spelling, kCommands, c) {
   check_length(encode(c.command), decode_command);
   check_one_spelling(encode(c.command), decode_command);
 }
 
-BOOST_DATA_TEST_CASE(a_result_comes_back, kResults, c) { BOOST_TEST((decode_result(encode(c.result)) == c.result)); }
+BOOST_DATA_TEST_CASE(a_result_comes_back, kResults, c) { BOOST_TEST(decode_result(encode(c.result)) == c.result); }
 
 BOOST_DATA_TEST_CASE(a_result_has_one_spelling, kResults, c) {
   check_length(encode(c.result), decode_result);
@@ -214,8 +213,8 @@ Bytes under_guard(ByteView guard, const Command& command) {
 BOOST_AUTO_TEST_CASE(a_guard_has_one_form) {
   const Bytes fence = Writer().u8(1).u8(1).u8('J').u64(7).take(), epoch = Writer().u8(2).u64(3).take();
   const Command confirm = Confirm{"1"};
-  BOOST_TEST((decode_command(under_guard(fence, confirm)) == Command(Confirm{"1", fenced("J", 7)})));
-  BOOST_TEST((decode_command(under_guard(epoch, confirm)) == Command(Confirm{"1", in_epoch(3)})));
+  BOOST_TEST(decode_command(under_guard(fence, confirm)) == Command(Confirm{"1", fenced("J", 7)}));
+  BOOST_TEST(decode_command(under_guard(epoch, confirm)) == Command(Confirm{"1", in_epoch(3)}));
   BOOST_TEST(!decode_command(under_guard(Writer().u8(0).bytes(), confirm)).has_value());  // an empty guard
   BOOST_TEST(!decode_command(under_guard(Writer().u8(8).bytes(), confirm)).has_value());
   BOOST_TEST(!decode_command(under_guard(Writer().u8(1).u8(0).u64(7).bytes(), confirm)).has_value());
@@ -377,7 +376,7 @@ BOOST_AUTO_TEST_CASE(every_reason_and_state_comes_back_and_has_a_name_of_its_own
   std::set<std::string_view> reasons, states;
   for (std::size_t i = 0; i < kReasonCount; ++i) {
     const Result result{i == 0, static_cast<Reason>(i), {}};
-    BOOST_TEST((decode_result(encode(result)) == result));
+    BOOST_TEST(decode_result(encode(result)) == result);
     reasons.insert(name_of(result.reason));
   }
   for (std::size_t i = 0; i < kSuiteStateCount; ++i) states.insert(name_of(static_cast<SuiteState>(i)));

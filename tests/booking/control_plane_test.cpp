@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 #include "audit/models/fencing.hpp"
 #include "booking/booking_machine.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/occupied_suites.hpp"
 
 namespace breakwater::booking::control_plane_test {
@@ -183,7 +184,7 @@ BOOST_DATA_TEST_CASE(under_a_stale_token_nothing_is_accepted, kStale, stale) {
   for (const Command& command : commands) BOOST_TEST(group.execute(command) == "stale_token", kind_of(command));
   BOOST_TEST(group.execute(ShowJob{"J"}) == job);
   BOOST_TEST(occupied_suites(group.machine).size() == 1u);
-  BOOST_TEST((occupied_suites(group.machine)[0].state == SuiteState::reserved));
+  BOOST_TEST(occupied_suites(group.machine)[0].state == SuiteState::reserved);
 }
 
 BOOST_AUTO_TEST_CASE(under_a_good_token_everything_is_accepted) {
@@ -315,7 +316,7 @@ BOOST_AUTO_TEST_CASE(golden_leaves) {
   group.execute(Acquire{"J", "A", 1});
   group.execute(AssignShard{"H", "O", 0});
   group.execute(BumpEpoch{0});
-  BOOST_TEST((group.machine.take_changed() == std::vector<Bytes>{kEpoch, kJob, kShard}));
+  BOOST_TEST(group.machine.take_changed() == (std::vector<Bytes>{kEpoch, kJob, kShard}));
   BOOST_TEST(to_hex(group.machine.leaf(kEpoch).value()) == "0100000000000000");
   BOOST_TEST(to_hex(group.machine.leaf(kShard).value()) ==
              "010000004f"
@@ -326,7 +327,7 @@ BOOST_AUTO_TEST_CASE(golden_leaves) {
              "0100000000000000"    // ttl
              "40430f0000000000");  // expiry: a second after 0x100
   group.execute(Release{"J", 1});
-  BOOST_TEST((group.machine.take_changed() == std::vector<Bytes>{kJob}));
+  BOOST_TEST(group.machine.take_changed() == std::vector<Bytes>{kJob});
   BOOST_TEST(to_hex(group.machine.leaf(kJob).value()).ends_with("0000000000000000"));
   BOOST_TEST(to_hex(group.machine.leaf(kJob).value()).starts_with("0100000000000000"));  // the token stays
 }
@@ -387,7 +388,7 @@ BOOST_AUTO_TEST_CASE(each_leaf_is_loaded_once_and_gives_back_its_bytes) {
   Group group;
   for (const auto& [key, value] : leaves) {
     BOOST_TEST(group.machine.load_leaf(key, value));
-    BOOST_TEST((group.machine.leaf(key) == value));
+    BOOST_TEST(group.machine.leaf(key) == value);
     BOOST_TEST(!group.machine.load_leaf(key, value));
   }
   BOOST_TEST(group.machine.take_changed().empty());

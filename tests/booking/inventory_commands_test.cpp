@@ -6,6 +6,7 @@
 #include "booking/booking_machine.hpp"
 #include "booking/results.hpp"
 #include "lab/sim/plan/plan_commands.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/occupied_suites.hpp"
 
 namespace breakwater::booking::inventory_commands_test {
@@ -37,7 +38,7 @@ struct Site {
     if (backwards) std::ranges::reverse(all);
     for (const auto& [key, value] : all) BOOST_REQUIRE(machine.load_leaf(key, value));
     BOOST_REQUIRE(machine.finish_loading());
-    for (const auto& [key, value] : all) BOOST_REQUIRE((machine.leaf(key) == value));
+    for (const auto& [key, value] : all) BOOST_REQUIRE(machine.leaf(key) == value);
   }
 
   BookingMachine machine;
@@ -53,20 +54,20 @@ BOOST_AUTO_TEST_SUITE(inventory_commands)
 BOOST_FIXTURE_TEST_CASE(a_command_is_malformed_before_its_first_version, Site) {
   execute(Open{"V", "C", 1, {}}, 0);
   protocol_version = Wait::kKind.since_protocol_version - 1;
-  BOOST_TEST((execute(Wait{"V", "C", "1"}) == refused(Reason::malformed)));
+  BOOST_TEST(execute(Wait{"V", "C", "1"}) == refused(Reason::malformed));
   ++protocol_version;
-  BOOST_TEST((execute(Wait{"V", "C", "1"}) != refused(Reason::malformed)));
+  BOOST_TEST(execute(Wait{"V", "C", "1"}) != refused(Reason::malformed));
 }
 
 BOOST_FIXTURE_TEST_CASE(a_refused_change_or_party_changes_nothing, Site) {
   execute(Open{"V", "C", 3, {}}, 0);
   execute(Party{{"V"}, {"1", "2"}, "C", {}, {}});
   machine.take_changed();
-  BOOST_TEST((execute(ChangeSuite{"1", {}, "C-2", {}}).reason == Reason::suite_taken));
-  BOOST_TEST((execute(ChangeSuite{"1", {}, "C-3", {}}, 2).reason == Reason::not_permitted));
-  BOOST_TEST((execute(Party{{"V"}, {"3", "4"}, "C", {}, {}}).reason == Reason::sold_out));
-  BOOST_TEST((execute(Party{{"V"}, {"3", "4"}, {}, {"C-3", "C-1"}, {}}).reason == Reason::suite_taken));
-  BOOST_TEST((execute(Party{{"V"}, {"3", "2"}, "C", {}, {}}).reason == Reason::booking_exists));
+  BOOST_TEST(execute(ChangeSuite{"1", {}, "C-2", {}}).reason == Reason::suite_taken);
+  BOOST_TEST(execute(ChangeSuite{"1", {}, "C-3", {}}, 2).reason == Reason::not_permitted);
+  BOOST_TEST(execute(Party{{"V"}, {"3", "4"}, "C", {}, {}}).reason == Reason::sold_out);
+  BOOST_TEST(execute(Party{{"V"}, {"3", "4"}, {}, {"C-3", "C-1"}, {}}).reason == Reason::suite_taken);
+  BOOST_TEST(execute(Party{{"V"}, {"3", "2"}, "C", {}, {}}).reason == Reason::booking_exists);
   BOOST_TEST(machine.take_changed().empty());
 }
 
@@ -79,7 +80,7 @@ BOOST_FIXTURE_TEST_CASE(every_way_to_free_a_suite_serves_the_waitlist_in_order, 
   for (const std::uint64_t number : {90u, 80u, 70u, 60u, 50u, 40u}) execute(Wait{"V", "C", std::to_string(number)}, 2);
   reload(true);
   execute(Cancel{"1"});
-  BOOST_TEST((execute(Reserve{{{"V"}, "C-1", {}}, "1"}).reason == Reason::suite_taken));
+  BOOST_TEST(execute(Reserve{{{"V"}, "C-1", {}}, "1"}).reason == Reason::suite_taken);
   execute(ChangeSuite{"2", {}, {}, "D"});
   BOOST_TEST(!machine.is_overdue(now));
   now = AgreedTime(2'000'000);
@@ -98,11 +99,12 @@ BOOST_FIXTURE_TEST_CASE(a_closed_voyage_leaves_only_its_name, Site) {
   execute(CloseSuite{"V", "C-1"}, 0);
   execute(Wait{"V", "C", "4"});
   reload(false);
-  BOOST_TEST((execute(CloseVoyage{"V"}).reason == Reason::not_permitted));
+  BOOST_TEST(execute(CloseVoyage{"V"}).reason == Reason::not_permitted);
   BOOST_TEST(std::get<ClosedView>(execute(CloseVoyage{"V"}, 0).view).bookings == 2u);
   reload(false);
-  BOOST_TEST((machine.inventory().table().size() == 1 && machine.bookings().table().size() == 0));
-  BOOST_TEST((execute(Open{"V", "C", 2, {}}, 0).reason == Reason::voyage_closed));
+  BOOST_TEST(machine.inventory().table().size() == 1);
+  BOOST_TEST(machine.bookings().table().size() == 0);
+  BOOST_TEST(execute(Open{"V", "C", 2, {}}, 0).reason == Reason::voyage_closed);
 }
 
 BOOST_AUTO_TEST_CASE(the_model_objects_when_a_waiter_is_served_out_of_turn) {
@@ -132,7 +134,7 @@ BOOST_AUTO_TEST_CASE(the_machine_and_the_model_agree_after_every_random_command)
       if (planned.at_ms % 8 == 0) site.reload(planned.at_ms % 16 == 0);
       std::map<audit::SuiteId, BookingId> occupied;
       for (const auto& one : occupied_suites(site.machine)) occupied[{one.voyage, one.suite}] = one.booking;
-      BOOST_REQUIRE((occupied == site.occupancy.occupied()));
+      BOOST_REQUIRE(occupied == site.occupancy.occupied());
     }
   }
 }

@@ -2,6 +2,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "booking/booking_machine.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::booking::booking_leaves_test {
 namespace {

@@ -2,6 +2,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "booking/booking_machine.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::booking::booking_reads_test {
 namespace {
@@ -32,12 +33,12 @@ BOOST_AUTO_TEST_CASE(a_read_sees_due_holds_as_over_and_changes_nothing) {
     return answers;
   };
   const std::vector<Bytes> before = read_all(due - 1), after = read_all(due);
-  BOOST_TEST((before == read_all(now)));
-  BOOST_TEST((before != after));
+  BOOST_TEST(before == read_all(now));
+  BOOST_TEST(before != after);
   BOOST_TEST(machine.take_changed().empty());
   // The answers must equal those of commands at that time, which let the hold expire.
   for (std::size_t i = 0; i < questions.size(); ++i) {
-    BOOST_TEST((machine.apply(questions[i], context_at(due)).result == after[i]));
+    BOOST_TEST(machine.apply(questions[i], context_at(due)).result == after[i]);
   }
   BOOST_TEST(machine.take_changed().size() == 1u);
 }

@@ -4,6 +4,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "booking/booking_machine.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/occupied_suites.hpp"
 
 namespace breakwater::booking::booking_rights_test {

@@ -6,6 +6,7 @@
 #include <random>
 
 #include "booking/booking_machine.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/occupied_suites.hpp"
 
 namespace breakwater::booking::voyages_test {
@@ -149,7 +150,7 @@ BOOST_DATA_TEST_CASE(a_class_takes_the_lowest_suite_that_is_free_on_all, boost::
     }
     const auto is_full = [&](const std::string& voyage) { return free[voyage].empty(); };
     if (expected == "sold_out" && std::ranges::none_of(stay, is_full)) expected = "no_single_suite";
-    BOOST_REQUIRE_EQUAL(execute(Reserve{{stay, {}, "C"}, std::to_string(id)}), expected);
+    BOOST_REQUIRE(execute(Reserve{{stay, {}, "C"}, std::to_string(id)}) == expected);
   }
 }
 
@@ -160,7 +161,8 @@ BOOST_AUTO_TEST_CASE(a_search_stops_at_the_budget_and_changes_nothing) {
   machine.take_changed();
   const Reserve both{{{"odd", "even"}, {}, "C"}, "both"};
   const Applied stopped = apply(both, 1, 10);
-  BOOST_TEST((stopped.is_over_budget && stopped.extra_work == 10));
+  BOOST_TEST(stopped.is_over_budget);
+  BOOST_TEST(stopped.extra_work == 10);
   BOOST_TEST(machine.take_changed().empty());
   BOOST_TEST(apply(both).extra_work == kWorkPerVoyage + 200 / kSearchStepsPerWork);
   BOOST_TEST(show("both").suite == "C-201");
@@ -206,7 +208,8 @@ BOOST_AUTO_TEST_CASE(a_split_fits_and_has_the_fewest_changes) {
     if (result.reason != Reason::no_single_suite) continue;
     ++splits;
     const auto& split = std::get<SplitView>(result.view);
-    BOOST_REQUIRE(split.is_fewest && std::ssize(split.parts) == *fewest);
+    BOOST_REQUIRE(split.is_fewest);
+    BOOST_REQUIRE(std::ssize(split.parts) == *fewest);
     std::map<BookingId, Names> covered;
     for (const SplitView::Part& part : split.parts) {
       for (const std::string& night : part.voyages)
@@ -221,7 +224,7 @@ BOOST_AUTO_TEST_CASE(a_longer_stay_may_be_split_over_its_own_suite) {
   execute(Party{{"N1"}, {"a", "b", "c"}, "C", {}, {}});
   execute(Reserve{{{"N2"}, "C-2"}, "d"});
   const ChangeSuite longer{"b", nights(1, 2), {}, "C"};
-  BOOST_TEST((std::get<SplitView>(ask(longer).view) == SplitView{{{"b", "C-2", {"N1"}}, {"b", "C-1", {"N2"}}}}));
+  BOOST_TEST(std::get<SplitView>(ask(longer).view) == (SplitView{{{"b", "C-2", {"N1"}}, {"b", "C-1", {"N2"}}}}));
   execute(CloseSuite{"N1", "C-2"}, kOperator);
   BOOST_TEST(execute(longer) == "sold_out");
 }
@@ -254,13 +257,15 @@ BOOST_AUTO_TEST_CASE(only_a_command_that_will_change_a_booking_is_a_follow_up) {
   };
   execute(Party{{"N1"}, {"held", "paid"}, "C", {}, 60});
   execute(Confirm{"paid"});
-  BOOST_TEST((kind(Confirm{"held"}) == FollowUp::finishes && kind(Cancel{"paid"}) == FollowUp::finishes));
-  BOOST_TEST((kind(Prolong{"held", 90}) == FollowUp::continues && kind(Confirm{"held"}, kOther) == FollowUp::none));
+  BOOST_TEST(kind(Confirm{"held"}) == FollowUp::finishes);
+  BOOST_TEST(kind(Cancel{"paid"}) == FollowUp::finishes);
+  BOOST_TEST(kind(Prolong{"held", 90}) == FollowUp::continues);
+  BOOST_TEST(kind(Confirm{"held"}, kOther) == FollowUp::none);
   const Command others[] = {Confirm{"paid"}, Confirm{"none"}, Cancel{"none"}, Prolong{"held", 1},
                             Wait{"N1", "C", "new"}};
-  for (const Command& command : others) BOOST_TEST((kind(command) == FollowUp::none));
+  for (const Command& command : others) BOOST_TEST(kind(command) == FollowUp::none);
   pass(60);
-  BOOST_TEST((kind(Confirm{"held"}) == FollowUp::none));
+  BOOST_TEST(kind(Confirm{"held"}) == FollowUp::none);
 }
 
 BOOST_AUTO_TEST_CASE(only_the_same_command_of_the_owner_counts_as_a_repeat) {

@@ -5,6 +5,7 @@
 #include "booking/results.hpp"
 #include "crypto/batch.hpp"
 #include "replica/application.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::booking_work_test {
 namespace {
@@ -86,9 +87,9 @@ BOOST_AUTO_TEST_CASE(the_pages_of_a_voyage_hold_each_suite_once) {
   });
   for (const booking::SuiteView& suite : std::get<booking::VoyageView>(all.value().view).suites)
     listed.push_back(suite.suite);
-  BOOST_TEST((listed == expected));
+  BOOST_TEST(listed == expected);
   BOOST_TEST(questions == 4);
-  BOOST_TEST((copy.machine.show({"V", {}, {}, "E-1"}).reason == Reason::unknown_suite));
+  BOOST_TEST(copy.machine.show({"V", {}, {}, "E-1"}).reason == Reason::unknown_suite);
 }
 
 // Otherwise a hundred requests in the same slot would keep every replica busy for a second.
@@ -107,8 +108,8 @@ BOOST_AUTO_TEST_CASE(requests_of_a_desk_in_one_slot_share_a_budget) {
   std::vector<Reason> reasons;
   for (const auto& answer : answers)
     reasons.push_back(booking::decode_result(answer.results.views()[1]).value().reason);
-  BOOST_TEST((reasons == std::vector{Reason::none, Reason::too_much_at_once, Reason::none, Reason::none}));
-  BOOST_TEST((copy.ask(kDesk, {kWhole}).reasons[0] == Reason::none));  // the next slot
+  BOOST_TEST(reasons == (std::vector{Reason::none, Reason::too_much_at_once, Reason::none, Reason::none}));
+  BOOST_TEST(copy.ask(kDesk, {kWhole}).reasons[0] == Reason::none);  // the next slot
 }
 
 // Commands without extra cost still run, however much the request has listed.
@@ -117,16 +118,16 @@ BOOST_AUTO_TEST_CASE(a_spent_budget_bars_listings_alone) {
   copy.open_largest();
   const booking::Reserve reserve{{{"V"}, std::nullopt, "A"}, "7"};
   const Copy::Answer answer = copy.ask(kDesk, {kWhole, kWhole, reserve, kWhole, Show{"V", "A-1", std::nullopt}});
-  BOOST_TEST((answer.reasons ==
-              std::vector{Reason::none, Reason::none, Reason::none, Reason::too_much_at_once, Reason::none}));
+  BOOST_TEST(answer.reasons ==
+             (std::vector{Reason::none, Reason::none, Reason::none, Reason::too_much_at_once, Reason::none}));
 }
 
 BOOST_AUTO_TEST_CASE(opening_suites_is_work_too) {
   Copy copy;
   const Open first{"V", "A", booking::kMaxSuitesPerClass, {}}, second{"V", "B", 1, {}};
   const Copy::Answer answer = copy.ask(kOperator, {first, second});
-  BOOST_TEST((answer.reasons == std::vector{Reason::none, Reason::too_much_at_once}));
-  BOOST_TEST((copy.ask(kOperator, {second}).reasons[0] == Reason::none));
+  BOOST_TEST(answer.reasons == (std::vector{Reason::none, Reason::too_much_at_once}));
+  BOOST_TEST(copy.ask(kOperator, {second}).reasons[0] == Reason::none);
   BOOST_TEST(copy.ask(kDesk, {first}).work == kWorkPerCommand);  // refused without extra work
 }
 
@@ -149,9 +150,9 @@ BOOST_AUTO_TEST_CASE(an_unknown_suite_is_told_with_the_classes_there_are) {
   ask(Open{"V", "Inside", 2, {}});
   ask(Open{"V", "Balcony", 2, {}});
   const booking::Result expected{false, Reason::unknown_suite, booking::ClassesView{"V", {"Balcony", "Inside"}, 2}};
-  BOOST_TEST((ask(booking::Reserve{{{"V"}, std::nullopt, "balcony"}, "1"}) == expected));
-  BOOST_TEST((ask(booking::Reserve{{{"V"}, "Inside-3", std::nullopt}, "1"}) == expected));
-  BOOST_TEST((ask(Show{"V", "Inside-3", std::nullopt}) == expected));
+  BOOST_TEST(ask(booking::Reserve{{{"V"}, std::nullopt, "balcony"}, "1"}) == expected);
+  BOOST_TEST(ask(booking::Reserve{{{"V"}, "Inside-3", std::nullopt}, "1"}) == expected);
+  BOOST_TEST(ask(Show{"V", "Inside-3", std::nullopt}) == expected);
   for (int i = 0; i < 20; ++i) ask(Open{"V", "Z" + std::to_string(i), 1, {}});
   const booking::Result many = ask(Show{"V", "Inside-3", std::nullopt});
   const auto& view = std::get<booking::ClassesView>(many.view);

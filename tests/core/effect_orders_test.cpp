@@ -5,6 +5,7 @@
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
 
+#include "tests/support/assertions.hpp"
 #include "tests/support/scripted_replica.hpp"
 
 namespace breakwater::effect_orders_test {
@@ -49,13 +50,13 @@ BOOST_DATA_TEST_CASE(an_installation_takes_the_place_of_whatever_else_the_round_
     if (*follower.engine().has_installed) break;
     follower.perform(fetching(target));  // nothing has changed, and nothing that came is lost
   }
-  BOOST_TEST((follower.replica().state_digest() == target.root));
-  BOOST_TEST((follower.starts_again() == target.root));
+  BOOST_TEST(follower.replica().state_digest() == target.root);
+  BOOST_TEST(follower.starts_again() == target.root);
   BOOST_TEST(follower.replica().executed().value == kTarget);
   follower.perform(executing(kTarget + 1, kTarget + kInterval));
   follower.perform(voting(kTarget + kInterval));
   donor.perform(executing(kTarget + 1, kTarget + kInterval));
-  BOOST_TEST((follower.starts_again() == donor.replica().state_digest()));
+  BOOST_TEST(follower.starts_again() == donor.replica().state_digest());
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -5,6 +5,7 @@
 #include <deque>
 
 #include <fmt/format.h>
+#include "tests/support/assertions.hpp"
 #include "tests/support/idle_engine.hpp"
 
 namespace breakwater::loop_test {

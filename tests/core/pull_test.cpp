@@ -4,6 +4,8 @@
 #include <boost/test/unit_test.hpp>
 #include <functional>
 
+#include "tests/support/assertions.hpp"
+
 namespace breakwater::pull_test {
 namespace {
 
@@ -90,7 +92,7 @@ BOOST_AUTO_TEST_CASE(a_liar_that_was_the_only_donor_so_far_cannot_make_the_recei
   pull.answered(liar, 1);
   pull.ask(liar, 2);
   for (std::uint64_t tick = 0; tick < Pull::kMinTimeoutTicks; ++tick) pull.tick();
-  BOOST_TEST((pull.choose(kDonors) == ReplicaId(1)));
+  BOOST_TEST(pull.choose(kDonors) == ReplicaId(1));
 }
 
 BOOST_AUTO_TEST_CASE(a_donor_is_asked_again_only_when_a_later_answer_shows_the_loss) {

@@ -5,6 +5,8 @@
 #include <set>
 #include <vector>
 
+#include "tests/support/assertions.hpp"
+
 namespace breakwater::quorum_test {
 namespace {
 
@@ -28,8 +30,11 @@ BOOST_AUTO_TEST_CASE(a_new_group_counts_from_zero) {
 
 BOOST_AUTO_TEST_CASE(other_members_need_the_same_numbers_of_votes) {
   const Quorums quorums = scattered(kIds[0]);
-  BOOST_TEST((quorums.n == 4 && quorums.f == 1 && quorums.quorum == 3 && quorums.weak == 2));
-  BOOST_TEST((quorums.ids() == kIds));
+  BOOST_TEST(quorums.n == 4);
+  BOOST_TEST(quorums.f == 1);
+  BOOST_TEST(quorums.quorum == 3);
+  BOOST_TEST(quorums.weak == 2);
+  BOOST_TEST(quorums.ids() == kIds);
   for (std::uint32_t index = 0; index < 4; ++index) BOOST_TEST(quorums.index_of(kIds[index]) == index);
 }
 

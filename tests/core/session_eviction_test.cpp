@@ -4,6 +4,7 @@
 #include <random>
 
 #include "core/sessions/sessions.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::session_eviction_test {
 namespace {
@@ -99,7 +100,7 @@ BOOST_AUTO_TEST_CASE(random_numbers_execute_once_within_bounded_memory) {
   }
   steady.save();
   restarted.save();
-  BOOST_TEST((steady.saved == restarted.saved));
+  BOOST_TEST(steady.saved == restarted.saved);
   BOOST_TEST(executed.size() > 1000u);
   BOOST_TEST(steady.spent(kClient).floors.size() == kMaxSessions + 1);
   BOOST_TEST(steady.saved.size() < 3 * kMaxSessions);  // the long results of evicted sessions are gone too

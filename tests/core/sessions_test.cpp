@@ -7,6 +7,8 @@
 #include <map>
 #include <numeric>
 
+#include "tests/support/assertions.hpp"
+
 namespace breakwater::sessions_test {
 namespace {
 
@@ -53,8 +55,8 @@ BOOST_AUTO_TEST_CASE(a_number_executes_once_with_one_body) {
   BOOST_TEST(classified(table, 1, kBody, ClientId(8)) == "fresh");
   const std::optional<CachedResult> cached = table.find(kClient, RequestNumber(1));
   BOOST_REQUIRE(cached.has_value());
-  BOOST_TEST((cached->sequence == SequenceNumber(10)));
-  BOOST_TEST((cached->results == result(10).results));
+  BOOST_TEST(cached->sequence == SequenceNumber(10));
+  BOOST_TEST(cached->results == result(10).results);
   BOOST_TEST(!table.find(kClient, RequestNumber(2)));
   BOOST_TEST(!table.find(ClientId(8), RequestNumber(1)));
 }
@@ -137,7 +139,7 @@ BOOST_AUTO_TEST_CASE(changed_keys_are_reported_once_in_byte_order) {
     table.remember(ClientId(client), RequestNumber(table.find(ClientId(client), RequestNumber(1)) ? 2 : 1), result(1));
   }
   const std::vector<Bytes> expected = {key_of(ClientId(256)), key_of(ClientId(1)), key_of(ClientId(2))};
-  BOOST_TEST((table.take_changed() == expected));
+  BOOST_TEST(table.take_changed() == expected);
   BOOST_TEST(table.take_changed().empty());
   BOOST_TEST(SessionTable::owns(expected[0]));
   BOOST_TEST(!SessionTable::owns(as_bytes("b")));
@@ -168,7 +170,7 @@ BOOST_AUTO_TEST_CASE(a_leaf_restores_the_session) {
     const Bytes leaf = original.leaf(key_of(kClient)).value();
     SessionTable restored;
     BOOST_REQUIRE(restored.load_leaf(key_of(kClient), leaf));
-    BOOST_TEST((restored.leaf(key_of(kClient)) == leaf));
+    BOOST_TEST(restored.leaf(key_of(kClient)) == leaf);
     BOOST_TEST(restored.take_changed().empty());
     for (const std::uint64_t n :
          {std::uint64_t{1}, std::uint64_t{2}, std::uint64_t{44}, std::uint64_t{300}, kLast - 5}) {
@@ -265,16 +267,16 @@ BOOST_AUTO_TEST_CASE(long_results_lie_in_a_leaf_of_their_own) {
   constexpr std::size_t kFraming = 8;  // a count and a length
   SessionTable table = table_with({1});
   table.remember(kClient, RequestNumber(2), long_result(kMaxSharedResultBytes - kFraming));
-  BOOST_TEST((table.take_changed() == std::vector<Bytes>{key_of(kClient)}));
+  BOOST_TEST(table.take_changed() == std::vector<Bytes>{key_of(kClient)});
   BOOST_TEST(!table.leaf(long_key(2)).has_value());
   table.remember(kClient, RequestNumber(3), long_result(kMaxSharedResultBytes - kFraming + 1));
-  BOOST_TEST((table.take_changed() == std::vector{key_of(kClient), long_key(3)}));
+  BOOST_TEST(table.take_changed() == (std::vector{key_of(kClient), long_key(3)}));
   BOOST_TEST(table.leaf(long_key(3)).value().size() == kMaxSharedResultBytes + 1);
   // One more small result does not change the long result's leaf. That leaf is removed when it leaves the window.
   table.remember(kClient, RequestNumber(4), result(4));
-  BOOST_TEST((table.take_changed() == std::vector<Bytes>{key_of(kClient)}));
+  BOOST_TEST(table.take_changed() == std::vector<Bytes>{key_of(kClient)});
   table.remember(kClient, RequestNumber(kSessionWindow + 3), result(5));
-  BOOST_TEST((table.take_changed() == std::vector{key_of(kClient), long_key(3)}));
+  BOOST_TEST(table.take_changed() == (std::vector{key_of(kClient), long_key(3)}));
   BOOST_TEST(!table.leaf(long_key(3)).has_value());
 }
 
@@ -288,11 +290,11 @@ BOOST_AUTO_TEST_CASE(long_results_are_restored_in_any_order) {
     SessionTable restored;
     for (const Bytes& key : keys) BOOST_REQUIRE(restored.load_leaf(key, table.leaf(key).value()));
     for (const Bytes& key : keys) {
-      BOOST_TEST((restored.leaf(key) == table.leaf(key)));
+      BOOST_TEST(restored.leaf(key) == table.leaf(key));
       BOOST_TEST(!restored.load_leaf(key, table.leaf(key).value()));
     }
     for (const std::uint64_t n : {1, 2, 3}) {
-      BOOST_TEST((restored.find(kClient, RequestNumber(n))->results == table.find(kClient, RequestNumber(n))->results));
+      BOOST_TEST(restored.find(kClient, RequestNumber(n))->results == table.find(kClient, RequestNumber(n))->results);
     }
     BOOST_TEST(restored.take_changed().empty());
   } while (std::ranges::next_permutation(keys).found);
@@ -327,8 +329,8 @@ BOOST_AUTO_TEST_CASE(long_results_of_all_clients_are_bounded) {
   for (const auto& [key, leaf] : leaves(table)) BOOST_REQUIRE(restored.load_leaf(key, leaf));
   table.take_changed();
   for (SessionTable* each : {&table, &restored}) fill(*each, 4);
-  BOOST_TEST((table.take_changed() == restored.take_changed()));
-  BOOST_TEST((leaves(table) == leaves(restored)));
+  BOOST_TEST(table.take_changed() == restored.take_changed());
+  BOOST_TEST(leaves(table) == leaves(restored));
   BOOST_TEST(table.find(ClientId(500), RequestNumber(1))->results.size() == 1u);
 
   // The results that a replica keeps only locally are bounded, too.
@@ -336,7 +338,8 @@ BOOST_AUTO_TEST_CASE(long_results_of_all_clients_are_bounded) {
   for (std::uint32_t c = 1; c <= 50; ++c) here.remember_locally(ClientId(c), RequestNumber(1), long_result(1000000));
   std::size_t kept = 0;
   for (std::uint32_t c = 1; c <= 50; ++c) kept += here.find(ClientId(c), RequestNumber(1))->results.size();
-  BOOST_TEST((kept > 0 && kept <= kMaxLongBytes / 1000000));
+  BOOST_TEST(kept > 0);
+  BOOST_TEST(kept <= kMaxLongBytes / 1000000);
 }
 
 // A replica keeps a listing locally as long as there is capacity, and does not share it with other replicas.
@@ -345,14 +348,16 @@ BOOST_AUTO_TEST_CASE(listings_are_not_part_of_the_state) {
   for (std::uint64_t n = 2; n <= 6; ++n) {
     table.remember_locally(kClient, RequestNumber(n), long_result(kMaxCachedBytesPerSession / 4 - 100));
   }
-  BOOST_TEST((table.take_changed() == std::vector<Bytes>{key_of(kClient)}));
-  BOOST_TEST((classified(table, 2) == "expired" && classified(table, 3) == "duplicate"));
+  BOOST_TEST(table.take_changed() == std::vector<Bytes>{key_of(kClient)});
+  BOOST_TEST(classified(table, 2) == "expired");
+  BOOST_TEST(classified(table, 3) == "duplicate");
 
   SessionTable restored;
   BOOST_REQUIRE(restored.load_leaf(key_of(kClient), table.leaf(key_of(kClient)).value()));
-  BOOST_TEST((classified(restored, 1) == "duplicate" && classified(restored, 6) == "expired"));
+  BOOST_TEST(classified(restored, 1) == "duplicate");
+  BOOST_TEST(classified(restored, 6) == "expired");
   for (SessionTable* each : {&table, &restored}) each->remember(kClient, RequestNumber(7), long_result(1000));
-  BOOST_TEST((table.leaf(key_of(kClient)) == restored.leaf(key_of(kClient))));
+  BOOST_TEST(table.leaf(key_of(kClient)) == restored.leaf(key_of(kClient)));
 }
 
 BOOST_AUTO_TEST_CASE(long_results_that_no_session_names_are_refused) {
@@ -367,7 +372,7 @@ BOOST_AUTO_TEST_CASE(long_results_that_no_session_names_are_refused) {
                                    {long_key(1), short_results},
                                    {long_key(2), Bytes(1000)}}) {
     SessionTable before, after;
-    BOOST_TEST(!(before.load_leaf(key, value) && before.load_leaf(key_of(kClient), session)));
+    if (before.load_leaf(key, value)) BOOST_TEST(!before.load_leaf(key_of(kClient), session));
     BOOST_TEST(after.load_leaf(key_of(kClient), session));
     BOOST_TEST(!after.load_leaf(key, value));
   }

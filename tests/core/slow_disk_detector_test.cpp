@@ -2,6 +2,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "core/engine/slow_disk_detector.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::slow_disk_detector_test {
 namespace {

@@ -4,6 +4,7 @@
 #include "crypto/authenticator.hpp"
 #include "crypto/batch.hpp"
 #include "crypto/keys.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::crypto_authenticator_test {
 namespace {
@@ -72,11 +73,11 @@ std::string outcome_of(const Group& group, MessagePtr message, std::uint32_t cha
   const Authenticated result = group.authenticator->authenticate(message, ReplicaId(channel));
   BOOST_TEST(result.good.has_value() + result.convicts() + result.dropped.has_value() == 1);
   if (result.good) {
-    BOOST_TEST((**result.good == message));
+    BOOST_TEST(**result.good == message);
     return "good";
   }
   if (result.convicts()) {
-    BOOST_TEST(((*result.fault)->message == message));
+    BOOST_TEST((*result.fault)->message == message);
     return "spoiled";
   }
   const bool is_own =

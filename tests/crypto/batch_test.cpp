@@ -3,6 +3,7 @@
 #include <numeric>
 
 #include "crypto/batch.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::crypto_batch_test {
 namespace {
@@ -67,8 +68,8 @@ BOOST_AUTO_TEST_CASE(an_unsigned_batch_omits_the_signatures) {
              "01000000020000006869");
   const BatchPtr decoded = decode_batch(batch->encoded);
   BOOST_REQUIRE(decoded != nullptr);
-  BOOST_TEST((*decoded->requests[0] == *unsigned_request()));
-  BOOST_TEST((decoded->encoded == batch->encoded));
+  BOOST_TEST(*decoded->requests[0] == *unsigned_request());
+  BOOST_TEST(decoded->encoded == batch->encoded);
 
   // If one request is signed, every request has space for a signature.
   const BatchPtr mixed = make_batch(AgreedTime(1), {unsigned_request(), request_of(8, 1, {Bytes{}})});
@@ -81,19 +82,19 @@ BOOST_AUTO_TEST_CASE(an_unsigned_batch_omits_the_signatures) {
 BOOST_AUTO_TEST_CASE(signatures_of_zeros_alone_are_not_canonical) {
   Writer out;
   out.u64(1).u32(1).u32(1).u64(1).fixed(Signature{}).blob(encode_commands({to_bytes("x")}));
-  BOOST_TEST((decode_batch(out.take()) == nullptr));
+  BOOST_TEST(decode_batch(out.take()) == nullptr);
 }
 
 BOOST_AUTO_TEST_CASE(decoding_gives_back_the_same_batch) {
   const BatchPtr original = small_batch();
   const BatchPtr decoded = decode_batch(original->encoded);
   BOOST_REQUIRE(decoded != nullptr);
-  BOOST_TEST((decoded->time == original->time));
-  BOOST_TEST((decoded->digest == original->digest));
-  BOOST_TEST((decoded->encoded == original->encoded));
+  BOOST_TEST(decoded->time == original->time);
+  BOOST_TEST(decoded->digest == original->digest);
+  BOOST_TEST(decoded->encoded == original->encoded);
   BOOST_REQUIRE(decoded->requests.size() == 2u);
-  for (std::size_t i = 0; i < 2; ++i) BOOST_TEST((*decoded->requests[i] == *original->requests[i]));
-  BOOST_TEST((make_batch(decoded->time, decoded->requests)->encoded == original->encoded));
+  for (std::size_t i = 0; i < 2; ++i) BOOST_TEST(*decoded->requests[i] == *original->requests[i]);
+  BOOST_TEST(make_batch(decoded->time, decoded->requests)->encoded == original->encoded);
 }
 
 BOOST_AUTO_TEST_CASE(the_digest_covers_every_byte) {
@@ -102,45 +103,45 @@ BOOST_AUTO_TEST_CASE(the_digest_covers_every_byte) {
     Bytes changed = original->encoded;
     changed[i] ^= 1;
     const BatchPtr decoded = decode_batch(changed);
-    if (decoded != nullptr) BOOST_TEST((decoded->digest != original->digest), "byte " << i);
+    if (decoded != nullptr) BOOST_TEST(decoded->digest != original->digest, "byte " << i);
   }
 }
 
 BOOST_AUTO_TEST_CASE(truncated_or_lengthened_bytes_are_refused) {
   for (Bytes bytes : {small_batch()->encoded, unsigned_batch(2)->encoded}) {
     for (std::size_t size = 0; size < bytes.size(); ++size) {
-      BOOST_TEST((decode_batch(ByteView(bytes).first(size)) == nullptr), size);
+      BOOST_TEST(decode_batch(ByteView(bytes).first(size)) == nullptr, size);
     }
     bytes.push_back(0);
-    BOOST_TEST((decode_batch(bytes) == nullptr));
+    BOOST_TEST(decode_batch(bytes) == nullptr);
   }
 }
 
 BOOST_AUTO_TEST_CASE(an_empty_batch_is_refused) {
-  BOOST_TEST((decode_batch(make_batch(AgreedTime(1), {})->encoded) == nullptr));
+  BOOST_TEST(decode_batch(make_batch(AgreedTime(1), {})->encoded) == nullptr);
 }
 
 BOOST_AUTO_TEST_CASE(bodies_must_be_canonical_lists_of_commands) {
   const Bytes good = encode_commands({to_bytes("x")});
-  BOOST_TEST((decode_batch(batch_around(good)) != nullptr));
+  BOOST_TEST(decode_batch(batch_around(good)) != nullptr);
   Bytes longer = good;
   longer.push_back(0);
-  BOOST_TEST((decode_batch(batch_around(longer)) == nullptr));
-  BOOST_TEST((decode_batch(batch_around({})) == nullptr));
-  BOOST_TEST((decode_batch(batch_around(encode_commands({}))) == nullptr));
-  BOOST_TEST((decode_batch(batch_around(encode_commands({Bytes(kMaxCommandBytes)}))) != nullptr));
-  BOOST_TEST((decode_batch(batch_around(encode_commands({Bytes(kMaxCommandBytes + 1)}))) == nullptr));
-  BOOST_TEST((decode_batch(batch_around(encode_commands(std::vector<Bytes>(kMaxCommandsPerRequest)))) != nullptr));
-  BOOST_TEST((decode_batch(batch_around(encode_commands(std::vector<Bytes>(kMaxCommandsPerRequest + 1)))) == nullptr));
+  BOOST_TEST(decode_batch(batch_around(longer)) == nullptr);
+  BOOST_TEST(decode_batch(batch_around({})) == nullptr);
+  BOOST_TEST(decode_batch(batch_around(encode_commands({}))) == nullptr);
+  BOOST_TEST(decode_batch(batch_around(encode_commands({Bytes(kMaxCommandBytes)}))) != nullptr);
+  BOOST_TEST(decode_batch(batch_around(encode_commands({Bytes(kMaxCommandBytes + 1)}))) == nullptr);
+  BOOST_TEST(decode_batch(batch_around(encode_commands(std::vector<Bytes>(kMaxCommandsPerRequest)))) != nullptr);
+  BOOST_TEST(decode_batch(batch_around(encode_commands(std::vector<Bytes>(kMaxCommandsPerRequest + 1)))) == nullptr);
 }
 
 BOOST_AUTO_TEST_CASE(the_number_of_requests_is_bounded) {
   std::vector<RequestPtr> requests(kMaxRequestsPerBatch, request_of(1, 1, {Bytes{}}));
-  BOOST_TEST((decode_batch(make_batch(AgreedTime(1), requests)->encoded) != nullptr));
+  BOOST_TEST(decode_batch(make_batch(AgreedTime(1), requests)->encoded) != nullptr);
   requests.push_back(requests.front());
-  BOOST_TEST((decode_batch(make_batch(AgreedTime(1), requests)->encoded) == nullptr));
-  BOOST_TEST((decode_batch(unsigned_batch(kMaxRequestsPerBatch)->encoded) != nullptr));
-  BOOST_TEST((decode_batch(unsigned_batch(kMaxRequestsPerBatch + 1)->encoded) == nullptr));
+  BOOST_TEST(decode_batch(make_batch(AgreedTime(1), requests)->encoded) == nullptr);
+  BOOST_TEST(decode_batch(unsigned_batch(kMaxRequestsPerBatch)->encoded) != nullptr);
+  BOOST_TEST(decode_batch(unsigned_batch(kMaxRequestsPerBatch + 1)->encoded) == nullptr);
 }
 
 BOOST_AUTO_TEST_CASE(the_size_of_a_batch_is_bounded) {
@@ -149,11 +150,11 @@ BOOST_AUTO_TEST_CASE(the_size_of_a_batch_is_bounded) {
   std::vector<RequestPtr> requests(4, request_of(1, 1, commands));
   const BatchPtr fits = make_batch(AgreedTime(1), requests);
   BOOST_REQUIRE(fits->encoded.size() <= kMaxBatchBytes);
-  BOOST_TEST((decode_batch(fits->encoded) != nullptr));
+  BOOST_TEST(decode_batch(fits->encoded) != nullptr);
   requests.push_back(requests.front());
   const BatchPtr too_large = make_batch(AgreedTime(1), requests);
   BOOST_REQUIRE(too_large->encoded.size() > kMaxBatchBytes);
-  BOOST_TEST((decode_batch(too_large->encoded) == nullptr));
+  BOOST_TEST(decode_batch(too_large->encoded) == nullptr);
 }
 
 BOOST_AUTO_TEST_CASE(a_count_that_the_bytes_cannot_hold_is_refused) {
@@ -162,7 +163,7 @@ BOOST_AUTO_TEST_CASE(a_count_that_the_bytes_cannot_hold_is_refused) {
     for (const bool is_signed : {true, false}) {
       Bytes bytes = is_signed ? batch_around(encode_commands({to_bytes("x")})) : unsigned_batch(1)->encoded;
       for (std::size_t i = 0; i < 4; ++i) bytes[8 + i] = static_cast<std::uint8_t>(count >> (8 * i));
-      BOOST_TEST((decode_batch(bytes) == nullptr), count << " " << is_signed);
+      BOOST_TEST(decode_batch(bytes) == nullptr, count << " " << is_signed);
     }
   }
 }
@@ -170,9 +171,9 @@ BOOST_AUTO_TEST_CASE(a_count_that_the_bytes_cannot_hold_is_refused) {
 // Neither kind of batch decodes as the other.
 BOOST_AUTO_TEST_CASE(the_mark_of_a_batch_without_signatures_is_not_to_be_flipped) {
   for (Bytes bytes : {small_batch()->encoded, unsigned_batch(3)->encoded}) {
-    BOOST_REQUIRE((decode_batch(bytes) != nullptr));
+    BOOST_REQUIRE(decode_batch(bytes) != nullptr);
     bytes[11] ^= 0x80;
-    BOOST_TEST((decode_batch(bytes) == nullptr));
+    BOOST_TEST(decode_batch(bytes) == nullptr);
   }
 }
 

@@ -5,6 +5,7 @@
 
 #include "crypto/certificate.hpp"
 #include "crypto/keys.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::crypto_certificate_test {
 namespace {
@@ -85,13 +86,13 @@ BOOST_AUTO_TEST_CASE(encoding_zeroes_the_signer) {
   Certificate certificate = certificate_of({0, 1, 2});
   const Bytes bytes = encoded(certificate);
   certificate.statement.signer = {SignerRole::client, 9, KeyVersion(9)};
-  BOOST_TEST((encoded(certificate) == bytes));
+  BOOST_TEST(encoded(certificate) == bytes);
 }
 
 BOOST_AUTO_TEST_CASE(decoding_gives_back_the_certificate) {
   for (const Case& c : kCases) {
     const Certificate certificate = certificate_of(c.signers);
-    BOOST_TEST((decoded(encoded(certificate)) == certificate));
+    BOOST_TEST(decoded(encoded(certificate)) == certificate);
   }
 }
 
@@ -133,7 +134,7 @@ BOOST_AUTO_TEST_CASE(each_entry_is_the_statement_with_its_signer_put_in) {
   list_carried(carried, certificate, SignatureScope::covered);
   BOOST_REQUIRE(carried.size() == 3u);
   for (const CarriedSignature& item : carried) {
-    BOOST_TEST((item.carriage == SignatureScope::covered));
+    BOOST_TEST(item.carriage == SignatureScope::covered);
     BOOST_TEST(checker.verifies(item.signed_statement));
   }
   certificate.statement.kind = StatementKind::prepare;  // votes of one kind do not count as another kind

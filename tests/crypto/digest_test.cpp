@@ -3,6 +3,7 @@
 #include <set>
 
 #include "crypto/hash/digest.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::crypto_digest_test {
 namespace {

@@ -5,6 +5,7 @@
 #include "crypto/hash/digest.hpp"
 #include "crypto/hash/digest_cache.hpp"
 #include "crypto/keys.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::crypto_keys_test {
 namespace {
@@ -49,18 +50,18 @@ BOOST_AUTO_TEST_CASE(signatures_are_deterministic_and_survive_a_move) {
   const PublicKey public_key = key.public_key();
   const Signature signature = key.sign(as_bytes("message"));
   SigningKey moved = std::move(key);
-  BOOST_TEST((moved.sign(as_bytes("message")) == signature));
-  BOOST_TEST((moved.public_key() == public_key));
+  BOOST_TEST(moved.sign(as_bytes("message")) == signature);
+  BOOST_TEST(moved.public_key() == public_key);
   SigningKey assigned = SigningKey::from_seed(seed_of(8));
   assigned = std::move(moved);
-  BOOST_TEST((assigned.public_key() == public_key));
+  BOOST_TEST(assigned.public_key() == public_key);
   BOOST_TEST(verify_ed25519(public_key, as_bytes("message"), signature));
   BOOST_TEST(!verify_ed25519(public_key, as_bytes("massage"), signature));
 }
 
 BOOST_AUTO_TEST_CASE(random_seeds_differ) {
   BOOST_REQUIRE(!crypto_init().has_value());
-  BOOST_TEST((SigningKey::random_seed() != SigningKey::random_seed()));
+  BOOST_TEST(SigningKey::random_seed() != SigningKey::random_seed());
 }
 
 BOOST_AUTO_TEST_CASE(any_flipped_bit_of_a_signature_is_refused) {
@@ -125,8 +126,8 @@ BOOST_AUTO_TEST_CASE(what_was_signed_here_is_not_verified) {
   const SignedStatement good{own, signer.sign(own)};
   BOOST_TEST(checker.verifies(good));
   BOOST_TEST(checker.verifications() == 0u);
-  BOOST_TEST((signer.sign(own) == cluster.client.sign(own)));
-  BOOST_TEST((signer.identity() == cluster.client.identity()));
+  BOOST_TEST(signer.sign(own) == cluster.client.sign(own));
+  BOOST_TEST(signer.identity() == cluster.client.identity());
 
   SignedStatement bad = good;
   bad.signature.bytes[0] ^= 1;
@@ -173,15 +174,15 @@ BOOST_AUTO_TEST_CASE(the_roster_keeps_replicas_and_clients_apart) {
   roster.add_replica(ReplicaId(5), second);
   roster.add_replica(ReplicaId(0), first);
   BOOST_TEST(roster.replicas() == 2u);
-  BOOST_TEST((roster.replica_ids() == std::set{ReplicaId(0), ReplicaId(5)}));
-  BOOST_TEST((*roster.key_of({SignerRole::replica, 0}) == first));
-  BOOST_TEST((*roster.key_of({SignerRole::replica, 5}) == second));
+  BOOST_TEST(roster.replica_ids() == (std::set{ReplicaId(0), ReplicaId(5)}));
+  BOOST_TEST(*roster.key_of({SignerRole::replica, 0}) == first);
+  BOOST_TEST(*roster.key_of({SignerRole::replica, 5}) == second);
   BOOST_TEST(roster.key_of({SignerRole::replica, 1}) == nullptr);
   BOOST_TEST(roster.key_of({SignerRole::client, 0}) == nullptr);
   BOOST_TEST(roster.client(ClientId(0)) == nullptr);
   roster.add_client(ClientId(0), {writer, ClientRole::operator_role});
-  BOOST_TEST((*roster.key_of({SignerRole::client, 0}) == writer));
-  BOOST_TEST((roster.client(ClientId(0))->role == ClientRole::operator_role));
+  BOOST_TEST(*roster.key_of({SignerRole::client, 0}) == writer);
+  BOOST_TEST(roster.client(ClientId(0))->role == ClientRole::operator_role);
 
   Roster copy = roster;
   copy.add_replica(ReplicaId(1), writer);

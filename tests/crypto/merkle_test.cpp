@@ -8,6 +8,7 @@
 #include <set>
 
 #include "crypto/hash/digest.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::merkle_test {
 namespace {
@@ -62,11 +63,11 @@ BOOST_DATA_TEST_CASE(edits_one_by_one_give_the_root_of_a_tree_built_at_once, boo
       tree.put(key, value);
       leaves[key] = value;
     }
-    if (random() % 40 == 0) BOOST_TEST((tree.root() == root_of(leaves)), "seed " << seed << " edit " << edit);
+    if (random() % 40 == 0) BOOST_TEST(tree.root() == root_of(leaves), "seed " << seed << " edit " << edit);
   }
-  BOOST_TEST((tree.root() == root_of(leaves)), "seed " << seed);
+  BOOST_TEST(tree.root() == root_of(leaves), "seed " << seed);
   for (const auto& [key, value] : leaves) tree.erase(key);
-  BOOST_TEST((tree.root() == StateTree().root()));
+  BOOST_TEST(tree.root() == StateTree().root());
 }
 
 // Enough keys that many share a bucket.
@@ -76,9 +77,9 @@ BOOST_AUTO_TEST_CASE(the_order_of_insertion_does_not_matter) {
   StateTree forwards, backwards;
   for (auto key = keys.begin(); key != keys.end(); ++key) forwards.put(*key, *key);
   for (auto key = keys.rbegin(); key != keys.rend(); ++key) backwards.put(*key, *key);
-  BOOST_TEST((forwards.root() == backwards.root()));
+  BOOST_TEST(forwards.root() == backwards.root());
   backwards.put(keys[77], as_bytes("other"));
-  BOOST_TEST((forwards.root() != backwards.root()));
+  BOOST_TEST(forwards.root() != backwards.root());
 }
 
 BOOST_AUTO_TEST_CASE(key_and_value_are_both_bound) {
@@ -90,7 +91,7 @@ BOOST_AUTO_TEST_CASE(key_and_value_are_both_bound) {
   BOOST_TEST(distinct.size() == 6u);
   const Leaves pair = {{to_bytes("a"), to_bytes("1")}, {to_bytes("b"), to_bytes("2")}};
   const Leaves swapped = {{to_bytes("a"), to_bytes("2")}, {to_bytes("b"), to_bytes("1")}};
-  BOOST_TEST((root_of(pair) != root_of(swapped)));
+  BOOST_TEST(root_of(pair) != root_of(swapped));
 }
 
 // A literal version of RFC 6962: recursive, split at the largest power of two below the count.
@@ -110,7 +111,7 @@ BOOST_DATA_TEST_CASE(the_shape_is_rfc_6962s, kSizes, size) {
   for (std::uint32_t i = 0; i < size; ++i) {
     hashed.push_back(hash("merkle-leaf", Writer().u32(i).u32(size).bytes(), results(size)[i].view()));
   }
-  BOOST_TEST((MerkleTree(results(size)).root() == recursive_root(hashed)));
+  BOOST_TEST(MerkleTree(results(size)).root() == recursive_root(hashed));
 }
 
 BOOST_DATA_TEST_CASE(every_leaf_has_a_path_and_no_other_place, kSizes, size) {
@@ -119,7 +120,8 @@ BOOST_DATA_TEST_CASE(every_leaf_has_a_path_and_no_other_place, kSizes, size) {
   const MerkleTree tree(leaves);
   for (std::uint32_t i = 0; i < size; ++i) {
     const MerklePath path = tree.path(i);
-    BOOST_TEST((path.index == i && path.leaves == size));
+    BOOST_TEST(path.index == i);
+    BOOST_TEST(path.leaves == size);
     for (std::uint32_t leaf = 0; leaf < size; ++leaf) {
       BOOST_TEST(merkle_path_leads_to(leaves[leaf], path, root) == (leaf == i));
     }
@@ -169,7 +171,7 @@ BOOST_AUTO_TEST_CASE(a_node_does_not_pass_for_a_leaf) {
   const Digest right = MerkleTree(leaves).path(0).siblings[1];  // the node over leaves 2 and 3
   const Digest left = MerkleTree(leaves).path(2).siblings[1];
   BOOST_TEST(!merkle_path_leads_to(right, {1, 2, {left}}, MerkleTree(leaves).root()));
-  BOOST_TEST((MerkleTree({left, right}).root() != MerkleTree(leaves).root()));
+  BOOST_TEST(MerkleTree({left, right}).root() != MerkleTree(leaves).root());
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -9,6 +9,7 @@
 
 #include "crypto/batch.hpp"
 #include "crypto/keys.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::crypto_receipt_test {
 namespace {
@@ -60,7 +61,7 @@ BOOST_AUTO_TEST_CASE(a_receipt_proves_and_survives_its_bytes) {
   const Bytes bytes = encode(group.receipt);
   BOOST_TEST(group.proves());
   BOOST_TEST(group.proves(bytes));
-  BOOST_TEST((decode_receipt(bytes)->sequence() == SequenceNumber(17)));
+  BOOST_TEST(decode_receipt(bytes)->sequence() == SequenceNumber(17));
 }
 
 BOOST_AUTO_TEST_CASE(every_flipped_bit_is_refused) {

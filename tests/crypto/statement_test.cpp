@@ -7,6 +7,7 @@
 
 #include "crypto/batch.hpp"
 #include "crypto/statement.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::crypto_statement_test {
 namespace {
@@ -55,7 +56,7 @@ BOOST_AUTO_TEST_CASE(decoding_gives_back_each_kind_and_role) {
       statement.kind = static_cast<StatementKind>(kind);
       statement.signer.role = role;
       if (statement.signer.role == SignerRole::replica) statement.signer.version = {};
-      BOOST_TEST((Statement::decode(encoded(statement)) == statement));
+      BOOST_TEST(Statement::decode(encoded(statement)) == statement);
       names.insert(name_of(statement.kind));
     }
   }
@@ -65,7 +66,7 @@ BOOST_AUTO_TEST_CASE(decoding_gives_back_each_kind_and_role) {
 BOOST_AUTO_TEST_CASE(the_zeroed_signer_of_certificates_decodes) {
   Statement statement = sample();
   statement.signer = {SignerRole::replica, 0};
-  BOOST_TEST((Statement::decode(encoded(statement)) == statement));
+  BOOST_TEST(Statement::decode(encoded(statement)) == statement);
 }
 
 struct Damage {
@@ -128,7 +129,7 @@ BOOST_AUTO_TEST_CASE(signed_statements_survive_and_latch_failure) {
   BOOST_TEST(out.size() == kSignedStatementBytes);
 
   Reader in(out.bytes());
-  BOOST_TEST((decode_signed_statement(in) == original));
+  BOOST_TEST(decode_signed_statement(in) == original);
   BOOST_TEST(in.finished());
 
   Reader truncated(out.bytes().first(out.size() - 1));
@@ -147,7 +148,7 @@ BOOST_AUTO_TEST_CASE(a_client_signs_number_and_body_of_its_request) {
   const Statement statement = request_statement(counting_from(1), request);
   const Statement expected{StatementKind::request, counting_from(1),  {SignerRole::client, 7},
                            ViewNumber(0),          SequenceNumber(9), request_body_digest(request.body)};
-  BOOST_TEST((statement == expected));
+  BOOST_TEST(statement == expected);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

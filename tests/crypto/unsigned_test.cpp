@@ -10,6 +10,7 @@
 #include "crypto/authenticator.hpp"
 #include "crypto/batch.hpp"
 #include "crypto/keys.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater {
 static std::ostream& operator<<(std::ostream& out, StatementKind kind) { return out << name_of(kind); }
@@ -60,7 +61,7 @@ BOOST_DATA_TEST_CASE(a_placeholder_proves_nothing, boost::unit_test::data::make(
   SignedStatement statement = of(kind);
   statement.signature = signer.sign(statement.statement);
   BOOST_TEST(!statement.signature.is_zero());
-  BOOST_TEST((signer.identity() == kReplica));
+  BOOST_TEST(signer.identity() == kReplica);
   const PublicKey key = SigningKey::from_seed(Seed{{3}}).public_key();
   BOOST_TEST(!verify_ed25519(key, statement.statement.encode(), statement.signature));
 }
@@ -74,7 +75,7 @@ BOOST_AUTO_TEST_CASE(requests_alone_may_be_checked) {
   const SignedRequestAuthenticator authenticator(checker, kCluster);
   Request request = make_request(ClientId(7), RequestNumber(1), encode_commands({to_bytes("command")}), {});
   const auto unsigned_one = authenticator.authenticate(std::make_shared<const Request>(request));
-  BOOST_TEST((unsigned_one.error() == RejectReason::bad_signature));
+  BOOST_TEST(unsigned_one.error() == RejectReason::bad_signature);
   request.signature = key.sign(request_statement(kCluster, request).encode());
   BOOST_TEST(authenticator.authenticate(std::make_shared<const Request>(request)).has_value());
 }

@@ -3,6 +3,8 @@
 
 #include <boost/test/unit_test.hpp>
 
+#include "tests/support/assertions.hpp"
+
 namespace breakwater::feed::snapshot_cache_test {
 
 // A busy gateway whose journal keeps 100 slots.

@@ -9,6 +9,7 @@
 #include "core/engine/transfer_messages.hpp"
 #include "lab/sim/cluster/cluster.hpp"
 #include "pbft/messages.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace adversary_strategies_test {
 
@@ -262,7 +263,9 @@ BOOST_AUTO_TEST_CASE(bad_votes_are_refused_and_stop_nobody) {
   std::set<std::string> kinds;
   group.on_send = [&](const Message& message) { kinds.insert(std::string(message.name())); };
   group.serve(20);
-  BOOST_TEST((kinds.contains("commit") && kinds.contains("prepare") && kinds.contains("proof")));
+  BOOST_TEST(kinds.contains("commit"));
+  BOOST_TEST(kinds.contains("prepare"));
+  BOOST_TEST(kinds.contains("proof"));
   BOOST_TEST(group.rejected(RejectReason::bad_signature) > 100u);
   BOOST_TEST(group.convictions().empty());  // what nobody signed convicts nobody
   BOOST_TEST(group.view() == 0u);
@@ -338,7 +341,7 @@ BOOST_DATA_TEST_CASE(a_liar_lies_the_same_way_again, boost::unit_test::data::mak
     pass_liars_turn(group);
     return seen;
   };
-  BOOST_TEST((run_once() == run_once()));
+  BOOST_TEST(run_once() == run_once());
 }
 
 BOOST_DATA_TEST_CASE(every_strategy_is_tolerated_at_the_primary_and_at_a_backup,
@@ -349,7 +352,7 @@ BOOST_DATA_TEST_CASE(every_strategy_is_tolerated_at_the_primary_and_at_a_backup,
   // A replica gets no turn if it is convicted, if its status does not arrive (`false-requests` pushes out its status
   // with its own flood), or if it has asked for a later view.
   const std::set<std::string> skipped = {"silent", "false-requests", "view-flood", "stuffed-view-changes"};
-  BOOST_TEST((pass_liars_turn(group) || !group.convictions().empty() || skipped.contains(name)));
+  if (!pass_liars_turn(group) && !skipped.contains(name)) BOOST_TEST(group.convictions().size() > 0u);
   group.serve(20);
 }
 

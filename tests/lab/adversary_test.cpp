@@ -7,6 +7,7 @@
 #include <ranges>
 
 #include "tests/lab/byzantine_rig.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace adversary_test {
 
@@ -120,7 +121,7 @@ BOOST_DATA_TEST_CASE(what_is_persisted_stays_as_it_was, boost::unit_test::data::
   const Ready ready = byzantine.engine->finish_round();
   BOOST_TEST(ready.token.value == kToken.value);
   BOOST_TEST_REQUIRE(ready.persist.size() == 1u);
-  BOOST_TEST((ready.persist[0].value == to_bytes("value")));
+  BOOST_TEST(ready.persist[0].value == to_bytes("value"));
   BOOST_TEST(ready.execute.size() == 1u);
 }
 
@@ -147,7 +148,7 @@ BOOST_DATA_TEST_CASE(equivocate_proposes_two_well_signed_batches, boost::unit_te
   BOOST_TEST_REQUIRE(commits.size() == 3u);
   for (std::size_t i = 0; i < 3; ++i) {
     BOOST_TEST(commits[i].first.value == proposals[i].first.value);
-    BOOST_TEST((commits[i].second->digest() == proposals[i].second->digest()));
+    BOOST_TEST(commits[i].second->digest() == proposals[i].second->digest());
     BOOST_TEST(byzantine.authenticate(commits[i].second).good.has_value());
   }
   for (const Outbound& o : sent) BOOST_TEST(o.after->value == kToken.value);
@@ -176,7 +177,7 @@ BOOST_AUTO_TEST_CASE(equivocate_tells_each_backup_the_same_again) {
     const auto again = addressed<pbft::PrePrepare>(byzantine.send(honest, to));
     BOOST_TEST_REQUIRE(again.size() == 1u);
     BOOST_TEST(again[0].first.value == to.value);
-    BOOST_TEST((again[0].second->header == seen->header));
+    BOOST_TEST(again[0].second->header == seen->header);
   }
 }
 
@@ -252,7 +253,8 @@ BOOST_DATA_TEST_CASE(a_backup_sends_half_of_the_others_commits_that_convict_it,
   const auto honest = byzantine.commit(5, 1);
   const auto votes = addressed<pbft::Commit>(byzantine.send(honest));
   BOOST_TEST_REQUIRE(votes.size() == 5u);
-  BOOST_TEST((votes[0].first.value == 0u && votes[0].second == honest));
+  BOOST_TEST(votes[0].first.value == 0u);
+  BOOST_TEST(votes[0].second == honest);
   for (const std::size_t i : {1u, 3u}) {
     BOOST_TEST(votes[i].first.value == votes[i + 1].first.value);
     const auto found = pbft::contradiction(votes[i].second->header, votes[i + 1].second->header, {});
@@ -309,7 +311,7 @@ BOOST_AUTO_TEST_CASE(replay_says_old_messages_of_itself_and_others_again) {
   sent = byzantine.send(second);
   BOOST_TEST_REQUIRE(sent.size() == 2u);
   BOOST_TEST(sent[0].message == first);
-  BOOST_TEST((sent[0].after == kToken));  // the liar's own message still waits for the disk
+  BOOST_TEST(sent[0].after == kToken);  // the liar's own message still waits for the disk
   BOOST_TEST(sent[1].message == second);
 }
 
@@ -327,14 +329,14 @@ BOOST_AUTO_TEST_CASE(lie_to_clients_answers_wrongly_from_its_slot_on) {
   ByzantineRig byzantine{"lie-to-clients:from=5"};
   const RecordingSender& honest = byzantine.outbox;
   byzantine.sender->reply(reply_of(4));
-  BOOST_TEST((honest.replies.back().results == reply_of(4).results));
+  BOOST_TEST(honest.replies.back().results == reply_of(4).results);
   BOOST_TEST(honest.replies.back().view.value == 2u);
   for (int i = 0; i < 8; ++i) {
     byzantine.sender->reply(reply_of(6));
     const Reply& falsified = honest.replies.back();
     BOOST_TEST(falsified.view.value != 2u);
-    BOOST_TEST((falsified.results != reply_of(6).results || falsified.status != ReplyStatus::executed ||
-                falsified.sequence.value != 6));
+    BOOST_TEST(std::tuple(falsified.results, falsified.status, falsified.sequence.value) !=
+               std::tuple(reply_of(6).results, ReplyStatus::executed, 6u));
   }
   Reply empty = reply_of(7);
   empty.results = {{}};
@@ -361,7 +363,7 @@ BOOST_AUTO_TEST_CASE(random_signs_what_it_changes_of_its_own_and_damages_what_ot
     const auto mine = byzantine.commit(i % 20 + 1);
     for (const Outbound& outbound : byzantine.send(mine)) {
       BOOST_TEST(byzantine.authenticate(outbound.message).good.has_value());
-      BOOST_TEST((outbound.after == kToken));
+      BOOST_TEST(outbound.after == kToken);
       changed += outbound.message != mine;
     }
     const auto others = byzantine.commit(i % 20 + 1, 2);

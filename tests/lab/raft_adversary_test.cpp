@@ -6,6 +6,7 @@
 
 #include "lab/sim/run.hpp"
 #include "raft/messages.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace raft_adversary_test {
 
@@ -107,7 +108,7 @@ BOOST_AUTO_TEST_CASE(an_equivocator_repeats_the_same_entries_to_each_follower) {
       n = n.next();
       const auto [held, is_new] = seen[{n.value, entry.term.value}].try_emplace(to, digest_of(entry));
       again += is_new ? 0 : 1;
-      BOOST_TEST((held->second == digest_of(entry)), "slot " << n.value << " to " << to);
+      BOOST_TEST(held->second == digest_of(entry), "slot " << n.value << " to " << to);
     }
   };
   serve(world, 100);

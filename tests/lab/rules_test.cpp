@@ -4,6 +4,7 @@
 #include "lab/pbft/byzantine_signer.hpp"
 #include "raft/factory.hpp"
 #include "tests/lab/byzantine_rig.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace rules_test {
 
@@ -88,7 +89,8 @@ BOOST_AUTO_TEST_CASE(network_rules_add_up_until_they_end) {
   const Rule delay{.action = Action::delay, .ms = 30}, duplicate{.action = Action::duplicate};
   rig.faults.set_rules({delay, {.to = {k3}}, duplicate, delay}, {});
   const adversary::Delivery delivery = rig.faults.delivery(k2, *rig.commit(1));
-  BOOST_TEST((delivery.copies == 2 && delivery.delay_ms == 60));
+  BOOST_TEST(delivery.copies == 2);
+  BOOST_TEST(delivery.delay_ms == 60);
   BOOST_TEST(rig.faults.delivery(k3, *rig.commit(1)).copies == 0U);
   rig.faults.end_rules();
   BOOST_TEST(rig.faults.delivery(k3, *rig.commit(1)).copies == 1U);
@@ -130,7 +132,8 @@ BOOST_AUTO_TEST_CASE(accomplices_vote_for_the_same_other_batch) {
   for (const auto& [to, proposal] : addressed<pbft::PrePrepare>(primary.engine->finish_round().send)) {
     if (to == k3) other = proposal;
   }
-  BOOST_TEST_REQUIRE((other != nullptr && other->digest() != honest->digest()));
+  BOOST_TEST_REQUIRE(other != nullptr);
+  BOOST_TEST_REQUIRE(other->digest() != honest->digest());
   const auto prepare = [&](std::uint32_t by, const pbft::PrePrepare& m) {
     return std::make_shared<pbft::Prepare>(backup.sign(StatementKind::prepare, by, 5, m.digest()),
                                            m.header.statement.signer, m.header.signature);
@@ -139,12 +142,12 @@ BOOST_AUTO_TEST_CASE(accomplices_vote_for_the_same_other_batch) {
   backup.receive(prepare(3, *other));
   backup.receive(std::make_shared<pbft::Proof>(k2, honest->header, other->header, Bytes{}));
   for (const MessagePtr& message : to_backup) backup.receive(message);
-  BOOST_TEST((backup.correct.stepped == std::vector<MessagePtr>{honest}));
+  BOOST_TEST(backup.correct.stepped == std::vector<MessagePtr>{honest});
 
   const auto votes = addressed<pbft::StatementMessage>(backup.send(prepare(1, *honest)));
   BOOST_TEST(votes.size() == 6U);  // a prepare and a commit for each
   for (const auto& [to, vote] : votes) {
-    BOOST_TEST((vote->digest() == (to == k3 ? other : honest)->digest()));
+    BOOST_TEST(vote->digest() == (to == k3 ? other : honest)->digest());
     BOOST_TEST(backup.authenticate(vote).good.has_value());
   }
 }
@@ -169,9 +172,11 @@ BOOST_AUTO_TEST_CASE(mutate_changes_the_named_field_of_a_pbft_message_and_signs_
   BOOST_TEST(!mutated<PrePrepare>(rig, proposal, "digest").digests_match());
   BOOST_TEST(mutated<PrePrepare>(rig, proposal, "requests").batch->requests.size() == 1U);
   const auto earlier = mutated<PrePrepare>(rig, proposal, "time");
-  BOOST_TEST((earlier.batch->time.value == 999 && earlier.digests_match() && is_signed(rig, earlier)));
+  BOOST_TEST(earlier.batch->time.value == 999);
+  BOOST_TEST(earlier.digests_match());
+  BOOST_TEST(is_signed(rig, earlier));
   BOOST_TEST(is_signed(rig, mutated<Prepare>(rig, rig.prepare(5), "slot")));
-  BOOST_TEST((mutated<Commit>(rig, rig.commit(5), "digest", 0).digest() == kNullDigest));
+  BOOST_TEST(mutated<Commit>(rig, rig.commit(5), "digest", 0).digest() == kNullDigest);
   const auto checkpoint = std::make_shared<Checkpoint>(rig.sign(StatementKind::checkpoint, 0, 128, kNullDigest));
   BOOST_TEST(mutated<Checkpoint>(rig, checkpoint, "slot").sequence().value == 127U);
 
@@ -184,12 +189,15 @@ BOOST_AUTO_TEST_CASE(mutate_changes_the_named_field_of_a_pbft_message_and_signs_
   const PreparedCertificate prepared{proposal->header, {}};
   const auto asked = signer.view_change(ViewNumber(4), SequenceNumber(0), {{}, {prepared, prepared}});
   const auto hiding = mutated<ViewChange>(rig, asked, "prepared", 0);
-  BOOST_TEST((hiding.body.prepared.empty() && hiding.digests_match() && is_signed(rig, hiding)));
+  BOOST_TEST(hiding.body.prepared.empty());
+  BOOST_TEST(hiding.digests_match());
+  BOOST_TEST(is_signed(rig, hiding));
   BOOST_TEST(mutated<ViewChange>(rig, asked, "view").view().value == 3U);
   BOOST_TEST(mutated<ViewChange>(rig, asked, "checkpoint", 7).sequence().value == 7U);
   const auto begun = signer.new_view(ViewNumber(4), SequenceNumber(0), {{asked}, {proposal->header}});
   const SignedStatement replaced = mutated<NewView>(rig, begun, "digest", 0).body.pre_prepares.at(0);
-  BOOST_TEST((replaced.statement.digest == kNullDigest && rig.crypto.verifies(replaced)));
+  BOOST_TEST(replaced.statement.digest == kNullDigest);
+  BOOST_TEST(rig.crypto.verifies(replaced));
   BOOST_TEST(mutated<NewView>(rig, begun, "pre_prepares").body.pre_prepares.empty());
   BOOST_TEST(mutated<NewView>(rig, begun, "view_changes", 1000).body.view_changes.size() == 2U);
   BOOST_TEST(mutated<NewView>(rig, begun, "checkpoint", 7).sequence().value == 7U);
@@ -221,7 +229,7 @@ BOOST_AUTO_TEST_CASE(mutate_changes_the_named_field_of_a_raft_message) {
   BOOST_TEST(mutated<RequestVoteResult>(rig, refusal, "granted", 1).granted);
   const auto snapshot = std::make_shared<InstallSnapshot>(k0, term, n, Bytes{}, kNullDigest);
   BOOST_TEST(mutated<InstallSnapshot>(rig, snapshot, "index").sequence.value == 4U);
-  BOOST_TEST((mutated<InstallSnapshot>(rig, snapshot, "digest").root != kNullDigest));
+  BOOST_TEST(mutated<InstallSnapshot>(rig, snapshot, "digest").root != kNullDigest);
   const auto installed = std::make_shared<InstallSnapshotResult>(k0, term, n);
   BOOST_TEST(mutated<InstallSnapshotResult>(rig, installed, "index").sequence.value == 4U);
 }

@@ -3,6 +3,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "lab/scenario/file.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/sample_commands.hpp"
 
 namespace breakwater::scenario::file_test {
@@ -104,7 +105,8 @@ BOOST_AUTO_TEST_CASE(every_command_is_read_back) {
     Scenario scenario;
     scenario.steps.push_back({{}, Book{ClientId(0), command}});
     const Book book = std::get<Book>(parsed(to_toml(scenario)).steps.at(0).action);
-    BOOST_TEST((book.client == ClientId(0) && book.command == command), to_toml(scenario));
+    BOOST_TEST(book.client == ClientId(0), to_toml(scenario));
+    BOOST_TEST(book.command == command, to_toml(scenario));
   }
 }
 

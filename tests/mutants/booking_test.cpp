@@ -3,6 +3,7 @@
 
 #include "lab/pbft/oracles.hpp"
 #include "tests/mutants/fixture.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::testing::booking_test {
 

@@ -1,6 +1,7 @@
 // Directed scenarios for mutants of the call table, of tombstones, and of bookings over several voyages.
 #include <boost/test/unit_test.hpp>
 
+#include "tests/support/assertions.hpp"
 #include "tests/support/reconfig_cluster.hpp"
 
 namespace breakwater::testing::calls_test {
@@ -17,8 +18,8 @@ void expect(ReconfigCluster& world, const sim::Caller& caller, CallStatus first,
   world.soon([&] { return caller.is_done() || world.oracles.violation(); });
   if (!world.is_safe()) return;
   BOOST_REQUIRE(caller.is_done());
-  BOOST_TEST((world.clients().submission(caller.first()).status == first));
-  BOOST_TEST((world.clients().submission(caller.second()).status == second));
+  BOOST_TEST(world.clients().submission(caller.first()).status == first);
+  BOOST_TEST(world.clients().submission(caller.second()).status == second);
   world.check_safe_and_live();
 }
 
@@ -83,7 +84,7 @@ BOOST_AUTO_TEST_CASE(first_voyage_only) {
   const std::size_t stay = world.clients().submit(2, booking::Reserve{{{"V", "W"}, "A-1"}, "stay"});
   world.settles();
   if (world.is_safe())
-    BOOST_TEST((world.clients().submission(stay).result.value().reason == booking::Reason::suite_taken));
+    BOOST_TEST(world.clients().submission(stay).result.value().reason == booking::Reason::suite_taken);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -4,6 +4,7 @@
 #include "crypto/batch.hpp"
 #include "pbft/evidence/deferred_verification.hpp"
 #include "tests/mutants/fixture.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/engine_rig.hpp"
 
 namespace breakwater::testing::deferred_verification_test {
@@ -191,7 +192,8 @@ BOOST_AUTO_TEST_CASE(a_bad_signature_with_authenticators_for_all_replaces_no_pri
   fixture.cluster.run_for(30'000);
   for (std::uint32_t id = 0; id < 4; ++id) {
     const EngineStatus status = fixture.cluster.host(id).replica().status();
-    BOOST_TEST((status.view == ViewNumber(0) && status.executed == SequenceNumber(1)));
+    BOOST_TEST(status.view == ViewNumber(0));
+    BOOST_TEST(status.executed == SequenceNumber(1));
   }
 }
 
@@ -302,7 +304,8 @@ BOOST_AUTO_TEST_CASE(a_proposal_is_verified_again_after_a_restart) {
   fixture.cluster.run_until([&] { return fixture.cluster.now_ms() % sim::kTickMs == 3; }, 100);
   const MessagePtr proposal = propose(fixture, request, {1});
   fixture.cluster.run_for(2);
-  BOOST_REQUIRE(has_voted_on_slot_2(fixture, 1) && fixture.cluster.host(1).replica().status().suspects.empty());
+  BOOST_REQUIRE(has_voted_on_slot_2(fixture, 1));
+  BOOST_REQUIRE(fixture.cluster.host(1).replica().status().suspects.empty());
   fixture.cluster.host(1).crash();
   fixture.cluster.host(1).restart();
   fixture.send_as(0, {3}, proposal);
@@ -350,7 +353,8 @@ BOOST_AUTO_TEST_CASE(a_liar_that_resigns_to_one_backup_moves_all) {
   fixture.cluster.run_for(100);
   for (const std::uint32_t id : {1u, 2u, 3u}) {
     const EngineStatus status = fixture.cluster.host(id).replica().status();
-    BOOST_TEST((status.view == ViewNumber(1) && status.role != ReplicaRole::view_changing));
+    BOOST_TEST(status.view == ViewNumber(1));
+    BOOST_TEST(status.role != ReplicaRole::view_changing);
   }
 }
 

@@ -6,6 +6,7 @@
 #include "lab/scenario/steps.hpp"
 #include "lab/sim/cluster/rosters.hpp"
 #include "node/events/step_recorder.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/pbft_config.hpp"
 
 namespace breakwater::testing {

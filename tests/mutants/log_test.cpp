@@ -3,6 +3,7 @@
 
 #include "booking/results.hpp"
 #include "tests/mutants/fixture.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::testing::log_test {
 

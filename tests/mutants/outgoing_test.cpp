@@ -9,6 +9,7 @@
 #include "store/layout.hpp"
 #include "store/memory_disk.hpp"
 #include "tests/mutants/fixture.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/channel_pair.hpp"
 
 namespace breakwater::testing::outgoing_test {

@@ -11,6 +11,7 @@
 #include "crypto/batch.hpp"
 #include "lab/raft/oracles.hpp"
 #include "raft/engine.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::testing::raft_test {
 namespace {
@@ -96,7 +97,8 @@ class RaftGroup {
     hand_over(id, other);
     hand_over(other, id);
     const auto question = asks(id, other);
-    BOOST_TEST_REQUIRE((question != nullptr && !question->pre_vote));
+    BOOST_TEST_REQUIRE(question != nullptr);
+    BOOST_TEST_REQUIRE(!question->pre_vote);
   }
 
   // --- inspection
@@ -144,7 +146,7 @@ class RaftGroup {
   }
   void tick_until_asks(std::uint32_t id, std::uint32_t whom) {
     for (int ticks = 0; ticks < 1000 && asks(id, whom) == nullptr; ++ticks) tick(id);
-    BOOST_TEST_REQUIRE((asks(id, whom) != nullptr));
+    BOOST_TEST_REQUIRE(asks(id, whom) != nullptr);
   }
 
   void start(std::uint32_t id) {

@@ -6,6 +6,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "store/wal/store_guard.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/scratch.hpp"
 #include "tests/support/scripted_replica.hpp"
 
@@ -28,7 +29,7 @@ std::uintmax_t size_after_work(TrustedStore& trusted) {
 
 TrustedStore opened(const std::filesystem::path& directory) {
   auto trusted = open_trusted(directory, kOurs);
-  BOOST_REQUIRE_MESSAGE(trusted.has_value(), (trusted ? "" : trusted.error().message));
+  BOOST_REQUIRE(trusted.has_value(), (trusted ? "" : trusted.error().message));
   if (trusted->store.is_empty()) BOOST_REQUIRE(trusted->store.claim().has_value());
   return std::move(*trusted);
 }
@@ -52,7 +53,8 @@ TrustedStore opened(const std::filesystem::path& directory) {
 // The store's size after work, while a reader has died in a transaction or is blocked on its output.
 std::uintmax_t size_beside_a_reader(const std::filesystem::path& directory, bool is_killed) {
   int to_reader[2], to_writer[2];
-  BOOST_REQUIRE((::pipe(to_reader) == 0 && ::pipe(to_writer) == 0));
+  BOOST_REQUIRE(::pipe(to_reader) == 0);
+  BOOST_REQUIRE(::pipe(to_writer) == 0);
   const pid_t reader = ::fork();
   if (reader == 0) {
     ::close(to_reader[1]);  // so that it ends with this process
@@ -62,7 +64,8 @@ std::uintmax_t size_beside_a_reader(const std::filesystem::path& directory, bool
   std::uintmax_t size = 0;
   {
     TrustedStore trusted = opened(directory);
-    BOOST_REQUIRE((::write(to_reader[1], "b", 1) == 1 && ::read(to_writer[0], &byte, 1) == 1));
+    BOOST_REQUIRE(::write(to_reader[1], "b", 1) == 1);
+    BOOST_REQUIRE(::read(to_writer[0], &byte, 1) == 1);
     if (is_killed) {
       BOOST_REQUIRE(trusted.store.commit(std::array{Record{Table::leaves, Bytes{1}, Bytes{1}}}));  // it sees the reader
       ::kill(reader, SIGKILL);

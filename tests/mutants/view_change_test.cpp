@@ -2,6 +2,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "tests/mutants/fixture.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/pbft_config.hpp"
 
 namespace breakwater::testing::view_change_test {
@@ -28,7 +29,8 @@ class Usurper {
   ViewChangePtr vote_of(std::uint32_t id) const { return fixture.last_sent<ViewChange>(id, 1); }
 
   void submit(ViewChange::Body own) {
-    BOOST_REQUIRE(vote_of(2) && vote_of(3));
+    BOOST_REQUIRE(vote_of(2));
+    BOOST_REQUIRE(vote_of(3));
     const std::vector<ViewChangePtr> v{fixture.view_change(1, 1, 0, std::move(own)), vote_of(2), vote_of(3)};
     fixture.send_as(1, {2, 3}, fixture.new_view(1, 1, v, {other->digest}));
     fixture.cluster.run_for(50);

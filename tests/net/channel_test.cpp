@@ -5,6 +5,7 @@
 
 #include <boost/test/unit_test.hpp>
 
+#include "tests/support/assertions.hpp"
 #include "tests/support/channel_pair.hpp"
 
 namespace breakwater::channel_test {
@@ -70,8 +71,8 @@ BOOST_AUTO_TEST_CASE(frames_of_any_size_arrive_whole_in_order_and_aligned) {
     append_frame(plain, as_bytes(frames.emplace_back(size, static_cast<char>(size % 251))));
   }
   for (const std::size_t piece : {13u, 8192u, 1u << 22}) {
-    BOOST_TEST((pass(pair.client, pair.server, plain, piece) == frames));
-    BOOST_TEST((pass(pair.server, pair.client, plain, piece) == frames));
+    BOOST_TEST(pass(pair.client, pair.server, plain, piece) == frames);
+    BOOST_TEST(pass(pair.server, pair.client, plain, piece) == frames);
     BOOST_TEST(pair.server.partial_bytes() == 0u);
   }
   plain = framed("odd");
@@ -80,7 +81,8 @@ BOOST_AUTO_TEST_CASE(frames_of_any_size_arrive_whole_in_order_and_aligned) {
   pair.server.arrived(pair.client.take_output());
   pair.server.next_frame();
   const Channel::Frame second = pair.server.next_frame().value();
-  BOOST_TEST((second.settings_checksum == 7 && reinterpret_cast<std::uintptr_t>(second.bytes.data()) % 8 == 0));
+  BOOST_TEST(second.settings_checksum == 7);
+  BOOST_TEST(reinterpret_cast<std::uintptr_t>(second.bytes.data()) % 8 == 0);
 }
 
 BOOST_AUTO_TEST_CASE(a_frame_that_is_too_large_is_refused_by_its_header) {
@@ -98,7 +100,8 @@ BOOST_AUTO_TEST_CASE(no_frame_is_changed_repeated_or_sent_back) {
     if (attack == "change") bytes[10] ^= 1;
     if (attack == "repeat") BOOST_TEST(deliver(pair.server, bytes).size() == 1u);
     Channel& victim = attack == "send back" ? pair.client : pair.server;
-    BOOST_TEST((deliver(victim, bytes).empty() && victim.is_broken()), attack);
+    BOOST_TEST(deliver(victim, bytes).empty(), attack);
+    BOOST_TEST(victim.is_broken(), attack);
   }
 }
 
@@ -112,7 +115,8 @@ BOOST_AUTO_TEST_CASE(both_sides_refuse_another_key) {
       deliver(server, client.take_output());
       deliver(client, server.take_output());
     }
-    BOOST_TEST((client.is_broken() && server.is_broken()));
+    BOOST_TEST(client.is_broken());
+    BOOST_TEST(server.is_broken());
   }
 }
 
@@ -142,7 +146,8 @@ BOOST_AUTO_TEST_CASE(a_recorded_handshake_opens_nothing) {
     for (Channel* server : {&pair.server, &other.server}) deliver(*server, flight);
     deliver(pair.client, pair.server.take_output());
   }
-  BOOST_TEST((pair.server.is_open() && other.server.is_broken()));
+  BOOST_TEST(pair.server.is_open());
+  BOOST_TEST(other.server.is_broken());
 }
 
 BOOST_AUTO_TEST_CASE(after_a_key_change_frames_belong_to_the_new_key_alone) {
@@ -154,8 +159,9 @@ BOOST_AUTO_TEST_CASE(after_a_key_change_frames_belong_to_the_new_key_alone) {
     sender.write(framed("old"));
     sender.change_key(next);
     BOOST_TEST(!receiver.is_from(next.public_key()));
-    BOOST_TEST((pass(sender, receiver, framed("new")) == Frames{"old", "", "new"}));
-    BOOST_TEST((!receiver.is_from(before) && receiver.is_from(next.public_key())));
+    BOOST_TEST(pass(sender, receiver, framed("new")) == (Frames{"old", "", "new"}));
+    BOOST_TEST(!receiver.is_from(before));
+    BOOST_TEST(receiver.is_from(next.public_key()));
   }
 }
 
@@ -170,9 +176,10 @@ BOOST_AUTO_TEST_CASE(a_key_change_holds_only_on_its_connection_and_in_its_direct
     const ByteView first = genuine.client.next_frame().value().bytes;
     const Bytes key_change(first.data() + 8, first.data() + 8 + 8 + 32 + 64);  // it follows in the same buffer
     Channel& victim = is_sent_back ? genuine.server : stolen.client;
-    BOOST_TEST((pass(is_sent_back ? genuine.client : stolen.server, victim, key_change) == Frames{""}));
-    BOOST_TEST((victim.claimed_key() == next.public_key()));
-    BOOST_TEST((!victim.is_from(next.public_key()) && victim.is_broken()));
+    BOOST_TEST(pass(is_sent_back ? genuine.client : stolen.server, victim, key_change) == Frames{""});
+    BOOST_TEST(victim.claimed_key() == next.public_key());
+    BOOST_TEST(!victim.is_from(next.public_key()));
+    BOOST_TEST(victim.is_broken());
   }
 }
 

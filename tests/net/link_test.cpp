@@ -8,6 +8,7 @@
 
 #include "net/transport/limits.hpp"
 #include "node/os/scheduling.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/transport_rig.hpp"
 
 namespace breakwater::link_test {
@@ -64,7 +65,7 @@ BOOST_AUTO_TEST_CASE(a_link_comes_back_after_any_answer_but_less_and_less_often)
   };
   const Clock::time_point begun = Clock::now();
   BOOST_TEST(group.until([&] { return calls >= 10; }, serve));
-  BOOST_TEST((Clock::now() - begun >= 750ms));
+  BOOST_TEST(Clock::now() - begun >= 750ms);
   other.close();
   BOOST_REQUIRE(group.until([&] { return group.start(1); }));
   BOOST_TEST(group.until([&] { return group.nodes[0].transport->open_links() == 1; }));

@@ -4,6 +4,7 @@
 #include <thread>
 
 #include "net/transport/limits.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/transport_rig.hpp"
 
 namespace breakwater::renewal_test {
@@ -77,7 +78,7 @@ struct Reconfiguration : Group {
   }
   static void renew(Node& node, std::string_view final_frame = "") {
     const std::optional<TransportError> error = node.transport->renew(node.config, as_bytes(final_frame));
-    BOOST_REQUIRE_MESSAGE(!error, error.value_or(TransportError{}).message);
+    BOOST_REQUIRE(!error, error.value_or(TransportError{}).message);
   }
   void follow(TestClient& caller, const std::string& address) {
     BOOST_REQUIRE(!caller.transport->renew({{kZero, {address, key_of(zero)}}}));
@@ -103,7 +104,8 @@ BOOST_FIXTURE_TEST_CASE(old_keys_are_refused_in_both_directions, Reconfiguration
   BOOST_TEST(soon([&] { return one.transport->open_links() == 0 && late.transport->open_links() == 0; }));
   BOOST_TEST(refuses_more(zero));
   BOOST_TEST(zero.transport->open_links() == 0u);
-  BOOST_TEST((zero.from_replicas.empty() && one.from_replicas.empty()));
+  BOOST_TEST(zero.from_replicas.empty());
+  BOOST_TEST(one.from_replicas.empty());
 }
 
 BOOST_FIXTURE_TEST_CASE(a_peers_old_key_is_refused_while_our_own_stays, Reconfiguration) {
@@ -137,7 +139,7 @@ BOOST_FIXTURE_TEST_CASE(queued_frames_and_the_final_frame_arrive, Reconfiguratio
   renew(zero, "final");
   zero.poll(100ms);
   BOOST_TEST(soon([&] { return caller.has_heard("final") && one.heard_replica("final"); }));
-  BOOST_TEST((caller.heard == std::vector<std::string>{answer, "final"}));
+  BOOST_TEST(caller.heard == (std::vector<std::string>{answer, "final"}));
   BOOST_TEST(as_text(one.from_replicas.front().frame) == "last vote");
 }
 
@@ -226,7 +228,8 @@ BOOST_FIXTURE_TEST_CASE(what_is_unchanged_stays_connected, Reconfiguration) {
   BOOST_REQUIRE(soon([&] { return zero.heard_client("before"); }));
   renew(zero);
   follow(caller, zero.config.bind_clients);
-  BOOST_TEST((zero.transport->open_links() == 1 && caller.transport->open_links() == 1));
+  BOOST_TEST(zero.transport->open_links() == 1);
+  BOOST_TEST(caller.transport->open_links() == 1);
   one.transport->send(kZero, as_bytes("vote"));
   zero.transport->reply(zero.from_clients.front().route, as_bytes("after"));
   BOOST_TEST(soon([&] { return zero.heard_replica("vote") && caller.has_heard("after"); }));
@@ -248,7 +251,8 @@ BOOST_FIXTURE_TEST_CASE(a_revoked_client_gets_its_answer_and_is_heard_no_more, R
   BOOST_TEST(soon([&] { return revoked.transport->open_links() == 0; }));
   BOOST_TEST(refuses_more(zero));
   BOOST_TEST(revoked.has_heard("done"));
-  BOOST_TEST((zero.from_clients.size() == 1 && zero.heard_client("still here")));
+  BOOST_TEST(zero.from_clients.size() == 1);
+  BOOST_TEST(zero.heard_client("still here"));
   zero.transport->admit_clients({{ClientId(12), client_keys[0].public_key}});
   BOOST_TEST(soon([&] { return revoked.transport->open_links() == 1 && other.transport->open_links() == 0; }));
 }
@@ -312,7 +316,8 @@ BOOST_FIXTURE_TEST_CASE(the_anonymous_key_does_not_open_the_replica_port, Reconf
   follow(caller, zero.config.bind_replicas);
   caller.say("let me in");
   BOOST_TEST(refuses_more(zero));
-  BOOST_TEST((caller.transport->open_links() == 0 && zero.from_replicas.empty()));
+  BOOST_TEST(caller.transport->open_links() == 0);
+  BOOST_TEST(zero.from_replicas.empty());
 }
 
 // Replica 1 becomes a learner that listens nowhere, and then a member again.
@@ -336,7 +341,8 @@ BOOST_FIXTURE_TEST_CASE(a_learner_asks_at_the_client_listener_and_hears_the_answ
   });
   BOOST_TEST(one.poll(kTimeout) == 1u);
   answering.join();
-  BOOST_TEST((one.heard_replica(large) && one.from_replicas.front().from == 0));
+  BOOST_REQUIRE(one.heard_replica(large));
+  BOOST_TEST(one.from_replicas.front().from == 0);
 
   for (int i = 0; i < 3; ++i) {
     zero.transport->reply(zero.from_clients.front().route, as_bytes("slot"));

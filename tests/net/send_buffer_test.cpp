@@ -4,6 +4,7 @@
 #include <boost/test/unit_test.hpp>
 #include <thread>
 
+#include "tests/support/assertions.hpp"
 #include "tests/support/transport_rig.hpp"
 
 namespace breakwater::send_buffer_test {

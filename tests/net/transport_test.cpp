@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "net/transport/limits.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/transport_rig.hpp"
 
 namespace breakwater::transport_test {
@@ -58,7 +59,7 @@ BOOST_AUTO_TEST_CASE(replicas_and_clients_exchange_frames) {
                                 answer.assign(frame.begin(), frame.end());
                               });
                             }));
-  BOOST_TEST((answer == large));
+  BOOST_TEST(answer == large);
   BOOST_TEST(zero.transport->counters().frames_in >= 2u);
   BOOST_TEST(zero.transport->counters().bytes_out >= large.size());
   BOOST_TEST(zero.transport->counters().refused_handshakes == 0u);
@@ -139,7 +140,8 @@ BOOST_AUTO_TEST_CASE(a_disconnected_key_is_refused_for_its_time) {
     one.transport->send(ReplicaId(0), as_bytes("again"));
   };
   BOOST_TEST(group.until([&] { return zero.transport->counters().refused_handshakes >= 4; }, knock));
-  BOOST_TEST((zero.from_clients.empty() && zero.from_replicas.empty()));
+  BOOST_TEST(zero.from_clients.empty());
+  BOOST_TEST(zero.from_replicas.empty());
   zero.transport->disconnect(ClientId(10), 1ms);
   zero.transport->disconnect(ReplicaId(1), 1ms);
   BOOST_TEST(group.until([&] { return zero.heard_client("again") && zero.heard_replica("again"); }, knock));
@@ -460,7 +462,8 @@ BOOST_AUTO_TEST_CASE(bad_addresses_are_named) {
   BOOST_TEST(!listening.error().is_transient);
   config.bind_clients = "tcp://192.0.2.1:7400";  // reserved for documentation
   const TransportError missing = open_and_listen(config).error();
-  BOOST_TEST((missing.is_transient && missing.message.contains("--listen")));
+  BOOST_TEST(missing.is_transient);
+  BOOST_TEST(missing.message.contains("--listen"));
 
   config.bind_clients = "";
   config.peers = {{ReplicaId(1), {"tcp://127.0.0.1", new_transport_key_pair().public_key}}};
@@ -480,7 +483,8 @@ BOOST_AUTO_TEST_CASE(a_transport_does_not_start_with_the_last_descriptors) {
   const auto opened = open_and_listen(config);
   ::setrlimit(RLIMIT_NOFILE, &before);
   BOOST_REQUIRE(!opened.has_value());
-  BOOST_TEST((opened.error().is_transient && opened.error().message.contains("ulimit -n")));
+  BOOST_TEST(opened.error().is_transient);
+  BOOST_TEST(opened.error().message.contains("ulimit -n"));
 }
 
 BOOST_AUTO_TEST_CASE(limits_below_one_are_refused) {

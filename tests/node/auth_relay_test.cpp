@@ -4,6 +4,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "node/host/client_routes.hpp"
+#include "tests/support/assertions.hpp"
 
 BOOST_AUTO_TEST_SUITE(auth_relay)
 
@@ -22,7 +23,7 @@ RelayedAuth auth_of(std::uint64_t position, ClientId client = kDesk) {
 BOOST_AUTO_TEST_CASE(a_primary_can_change_no_field) {
   AuthRelay backup;
   for (const ClientId client : {kDesk, kOtherDesk}) backup.set_key(client, KeyVersion(0), kOwnSession, kMacKey);
-  BOOST_TEST((backup.check(auth_of(1), KeyVersion(0)) == AuthRelay::Verdict::authentic));
+  BOOST_TEST(backup.check(auth_of(1), KeyVersion(0)) == AuthRelay::Verdict::authentic);
 
   const std::map<std::string, void (*)(RelayedAuth&)> changes = {
       {"client", [](RelayedAuth& auth) { auth.client = kOtherDesk; }},
@@ -35,15 +36,15 @@ BOOST_AUTO_TEST_CASE(a_primary_can_change_no_field) {
   for (const auto& [field, change] : changes) {
     RelayedAuth changed = auth_of(1);
     change(changed);
-    BOOST_TEST((backup.check(changed, KeyVersion(0)) == AuthRelay::Verdict::bad_mac), field);
+    BOOST_TEST(backup.check(changed, KeyVersion(0)) == AuthRelay::Verdict::bad_mac, field);
   }
 }
 
 BOOST_AUTO_TEST_CASE(a_mac_key_vouches_for_no_other_client_and_no_later_key) {
   AuthRelay backup;
   backup.set_key(kDesk, KeyVersion(0), kOwnSession, kMacKey);
-  BOOST_TEST((backup.check(auth_of(1, kOtherDesk), KeyVersion(0)) == AuthRelay::Verdict::no_key));
-  BOOST_TEST((backup.check(auth_of(1), KeyVersion(1)) == AuthRelay::Verdict::no_key));
+  BOOST_TEST(backup.check(auth_of(1, kOtherDesk), KeyVersion(0)) == AuthRelay::Verdict::no_key);
+  BOOST_TEST(backup.check(auth_of(1), KeyVersion(1)) == AuthRelay::Verdict::no_key);
 }
 
 BOOST_AUTO_TEST_CASE(a_flooding_client_loses_only_its_own_authenticators) {

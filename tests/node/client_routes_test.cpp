@@ -3,6 +3,7 @@
 
 #include "core/sessions/sessions.hpp"
 #include "node/host/client_routes.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::client_routes_test {
 namespace {

@@ -6,6 +6,7 @@
 #include "lab/injection/link_faults.hpp"
 #include "node/events/tracer.hpp"
 #include "raft/messages.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::events_test {
 namespace {
@@ -21,7 +22,7 @@ BOOST_AUTO_TEST_SUITE(events_and_links)
 
 BOOST_AUTO_TEST_CASE(a_line_comes_back_and_hostile_ones_do_not) {
   const Event note{"note", 7, std::nullopt, {{"text", "a \"line\"\n→"}}};
-  BOOST_TEST((read_event(line_of(note, 3)).value().event.fields == note.fields));
+  BOOST_TEST(read_event(line_of(note, 3)).value().event.fields == note.fields);
   for (const std::string& line : std::vector<std::string>{
            "", "[]", R"({"n":1,"t":1,"type":"other"})", R"({"n":1,"t":-1,"type":"note","text":""})",
            R"({"n":1,"t":1,"type":"note","text":1})", R"({"n":1,"t":1,"type":"decided","slot":1})",
@@ -67,7 +68,7 @@ BOOST_AUTO_TEST_CASE(a_live_replica_traces_one_slot_a_second_however_many_there_
     const raft::AppendEntries append(kOne, entry.term, SequenceNumber(slot - 1), entry.term, {}, 0, {}, {entry});
     for (int follower = 0; follower < 2; ++follower) tracer.sent(append);
   }
-  BOOST_TEST((emitted == std::vector<std::uint64_t>{1, 1001, 2001}));
+  BOOST_TEST(emitted == (std::vector<std::uint64_t>{1, 1001, 2001}));
 }
 
 raft::AppendEntries append_of(ReplicaId leader, std::uint64_t term, std::uint64_t slot) {
@@ -191,7 +192,8 @@ BOOST_AUTO_TEST_CASE(a_thin_link_sends_one_frame_after_the_other) {
   for (int i = 0; i < 10; ++i) links.hold(kOne, Bytes(1000), start);
   int arrived = 0;
   links.release(start + 44ms, [&](ReplicaId, ByteView) { ++arrived; });
-  BOOST_TEST((arrived == 3 && links.due() == start + 45ms));
+  BOOST_TEST(arrived == 3);
+  BOOST_TEST(links.due() == start + 45ms);
 }
 
 BOOST_AUTO_TEST_CASE(a_faulty_link_delays_and_loses_but_keeps_the_order) {
@@ -204,11 +206,15 @@ BOOST_AUTO_TEST_CASE(a_faulty_link_delays_and_loses_but_keeps_the_order) {
   std::vector<std::uint32_t> arrived;
   const LinkFaults::Send arrive = [&](ReplicaId, ByteView frame) { arrived.push_back(Reader(frame).u32()); };
   links.release(start + 49ms, arrive);
-  BOOST_TEST((arrived.empty() && links.due() >= start + 50ms));
+  BOOST_TEST(arrived.empty());
+  BOOST_TEST(links.due() >= start + 50ms);
   links.release(start + 70ms, arrive);
-  BOOST_TEST((arrived.size() > 700 && arrived.size() < 800 && std::ranges::is_sorted(arrived)));
+  BOOST_TEST(arrived.size() > 700);
+  BOOST_TEST(arrived.size() < 800);
+  BOOST_TEST(std::ranges::is_sorted(arrived));
   links.set({{{kOne, {}}}});
-  BOOST_TEST((!links.is_faulty(kOne) && links.is_cut(kTwo)));
+  BOOST_TEST(!links.is_faulty(kOne));
+  BOOST_TEST(links.is_cut(kTwo));
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -10,6 +10,7 @@
 #include "pbft/messages.hpp"
 #include "raft/messages.hpp"
 #include "store/memory_disk.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::hosted_engine_test {
 namespace {
@@ -49,18 +50,18 @@ BOOST_DATA_TEST_CASE(a_padded_frame_is_refused, boost::unit_test::data::make(kEn
   const Bench bench(engine);
   Bytes frame = bench.hosted->encode(*bench.message());
   frame.resize(100'000);
-  BOOST_TEST((bench.hosted->decode(frame) == std::unexpected(RejectReason::oversized)));
+  BOOST_TEST(bench.hosted->decode(frame) == std::unexpected(RejectReason::oversized));
 }
 
 BOOST_AUTO_TEST_CASE(a_frame_of_the_other_engine_is_refused) {
   const Bench pbft("pbft"), raft("raft");
-  BOOST_TEST((raft.hosted->decode(pbft.hosted->encode(*pbft.message())).error() == RejectReason::malformed));
-  BOOST_TEST((pbft.hosted->decode(raft.hosted->encode(*raft.message())).error() == RejectReason::malformed));
+  BOOST_TEST(raft.hosted->decode(pbft.hosted->encode(*pbft.message())).error() == RejectReason::malformed);
+  BOOST_TEST(pbft.hosted->decode(raft.hosted->encode(*raft.message())).error() == RejectReason::malformed);
 }
 
 BOOST_AUTO_TEST_CASE(raft_signs_nothing) {
-  BOOST_TEST((Bench("pbft").hosted->reply_signer() != nullptr));
-  BOOST_TEST((Bench("raft").hosted->reply_signer() == nullptr));
+  BOOST_TEST(Bench("pbft").hosted->reply_signer() != nullptr);
+  BOOST_TEST(Bench("raft").hosted->reply_signer() == nullptr);
 }
 
 // In a cluster made for measurement, an unsigned request is accepted only if request signatures are waived.
@@ -93,8 +94,8 @@ BOOST_AUTO_TEST_CASE(the_channel_alone_says_who_sends_in_raft) {
   const Bench bench("raft");
   const MessagePtr message = bench.message();
   BOOST_TEST(bench.hosted->authenticator().authenticate(message, ReplicaId(1)).good.has_value());
-  BOOST_TEST(
-      (bench.hosted->authenticator().authenticate(message, ReplicaId(2)).dropped == RejectReason::sender_mismatch));
+  BOOST_TEST(bench.hosted->authenticator().authenticate(message, ReplicaId(2)).dropped ==
+             RejectReason::sender_mismatch);
 }
 
 BOOST_AUTO_TEST_CASE(strategies_are_refused_where_they_make_no_sense) {

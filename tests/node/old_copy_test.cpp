@@ -4,6 +4,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "store/memory_disk.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/scratch.hpp"
 
 namespace breakwater::old_copy_test {

@@ -5,6 +5,8 @@
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
 
+#include "tests/support/assertions.hpp"
+
 using namespace breakwater;
 
 namespace {

@@ -2,6 +2,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "pbft/limits.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/engine_rig.hpp"
 
 namespace breakwater::testing::admission_test {
@@ -11,13 +12,13 @@ BOOST_AUTO_TEST_SUITE(admission)
 BOOST_AUTO_TEST_CASE(needless_messages_are_refused_by_name) {
   EngineRig rig(1);
   const BatchPtr b = rig.batch(1);
-  BOOST_TEST((rig.refusal(std::make_shared<BatchBody>(ReplicaId(2), b)) == RejectReason::unwanted_batch));
-  BOOST_TEST((rig.refusal(rig.decided(2, 0, kMaxCatchUpSlots + 1, b)) == RejectReason::unwanted_slot));
+  BOOST_TEST(rig.refusal(std::make_shared<BatchBody>(ReplicaId(2), b)) == RejectReason::unwanted_batch);
+  BOOST_TEST(rig.refusal(rig.decided(2, 0, kMaxCatchUpSlots + 1, b)) == RejectReason::unwanted_slot);
   rig.step(rig.pre_prepare(0, 1, b));
   rig.step(rig.prepare(2, 0, 1, b->digest));
-  BOOST_TEST((rig.refusal(rig.prepare(3, 0, 1, b->digest)) == RejectReason::already_prepared));
+  BOOST_TEST(rig.refusal(rig.prepare(3, 0, 1, b->digest)) == RejectReason::already_prepared);
   for (const std::uint32_t voter : {0u, 2u}) rig.step(rig.commit(voter, 0, 1, b->digest));
-  BOOST_TEST((rig.refusal(rig.commit(3, 0, 1, b->digest)) == RejectReason::already_decided));
+  BOOST_TEST(rig.refusal(rig.commit(3, 0, 1, b->digest)) == RejectReason::already_decided);
 }
 
 // A lying primary signs the proposal, and a lying backup shows it in a vote. The body must not wait in memory.
@@ -57,7 +58,7 @@ BOOST_AUTO_TEST_CASE(messages_that_a_liar_can_vary_without_end_are_useless) {
                                  std::make_shared<ViewChangeHeader>(rig.view_change(2, 9)->header)};
   for (const MessagePtr& m : messages) {
     BOOST_TEST(!rig.step(m), m->name());
-    BOOST_TEST((rig.refusal(m) == RejectReason::duplicate), m->name());
+    BOOST_TEST(rig.refusal(m) == RejectReason::duplicate, m->name());
   }
 }
 

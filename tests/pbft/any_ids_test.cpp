@@ -3,6 +3,7 @@
 #include <deque>
 
 #include "raft/engine.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/engine_rig.hpp"
 
 namespace breakwater::any_ids_test {
@@ -87,7 +88,7 @@ BOOST_AUTO_TEST_CASE(a_raft_group_commits_and_replaces_its_leader) {
     group.run(1000);
     const auto leader = std::ranges::find_if(
         group.engines, [](const auto& e) { return e.second->status().role == ReplicaRole::leader; });
-    BOOST_REQUIRE(leader != group.engines.end());
+    BOOST_REQUIRE(leader != group.engines.end(), "no leader before request " << number);
     const auto request = std::make_shared<const Request>(
         make_request(ClientId(1), RequestNumber(number), encode_commands({to_bytes("command")}), {}));
     leader->second->submit(std::move(*group.channel.authenticate(request)), false);

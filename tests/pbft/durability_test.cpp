@@ -1,6 +1,7 @@
 // What a restart must not forget, and checkpoints (OSDI '99, section 4.3).
 #include <boost/test/unit_test.hpp>
 
+#include "tests/support/assertions.hpp"
 #include "tests/support/engine_rig.hpp"
 
 using namespace breakwater;
@@ -27,9 +28,10 @@ BOOST_AUTO_TEST_CASE(after_a_restart_identical_votes_are_sent_again_and_no_other
   const SignedStatement commit = rig.sent_of<Commit>().at(0)->header;
   rig.restart();
   rig.step(std::make_shared<Status>(status_lacking_everything(2, 0)));
-  BOOST_REQUIRE(!rig.sent_of<Prepare>().empty() && !rig.sent_of<Commit>().empty());
-  BOOST_TEST((rig.sent_of<Prepare>()[0]->header == prepare));
-  BOOST_TEST((rig.sent_of<Commit>()[0]->header == commit));
+  BOOST_REQUIRE(!rig.sent_of<Prepare>().empty());
+  BOOST_REQUIRE(!rig.sent_of<Commit>().empty());
+  BOOST_TEST(rig.sent_of<Prepare>()[0]->header == prepare);
+  BOOST_TEST(rig.sent_of<Commit>()[0]->header == commit);
   // Another proposal for that slot now finds the old one.
   rig.clear();
   rig.step(rig.pre_prepare(0, 1, rig.batch(2)));
@@ -44,7 +46,7 @@ BOOST_AUTO_TEST_CASE(a_restarted_primary_reuses_no_sequence_number) {
   rig.restart();
   rig.submit(rig.request(1, 2));
   for (const auto& m : rig.sent_of<PrePrepare>()) {
-    BOOST_TEST((m->sequence().value != 1 || m->digest() == first));
+    if (m->sequence().value == 1) BOOST_TEST(m->digest() == first);
   }
 }
 
@@ -57,9 +59,9 @@ BOOST_AUTO_TEST_CASE(prepared_certificates_survive_a_restart_into_the_view_chang
   rig.step(rig.view_change(1, 1));
   rig.step(rig.view_change(3, 1));
   const auto sent = rig.sent_of<ViewChange>();
-  BOOST_REQUIRE_EQUAL(sent.size(), 1u);
-  BOOST_REQUIRE_EQUAL(sent[0]->body.prepared.size(), 1u);
-  BOOST_TEST((sent[0]->body.prepared[0].digest() == b->digest));
+  BOOST_REQUIRE(sent.size() == 1u);
+  BOOST_REQUIRE(sent[0]->body.prepared.size() == 1u);
+  BOOST_TEST(sent[0]->body.prepared[0].digest() == b->digest);
 }
 
 BOOST_AUTO_TEST_CASE(view_state_survives_a_restart_in_mid_view_change) {
@@ -71,8 +73,8 @@ BOOST_AUTO_TEST_CASE(view_state_survives_a_restart_in_mid_view_change) {
   BOOST_TEST(rig.engine->status().view.value == 3u);
   BOOST_TEST(rig.engine->status().role == ReplicaRole::view_changing);
   rig.step(std::make_shared<Status>(status_lacking_everything(1, 0)));
-  BOOST_REQUIRE_EQUAL(rig.sent_of<ViewChange>().size(), 1u);
-  BOOST_TEST((rig.sent_of<ViewChange>()[0]->header == own));
+  BOOST_REQUIRE(rig.sent_of<ViewChange>().size() == 1u);
+  BOOST_TEST(rig.sent_of<ViewChange>()[0]->header == own);
   rig.step(rig.pre_prepare(0, 1, rig.batch(1)));
   BOOST_TEST(rig.sent_of<Prepare>().empty());
 }
@@ -80,7 +82,7 @@ BOOST_AUTO_TEST_CASE(view_state_survives_a_restart_in_mid_view_change) {
 BOOST_AUTO_TEST_CASE(a_primary_resigns_after_a_restart_and_signs_no_second_new_view) {
   EngineRig rig(1);
   rig.step_all({rig.view_change(2, 1), rig.view_change(3, 1)});
-  BOOST_REQUIRE_EQUAL(rig.sent_of<NewView>().size(), 1u);
+  BOOST_REQUIRE(rig.sent_of<NewView>().size() == 1u);
   rig.restart();
   rig.step_all({rig.view_change(2, 1), rig.view_change(3, 1)});
   rig.step(std::make_shared<Status>(status_lacking_everything(3, 0)));
@@ -93,7 +95,7 @@ BOOST_AUTO_TEST_CASE(a_checkpoint_becomes_stable_at_a_quorum_and_frees_the_log) 
   EngineRig rig(1);
   for (std::uint64_t n = 1; n <= 8; ++n) rig.decide(0, n, rig.batch(n));
   const auto own = rig.sent_of<Checkpoint>();
-  BOOST_REQUIRE_EQUAL(own.size(), 1u);
+  BOOST_REQUIRE(own.size() == 1u);
   const Digest root = own[0]->digest();
   rig.step(rig.checkpoint(2, 8, rig.root_of(SequenceNumber(99))));  // a false digest does not count
   rig.step(rig.checkpoint(0, 8, root));
@@ -101,7 +103,7 @@ BOOST_AUTO_TEST_CASE(a_checkpoint_becomes_stable_at_a_quorum_and_frees_the_log) 
   rig.step(rig.checkpoint(3, 8, root));
   BOOST_TEST(rig.engine->status().stable_checkpoint.value == 8u);
   for (const auto& [key, value] : rig.disk[Table::journal]) {
-    BOOST_TEST((key[0] == 'S' || key[0] == 'k'), "left in the journal: " << to_hex(key));
+    BOOST_TEST(key[0] == 'S' || key[0] == 'k', "left in the journal: " << to_hex(key));
   }
   BOOST_TEST(rig.disk[Table::archive].size() == 8u);
   rig.step(rig.pre_prepare(0, 5, rig.batch(50)));
@@ -130,13 +132,16 @@ BOOST_AUTO_TEST_CASE(an_archive_that_may_keep_less_has_no_gap) {
   rig.config.archive_retention = 20;
   rig.restart();
   decide(1, 24);
-  BOOST_TEST((first() == 5u && archive.size() == 20u));
+  BOOST_TEST(first() == 5u);
+  BOOST_TEST(archive.size() == 20u);
   rig.config.archive_retention = 2;
   rig.restart();
   decide(25, 25);
-  BOOST_TEST((first() == 21u && archive.size() == 5u));
+  BOOST_TEST(first() == 21u);
+  BOOST_TEST(archive.size() == 5u);
   decide(26, 26);
-  BOOST_TEST((first() == 25u && archive.size() == 2u));
+  BOOST_TEST(first() == 25u);
+  BOOST_TEST(archive.size() == 2u);
 }
 
 // The journal drops a slot in the transaction that archives it, even if only the others' checkpoints made it stable.
@@ -167,7 +172,7 @@ BOOST_AUTO_TEST_CASE(the_slot_of_a_checkpoint_is_archived_with_the_vote_on_it) {
   rig.step(rig.commit(3, 0, 8, b->digest));
   rig.answer_executions = false;              // it dies before the slot is executed ...
   rig.step(rig.prepare(2, 0, 8, b->digest));  // ... which this transaction decides
-  BOOST_REQUIRE_EQUAL(rig.executed.size(), 8u);
+  BOOST_REQUIRE(rig.executed.size() == 8u);
   BOOST_TEST(rig.disk[Table::archive].size() == 7u);
   rig.restart();
   rig.answer_executions = true;
@@ -184,11 +189,13 @@ BOOST_AUTO_TEST_CASE(the_slot_of_a_checkpoint_is_archived_with_the_vote_on_it) {
 BOOST_AUTO_TEST_CASE(own_votes_name_their_transaction_however_often_they_are_sent) {
   EngineRig rig(1);
   rig.step(rig.pre_prepare(0, 1, rig.batch(1)));
-  BOOST_REQUIRE_EQUAL(rig.sent_of<Prepare>().size(), 1u);
+  BOOST_REQUIRE(rig.sent_of<Prepare>().size() == 1u);
   rig.clear();
   rig.step(std::make_shared<Status>(status_lacking_everything(3, 0)));
-  BOOST_REQUIRE_EQUAL(rig.sent_of<Prepare>().size(), 1u);
-  for (const Outbound& o : rig.sent) BOOST_TEST((o.message->name() != "prepare" || o.after.has_value()));
+  BOOST_REQUIRE(rig.sent_of<Prepare>().size() == 1u);
+  for (const Outbound& o : rig.sent) {
+    if (o.message->name() == "prepare") BOOST_TEST(o.after.has_value());
+  }
 }
 
 // Found by the simulator: a replica that catches up by the archive alone kept every checkpoint vote on its way.
@@ -253,8 +260,8 @@ BOOST_AUTO_TEST_CASE(proposals_far_ahead_wait_for_their_turn) {
       if (slot % 8 != 0) continue;
       for (const std::uint32_t r : {0u, 2u}) rig.step(rig.checkpoint(r, slot, rig.root_of(SequenceNumber(slot))));
     }
-    BOOST_REQUIRE_EQUAL(rig.sent_of<Prepare>().size(), turn + 1);
-    BOOST_TEST((rig.sent_of<Prepare>().back()->digest() == early->digest));
+    BOOST_REQUIRE(rig.sent_of<Prepare>().size() == turn + 1);
+    BOOST_TEST(rig.sent_of<Prepare>().back()->digest() == early->digest);
   }
 }
 
@@ -266,7 +273,7 @@ BOOST_AUTO_TEST_CASE(a_replica_far_behind_is_served_from_the_archive) {
   BOOST_TEST(rig.served.empty());  // it has chosen another donor
   behind.window = 4096;
   rig.step(std::make_shared<Status>(behind));
-  BOOST_REQUIRE_EQUAL(rig.served.size(), 1u);
+  BOOST_REQUIRE(rig.served.size() == 1u);
   BOOST_TEST(rig.served[0].first.value == 1u);
   BOOST_TEST(rig.served[0].last.value == 20u);
 }

@@ -1,6 +1,7 @@
 // Signatures expose a primary that proposes two batches for one slot, and voters that vote twice.
 #include <boost/test/unit_test.hpp>
 
+#include "tests/support/assertions.hpp"
 #include "tests/support/engine_rig.hpp"
 
 using namespace breakwater;
@@ -140,7 +141,7 @@ BOOST_AUTO_TEST_CASE(two_checkpoints_for_the_stable_sequence_convict) {
     for (std::uint64_t n = 1; n <= 8; ++n) rig.decide(0, n, rig.batch(n));
     rig.step(rig.checkpoint(0, 8, root));
     rig.step(rig.checkpoint(3, 8, root));
-    BOOST_REQUIRE_EQUAL(rig.engine->status().stable_checkpoint.value, 8u);
+    BOOST_REQUIRE(rig.engine->status().stable_checkpoint.value == 8u);
     BOOST_TEST(!rig.accuses(2, EvidenceKind::conflicting_checkpoints));
     rig.step(rig.checkpoint(2, 8, forged));
     rig.step(rig.checkpoint(2, 8, root));
@@ -193,7 +194,7 @@ BOOST_AUTO_TEST_CASE(a_second_view_change_is_not_checked_again_once_it_has_convi
   const auto second = std::make_shared<ViewChangeHeader>(rig.sign(StatementKind::view_change, 3, 1, 8, Digest{{1}}));
   rig.step(second);
   BOOST_REQUIRE(rig.evidence.size() == 1u);
-  BOOST_TEST((rig.refusal(second) == RejectReason::known_evidence));
+  BOOST_TEST(rig.refusal(second) == RejectReason::known_evidence);
 }
 
 BOOST_AUTO_TEST_CASE(two_proposals_convict_before_their_turn_too) {

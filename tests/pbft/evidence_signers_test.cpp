@@ -11,6 +11,7 @@
 #include "pbft/evidence/evidence.hpp"
 #include "pbft/evidence/proofs.hpp"
 #include "pbft/messages.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::pbft::evidence_signers_test {
 namespace {
@@ -149,7 +150,7 @@ BOOST_DATA_TEST_CASE(only_the_member_that_signed_is_convicted, boost::unit_test:
     const std::string what = std::string(name_of(evidence.kind)) + (verified ? ": convicts" : ": " + verified.error());
     BOOST_TEST(verified.has_value() == author.is_member, what);
     if (!verified) continue;
-    BOOST_TEST((verified->accused == ReplicaId(author.signer.id)));
+    BOOST_TEST(verified->accused == ReplicaId(author.signer.id));
   }
   // This test must try every kind of evidence.
   for (int kind = 0; kind < 256; ++kind) {

@@ -1,6 +1,7 @@
 // What a liar gains from view-changes for views far ahead (docs/adr/0034-nothing-takes-a-view-change-back.md).
 #include <boost/test/unit_test.hpp>
 
+#include "tests/support/assertions.hpp"
 #include "tests/support/engine_rig.hpp"
 
 namespace breakwater::testing::far_views_test {
@@ -45,7 +46,7 @@ BOOST_AUTO_TEST_CASE(a_proposal_that_ends_its_view_convicts_and_is_not_logged_in
   rig.submit(rig.request(2, 1));
 
   BOOST_TEST(rig.accuses(0, EvidenceKind::conflicting_pre_prepares));
-  BOOST_REQUIRE_EQUAL(rig.sent_of<PrePrepare>().size(), 1u);
+  BOOST_REQUIRE(rig.sent_of<PrePrepare>().size() == 1u);
   BOOST_TEST(rig.sent_of<PrePrepare>()[0]->view().value == 5u);
   BOOST_TEST(rig.sent_of<PrePrepare>()[0]->sequence().value == 1u);
 }

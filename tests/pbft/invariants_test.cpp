@@ -3,6 +3,7 @@
 
 #include "pbft/invariants.hpp"
 #include "raft/invariants.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::invariants_test {
 namespace {

@@ -4,6 +4,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "pbft/limits.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/engine_rig.hpp"
 
 using namespace breakwater;
@@ -33,8 +34,8 @@ BOOST_AUTO_TEST_CASE(a_backup_prepares_a_valid_proposal_once_it_is_durable) {
   const BatchPtr b = rig.batch(1);
   rig.step(rig.pre_prepare(0, 1, b));
   const auto prepares = rig.sent_of<Prepare>();
-  BOOST_REQUIRE_EQUAL(prepares.size(), 1u);
-  BOOST_TEST((prepares[0]->digest() == b->digest));
+  BOOST_REQUIRE(prepares.size() == 1u);
+  BOOST_TEST(prepares[0]->digest() == b->digest);
   BOOST_TEST(rig.sent.back().after.has_value());
   // The body, the proposal and the vote are in the journal.
   BOOST_TEST(rig.disk[Table::journal].size() == 2u);
@@ -54,7 +55,7 @@ BOOST_AUTO_TEST_CASE(a_proposal_leaves_before_its_transaction) {
   rig.submit(rig.request(1, 1));  // the first one waits until the store says who leads
   const std::size_t records = rig.disk[Table::journal].size();
   rig.submit(rig.request(2, 1));
-  BOOST_REQUIRE_EQUAL(rig.sent_of<PrePrepare>().size(), 2u);
+  BOOST_REQUIRE(rig.sent_of<PrePrepare>().size() == 2u);
   BOOST_TEST(!rig.sent.back().after.has_value());
   BOOST_TEST(rig.disk[Table::journal].size() == records);
 }
@@ -86,8 +87,8 @@ BOOST_DATA_TEST_CASE(a_slot_executes_exactly_at_a_quorum_of_commits, boost::unit
     rig.step(rig.commit(r, 0, 1, b->digest));
     ++commits;
   }
-  BOOST_REQUIRE_EQUAL(rig.executed.size(), 1u);
-  BOOST_TEST((rig.executed[0].batch == b));
+  BOOST_REQUIRE(rig.executed.size() == 1u);
+  BOOST_TEST(rig.executed[0].batch == b);
 }
 
 BOOST_AUTO_TEST_CASE(one_signers_vote_repeated_counts_once) {
@@ -139,7 +140,7 @@ BOOST_AUTO_TEST_CASE(execution_is_contiguous_and_in_order) {
   BOOST_TEST(rig.executed.empty());
   BOOST_TEST(rig.engine->status().chosen.value == 3u);
   rig.decide(0, 1, rig.batch(1));
-  BOOST_REQUIRE_EQUAL(rig.executed.size(), 3u);
+  BOOST_REQUIRE(rig.executed.size() == 3u);
   for (std::uint64_t i = 0; i < 3; ++i) BOOST_TEST(rig.executed[i].sequence.value == i + 1);
 }
 
@@ -181,7 +182,8 @@ BOOST_AUTO_TEST_CASE(what_a_primary_has_under_way_is_bounded_in_bytes) {
     taken += rig.was_rejected(RejectReason::throttled) ? 0 : 1;
   }
   const std::uint64_t capacity = pbft::kMaxBytesAhead / kMaxRequestBodyBytes;
-  BOOST_TEST((taken >= capacity - 1 && taken <= capacity + 1), taken << " slots with a capacity of " << capacity);
+  BOOST_TEST(taken >= capacity - 1, taken << " slots with a capacity of " << capacity);
+  BOOST_TEST(taken <= capacity + 1, taken << " slots with a capacity of " << capacity);
   rig.rejected.clear();
   rig.step(rig.pre_prepare(0, 2, large(2, 1)));  // there is always capacity for the next slots
   BOOST_TEST(rig.rejected.empty());
@@ -220,7 +222,7 @@ BOOST_AUTO_TEST_CASE(a_primary_whose_clock_was_ahead_proposes_the_time_again_whe
   rig.tick();
   // Nobody prepares that: the group moves on, and this replica leads again in view 4.
   rig.step_all({rig.view_change(1, 4), rig.view_change(2, 4), rig.view_change(3, 4)});
-  BOOST_REQUIRE_EQUAL(rig.engine->status().view.value, 4u);
+  BOOST_REQUIRE(rig.engine->status().view.value == 4u);
   rig.clear();
   rig.submit(rig.request(1, 2));
   rig.tick();

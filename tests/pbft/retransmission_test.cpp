@@ -3,6 +3,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "pbft/limits.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/engine_rig.hpp"
 
 namespace breakwater::testing {
@@ -68,12 +69,12 @@ BOOST_AUTO_TEST_CASE(votes_of_others_are_passed_on_to_a_peer_that_lacks_them) {
   rig.step(rig.prepare(3, 0, 1, b->digest));
   rig.clear();
   rig.step(status_of(0));
-  BOOST_TEST((speakers(rig.sent_of<Prepare>()) == Ids{1, 3}));
+  BOOST_TEST(speakers(rig.sent_of<Prepare>()) == (Ids{1, 3}));
 
   for (std::uint64_t n = 1; n <= 8; ++n) rig.decide(0, n, n == 1 ? b : rig.batch(n));
   const SequenceNumber last(8);
   for (const std::uint32_t voter : {2u, 3u}) rig.step(rig.checkpoint(voter, 8, rig.root_of(last)));
-  BOOST_REQUIRE((rig.engine->status().stable_checkpoint == last));
+  BOOST_REQUIRE(rig.engine->status().stable_checkpoint == last);
   const auto executed = status_of(0);
   executed->decided = last;
   rig.clear();
@@ -87,7 +88,7 @@ BOOST_AUTO_TEST_CASE(votes_of_others_are_passed_on_to_a_peer_that_lacks_them) {
     rig.engine->persisted({{}, SequenceNumber(first)});
     rig.clear();
     rig.step(behind);
-    BOOST_TEST((speakers(rig.sent_of<Checkpoint>()) == Ids{1}));
+    BOOST_TEST(speakers(rig.sent_of<Checkpoint>()) == Ids{1});
     BOOST_TEST(rig.sent_of<StableCheckpoint>().size() == (first == 3 ? 0u : 1u));
   }
   behind->decided = SequenceNumber(6);
@@ -103,11 +104,11 @@ BOOST_AUTO_TEST_CASE(votes_of_others_are_passed_on_to_a_peer_that_lacks_them) {
   primary->view_changes = {ReplicaId(0)};
   rig.clear();
   rig.step(primary);
-  BOOST_TEST((speakers(rig.sent_of<ViewChange>()) == Ids{1}));
+  BOOST_TEST(speakers(rig.sent_of<ViewChange>()) == Ids{1});
   rig.tick(rig.config.view_change_timeout_ticks / 2);
   rig.clear();
   rig.step(primary);
-  BOOST_TEST((speakers(rig.sent_of<ViewChange>()) == Ids{1, 3}));
+  BOOST_TEST(speakers(rig.sent_of<ViewChange>()) == (Ids{1, 3}));
 }
 
 // The peer's statuses show that it lacks the proposal. Only their echo shows whether it is lost.
@@ -162,7 +163,8 @@ BOOST_AUTO_TEST_CASE(a_small_status_buys_little) {
   rig.clear();
   rig.step(greedy);
   const std::size_t served = rig.sent_of<BatchBody>().size();
-  BOOST_TEST((served > 0 && served <= kMaxWindowBytes / kBatchBytes + 1));
+  BOOST_TEST(served > 0);
+  BOOST_TEST(served <= kMaxWindowBytes / kBatchBytes + 1);
   for (int i = 0; i < 100; ++i) rig.step(greedy);
   BOOST_TEST(rig.sent_of<BatchBody>().size() * kBatchBytes <= kMaxWindowBytes + DonorQuota::kBytesPerTick);
 }
@@ -183,7 +185,7 @@ BOOST_AUTO_TEST_CASE(a_missing_proposal_is_fetched_from_other_backups) {
   const std::uint64_t pause = rig.config.status_interval_ticks;
   rig.step(rig.prepare(2, 0, 1, withheld->digest));
   rig.tick(2 * pause);
-  BOOST_TEST((rig.sent_of<Status>().back()->wanted_batches == std::vector<Digest>{withheld->digest}));
+  BOOST_TEST(rig.sent_of<Status>().back()->wanted_batches == std::vector<Digest>{withheld->digest});
   rig.step(std::make_shared<BatchBody>(ReplicaId(2), withheld));
   BOOST_TEST(rig.sent_of<Prepare>().size() == 1u);
   // The primary's own copy arrives late, and changes nothing.

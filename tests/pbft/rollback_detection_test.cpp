@@ -2,6 +2,7 @@
 // (docs/protocol.md).
 #include <boost/test/unit_test.hpp>
 
+#include "tests/support/assertions.hpp"
 #include "tests/support/engine_rig.hpp"
 
 namespace breakwater {

@@ -1,6 +1,7 @@
 // Terms, hand-overs and the choice of the next primary (docs/protocol.md, "Judging the primary").
 #include <boost/test/unit_test.hpp>
 
+#include "tests/support/assertions.hpp"
 #include "tests/support/engine_rig.hpp"
 
 namespace breakwater::testing::rotation_test {
@@ -33,7 +34,8 @@ BOOST_AUTO_TEST_SUITE(rotation)
 BOOST_AUTO_TEST_CASE(a_busy_primary_resigns_at_a_stable_checkpoint_near_the_end_of_its_tenure) {
   EngineRig rig(0);
   const std::uint64_t due = rig.config.primary_term_ticks - rig.config.view_change_timeout_ticks, ticks = lead(rig, 9);
-  BOOST_TEST((ticks >= due - due / 5 && ticks < due), ticks);
+  BOOST_TEST(ticks >= due - due / 5, ticks);
+  BOOST_TEST(ticks < due, ticks);
   BOOST_TEST(rig.engine->status().view_change_reason == ViewChangeReason::planned_hand_over);
   BOOST_TEST(rig.sent_of<ViewChange>().at(0)->body.prepared.empty());
 }
@@ -68,7 +70,9 @@ BOOST_AUTO_TEST_CASE(a_former_primary_relays_its_queue_and_later_requests_at_onc
   rig.tick(rig.config.primary_term_ticks);
   rig.submit(rig.request(8, 1));
   BOOST_TEST(rig.sent_of<RelayedRequest>().size() == 2u);
-  for (const Outbound& out : rig.sent) BOOST_TEST((!out.message->relayed_client_request() || out.to == ReplicaId(1)));
+  for (const Outbound& out : rig.sent) {
+    if (out.message->relayed_client_request()) BOOST_TEST(out.to == ReplicaId(1));
+  }
 }
 
 BOOST_AUTO_TEST_CASE(the_successor_proposes_what_came_before_the_resignation) {

@@ -2,6 +2,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "pbft/limits.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/engine_rig.hpp"
 
 using namespace breakwater;
@@ -29,7 +30,7 @@ BOOST_AUTO_TEST_CASE(a_waiting_request_times_out_and_asks_for_the_next_view) {
   rig.tick(rig.config.view_change_timeout_ticks - 1);
   BOOST_TEST(rig.sent_of<ViewChange>().empty());
   rig.tick();
-  BOOST_REQUIRE_EQUAL(rig.sent_of<ViewChange>().size(), 1u);
+  BOOST_REQUIRE(rig.sent_of<ViewChange>().size() == 1u);
   BOOST_TEST(rig.sent_of<ViewChange>()[0]->view().value == 1u);
 }
 
@@ -104,7 +105,8 @@ BOOST_AUTO_TEST_CASE(a_primary_that_says_garbled_things_is_left) {
   other.step(garbled(good));
   BOOST_TEST(other.engine->status().role == ReplicaRole::view_changing);
   other.step(good);
-  BOOST_TEST((other.engine->status().view.value == 1u && other.engine->status().role == ReplicaRole::backup));
+  BOOST_TEST(other.engine->status().view.value == 1u);
+  BOOST_TEST(other.engine->status().role == ReplicaRole::backup);
 }
 
 BOOST_AUTO_TEST_CASE(a_retransmission_does_not_arm_the_timer_again) {
@@ -154,7 +156,7 @@ BOOST_AUTO_TEST_CASE(a_new_primary_asks_for_the_bodies_of_those_who_asked_before
   BOOST_TEST(rig.sent_of<ViewChange>().size() == 1u);  // it followed f+1 others
   BOOST_TEST(rig.sent_of<NewView>().empty());
   BOOST_REQUIRE(!rig.sent_of<Status>().empty());
-  BOOST_TEST((rig.sent_of<Status>().back()->view_changes == std::vector{ReplicaId(1)}));
+  BOOST_TEST(rig.sent_of<Status>().back()->view_changes == std::vector{ReplicaId(1)});
   for (const std::uint32_t r : {2u, 3u}) rig.step(rig.view_change(r, 1));
   BOOST_TEST(rig.sent_of<NewView>().size() == 1u);
 }
@@ -182,8 +184,8 @@ BOOST_AUTO_TEST_CASE(a_view_change_carries_every_prepared_certificate) {
   rig.step(rig.view_change(1, 1));
   rig.step(rig.view_change(3, 1));
   const auto sent = rig.sent_of<ViewChange>();
-  BOOST_REQUIRE_EQUAL(sent.size(), 1u);
-  BOOST_REQUIRE_EQUAL(sent[0]->body.prepared.size(), 2u);
+  BOOST_REQUIRE(sent.size() == 1u);
+  BOOST_REQUIRE(sent[0]->body.prepared.size() == 2u);
   BOOST_TEST(sent[0]->body.prepared[0].sequence().value == 1u);
   BOOST_TEST(sent[0]->body.prepared[1].sequence().value == 3u);
   BOOST_TEST(is_valid(*sent[0], rig.config));
@@ -194,13 +196,13 @@ BOOST_AUTO_TEST_CASE(the_new_primary_proposes_what_was_prepared_and_fills_gaps_w
   const Digest d3 = rig.batch(3)->digest;
   rig.step_all({rig.view_change(2, 1, 0, {std::nullopt, {rig.prepared(0, 3, d3, {2, 3})}}), rig.view_change(3, 1)});
   const auto sent = rig.sent_of<NewView>();
-  BOOST_REQUIRE_EQUAL(sent.size(), 1u);
+  BOOST_REQUIRE(sent.size() == 1u);
   BOOST_TEST(is_valid(*sent[0], rig.config));
   const auto& o = sent[0]->body.pre_prepares;
-  BOOST_REQUIRE_EQUAL(o.size(), 3u);
-  BOOST_TEST((o[0].statement.digest == kNullDigest));
-  BOOST_TEST((o[1].statement.digest == kNullDigest));
-  BOOST_TEST((o[2].statement.digest == d3));
+  BOOST_REQUIRE(o.size() == 3u);
+  BOOST_TEST(o[0].statement.digest == kNullDigest);
+  BOOST_TEST(o[1].statement.digest == kNullDigest);
+  BOOST_TEST(o[2].statement.digest == d3);
 }
 
 BOOST_AUTO_TEST_CASE(of_two_certificates_for_one_slot_the_higher_view_wins) {
@@ -210,8 +212,8 @@ BOOST_AUTO_TEST_CASE(of_two_certificates_for_one_slot_the_higher_view_wins) {
   const auto high = rig.view_change(3, 4, 0, {std::nullopt, {rig.prepared(2, 1, new_digest, {1, 3})}});
   for (const auto& order : {std::vector<ViewChangePtr>{low, high}, {high, low}}) {
     const NewViewPlan plan = plan_new_view(order);
-    BOOST_REQUIRE_EQUAL(plan.digests.size(), 1u);
-    BOOST_TEST((plan.digests[0] == new_digest));
+    BOOST_REQUIRE(plan.digests.size() == 1u);
+    BOOST_TEST(plan.digests[0] == new_digest);
   }
 }
 
@@ -274,8 +276,8 @@ BOOST_AUTO_TEST_CASE(a_backup_enters_a_valid_new_view_and_votes_in_it) {
   // The replica never held the body, so it asks for it by digest.
   BOOST_TEST(rig.sent_of<Prepare>().empty());
   rig.tick();
-  BOOST_REQUIRE_EQUAL(rig.sent_of<Status>().size(), 3u);
-  BOOST_TEST((rig.sent_of<Status>()[0]->wanted_batches == std::vector<Digest>{b->digest}));
+  BOOST_REQUIRE(rig.sent_of<Status>().size() == 3u);
+  BOOST_TEST(rig.sent_of<Status>()[0]->wanted_batches == std::vector<Digest>{b->digest});
   rig.step(std::make_shared<BatchBody>(ReplicaId(1), b));
   BOOST_TEST(rig.sent_of<Prepare>().size() == 1u);
 }
@@ -289,7 +291,7 @@ BOOST_AUTO_TEST_CASE(a_body_voted_for_is_kept_when_its_view_is_left) {
     rig.step(rig.pre_prepare(0, 1, b));
     rig.step(rig.view_change(2, 2));
     rig.step(rig.view_change(3, 2));
-    BOOST_REQUIRE_EQUAL(rig.sent_of<ViewChange>().size(), 1u);
+    BOOST_REQUIRE(rig.sent_of<ViewChange>().size() == 1u);
     if (restarted) rig.restart();
     rig.clear();
     rig.step(rig.honest_new_view(2, {rig.view_change(0, 2, 0, {std::nullopt, {rig.prepared(0, 1, b->digest, {1, 2})}}),
@@ -330,7 +332,8 @@ BOOST_AUTO_TEST_CASE(what_convinces_nobody_else_moves_nobody_alone) {
   rig.tick(3 * rig.config.view_change_timeout_ticks);
   BOOST_TEST(rig.engine->status().view.value == 0u);
   const auto says = rig.sent_of<Status>();
-  BOOST_TEST((!says.empty() && says.back()->suspects_primary));
+  BOOST_REQUIRE(!says.empty());
+  BOOST_TEST(says.back()->suspects_primary);
   auto other = std::make_shared<Status>(ReplicaId(2));
   other->suspects_primary = true;
   rig.step(other);
@@ -427,7 +430,7 @@ BOOST_AUTO_TEST_CASE(large_evidence_can_be_read_back) {
   rig.step(rig.new_view(2, signed_body));
   BOOST_TEST(rig.accuses(2, EvidenceKind::bad_new_view));
   rig.restart();
-  BOOST_TEST((rig.engine->status().suspects == std::vector<ReplicaId>{ReplicaId(2)}));
+  BOOST_TEST(rig.engine->status().suspects == std::vector<ReplicaId>{ReplicaId(2)});
 }
 
 // Sixteen new-views of 12 MB stopped a group for 40 s: each replica kept each of them, and sent it to all others.
@@ -442,7 +445,8 @@ BOOST_AUTO_TEST_CASE(large_evidence_is_kept_up_to_a_bound) {
   }
   std::size_t kept = 0;
   for (const auto& [key, value] : rig.disk[Table::evidence]) kept += value.size();
-  BOOST_TEST((kept > 500'000 && kept < 2'000'000), kept);
+  BOOST_TEST(kept > 500'000, kept);
+  BOOST_TEST(kept < 2'000'000, kept);
   BOOST_TEST(rig.was_rejected(RejectReason::known_evidence));
   BOOST_TEST(rig.sent_of<NewView>().size() == rig.disk[Table::evidence].size());
 }
@@ -516,7 +520,7 @@ BOOST_AUTO_TEST_CASE(what_waits_goes_to_the_new_primary_with_a_fresh_timer) {
   push_to_view_change(rig, 1);
   rig.step(rig.honest_new_view(1, {rig.view_change(0, 1), rig.view_change(1, 1), rig.view_change(3, 1)}));
   const auto relayed = rig.sent_of<RelayedRequest>();
-  BOOST_REQUIRE_EQUAL(relayed.size(), 1u);
+  BOOST_REQUIRE(relayed.size() == 1u);
   rig.tick(150);
   BOOST_TEST(rig.engine->status().view.value == 1u);
 }

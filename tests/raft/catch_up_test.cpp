@@ -4,6 +4,7 @@
 
 #include "crypto/authenticator.hpp"
 #include "raft/engine.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::raft::raft_catch_up_test {
 namespace {
@@ -123,12 +124,12 @@ BOOST_AUTO_TEST_CASE(a_heartbeat_names_no_entry_that_is_forgotten) {
   for (const auto& append : leader.take_appends_to(2)) {
     leader.hear(leader.answer_to(*append, 2));
     const std::uint64_t previous = append->previous_index.value;
-    BOOST_TEST((previous == 0 || previous + window >= committed), "entry " << previous << " is named");
+    if (previous != 0) BOOST_TEST(previous + window >= committed, "entry " << previous << " is named");
   }
   leader.tick();
   leader.tick();
   BOOST_TEST_REQUIRE(leader.served.size() == 1u);
-  BOOST_TEST((leader.served.back().to == ReplicaId(2)));
+  BOOST_TEST(leader.served.back().to == ReplicaId(2));
 }
 
 // Answers wait longer and longer at a busy leader, until the delay exceeds the allowed clock skew.
@@ -176,7 +177,8 @@ BOOST_AUTO_TEST_CASE(clock_skew_is_seen_over_a_slow_network) {
   const std::uint64_t skew = config_of(0).max_clock_skew_us / 10'000, timeout = config_of(0).election_timeout_ticks;
   for (const std::uint64_t delay : {std::uint64_t{1}, timeout / 4, 2 * timeout / 3}) {
     const std::uint64_t led = ticks_led(4 * skew, 4 * skew, delay);
-    BOOST_TEST((led > skew && led < 2 * skew), "with a delay of " << delay << " it led for " << led << " ticks");
+    BOOST_TEST(led > skew, "with a delay of " << delay << " it led for " << led << " ticks");
+    BOOST_TEST(led < 2 * skew, "with a delay of " << delay << " it led for " << led << " ticks");
     BOOST_TEST(ticks_led(4 * skew, skew - 1, delay) == 4 * skew);  // just within the allowed skew
   }
 }

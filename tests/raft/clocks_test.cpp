@@ -2,6 +2,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "raft/clocks.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::raft::raft_clocks_test {
 namespace {

@@ -2,6 +2,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "raft/incoming_snapshot.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::raft::raft_incoming_snapshot_test {
 namespace {

@@ -2,6 +2,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "raft/pending_reads.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::raft::raft_pending_reads_test {
 namespace {

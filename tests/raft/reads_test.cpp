@@ -3,6 +3,7 @@
 
 #include "crypto/authenticator.hpp"
 #include "raft/engine.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::raft::raft_reads_test {
 namespace {

@@ -7,6 +7,7 @@
 #include "crypto/batch.hpp"
 #include "replica/leaf_keys.hpp"
 #include "store/layout.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/occupied_suites.hpp"
 
 namespace breakwater::application_test {
@@ -53,8 +54,8 @@ struct Copy {
   std::vector<Bytes> take_saved() {
     std::vector<Bytes> keys;
     for (const Record& record : application.take_unsaved()) {
-      BOOST_TEST((keys.empty() || keys.back() < record.key));
-      BOOST_TEST((!record.value || unseal_value(record.table, record.key, *record.value)));
+      if (!keys.empty()) BOOST_TEST(keys.back() < record.key);
+      if (record.value) BOOST_TEST(unseal_value(record.table, record.key, *record.value));
       keys.push_back(record.key);
     }
     std::erase_if(keys, [](const Bytes& key) { return !as_text(leaf_key(key)).starts_with("bb"); });
@@ -80,7 +81,8 @@ BOOST_AUTO_TEST_CASE(acknowledged_results_leave_the_state_and_their_request_stay
 
   const auto again =
       copy.application.apply({SequenceNumber(9), ViewNumber(0), make_batch(AgreedTime(9), requests), false});
-  BOOST_TEST((again.at(0).verdict == SessionVerdict::expired && again.at(2).verdict == SessionVerdict::expired));
+  BOOST_TEST(again.at(0).verdict == SessionVerdict::expired);
+  BOOST_TEST(again.at(2).verdict == SessionVerdict::expired);
   BOOST_TEST(copy.application.cached_answer(requests[1]).value().results.size() == 64u);
   BOOST_TEST(occupied_suites(copy.machine).size() == 1u);
 }
@@ -105,7 +107,7 @@ BOOST_AUTO_TEST_CASE(when_leaves_are_hashed_does_not_show) {
   };
   execute_each(1, 5000, reservation);
   execute_each(1, 4900, cancellation);  // so that records move
-  BOOST_TEST((copy.application.root() == often.application.root()));
+  BOOST_TEST(copy.application.root() == often.application.root());
 
   Copy restored;
   restored.application.clear();
@@ -115,7 +117,7 @@ BOOST_AUTO_TEST_CASE(when_leaves_are_hashed_does_not_show) {
         restored.application.load(leaf_key(record.key), *unseal_value(record.table, record.key, *record.value)));
   }
   BOOST_REQUIRE(restored.application.finish_loading());
-  BOOST_TEST((restored.application.root() == copy.application.root()));
+  BOOST_TEST(restored.application.root() == copy.application.root());
   BOOST_TEST(copy.take_saved().empty());
 }
 
@@ -156,9 +158,11 @@ BOOST_AUTO_TEST_CASE(a_list_beside_a_change_is_not_kept) {
   for (const Record& record : copy.application.take_unsaved()) saved += record.value ? record.value->size() : 0;
   BOOST_TEST(saved < 3'000u);
   const auto again = copy.application.cached_answer(shared);
-  BOOST_REQUIRE((again && again->verdict == SessionVerdict::duplicate && again->results.size() == 3));
-  for (const int i : {0, 1}) BOOST_TEST((again->results.list()[i] == answers[0].results.list()[i]), "command " << i);
-  BOOST_TEST((booking::decode_result(again->results.list()[2])->reason == booking::Reason::too_much_at_once));
+  BOOST_REQUIRE(again);
+  BOOST_REQUIRE(again->verdict == SessionVerdict::duplicate);
+  BOOST_REQUIRE(again->results.size() == 3);
+  for (const int i : {0, 1}) BOOST_TEST(again->results.list()[i] == answers[0].results.list()[i], "command " << i);
+  BOOST_TEST(booking::decode_result(again->results.list()[2])->reason == booking::Reason::too_much_at_once);
 }
 
 BOOST_AUTO_TEST_CASE(a_long_answer_is_not_copied_for_a_primary_that_repeats_its_request) {

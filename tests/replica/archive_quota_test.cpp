@@ -5,6 +5,7 @@
 
 #include "store/layout.hpp"
 #include "store/memory_disk.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::archive_quota_test {
 namespace {

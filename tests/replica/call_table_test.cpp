@@ -9,6 +9,7 @@
 #include "replica/application.hpp"
 #include "replica/leaf_keys.hpp"
 #include "store/layout.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::call_table_test {
 namespace {
@@ -88,7 +89,7 @@ struct Group {
     }
     application.emplace(machine, roster, execution);
     for (const auto& [key, value] : leaves) BOOST_REQUIRE(application->load(leaf_key(key), value));
-    BOOST_REQUIRE((application->root() == root));
+    BOOST_REQUIRE(application->root() == root);
   }
   void set_window(std::uint64_t seconds) {
     execution.service.set(kIdempotencyWindow, seconds);
@@ -125,7 +126,8 @@ BOOST_AUTO_TEST_CASE(all_attempts_get_the_first_outcome_for_the_window) {
   now = now.plus(kWindow * kSecond);
   restart();
   BOOST_TEST(send(call("k")) == "repeated:1 ");
-  BOOST_TEST((decode_call_result(last.views()[0])->slot == SequenceNumber(1) && last.views()[1].empty()));
+  BOOST_TEST(decode_call_result(last.views()[0])->slot == SequenceNumber(1));
+  BOOST_TEST(last.views()[1].empty());
   now = now.next();
   BOOST_TEST(send(call("k")) == "executed:5 ");
   restart();
@@ -252,8 +254,8 @@ BOOST_AUTO_TEST_CASE(no_attempt_of_a_call_that_ran_is_later_told_that_it_did_not
       const Commands attempt = is_copy ? answered[random.below(answered.size())]
                                        : call(std::to_string(key), key % 4 == 0 ? "f" : "r3000", deadline);
       const std::string answer = one.send(attempt);
-      BOOST_REQUIRE_EQUAL(other.send(attempt), answer);
-      if (is_copy) BOOST_REQUIRE_MESSAGE(answer.starts_with("repeated") || answer.starts_with("call_too_old"), answer);
+      BOOST_REQUIRE(other.send(attempt) == answer);
+      if (is_copy) BOOST_REQUIRE(answer.starts_with("repeated") || answer.starts_with("call_too_old"), answer);
       else if (answer.starts_with("executed") || answer.starts_with("repeated")) answered.push_back(attempt);
     }
     BOOST_TEST(to_hex(one.application->root().view()) == to_hex(other.application->root().view()));
@@ -299,8 +301,10 @@ BOOST_AUTO_TEST_CASE(a_full_table_has_a_reserve_for_follow_ups) {
 
 BOOST_AUTO_TEST_CASE(a_full_table_forgets_nothing_and_leaves_room_for_others) {
   const int first = fill(kOne, "a"), second = fill(kTwo, "a");
-  BOOST_TEST((first > 230 && first < 263));  // half of the table
-  BOOST_TEST((second > first / 2 - 3 && second < first / 2 + 3));
+  BOOST_TEST(first > 230);  // half of the table
+  BOOST_TEST(first < 263);
+  BOOST_TEST(second > first / 2 - 3);
+  BOOST_TEST(second < first / 2 + 3);
   restart();
   BOOST_TEST(send(call("new") + call("a0", "r2000") + call(""))
                  .starts_with("idempotency_table_full: repeated:rrrrrrrr executed:"));
@@ -332,7 +336,8 @@ BOOST_AUTO_TEST_CASE(repeats_of_long_results_stay_within_the_budget) {
   BOOST_TEST(send(many).ends_with("busy: "));
   std::size_t bytes = 0;
   for (const ByteView result : last.views()) bytes += result.size();
-  BOOST_TEST((bytes > 500'000 && bytes < kMaxCachedBytesPerSession));
+  BOOST_TEST(bytes > 500'000);
+  BOOST_TEST(bytes < kMaxCachedBytesPerSession);
   BOOST_TEST(machine.count == 2);
 }
 
@@ -414,7 +419,8 @@ BOOST_AUTO_TEST_CASE(the_index_finds_the_newest_record_while_pages_expire_and_af
   for (const ExpiringTable* each : {&table, &loaded}) {
     for (const auto& [n, expiry] : expiries) {
       const auto found = each->find(key_of(n), now);
-      BOOST_REQUIRE(found ? found->expiry == expiry : expiry < now);
+      if (found) BOOST_REQUIRE(found->expiry == expiry);
+      else BOOST_REQUIRE(expiry < now);
     }
   }
 }

@@ -5,6 +5,7 @@
 
 #include "crypto/batch.hpp"
 #include "replica/application.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::command_failure_test {
 namespace {
@@ -14,7 +15,9 @@ struct Fragile final : TextStateMachine {
     if (command == "show") return get("a").value_or("-") + get("b").value_or("-") + get("c").value_or("-");
     if (command == "fill") return put("a", "1") && put("b", "2") ? "filled" : "";
     erase("b");
-    BOOST_REQUIRE(put("a", "3") && put("a", "4") && put("c", "5"));
+    BOOST_REQUIRE(put("a", "3"));
+    BOOST_REQUIRE(put("a", "4"));
+    BOOST_REQUIRE(put("c", "5"));
     if (command == "memory") throw std::bad_alloc();
     if (command == "number") throw 7;
     return std::to_string(std::stoi(command));

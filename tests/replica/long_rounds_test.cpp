@@ -4,6 +4,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "lab/sim/cluster/cluster.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/install_counter.hpp"
 
 namespace breakwater::long_rounds_test {
@@ -50,7 +51,7 @@ void come_back_in_long_rounds(std::string_view engine, std::array<int, 3> order,
     return world.all_answered() && world.host(away).replica().executed() == world.host(0).replica().executed();
   };
   BOOST_TEST(world.run_until(is_settled, 60'000));
-  BOOST_TEST((world.host(away).replica().state_digest() == world.host(0).replica().state_digest()));
+  BOOST_TEST(world.host(away).replica().state_digest() == world.host(0).replica().state_digest());
   BOOST_TEST(installs.count > 0);
   BOOST_TEST(world.violation() == "");
   world.host(away).crash();

@@ -6,6 +6,7 @@
 #include "lab/sim/cluster/cluster.hpp"
 #include "pbft/messages.hpp"
 #include "store/memory_disk.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/idle_engine.hpp"
 
 namespace breakwater::replica_test {
@@ -122,7 +123,7 @@ BOOST_AUTO_TEST_CASE(a_replica_on_a_full_disk_is_paused_until_there_is_space) {
       [&] { return cluster.host(3).replica().executed() == cluster.host(0).replica().executed(); }, 60'000));
   BOOST_TEST(!cluster.host(3).replica().is_paused());
   BOOST_TEST(cluster.host(3).status().role == ReplicaRole::backup);
-  BOOST_TEST((cluster.host(3).replica().state_digest() == cluster.host(0).replica().state_digest()));
+  BOOST_TEST(cluster.host(3).replica().state_digest() == cluster.host(0).replica().state_digest());
   BOOST_TEST(cluster.violation() == "");
 }
 
@@ -146,7 +147,7 @@ BOOST_AUTO_TEST_CASE(a_slot_damaged_at_work_is_never_served_and_stops_the_replic
   for (const bool damaged : {false, true}) {
     CountingSender message_sender;
     const auto replica = Replica::recover({ReplicaId(1), store, machine, nullptr, roster, message_sender, factory, {}});
-    BOOST_REQUIRE_MESSAGE(replica.has_value(), (replica ? "" : replica.error().message));
+    BOOST_REQUIRE(replica.has_value(), (replica ? "" : replica.error().message));
     if (damaged) BOOST_REQUIRE(disk.damage(Table::archive, sequence_key(SequenceNumber(2)), 17, 1));
     const auto done = (*replica)->run();
     BOOST_TEST(done.has_value() == !damaged);
@@ -171,7 +172,7 @@ BOOST_AUTO_TEST_CASE(the_gate_refuses_what_would_be_checked_for_nothing) {
     factory.refusal = refusal;
     const auto replica = Replica::recover({ReplicaId(1), store, machine, nullptr, roster, message_sender, factory, {}});
     BOOST_REQUIRE(replica.has_value());
-    BOOST_TEST(((*replica)->admit(request) == (at_the_gate ? refusal : std::nullopt)));
+    BOOST_TEST((*replica)->admit(request) == (at_the_gate ? refusal : std::nullopt));
   }
 }
 

@@ -6,6 +6,7 @@
 #include "replica/leaf_keys.hpp"
 #include "replica/transfer/state_fetcher.hpp"
 #include "store/memory_disk.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::state_transfer_test {
 namespace {
@@ -16,7 +17,8 @@ using State = std::map<std::string, std::string>;
 struct Peer {
   explicit Peer(ReplicaId id) : self(id), source(id) {
     auto opened = Store::open(disk, {Digest{}, id});
-    BOOST_REQUIRE(opened && opened->claim());
+    BOOST_REQUIRE(opened);
+    BOOST_REQUIRE(opened->claim());
     store = std::make_unique<Store>(*opened);
   }
   void save(std::uint64_t sequence, const State& next) {
@@ -101,7 +103,8 @@ struct Group {
   }
   void install() {
     const auto records = fetcher.installation(peers[0].source.latest(), *peers[0].store);
-    BOOST_REQUIRE((records && *records));
+    BOOST_REQUIRE(records);
+    BOOST_REQUIRE(*records);
     BOOST_REQUIRE(peers[0].store->commit(**records));
   }
   void donors_hold(std::uint64_t sequence, const State& state) {
@@ -124,9 +127,9 @@ BOOST_AUTO_TEST_CASE(an_empty_replica_gets_everything_from_all_donors) {
   group.donors_hold(128, state);
   group.fetcher.start(group.peers[1].checkpoint());
   group.fetch();
-  BOOST_TEST((group.last == StateFetcher::State::complete));
+  BOOST_TEST(group.last == StateFetcher::State::complete);
   group.install();
-  BOOST_TEST((group.peers[0].stored() == state));
+  BOOST_TEST(group.peers[0].stored() == state);
   BOOST_TEST(group.peers[0].rows(Table::staging) == 0u);
   for (std::uint32_t id = 1; id < 4; ++id) BOOST_TEST(group.asked[ReplicaId(id)] >= group.asked[ReplicaId(1)] - 1);
   BOOST_TEST(group.rejected.empty());
@@ -144,7 +147,7 @@ BOOST_AUTO_TEST_CASE(only_what_differs_is_fetched) {
   group.fetcher.start(group.peers[1].checkpoint());
   group.fetch();
   group.install();
-  BOOST_TEST((group.peers[0].stored() == state));
+  BOOST_TEST(group.peers[0].stored() == state);
   BOOST_TEST(group.leaves_fetched == 2u);
   BOOST_TEST(group.fetcher.bytes() < 20'000u);
 }
@@ -163,10 +166,10 @@ BOOST_AUTO_TEST_CASE(an_empty_state_and_an_equal_one_need_nothing_or_little) {
   equal.donors_hold(256, some_state(10));
   equal.fetcher.start(equal.peers[1].checkpoint());
   equal.fetch();
-  BOOST_TEST((equal.last == StateFetcher::State::complete));
+  BOOST_TEST(equal.last == StateFetcher::State::complete);
   BOOST_TEST(equal.asked.empty());
   equal.install();
-  BOOST_TEST((equal.peers[0].stored() == some_state(10)));
+  BOOST_TEST(equal.peers[0].stored() == some_state(10));
 }
 
 // One donor tells each kind of lie. No lie is accepted, and the other donors complete the transfer.
@@ -212,7 +215,7 @@ BOOST_AUTO_TEST_CASE(a_liar_is_found_out_and_set_aside) {
       return answer;
     });
     group.install();
-    BOOST_TEST((group.peers[0].stored() == state));
+    BOOST_TEST(group.peers[0].stored() == state);
     BOOST_TEST(group.rejected[RejectReason::bad_chunk] == 1);
   }
 }
@@ -226,7 +229,7 @@ BOOST_AUTO_TEST_CASE(silent_and_stale_donors_are_rotated_out) {
   group.fetch(
       [&](ReplicaId from, std::shared_ptr<StateAnswer> answer) { return from == ReplicaId(2) ? nullptr : answer; });
   group.install();
-  BOOST_TEST((group.peers[0].stored() == state));
+  BOOST_TEST(group.peers[0].stored() == state);
   BOOST_TEST(group.asked[ReplicaId(1)] + group.asked[ReplicaId(2)] == 0);
 }
 
@@ -236,7 +239,7 @@ BOOST_AUTO_TEST_CASE(dead_donors_cause_no_timeout) {
   group.fetcher.start(group.peers[1].checkpoint());
   std::uint64_t rounds = 0;
   while (group.round([](ReplicaId from, auto answer) { return from == ReplicaId(3) ? answer : nullptr; })) ++rounds;
-  BOOST_TEST((group.last == StateFetcher::State::complete));
+  BOOST_TEST(group.last == StateFetcher::State::complete);
   BOOST_TEST(rounds < Pull::kMinTimeoutTicks);
 }
 
@@ -253,15 +256,15 @@ BOOST_AUTO_TEST_CASE(a_newer_checkpoint_comes_before_a_silent_donor) {
   group.fetcher.start(old);
   std::uint64_t rounds = 0;
   while (group.round(third_is_silent)) ++rounds;
-  BOOST_TEST((group.last == StateFetcher::State::no_donor));
+  BOOST_TEST(group.last == StateFetcher::State::no_donor);
   BOOST_TEST(rounds <= StateFetcher::kDonorPollTicks + 5);
   group.fetcher.start(old);  // no newer checkpoint is known, so the fetcher waits for the third
   for (rounds = 0; group.round(third_is_silent);) ++rounds;
-  BOOST_TEST((group.last == StateFetcher::State::no_donor));
+  BOOST_TEST(group.last == StateFetcher::State::no_donor);
   BOOST_TEST(rounds >= StateFetcher::kDonorPollTicks);
   group.fetcher.start(group.peers[1].checkpoint());
   for (rounds = 0; group.round(third_is_silent);) ++rounds;
-  BOOST_TEST((group.last == StateFetcher::State::complete));
+  BOOST_TEST(group.last == StateFetcher::State::complete);
   BOOST_TEST(rounds <= 20u);
 }
 
@@ -274,7 +277,7 @@ BOOST_AUTO_TEST_CASE(a_target_that_comes_round_again_is_fetched_from_its_only_ho
       group.fetch();
     }
   }
-  BOOST_TEST((group.last == StateFetcher::State::complete));
+  BOOST_TEST(group.last == StateFetcher::State::complete);
 }
 
 BOOST_AUTO_TEST_CASE(digests_survive_a_change_of_target) {
@@ -289,7 +292,7 @@ BOOST_AUTO_TEST_CASE(digests_survive_a_change_of_target) {
   group.fetcher.start(group.peers[1].checkpoint());
   group.fetch();
   group.install();
-  BOOST_TEST((group.peers[0].stored() == state));
+  BOOST_TEST(group.peers[0].stored() == state);
   BOOST_TEST(group.fetcher.bytes() - before < state.size() * Digest::kSize / 2);
 }
 
@@ -323,7 +326,7 @@ BOOST_AUTO_TEST_CASE(a_leaf_that_another_target_overwrote_is_fetched_again) {
     group.fetch();
   }
   group.install();
-  BOOST_TEST((group.peers[0].stored() == first));
+  BOOST_TEST(group.peers[0].stored() == first);
 }
 
 BOOST_AUTO_TEST_CASE(late_answers_count) {
@@ -343,7 +346,7 @@ BOOST_AUTO_TEST_CASE(late_answers_count) {
     if (group.last == StateFetcher::State::no_donor) group.fetcher.start(group.peers[1].checkpoint());
   }
   group.install();
-  BOOST_TEST((group.peers[0].stored() == state));
+  BOOST_TEST(group.peers[0].stored() == state);
 }
 
 // The third donor may be a liar that sends a leaf now and then, so that it never counts as silent.
@@ -358,10 +361,10 @@ BOOST_AUTO_TEST_CASE(a_newer_checkpoint_comes_before_a_lone_slow_donor) {
     answer->given.resize(std::min<std::size_t>(answer->given.size(), 1));
     return answer;
   });
-  BOOST_TEST((group.last == StateFetcher::State::no_donor));
+  BOOST_TEST(group.last == StateFetcher::State::no_donor);
   group.fetcher.start(old);  // nothing newer is known
   group.fetch();
-  BOOST_TEST((group.last == StateFetcher::State::complete));
+  BOOST_TEST(group.last == StateFetcher::State::complete);
 }
 
 BOOST_AUTO_TEST_CASE(a_fetch_without_donors_ends_and_a_newer_checkpoint_reuses_its_data) {
@@ -373,13 +376,13 @@ BOOST_AUTO_TEST_CASE(a_fetch_without_donors_ends_and_a_newer_checkpoint_reuses_i
   state["key-3"] = "moved on";
   for (std::size_t id = 1; id < 4; ++id) group.peers[id].source.clear();
   group.fetch();
-  BOOST_TEST((group.last == StateFetcher::State::no_donor));
+  BOOST_TEST(group.last == StateFetcher::State::no_donor);
 
   group.donors_hold(256, state);
   group.fetcher.start(group.peers[1].checkpoint());
   group.fetch();
   group.install();
-  BOOST_TEST((group.peers[0].stored() == state));
+  BOOST_TEST(group.peers[0].stored() == state);
   BOOST_TEST(group.leaves_fetched <= 20'000u + 64);
 }
 
@@ -390,7 +393,8 @@ BOOST_AUTO_TEST_CASE(a_crash_in_mid_transfer_costs_nothing_again) {
   group.fetcher.start(group.peers[1].checkpoint());
   while (group.leaves_fetched < 500) BOOST_REQUIRE(group.round());
   const std::size_t staged = group.peers[0].rows(Table::staging);
-  BOOST_REQUIRE((staged >= 500 && staged < 19'000));
+  BOOST_REQUIRE(staged >= 500);
+  BOOST_REQUIRE(staged < 19'000);
   BOOST_TEST(group.peers[0].stored().empty());  // no partial state
 
   Group resumed;
@@ -404,7 +408,7 @@ BOOST_AUTO_TEST_CASE(a_crash_in_mid_transfer_costs_nothing_again) {
   resumed.fetcher.start(resumed.peers[1].checkpoint());
   resumed.fetch();
   resumed.install();
-  BOOST_TEST((resumed.peers[0].stored() == state));
+  BOOST_TEST(resumed.peers[0].stored() == state);
   BOOST_TEST(resumed.leaves_fetched == state.size() - staged);
 }
 
@@ -419,9 +423,9 @@ BOOST_AUTO_TEST_CASE(local_leaves_may_vanish_during_a_fetch) {
   while (group.leaves_fetched < 500) BOOST_REQUIRE(group.round());
   group.peers[0].save(256, some_state(300, "others"));
   group.fetch();
-  BOOST_TEST((group.last == StateFetcher::State::complete));
+  BOOST_TEST(group.last == StateFetcher::State::complete);
   group.install();
-  BOOST_TEST((group.peers[0].stored() == state));
+  BOOST_TEST(group.peers[0].stored() == state);
 }
 
 BOOST_AUTO_TEST_CASE(a_state_with_leaves_larger_than_a_window) {
@@ -432,14 +436,14 @@ BOOST_AUTO_TEST_CASE(a_state_with_leaves_larger_than_a_window) {
   group.fetcher.start(group.peers[1].checkpoint());
   group.fetch();
   group.install();
-  BOOST_TEST((group.peers[0].stored() == state));
+  BOOST_TEST(group.peers[0].stored() == state);
 }
 
 BOOST_AUTO_TEST_CASE(an_answer_that_nobody_asked_for_changes_nothing) {
   Group group;
   group.donors_hold(128, some_state(10));
   const StateAnswer unasked(ReplicaId(1), 1, SequenceNumber(128), StatePart::nodes, true);
-  BOOST_TEST((group.fetcher.admit(unasked) == RejectReason::unwanted_chunk));
+  BOOST_TEST(group.fetcher.admit(unasked) == RejectReason::unwanted_chunk);
   group.fetcher.start(group.peers[1].checkpoint());
   BOOST_REQUIRE(group.fetcher.advance(nullptr, *group.peers[0].store).has_value());
   const auto requests = group.fetcher.take_requests();
@@ -449,7 +453,7 @@ BOOST_AUTO_TEST_CASE(an_answer_that_nobody_asked_for_changes_nothing) {
   const StateAnswer too_early(requests[0].to, request->id + 100, SequenceNumber(128), StatePart::nodes, true);
   const StateAnswer of_another_checkpoint(requests[0].to, request->id, SequenceNumber(256), StatePart::nodes, true);
   for (const StateAnswer& answer : {by_a_stranger, too_early, of_another_checkpoint}) {
-    BOOST_TEST((group.fetcher.take(answer) == RejectReason::unwanted_chunk));
+    BOOST_TEST(group.fetcher.take(answer) == RejectReason::unwanted_chunk);
   }
 }
 
@@ -469,7 +473,7 @@ BOOST_AUTO_TEST_CASE(hostile_requests_are_refused) {
         request(1, 128, StatePart::nodes, {1, {0}}), request(1, 128, StatePart::bucket, {4096, {}}),
         request(1, 128, StatePart::leaves, {4096, {0}}), request(1, 128, StatePart::leaves, {0, {}}),
         request(1, 128, StatePart::leaves, {0, {1, 0}})}) {
-    BOOST_TEST((StateSource::admit(bad) == RejectReason::bad_structure));
+    BOOST_TEST(StateSource::admit(bad) == RejectReason::bad_structure);
   }
   BOOST_TEST(!StateSource::admit(request(1, 128, StatePart::bucket, {0, {}})));
 }
@@ -499,7 +503,8 @@ BOOST_AUTO_TEST_CASE(what_is_fetched_stays_for_a_while_and_no_longer) {
   BOOST_TEST(kept > StateSource::kPinTicks);
   for (std::uint64_t n = 10; n <= 12; ++n) donor.save(n, some_state(static_cast<int>(n)));
   for (std::uint64_t tick = 0; tick <= StateSource::kPinTicks; ++tick) donor.source.tick();
-  BOOST_TEST((!is_held(11) && is_held(12)));  // nobody has asked for anything
+  BOOST_TEST(!is_held(11));  // nobody has asked for anything
+  BOOST_TEST(is_held(12));
 }
 
 // A request names many buckets, and leaves that may not exist. The search still reads each bucket.
@@ -527,7 +532,7 @@ BOOST_AUTO_TEST_CASE(donors_that_were_silent_are_asked_again_beside_a_slow_one) 
     return answer;
   };
   while (round < 1500 && group.round(tamper)) ++round;
-  BOOST_TEST((group.last == StateFetcher::State::complete));
+  BOOST_TEST(group.last == StateFetcher::State::complete);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -1,6 +1,7 @@
 // What a client does when a connection closes (docs/protocol.md, "Failover").
 #include <boost/test/unit_test.hpp>
 
+#include "tests/support/assertions.hpp"
 #include "tests/support/client_rig.hpp"
 
 namespace breakwater::client_failover_test {

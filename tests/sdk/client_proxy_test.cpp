@@ -7,6 +7,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "crypto/keys.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/client_rig.hpp"
 
 namespace breakwater::client_test {
@@ -34,8 +35,9 @@ BOOST_AUTO_TEST_CASE(the_first_sending_is_a_signed_request_to_the_primary) {
   const auto frame = decode_client_frame(rig.transport.sent.at(0).second);
   BOOST_REQUIRE(frame.has_value());
   const RequestPtr request = std::get<RequestPtr>(*frame);
-  BOOST_TEST((request->client == kSelf && request->number == RequestNumber(3)));
-  BOOST_TEST((request->body == encode_commands(kCommands)));
+  BOOST_TEST(request->client == kSelf);
+  BOOST_TEST(request->number == RequestNumber(3));
+  BOOST_TEST(request->body == encode_commands(kCommands));
   const Statement asked = request_statement(kCluster, *request);
   BOOST_TEST(verify_ed25519(SigningKey::from_seed(Seed{{5}}).public_key(), asked.encode(), request->signature));
   BOOST_TEST(rig.client.outstanding() == 1u);
@@ -57,7 +59,7 @@ BOOST_DATA_TEST_CASE(long_results_are_acknowledged_once_the_caller_has_them, boo
   hear(1);
   BOOST_TEST(acknowledged_in(4).empty());
   hear(2);
-  BOOST_TEST((acknowledged_in(7) == std::vector(bytes == 1000 ? 1 : 0, RequestNumber(3))));
+  BOOST_TEST(acknowledged_in(7) == std::vector(bytes == 1000 ? 1 : 0, RequestNumber(3)));
   BOOST_TEST(acknowledged_in(8).empty());
 }
 
@@ -70,10 +72,10 @@ BOOST_AUTO_TEST_CASE(a_weak_quorum_of_equal_replies_concludes_once) {
   rig.hear(ClientRig::reply(1));
   BOOST_REQUIRE(rig.concluded());
   const RequestOutcome& outcome = rig.outcomes[0];
-  BOOST_TEST((outcome.number == RequestNumber(3)));
-  BOOST_TEST((outcome.status == ReplyStatus::executed));
-  BOOST_TEST((outcome.sequence == SequenceNumber(17)));
-  BOOST_TEST((outcome.results == ClientRig::reply(0).results));
+  BOOST_TEST(outcome.number == RequestNumber(3));
+  BOOST_TEST(outcome.status == ReplyStatus::executed);
+  BOOST_TEST(outcome.sequence == SequenceNumber(17));
+  BOOST_TEST(outcome.results == ClientRig::reply(0).results);
   BOOST_TEST(names(outcome.replicas) == "1 2 ");
   BOOST_TEST(outcome.latency.count() == 7000);
   BOOST_TEST(rig.client.outstanding() == 0u);
@@ -95,7 +97,8 @@ BOOST_AUTO_TEST_CASE(an_own_execution_concludes_exactly_the_request_that_it_name
   rig.client.on_execution(own, rig.now);
   for (const std::uint32_t id : {1u, 2u}) rig.hear(ClientRig::reply(id));
   BOOST_REQUIRE(rig.outcomes.size() == 1u);
-  BOOST_TEST((rig.outcomes[0].sequence == own.slot && rig.outcomes[0].results == results.list()));
+  BOOST_TEST(rig.outcomes[0].sequence == own.slot);
+  BOOST_TEST(rig.outcomes[0].results == results.list());
   BOOST_TEST(rig.client.outstanding() == 0u);
 }
 
@@ -192,8 +195,8 @@ BOOST_DATA_TEST_CASE(replies_that_differ_never_add_up, kDifferences, difference)
   rig.hear(ClientRig::reply(1));
   BOOST_REQUIRE(rig.concluded());
   BOOST_TEST(names(rig.outcomes[0].replicas) == "0 1 ");
-  BOOST_TEST((rig.outcomes[0].results == ClientRig::reply(0).results));
-  BOOST_TEST((rig.outcomes[0].sequence == SequenceNumber(17)));
+  BOOST_TEST(rig.outcomes[0].results == ClientRig::reply(0).results);
+  BOOST_TEST(rig.outcomes[0].sequence == SequenceNumber(17));
 }
 
 // A replica that changes its answer does not count twice. Only its last answer counts.
@@ -221,7 +224,7 @@ BOOST_AUTO_TEST_CASE(the_view_is_a_hint_and_no_part_of_the_answer) {
   rig.hear(first);
   rig.hear(second);
   BOOST_REQUIRE(rig.concluded());
-  BOOST_TEST((rig.outcomes[0].view == ViewNumber(2)));  // one liar alone cannot raise it
+  BOOST_TEST(rig.outcomes[0].view == ViewNumber(2));  // one liar alone cannot raise it
   rig.transport.sent.clear();
   rig.submit(4);
   BOOST_TEST(rig.transport.receivers() == "2 ");
@@ -238,7 +241,7 @@ BOOST_DATA_TEST_CASE(expired_and_reused_numbers_are_outcomes, boost::unit_test::
     rig.hear(reply);
   }
   BOOST_REQUIRE(rig.concluded());
-  BOOST_TEST((rig.outcomes[0].status == static_cast<ReplyStatus>(status)));
+  BOOST_TEST(rig.outcomes[0].status == static_cast<ReplyStatus>(status));
 }
 
 BOOST_AUTO_TEST_CASE(the_same_bytes_go_to_all_after_a_pause_that_grows) {
@@ -252,11 +255,11 @@ BOOST_AUTO_TEST_CASE(the_same_bytes_go_to_all_after_a_pause_that_grows) {
     if (rig.transport.sent.empty()) continue;
     sent_at_ms.push_back(ms);
     BOOST_TEST(rig.transport.receivers() == "0 1 2 3 ");
-    for (const auto& [to, again] : rig.transport.sent) BOOST_TEST((again == frame));
+    for (const auto& [to, again] : rig.transport.sent) BOOST_TEST(again == frame);
   }
   // 500 ms, doubled up to 4 s.
   const std::vector<std::int64_t> expected = {500, 1500, 3500, 7500, 11500, 15500, 19500};
-  BOOST_TEST(sent_at_ms == expected, boost::test_tools::per_element());
+  BOOST_TEST(sent_at_ms == expected);
 }
 
 BOOST_AUTO_TEST_CASE(a_long_queue_is_not_late_while_its_oldest_requests_are_answered) {
@@ -283,7 +286,7 @@ BOOST_AUTO_TEST_CASE(the_deadline_gives_an_outcome_without_a_status) {
   rig.after(1ms);
   BOOST_REQUIRE(rig.concluded());
   const RequestOutcome& outcome = rig.outcomes[0];
-  BOOST_TEST((outcome.number == RequestNumber(3)));
+  BOOST_TEST(outcome.number == RequestNumber(3));
   BOOST_TEST(!outcome.status.has_value());
   BOOST_TEST(outcome.results.empty());
   BOOST_TEST(outcome.replicas.empty());
@@ -309,9 +312,10 @@ BOOST_AUTO_TEST_CASE(requests_conclude_apart_in_any_order) {
   rig.after(1s);
   rig.hear(ClientRig::reply(1, 3));
   BOOST_REQUIRE(rig.outcomes.size() == 3u);
-  BOOST_TEST((rig.outcomes[0].number == RequestNumber(5)));
-  BOOST_TEST((rig.outcomes[1].number == RequestNumber(4) && !rig.outcomes[1].status));
-  BOOST_TEST((rig.outcomes[2].number == RequestNumber(3)));
+  BOOST_TEST(rig.outcomes[0].number == RequestNumber(5));
+  BOOST_TEST(rig.outcomes[1].number == RequestNumber(4));
+  BOOST_TEST(!rig.outcomes[1].status);
+  BOOST_TEST(rig.outcomes[2].number == RequestNumber(3));
 }
 
 // A client sends its next batch from within the answer to the last.

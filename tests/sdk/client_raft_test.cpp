@@ -1,6 +1,7 @@
 // The client of a Raft group. One answer is enough, and the client finds the leader from what the replicas report.
 #include <boost/test/unit_test.hpp>
 
+#include "tests/support/assertions.hpp"
 #include "tests/support/client_rig.hpp"
 
 namespace breakwater::client_raft_test {
@@ -56,17 +57,17 @@ BOOST_AUTO_TEST_CASE(one_answer_is_the_outcome) {
   rig.submit();
   rig.hear_executed(2, 4);
   BOOST_REQUIRE(rig.concluded());
-  BOOST_TEST((rig.outcomes[0].status == ReplyStatus::executed));
-  BOOST_TEST((rig.outcomes[0].sequence == SequenceNumber(17)));
-  BOOST_TEST((rig.outcomes[0].view == ViewNumber(4)));
-  BOOST_TEST((rig.outcomes[0].replicas == std::vector{ReplicaId(2)}));
+  BOOST_TEST(rig.outcomes[0].status == ReplyStatus::executed);
+  BOOST_TEST(rig.outcomes[0].sequence == SequenceNumber(17));
+  BOOST_TEST(rig.outcomes[0].view == ViewNumber(4));
+  BOOST_TEST(rig.outcomes[0].replicas == std::vector{ReplicaId(2)});
 }
 
 BOOST_AUTO_TEST_CASE(requests_are_not_signed) {
   RaftClientRig rig;
   rig.submit();
   const auto frame = decode_client_frame(rig.transport.sent.at(0).second);
-  BOOST_TEST((std::get<RequestPtr>(*frame)->signature == Signature{}));
+  BOOST_TEST(std::get<RequestPtr>(*frame)->signature == Signature{});
   BOOST_TEST(rig.signer.signatures() == 0u);
 }
 
@@ -244,8 +245,8 @@ BOOST_AUTO_TEST_CASE(a_request_sent_under_raft_is_signed_under_pbft) {
   rig.client.follow(find_engine("pbft")->routing_policy(Quorums::byzantine(4)), rig.now);
   const auto frame = decode_client_frame(rig.transport.sent.back().second);
   const Request& request = *std::get<RequestPtr>(frame.value());
-  BOOST_TEST((request.digest == ClientRig::make_digest()));
-  BOOST_TEST((request.signature == rig.signer.sign(request_statement(testing::kCluster, request))));
+  BOOST_TEST(request.digest == ClientRig::make_digest());
+  BOOST_TEST(request.signature == rig.signer.sign(request_statement(testing::kCluster, request)));
   BOOST_TEST(rig.sent() == "0? 1? 2? 3? 0 1 2 3 ");
   rig.hear_executed(2, 0);
   BOOST_TEST(!rig.concluded());  // one answer was enough only under Raft
@@ -263,7 +264,7 @@ BOOST_AUTO_TEST_CASE(replies_of_two_configurations_are_never_counted_together) {
   BOOST_TEST(!rig.concluded());
   rig.hear(ClientRig::reply(2));
   BOOST_REQUIRE(rig.concluded());
-  BOOST_TEST((rig.outcomes[0].replicas == std::vector{ReplicaId(1), ReplicaId(2)}));
+  BOOST_TEST(rig.outcomes[0].replicas == (std::vector{ReplicaId(1), ReplicaId(2)}));
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -5,6 +5,7 @@
 #include "crypto/keys.hpp"
 #include "replica/engine_descriptor.hpp"
 #include "sdk/client/client_proxy.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::client_receipt_test {
 namespace {
@@ -128,7 +129,7 @@ BOOST_AUTO_TEST_CASE(without_proofs_the_outcome_comes_alone_after_a_while) {
   BOOST_TEST(rig.outcomes.empty());
   rig.after(200ms);
   BOOST_REQUIRE(rig.outcomes.size() == 1u);
-  BOOST_TEST((rig.outcomes[0].status == ReplyStatus::executed));
+  BOOST_TEST(rig.outcomes[0].status == ReplyStatus::executed);
   BOOST_TEST(!rig.outcomes[0].receipt.has_value());
   BOOST_TEST(rig.outcomes[0].signed_replies == 1u);
   BOOST_TEST(rig.client.outstanding() == 0u);
@@ -158,8 +159,8 @@ BOOST_AUTO_TEST_CASE(no_lie_gets_into_a_receipt) {
   rig.hear(rig.signed_reply(2));
   BOOST_TEST(rig.has_receipt());
   BOOST_REQUIRE(rig.outcomes[0].receipt->replies.entries.size() == 2u);
-  BOOST_TEST((rig.outcomes[0].receipt->replies.entries[0].signer == ReplicaId(0)));
-  BOOST_TEST((rig.outcomes[0].receipt->replies.entries[1].signer == ReplicaId(2)));
+  BOOST_TEST(rig.outcomes[0].receipt->replies.entries[0].signer == ReplicaId(0));
+  BOOST_TEST(rig.outcomes[0].receipt->replies.entries[1].signer == ReplicaId(2));
 }
 
 // The receipt has the same bytes despite retries, duplicates and a replica that forgot its proof.
@@ -175,7 +176,7 @@ BOOST_AUTO_TEST_CASE(retries_and_duplicates_give_the_same_receipt) {
   BOOST_TEST(bumpy.outcomes.empty());
   bumpy.hear(bumpy.signed_reply(1));
   BOOST_REQUIRE(bumpy.has_receipt());
-  BOOST_TEST((encode(*bumpy.outcomes[0].receipt) == encode(*plain.outcomes[0].receipt)));
+  BOOST_TEST(encode(*bumpy.outcomes[0].receipt) == encode(*plain.outcomes[0].receipt));
 }
 
 BOOST_AUTO_TEST_CASE(what_was_not_executed_has_no_receipt_and_is_not_waited_for) {

@@ -8,6 +8,7 @@
 #include "core/sessions/sessions.hpp"
 #include "sdk/client/private_numbers.hpp"
 #include "sdk/client/request_numbers.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/client_rig.hpp"
 #include "tests/support/scratch.hpp"
 
@@ -129,7 +130,7 @@ BOOST_AUTO_TEST_CASE(a_request_whose_number_was_used_gets_the_next_one) {
   BOOST_TEST(rig.sent() == Numbers{8});
   rig.answer(8);
   BOOST_REQUIRE(rig.concluded());
-  BOOST_TEST((rig.outcomes[0].status == ReplyStatus::executed));
+  BOOST_TEST(rig.outcomes[0].status == ReplyStatus::executed);
   BOOST_TEST(rig.outcomes.size() == 1u);
   BOOST_TEST(rig.session.outstanding() == 0u);
 }
@@ -141,7 +142,7 @@ BOOST_AUTO_TEST_CASE(an_expired_request_is_not_sent_again) {
   rig.report({0, 0, 0, 0});
   rig.answer(1, ReplyStatus::expired);
   BOOST_REQUIRE(rig.concluded());
-  BOOST_TEST((rig.outcomes[0].status == ReplyStatus::expired));
+  BOOST_TEST(rig.outcomes[0].status == ReplyStatus::expired);
   rig.sent();
   rig.ask();
   BOOST_TEST(rig.sent() == Numbers{});
@@ -211,7 +212,7 @@ BOOST_AUTO_TEST_CASE(a_process_that_meets_another_in_its_session_moves_to_a_new_
 
 BOOST_AUTO_TEST_CASE(private_numbers_stay_in_their_window_and_their_session) {
   PrivateNumbers numbers([] { return UINT64_MAX; });
-  BOOST_TEST((numbers.session() != kSharedSession));
+  BOOST_TEST(numbers.session() != kSharedSession);
   const RequestNumber oldest = numbers.take(RequestNumber(0)).value().value();
   BOOST_TEST(!numbers.take(RequestNumber(kSessionWindow)).value().has_value());
   BOOST_TEST(position_of(numbers.take(RequestNumber(kSessionWindow - 1)).value().value()) == kSessionWindow);

@@ -5,6 +5,7 @@
 #include <future>
 
 #include "admin/init.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/scratch.hpp"
 
 namespace breakwater::client_test {
@@ -32,7 +33,7 @@ BOOST_AUTO_TEST_CASE(a_request_from_a_callback_is_answered_while_the_client_stop
       client.send({Bytes{2}}, [&](const Client::Answer& second) { errors.push_back(second.error); });
     });
   }
-  BOOST_TEST((errors == std::vector{ErrorCode::stopping, ErrorCode::stopping}));
+  BOOST_TEST(errors == (std::vector{ErrorCode::stopping, ErrorCode::stopping}));
 }
 
 BOOST_AUTO_TEST_CASE(a_callback_that_retries_a_refused_call_does_not_recurse) {
@@ -57,7 +58,7 @@ BOOST_AUTO_TEST_CASE(the_longest_timeout_does_not_end_at_once) {
   options.timeout = std::chrono::milliseconds::max();
   Client client(options);
   const Client::Answer answer = client.execute(booking::Confirm{"1"}, std::chrono::milliseconds(300));
-  BOOST_TEST((answer.status == Client::Status::unknown));
+  BOOST_TEST(answer.status == Client::Status::unknown);
 }
 
 BOOST_AUTO_TEST_CASE(a_directory_that_cannot_be_examined_is_an_error_with_a_code) {

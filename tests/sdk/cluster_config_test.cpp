@@ -12,6 +12,7 @@
 #include <fstream>
 
 #include "pbft/limits.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/scratch.hpp"
 
 namespace breakwater::cluster_config_test {
@@ -82,7 +83,7 @@ std::string fault_of(const std::string& text) {
 std::string sample_with(const std::string& from, const std::string& to, const ClusterConfig& config = sample()) {
   std::string text = to_toml(config);
   const std::size_t at = text.find(from);
-  BOOST_REQUIRE_MESSAGE(at != std::string::npos, "the sample has no " << from);
+  BOOST_REQUIRE(at != std::string::npos, "the sample has no " << from);
   return text.replace(at, from.size(), to);
 }
 
@@ -93,8 +94,8 @@ BOOST_AUTO_TEST_SUITE(cluster_config)
 BOOST_AUTO_TEST_CASE(what_is_written_is_read_back) {
   const ClusterConfig written = sample();
   const auto parsed = parse_cluster_config(to_toml(written), "f");
-  BOOST_REQUIRE_MESSAGE(parsed.has_value(), (parsed ? "" : parsed.error().message));
-  BOOST_TEST((parsed->cluster == written.cluster));
+  BOOST_REQUIRE(parsed.has_value(), (parsed ? "" : parsed.error().message));
+  BOOST_TEST(parsed->cluster == written.cluster);
   BOOST_TEST(parsed->engine == "pbft");
   BOOST_TEST(parsed->fault_injection);
   const ProtocolSettings& p = parsed->protocol;
@@ -109,7 +110,7 @@ BOOST_AUTO_TEST_CASE(what_is_written_is_read_back) {
   BOOST_TEST(p.max_clock_skew_ms == 700u);
   BOOST_TEST(p.archive_retention == 200000u);
   BOOST_TEST(p.verify_threads == 3u);
-  BOOST_TEST((parsed->execution_settings().service == booking::hold_settings(3600, 7)));
+  BOOST_TEST(parsed->execution_settings().service == booking::hold_settings(3600, 7));
   BOOST_TEST(parsed->limits.high_water_mark == 100);
   BOOST_TEST(parsed->limits.replica_message_bytes == 5 << 20);
   BOOST_TEST(parsed->limits.client_message_bytes == 300 << 10);
@@ -118,10 +119,14 @@ BOOST_AUTO_TEST_CASE(what_is_written_is_read_back) {
   BOOST_REQUIRE(parsed->replicas.size() == 4u);
   for (const auto& [id, r] : written.replicas) {
     const Member& read = parsed->replicas.at(id);
-    BOOST_TEST((read.id == id && read.host == r.host && read.key == r.key && read.replica_port == r.replica_port &&
-                read.client_port == r.client_port && read.transport_key == r.transport_key));
+    BOOST_TEST(read.id == id);
+    BOOST_TEST(read.host == r.host);
+    BOOST_TEST(read.key == r.key);
+    BOOST_TEST(read.replica_port == r.replica_port);
+    BOOST_TEST(read.client_port == r.client_port);
+    BOOST_TEST(read.transport_key == r.transport_key);
   }
-  BOOST_TEST((parsed->clients == written.clients));
+  BOOST_TEST(parsed->clients == written.clients);
   BOOST_TEST(to_toml(*parsed) == to_toml(written));
 }
 
@@ -129,7 +134,7 @@ BOOST_AUTO_TEST_CASE(settings_left_out_have_their_defaults) {
   const std::string text = to_toml(sample());
   const std::size_t first = text.find("[protocol]"), last = text.find("[[replica]]");
   const auto parsed = parse_cluster_config(text.substr(0, first) + text.substr(last), "f");
-  BOOST_REQUIRE_MESSAGE(parsed.has_value(), (parsed ? "" : parsed.error().message));
+  BOOST_REQUIRE(parsed.has_value(), (parsed ? "" : parsed.error().message));
   ClusterConfig expected = sample();
   expected.protocol = {};
   expected.limits = {};
@@ -156,15 +161,15 @@ BOOST_AUTO_TEST_CASE(what_a_measured_cluster_leaves_out_is_written_and_read_back
   ClusterConfig unsigned_one = sample();
   unsigned_one.bench = {.insecure_unsigned_votes = true, .insecure_unsigned_requests = true, .in_memory = true};
   const auto parsed = parse_cluster_config(to_toml(unsigned_one), "f");
-  BOOST_REQUIRE_MESSAGE(parsed.has_value(), (parsed ? "" : parsed.error().message));
-  BOOST_TEST((parsed->bench == unsigned_one.bench));
+  BOOST_REQUIRE(parsed.has_value(), (parsed ? "" : parsed.error().message));
+  BOOST_TEST(parsed->bench == unsigned_one.bench);
   BOOST_TEST(mentions(parsed->bench.warning(), "INSECURE"));
 
   ClusterConfig raft = raft_sample();
   raft.bench.signed_requests = true;
   const auto parsed_raft = parse_cluster_config(to_toml(raft), "f");
-  BOOST_REQUIRE_MESSAGE(parsed_raft.has_value(), (parsed_raft ? "" : parsed_raft.error().message));
-  BOOST_TEST((parsed_raft->bench == raft.bench));
+  BOOST_REQUIRE(parsed_raft.has_value(), (parsed_raft ? "" : parsed_raft.error().message));
+  BOOST_TEST(parsed_raft->bench == raft.bench);
   BOOST_TEST(parsed_raft->bench.warning() == "");  // more is signed than usual, not less
 
   BOOST_TEST(mentions(fault_of(to_toml(sample()) + "[bench]\nsigned_requests = true\n"), "bench.signed_requests"));
@@ -179,22 +184,22 @@ BOOST_AUTO_TEST_CASE(every_role_is_read_back) {
     written.clients.at(ClientId(1)).role = role;
     const auto parsed = parse_cluster_config(to_toml(written), "f");
     BOOST_REQUIRE(parsed.has_value());
-    BOOST_TEST((parsed->clients.at(ClientId(1)).role == role));
+    BOOST_TEST(parsed->clients.at(ClientId(1)).role == role);
   }
 }
 
 BOOST_AUTO_TEST_CASE(the_roster_has_all_keys_and_roles) {
   const Roster roster = sample().roster();
-  BOOST_TEST((roster.cluster() == sample().cluster));
+  BOOST_TEST(roster.cluster() == sample().cluster);
   BOOST_TEST(roster.replicas() == 4u);
   const PublicKey* key = roster.key_of({SignerRole::replica, 1});
   BOOST_REQUIRE(key != nullptr);
-  BOOST_TEST((*key == filled<PublicKey>(0x11)));
-  BOOST_TEST((roster.client(ClientId(0))->role == ClientRole::operator_role));
-  BOOST_TEST((roster.client(ClientId(1))->role == ClientRole::writer));
-  BOOST_TEST((roster.client(ClientId(1))->key == filled<PublicKey>(0x31)));
+  BOOST_TEST(*key == filled<PublicKey>(0x11));
+  BOOST_TEST(roster.client(ClientId(0))->role == ClientRole::operator_role);
+  BOOST_TEST(roster.client(ClientId(1))->role == ClientRole::writer);
+  BOOST_TEST(roster.client(ClientId(1))->key == filled<PublicKey>(0x31));
   BOOST_TEST(sample().client_named("desk-1")->first.value == 1u);
-  BOOST_TEST((sample().client_named("desk-2") == nullptr));
+  BOOST_TEST(sample().client_named("desk-2") == nullptr);
 }
 
 struct Fault {
@@ -329,7 +334,7 @@ BOOST_AUTO_TEST_CASE(a_group_needs_a_roster_of_four) {
 BOOST_AUTO_TEST_CASE(a_raft_group_is_written_and_read_back) {
   const ClusterConfig written = raft_sample();
   const auto parsed = parse_cluster_config(to_toml(written), "f");
-  BOOST_REQUIRE_MESSAGE(parsed.has_value(), (parsed ? "" : parsed.error().message));
+  BOOST_REQUIRE(parsed.has_value(), (parsed ? "" : parsed.error().message));
   BOOST_TEST(parsed->engine == "raft");
   BOOST_TEST(parsed->protocol.election_timeout_ms == 450u);
   BOOST_TEST(parsed->protocol.heartbeat_ms == 30u);
@@ -427,12 +432,13 @@ BOOST_AUTO_TEST_CASE(secret_keys_are_written_for_their_owner_alone) {
   BOOST_TEST(mode_of(scratch.path() / "key") == 0600u);
   const auto loaded = load_secret_keys(scratch.path() / "key");
   BOOST_REQUIRE(loaded.has_value());
-  BOOST_TEST((loaded->seed == kSecret.seed && loaded->transport == kSecret.transport));
+  BOOST_TEST(loaded->seed == kSecret.seed);
+  BOOST_TEST(loaded->transport == kSecret.transport);
   // A key that exists is never overwritten: it may be the only one.
   const auto again = write_secret_keys(scratch.path() / "key", {});
   BOOST_REQUIRE(!again.has_value());
   BOOST_TEST(mentions(again.error().message, (scratch.path() / "key").string()));
-  BOOST_TEST((load_secret_keys(scratch.path() / "key")->seed == kSecret.seed));
+  BOOST_TEST(load_secret_keys(scratch.path() / "key")->seed == kSecret.seed);
 }
 
 BOOST_AUTO_TEST_CASE(a_missing_key_is_named) {

@@ -3,6 +3,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "breakwater/version.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/client_rig.hpp"
 
 BOOST_AUTO_TEST_SUITE(crowd)

@@ -3,6 +3,8 @@
 
 #include <boost/test/unit_test.hpp>
 
+#include "tests/support/assertions.hpp"
+
 namespace breakwater::linger_test {
 
 using namespace std::chrono_literals;

@@ -9,6 +9,7 @@
 #include "breakwater/verify.hpp"
 #include "net/codec/client.hpp"
 #include "sdk/client/cluster_client.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/scratch.hpp"
 
 namespace breakwater::live_client_test {
@@ -33,8 +34,8 @@ struct RunningGroup {
   void expect_receipt(const Client::Answer& first, const Client::Answer& answer, const char* file) const {
     const auto proved = verify_receipt(answer.receipt, cluster.cluster_file());
     BOOST_TEST_REQUIRE(proved.has_value());
-    BOOST_TEST((proved->commands == std::vector<Bytes>{booking::encode(reserve("one", "a"))}));
-    BOOST_TEST((proved->results == first.results));
+    BOOST_TEST(proved->commands == std::vector<Bytes>{booking::encode(reserve("one", "a"))});
+    BOOST_TEST(proved->results == first.results);
     BOOST_TEST(proved->slot.value == first.slot.value);
     BOOST_TEST(proved->details.at(0).is_repeat == answer.is_repeat);
     BOOST_TEST(proved->details.at(0).idempotency_key == first.call.idempotency_key);
@@ -74,16 +75,20 @@ BOOST_FIXTURE_TEST_SUITE(live_client, RunningGroup, *boost::unit_test::disabled(
 BOOST_AUTO_TEST_CASE(a_repeat_gets_the_first_outcome) {
   const Client::Answer first = client.execute(reserve("one", "a"));
   const Client::Answer sold_out = client.execute(reserve("one", "b"));
-  BOOST_TEST((first.result().value().accepted && !first.is_repeat));
-  BOOST_TEST((sold_out.result().value().reason == booking::Reason::sold_out));
+  BOOST_TEST(first.result().value().accepted);
+  BOOST_TEST(!first.is_repeat);
+  BOOST_TEST(sold_out.result().value().reason == booking::Reason::sold_out);
   BOOST_TEST(client.execute(booking::Cancel{"a"}).result().value().accepted);
 
   const Client::Answer again = client.execute(reserve("one", "a"), first.call);
-  BOOST_TEST((again.status == Status::executed && again.is_repeat));
-  BOOST_TEST((again.slot == first.slot && again.results == first.results));
-  BOOST_TEST((client.execute(reserve("one", "b"), sold_out.call).results == sold_out.results));
+  BOOST_TEST(again.status == Status::executed);
+  BOOST_TEST(again.is_repeat);
+  BOOST_TEST(again.slot == first.slot);
+  BOOST_TEST(again.results == first.results);
+  BOOST_TEST(client.execute(reserve("one", "b"), sold_out.call).results == sold_out.results);
   const Client::Answer other = client.execute(reserve("one", "c"), first.call);
-  BOOST_TEST((other.status == Status::not_sent && other.error == ErrorCode::idempotency_key_reused));
+  BOOST_TEST(other.status == Status::not_sent);
+  BOOST_TEST(other.error == ErrorCode::idempotency_key_reused);
   for (const char* id : {"a", "b", "c"}) BOOST_TEST(!is_booked(id), id);
   if (!has_receipts) return;
   expect_receipt(first, first, "first.bwr");
@@ -94,7 +99,8 @@ BOOST_AUTO_TEST_CASE(a_passed_deadline_is_final) {
   const auto now = std::chrono::system_clock::now();
   for (const auto deadline : {now - 1min, now + 1min}) {
     const Client::Answer answer = client.execute(reserve("late", "d"), Call{"too-late", deadline});
-    BOOST_TEST((answer.status == Status::not_sent && answer.error == ErrorCode::deadline_passed));
+    BOOST_TEST(answer.status == Status::not_sent);
+    BOOST_TEST(answer.error == ErrorCode::deadline_passed);
   }
   BOOST_TEST(!is_booked("d"));
 }
@@ -105,9 +111,9 @@ BOOST_AUTO_TEST_CASE(an_attempt_in_paused_replicas_does_not_execute_later) {
   const Client::Answer given_up = client.execute(reserve("paused", "e"), 500ms);
   std::this_thread::sleep_until(given_up.call.deadline.value());
   signal_replicas(SIGCONT);
-  BOOST_TEST_REQUIRE((given_up.status == Status::unknown));
+  BOOST_TEST_REQUIRE(given_up.status == Status::unknown);
   BOOST_TEST(!is_booked("e"));
-  BOOST_TEST((client.execute(reserve("paused", "e"), given_up.call).error == ErrorCode::deadline_passed));
+  BOOST_TEST(client.execute(reserve("paused", "e"), given_up.call).error == ErrorCode::deadline_passed);
 }
 
 BOOST_AUTO_TEST_CASE(a_long_list_comes_whole) {

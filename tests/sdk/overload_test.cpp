@@ -4,6 +4,7 @@
 
 #include "sdk/client/congestion_window.hpp"
 #include "sdk/client/load_shedder.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::overload_test {
 

@@ -15,6 +15,7 @@
 #include <thread>
 
 #include "core/sessions/sessions.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/scratch.hpp"
 
 namespace breakwater::request_numbers_test {
@@ -35,7 +36,7 @@ std::uint64_t allocated(const fs::path& directory, std::uint64_t count = 1) {
 // Returns 0 if the caller has to wait.
 std::uint64_t next(RequestNumbers& numbers, std::uint64_t spent = 0) {
   const auto number = numbers.take(RequestNumber(spent));
-  BOOST_REQUIRE_MESSAGE(number.has_value(), number.error());
+  BOOST_REQUIRE(number.has_value(), number.error());
   return *number ? (*number)->value : 0;
 }
 
@@ -218,7 +219,8 @@ BOOST_AUTO_TEST_CASE(a_block_that_others_left_behind_is_dropped) {
 BOOST_AUTO_TEST_CASE(a_process_that_dies_uses_no_number) {
   const Scratch scratch;
   int ready[2], end[2];
-  BOOST_REQUIRE((::pipe(ready) == 0 && ::pipe(end) == 0));
+  BOOST_REQUIRE(::pipe(ready) == 0);
+  BOOST_REQUIRE(::pipe(end) == 0);
   const pid_t child = ::fork();
   BOOST_REQUIRE(child >= 0);
   char byte = 0;

@@ -10,6 +10,7 @@
 #include <cerrno>
 #include <thread>
 
+#include "tests/support/assertions.hpp"
 #include "tests/support/scratch.hpp"
 
 namespace breakwater::durable_file_test {
@@ -98,7 +99,7 @@ BOOST_AUTO_TEST_CASE(only_root_gives_the_file_to_another_owner) {
 }
 
 BOOST_AUTO_TEST_CASE(a_failure_returns_its_errno_and_leaves_nothing) {
-  BOOST_TEST((write_durably(file / "below", {}) == std::unexpected(ENOENT)));
+  BOOST_TEST(write_durably(file / "below", {}) == std::unexpected(ENOENT));
   fs::create_directory(file);
   BOOST_TEST(write("text", {.replaces = true}) == EISDIR);
   BOOST_TEST(entries() == 1);
@@ -106,8 +107,8 @@ BOOST_AUTO_TEST_CASE(a_failure_returns_its_errno_and_leaves_nothing) {
 
 BOOST_AUTO_TEST_CASE(a_rename_replaces_its_target) {
   const fs::path other = scratch.path() / "other";
-  BOOST_TEST((rename_durably(other, file) == std::unexpected(ENOENT)));
-  BOOST_TEST((sync_directory(other) == std::unexpected(ENOENT)));
+  BOOST_TEST(rename_durably(other, file) == std::unexpected(ENOENT));
+  BOOST_TEST(sync_directory(other) == std::unexpected(ENOENT));
   BOOST_TEST(write("old") == 0);
   testing::write_to_file(other, as_bytes("new"));
   BOOST_TEST(rename_durably(other, file).has_value());

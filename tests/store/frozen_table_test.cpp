@@ -2,6 +2,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "store/lmdb/lmdb_disk.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/scratch.hpp"
 
 namespace breakwater::frozen_table_test {
@@ -16,7 +17,8 @@ bool commit(LmdbDisk& disk, const Record& record) { return disk.commit({&record,
 
 std::unique_ptr<LmdbDisk> with_a_leaf(const Scratch& scratch, std::size_t max_bytes) {
   auto disk = LmdbDisk::open(scratch.path(), OpenMode::read_write, {kSmall, max_bytes});
-  BOOST_REQUIRE((disk && commit(**disk, kLeaf)));
+  BOOST_REQUIRE(disk);
+  BOOST_REQUIRE(commit(**disk, kLeaf));
   return std::move(*disk);
 }
 
@@ -37,8 +39,10 @@ BOOST_AUTO_TEST_CASE(it_outlives_a_disk_that_grows_as_long_as_it_is_the_present)
   const auto disk = with_a_leaf(scratch, std::size_t{1} << 30);
   const auto frozen = disk->freeze(Table::leaves).value();
   const auto grow = [&](std::uint8_t n) { return commit(*disk, {Table::archive, Bytes{n}, Bytes(16 * kSmall)}); };
-  BOOST_TEST((grow(1) && shows_the_leaf(*frozen)));
-  BOOST_TEST((commit(*disk, {Table::leaves, Bytes{1}, Bytes{2}}) && shows_the_leaf(*frozen)));
+  BOOST_TEST(grow(1));
+  BOOST_TEST(shows_the_leaf(*frozen));
+  BOOST_TEST(commit(*disk, {Table::leaves, Bytes{1}, Bytes{2}}));
+  BOOST_TEST(shows_the_leaf(*frozen));
   BOOST_TEST(grow(2));
   BOOST_TEST(!frozen->scan({}, [](ByteView, ByteView) { return true; }).value());
 }

@@ -10,6 +10,8 @@
 #include <memory>
 #include <string>
 
+#include "tests/support/assertions.hpp"
+
 namespace breakwater::preallocator_test {
 namespace {
 

@@ -7,6 +7,7 @@
 #include "store/lmdb/lmdb_disk.hpp"
 #include "store/lmdb/lmdb_files.hpp"
 #include "store/wal/store_guard.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/scratch.hpp"
 
 namespace breakwater::read_only_store_test {
@@ -17,8 +18,12 @@ namespace fs = std::filesystem;
 // Permissions do not stop root.
 class Nobody {
  public:
-  Nobody() : was_root_(::geteuid() == 0) { BOOST_REQUIRE(!was_root_ || ::seteuid(65534) == 0); }
-  ~Nobody() { BOOST_TEST((!was_root_ || ::seteuid(0) == 0)); }
+  Nobody() : was_root_(::geteuid() == 0) {
+    if (was_root_) BOOST_REQUIRE(::seteuid(65534) == 0);
+  }
+  ~Nobody() {
+    if (was_root_) BOOST_TEST(::seteuid(0) == 0);
+  }
 
  private:
   const bool was_root_;
@@ -39,8 +44,8 @@ BOOST_AUTO_TEST_CASE(a_store_that_may_not_be_written_can_be_read) {
   {
     const Nobody nobody;
     const auto disk = LmdbDisk::open(scratch.path(), OpenMode::read_only);
-    BOOST_REQUIRE_MESSAGE(disk.has_value(), (disk ? "" : disk.error().message));
-    BOOST_TEST(((*disk)->get(Table::meta, to_bytes("a")).value() == record.value));
+    BOOST_REQUIRE(disk.has_value(), (disk ? "" : disk.error().message));
+    BOOST_TEST((*disk)->get(Table::meta, to_bytes("a")).value() == record.value);
   }
   fs::permissions(scratch.path(), fs::perms::owner_all);
 }
@@ -91,7 +96,7 @@ BOOST_AUTO_TEST_CASE(a_reader_of_a_replaced_file_costs_no_transaction) {
     }
     fs::rename(elsewhere.path() / "data.mdb", directory.path() / "data.mdb");
     const auto disk = LmdbDisk::open(directory.path(), OpenMode::read_write);
-    BOOST_TEST((disk.value()->get(Table::meta, record.key).value() == record.value));
+    BOOST_TEST(disk.value()->get(Table::meta, record.key).value() == record.value);
   }
 }
 
@@ -102,7 +107,8 @@ BOOST_AUTO_TEST_CASE(no_commit_succeeds_in_a_file_that_a_restart_would_not_find)
     const Record record{Table::meta, to_bytes("a"), to_bytes("1")};
     const auto disk = LmdbDisk::open(scratch.path(), OpenMode::read_write).value();
     fs::copy_file(file, old);
-    BOOST_REQUIRE(disk->commit({&record, 1}) && disk->check_in_place());
+    BOOST_REQUIRE(disk->commit({&record, 1}));
+    BOOST_REQUIRE(disk->check_in_place());
     if (how == "deleted") fs::remove(file);
     else if (how == "renamed over") fs::rename(old, file);
     else fs::copy_file(old, file, fs::copy_options::overwrite_existing);
@@ -125,7 +131,8 @@ BOOST_AUTO_TEST_CASE(a_store_does_not_choose_the_size_of_its_readers_map) {
     if (!line.ends_with(file)) continue;
     mapped += std::stoull(line.substr(line.find('-') + 1), nullptr, 16) - std::stoull(line, nullptr, 16);
   }
-  BOOST_TEST((mapped > 0 && mapped < kWritersMap), mapped);
+  BOOST_TEST(mapped > 0, mapped);
+  BOOST_TEST(mapped < kWritersMap, mapped);
 }
 
 BOOST_AUTO_TEST_CASE(a_scan_requires_rising_keys) {
@@ -140,7 +147,8 @@ BOOST_AUTO_TEST_CASE(a_scan_requires_rising_keys) {
   testing::write_to_file(scratch.path() / "data.mdb", file);
   const auto disk = LmdbDisk::open(scratch.path(), OpenMode::read_only).value();
   const auto scanned = disk->scan(Table::meta, {}, [](ByteView, ByteView) { return true; });
-  BOOST_TEST((!scanned && scanned.error().message.contains("are out of order")));
+  BOOST_REQUIRE(!scanned);
+  BOOST_TEST(scanned.error().message.contains("are out of order"));
 }
 
 BOOST_AUTO_TEST_CASE(nothing_is_written_through_a_link_in_a_store) {
@@ -151,8 +159,8 @@ BOOST_AUTO_TEST_CASE(nothing_is_written_through_a_link_in_a_store) {
   std::ofstream(target) << "of another";
   const auto is_read_and_target_whole = [&] {
     const auto disk = LmdbDisk::open(scratch.path(), OpenMode::read_only);
-    BOOST_REQUIRE_MESSAGE(disk.has_value(), (disk ? "" : disk.error().message));
-    BOOST_TEST(((*disk)->get(Table::meta, to_bytes("a")).value() == record.value));
+    BOOST_REQUIRE(disk.has_value(), (disk ? "" : disk.error().message));
+    BOOST_TEST((*disk)->get(Table::meta, to_bytes("a")).value() == record.value);
     std::string content;
     std::getline(std::ifstream(target), content);
     return content == "of another";
@@ -179,7 +187,9 @@ BOOST_AUTO_TEST_CASE(a_file_of_holes_is_refused) {
   BOOST_TEST(sparse_file_error(file).has_value());
   BOOST_TEST(!LmdbDisk::open(scratch.path(), OpenMode::read_only));
   const auto checked = check_in_child(scratch.path());
-  BOOST_TEST((checked && checked->exists && checked->check.fault));
+  BOOST_REQUIRE(checked);
+  BOOST_TEST(checked->exists);
+  BOOST_TEST(checked->check.fault);
 }
 
 }  // namespace breakwater::read_only_store_test

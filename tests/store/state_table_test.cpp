@@ -6,6 +6,7 @@
 #include <random>
 
 #include "core/bytes.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::state_table_test {
 namespace {
@@ -61,19 +62,20 @@ BOOST_DATA_TEST_CASE(it_acts_like_a_map_and_restarts_do_not_show, boost::unit_te
       const Bytes value(random() % 1000 == 0 ? 5000 : random() % 40, static_cast<std::uint8_t>(random() % 3));
       restarted.table.put(key, value);
       const StateTable::Row row = steady.table.put(key, value);
-      BOOST_REQUIRE(!model.contains(key) || model[key].second == row);
+      if (model.contains(key)) BOOST_REQUIRE(model[key].second == row);
       model[key] = {value, row};
     }
     if (random() % 400 != 0) continue;
     restarted.restart(random);
     steady.save();
-    BOOST_REQUIRE((steady.leaves == restarted.leaves));
-    BOOST_REQUIRE((steady.table.size() == model.size() && restarted.table.size() == model.size()));
+    BOOST_REQUIRE(steady.leaves == restarted.leaves);
+    BOOST_REQUIRE(steady.table.size() == model.size());
+    BOOST_REQUIRE(restarted.table.size() == model.size());
     restarted.table.for_each([&](StateTable::Row row) {
       const auto& [value, steady_row] = model.at(std::string(restarted.table.key(row)));
       BOOST_REQUIRE(std::ranges::equal(restarted.table.value(row), value));
       BOOST_REQUIRE(std::ranges::equal(steady.table.value(steady_row), value));
-      BOOST_REQUIRE((steady.table.find(restarted.table.key(row)) == steady_row));
+      BOOST_REQUIRE(steady.table.find(restarted.table.key(row)) == steady_row);
     });
   }
   BOOST_TEST(!steady.leaves.contains(page_key(0)));  // records have moved
@@ -104,7 +106,7 @@ BOOST_AUTO_TEST_CASE(golden_page) {
   table.put("e", {});
   table.erase("k");
   table.erase("absent");
-  BOOST_TEST((table.take_changed() == std::vector<Bytes>{page_key(0)}));
+  BOOST_TEST(table.take_changed() == std::vector<Bytes>{page_key(0)});
   BOOST_TEST(to_hex(table.leaf(page_key(0)).value()) ==
              "01026b76"
              "010165"

@@ -9,6 +9,7 @@
 #include "store/lmdb/lmdb_disk.hpp"
 #include "store/memory_disk.hpp"
 #include "store/store.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/sample.hpp"
 #include "tests/support/scratch.hpp"
 
@@ -67,14 +68,14 @@ BOOST_AUTO_TEST_CASE(the_head_follows_every_change) {
   const StoreHead once = store.head();
   BOOST_TEST(once.of(Table::journal).records() == 2u);
   commit(store, {put(Table::journal, "a", "4"), erase(Table::journal, "b"), put(Table::journal, "c", "5")});
-  BOOST_TEST((store.head().of(Table::journal) != once.of(Table::journal)));
+  BOOST_TEST(store.head().of(Table::journal) != once.of(Table::journal));
   // The same content gives the same digest, however it was written. Within a transaction, the last write wins.
   commit(store, {put(Table::journal, "a", "x"), erase(Table::journal, "c"), put(Table::journal, "a", "1"),
                  erase(Table::journal, "b"), put(Table::journal, "b", "2"), erase(Table::journal, "none")});
-  BOOST_TEST((store.head().of(Table::journal) == once.of(Table::journal)));
-  BOOST_TEST((store.head().of(Table::leaves) == once.of(Table::leaves)));
+  BOOST_TEST(store.head().of(Table::journal) == once.of(Table::journal));
+  BOOST_TEST(store.head().of(Table::leaves) == once.of(Table::leaves));
   BOOST_TEST(store.head().transactions == 4u);
-  BOOST_TEST((Store::open(disk, kOurs).value().head() == store.head()));
+  BOOST_TEST(Store::open(disk, kOurs).value().head() == store.head());
   BOOST_TEST(check_content(disk).value().sound());
 }
 
@@ -83,10 +84,10 @@ BOOST_AUTO_TEST_CASE(the_head_is_written_and_read) {
   head.transactions = 7;
   head.of(Table::roots).add(Bytes(16, 3));
   const Bytes encoded = encode(head);
-  BOOST_TEST((decode_head(encoded) == head));
+  BOOST_TEST(decode_head(encoded) == head);
   BOOST_TEST(!decode_head(ByteView(encoded).first(encoded.size() - 1)).has_value());
   head.of(Table::roots).remove(Bytes(16, 3));
-  BOOST_TEST((head.of(Table::roots) == TableDigest{}));
+  BOOST_TEST(head.of(Table::roots) == TableDigest{});
 }
 
 BOOST_AUTO_TEST_CASE(a_store_without_its_head_is_refused) {
@@ -130,7 +131,7 @@ BOOST_AUTO_TEST_CASE(a_flipped_bit_in_any_stored_value_is_found_and_named) {
     for (std::size_t byte = 0; disk.damage(table, key, byte, 0x10); ++byte) {
       const ContentCheck check = check_content(disk).value();
       BOOST_TEST(!check.sound());
-      BOOST_TEST((check.of(table).damaged_keys == std::vector<Bytes>{key}));
+      BOOST_TEST(check.of(table).damaged_keys == std::vector<Bytes>{key});
       BOOST_TEST(!check.problems().empty());
       BOOST_REQUIRE(disk.damage(table, key, byte, 0x10));
     }
@@ -158,7 +159,7 @@ BOOST_DATA_TEST_CASE(what_lmdb_writes_is_sound, boost::unit_test::data::xrange(3
       for (int i = 0; i < 20; ++i) {
         churn(store, random, 4);
         const FileCheck check = check_of(scratch.path());
-        BOOST_REQUIRE_MESSAGE(check.sound(), text_of(check.problems()));
+        BOOST_REQUIRE(check.sound(), text_of(check.problems()));
         BOOST_REQUIRE(check.content.head->transactions == store.head().transactions);
       }
     }
@@ -198,7 +199,7 @@ BOOST_AUTO_TEST_CASE(no_flip_of_a_meta_page_brings_back_an_older_state) {
         flipped[page * kPage + bit / 8] ^= static_cast<std::uint8_t>(1u << (bit % 8));
         const FileCheck check = check_file(flipped);
         // The check may pass only if it finds the same state.
-        if (check.sound()) BOOST_TEST((check.content.head == head));
+        if (check.sound()) BOOST_TEST(check.content.head == head);
         const std::size_t byte = bit / 8;
         if (byte >= kRead - 8) BOOST_TEST(!check.sound());                      // the transaction's number
         if (byte >= kRead - 8) BOOST_TEST(!check_file(flipped, last).sound());  // also after a failed write
@@ -251,8 +252,8 @@ BOOST_AUTO_TEST_CASE(a_check_survives_its_own_encoding) {
   Reader in(out.bytes());
   const FileCheck again = decode_file_check(in);
   BOOST_TEST(in.finished());
-  BOOST_TEST(again.problems() == check.problems(), boost::test_tools::per_element());
-  BOOST_TEST(again.content.problems() == check.content.problems(), boost::test_tools::per_element());
+  BOOST_TEST(again.problems() == check.problems());
+  BOOST_TEST(again.content.problems() == check.content.problems());
   BOOST_TEST(again.pages == 9u);
 }
 

@@ -13,6 +13,7 @@
 #include "store/lmdb/lmdb_disk.hpp"
 #include "store/memory_disk.hpp"
 #include "store/repair.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/scratch.hpp"
 
 namespace breakwater::store_guard_test {
@@ -106,7 +107,8 @@ BOOST_AUTO_TEST_CASE(a_child_that_dies_is_damage_and_harms_nobody) {
   const auto read = try_reading(scratch.path());
   children_die = false;
   BOOST_TEST(mentions(verdict.value().check.fault.value_or(""), "died of signal"));
-  BOOST_TEST((!read && mentions(read.error().message, "is damaged: the process that read it died of signal")));
+  BOOST_REQUIRE(!read);
+  BOOST_TEST(mentions(read.error().message, "is damaged: the process that read it died of signal"));
 }
 
 BOOST_AUTO_TEST_CASE(a_store_in_use_is_not_read) {

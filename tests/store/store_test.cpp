@@ -16,6 +16,7 @@
 #include "store/layout.hpp"
 #include "store/lmdb/lmdb_disk.hpp"
 #include "store/memory_disk.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/scratch.hpp"
 
 namespace breakwater::store_test {
@@ -30,7 +31,7 @@ const Table kTables[] = {Table::meta,  Table::journal,  Table::archive,    Table
 
 std::unique_ptr<LmdbDisk> open_lmdb(const fs::path& path, OpenMode mode = OpenMode::read_write, StoreSize size = {}) {
   auto disk = LmdbDisk::open(path, mode, size);
-  BOOST_REQUIRE_MESSAGE(disk.has_value(), (disk ? "" : disk.error().message));
+  BOOST_REQUIRE(disk.has_value(), (disk ? "" : disk.error().message));
   return std::move(*disk);
 }
 
@@ -65,7 +66,7 @@ bool mentions(const std::string& text, const std::string& part) { return text.fi
 
 Store open_store(Disk& disk, const StoreIdentity& identity = kOurs) {
   auto store = Store::open(disk, identity);
-  BOOST_REQUIRE_MESSAGE(store.has_value(), (store ? "" : store.error().message));
+  BOOST_REQUIRE(store.has_value(), (store ? "" : store.error().message));
   return *store;
 }
 
@@ -118,10 +119,10 @@ BOOST_DATA_TEST_CASE(a_seal_breaks_with_any_bit_or_length, kTexts, text) {
 }
 
 BOOST_AUTO_TEST_CASE(sequence_keys_order_as_numbers) {
-  BOOST_TEST((sequence_key(SequenceNumber(255)) < sequence_key(SequenceNumber(256))));
-  BOOST_TEST((sequence_key(SequenceNumber(2)) < sequence_key(SequenceNumber(10))));
+  BOOST_TEST(sequence_key(SequenceNumber(255)) < sequence_key(SequenceNumber(256)));
+  BOOST_TEST(sequence_key(SequenceNumber(2)) < sequence_key(SequenceNumber(10)));
   for (const std::uint64_t n : {std::uint64_t{0}, std::uint64_t{258}, ~std::uint64_t{0}}) {
-    BOOST_TEST((sequence_of_key(sequence_key(SequenceNumber(n))) == SequenceNumber(n)));
+    BOOST_TEST(sequence_of_key(sequence_key(SequenceNumber(n))) == SequenceNumber(n));
   }
   BOOST_TEST(!sequence_of_key(Bytes(7)).has_value());
   BOOST_TEST(!sequence_of_key(Bytes(9)).has_value());
@@ -131,7 +132,8 @@ BOOST_AUTO_TEST_CASE(damage_is_an_error_that_names_table_and_key) {
   for (const Table table : kTables) {
     MemoryDisk disk;
     Store store = open_store(disk);
-    BOOST_REQUIRE((store.claim() && commit(store, {put(table, "k", "value"), put(table, "l", "next")})));
+    BOOST_REQUIRE(store.claim());
+    BOOST_REQUIRE(commit(store, {put(table, "k", "value"), put(table, "l", "next")}));
     const std::size_t size = disk.get(table, as_bytes("k")).value()->size();
     for (std::size_t byte = 0; byte < size; ++byte) {
       BOOST_REQUIRE(disk.damage(table, as_bytes("k"), byte, 0x10));
@@ -169,8 +171,8 @@ BOOST_AUTO_TEST_CASE(an_empty_store_stays_empty_until_it_is_claimed) {
   BOOST_TEST(!first.is_empty());
   const Store again = open_store(disk);
   BOOST_TEST(!again.is_empty());
-  BOOST_TEST((again.identity() == kOurs));
-  BOOST_TEST((Store::open_any(disk).value().identity() == kOurs));
+  BOOST_TEST(again.identity() == kOurs);
+  BOOST_TEST(Store::open_any(disk).value().identity() == kOurs);
 }
 
 struct ForeignStore {
@@ -204,7 +206,7 @@ BOOST_AUTO_TEST_CASE(a_store_is_opened_under_the_settings_that_it_was_made_under
   BOOST_REQUIRE(Store::open(disk, kOurs).value().claim().has_value());  // without settings
   BOOST_REQUIRE(Store::open(disk, lenient).value().save_settings(strict.settings).has_value());
   BOOST_REQUIRE(Store::open(disk, strict).value().save_settings(lenient.settings).has_value());
-  BOOST_TEST((Store::open_any(disk).value().identity() == strict));
+  BOOST_TEST(Store::open_any(disk).value().identity() == strict);
   const auto refused = Store::open(disk, lenient);
   BOOST_REQUIRE(!refused.has_value());
   const std::string& told = refused.error().message;
@@ -340,7 +342,7 @@ BOOST_DATA_TEST_CASE(many_records_of_one_transaction_are_all_there, kKinds, kind
   BOOST_REQUIRE(store.scan(Table::leaves, {}, [&](ByteView key, ByteView value) {
     return stored.emplace(as_text(key), as_text(value)).second;
   }));
-  BOOST_TEST((stored == expected));
+  BOOST_TEST(stored == expected);
   BOOST_TEST(check_content(*any.disk).value().sound());
 }
 
@@ -420,7 +422,8 @@ BOOST_AUTO_TEST_CASE(a_store_comes_back_when_it_is_opened_again) {
   {
     const auto disk = open_lmdb(directory);
     Store store = open_store(*disk);
-    BOOST_REQUIRE((store.claim() && commit(store, {put(Table::archive, "k", "value"), put(Table::journal, "j", "")})));
+    BOOST_REQUIRE(store.claim());
+    BOOST_REQUIRE(commit(store, {put(Table::archive, "k", "value"), put(Table::journal, "j", "")}));
   }
   const auto disk = open_lmdb(directory);
   const Store store = open_store(*disk);
@@ -430,7 +433,7 @@ BOOST_AUTO_TEST_CASE(a_store_comes_back_when_it_is_opened_again) {
   BOOST_TEST(store.where() == directory.string());
   std::set<std::string> files;
   for (const auto& entry : fs::directory_iterator(directory)) files.insert(entry.path().filename().string());
-  BOOST_TEST((files == std::set<std::string>{"data.mdb"}));  // nothing else lives there
+  BOOST_TEST(files == std::set<std::string>{"data.mdb"});  // nothing else lives there
 }
 
 using Content = std::map<Bytes, Bytes>;
@@ -468,17 +471,17 @@ BOOST_AUTO_TEST_CASE(the_map_grows_and_loses_nothing) {
     // Sizes range from one record to several times the map. The map must grow more than once for the largest.
     for (const int count : {1, 10, 100, 1000, 10, 1}) {
       BOOST_REQUIRE(disk->commit(some_records(random, count, content)).has_value());
-      BOOST_TEST((content_of(*disk, Table::archive) == content));
+      BOOST_TEST(content_of(*disk, Table::archive) == content);
     }
   }
   BOOST_TEST(fs::file_size(scratch.path() / "data.mdb") > 4 * kSmall);
   {
     const auto disk =
         open_lmdb(scratch.path(), OpenMode::read_write, {.initial_map_bytes = kSmall});  // smaller than the file
-    BOOST_TEST((content_of(*disk, Table::archive) == content));
+    BOOST_TEST(content_of(*disk, Table::archive) == content);
     BOOST_REQUIRE(disk->commit(some_records(random, 1000, content)).has_value());
   }
-  BOOST_TEST((content_of(*open_lmdb(scratch.path(), OpenMode::read_only), Table::archive) == content));
+  BOOST_TEST(content_of(*open_lmdb(scratch.path(), OpenMode::read_only), Table::archive) == content);
 }
 
 BOOST_AUTO_TEST_CASE(a_second_writer_is_refused) {
@@ -567,7 +570,7 @@ BOOST_AUTO_TEST_CASE(a_reader_reads_while_another_process_writes_and_grows_the_m
   BOOST_REQUIRE(writer.write(100));  // twenty times the map that the reader has
   const Content content = content_of(*reader, Table::roots);
   BOOST_TEST(content.size() == 101u);
-  for (const auto& [key, value] : content) BOOST_TEST((value == Bytes(WriterProcess::kValueBytes, 7)));
+  for (const auto& [key, value] : content) BOOST_TEST(value == Bytes(WriterProcess::kValueBytes, 7));
 }
 
 // Any kind of read may be the reader's first one after the map grew.
@@ -578,7 +581,7 @@ BOOST_AUTO_TEST_CASE(a_reader_finds_the_last_key_after_the_map_grew) {
   const auto reader = open_lmdb(scratch.path(), OpenMode::read_only);
   BOOST_REQUIRE(writer.write(100));
   const auto last = reader->last_key(Table::roots);
-  BOOST_REQUIRE_MESSAGE(last.has_value(), (last ? "" : last.error().message));
+  BOOST_REQUIRE(last.has_value(), (last ? "" : last.error().message));
   BOOST_TEST(last->has_value());
 }
 

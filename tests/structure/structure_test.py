@@ -9,7 +9,7 @@ import unittest
 
 if __name__ == "__main__":
     sys.path[0] = str(pathlib.Path(__file__).resolve().parents[1])
-from structure import documents, layering
+from structure import assertions, documents, layering
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 
@@ -124,6 +124,25 @@ class Documents(unittest.TestCase):
     def test_the_index_lists_every_page(self):
         index = (ROOT / "docs/README.md").read_text(encoding="utf-8")
         self.assertEqual([page.name for page in ROOT.glob("docs/*.md") if page.name not in index + "README.md"], [])
+
+
+class Assertions(unittest.TestCase):
+    def test_each_assertion_shows_its_values(self):
+        self.assertEqual(assertions.hiding_values(ROOT), [])
+
+    def test_it_objects(self):
+        for line, objections in [
+            ("BOOST_TEST((a == b));", 1),
+            ('BOOST_TEST_REQUIRE(\n(f(a) == b), "a message");', 1),
+            ("BOOST_REQUIRE(a == b && c == d);", 1),
+            ("BOOST_TEST(a == b || a == c);", 1),
+            ("BOOST_CHECK(a == b);", 1),
+            ("BOOST_TEST(a == b || a == c, a);", 0),
+            ("BOOST_TEST((*a).b == (Pair{1, 2}));", 0),
+            ('BOOST_TEST(f(a && b) == "(a || b");  // BOOST_TEST((a == b))', 0),
+        ]:
+            with self.subTest(line=line), tree({"tests/a_test.cpp": line}) as root:
+                self.assertEqual(len(assertions.hiding_values(pathlib.Path(root))), objections)
 
 
 class Sources(unittest.TestCase):

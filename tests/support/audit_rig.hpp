@@ -16,6 +16,7 @@
 #include "pbft/messages.hpp"
 #include "replica/application.hpp"
 #include "store/memory_disk.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::audit {
 inline std::ostream& operator<<(std::ostream& out, Verdict verdict) {

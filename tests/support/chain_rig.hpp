@@ -7,6 +7,7 @@
 #include "replica/leaf_keys.hpp"
 #include "replica/reconfig/membership/past_memberships.hpp"
 #include "replica/superseded_history.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/audit_rig.hpp"
 
 namespace breakwater::audit::testing {
@@ -111,7 +112,7 @@ struct ChangingGroup {
   }
   void enter_next(const Reconfiguration& reconfiguration) {
     const auto added = chain.add(reconfiguration);
-    BOOST_REQUIRE_MESSAGE(added.has_value(), (added ? "" : added.error()));
+    BOOST_REQUIRE(added.has_value(), (added ? "" : added.error()));
     for (const std::uint32_t id : up) {
       keep_checkpoint((*this)[id], last);
       record_membership(id, 1);

@@ -8,6 +8,7 @@
 #include "crypto/keys.hpp"
 #include "replica/engine_descriptor.hpp"
 #include "sdk/client/client_proxy.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::testing {
 

@@ -5,6 +5,7 @@
 
 #include "lab/sim/oracles/reconfig_oracles.hpp"
 #include "pbft/messages.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::testing {
 
@@ -94,7 +95,7 @@ class ReconfigCluster : public sim::Cluster {
     run_for(40);
     second();
     run_for(200);
-    BOOST_TEST((host(leader()).status().chosen > held));
+    BOOST_TEST(host(leader()).status().chosen > held);
     network().heal();
   }
 

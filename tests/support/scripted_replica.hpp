@@ -11,6 +11,7 @@
 #include "replica/replica.hpp"
 #include "store/content_check.hpp"
 #include "store/memory_disk.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/idle_engine.hpp"
 
 namespace breakwater::testing {
@@ -109,7 +110,7 @@ class Member {
   explicit Member(std::uint32_t id) : id_(id), store_(open()) {
     BOOST_REQUIRE(store_.claim().has_value());
     auto replica = recover(store_, machine_, factory_);
-    BOOST_REQUIRE_MESSAGE(replica.has_value(), (replica ? "" : replica.error().message));
+    BOOST_REQUIRE(replica.has_value(), (replica ? "" : replica.error().message));
     replica_ = std::move(*replica);
   }
   ScriptedEngine& engine() { return *factory_.engine; }
@@ -120,7 +121,7 @@ class Member {
   }
   void run() {
     const auto done = replica_->run();
-    BOOST_REQUIRE_MESSAGE(done.has_value(), (done ? "" : done.error().message));
+    BOOST_REQUIRE(done.has_value(), (done ? "" : done.error().message));
     starts_again();
   }
   // The state that a new process would recover from the disk now.

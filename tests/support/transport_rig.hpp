@@ -9,6 +9,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "net/transport/transport.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/channel_pair.hpp"
 
 namespace breakwater::testing {
@@ -129,7 +130,8 @@ struct Group {
   explicit Group(int handshake_ms = TransportLimits{}.handshake_ms) : handshake_ms_(handshake_ms) {
     for (int attempt = 0; attempt < 20 && !open(); ++attempt) {
     }
-    BOOST_REQUIRE(nodes[0].transport && nodes[1].transport);
+    BOOST_REQUIRE(nodes[0].transport);
+    BOOST_REQUIRE(nodes[1].transport);
   }
 
   bool open() {

@@ -6,6 +6,7 @@
 
 #include "core/sessions/sessions.hpp"
 #include "crypto/batch.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::admission_queue_test {
 namespace {
@@ -104,7 +105,8 @@ BOOST_AUTO_TEST_CASE(useless_input_gets_a_small_share_even_of_an_idle_processor)
   for (const InputWork work : {InputWork{200, 4}, InputWork{200, 0, 500'000}}) {
     Sender sender(kPeer);
     sender.send(work, 20'000, 20 * kSecond);
-    BOOST_TEST((sender.spent > 400 * kMs && sender.spent < TokenBuckets::kCapacity + 410 * kMs));
+    BOOST_TEST(sender.spent > 400 * kMs);
+    BOOST_TEST(sender.spent < TokenBuckets::kCapacity + 410 * kMs);
     BOOST_TEST(sender.disconnections.empty());
     BOOST_TEST(sender.queue.admits(kOtherPeer, 200, sender.now));
   }
@@ -122,7 +124,7 @@ BOOST_AUTO_TEST_CASE(an_empty_bucket_drops_what_waits_until_it_refills) {
 BOOST_AUTO_TEST_CASE(a_flood_that_is_costly_to_drop_is_disconnected_once_until_its_debt_is_paid) {
   Sender sender(client(1));
   sender.send({1'000'000}, 2000, 2 * kSecond);
-  BOOST_TEST((sender.disconnections == std::vector{TokenBuckets::kRefillTime}));
+  BOOST_TEST(sender.disconnections == std::vector{TokenBuckets::kRefillTime});
   BOOST_TEST(sender.queue.admits(client(1), 200, sender.now + TokenBuckets::kRefillTime));
 }
 

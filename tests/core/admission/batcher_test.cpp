@@ -6,6 +6,7 @@
 
 #include "core/random.hpp"
 #include "crypto/batch.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::batcher_test {
 namespace {

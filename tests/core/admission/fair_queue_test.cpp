@@ -4,6 +4,8 @@
 #include <boost/test/unit_test.hpp>
 #include <map>
 
+#include "tests/support/assertions.hpp"
+
 namespace breakwater::fair_queue_test {
 namespace {
 

@@ -6,6 +6,7 @@
 
 #include "breakwater/state_machine.hpp"
 #include "crypto/batch.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::request_queue_test {
 namespace {
@@ -46,7 +47,7 @@ BOOST_AUTO_TEST_CASE(clients_take_turns_each_in_the_order_of_arrival) {
   for (std::uint64_t n = 9; n > 0; --n) offer(queue, request(1, n));
   offer(queue, request(2, 5));
   offer(queue, request(3, 7));
-  BOOST_TEST((queue.refusal(*request(3, 7, 10)) == RejectReason::already_pending));
+  BOOST_TEST(queue.refusal(*request(3, 7, 10)) == RejectReason::already_pending);
   BOOST_TEST(order_of(queue.take_batch(4)) == "1/9 2/5 3/7 1/8 ");
   offer(queue, request(2, 6));
   BOOST_TEST(order_of(queue.take_batch(2)) == "2/6 1/7 ");
@@ -93,7 +94,7 @@ BOOST_AUTO_TEST_CASE(a_proposal_returns_its_credit) {
   for (const auto& [bytes, fit] : {std::pair(std::size_t{0}, kWindow), std::pair(kLargest, std::uint64_t{7})}) {
     RequestQueue queue;
     BOOST_TEST(flood(queue, 1, bytes) == fit);
-    BOOST_TEST((queue.refusal(*request(1, 1000, bytes)) == RejectReason::client_window_full));
+    BOOST_TEST(queue.refusal(*request(1, 1000, bytes)) == RejectReason::client_window_full);
     queue.take_batch(1);
     BOOST_TEST(offer(queue, request(1, 1000, bytes)));
     BOOST_TEST(!offer(queue, request(1, 1001, bytes)));
@@ -125,15 +126,16 @@ BOOST_AUTO_TEST_CASE(in_a_full_queue_the_client_that_holds_most_loses_its_newest
   BOOST_REQUIRE(!queue.refusal(*request(99, 1, kLargest)));
   BOOST_TEST(queue.add(request(99, 1, kLargest)) == 65u);
   BOOST_TEST(queue.work() == kMaxWaitingWork);
-  BOOST_TEST((queue.holds(key(1, 1)) && !queue.holds(key(1, kWindow))));
-  BOOST_TEST((queue.refusal(*request(1, 1000)) == RejectReason::overloaded));
+  BOOST_TEST(queue.holds(key(1, 1)));
+  BOOST_TEST(!queue.holds(key(1, kWindow)));
+  BOOST_TEST(queue.refusal(*request(1, 1000)) == RejectReason::overloaded);
 }
 
 BOOST_AUTO_TEST_CASE(a_proposed_request_is_never_dropped) {
   RequestQueue queue;
   for (std::uint64_t n = 1; offer(queue, request(1, n)); ++n) queue.take_batch(1);
   BOOST_TEST(queue.work() == kMaxWaitingWork);
-  BOOST_TEST((queue.refusal(*request(2, 1)) == RejectReason::overloaded));
+  BOOST_TEST(queue.refusal(*request(2, 1)) == RejectReason::overloaded);
 }
 
 BOOST_AUTO_TEST_CASE(the_next_view_proposes_what_is_not_decided) {

@@ -3,6 +3,7 @@
 
 #include "replica/reconfig/codec/codec.hpp"
 #include "tests/formats/codec/samples.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/chain_samples.hpp"
 
 namespace breakwater::chain_frames_test {
@@ -20,7 +21,7 @@ BOOST_AUTO_TEST_CASE(every_kind_round_trips) {
   for (const auto& [name, body] : samples::chain_samples()) {
     const Bytes frame = encode_chain_frame(body);
     BOOST_TEST(is_chain_frame(frame), name);
-    BOOST_TEST((encode(decode_chain_frame(frame).value()) == encode(body)), name);
+    BOOST_TEST(encode(decode_chain_frame(frame).value()) == encode(body), name);
     kinds.insert(body.index());
   }
   BOOST_TEST(kinds.size() == std::variant_size_v<ChainMessage::Body>);
@@ -42,8 +43,7 @@ BOOST_AUTO_TEST_CASE(truncations_and_flips_are_refused_or_read) {
   for (const auto& [name, body] : samples::chain_samples()) {
     const Bytes frame = encode_chain_frame(body);
     for (std::size_t i = 0; i < frame.size(); ++i) {
-      if (const auto cut = decode_chain_frame(ByteView(frame).first(i)))
-        BOOST_TEST((encode(*cut) == encode(body)), name);
+      if (const auto cut = decode_chain_frame(ByteView(frame).first(i))) BOOST_TEST(encode(*cut) == encode(body), name);
       Bytes flipped = frame;
       flipped[i] ^= 0x41;
       if (const auto read = decode_chain_frame(flipped)) BOOST_TEST(outcome(encode_chain_frame(*read)) == "decoded");
@@ -62,7 +62,7 @@ BOOST_AUTO_TEST_CASE(no_flipped_answer_leads_to_another_configuration) {
     if (!body) continue;
     Chain reader = first;
     if (reader.follow(std::get<ChainResponse>(*body).reconfigurations)) ++followed;
-    BOOST_TEST((genuine.named(reader.latest().name) != nullptr), "byte " << i);
+    BOOST_TEST(genuine.named(reader.latest().name) != nullptr, "byte " << i);
   }
   BOOST_TEST(followed == sizeof ChainResponse::votes_in);  // the only field that nobody signs
 }

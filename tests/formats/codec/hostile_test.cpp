@@ -5,6 +5,7 @@
 
 #include "pbft/codec/codec.hpp"
 #include "tests/formats/codec/samples.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::hostile_test {
 
@@ -60,7 +61,7 @@ void check_flipped(const SignatureAuthenticator& authenticator, const pbft::Pbft
     return;
   }
   ++counts.changed;
-  BOOST_REQUIRE((read_again(**decoded) == canonical));
+  BOOST_REQUIRE(read_again(**decoded) == canonical);
   const Authenticated verdict = authenticator.authenticate(*decoded, original.sender());
   BOOST_REQUIRE(!verdict.convicts());  // damage on the way must not convict
   if (!has_unsigned_content((*decoded)->kind())) BOOST_REQUIRE(!verdict.good.has_value());
@@ -79,9 +80,9 @@ BOOST_AUTO_TEST_CASE(truncations_of_replica_frames_are_refused_or_lose_nothing) 
         const Bytes cut(frame.begin(), frame.begin() + static_cast<std::ptrdiff_t>(size));
         const auto decoded = decode_pbft_frame(cut);
         if (decoded) {
-          BOOST_REQUIRE((encode_frame(**decoded) == frame));
+          BOOST_REQUIRE(encode_frame(**decoded) == frame);
         } else {
-          BOOST_REQUIRE_EQUAL(name_of(decoded.error()), name_of(RejectReason::malformed));
+          BOOST_REQUIRE(name_of(decoded.error()) == name_of(RejectReason::malformed));
         }
       }
     }
@@ -94,7 +95,7 @@ BOOST_AUTO_TEST_CASE(truncations_of_client_frames_are_refused_or_lose_nothing) {
       for (std::size_t size = 0; size < sample.frame.size(); ++size) {
         const Bytes cut(sample.frame.begin(), sample.frame.begin() + static_cast<std::ptrdiff_t>(size));
         const auto decoded = decoded_client_bytes(cut, sample.to_replica);
-        if (decoded) BOOST_REQUIRE((*decoded == sample.frame));
+        if (decoded) BOOST_REQUIRE(*decoded == sample.frame);
       }
     }
   }
@@ -151,7 +152,7 @@ BOOST_AUTO_TEST_CASE(flipped_answers_do_not_crash_a_client) {
       const auto decoded = decoded_client_bytes(frame, sample.to_replica);
       if (decoded) {
         ++survived;
-        BOOST_REQUIRE((decoded_client_bytes(*decoded, sample.to_replica) == decoded));
+        BOOST_REQUIRE(decoded_client_bytes(*decoded, sample.to_replica) == decoded);
       }
       frame[bit / 8] ^= mask;
     }
@@ -193,7 +194,7 @@ BOOST_AUTO_TEST_CASE(spliced_frames_do_not_crash) {
     }
     if (const auto decoded = decode_pbft_frame(frame)) {
       ++decoded_count;
-      BOOST_REQUIRE((read_again(**decoded) == encode_frame(**decoded)));
+      BOOST_REQUIRE(read_again(**decoded) == encode_frame(**decoded));
     }
     static_cast<void>(decode_client_frame(frame));
     static_cast<void>(decode_answer_frame(frame));

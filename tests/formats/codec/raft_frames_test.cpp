@@ -8,6 +8,7 @@
 #include "raft/codec/codec.hpp"
 #include "schema/raft_generated.h"
 #include "tests/formats/codec/samples.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::raft_frames_test {
 
@@ -25,7 +26,7 @@ std::string_view outcome(const raft::RaftMessage& message) { return outcome(enco
 template <class T>
 const T& sample(std::string_view name) {
   const auto found = std::ranges::find(raft_samples(), name, &samples::RaftSample::name);
-  BOOST_REQUIRE(found != raft_samples().end());
+  BOOST_REQUIRE(found != raft_samples().end(), "no sample is named " << name);
   return dynamic_cast<const T&>(*found->message);
 }
 
@@ -136,8 +137,8 @@ BOOST_AUTO_TEST_CASE(truncations_are_refused_or_lose_nothing) {
         // A separate copy, so that a sanitizer sees a read beyond the end.
         const Bytes cut(frame.begin(), frame.begin() + static_cast<std::ptrdiff_t>(size));
         const auto decoded = decode_raft_frame(cut);
-        if (decoded) BOOST_REQUIRE((encode_frame(**decoded) == frame));
-        else BOOST_REQUIRE_EQUAL(name_of(decoded.error()), "malformed");
+        if (decoded) BOOST_REQUIRE(encode_frame(**decoded) == frame);
+        else BOOST_REQUIRE(name_of(decoded.error()) == "malformed");
       }
     }
   }
@@ -155,7 +156,8 @@ BOOST_AUTO_TEST_CASE(flipped_bits_do_not_crash) {
         ++decoded_count;
         const Bytes written = encode_frame(**decoded);
         const auto again = decode_raft_frame(written);
-        BOOST_REQUIRE((again.has_value() && encode_frame(**again) == written));
+        BOOST_REQUIRE(again.has_value());
+        BOOST_REQUIRE(encode_frame(**again) == written);
       } else {
         ++refused;
       }
@@ -266,7 +268,7 @@ BOOST_AUTO_TEST_CASE(a_redirection_names_its_leader) {
   const auto read = [](const Reply& r) { return std::get<Reply>(*decode_answer_frame(encode_frame(r))).leader; };
   BOOST_TEST(!read(reply).has_value());  // a reply with an outcome names no leader
   reply.status = ReplyStatus::redirected;
-  BOOST_TEST((read(reply) == ReplicaId(2)));
+  BOOST_TEST(read(reply) == ReplicaId(2));
   reply.leader.reset();
   BOOST_TEST(!read(reply).has_value());
 }

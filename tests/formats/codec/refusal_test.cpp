@@ -10,6 +10,7 @@
 #include "schema/client_generated.h"
 #include "schema/pbft_generated.h"
 #include "tests/formats/codec/samples.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::refusal_test {
 

@@ -5,6 +5,7 @@
 #include "net/codec/transfer.hpp"
 #include "schema/transfer_generated.h"
 #include "tests/formats/codec/samples.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::transfer_frames_test {
 namespace {
@@ -52,7 +53,7 @@ BOOST_AUTO_TEST_CASE(truncations_and_flips_are_refused_or_read) {
     const Bytes frame = encode_frame(*sample.message);
     for (std::size_t size = 0; size < frame.size(); ++size) {
       const Bytes cut(frame.begin(), frame.begin() + static_cast<std::ptrdiff_t>(size));
-      if (const auto decoded = decode_transfer_frame(cut)) BOOST_TEST((encode_frame(**decoded) == frame));
+      if (const auto decoded = decode_transfer_frame(cut)) BOOST_TEST(encode_frame(**decoded) == frame);
       static_cast<void>(is_transfer_frame(cut));
     }
     for (std::size_t i = 0; i < frame.size(); ++i) {

@@ -3,6 +3,7 @@
 
 #include "lab/sim/cluster/cluster.hpp"
 #include "lab/sim/cluster/message_bytes.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::sim::catch_up_test {
 namespace {
@@ -164,11 +165,11 @@ BOOST_AUTO_TEST_CASE(a_raft_follower_that_was_rolled_back_is_refused_or_catches_
     world.network().heal();
     for (int ms = 0; ms < 5000; ++ms) {  // also between the refusal and the tick that stops the replica
       world.run_for(1);
-      BOOST_REQUIRE_MESSAGE(world.violation().empty(), world.violation());
+      BOOST_REQUIRE(world.violation().empty(), world.violation());
     }
     BOOST_REQUIRE(world.host(group.late).condition().is_lost == !leader_restarts);
     if (leader_restarts)
-      BOOST_TEST((world.host(group.late).status().executed == world.host(group.leader).status().executed));
+      BOOST_TEST(world.host(group.late).status().executed == world.host(group.leader).status().executed);
   }
 }
 

@@ -2,6 +2,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "lab/sim/run.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::sim::changes_test {
 namespace {

@@ -5,6 +5,7 @@
 #include "audit/export/survivors.hpp"
 #include "lab/sim/oracles/audit_oracle.hpp"
 #include "lab/sim/run.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::sim::disaster_test {
 namespace {
@@ -37,7 +38,7 @@ Exports fewest_survivors(Cluster& world, Random& random) {
 std::size_t expect_nothing_lost(const Cluster& world, const Exports& exports) {
   const audit::AuditedGroup group = audited_group(world);
   const auto history = audit::longest_history(exports, group);
-  BOOST_REQUIRE_MESSAGE(history.has_value(), (history ? "" : history.error()));
+  BOOST_REQUIRE(history.has_value(), (history ? "" : history.error()));
   const std::unique_ptr<StateMachine> machine = group.make_service();
   const Roster founders = initial_roster(world.group().history().group(), world.group().roster().clients());
   Application restored(*machine, founders, world.group().execution_settings());
@@ -48,9 +49,12 @@ std::size_t expect_nothing_lost(const Cluster& world, const Exports& exports) {
     const Submission& asked = world.clients().submission(i);
     if (!asked.result || restored.only_reads(*asked.request)) continue;
     const auto kept = restored.cached_answer(asked.request);
-    BOOST_REQUIRE_MESSAGE(kept && asked.sequence <= history->last, "slot " << asked.sequence.value << " is lost");
-    if (kept->verdict == SessionVerdict::duplicate)
-      BOOST_REQUIRE(kept->sequence == asked.sequence && kept->results == asked.results);
+    BOOST_REQUIRE(kept, "slot " << asked.sequence.value << " is lost");
+    BOOST_REQUIRE(asked.sequence <= history->last, "slot " << asked.sequence.value << " is lost");
+    if (kept->verdict == SessionVerdict::duplicate) {
+      BOOST_REQUIRE(kept->sequence == asked.sequence);
+      BOOST_REQUIRE(kept->results == asked.results);
+    }
     rescued += asked.sequence > history->decided ? 1 : 0;
   }
   return rescued;

@@ -2,6 +2,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "audit/export/survivors.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/chain_rig.hpp"
 
 namespace breakwater::audit::testing::exports_test {
@@ -13,7 +14,7 @@ ExportFile export_of(ChangingGroup& group, std::uint32_t id) {
 
 auto restore(const ChangingGroup& group, const std::map<std::string, ExportFile>& exports) {
   for (const auto& [name, file] : exports)
-    BOOST_REQUIRE_EQUAL(refusal_of(file, group.chain, Uncertified::accept).value_or(""), "");
+    BOOST_REQUIRE(refusal_of(file, group.chain, Uncertified::accept).value_or("") == "");
   return longest_history(exports, group.group(group.chain));
 }
 
@@ -61,7 +62,8 @@ BOOST_AUTO_TEST_CASE(a_fork_is_refused) {
     for (const std::uint32_t id : {0u, 1u})
       group.execute(id, group.chain.latest(), SequenceNumber(2), group.sale(kWriter, id + 1));
     const auto history = restore(group, {{"a", export_of(group, 0)}, {"b", export_of(group, 1)}});
-    BOOST_TEST((!history && history.error().starts_with("a and b hold different decisions for slot 2")));
+    BOOST_REQUIRE(!history);
+    BOOST_TEST(history.error().starts_with("a and b hold different decisions for slot 2"));
   }
 }
 
@@ -88,8 +90,8 @@ BOOST_AUTO_TEST_CASE(an_undecided_slot_is_chosen_as_a_new_leader_would) {
                                       : std::vector{entry(2, 2, sale), entry(3, 4, nullptr)};
     loses.undecided = {engine == "pbft" ? prepared(group, 0, other) : entry(2, 3, other)};
     group.decide(sale);
-    BOOST_TEST((restore(group, {{"a", wins}, {"b", loses}}).value().root == group[0].application.root()));
-    BOOST_TEST((restore(group, {{"b", wins}, {"a", loses}}).value().root == group[0].application.root()));
+    BOOST_TEST(restore(group, {{"a", wins}, {"b", loses}}).value().root == group[0].application.root());
+    BOOST_TEST(restore(group, {{"b", wins}, {"a", loses}}).value().root == group[0].application.root());
   }
 }
 

@@ -6,6 +6,7 @@
 #include "lab/sim/run.hpp"
 #include "raft/messages.hpp"
 #include "store/layout.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::sim::raft_test {
 namespace {
@@ -100,7 +101,7 @@ struct Group {
         },
         30'000));
     for (std::uint32_t id = 1; id < 3; ++id) {
-      BOOST_TEST((world.host(id).replica().state_digest() == world.host(0).replica().state_digest()));
+      BOOST_TEST(world.host(id).replica().state_digest() == world.host(0).replica().state_digest());
     }
   }
 
@@ -124,7 +125,7 @@ BOOST_AUTO_TEST_CASE(clients_that_reach_one_follower_write_and_read) {
   group.world.clients().submit(2, booking::Show{std::nullopt, std::nullopt, "1"});
   group.expect_answered();
   BOOST_TEST(group.sent["read-index"] == 1u);
-  BOOST_TEST((group.world.host(leader).replica().executed() == last));
+  BOOST_TEST(group.world.host(leader).replica().executed() == last);
   group.world.network().links().set_loss(10, 10);
   group.sell(20);
   group.expect_answered();
@@ -194,7 +195,7 @@ BOOST_AUTO_TEST_CASE(a_leader_without_a_majority_steps_down) {
       group.world.run_until([&] { return group.world.host(stale).status().role != ReplicaRole::leader; }, 10'000));
   group.sell(5);
   group.expect_answered();
-  BOOST_TEST((group.world.host(stale).status().chosen == before));
+  BOOST_TEST(group.world.host(stale).status().chosen == before);
   group.world.network().heal();
   group.expect_one_state();
 }
@@ -236,7 +237,7 @@ BOOST_AUTO_TEST_CASE(a_new_leader_asks_what_a_follower_has_before_it_offers_a_sn
   group.expect_one_state();
   BOOST_TEST(group.sent["committed-slot"] > 0u);
   BOOST_TEST(group.sent["install-snapshot"] == 0u);
-  BOOST_TEST((group.world.host(late).store().get(Table::archive, sequence_key(SequenceNumber(1))).value().has_value()));
+  BOOST_TEST(group.world.host(late).store().get(Table::archive, sequence_key(SequenceNumber(1))).value().has_value());
 }
 
 BOOST_AUTO_TEST_CASE(a_follower_far_behind_gets_a_snapshot) {
@@ -261,7 +262,7 @@ BOOST_AUTO_TEST_CASE(reads_take_no_slot) {
   group.expect_answered();
   BOOST_REQUIRE(group.world.clients().submission(call).result.has_value());
   BOOST_TEST(group.world.clients().submission(call).result->accepted);
-  BOOST_TEST((group.world.host(*group.leader()).status().chosen == before));
+  BOOST_TEST(group.world.host(*group.leader()).status().chosen == before);
 }
 
 // Otherwise a client that reads endlessly would take the time of all others.
@@ -272,7 +273,7 @@ BOOST_AUTO_TEST_CASE(a_burst_of_reads_is_ordered_in_slots) {
   const SequenceNumber before = group.world.host(*group.leader()).status().chosen;
   for (int i = 0; i < 64; ++i) group.world.clients().submit(2, booking::Show{std::nullopt, std::nullopt, "3"});
   group.expect_answered();
-  BOOST_TEST((group.world.host(*group.leader()).status().chosen > before));
+  BOOST_TEST(group.world.host(*group.leader()).status().chosen > before);
 }
 
 // The state's time is that of the last slot. A read without a slot must still see that a hold has expired since.
@@ -290,10 +291,10 @@ BOOST_AUTO_TEST_CASE(a_read_knows_what_has_ended_since_the_last_slot) {
   const booking::Show of_booking{std::nullopt, std::nullopt, "700"};
   const SequenceNumber before = group.world.host(*group.leader()).status().chosen;
   BOOST_TEST(show(of_booking).accepted);
-  BOOST_TEST((std::get<booking::JobView>(show(booking::ShowJob{"J"}).view).lease.has_value()));
-  BOOST_TEST((group.world.host(*group.leader()).status().chosen == before));
+  BOOST_TEST(std::get<booking::JobView>(show(booking::ShowJob{"J"}).view).lease.has_value());
+  BOOST_TEST(group.world.host(*group.leader()).status().chosen == before);
   group.world.run_for(3'000);
-  BOOST_TEST((show(of_booking).reason == booking::Reason::hold_expired));
+  BOOST_TEST(show(of_booking).reason == booking::Reason::hold_expired);
   BOOST_TEST(!std::get<booking::JobView>(show(booking::ShowJob{"J"}).view).lease.has_value());
 }
 
@@ -313,7 +314,7 @@ void expect_time_goes_on(Group& group, std::uint64_t running) {
     return *group.world.clients().submission(call).result;
   };
   BOOST_TEST(outcome_of(running).accepted);
-  BOOST_TEST((outcome_of(running + 1).reason == booking::Reason::hold_expired));
+  BOOST_TEST(outcome_of(running + 1).reason == booking::Reason::hold_expired);
 }
 
 BOOST_AUTO_TEST_CASE(a_leader_whose_clock_jumps_steps_down_and_says_why) {

@@ -3,6 +3,7 @@
 
 #include "lab/sim/cluster/cluster.hpp"
 #include "raft/messages.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::sim::slow_disk_test {
 namespace {
@@ -89,7 +90,8 @@ BOOST_AUTO_TEST_CASE(a_raft_leader_asks_again_and_passes_over_a_slow_follower) {
   group.slow_down(slow);
   BOOST_TEST(group.work_for(30'000) < 200u);
   BOOST_TEST(asked >= 2u);
-  BOOST_TEST((group.leader() != slow && group.leader() != also_slow));
+  BOOST_TEST(group.leader() != slow);
+  BOOST_TEST(group.leader() != also_slow);
 }
 
 BOOST_AUTO_TEST_CASE(a_slow_raft_follower_campaigns_last) {

@@ -9,6 +9,7 @@
 
 #include "crypto/keys.hpp"
 #include "lab/sim/run.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/sample.hpp"
 
 namespace breakwater::sim::swarm_test {
@@ -121,7 +122,8 @@ BOOST_AUTO_TEST_CASE(calm_worlds_change_their_view_only_as_planned) {
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     const RunResult outcome = run(make_plan(seed, mixed(Profile::calm)));
     BOOST_TEST(!outcome.violation.has_value());
-    BOOST_TEST((outcome.hand_overs > 0u && outcome.other_view_changes == 0u), "seed " << seed);
+    BOOST_TEST(outcome.hand_overs > 0u, "seed " << seed);
+    BOOST_TEST(outcome.other_view_changes == 0u, "seed " << seed);
     BOOST_TEST(outcome.faults.empty());
   }
 }
@@ -187,7 +189,7 @@ BOOST_AUTO_TEST_CASE(one_seed_is_one_world) {
   for (const std::uint64_t seed : testing::sampled_seeds(4)) {
     const RunResult once = run(make_plan(seed, mixed())), again = run(make_plan(seed, mixed()));
     BOOST_TEST(once.trace_hash == again.trace_hash, "seed " << seed);
-    BOOST_TEST((once.faults == again.faults));
+    BOOST_TEST(once.faults == again.faults);
     BOOST_TEST(once.trace_hash != std::exchange(previous, once).trace_hash);
   }
 }

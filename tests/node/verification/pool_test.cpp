@@ -6,6 +6,7 @@
 #include "crypto/batch.hpp"
 #include "node/host/hosted_engine.hpp"
 #include "node/os/cores.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/scratch.hpp"
 
 namespace breakwater::verification_pool_test {

@@ -1,6 +1,7 @@
 // The parts in pbft/liveness/.
 #include "pbft/limits.hpp"
 #include "tests/pbft/parts/parts.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::testing::liveness_test {
 
@@ -155,7 +156,7 @@ BOOST_AUTO_TEST_CASE(only_an_own_statement_that_the_store_lacks_shows_an_old_cop
   BOOST_TEST(text_of(rollback.refusal(*view_change(1, 2))) == "from_self");
   BOOST_TEST(text_of(rollback.refusal(*view_change(1, 3))) == "admitted");
   rollback.on_own_statement(*view_change(1, 3));
-  BOOST_CHECK(mode.state() == Mode::State::old_copy);
+  BOOST_TEST(mode.state() == Mode::State::old_copy);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -1,5 +1,6 @@
 // The parts for sections 4.2 to 4.4 of OSDI '99, and the parts that they report to.
 #include "tests/pbft/parts/parts.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::testing::paper_test {
 
@@ -20,7 +21,7 @@ BOOST_AUTO_TEST_CASE(the_normal_case_decides_a_slot_in_three_phases) {
 BOOST_AUTO_TEST_CASE(a_handler_reports_an_equivocation_and_leaves_the_view_alone) {
   normal_case.on_pre_prepare(*pre_prepare(0, 1, batch(1)));
   BOOST_TEST(!normal_case.on_pre_prepare(*pre_prepare(0, 1, batch(2))));
-  BOOST_CHECK(fault_detector.primary_fault() == PrimaryFault::proved);
+  BOOST_TEST(fault_detector.primary_fault() == PrimaryFault::proved);
   BOOST_TEST(sent<Proof>() == 1u);
   BOOST_TEST(!view.is_changing());
   BOOST_TEST(log.find(slot(1))->has_body());
@@ -30,12 +31,12 @@ BOOST_AUTO_TEST_CASE(only_the_present_primary_is_blamed_and_only_until_the_view_
   fault_detector.report(commit(2, 0, 1, kNullDigest)->header, commit(2, 0, 1, batch(1)->digest)->header);
   fault_detector.report(proposal(4, 1, kNullDigest), proposal(4, 1, batch(1)->digest));
   BOOST_TEST(fault_detector.evidence().convicted().size() == 2u);
-  BOOST_CHECK(fault_detector.primary_fault() == PrimaryFault::none);
+  BOOST_TEST(fault_detector.primary_fault() == PrimaryFault::none);
 
   fault_detector.on_fault({.message = commit(0, 0, 1, kNullDigest), .is_provable = false});
-  BOOST_CHECK(fault_detector.primary_fault() == PrimaryFault::suspected);
+  BOOST_TEST(fault_detector.primary_fault() == PrimaryFault::suspected);
   fault_detector.close_view();
-  BOOST_CHECK(fault_detector.primary_fault() == PrimaryFault::none);
+  BOOST_TEST(fault_detector.primary_fault() == PrimaryFault::none);
 }
 
 BOOST_AUTO_TEST_CASE(a_deferred_proposal_may_be_checked_again_once) {

@@ -1,6 +1,7 @@
 // The parts in pbft/state/.
 #include "pbft/limits.hpp"
 #include "tests/pbft/parts/parts.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::testing::state_test {
 

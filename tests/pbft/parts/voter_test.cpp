@@ -1,5 +1,6 @@
 // The guards of docs/spec/pbft.py: whatever the other parts ask for, the Voter signs nothing that would convict it.
 #include "tests/pbft/parts/parts.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::testing::voter_test {
 

@@ -6,6 +6,7 @@
 #include "crypto/batch.hpp"
 #include "crypto/hash/digest.hpp"
 #include "replica/reconfig/messages.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::history_digest_test {
 

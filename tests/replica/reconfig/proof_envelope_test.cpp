@@ -5,6 +5,7 @@
 #include "audit/store_report.hpp"
 #include "pbft/journal_records.hpp"
 #include "sdk/verify/proofs.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/chain_rig.hpp"
 
 namespace breakwater::audit::proof_envelope_test {
@@ -77,7 +78,8 @@ BOOST_AUTO_TEST_CASE(evidence_counts_only_with_its_own_reconfigurations) {
     return with_reconfigurations(group.chain, group.chain_entry(carried),
                                  pbft::encode(contradiction_in(group.chain_entry(signer), 1)));
   };
-  BOOST_TEST((convicts(file(2, 2), group.first) && convicts(file(2, 2), group.chain)));
+  BOOST_TEST(convicts(file(2, 2), group.first));
+  BOOST_TEST(convicts(file(2, 2), group.chain));
   BOOST_TEST(!convicts(file(3, 2), group.chain));
   BOOST_TEST(!convicts(file(1, 1), group.chain));
 }
@@ -100,7 +102,8 @@ BOOST_AUTO_TEST_CASE(a_reconfiguration_certifies_the_checkpoint_at_its_slot) {
   ChangingGroup group("raft");
   group.change_to("pbft");
   ExportFile file = make_export(group[1].store, group.first).value();
-  BOOST_TEST((file.reconfiguration() != nullptr && file.engine == "raft"));
+  BOOST_TEST(file.reconfiguration() != nullptr);
+  BOOST_TEST(file.engine == "raft");
   BOOST_TEST(refusal(file, group.first) == "");
   BOOST_TEST(read_store(group.group(group.first), group[1].store).checkpoint_is_certified);
   file.slot = to_bytes("invented");
@@ -123,7 +126,7 @@ BOOST_AUTO_TEST_CASE(a_later_checkpoint_becomes_the_store_of_a_learner) {
   MemoryDisk disk;
   Store store = Store::open(disk, {group.keys.cluster, ReplicaId(7)}).value();
   BOOST_REQUIRE(fill(store, file, group.first));
-  BOOST_TEST((membership_of(store).value() == MembershipRecord{group.chain_entry(3).name, false, SequenceNumber(0)}));
+  BOOST_TEST(membership_of(store).value() == (MembershipRecord{group.chain_entry(3).name, false, SequenceNumber(0)}));
   BOOST_TEST(reconfigurations_of(store).value().size() == 2u);
   BOOST_TEST(read_store(group.group(group.first), store).problems.empty());
 }

@@ -4,6 +4,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "replica/reconfig/messages.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::testing::possession_test {
 
@@ -38,7 +39,7 @@ BOOST_AUTO_TEST_CASE(a_weak_key_proves_nothing) {
 
 BOOST_AUTO_TEST_CASE(challenge_and_proof_travel_whole_or_not_at_all) {
   Bytes question = encode(ChainMessage::Body(GroupQuery{false, true, challenge}));
-  BOOST_TEST((std::get<GroupQuery>(decode_chain_body(question).value()).challenge == challenge));
+  BOOST_TEST(std::get<GroupQuery>(decode_chain_body(question).value()).challenge == challenge);
   question.pop_back();
   BOOST_TEST(!decode_chain_body(question));
   GroupReport report;

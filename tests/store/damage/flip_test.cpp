@@ -12,6 +12,7 @@
 #include "store/lmdb/lmdb_check.hpp"
 #include "tests/store/damage/file_map.hpp"
 #include "tests/store/damage/flips.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/scratch.hpp"
 
 namespace breakwater::damage {
@@ -21,7 +22,7 @@ constexpr std::size_t kPage = 4096;
 
 std::string variable(const char* name) {
   const char* const value = std::getenv(name);
-  BOOST_REQUIRE_MESSAGE(value != nullptr, name << " is not set; run tests/store/damage/flips_test.py");
+  BOOST_REQUIRE(value != nullptr, name << " is not set; run tests/store/damage/flips_test.py");
   return value;
 }
 
@@ -95,7 +96,7 @@ BOOST_AUTO_TEST_CASE(a_flipped_byte_is_without_effect_or_repaired_or_a_clean_sto
   Tally table{};
   for (std::size_t i = 0; i < offsets.size(); ++i) {
     ++table[static_cast<std::size_t>(areas[offsets[i]])][static_cast<std::size_t>(flips.verdicts[i])];
-    BOOST_CHECK(flips.verdicts[i] != Verdict::untried);
+    BOOST_TEST(flips.verdicts[i] != Verdict::untried);
     if (flips.verdicts[i] == Verdict::wrong) {
       BOOST_ERROR("wrong, in " << name_of(areas[offsets[i]]) << ", offset " << offsets[i]);
     }

@@ -9,6 +9,7 @@
 #include "core/random.hpp"
 #include "tests/store/disk/calls.hpp"
 #include "tests/store/disk/history.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/sample.hpp"
 
 namespace breakwater::disk_tests {
@@ -25,7 +26,7 @@ struct RunOutcome {
 
 std::unique_ptr<WalDisk> open_sound(const Scratch& scratch) {
   auto disk = start_on(scratch.store());
-  BOOST_REQUIRE_MESSAGE(disk.has_value(), (disk ? "" : disk.error()));
+  BOOST_REQUIRE(disk.has_value(), (disk ? "" : disk.error()));
   return std::move(*disk);
 }
 
@@ -44,7 +45,8 @@ RunOutcome live(Scratch& scratch, std::size_t k, int error) {
     const bool had_failed = life.failed.has_value();
     auto opened = start_on(scratch.store());
     if (opened) return std::move(*opened);
-    BOOST_TEST((life.failed && !had_failed), opened.error());
+    BOOST_TEST(life.failed, opened.error());
+    BOOST_TEST(!had_failed, opened.error());
     life.at_opening = true;
     return open_sound(scratch);
   };
@@ -57,7 +59,7 @@ RunOutcome live(Scratch& scratch, std::size_t k, int error) {
     }
     if (done.error().no_space) {
       life.paused = true;
-      BOOST_TEST((content_of(*disk) == all.contents[i]));  // nothing has changed, so retry
+      BOOST_TEST(content_of(*disk) == all.contents[i]);  // nothing has changed, so retry
       continue;
     }
     life.stopped = true;
@@ -68,15 +70,15 @@ RunOutcome live(Scratch& scratch, std::size_t k, int error) {
     BOOST_TEST(disk->lmdb().salvaged().has_value() == !life.is_in_log);
     BOOST_TEST(!std::filesystem::exists(write_failure_marker(scratch.store())));
     const Digest left = content_of(*disk);
-    BOOST_TEST((left == all.contents[i] || left == all.contents[i + 1]));
+    if (left != all.contents[i]) BOOST_TEST(left == all.contents[i + 1]);
     i += left == all.contents[i + 1];
   }
-  BOOST_TEST((content_of(*disk) == all.contents.back()));
+  BOOST_TEST(content_of(*disk) == all.contents.back());
   const bool had_failed = life.failed.has_value();
   disk = nullptr;
   life.stopped |= life.failed && !had_failed;  // in the last flush
   disk = start();
-  BOOST_TEST((content_of(*disk) == all.contents.back()));
+  BOOST_TEST(content_of(*disk) == all.contents.back());
   life.stopped |=
       disk->lmdb().salvaged().has_value();  // the sync at opening failed: a write of the previous process was lost
   on_disk_call = nullptr;
@@ -94,7 +96,7 @@ BOOST_DATA_TEST_CASE(hazard_23_io_error_at_every_call, boost::unit_test::data::m
     const RunOutcome life = live(scratch, k, error);
     BOOST_TEST(life.failed.has_value());
     BOOST_TEST(!life.paused);
-    BOOST_TEST((life.stopped || life.at_opening));
+    if (!life.at_opening) BOOST_TEST(life.stopped);
     stopped += life.stopped;
   }
   BOOST_TEST_MESSAGE(calls << " calls, " << stopped << " lives stopped and salvaged");
@@ -118,7 +120,7 @@ BOOST_AUTO_TEST_CASE(hazard_23_io_error_at_a_meta_page) {
   BOOST_REQUIRE(places.size() > 5u);
   for (const std::size_t i : testing::sampled_below(places.size(), 3)) {
     const RunOutcome life = live(scratch, places[i], EIO);
-    BOOST_TEST((life.stopped || life.at_opening));
+    if (!life.at_opening) BOOST_TEST(life.stopped);
   }
 }
 
@@ -134,7 +136,7 @@ BOOST_DATA_TEST_CASE(hazard_25_no_space_at_every_call, boost::unit_test::data::m
     paused += life.paused;
     stopped += life.stopped;
     if (*life.failed == Kind::allocate) BOOST_TEST(!life.stopped);
-    BOOST_TEST(!(life.paused && life.stopped));
+    if (life.paused) BOOST_TEST(!life.stopped);
   }
   BOOST_TEST_MESSAGE(calls << " calls, " << paused << " lives paused, " << stopped << " stopped");
 }
@@ -169,7 +171,7 @@ BOOST_AUTO_TEST_CASE(a_file_takes_the_space_that_it_needs_not_its_length) {
     if (ends_in_data) std::ofstream(file, std::ios::app) << "the end";
     const std::unique_ptr<LmdbDisk> disk = open();
     BOOST_TEST(std::filesystem::file_size(file) < std::uintmax_t{64} << 20);
-    BOOST_TEST((disk->get(Table::meta, record.key).value() == record.value));
+    BOOST_TEST(disk->get(Table::meta, record.key).value() == record.value);
     BOOST_TEST(disk->commit(std::array{record}).has_value());
   }
 }
@@ -248,12 +250,12 @@ BOOST_AUTO_TEST_CASE(hazard_25_a_disk_that_stays_full_never_fails_a_write) {
     std::expected<void, StoreError> done;
     int went_on = 0;
     for (; (done = disk->commit(pending)); ++went_on) pending = some();
-    BOOST_REQUIRE_MESSAGE(done.error().no_space, done.error().message);
+    BOOST_REQUIRE(done.error().no_space, done.error().message);
     BOOST_TEST(done.error().message.find("full") != std::string::npos, done.error().message);
     BOOST_TEST(went_on > 0);
     const Digest before = content_of(*disk);
     for (int i = 0; i < 5; ++i) BOOST_TEST(!disk->commit(pending).has_value());
-    BOOST_TEST((content_of(*disk) == before));
+    BOOST_TEST(content_of(*disk) == before);
     full = false;
     BOOST_TEST(disk->commit(pending).has_value());
   }

@@ -7,6 +7,7 @@
 #include "crypto/hash/digest.hpp"
 #include "lab/sim/run.hpp"
 #include "store/memory_disk.hpp"
+#include "tests/support/assertions.hpp"
 
 namespace breakwater::disk_tests {
 

@@ -4,6 +4,7 @@
 
 #include "store/lmdb/lmdb_disk.hpp"
 #include "tests/store/disk/history.hpp"
+#include "tests/support/assertions.hpp"
 
 using namespace breakwater;
 
@@ -46,7 +47,8 @@ BOOST_AUTO_TEST_CASE(pages_that_were_read_are_let_go_of_and_read_again) {
   const auto frozen = (*disk)->freeze(Table::archive);
   BOOST_TEST(read_all());
   std::size_t held = 0;
-  BOOST_TEST((frozen && (*frozen)->scan({}, [&](ByteView, ByteView v) { return held += v.size(); })));
+  BOOST_REQUIRE(frozen);
+  BOOST_TEST((*frozen)->scan({}, [&](ByteView, ByteView v) { return held += v.size(); }));
   BOOST_TEST(held == std::size_t{80} << 20);
   BOOST_TEST(mapped_kib(scratch.store() / "data.mdb") < 72u << 10);
 }

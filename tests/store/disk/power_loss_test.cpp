@@ -8,6 +8,7 @@
 #include "core/random.hpp"
 #include "tests/store/disk/calls.hpp"
 #include "tests/store/disk/history.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/sample.hpp"
 #include "tests/support/scratch.hpp"
 
@@ -113,17 +114,18 @@ BOOST_AUTO_TEST_CASE(hazard_22_any_subset_of_unsynced_writes_vanishes) {
     lose_power(scratch, life, moment, random);
     const std::size_t returned = moment < life.calls.size() ? life.returned[moment] : all.transactions.size();
     auto disk = start_on(scratch.store());
-    BOOST_REQUIRE_MESSAGE(disk.has_value(), "seed " << seed << ": " << (disk ? "" : disk.error()));
+    BOOST_REQUIRE(disk.has_value(), "seed " << seed << ": " << (disk ? "" : disk.error()));
     const Digest content = content_of(**disk);
     const bool under_way_is_there = returned < all.transactions.size() && content == all.contents[returned + 1];
-    BOOST_TEST((content == all.contents[returned] || under_way_is_there),
-               "seed " << seed << ": at call " << moment << ", after " << returned << " commits");
+    if (!under_way_is_there)
+      BOOST_TEST(content == all.contents[returned],
+                 "seed " << seed << ": at call " << moment << ", after " << returned << " commits");
     ++(under_way_is_there ? kept : lost);
     // The store must also be usable.
     const std::size_t next = returned + under_way_is_there;
     if (next == all.transactions.size()) continue;
     BOOST_TEST((*disk)->commit(all.transactions[next]).has_value());
-    BOOST_TEST((content_of(**disk) == all.contents[next + 1]));
+    BOOST_TEST(content_of(**disk) == all.contents[next + 1]);
   }
   BOOST_TEST_MESSAGE(life.calls.size() << " calls, " << all.transactions.size() << " commits; of " << kept + lost
                                        << " seeds the commit under way was kept by " << kept);

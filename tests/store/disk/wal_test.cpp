@@ -5,6 +5,7 @@
 #include "store/memory_disk.hpp"
 #include "tests/store/disk/calls.hpp"
 #include "tests/store/disk/history.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/sample.hpp"
 #include "tests/support/scratch.hpp"
 
@@ -74,7 +75,7 @@ BOOST_AUTO_TEST_CASE(damage_in_a_synced_record_stops_the_start_and_other_damage_
       case 2: std::copy_n(sound.end() - 512, 512, sector); break;  // an unused sector, in the wrong place
       default: std::fill_n(&log[write.offset], write.length, 0);
     }
-    BOOST_TEST((restart(log) == (is_behind_end ? std::optional(content_of(*running.disk)) : std::nullopt)), seed);
+    BOOST_TEST(restart(log) == (is_behind_end ? std::optional(content_of(*running.disk)) : std::nullopt), seed);
   }
 }
 
@@ -86,7 +87,8 @@ BOOST_AUTO_TEST_CASE(a_forged_transaction_is_replayed_or_called_damage) {
   const Bytes manifest = *log.next_manifest({}).value, batch = random_value(random, 130);
   log.begin_generation({});
   const Record records[] = {{Table::journal, {1}, batch}, {Table::archive, {1}, batch}, {Table::journal, {2}, {}}};
-  BOOST_REQUIRE(log.append({records, 1}) && log.append({records + 1, 2}));  // the second refers to the first
+  BOOST_REQUIRE(log.append({records, 1}));  // the second refers to the first
+  BOOST_REQUIRE(log.append({records + 1, 2}));
   const auto key = Reader(unseal_value(Table::meta, as_bytes(kWalManifestKey), manifest).value()).fixed<ShortHashKey>();
   WalFile forger = WalFile::open(copy.store(), key, OpenMode::read_write).value();
   const WalPosition second{2, 1};
@@ -94,7 +96,7 @@ BOOST_AUTO_TEST_CASE(a_forged_transaction_is_replayed_or_called_damage) {
   const auto is_replayed = [&](ByteView forged) {
     BOOST_REQUIRE(forger.write(second, forged).has_value());
     const auto replayed = Wal::replay(copy.store(), manifest, OpenMode::read_only);
-    BOOST_TEST((replayed || replayed.error().message.contains("does not decode")));
+    if (!replayed) BOOST_TEST(replayed.error().message.contains("does not decode"), replayed.error().message);
     return replayed.has_value();
   };
   std::size_t whole_prefixes = 0, harmless_flips = 0;
@@ -115,14 +117,14 @@ BOOST_AUTO_TEST_CASE(only_the_last_record_may_be_torn) {
     for (const std::size_t at : {write.offset, write.offset + write.length - 512}) {
       Bytes log = file("wal");
       std::copy_n(&empty_log[at], 512, &log[at]);
-      BOOST_TEST((restart(log) == (&write == &log_writes.back() ? std::optional(before) : std::nullopt)));
+      BOOST_TEST(restart(log) == (&write == &log_writes.back() ? std::optional(before) : std::nullopt));
     }
   }
 }
 
 BOOST_AUTO_TEST_CASE(the_two_files_must_belong_together) {
   const Bytes log = file("wal");
-  BOOST_TEST((restart(log) == content_of(*running.disk)));
+  BOOST_TEST(restart(log) == content_of(*running.disk));
   BOOST_TEST(!restart(std::nullopt));
   BOOST_TEST(!restart(Bytes(log.begin(), log.end() - 4096)));
   BOOST_TEST(!restart(Voter().file("wal")));
@@ -134,7 +136,8 @@ BOOST_AUTO_TEST_CASE(a_start_writes_the_last_record_again_because_its_sync_may_h
   const DiskCall last = std::exchange(log_writes, {}).back();
   BOOST_REQUIRE(WalDisk::open(copy.store(), OpenMode::read_write).has_value());
   BOOST_REQUIRE(log_writes.size() == 1u);
-  BOOST_TEST((log_writes[0].offset == last.offset && log_writes[0].data == last.data));
+  BOOST_TEST(log_writes[0].offset == last.offset);
+  BOOST_TEST(log_writes[0].data == last.data);
 }
 
 BOOST_AUTO_TEST_CASE(a_deleted_log_stops_the_next_vote_and_loses_no_earlier_one) {
@@ -144,7 +147,7 @@ BOOST_AUTO_TEST_CASE(a_deleted_log_stops_the_next_vote_and_loses_no_earlier_one)
   BOOST_TEST(voted.error().message.ends_with("wal was deleted while it was in use"));
   const Digest content = content_of(*running.disk);
   running.disk = nullptr;
-  BOOST_TEST((restart(std::nullopt) == content));
+  BOOST_TEST(restart(std::nullopt) == content);
 }
 
 BOOST_AUTO_TEST_CASE(an_overwritten_log_stops_the_next_vote) {
@@ -161,7 +164,7 @@ BOOST_AUTO_TEST_CASE(a_log_without_a_manifest_is_deleted_only_if_it_was_flushed)
   const Digest content = content_of(*running.disk);
   running.disk = nullptr;
   const Bytes stopped = file("data.mdb");
-  BOOST_TEST((restart(flushed_log) == content));
+  BOOST_TEST(restart(flushed_log) == content);
   running = open_trusted(scratch.store(), running.store.identity()).value();
   for (std::uint8_t n = 0; n < 2; ++n) commit({Table::journal, Bytes{n}, Bytes{n}});
   write_to_file(copy.store() / "data.mdb", stopped);
@@ -202,14 +205,15 @@ BOOST_AUTO_TEST_CASE(reads_and_restarts_agree_with_a_disk_in_memory) {
       if (random.percent(60))
         record.value = Writer().raw(random_value(random, random.below(3))).raw(values[random.below(4)]).take();
     }
-    BOOST_REQUIRE((disk->commit(records) && model.commit(records)));
-    BOOST_TEST((disk->last_key(records[0].table).value() == model.last_key(records[0].table).value()));
-    BOOST_TEST((disk->get(Table::archive, Bytes{0}).value() == model.get(Table::archive, Bytes{0}).value()));
+    BOOST_REQUIRE(disk->commit(records));
+    BOOST_REQUIRE(model.commit(records));
+    BOOST_TEST(disk->last_key(records[0].table).value() == model.last_key(records[0].table).value());
+    BOOST_TEST(disk->get(Table::archive, Bytes{0}).value() == model.get(Table::archive, Bytes{0}).value());
     if (step % 15 != 0) continue;
     copy.clear();
     std::filesystem::copy(other.store(), copy.store());
-    BOOST_TEST((content_of(*disk) == content_of(model)));
-    BOOST_TEST((content_of(*WalDisk::open(copy.store(), OpenMode::read_only).value()) == content_of(model)));
+    BOOST_TEST(content_of(*disk) == content_of(model));
+    BOOST_TEST(content_of(*WalDisk::open(copy.store(), OpenMode::read_only).value()) == content_of(model));
   }
 }
 

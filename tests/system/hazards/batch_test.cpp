@@ -2,6 +2,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "pbft/codec/codec.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/occupied_suites.hpp"
 #include "tests/system/hazards/fixture.hpp"
 
@@ -106,7 +107,8 @@ BOOST_AUTO_TEST_CASE(hazard_09_malformed_bytes_are_refused_at_the_wire) {
   for (std::size_t length = 0; length < frame.size(); length += 7) {
     const auto cut = decode_pbft_frame(ByteView(frame).first(length));
     // A frame that lacks only its final padding still has the same meaning.
-    BOOST_TEST((cut ? encode_frame(**cut) == frame : cut.error() == RejectReason::malformed));
+    if (cut) BOOST_TEST(encode_frame(**cut) == frame);
+    else BOOST_TEST(cut.error() == RejectReason::malformed);
   }
   const Bytes& encoded = dynamic_cast<const pbft::PrePrepare&>(*honest).batch->encoded;
   for (std::size_t length = 0; length < encoded.size(); ++length) {

@@ -3,6 +3,7 @@
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
 
+#include "tests/support/assertions.hpp"
 #include "tests/system/hazards/fixture.hpp"
 
 using namespace breakwater;
@@ -53,7 +54,7 @@ BOOST_AUTO_TEST_CASE(hazard_36_f_replicas_lie_in_replies) {
       if (fixture.options().is_byzantine(replica.value)) {
         lies += reply.sequence != call.sequence || booking::decode_result(reply.results.views()[0]) != call.result;
       } else {
-        BOOST_TEST((booking::decode_result(reply.results.views()[0]) == call.result));
+        BOOST_TEST(booking::decode_result(reply.results.views()[0]) == call.result);
       }
     }
   }

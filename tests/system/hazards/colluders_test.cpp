@@ -10,6 +10,7 @@
 #include "audit/audit.hpp"
 #include "pbft/evidence/proofs.hpp"
 #include "replica/superseded_history.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/pbft_config.hpp"
 #include "tests/system/hazards/fixture.hpp"
 
@@ -80,8 +81,8 @@ BOOST_AUTO_TEST_CASE(hazard_20_two_colluders_sell_a_suite_twice_and_are_named) {
     BOOST_TEST(report.violated());
     BOOST_TEST(!report.conflicts.empty());
     BOOST_TEST(!report.double_sold.empty());
-    BOOST_TEST((report.accountability == audit::Accountability::complete));
-    BOOST_TEST(accused(report) == guilty, boost::test_tools::per_element());
+    BOOST_TEST(report.accountability == audit::Accountability::complete);
+    BOOST_TEST(accused(report) == guilty);
   }
 }
 
@@ -109,7 +110,7 @@ BOOST_AUTO_TEST_CASE(hazard_20_the_proof_outlives_the_meeting_of_the_halves) {
   BOOST_TEST(!report.conflicts.empty());
   BOOST_TEST(!report.double_sold.empty());
   const Ids guilty{0, 1};
-  BOOST_TEST(accused(report) == guilty, boost::test_tools::per_element());
+  BOOST_TEST(accused(report) == guilty);
 }
 
 BOOST_AUTO_TEST_CASE(hazard_20_three_colluders_of_seven) {
@@ -118,8 +119,8 @@ BOOST_AUTO_TEST_CASE(hazard_20_three_colluders_of_seven) {
   BOOST_TEST(fixture.double_sale().find("sold 2 times") != std::string::npos);
   const Ids guilty{0, 3, 5};
   const audit::Report report = run_audit(fixture);
-  BOOST_TEST((report.accountability == audit::Accountability::complete));
-  BOOST_TEST(accused(report) == guilty, boost::test_tools::per_element());
+  BOOST_TEST(report.accountability == audit::Accountability::complete);
+  BOOST_TEST(accused(report) == guilty);
 }
 
 // A replica keeps the new-view of each view that it enters, for a limited range of view numbers. The audit needs them
@@ -137,7 +138,7 @@ BOOST_AUTO_TEST_CASE(hazard_20_new_views_are_kept) {
       views.push_back(kept->view().value);
       return true;
     }));
-    BOOST_TEST(views == std::vector<std::uint64_t>{1}, boost::test_tools::per_element());
+    BOOST_TEST(views == std::vector<std::uint64_t>{1});
   }
 }
 
@@ -152,7 +153,7 @@ BOOST_DATA_TEST_CASE(hazard_20_f_colluders_break_nothing, boost::unit_test::data
   for (const std::uint32_t id : fixture.accused()) BOOST_TEST(byzantine.contains(id));
   const audit::Report report = run_audit(fixture);
   BOOST_TEST(!report.violated());
-  BOOST_TEST((report.accountability == audit::Accountability::no_conflict));
+  BOOST_TEST(report.accountability == audit::Accountability::no_conflict);
 }
 
 // Runs f+1 colluders on many networks, with partitions, loss, delay and crashes. Whenever a slot is decided twice, at

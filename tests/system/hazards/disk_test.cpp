@@ -7,6 +7,7 @@
 #include "store/content_check.hpp"
 #include "store/layout.hpp"
 #include "store/store.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/system/hazards/fixture.hpp"
 #include "tests/system/hazards/raft_fixture.hpp"
 
@@ -44,7 +45,7 @@ static std::size_t harm_each(sim::Cluster& world) {
       else if (!world.host(kVictim).disk().damage(table, key, byte, 0x08)) continue;
       if (!starts(world)) continue;
       ++repaired;
-      BOOST_TEST((table == Table::archive));
+      BOOST_TEST(table == Table::archive);
       BOOST_TEST(check_content(world.host(kVictim).disk()).value().sound());
     }
   }
@@ -111,7 +112,7 @@ BOOST_AUTO_TEST_CASE(hazard_24_bites_when_a_lost_record_is_not_missed) {
   fixture.clients().send_request(fixture.reserve_request(1, 1, 101), ReplicaId(0));
   fixture.run_for(100);
   const Ids forgetful{0};
-  BOOST_TEST(fixture.convicted_by_transcript() == forgetful, boost::test_tools::per_element());
+  BOOST_TEST(fixture.convicted_by_transcript() == forgetful);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -2,6 +2,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "core/engine/round_trip_estimator.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/system/hazards/fixture.hpp"
 
 using namespace breakwater;

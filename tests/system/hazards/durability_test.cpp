@@ -3,6 +3,7 @@
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
 
+#include "tests/support/assertions.hpp"
 #include "tests/system/hazards/fixture.hpp"
 
 using namespace breakwater;
@@ -48,7 +49,7 @@ BOOST_AUTO_TEST_CASE(hazard_21_bites_when_the_journal_is_lost) {
   fixture.clients().send_request(fixture.reserve_request(1, 1, 101), ReplicaId(0));
   fixture.run_for(100);
   const Ids forgetful{0};
-  BOOST_TEST(fixture.convicted_by_transcript() == forgetful, boost::test_tools::per_element());
+  BOOST_TEST(fixture.convicted_by_transcript() == forgetful);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -9,6 +9,7 @@
 #include <tuple>
 
 #include "lab/sim/run.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/sample.hpp"
 
 using namespace breakwater;
@@ -112,7 +113,7 @@ Calls calls_of(const Victim& victim) {
       calls.sends = world->host(victim.id).condition().sends;
     };
   });
-  BOOST_REQUIRE_MESSAGE(!outcome.violation, outcome.violation->property << ": " << outcome.violation->detail);
+  BOOST_REQUIRE(!outcome.violation, outcome.violation->property << ": " << outcome.violation->detail);
   BOOST_TEST(outcome.other_view_changes > (victim.engine == "pbft" ? 0u : 3u));  // beyond the first election
   BOOST_REQUIRE(calls.checkpoints.size() >= (victim.engine == "pbft" ? 3u : 1u));
   BOOST_REQUIRE(calls.commits > 100u);

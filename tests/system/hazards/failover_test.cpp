@@ -2,6 +2,7 @@
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
 
+#include "tests/support/assertions.hpp"
 #include "tests/system/hazards/fixture.hpp"
 
 namespace breakwater::hazards::failover_test {

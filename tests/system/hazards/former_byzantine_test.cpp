@@ -2,6 +2,7 @@
 #include <boost/test/data/test_case.hpp>
 #include <boost/test/unit_test.hpp>
 
+#include "tests/support/assertions.hpp"
 #include "tests/system/hazards/fixture.hpp"
 
 namespace breakwater::hazards::former_byzantine_test {
@@ -27,7 +28,7 @@ void expect_to_do_without_each_replica(Fixture& fixture) {
     fixture.cut_off(id);
     for (std::uint64_t slot = 0; slot <= fixture.options().log_window; ++slot) {
       fixture.reserve(1, fixture.clients().submissions());
-      BOOST_REQUIRE_MESSAGE(fixture.answered(), "no answer without replica " << id);
+      BOOST_REQUIRE(fixture.answered(), "no answer without replica " << id);
     }
   }
 }

@@ -2,6 +2,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "pbft/codec/codec.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/pbft_config.hpp"
 #include "tests/system/hazards/fixture.hpp"
 
@@ -124,7 +125,7 @@ BOOST_AUTO_TEST_CASE(hazard_33_peer_claims_another_name) {
   const auto decoded = decode_pbft_frame(encode_frame(*status));
   BOOST_REQUIRE(decoded.has_value());
   const SignatureAuthenticator authenticator(fixture.group().crypto(), fixture.group().roster().cluster());
-  BOOST_TEST((authenticator.authenticate(*decoded, ReplicaId(3)).dropped == RejectReason::sender_mismatch));
+  BOOST_TEST(authenticator.authenticate(*decoded, ReplicaId(3)).dropped == RejectReason::sender_mismatch);
   BOOST_TEST(authenticator.authenticate(*decoded, ReplicaId(1)).good.has_value());
 
   const std::uint64_t before = fixture.host(2).rejected(RejectReason::sender_mismatch);
@@ -144,7 +145,8 @@ BOOST_AUTO_TEST_CASE(hazard_33_peer_claims_another_name) {
   BOOST_TEST(fixture.host(2).rejected(RejectReason::bad_signature) == 1u);
   BOOST_TEST(fixture.host(2).rejected(RejectReason::unknown_sender) == 2u);
   const auto refused = decode_pbft_frame(encode_frame(Commit(as_client)));
-  BOOST_TEST((!refused && refused.error() == RejectReason::sender_mismatch));
+  BOOST_REQUIRE(!refused);
+  BOOST_TEST(refused.error() == RejectReason::sender_mismatch);
   BOOST_TEST(fixture.heals_and_converges());
   BOOST_TEST(fixture.accused().empty());
 }

@@ -3,6 +3,7 @@
 #include <cstdlib>
 
 #include "core/random.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/sample.hpp"
 #include "tests/system/hazards/fixture.hpp"
 

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 #include <boost/test/data/test_case.hpp>
 
+#include "tests/support/assertions.hpp"
 #include "tests/support/reconfig_cluster.hpp"
 
 namespace breakwater::hazards::large_state_test {

@@ -5,6 +5,7 @@
 
 #include "booking/results.hpp"
 #include "replica/superseded_history.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/reconfig_cluster.hpp"
 
 namespace breakwater::hazards::late_attempt_test {
@@ -52,7 +53,7 @@ class Story : public testing::ReconfigCluster {
     BOOST_REQUIRE(settles());
     const sim::Submission& late = clients().submission(caller_->first());
     const sim::Submission& retry = clients().submission(caller_->second());
-    BOOST_TEST((retry.result == booking::refused(booking::Reason::suite_taken)));
+    BOOST_TEST(retry.result == booking::refused(booking::Reason::suite_taken));
     BOOST_TEST(late.sequence.value > retry.sequence.value + 1);
     BOOST_TEST(faults().counts().contains("late-attempt"));
     const std::size_t show = clients().submit(kDesk, booking::Show{{}, {}, "1"});

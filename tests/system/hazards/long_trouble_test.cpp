@@ -4,6 +4,7 @@
 #include "pbft/limits.hpp"
 #include "pbft/state/slot.hpp"
 #include "raft/engine.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/system/hazards/fixture.hpp"
 
 namespace breakwater::hazards {

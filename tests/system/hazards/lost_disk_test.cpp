@@ -1,6 +1,7 @@
 // A replica loses its disk (hazard 19), or checks after a restart whether it did.
 #include <boost/test/unit_test.hpp>
 
+#include "tests/support/assertions.hpp"
 #include "tests/system/hazards/fixture.hpp"
 
 using namespace breakwater;
@@ -68,7 +69,7 @@ BOOST_AUTO_TEST_CASE(a_false_time_that_came_during_the_silence) {
     BOOST_TEST(fixture.host(id).rejected(RejectReason::time_skew) > 0u);
   }
   for (const auto& prepare : fixture.wire_of<Prepare>()) {
-    BOOST_TEST((prepare->view().value != 1 || prepare->sequence().value != n));
+    if (prepare->view().value == 1) BOOST_TEST(prepare->sequence().value != n);
   }
   fixture.reserve(9, 9);
   BOOST_TEST(fixture.answered(120'000));

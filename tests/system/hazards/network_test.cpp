@@ -1,6 +1,7 @@
 // Faults of the network alone (hazards 28 to 30, 39, 40).
 #include <boost/test/unit_test.hpp>
 
+#include "tests/support/assertions.hpp"
 #include "tests/system/hazards/fixture.hpp"
 
 using namespace breakwater;
@@ -110,7 +111,7 @@ BOOST_AUTO_TEST_CASE(hazard_30_drops_duplicates_reorders_and_hour_old_replays) {
   BOOST_TEST(rejected() - before == 4 * old.size());  // each arrived, and each was refused
   BOOST_TEST(fixture.rejected_anywhere(RejectReason::stale_view) > 0u);
   BOOST_TEST(fixture.rejected_anywhere(RejectReason::outside_watermarks) > 0u);
-  BOOST_TEST((fixture.host(0).replica().state_digest() == state));
+  BOOST_TEST(fixture.host(0).replica().state_digest() == state);
   BOOST_TEST(fixture.accused().empty());
   BOOST_TEST(fixture.heals_and_converges());
 }

@@ -2,6 +2,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "pbft/messages.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/engine_rig.hpp"
 #include "tests/system/hazards/fixture.hpp"
 #include "tests/system/hazards/lenient.hpp"
@@ -25,7 +26,7 @@ BOOST_AUTO_TEST_CASE(hazard_01_two_batches_for_one_slot) {
   BOOST_TEST(fixture.violation() == "");
   BOOST_TEST(fixture.double_sale() == "");
   BOOST_TEST(fixture.everybody_accuses(0, "conflicting_pre_prepares"));
-  BOOST_TEST(fixture.accused() == Ids{0}, boost::test_tools::per_element());
+  BOOST_TEST(fixture.accused() == Ids{0});
   BOOST_TEST(fixture.highest_view() == 1u);
   BOOST_TEST(fixture.now_ms() < 2000u);  // the proof ended the view at once, without a timer
   BOOST_TEST(fixture.heals_and_converges());
@@ -56,9 +57,10 @@ BOOST_AUTO_TEST_CASE(hazard_02_proposal_beyond_the_window) {
   BOOST_TEST(fixture.highest_view() >= 1u);
   const auto slots = fixture.archive(1);
   BOOST_REQUIRE(slots.size() >= 4u);
-  BOOST_TEST((slots[1].batch == nullptr && slots[2].batch == nullptr));  // null requests
+  BOOST_TEST(slots[1].batch == nullptr);  // null requests
+  BOOST_TEST(slots[2].batch == nullptr);
   BOOST_REQUIRE(slots[3].batch != nullptr);
-  BOOST_TEST((slots[3].batch->digest == far->digest));
+  BOOST_TEST(slots[3].batch->digest == far->digest);
 }
 
 BOOST_AUTO_TEST_CASE(hazard_03_silent_primary_then_f_in_a_row) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <boost/test/unit_test.hpp>
 
+#include "tests/support/assertions.hpp"
 #include "tests/support/occupied_suites.hpp"
 
 namespace breakwater::hazards {

@@ -4,6 +4,7 @@
 #include "lab/sim/plan/plan_changes.hpp"
 #include "raft/messages.hpp"
 #include "replica/reconfig/membership/past_memberships.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/install_counter.hpp"
 #include "tests/support/reconfig_cluster.hpp"
 
@@ -88,8 +89,8 @@ BOOST_AUTO_TEST_CASE(nothing_above_the_last_slot_survives_a_crash) {
     BOOST_TEST(world.soon([&] { return !world.host(victim).is_up() || world.all_answered(); }));
     world.faults().end();
     BOOST_REQUIRE(world.soon([&] { return world.all_answered() && world.group_changes().has_begun(); }));
-    BOOST_TEST((world.group().history().latest().base == world.clients().submission(ordered).sequence));
-    BOOST_TEST((world.clients().submission(sale).sequence > world.clients().submission(ordered).sequence));
+    BOOST_TEST(world.group().history().latest().base == world.clients().submission(ordered).sequence);
+    BOOST_TEST(world.clients().submission(sale).sequence > world.clients().submission(ordered).sequence);
     world.check_safe_and_live();
   }
 }
@@ -117,13 +118,13 @@ BOOST_AUTO_TEST_CASE(all_are_ready_or_named_as_absent) {
   world.host(6).crash();
   world.run_for(1000);
   const std::set<ReplicaId> gone{ReplicaId(5), ReplicaId(6)};
-  BOOST_TEST((world.ask_group(active_operator.reconfigure(), sim::kSecondOperator) ==
-              GroupResult{GroupReason::not_ready, 0, gone}));
+  BOOST_TEST(world.ask_group(active_operator.reconfigure(), sim::kSecondOperator) ==
+             (GroupResult{GroupReason::not_ready, 0, gone}));
   PlannedChange three_absent = active_operator.plan();
   three_absent.absent = {ReplicaId(4), ReplicaId(5), ReplicaId(6)};
-  BOOST_TEST((world.ask_group(Approve{three_absent}, sim::kSecondOperator)->reason == GroupReason::cannot_start));
+  BOOST_TEST(world.ask_group(Approve{three_absent}, sim::kSecondOperator)->reason == GroupReason::cannot_start);
   BOOST_TEST(world.soon([&] { return active_operator.has_succeeded(); }));
-  BOOST_TEST((active_operator.plan().absent == gone));
+  BOOST_TEST(active_operator.plan().absent == gone);
   world.check_safe_and_live();
 }
 
@@ -149,9 +150,9 @@ BOOST_AUTO_TEST_CASE(a_raft_member_with_another_state_takes_the_right_one_into_p
   const sim::Operator& active_operator = world.group_changes().start({.add = {3}, .engine = "pbft"});
   world.run_for(1000);
   const GroupResult refusal{GroupReason::not_ready, 0, {ReplicaId(odd)}};
-  BOOST_TEST((world.ask_group(active_operator.reconfigure(), sim::kSecondOperator) == refusal));
+  BOOST_TEST(world.ask_group(active_operator.reconfigure(), sim::kSecondOperator) == refusal);
   BOOST_REQUIRE(world.soon([&] { return active_operator.has_succeeded() && world.group_changes().has_begun(); }));
-  BOOST_TEST((world.host(odd).replica().state_digest() == world.host(leader).replica().state_digest()));
+  BOOST_TEST(world.host(odd).replica().state_digest() == world.host(leader).replica().state_digest());
   world.host(3).crash();  // now it is needed
   world.reserve(1);
   BOOST_TEST(world.settles());
@@ -160,11 +161,11 @@ BOOST_AUTO_TEST_CASE(a_raft_member_with_another_state_takes_the_right_one_into_p
   const Chain& chain = world.group().history();
   const Store store = Store::open(world.host(odd).disk(), {chain.group(), ReplicaId(odd)}).value();
   const MembershipRecord without_a_past{chain.latest().name, false, SequenceNumber(0)};
-  BOOST_TEST((voted_in(store, without_a_past, chain).value() == std::set{chain.group()}));
+  BOOST_TEST(voted_in(store, without_a_past, chain).value() == std::set{chain.group()});
   const std::vector<AbandonedState> given_up = abandoned_states(store).value();
   BOOST_REQUIRE(!given_up.empty());
-  BOOST_TEST(
-      (given_up.back().chain_entry == chain.group() && given_up.back().root != chain.reconfigurations().front().root));
+  BOOST_TEST(given_up.back().chain_entry == chain.group());
+  BOOST_TEST(given_up.back().root != chain.reconfigurations().front().root);
 }
 
 // Anyone who kept the signatures could carry out that plan later. Its keys must still exist then.
@@ -172,7 +173,7 @@ BOOST_AUTO_TEST_CASE(a_key_that_has_signed_readiness_outlives_its_plan) {
   ReconfigCluster world(changing("pbft"));
   const Reconfigure reconfigure = world.prepare({});
   const PublicKeys planned = world.host(1).replica().group().plan()->next.member(ReplicaId(1))->keys();
-  BOOST_TEST((world.ask_group(Approve{DropPlan{reconfigure.plan}}) == GroupResult{}));
+  BOOST_TEST(world.ask_group(Approve{DropPlan{reconfigure.plan}}) == GroupResult{});
   for (int round = 0; round < 2; ++round) {
     world.run_for(31'000);
     for (int i = 0; i < 20; ++i)
@@ -187,18 +188,18 @@ BOOST_AUTO_TEST_CASE(the_group_refuses_a_key_that_is_not_valid) {
   ReconfigCluster world(changing("pbft"));
   const PublicKeys valid = SecretKeys::random().public_keys();
   for (const PublicKeys& keys : {PublicKeys{{{3}}, valid.transport_key}, PublicKeys{valid.key, {{3}}}}) {
-    BOOST_TEST(
-        (world.ask_group(Approve{AddClient{"night", ClientRole::writer, keys}})->reason == GroupReason::malformed));
+    BOOST_TEST(world.ask_group(Approve{AddClient{"night", ClientRole::writer, keys}})->reason ==
+               GroupReason::malformed);
     const RotateClient rotate{sim::client_name(ClientId(5)), KeyVersion(0), keys};
-    BOOST_TEST((world.ask_group(Approve{rotate})->reason == GroupReason::malformed));
+    BOOST_TEST(world.ask_group(Approve{rotate})->reason == GroupReason::malformed);
   }
   ChainEntry older = world.group().history().latest();  // its slots must execute as they once did
   older.configuration.protocol_version = kOldestProtocolVersion;
   GroupState state(world.group().roster());
   state.enter(older);
   const GroupCommand add = Approve{AddClient{"night", ClientRole::writer, {{{3}}, valid.transport_key}}};
-  BOOST_TEST((state.apply(encode(add), {ClientId(0), ClientRole::operator_role, {}}, SequenceNumber(1), true).reason ==
-              GroupReason::none));
+  BOOST_TEST(state.apply(encode(add), {ClientId(0), ClientRole::operator_role, {}}, SequenceNumber(1), true).reason ==
+             GroupReason::none);
 }
 
 BOOST_AUTO_TEST_CASE(one_operator_cannot_add_another) {
@@ -208,10 +209,10 @@ BOOST_AUTO_TEST_CASE(one_operator_cannot_add_another) {
   const Approve add{AddClient{"accomplice", ClientRole::operator_role, SecretKeys::random().public_keys()}};
   const std::size_t before = world.host(0).replica().group().clients().size();
   for (int again = 0; again < 2; ++again)
-    BOOST_TEST((world.ask_group(add) == GroupResult{GroupReason::approvals_missing, 1}));
-  BOOST_TEST((world.ask_group(add, 1)->reason == GroupReason::not_permitted));
+    BOOST_TEST(world.ask_group(add) == (GroupResult{GroupReason::approvals_missing, 1}));
+  BOOST_TEST(world.ask_group(add, 1)->reason == GroupReason::not_permitted);
   BOOST_TEST(world.host(0).replica().group().clients().size() == before);
-  BOOST_TEST((world.ask_group(add, sim::kSecondOperator) == GroupResult{}));
+  BOOST_TEST(world.ask_group(add, sim::kSecondOperator) == GroupResult{});
   world.check_safe_and_live();
   BOOST_TEST(world.host(0).replica().group().clients().size() == before + 1);
 }
@@ -236,7 +237,7 @@ BOOST_AUTO_TEST_CASE(a_refused_client_takes_no_key_that_was_only_proposed) {
   ReconfigCluster world(changing("pbft"));
   const Approve rotation{
       RotateClient{sim::client_name(ClientId(5)), KeyVersion(0), SecretKeys::random().public_keys()}};
-  BOOST_TEST((world.ask_group(rotation) == GroupResult{}));
+  BOOST_TEST(world.ask_group(rotation) == GroupResult{});
   const std::size_t sale = world.reserve(5);
   world.clients().use_key(5, KeyVersion(1));
   world.clients().give_next_key(5, std::get<RotateClient>(rotation.proposal).keys.key);
@@ -273,7 +274,8 @@ BOOST_AUTO_TEST_CASE(a_badly_signed_request_at_two_backups_does_not_stop_the_nex
   }
   world.run_for(100);
   BOOST_TEST(!was_prepared);
-  BOOST_TEST((world.host(1).status().suspects.size() == 1u && world.host(2).status().suspects.size() == 1u));
+  BOOST_TEST(world.host(1).status().suspects.size() == 1u);
+  BOOST_TEST(world.host(2).status().suspects.size() == 1u);
   world.host(0).crash();
   world.check_safe_and_live();
 }
@@ -316,9 +318,9 @@ BOOST_AUTO_TEST_CASE(at_most_f_members_move_under_their_ids) {
   ReconfigCluster world(changing("pbft"));
   PlannedChange plan = world.work_on({.stops_before = sim::ChangePhase::approval}).plan();
   plan.next.replicas.at(ReplicaId(1)).host = "elsewhere";
-  BOOST_TEST((world.ask_group(Approve{plan}) == GroupResult{}));
+  BOOST_TEST(world.ask_group(Approve{plan}) == GroupResult{});
   plan.next.replicas.at(ReplicaId(2)).host = "far-away";
-  BOOST_TEST((world.ask_group(Approve{plan})->reason == GroupReason::cannot_start));
+  BOOST_TEST(world.ask_group(Approve{plan})->reason == GroupReason::cannot_start);
 }
 
 // The liar gives its end vote to member 1 only, whose announcement is lost. The other two still reach a quorum.
@@ -362,7 +364,8 @@ BOOST_AUTO_TEST_CASE(a_conviction_outlives_its_configuration_but_an_old_key_adds
   world.host(1).crash();
   world.host(1).restart();
   BOOST_TEST(world.host(1).status().suspects.size() == 1u);
-  BOOST_TEST((proofs > 0 && world.host(1).convictions().size() == proofs));
+  BOOST_TEST(proofs > 0);
+  BOOST_TEST(world.host(1).convictions().size() == proofs);
   world.check_safe_and_live();
 }
 
@@ -460,7 +463,8 @@ BOOST_AUTO_TEST_CASE(a_newcomer_does_not_fetch_one_state_after_the_other) {
     world.network().heal();
     BOOST_REQUIRE(world.soon([&] { return newcomer.executed() == world.host(0).replica().executed(); }));
   }
-  BOOST_TEST((installs.count >= 1 && installs.count <= 3), installs.count << " installations");
+  BOOST_TEST(installs.count >= 1, installs.count << " installations");
+  BOOST_TEST(installs.count <= 3, installs.count << " installations");
   world.check_safe_and_live();
 }
 

@@ -2,6 +2,7 @@
 // primary").
 #include <boost/test/unit_test.hpp>
 
+#include "tests/support/assertions.hpp"
 #include "tests/system/hazards/fixture.hpp"
 
 namespace breakwater::hazards::rotation_test {
@@ -43,7 +44,7 @@ BOOST_AUTO_TEST_CASE(a_healthy_group_hands_over_as_planned_and_no_client_waits_f
     Fixture fixture(with_term(group_of(n), 500));
     const Observed observed = load(fixture, 2, 4200);
     BOOST_TEST(fixture.highest_view() >= 8u);
-    BOOST_TEST((observed.reasons == std::set{ViewChangeReason::planned_hand_over}));
+    BOOST_TEST(observed.reasons == std::set{ViewChangeReason::planned_hand_over});
     BOOST_TEST(observed.longest_wait_ms < 300u);
     fixture.run_for(5000);
     const std::uint64_t idle_view = fixture.highest_view();
@@ -82,7 +83,7 @@ BOOST_AUTO_TEST_CASE(silent_and_convicted_replicas_cost_no_term) {
   BOOST_TEST(fixture.accused().contains(3));
   for (const auto& begun : fixture.wire_of<pbft::NewView>()) BOOST_TEST(begun->sender().value != 3u);
   BOOST_TEST(fixture.highest_view() >= 7u);
-  BOOST_TEST((observed.reasons == std::set{ViewChangeReason::planned_hand_over}));
+  BOOST_TEST(observed.reasons == std::set{ViewChangeReason::planned_hand_over});
   BOOST_TEST(observed.longest_wait_ms < 300u);
 }
 

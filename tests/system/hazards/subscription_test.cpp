@@ -1,6 +1,7 @@
 // A learner that counts the members' commits (docs/adr/0027-learners-count-commits.md).
 #include "core/engine/slot_assembler.hpp"
 #include "crypto/batch.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/pbft_config.hpp"
 #include "tests/support/reconfig_cluster.hpp"
 
@@ -56,7 +57,7 @@ struct Following {
 BOOST_FIXTURE_TEST_SUITE(subscription, Following)
 
 BOOST_AUTO_TEST_CASE(a_learner_knows_each_slot_as_early_as_a_member) {
-  for (std::uint64_t i = 0; i < 2 * kMaxPushedSlots; ++i) BOOST_REQUIRE_EQUAL(lag_ms(), 0u);
+  for (std::uint64_t i = 0; i < 2 * kMaxPushedSlots; ++i) BOOST_REQUIRE(lag_ms() == 0u);
   world.check_safe_and_live();
 }
 
@@ -75,7 +76,7 @@ BOOST_AUTO_TEST_CASE(fewer_commits_than_a_quorum_decide_nothing) {
   });
   world.reserve(1);
   world.run_for(200);
-  BOOST_TEST((next_slot() == n));
+  BOOST_TEST(next_slot() == n);
   world.check_safe_and_live();
 }
 
@@ -99,7 +100,8 @@ BOOST_AUTO_TEST_CASE(members_stop_pushing_to_a_learner_that_has_left) {
     world.reserve(1);
     world.settles();
   }
-  BOOST_TEST((batches > 0 && batches <= kMaxPushedSlots));
+  BOOST_TEST(batches > 0);
+  BOOST_TEST(batches <= kMaxPushedSlots);
 }
 
 BOOST_AUTO_TEST_CASE(a_liar_cannot_fill_its_memory) {

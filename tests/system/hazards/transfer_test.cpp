@@ -2,6 +2,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "replica/leaf_keys.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/system/hazards/fixture.hpp"
 
 using namespace breakwater;
@@ -82,7 +83,8 @@ static void forget_a_booking(Store& store) {
   BOOST_REQUIRE(!records.empty());
   const Digest root = tree.root();
   const auto last = store.last_key(Table::roots);
-  BOOST_REQUIRE((last && *last));
+  BOOST_REQUIRE(last);
+  BOOST_REQUIRE(*last);
   records.push_back({Table::roots, **last, Bytes(root.bytes.begin(), root.bytes.end())});
   BOOST_REQUIRE(store.commit(records));
 }

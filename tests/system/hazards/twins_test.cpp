@@ -2,6 +2,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "pbft/factory.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/support/pbft_config.hpp"
 #include "tests/system/hazards/fixture.hpp"
 
@@ -106,10 +107,10 @@ BOOST_AUTO_TEST_CASE(hazard_18_twins) {
     BOOST_TEST(fixture.double_sale() == "");
     BOOST_TEST(fixture.heals_and_converges());
     BOOST_TEST(fixture.double_sale() == "");
-    BOOST_TEST(fixture.convicted_by_transcript() == twin, boost::test_tools::per_element());
+    BOOST_TEST(fixture.convicted_by_transcript() == twin);
     accused.merge(fixture.accused());
   }
-  BOOST_TEST(accused == twin, boost::test_tools::per_element());
+  BOOST_TEST(accused == twin);
 }
 
 BOOST_AUTO_TEST_CASE(hazard_18_bites_when_a_quorum_is_one_vote_too_small) {

@@ -1,6 +1,7 @@
 // Lies about views (hazards 11 to 13, 15).
 #include <boost/test/unit_test.hpp>
 
+#include "tests/support/assertions.hpp"
 #include "tests/system/hazards/fixture.hpp"
 #include "tests/system/hazards/lenient.hpp"
 
@@ -45,7 +46,7 @@ BOOST_AUTO_TEST_CASE(hazard_11_view_change_with_a_bogus_prepared_certificate) {
     fixture.broadcast_as(3, falsified);  // the others are now in that view, so they read the body
     fixture.run_for(50);
     BOOST_TEST(fixture.everybody_accuses(3, "bad_view_change"));
-    BOOST_TEST(fixture.accused() == Ids{3}, boost::test_tools::per_element());
+    BOOST_TEST(fixture.accused() == Ids{3});
     BOOST_TEST(fixture.heals_and_converges());
   }
 }
@@ -103,7 +104,7 @@ BOOST_AUTO_TEST_CASE(hazard_13_new_view_of_a_non_primary_or_with_too_few_view_ch
   BOOST_TEST(rig.was_rejected(RejectReason::bad_new_view));
   BOOST_TEST(rig.accuses(1, EvidenceKind::bad_new_view));
   const auto repeating = rig.honest_new_view(1, {rig.view_change(0, 1), rig.view_change(0, 1), rig.view_change(3, 1)});
-  BOOST_TEST((rig.refusal(repeating) == RejectReason::known_evidence));  // one invalid body is checked in each view
+  BOOST_TEST(rig.refusal(repeating) == RejectReason::known_evidence);  // one invalid body is checked in each view
   rig.restart();
   rig.step(repeating);
   BOOST_TEST(rig.was_rejected(RejectReason::bad_new_view));
@@ -137,7 +138,7 @@ BOOST_AUTO_TEST_CASE(hazard_13_new_view_that_omits_a_prepared_batch) {
   BOOST_TEST(fixture.everybody_accuses(1, "bad_new_view"));
   BOOST_TEST(fixture.highest_view() >= 2u);
   BOOST_TEST(fixture.heals_and_converges());
-  BOOST_TEST(fixture.accused() == Ids{1}, boost::test_tools::per_element());
+  BOOST_TEST(fixture.accused() == Ids{1});
 }
 
 // Replica 2 committed `first` in slot 1, so others may have decided it. Does it decide another batch there?

@@ -1,6 +1,7 @@
 // Backups that vote too often, twice, or for states that nobody has (hazards 10, 14, 16, 20).
 #include <boost/test/unit_test.hpp>
 
+#include "tests/support/assertions.hpp"
 #include "tests/system/hazards/fixture.hpp"
 #include "tests/system/hazards/lenient.hpp"
 
@@ -20,7 +21,7 @@ BOOST_AUTO_TEST_CASE(hazard_10_backup_votes_for_two_digests) {
   BOOST_TEST(fixture.all_answered());
   BOOST_TEST(fixture.violation() == "");
   BOOST_TEST(fixture.everybody_accuses(3, "conflicting_commits"));
-  BOOST_TEST(fixture.accused() == Ids{3}, boost::test_tools::per_element());
+  BOOST_TEST(fixture.accused() == Ids{3});
   BOOST_TEST(fixture.heals_and_converges());
 }
 
@@ -53,7 +54,7 @@ BOOST_AUTO_TEST_CASE(hazard_10_double_vote_with_an_equivocating_primary) {
   BOOST_TEST(fixture.heals_and_converges());
   BOOST_TEST(fixture.double_sale() == "");
   const Ids guilty{0, 6};
-  BOOST_TEST(fixture.convicted_by_transcript() == guilty, boost::test_tools::per_element());
+  BOOST_TEST(fixture.convicted_by_transcript() == guilty);
 }
 
 BOOST_AUTO_TEST_CASE(hazard_10_bites_when_a_quorum_is_one_vote_too_small) {
@@ -113,7 +114,7 @@ BOOST_AUTO_TEST_CASE(hazard_16_false_checkpoint_digest) {
     BOOST_TEST(!fixture.host(id).status().quarantined);
   }
   BOOST_TEST(fixture.everybody_accuses(3, "conflicting_checkpoints"));  // it signed the honest root as well
-  BOOST_TEST(fixture.accused() == Ids{3}, boost::test_tools::per_element());
+  BOOST_TEST(fixture.accused() == Ids{3});
 }
 
 BOOST_AUTO_TEST_CASE(hazard_16_bites_when_one_vote_makes_a_checkpoint_stable) {
@@ -130,11 +131,11 @@ BOOST_AUTO_TEST_CASE(hazard_20_f_plus_one_colluders) {
   BOOST_TEST(fixture.violation().find("agreement violated") != std::string::npos);  // even with the real quorum
   BOOST_TEST(fixture.double_sale().find("sold 2 times") != std::string::npos);
   const Ids guilty{0, 3};
-  BOOST_TEST(fixture.convicted_by_transcript() == guilty, boost::test_tools::per_element());
+  BOOST_TEST(fixture.convicted_by_transcript() == guilty);
   fixture.clear_rule();
   fixture.run_for(5000);  // the two correct ones talk again: they convict liars only
   for (const std::uint32_t id : fixture.accused()) BOOST_TEST(guilty.contains(id));
-  BOOST_TEST(fixture.convicted_by_transcript() == guilty, boost::test_tools::per_element());
+  BOOST_TEST(fixture.convicted_by_transcript() == guilty);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -3,6 +3,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "crypto/batch.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/system/hazards/raft_fixture.hpp"
 
 using namespace breakwater;

@@ -3,6 +3,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "crypto/batch.hpp"
+#include "tests/support/assertions.hpp"
 #include "tests/system/hazards/raft_fixture.hpp"
 
 using namespace breakwater;
@@ -180,7 +181,7 @@ BOOST_AUTO_TEST_CASE(a_follower_that_gets_a_snapshot_after_a_rollback_leads_with
   world.network().heal();
   world.run_for(2000);
   for (int i = 0; i < 20 && world.host(follower).status().role != ReplicaRole::leader; ++i) restart_leader();
-  BOOST_REQUIRE((world.host(follower).status().role == ReplicaRole::leader));
+  BOOST_REQUIRE(world.host(follower).status().role == ReplicaRole::leader);
   BOOST_TEST(fixture.oracles.violated_properties().empty());
 }
 
