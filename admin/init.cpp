@@ -75,7 +75,7 @@ ClusterConfig make_config(const InitArguments& a, const std::filesystem::path& d
   config.service = a.service;
   config.engine = a.engine;
   config.protocol_version = this_program().latest_protocol_version;
-  config.protocol.max_batch_requests = kMaxRequestsPerBatch;  // a file without this key keeps the default of 2.0
+  config.protocol.max_batch_requests = kMaxRequestsPerBatch;
   config.fault_injection = a.fault_injection;
   config.replicas = a.members.empty() ? make_members(a, dir) : a.members;
   if (const auto error = validation_error(config))

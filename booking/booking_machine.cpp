@@ -115,9 +115,7 @@ std::uint64_t BookingMachine::extra_work(ByteView bytes, const CommandContext& c
 std::uint64_t BookingMachine::extra_work(const Command& command, const CommandContext& context) const {
   if (mutant(Mutant::work_uncharged)) return 0;
   const bool is_operator = context.role == ClientRole::operator_role;
-  const bool has_version_7_prices = context.protocol_version >= kProtocolVersionOfRelease2_1;
-  const std::uint64_t per_voyage = has_version_7_prices ? kWorkPerVoyage : 1;
-  const auto of_voyages = [&](std::size_t count) { return (std::max<std::uint64_t>(count, 1) - 1) * per_voyage; };
+  const auto of_voyages = [](std::size_t count) { return (std::max<std::uint64_t>(count, 1) - 1) * kWorkPerVoyage; };
   const auto of_booking = [&](const BookingId& id) {
     const std::optional<Booking> booking = bookings_.find(id);
     return booking ? of_voyages(booking->legs.size()) : 0;
@@ -126,7 +124,6 @@ std::uint64_t BookingMachine::extra_work(const Command& command, const CommandCo
       [&]<class C>(const C& c) -> std::uint64_t {
         if constexpr (OneOf<C, Open>) {
           if (!is_operator || c.suites > kMaxSuitesPerClass) return 0;
-          if (!has_version_7_prices) return (c.suites + c.names.size()) * kWorkPerSuiteOpened;
           const Voyage* const voyage = inventory_.find_voyage(c.voyage);
           const bool merges = voyage != nullptr && !voyage->find_class(c.suite_class);  // a repeat changes nothing
           return work_to_open(c.suites + c.names.size(), merges ? voyage->size() : 0);
@@ -187,9 +184,7 @@ void BookingMachine::expire_holds(const CommandContext& context) {
     emit(Event::Type::hold_expired, booking);
     for (const Leg& leg : booking.legs) release(leg);
     expired_.insert(booking);
-    if (expired_.all().size() <= kExpiredHoldsKept) continue;
-    const bool is_by_owner = context.protocol_version >= kProtocolVersionOfRelease2_1;
-    forget(*bookings_.find(is_by_owner ? expired_.oldest_of_largest_owner() : expired_.oldest()));
+    if (expired_.all().size() > kExpiredHoldsKept) forget(*bookings_.find(expired_.oldest_of_largest_owner()));
   }
 }
 
@@ -337,11 +332,9 @@ Result BookingMachine::on(const Cancel& cancel, const CommandContext& context) {
   if (const Reason reason = check_change(booking, cancel.guard, context); reason != Reason::none)
     return refused(reason);
   if (cancel.tombstone) {
-    // From protocol version 6 on, a full table refuses the client's new bookings instead. So it overflows by at most
-    // one record per booking.
-    if (!tombstones_.make_room(context.settings.get(kIdempotencyTableBytes), context) &&
-        context.protocol_version < kProtocolVersionOfRelease2)
-      return refused(Reason::too_many_tombstones);
+    // A cancellation succeeds even if the table stays full, because check_new_bookings() then refuses the client's new
+    // bookings. So the table overflows by at most one record per booking.
+    tombstones_.make_room(context.settings.get(kIdempotencyTableBytes), context);
     tombstones_.add(tombstone_of(cancel.booking), {}, context.now.plus(idempotency_window_us(context.settings)),
                     context);
   }

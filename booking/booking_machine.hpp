@@ -22,7 +22,7 @@
 namespace breakwater::booking {
 
 // This many expired holds are kept, so that a command for one of them gets `hold_expired`. Beyond that, the oldest hold
-// of the client that has most becomes an unknown booking again. Before protocol version 7, the oldest of all does.
+// of the client that has most becomes an unknown booking again.
 inline constexpr std::size_t kExpiredHoldsKept = 10000;
 
 // The rules (docs/booking.md explains them; for leases, shards and the epoch, see booking/control_plane.hpp):
@@ -129,7 +129,7 @@ class BookingMachine final : public StateMachine {
                          ClientId client) const;
   Reason check_new_bookings(std::size_t count, const Guard& guard, bool are_held, const CommandContext& context) const;
   std::expected<Legs, Reason> lowest_suite_for(const Booking& booking, std::span<const std::string> voyages,
-                                               const ClassLegs& classes, const CommandContext& context);
+                                               const ClassLegs& classes);
   Booking create(const BookingId& id, Legs legs, ClientId owner);
   void save_and_occupy(const Booking& booking);
   void release(const Leg& leg);

@@ -16,7 +16,6 @@ class ExpiredHolds {
  public:
   const ByExpiry& all() const { return all_; }
   // The caller guarantees that there is a hold.
-  const BookingId& oldest() const { return all_.begin()->second; }
   const BookingId& oldest_of_largest_owner() const { return of_owner_.at(counts_.rbegin()->second).begin()->second; }
 
   void insert(const Booking& hold) {

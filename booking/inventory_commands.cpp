@@ -12,7 +12,6 @@ namespace {
 
 // A client may join while it has fewer places than are free, as in an ExpiringTable.
 bool has_room_to_wait(const Voyage& voyage, const CommandContext& context) {
-  if (context.protocol_version < kProtocolVersionOfRelease2_1) return voyage.waiting() < kMaxWaitingPerVoyage;
   return voyage.waiting_of(context.client) + voyage.waiting() < 2 * kMaxWaitingPerVoyage;
 }
 

@@ -102,7 +102,7 @@ std::set<std::string_view> given_options(const BenchOptions& a, const GlobalOpti
                                                                 {"--engine", a.engine.has_value()},
                                                                 {"--control", c.has_control},
                                                                 {"--vary", a.vary.has_value()},
-                                                                {"--fault", a.fault || a.slow_primary_ms},
+                                                                {"--fault", a.fault.has_value()},
                                                                 {"--regions", a.regions.are_given()},
                                                                 {"--replicas", !c.replicas.empty()},
                                                                 {"--bundle", !c.bundles.empty()},
@@ -208,9 +208,7 @@ Choice choice_of(const BenchOptions& a, const std::optional<ClusterDir>& running
 
   if (a.loss) choice.loss_ppm = parse_loss(*a.loss);
   if (a.vary) add_axis(choice, *a.vary);
-  if (a.fault || a.slow_primary_ms)
-    choice.fault =
-        parse_fault(a.fault.value_or(fmt::format("slow:delay_ms={}", a.slow_primary_ms.value_or(0))), engine);
+  if (a.fault) choice.fault = parse_fault(*a.fault, engine);
   if (running) add_running_group(choice, running->config, a.regions.are_given());
   if (a.regions.are_given()) add_regions(choice, a.regions);
 
@@ -288,10 +286,9 @@ double BenchOptions::p99_bound_ms(const BenchRun& run) const {
 void add_bench_options(Subcommand command, BenchOptions& a) {
   Choice& choice = a.choice;
   command.add_option("--vary", a.vary, "draw a curve over load, f, distance or size; f=1,2,4 gives the points");
-  const Option fault = command.add_option(
+  command.add_option(
       "--fault", a.fault,
       "in mid-run, the leader plays a strategy of 'fault list', or 'crash'; backup=STRATEGY strikes a backup");
-  command.add_option("--slow-primary-ms", a.slow_primary_ms).excludes(fault).hidden();
   add_result_file_options(command, a.files);
   command.add_flag("--suite", a.suite, "measure each safeguard, and groups of up to ten replicas; takes a few minutes");
   command.add_flag("--full", a.full, "measure every combination; takes about half an hour");

@@ -13,7 +13,7 @@ struct BenchOptions {
   std::optional<std::string> engine, only, vary, fault, loss;
   bool suite = false, full = false;
   RegionOptions regions;
-  std::optional<std::uint32_t> windows, window_ms, warm_up_ms, timeline_ms, p99_ms, slow_primary_ms;
+  std::optional<std::uint32_t> windows, window_ms, warm_up_ms, timeline_ms, p99_ms;
   ResultFiles files;
 
   // It starts nothing. Throws UserError for a bad option or an impossible combination.

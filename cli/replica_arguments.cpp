@@ -37,9 +37,9 @@ ByzantineWords split_byzantine(const std::string& text) {
   return {text.substr(0, end), text.substr(end + 1)};
 }
 
-ByzantineReplica parse_byzantine(const std::string& text, std::optional<ReplicaId> implied) {
+ByzantineReplica parse_byzantine(const std::string& text) {
   const ByzantineWords words = split_byzantine(text);
-  const std::optional<ReplicaId> id = words.replica.empty() ? implied : parse_replica_id(words.replica);
+  const std::optional<ReplicaId> id = parse_replica_id(words.replica);
   if (!id || words.strategy.empty())
     throw UserError(fmt::format("--byzantine '{}': write it as {}, such as 0=equivocate", text, kByzantineForm));
   return {*id, words.strategy};

@@ -21,9 +21,8 @@ struct ByzantineReplica {
   ReplicaId id;
   std::string strategy;  // not checked
 };
-// Reads a value of --byzantine. As in version 2.0.0, "ID=" may be missing if the command has an `implied` replica.
-// Throws UserError.
-ByzantineReplica parse_byzantine(const std::string& text, std::optional<ReplicaId> implied = std::nullopt);
+// Reads a value of --byzantine. Throws UserError.
+ByzantineReplica parse_byzantine(const std::string& text);
 
 // Reads an id, or "primary" or "leader", for which it asks the running group. Returns nothing for any other word.
 // Throws UserError if nobody leads.

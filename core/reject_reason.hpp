@@ -7,14 +7,15 @@
 
 namespace breakwater {
 
-// Each name is what metrics, traces and tests print. Status reports carry the positions, and 2.0.0 refuses others.
+// Each name is what metrics, traces and tests print. Status reports carry the positions, so a change here needs a new
+// wire version.
 // clang-format off: it does not format this list consistently.
 #define BREAKWATER_REJECT_REASONS(X) \
   /* gate: before any signature is checked */ \
   X(malformed) X(oversized) X(unknown_sender) X(sender_mismatch) X(wrong_cluster) X(wrong_kind) \
-  X(unexpected_message) X(not_permitted) X(partitioned) X(full_disk) \
+  X(other_wire_version) X(unexpected_message) X(not_permitted) X(partitioned) X(full_disk) \
   /* authentication */ \
-  X(bad_signature) X(bad_nested_signature) X(bad_carried_signature) X(digest_mismatch) \
+  X(bad_signature) X(bad_nested_signature) X(bad_carried_signature) X(digest_mismatch) X(bad_mac) \
   /* normal case */ \
   X(stale_view) X(future_view) X(view_changing) X(outside_watermarks) X(not_primary) X(from_self) \
   X(duplicate) X(already_decided) X(already_prepared) X(equivocation) X(contradicts_vote) \

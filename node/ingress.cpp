@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "breakwater/version.hpp"
 #include "net/codec/hint.hpp"
 #include "net/codec/transfer.hpp"
 #include "node/node.hpp"
@@ -48,13 +49,11 @@ void Node::on_hint(const FromClient& from, const Hint& hint) {
   if (client == parts_.host.clients().end()) return;
   const KeyVersion version = client->second.version;
 
-  if (const auto* echo = std::get_if<Echo>(&hint)) {  // from a client of version 2.0
-    parts_.host.message_sender().send_frame(from.route, encode_frame(Echo{echo->sent, true}));
-  } else if (const auto* auth = std::get_if<DirectAuth>(&hint)) {
+  if (const auto* auth = std::get_if<DirectAuth>(&hint)) {
     parts_.host.routes().asked(from.client, auth->request.number, from.route);  // the client may have several processes
     replica_.add_request_auth(from.client, version, auth->request);
-    if (auth->key) auth_relay_.set_key(from.client, version, session_of(auth->request.number), *auth->key);
-  } else if (parts_.host.latest().protocol_version < kProtocolVersionOfRelease2_1) {
+    auth_relay_.set_key(from.client, version, session_of(auth->request.number), auth->key);
+  } else if (std::holds_alternative<Echo>(hint)) {
     replica_.count_rejected(RejectReason::unexpected_message);
   } else if (!auth_relay_.hold(from.client, std::get<RelayedAuths>(hint))) {
     replica_.count_rejected(RejectReason::sender_mismatch);
@@ -74,7 +73,7 @@ void Node::on_relayed_auth(const RelayedAuth& auth) {
   if (client == parts_.host.clients().end()) return replica_.count_rejected(RejectReason::unknown_client);
   switch (auth_relay_.check(auth, client->second.version)) {
     case AuthRelay::Verdict::no_key: return;  // this replica has restarted, or was the primary
-    case AuthRelay::Verdict::bad_mac: return replica_.count_rejected(RejectReason::digest_mismatch);
+    case AuthRelay::Verdict::bad_mac: return replica_.count_rejected(RejectReason::bad_mac);
     case AuthRelay::Verdict::authentic: break;
   }
   replica_.add_request_auth(auth.client, client->second.version, auth.request);
@@ -149,6 +148,12 @@ Node::Handled Node::on_client_frame(const FromClient& from, ByteView frame) {
   if (chain_service_.take(from, frame)) return {};
   std::expected<ClientFrame, RejectReason> decoded =
       decode_client_frame(frame, [&](const RequestHead& request) { return refusal_of(from, request); });
+  if (!decoded && decoded.error() == RejectReason::other_wire_version &&
+      clients_of_other_version_.insert(from.client).second) {
+    parts_.log.warn(
+        "client {} runs another version of Breakwater, so this replica ignores it; install version {} there",
+        from.client.value, version());
+  }
   if (!decoded) return reject(decoded.error());
   if (const auto* query = std::get_if<StatusQuery>(&*decoded)) {
     on_status_query(from, *query);

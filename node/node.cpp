@@ -159,6 +159,7 @@ std::expected<int, ConfigError> Node::run_until_stopped() {
     if (!tick_is_due(drained || ticks_first)) continue;
     if (auto done = tick(); !done) return stop_after(done.error());
     if (std::optional<ConfigError> refusal = check_rollback()) return std::unexpected(std::move(*refusal));
+    if (std::optional<ConfigError> refusal = check_peer_versions()) return std::unexpected(std::move(*refusal));
     if (std::optional<ConfigError> refusal = check_peer_settings()) return std::unexpected(std::move(*refusal));
   }
 }
@@ -361,15 +362,29 @@ std::optional<ConfigError> Node::check_rollback() const {
       parts_.store.where(), status.waiting_for, lost_store_command(parts_.store.where(), parts_.self))};
 }
 
+// Replicas that have left the group are outside its fault budget, so they must not be able to stop this one.
+std::set<ReplicaId> Node::members_among(std::set<ReplicaId> ids) const {
+  std::erase_if(ids, [&](ReplicaId id) {
+    const Member* const member = parts_.host.latest().member(id);
+    return member == nullptr || member->is_vacant();
+  });
+  return ids;
+}
+
+// Programs with different wire versions do not hear each other. This one stops if the rest cannot form a quorum.
+std::optional<ConfigError> Node::check_peer_versions() {
+  const std::set<ReplicaId> others = members_among(transport().with_other_wire_version());
+  if (others.size() > quorums_.n - quorums_.quorum) return ConfigError{wire_version_error(others)};
+  if (!std::ranges::includes(with_other_wire_version_, others)) parts_.log.warn("{}", wire_version_error(others));
+  with_other_wire_version_.insert(others.begin(), others.end());
+  return std::nullopt;
+}
+
 // With other settings, the same slots would give different results, and a suite could be sold twice. So replicas with
 // other settings do not hear each other, and learners do not hear them. This one stops if more peers differ than liars
 // alone could explain.
 std::optional<ConfigError> Node::check_peer_settings() {
-  std::set<ReplicaId> others = transport().with_other_settings();
-  std::erase_if(others, [&](ReplicaId id) {  // those who have left are outside the fault budget
-    const Member* const member = parts_.host.latest().member(id);
-    return member == nullptr || member->is_vacant();
-  });
+  const std::set<ReplicaId> others = members_among(transport().with_other_settings());
   const bool is_reported = std::ranges::includes(with_other_settings_, others);
   const bool is_isolated = others.size() > quorums_.n - quorums_.quorum;
   if (is_reported && !is_isolated) return std::nullopt;

@@ -119,6 +119,8 @@ class Node final : public Ingress, private ReplicaObserver {
   std::expected<void, StoreError> tick();
   std::expected<void, StoreError> perform();
   std::optional<ConfigError> check_rollback() const;
+  std::set<ReplicaId> members_among(std::set<ReplicaId> ids) const;
+  std::optional<ConfigError> check_peer_versions();
   std::optional<ConfigError> check_peer_settings();
   std::expected<void, StoreError> save_settings();
   std::expected<int, ConfigError> stop_after(const StoreError& failure);
@@ -145,6 +147,8 @@ class Node final : public Ingress, private ReplicaObserver {
   std::map<ReplicaId, Clock::time_point> last_heard_;  // only peers that were heard at least once
   Clock::time_point member_heard_at_;                  // the last frame or echo from any other member
   std::set<ReplicaId> with_other_settings_;            // peers already reported in the log
+  std::set<ReplicaId> with_other_wire_version_;        // the same
+  std::set<ClientId> clients_of_other_version_;        // the same
   bool are_settings_saved_ = false;
   Clock::time_point charged_to_;  // the time before this is already charged, or is free
   Clock::duration wasted_{};      // on useless input in this round

@@ -15,6 +15,7 @@
 #include "node/old_copy.hpp"
 #include "node/os/scheduling.hpp"
 #include "node/os/signals.hpp"
+#include "node/outdated_store.hpp"
 #include "node/restore_marks.hpp"
 #include "replica/command_failure.hpp"
 #include "sdk/config/key_files.hpp"
@@ -101,6 +102,7 @@ Inputs read_inputs(const ReplicaOptions& options) {
   if (const auto lack = std::filesystem::exists(data_dir) ? std::nullopt : check_keys(options, cluster, data_dir))
     throw UserError(lack->message);
   expect_not_restored({options.cluster, cluster});
+  expect_not_outdated(data_dir / "store", cluster);
   check_faults(options, cluster);
   return {options, std::move(cluster), data_dir, or_throw(activate_mutant(requested_mutant()))};
 }

@@ -43,11 +43,9 @@ class CallTable {
 
  private:
   Applied repeat(const ExpiringTable::Entry& first, const Attempt& attempt, const CommandContext& context);
-  // Each takes the first outcome, and returns it, or the refusal that replaces it.
+  // Takes the first outcome, and returns it, or the refusal that replaces it.
   Applied renew(Applied answer, const ExpiringTable::Entry& first, const Attempt& attempt,
                 const CommandContext& context);
-  Applied renew_as_version_6(Applied answer, const ExpiringTable::Entry& first, const Attempt& attempt,
-                             const CommandContext& context);
   bool was_too_far(const Attempt& attempt, AgreedTime now) const;
   Applied refuse_as_too_far(const Attempt& attempt, const CommandContext& context);
   bool may_have_forgotten(AgreedTime deadline, const CommandContext& context) const;

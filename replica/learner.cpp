@@ -34,7 +34,8 @@ Learner::Learner(Parts parts, const Recovered& recovered)
     const Member* const member = parts_.chain.latest().configuration.member(id);
     sources_[id].has_left = member == nullptr || member->is_vacant();
   }
-  if (const Reconfiguration* const end = parts_.chain.end_of(chain_entry_)) last_ = end->slot;
+  if (chain_entry_.configuration.is_outdated()) last_ = SequenceNumber(0);  // it can only fetch a later state
+  else if (const Reconfiguration* const end = parts_.chain.end_of(chain_entry_)) last_ = end->slot;
   else if (parts_.joins_latest) last_ = chain_entry_.base;
 }
 
@@ -255,6 +256,7 @@ std::optional<Snapshot> Learner::best_checkpoint() const {
 // Whether the learner's state differs from one that the chain names. If it matched, its owner would have replaced it.
 bool Learner::has_diverged() const {
   if (executed_ < parts_.chain.first_state().slot) return true;  // no slots lead to the state of a restored group
+  if (executed_ < parts_.chain.last_outdated_slot()) return true;
   const Reconfiguration* const end = parts_.chain.end_of(chain_entry_);
   return has_run_ && end != nullptr && executed_ >= end->slot;
 }

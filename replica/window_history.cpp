@@ -4,7 +4,8 @@
 
 namespace breakwater {
 
-// Older protocol versions kept nothing after a deadline, so they count as a window of zero.
+// A state that has slots but no history comes from protocol version 5, which kept nothing after a deadline. That counts
+// as a window of zero.
 bool WindowHistory::note(std::uint64_t window_us, AgreedTime before, AgreedTime now) {
   if (window_us == window_us_) return false;
   if (before == AgreedTime()) first_slot_ = now;

@@ -28,7 +28,7 @@ class WindowHistory {
   bool load(ByteView bytes);
 
  private:
-  AgreedTime first_slot_;                               // zero if the group began under an older protocol version
+  AgreedTime first_slot_;                               // zero if the group began under protocol version 5
   std::uint64_t window_us_ = 0;                         // zero before the first note()
   std::map<std::uint64_t, AgreedTime> last_deadlines_;  // the latest deadline that each window can have admitted
 };

@@ -1,4 +1,4 @@
-# Publishes the archives and the images for amd64 and arm64 when a tag such as v2.1.0 is pushed.
+# Publishes the archives and the images for amd64 and arm64 when a tag such as v3.0.0 is pushed.
 name: release
 on:
   push:

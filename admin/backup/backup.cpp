@@ -52,9 +52,9 @@ ExportFile read_unverified(const std::string& path) {
 // Nobody signs the settings of the first configuration, so each copy of cluster.toml may have its own.
 void expect_same_settings(const std::string& path, const ExportFile& file, const ClusterConfig& config) {
   const bool needs_first_settings = file.reconfigurations.empty() || file.sequence < file.reconfigurations.front().slot;
-  if (!file.origin || !needs_first_settings) return;
+  if (!needs_first_settings) return;
 
-  SharedSettings theirs = file.origin->settings, ours = store_identity(config, file.replica).settings;
+  SharedSettings theirs = file.origin.settings, ours = store_identity(config, file.replica).settings;
   for (const auto& [name, value] : ours) theirs.try_emplace(name, "nothing");
   theirs.erase("engines");  // a restore may move a group to a program with other engines
   for (const auto& [name, value] : theirs) {
@@ -88,13 +88,12 @@ VerifiedExports read_exports(const std::vector<std::string>& paths, const Cluste
 
   const std::set<ReplicaId> convicted =
       audit::convicted_members(exports.files, {exports.chain, cluster.config.clients});
-  const bool has_other_claims = std::ranges::any_of(exports.files, [&](const auto& named) {
-    return named.second.origin && !convicted.contains(named.second.replica);
-  });
+  const bool has_other_claims =
+      std::ranges::any_of(exports.files, [&](const auto& named) { return !convicted.contains(named.second.replica); });
   for (auto& [path, file] : exports.files) {
-    if (file.origin && has_other_claims && convicted.contains(file.replica)) {
-      file.origin->last_root.reset();
-      file.origin->group_slot = {};
+    if (has_other_claims && convicted.contains(file.replica)) {
+      file.origin.last_root.reset();
+      file.origin.group_slot = {};
     } else {
       expect_same_settings(path, file, cluster.config);
     }

@@ -142,7 +142,7 @@ ExportFile export_sound(const ClusterDir& cluster, const ExportedStore& source, 
     auto file = try_export(store, chain, awaits_certificate ? Uncertified::refuse : Uncertified::accept);
     if (!file && is_last_attempt) throw UserError(file.error());
     if (!file) continue;
-    file->set_origin(origin);
+    file->origin = origin;
     return std::move(*file);
   }
 }
@@ -189,9 +189,9 @@ ExportFile export_damaged(const ClusterDir& cluster, const ExportedStore& source
     std::optional<ExportFile> file = audit::make_incomplete_export(*store, chain);
     if (!file || extent(*file) <= extent(best)) continue;
     best = std::move(*file);
-    best.set_origin(stored_origin(cluster, *store));
+    best.origin = stored_origin(cluster, *store);
   }
-  if (best.origin) return best;
+  if (extent(best) > extent(ExportFile{})) return best;
   throw UserError(fmt::format("{} is damaged: {}; no state or slot in it verifies, so export another store",
                               source.directory.string(), *source.damage));
 }
@@ -237,7 +237,7 @@ void sign_as_member(ExportFile& file, const ClusterDir& cluster) {
   const Member* const member = latest.member(file.replica);
   if (member == nullptr) return;
   const std::filesystem::path data_dir = cluster.replica_dir(file.replica);
-  file.origin.value().is_marked_as_liar = cluster.config.fault_injection && is_marked_as_liar(data_dir, latest.number);
+  file.origin.is_marked_as_liar = cluster.config.fault_injection && is_marked_as_liar(data_dir, latest.number);
 
   const KeyFiles files(data_dir);
   std::vector<SecretKeys> held = files.spares();  // a crash may come before the new keys are the current ones
@@ -258,7 +258,7 @@ WrittenExport export_store(const ClusterDir& cluster, const ExportSource& source
   ExportFile file =
       store.damage ? export_damaged(cluster, store) : export_sound(cluster, store, freshness.group_slot, timeout);
 
-  audit::Origin& origin = file.origin.value();
+  audit::Origin& origin = file.origin;
   origin.made_at = kSystemClocks.wall_time();
   origin.group_slot = std::max(origin.group_slot, freshness.group_slot);
   origin.was_live = freshness.is_live || is_locked(store.directory);

@@ -31,8 +31,8 @@ MergedExports merge_exports(const ClusterDir& old, const RestoreInput& input, st
                             AgreedTime planned_at) {
   auto [chain, exports] = read_exports(input.exports, old, audit::Uncertified::accept);
   for (auto& [path, file] : exports) {
-    if (!file.origin || file.origin->was_live) continue;
-    file.origin->was_live = has_written_since(old, file.replica, file.origin->transactions);
+    if (file.origin.was_live) continue;
+    file.origin.was_live = has_written_since(old, file.replica, file.origin.transactions);
   }
 
   const audit::AuditedGroup group = audit_group(chain, old.config.clients, input.program);

@@ -120,7 +120,7 @@ pid_t spawn_program(std::vector<std::string> words, const std::filesystem::path&
 
 pid_t spawn_replica(const ClusterDir& cluster, ReplicaId id, const std::string& byzantine, Lifetime lifetime) {
   std::vector<std::string> words = {"replica", "--dir", cluster.dir.string(), "--id", std::to_string(id.value)};
-  if (!byzantine.empty()) words.insert(words.end(), {"--byzantine", byzantine});
+  if (!byzantine.empty()) words.insert(words.end(), {"--byzantine", fmt::format("{}={}", id.value, byzantine)});
   create_directories_durably(cluster.replica_dir(id));
   const pid_t pid = spawn_program(std::move(words), cluster.replica_dir(id) / "log", lifetime);
   for (int tries = 1000; tries > 0 && !is_running(cluster, id); --tries) {

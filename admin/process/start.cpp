@@ -11,6 +11,7 @@
 #include "admin/interrupts.hpp"
 #include "admin/process/hosts.hpp"
 #include "admin/process/process.hpp"
+#include "node/outdated_store.hpp"
 #include "sdk/client/client_proxy.hpp"
 #include "sdk/config/key_files.hpp"
 
@@ -67,6 +68,7 @@ StartedReplicas::StartedReplicas(const ClusterDir& cluster, const std::set<Repli
   std::set<ReplicaId> to_start;
   for (const ReplicaId id : local_) {
     if (!is_running(cluster, id)) {
+      expect_not_outdated(cluster.replica_dir(id) / "store", cluster.config);
       to_start.insert(id);
     } else if (byzantine.contains(id)) {
       throw UserError(fmt::format("replica {} is running already; use 'breakwater fault set', or first run: {}",

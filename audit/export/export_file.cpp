@@ -189,6 +189,7 @@ std::expected<void, StoreError> read_leaves(Store& store, SequenceNumber checkpo
 
 // Returns the beginning of an export that needs no checkpoint.
 std::optional<ExportFile> from_first_state(const Store& store, const Chain& chain) {
+  if (chain.entries().front().configuration.is_outdated()) return std::nullopt;
   std::optional<Leaves> leaves = first_leaves_in(store, chain.first_state());
   if (!leaves) return std::nullopt;
   return ExportFile{.sequence = chain.first_state().slot, .root = {}, .leaves = std::move(*leaves)};
@@ -255,25 +256,23 @@ void read_after_gap(const Store& store, const AuditedGroup& group, ExportFile& f
 
 Writer encode_unsigned(const ExportFile& file) {
   Writer out;
-  out.raw(as_bytes(kMagic)).u32(file.format).fixed(file.cluster).text(file.engine);
+  out.raw(as_bytes(kMagic)).u32(kExportFormat).fixed(file.cluster).text(file.engine);
   out.u64(file.sequence.value).fixed(file.root).u8(file.certificate ? 1 : 0);
   if (file.certificate) encode(out, *file.certificate);
   out.blob(file.slot).u64(file.leaves.size());
   for (const auto& [key, value] : file.leaves) out.blob(key).blob(value);
-  if (file.format >= 2) encode(out, std::span<const Reconfiguration>(file.reconfigurations));
-  if (file.format >= 3) {
-    out.u32(file.replica.value).u8(file.vote ? 1 : 0);
-    if (file.vote) out.fixed(*file.vote);
-    for (const std::vector<Bytes>* records : {&file.decided, &file.undecided}) {
-      out.u64(records->size());
-      for (const Bytes& record : *records) out.blob(record);
-    }
+  encode(out, std::span<const Reconfiguration>(file.reconfigurations));
+
+  out.u32(file.replica.value).u8(file.vote ? 1 : 0);
+  if (file.vote) out.fixed(*file.vote);
+  for (const std::vector<Bytes>* records : {&file.decided, &file.undecided}) {
+    out.u64(records->size());
+    for (const Bytes& record : *records) out.blob(record);
   }
-  if (file.origin) {
-    encode_origin(out, *file.origin);
-    out.u64(file.after_gap.size());
-    for (const auto& [n, record] : file.after_gap) out.u64(n.value).blob(record);
-  }
+
+  encode_origin(out, file.origin);
+  out.u64(file.after_gap.size());
+  for (const auto& [n, record] : file.after_gap) out.u64(n.value).blob(record);
   return out;
 }
 
@@ -292,8 +291,8 @@ std::optional<StoredSlot> verified_undecided(ByteView record, const Period& peri
 
 Bytes encode(const ExportFile& file) {
   Writer out = encode_unsigned(file);
-  if (file.origin) out.u8(file.signature.has_value());
-  if (file.origin && file.signature) out.fixed(*file.signature);
+  out.u8(file.signature.has_value());
+  if (file.signature) out.fixed(*file.signature);
   out.fixed(sum_of(out.bytes()));
   return out.take();
 }
@@ -312,16 +311,17 @@ std::expected<ExportFile, std::string> decode_export(ByteView bytes) {
   Reader in(bytes);
   if (as_text(in.raw(kMagic.size())) != kMagic) return std::unexpected("it is not a Breakwater checkpoint");
   const std::uint32_t format = in.u32();
-  if (!in.failed() && (format < 1 || format > 4)) {
-    return std::unexpected(fmt::format(
-        "it has checkpoint format {}, this program knows format 1 to format 4; use the program that wrote it", format));
+  if (!in.failed() && format != kExportFormat) {
+    return std::unexpected(
+        fmt::format("it has export format {}, and this program reads only format {}; {}", format, kExportFormat,
+                    format < kExportFormat ? "restore its group with Breakwater 2.1.0, and export it again"
+                                           : "use the newer program"));
   }
   if (in.remaining() < Digest::kSize ||
       sum_of(bytes.first(bytes.size() - Digest::kSize)) != Digest::from(bytes.last(Digest::kSize))) {
     return std::unexpected("it is damaged or cut short: its checksum does not hold");
   }
   ExportFile file;
-  file.format = format;
   file.cluster = in.fixed<Digest>();
   file.engine = in.text(kMaxEngineBytes);
   file.sequence = SequenceNumber(in.u64());
@@ -333,20 +333,18 @@ std::expected<ExportFile, std::string> decode_export(ByteView bytes) {
   };
   file.slot = read_blob();
   for (auto left = in.u64(); left > 0 && !in.failed(); --left) file.leaves.push_back({read_blob(), read_blob()});
-  if (format >= 2) file.reconfigurations = decode_reconfigurations(in, kMaxEnvelopeBytes);
-  if (format >= 3) {
-    file.replica = ReplicaId(in.u32());
-    if (in.u8() != 0) file.vote = in.fixed<Signature>();
-    for (std::vector<Bytes>* records : {&file.decided, &file.undecided}) {
-      for (auto left = in.u64(); left > 0 && !in.failed(); --left) records->push_back(read_blob());
-    }
+  file.reconfigurations = decode_reconfigurations(in, kMaxEnvelopeBytes);
+
+  file.replica = ReplicaId(in.u32());
+  if (in.u8() != 0) file.vote = in.fixed<Signature>();
+  for (std::vector<Bytes>* records : {&file.decided, &file.undecided}) {
+    for (auto left = in.u64(); left > 0 && !in.failed(); --left) records->push_back(read_blob());
   }
-  if (format >= 4) {
-    file.origin = decode_origin(in);
-    for (auto left = in.u64(); left > 0 && !in.failed(); --left)
-      file.after_gap.insert({SequenceNumber(in.u64()), read_blob()});
-    if (in.flag()) file.signature = in.fixed<Signature>();
-  }
+
+  file.origin = decode_origin(in);
+  for (auto left = in.u64(); left > 0 && !in.failed(); --left)
+    file.after_gap.insert({SequenceNumber(in.u64()), read_blob()});
+  if (in.flag()) file.signature = in.fixed<Signature>();
   in.fixed<Digest>();
   if (!in.finished() || !std::ranges::equal(encode(file), bytes)) return std::unexpected("it does not decode");
   return file;
@@ -361,6 +359,9 @@ std::optional<std::string> refusal_of(const ExportFile& file, const Chain& trust
   if (file.sequence.value > INT64_MAX / 4) return "its slot number is impossibly high";
   const auto carried = carried_chain(file, trusted);
   if (!carried) return carried.error();
+  if (const Chain known = chain_with(file, trusted); file.sequence < known.last_outdated_slot())
+    return protocol_version_error(known.of_slot(file.sequence).configuration.protocol_version) +
+           ", then export it again";
   const std::string& engine = carried->of_slot(file.sequence).configuration.engine;
   if (file.engine != engine) return fmt::format("it is for engine {}, this cluster's is {}", file.engine, engine);
   const Bytes* before = nullptr;
@@ -370,7 +371,7 @@ std::optional<std::string> refusal_of(const ExportFile& file, const Chain& trust
   }
   if (root_of(file.leaves) != file.root) return "its leaves do not hash to its root";
   const AuditedGroup group(*carried, {});
-  const bool needs_slot = uncertified == Uncertified::refuse || !file.is_incomplete();  // a restore does not
+  const bool needs_slot = uncertified == Uncertified::refuse || !file.origin.is_incomplete;  // a restore does not
   if (const FirstState& first = trusted.first_state(); file.sequence <= first.slot) {
     const bool is_first = first.slot.value == 0 ? file.leaves.empty() : first == FirstState{file.sequence, file.root};
     if (!is_first || !file.slot.empty() || file.certificate) return "it is not the state with which this group began";
@@ -422,9 +423,7 @@ std::optional<ExportFile> make_incomplete_export(Store& store, Chain trusted) {
     drop_unproven_slots(file, group);
     drop_broken_votes(file, group.of_slot(file.last_decided().next()));
     read_after_gap(store, group, file);
-    Origin origin;
-    origin.is_incomplete = true;
-    file.set_origin(std::move(origin));
+    file.origin.is_incomplete = true;
     if (!refusal_of(file, trusted, Uncertified::accept) && (!best || rank(file) > rank(*best))) best = std::move(file);
   }
   return best;

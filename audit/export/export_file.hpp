@@ -9,6 +9,7 @@
 
 namespace breakwater::audit {
 
+inline constexpr std::uint32_t kExportFormat = 4;
 inline constexpr std::size_t kMaxExportBytes = std::size_t{1} << 32;
 
 struct ExportFile {
@@ -22,7 +23,6 @@ struct ExportFile {
   // From the first configuration on, all reconfigurations up to last_held(). One at `sequence` certifies the root.
   std::vector<Reconfiguration> reconfigurations = {};
 
-  std::uint32_t format = 3;            // 1 and 2 are of version 1.0.0, and lack the fields below
   ReplicaId replica = {};              // whose store it was
   std::optional<Signature> vote = {};  // that replica's signature on the checkpoint, if it has no certificate yet
   std::vector<Bytes> decided = {};     // the archive's records of the slots after `sequence`, without gaps
@@ -30,18 +30,12 @@ struct ExportFile {
   // already: the archive is written a little later, and other replicas may have learned of the decision first.
   std::vector<Bytes> undecided = {};
 
-  // Format 4 adds these three.
-  std::optional<Origin> origin = {};
+  Origin origin = {};
   std::map<SequenceNumber, Bytes> after_gap = {};  // the archive's intact records after a damaged one
   std::optional<Signature> signature = {};         // of `replica`, on all of the above
 
   bool is_authentic = false;  // not in the file: its reader has found is_signed_by_member()
 
-  void set_origin(Origin known) {
-    format = 4;
-    origin = std::move(known);
-  }
-  bool is_incomplete() const { return origin && origin->is_incomplete; }
   SequenceNumber last_decided() const { return sequence.plus(decided.size()); }
   SequenceNumber last_held() const { return after_gap.empty() ? last_decided() : after_gap.rbegin()->first; }
   // Null unless the checkpoint is at a reconfiguration.
@@ -52,23 +46,23 @@ struct ExportFile {
 enum class Uncertified { refuse, accept };
 
 // Magic "breakwater checkpoint\n" | format u32 | cluster 32 | engine text | sequence u64 | root 32 | certified u8 and
-// the certificate, if so | slot blob | count u64 of leaves, a key blob and a value blob each | from format 2, the
-// reconfigurations | from format 3: replica u32, voted u8 and the signature, if so, then for the decided and the
-// undecided slots a count u64 and a blob each | from format 4: the origin, and a count u64 of slots after a gap, a
-// number u64 and a blob each, then signed u8 and the signature, if so | digest 32 of all before.
+// the certificate, if so | slot blob | count u64 of leaves, a key blob and a value blob each | the reconfigurations |
+// replica u32 | voted u8 and the signature, if so | for the decided and the undecided slots a count u64 and a blob
+// each | the origin | count u64 of slots after a gap, a number u64 and a blob each | signed u8 and the signature, if
+// so | digest 32 of all before.
 Bytes encode(const ExportFile& file);
 // The error says briefly what is wrong with the bytes.
 std::expected<ExportFile, std::string> decode_export(ByteView bytes);
 
-// Signs a finished file of format 4. No vote has the length or the hash domain of what this signs.
+// Signs a finished file. No vote has the length or the hash domain of what this signs.
 void sign_export(ExportFile& file, const SecretKeys& keys);
 // Whether the member `file.replica` has signed it, with its key of this configuration.
 bool is_signed_by_member(const ExportFile& file, const Configuration& configuration);
 
 // Returns the reason why a reader who trusts `trusted` must not trust the file, or nothing. That chain may be older or
 // newer than the file. A file is refused if it belongs to another group or history, its leaves do not hash to its root,
-// a slot is out of place, or it has too few valid signatures. Between its reconfigurations, a group that
-// signs nothing has to take the file's content on trust.
+// a slot is out of place, it has too few valid signatures, or it begins under an outdated protocol version. Between its
+// reconfigurations, a group that signs nothing has to take the file's content on trust.
 std::optional<std::string> refusal_of(const ExportFile& file, const Chain& trusted,
                                       Uncertified uncertified = Uncertified::refuse);
 

@@ -112,7 +112,7 @@ std::optional<std::string> contradiction_at(SequenceNumber n, Application& appli
     if (file.sequence == n && file.root != application.root())
       return fmt::format("{} holds another state of slot {} than {} leads to; {}", name, n.value, base, kChooseHistory);
     const bool ends_here = file.last_decided() == n && !last_period_of(file, group).ends_before(n);
-    if (ends_here && file.origin && file.origin->last_root && *file.origin->last_root != application.root()) {
+    if (ends_here && file.origin.last_root && *file.origin.last_root != application.root()) {
       return fmt::format(
           "{} ends with another state of slot {} than {} leads to here; use the program and the cluster.toml of its "
           "host, or leave that file out",
@@ -203,8 +203,8 @@ std::expected<LongestHistory, std::string> longest_history(const Exports& export
   history->available = history->ends_configuration ? history->last : available;
   history->reached = reached;
   for (const auto& [name, file] : exports) {
-    if (!file.origin || file.origin->group_slot <= history->reached) continue;
-    history->reached = file.origin->group_slot;
+    if (file.origin.group_slot <= history->reached) continue;
+    history->reached = file.origin.group_slot;
     history->claimant = name;
   }
   if (!is_proven(base.second, exports, group)) history->unproven = base.first;

@@ -11,8 +11,7 @@ constexpr std::uint64_t kMaxSurvivorAgeUs = 3'600'000'000;
 
 std::optional<std::string_view> why_votes_may_be_missing(const ExportFile& file, const AuditedGroup& group,
                                                          AgreedTime of_last_slot, AgreedTime now) {
-  if (!file.origin) return "an older program made it, so it shows neither its settings nor whether its store voted";
-  const Origin& origin = *file.origin;
+  const Origin& origin = file.origin;
   if (origin.is_incomplete) return "its store was damaged, so it is incomplete";
   if (file.reconfigurations.size() + 1 < group.periods().size()) return "it is from an earlier configuration";
   if (!group.members().contains(file.replica) || origin.votes_in != group.latest().name())
@@ -31,8 +30,7 @@ std::optional<std::string_view> why_votes_may_be_missing(const ExportFile& file,
 std::set<ReplicaId> convicted_members(const std::map<std::string, ExportFile>& exports, const AuditedGroup& group) {
   std::set<ReplicaId> convicted = group.chain()->latest().configuration.with_standing(Standing::convicted);
   for (const auto& [name, file] : exports) {
-    if (!file.origin) continue;
-    for (const Bytes& piece : file.origin->evidence) {
+    for (const Bytes& piece : file.origin.evidence) {
       if (const std::optional<ReplicaId> id = member_convicted_by(piece, group)) convicted.insert(*id);
     }
   }
@@ -48,7 +46,7 @@ Survivors survivors_among(const std::map<std::string, ExportFile>& exports, cons
   survivors.liars = survivors.convicted;
   survivors.liars.insert(marked.begin(), marked.end());
   for (const auto& [name, file] : exports) {
-    if (file.is_authentic && file.origin && file.origin->is_marked_as_liar) survivors.liars.insert(file.replica);
+    if (file.is_authentic && file.origin.is_marked_as_liar) survivors.liars.insert(file.replica);
   }
 
   for (const auto& [name, file] : exports) {

@@ -23,11 +23,7 @@ struct Series {
   std::string remark = {};  // below its name in the legend
 };
 
-// A saved result of an older version names no groups.
-std::string group_of(const Json& c) {
-  const std::string name = text_at(c, "name");
-  return c.contains("group") ? text_at(c, "group") : name.substr(0, name.find(' '));
-}
+std::string group_of(const Json& c) { return text_at(c, "group"); }
 
 // Each engine has its colour. The other groups take the remaining ones.
 std::vector<Series> series_of(const Json& result) {

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <cmath>
 
-#include "bench/estimate.hpp"
 #include "bench/report/figure.hpp"
 #include "core/text/plural.hpp"
 
@@ -23,34 +22,17 @@ std::optional<double> noise_between(double low, double high) {
   return low > 0 && high >= low ? std::optional(std::log(high / low) / 2) : std::nullopt;
 }
 
-// Version 2.0.0 saved no intervals, but the windows.
-std::optional<double> noise_of(const Json& samples, std::string_view path) {
-  std::vector<double> values;
-  const auto is_valid = [](const Json& sample) { return field_at(sample, "valid") != false; };
-  const bool has_valid = std::any_of(samples.begin(), samples.end(), is_valid);
-  for (const Json& sample : samples) {
-    if (is_valid(sample) || !has_valid) values.push_back(number_at(sample, path));
-  }
-  const Estimate estimate = estimate_of(values);
-  return estimate.has_interval() ? noise_between(estimate.low, estimate.high) : std::nullopt;
-}
-
 std::vector<ComparedFigure> figures_of(const Json& result) {
   std::vector<ComparedFigure> figures;
   for (const Json& cost : field_at(result, "costs")) {
-    if (!cost.contains("to")) continue;  // version 2.0.0 had other steps
     figures.push_back({fmt::format("{} {}", text_at(cost, "what"), text_at(cost, "point")), "ratio",
                        number_at(cost, "ratio"),
                        noise_between(number_at(cost, "ratio_low"), number_at(cost, "ratio_high"))});
   }
   for (const Json& c : field_at(result, "cases")) {
-    const bool has_16_clients = text_at(c, "name").contains(" unbundled o64 ") && !c.contains("clients");  // in 2.0.0
-    const std::string name = text_at(c, "name") + (has_16_clients ? " (16 clients)" : "");
     const auto add = [&](const char* figure, const char* path, const std::string& interval) {
-      figures.push_back({name, figure, number_at(c, path),
-                         c.contains(interval)
-                             ? noise_between(number_at(c, interval + "/low"), number_at(c, interval + "/high"))
-                             : noise_of(field_at(c, "windows"), figure)});
+      figures.push_back({text_at(c, "name"), figure, number_at(c, path),
+                         noise_between(number_at(c, interval + "/low"), number_at(c, interval + "/high"))});
     };
     add("throughput_per_s", "throughput_per_s", "throughput_interval_per_s");
     add("p50_us", "latency_us/p50", "p50_interval_us");

@@ -16,8 +16,7 @@ struct Candidate {
 // Counts the steps of one search, and takes their price from `work_left`, which must outlive it.
 class SearchBudget {
  public:
-  SearchBudget(std::uint64_t& work_left, std::uint32_t protocol_version)
-      : work_left_(work_left), charges_distance_(protocol_version >= kProtocolVersionOfRelease2_1) {}
+  explicit SearchBudget(std::uint64_t& work_left) : work_left_(work_left) {}
 
   // Returns false if these or earlier steps cost more than was left.
   bool take_steps(std::uint64_t count) {
@@ -38,7 +37,7 @@ class SearchBudget {
 
     const std::uint32_t rank = voyage.rank_near(suite_class, candidate.name, near);
     const std::uint32_t distance = std::max(rank, near) - std::min(rank, near);
-    if (charges_distance_) take_steps(kStepsPerDoubling * (1 + std::bit_width(distance)));
+    take_steps(kStepsPerDoubling * (1 + std::bit_width(distance)));
     return rank;
   }
 
@@ -47,7 +46,6 @@ class SearchBudget {
 
   std::uint64_t& work_left_;
   std::uint64_t unpaid_steps_ = 0;
-  bool charges_distance_;
 };
 
 }  // namespace breakwater::booking

@@ -16,8 +16,7 @@ class SplitSearch {
  public:
   // The suites in `own` count as free. All arguments must outlive the search, and the inventory must not change. It
   // takes its cost from `work_left`.
-  SplitSearch(const Inventory& inventory, const ClassLegs& classes, const Legs& own, std::uint64_t& work_left,
-              std::uint32_t protocol_version);
+  SplitSearch(const Inventory& inventory, const ClassLegs& classes, const Legs& own, std::uint64_t& work_left);
 
   // Returns a split for all of these bookings, or else sold_out or too_much_at_once. Call it once.
   std::expected<SplitView, Reason> find(std::span<const BookingId> ids);
@@ -40,7 +39,6 @@ class SplitSearch {
   std::vector<FreeSuites> free_;  // for each voyage: with the own suite, and without the runs so far
   std::uint64_t& work_left_;
   SearchBudget budget_;
-  std::uint32_t protocol_version_;
   bool is_out_of_work_ = false;
 };
 

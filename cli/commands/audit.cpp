@@ -165,6 +165,8 @@ void print_checks(const audit::Report& report) {
   const audit::Signatures::Counts& counts = report.signatures;
   if (!report.conflicts.empty() || !report.checkpoints_in_conflict.empty() || report.states_differ_at) {
     std::cout << "  the histories differ, so there may be double sales that these stores do not show\n";
+  } else if (report.chain->last_outdated_slot().value > 0) {
+    std::cout << "  this program cannot execute the first slots of this group, so the sales are not recomputed\n";
   } else if (!report.sales_are_known) {
     std::cout << "  no store here has the whole history of this group, so the sales are not recomputed\n";
   } else if (report.double_sold.empty()) {
@@ -211,6 +213,10 @@ void print_rest(std::size_t all, const std::string& what) {
 
 // Explains why the verdict begins after a reconfiguration.
 void print_not_covered(const audit::Report& report) {
+  if (const SequenceNumber last = report.chain->last_outdated_slot(); last.value > 0) {
+    std::cout << "  not covered: slots 1 to " << last.value << ", because they ran under a protocol version below "
+              << kOldestProtocolVersion << "; Breakwater 2.1.0 audits them\n";
+  }
   for (const audit::CoverageGap& u : report.coverage_gaps) {
     std::cout << "  not covered: slots 1 to " << u.to.value << ", because the store that replica " << u.replica.value
               << " used in configuration " << u.configuration << " " << name_of(u.why) << "; if "

@@ -206,9 +206,7 @@ void add_gateway_command(Subcommand app, const GlobalOptions& options) {
   tls_cert.needs(tls_key);
   const Option play =
       command.add_option("--play", a->play, "show a recording instead: a file written by 'sim --trace'");
-  command
-      .add_option("--save,--export", a->page,
-                  "with --play: write the recording as one self-contained HTML page, and exit")
+  command.add_option("--save", a->page, "with --play: write the recording as one self-contained HTML page, and exit")
       .excludes(listen)
       .excludes(name)
       .excludes(tls_cert)

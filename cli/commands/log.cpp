@@ -210,7 +210,7 @@ int print_log(const GlobalOptions& options, const LogArguments& arguments) {
 void add_log_command(Subcommand app, const GlobalOptions& options) {
   Subcommand command = app.add_subcommand("log", "show the decided slots in one replica's store");
   const auto a = std::make_shared<LogArguments>();
-  command.add_option("--id,--replica", a->replica, "the replica whose store to read").required();
+  command.add_option("--id", a->replica, "the replica whose store to read").required();
   command.add_option("--from", a->from, "the first slot to show").show_default();
   command.add_option("--to", a->to, "the last slot to show");
   command.runs([&options, a] { return print_log(options, *a); });

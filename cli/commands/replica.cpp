@@ -65,7 +65,7 @@ std::string host_to_listen_on(const ReplicaArguments& a) {
 }
 
 std::string own_strategy(const std::string& byzantine, ReplicaId self) {
-  const ByzantineReplica liar = parse_byzantine(byzantine, self);
+  const ByzantineReplica liar = parse_byzantine(byzantine);
   if (liar.id == self) return liar.strategy;
   throw UserError(fmt::format("--byzantine '{}': this command runs replica {}; name that one", byzantine, self.value));
 }

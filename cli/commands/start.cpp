@@ -61,7 +61,7 @@ std::map<ReplicaId, std::string> strategies_of(const ClusterDir& cluster, const 
   std::map<ReplicaId, std::string> out;
   for (const std::string& item : given) {
     const std::string option = fmt::format("--byzantine '{}'", item);
-    const ByzantineReplica liar = parse_byzantine(item, only.size() == 1 ? std::optional(*only.begin()) : std::nullopt);
+    const ByzantineReplica liar = parse_byzantine(item);
     const ReplicaId id = startable_member(cluster, liar.id.value, option);
     if (!only.empty() && !only.contains(id))
       throw UserError(fmt::format("{}: this command does not start that replica; add --id {}", option, id.value));

@@ -163,16 +163,16 @@ void add_store_command(Subcommand app, const GlobalOptions& options) {
   command.needs_subcommand();
   const auto a = std::make_shared<StoreArguments>();
   Subcommand checking = command.add_subcommand("check", "check a store for damage; exit code 1 if it is damaged");
-  checking.add_option("--id,--replica", a->replica, "the replica whose store to check").required();
+  checking.add_option("--id", a->replica, "the replica whose store to check").required();
   checking.runs([&options, a] { return check(options, *a); });
   Subcommand compacting =
       command.add_subcommand("compact", "give the free pages of a stopped replica's store back to its disk");
-  compacting.add_option("--id,--replica", a->replica, "the replica whose store to compact").required();
+  compacting.add_option("--id", a->replica, "the replica whose store to compact").required();
   compacting.runs([&options, a] { return compact(options, *a); });
   Subcommand copying =
       command.add_subcommand("copy", "copy a store for an audit on another machine; the replica may run");
   copying.add_option("DIRECTORY", a->directory, "it gets cluster.toml and replica-N").required();
-  copying.add_option("--id,--replica", a->replica, "the replica whose store to copy").required();
+  copying.add_option("--id", a->replica, "the replica whose store to copy").required();
   copying.runs([&options, a] { return copy_for_audit(options, *a); });
   add_store_file_commands(command, options);
 }

@@ -86,8 +86,8 @@ std::string time_and_age(AgreedTime time) {
 
 // Each line continues the name of the file.
 std::vector<std::string> export_warnings(const ExportFile& file) {
-  if (!file.origin) return {};
-  const audit::Origin& origin = *file.origin;
+  const audit::Origin& origin = file.origin;
+  if (origin.made_at == AgreedTime()) return {};  // run_import() has dropped the origin
   std::vector<std::string> lines;
   if (origin.is_incomplete)
     lines.emplace_back(
@@ -110,15 +110,15 @@ std::vector<std::string> export_warnings(const ExportFile& file) {
 
 Json file_json(const ExportFile& file, const Chain& chain) {
   const AgreedTime time = audit::time_of_last_slot(file, chain);
-  return {{"format", file.format},
+  return {{"format", audit::kExportFormat},
           {"cluster", to_hex(file.cluster.view())},
           {"engine", file.engine},
           {"configuration", file.reconfigurations.empty() ? 1 : file.reconfigurations.back().next.number},
           {"sequence", file.sequence.value},
           {"last_slot", file.last_decided().value},
           {"last_slot_time_us", time.value == 0 ? Json() : Json(time.value)},
-          {"exported_at_us", file.origin ? Json(file.origin->made_at.value) : Json()},
-          {"incomplete", file.is_incomplete()},
+          {"exported_at_us", file.origin.made_at == AgreedTime() ? Json() : Json(file.origin.made_at.value)},
+          {"incomplete", file.origin.is_incomplete},
           {"undecided_slots", file.undecided.size()},
           {"root", to_hex(file.root.view())},
           {"leaves", file.leaves.size()},
@@ -167,7 +167,7 @@ int run_import(const GlobalOptions& options, const FileArguments& a) {
   ExportFile file = import_checkpoint(cluster.dir, a.replica, a.file, std::cerr);
   file.decided = file.undecided = {};  // the learner fetches them
   file.after_gap.clear();
-  file.origin.reset();
+  file.origin = {};
   print_export(options, audit::chain_with(file, cluster.config.chain()), file,
                (cluster.replica_dir(ReplicaId(a.replica)) / "store").string());
   return kDone;
@@ -193,13 +193,13 @@ void add_store_file_commands(Subcommand store, const GlobalOptions& options) {
   };
   const Subcommand exporting =
       add("export", "write a store's checkpoint and all its later slots to a file", run_export);
-  exporting.add_option("--id,--replica", a->source.replica,
+  exporting.add_option("--id", a->source.replica,
                        "the replica to export from (default: the latest copy of a gateway or a feed)");
   exporting.add_option(
       "--from", a->source.directory,
       "DIR: the store to read, such as cluster/followers/gateway-1/store.former; --dir must name its group");
   add("import", "load an export's checkpoint into the empty store of a learner", run_import)
-      .add_option("--id,--replica", a->replica, "the replica to import into")
+      .add_option("--id", a->replica, "the replica to import into")
       .required();
   add("verify", "check an export against the group's public keys", run_verify)
       .add_option("--roster", a->roster, "the group's cluster.toml (default: the one in the cluster directory)");

@@ -96,9 +96,7 @@ std::string full_name(const CLI::App* app) {
 std::string unknown_word(const CLI::App* app, const char* kind, const std::string& word,
                          const std::vector<std::string>& known) {
   const std::string line = fmt::format("'{}' has no {} '{}'", full_name(app), kind, word);
-  // The nearest spelling of this former name, --outstanding, would measure something else.
-  if (const auto meant = nearest(word == "--standing" ? "--preload" : word, known))
-    return fmt::format("{}; did you mean '{}'?", line, *meant);
+  if (const auto meant = nearest(word, known)) return fmt::format("{}; did you mean '{}'?", line, *meant);
   return fmt::format("{}; see '{} --help'", line, full_name(app));
 }
 

@@ -44,7 +44,6 @@ class Subcommand {
   Subcommand add_subcommand(const std::string& name, const std::string& help) const;
   // `value` must live until the command has run. The end of command_line.cpp lists the types that work. An
   // optional std::string refuses an empty value, which would look as if the option were left out.
-  // A replaced spelling follows the name after a comma, as in "--id,--replica". It works, but nothing shows it.
   template <class T>
   Option add_option(const std::string& name, T& value, const std::string& help = "") const;
   Option add_flag(const std::string& name, bool& value, const std::string& help) const;

@@ -17,7 +17,8 @@ enum class ViewChangeReason : std::uint8_t {
   unusable_new_view,
   primary_lies,
   primary_overstays,
-  primary_left,  // it has asked for a later view, or its connections have closed
+  primary_left,  // it has asked for a later view
+  primary_disconnected,
   others_left,
   election,  // Raft
 };
@@ -35,6 +36,7 @@ constexpr std::string_view name_of(ViewChangeReason reason) {
     case ViewChangeReason::primary_lies: return "its primary lies";
     case ViewChangeReason::primary_overstays: return "its primary did not hand over";
     case ViewChangeReason::primary_left: return "its primary has left it";
+    case ViewChangeReason::primary_disconnected: return "the connection to its primary closed";
     case ViewChangeReason::others_left: return "others left it";
     case ViewChangeReason::election: return "an election";
   }

@@ -31,8 +31,7 @@ class ExpiringTable {
 
   // An owner may add a record while it holds fewer bytes than are free (Choudhury and Hahne, "Dynamic Queue Length
   // Thresholds", 1998). So one owner gets half of the capacity. It can still come to hold more: add() never refuses,
-  // and the capacity may shrink. From protocol version 7 on, only a part of its bytes then counts against another
-  // owner.
+  // and the capacity may shrink. Only a part of its bytes then counts against another owner.
   enum class Sharing : std::uint8_t {
     half,  // at most half of the capacity. So no single owner can fill the table.
     // At most as much as the other owner holds. So each of n owners gets 1/(n+1) of the capacity, whatever the others

@@ -18,7 +18,7 @@ operator:
 all:
   # Relative paths on this machine begin where you run ansible-playbook. Only the package has no default.
   vars:
-    breakwater_package: build/release/breakwater_2.1.0_amd64.deb  # from scripts/dev/package
+    breakwater_package: build/release/breakwater_3.0.0_amd64.deb  # from scripts/dev/package
     breakwater_engine: pbft  # or raft
     breakwater_port: 7400  # for replicas; clients use the next port
     breakwater_operator_dir: ~/cluster  # the cluster directory on the operator's host

@@ -15,6 +15,7 @@
 #include "node/host/store_identity.hpp"
 #include "node/monitoring/log.hpp"
 #include "node/node.hpp"
+#include "node/outdated_store.hpp"
 #include "node/program.hpp"
 #include "node/replica_process.hpp"
 #include "sdk/config/key_files.hpp"
@@ -55,6 +56,7 @@ class EmbeddedLearner::Inner final : public ReplicaObserver {
   Inner(ClusterDir cluster, Options options) : options_(std::move(options)), cluster_(std::move(cluster)) {
     options_.client = choose_client(cluster_, options_.client);
     lock_data_dir();
+    expect_not_outdated(data_dir_ / "store", cluster_.config);
     load_ids();
     try {
       journal_.emplace(journal_file()).check();

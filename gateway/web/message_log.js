@@ -26,7 +26,8 @@ export const VIEW_CHANGE_REASONS = new Map([
   ["nobody can follow its new-view", "The new primary sent a new-view that nobody can follow."],
   ["its primary lies", "It has proof that the primary lied."],
   ["its primary did not hand over", "The primary did not hand over at the end of its tenure."],
-  ["its primary has left it", "The primary has left the view, or its connections have closed."],
+  ["its primary has left it", "The primary has left the view."],
+  ["the connection to its primary closed", "Its connection to the primary has closed."],
   ["others left it", "It joins the view change that other replicas have begun."],
   ["an election", "An election has begun."],
 ]);

@@ -7,13 +7,10 @@ namespace breakwater {
 
 // The oldest and the latest protocol version that this build runs. It decides the results of commands. Each
 // configuration of a cluster names one version, and a program refuses a version that it does not run.
-inline constexpr std::uint32_t kOldestProtocolVersion = 5, kLatestProtocolVersion = 7;
-// The version of release 2.0. A group that release 1.0.0 made has an older one until an operator switches it.
-inline constexpr std::uint32_t kProtocolVersionOfRelease2 = 6;
-// The version of release 2.1.
-inline constexpr std::uint32_t kProtocolVersionOfRelease2_1 = 7;
+inline constexpr std::uint32_t kOldestProtocolVersion = 7, kLatestProtocolVersion = 7;
 
-// Returns the release as "MAJOR.MINOR.PATCH". The text is static. Never fails; any thread.
+// Returns the release as "MAJOR.MINOR.PATCH", with "-dev" after it between releases. The text is static. Never fails;
+// any thread.
 const char* version();
 
 // Returns the git commit that was built: 12 hex digits, then "-dirty" if tracked files had changes. Returns "unknown"

@@ -16,12 +16,6 @@ bool is_about(const Rule& rule, const Subject& subject) {
          (subject.slots && rule.slot->first <= subject.slots->last && subject.slots->first <= rule.slot->last);
 }
 
-// A scenario file of version 2.0.0 may name these two kinds as that version printed them.
-bool has_former_name(const Rule& rule, MessageKind kind) {
-  return (kind == MessageKind::catch_up_request && rule.custom_messages.contains("follow")) ||
-         (kind == MessageKind::catch_up_response && rule.custom_messages.contains("followed"));
-}
-
 Subject view_and_slots(const Message& message) {
   for (const LabDescriptor* lab : labs()) {
     if (lab->messages.subject_of == nullptr) continue;
@@ -49,8 +43,7 @@ bool Rule::is_to(ReplicaId receiver, const Subject& subject) const {
 }
 
 bool Rule::matches(ReplicaId sender, MessageKind message, const Subject& subject) const {
-  const bool is_named =
-      messages.contains(message) || custom_messages.contains(subject.name) || has_former_name(*this, message);
+  const bool is_named = messages.contains(message) || custom_messages.contains(subject.name);
   return is_about(*this, subject) && is_from(sender, subject) && (!has_message() || is_named);
 }
 

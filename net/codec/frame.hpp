@@ -20,9 +20,9 @@ struct Signatory;
 struct SignedStatement;
 struct Request;
 
-// Increase this whenever a schema changes. A frame with a different number is refused as `unexpected_message`.
+// Increase this whenever a schema changes. A frame with a different number is refused as `other_wire_version`.
 // It belongs to the program, unlike the protocol version (<breakwater/version.hpp>), which a configuration names.
-inline constexpr std::uint16_t kWireVersion = 16;
+inline constexpr std::uint16_t kWireVersion = 17;
 
 // The largest frames that a decoder accepts, even if the transport allows more.
 inline constexpr std::size_t kMaxReplicaFrameBytes = 16 * 1024 * 1024;
@@ -53,7 +53,7 @@ std::invoke_result_t<Read, const Envelope&> read_frame(ByteView frame, const cha
   flatbuffers::Verifier verifier(frame.data(), frame.size(), options);
   if (!verifier.VerifyBuffer<Envelope>(identifier)) return std::unexpected(RejectReason::malformed);
   const auto* envelope = flatbuffers::GetRoot<Envelope>(frame.data());
-  if (envelope->protocol() != kWireVersion) return std::unexpected(RejectReason::unexpected_message);
+  if (envelope->protocol() != kWireVersion) return std::unexpected(RejectReason::other_wire_version);
   return read(*envelope);
 }
 

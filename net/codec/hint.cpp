@@ -20,9 +20,8 @@ Bytes seal(flatbuffers::FlatBufferBuilder& builder, flatbuffers::Offset<T> messa
 }
 
 DirectAuth read(const wire::hint::RequestAuth& in) {
-  DirectAuth auth{{RequestNumber(in.number()), wire::from_wire(*in.fingerprint())}};
-  if (in.mac_key() != nullptr) auth.key = MacKey{wire::from_wire(*in.mac_key()).bytes};
-  return auth;
+  return {{RequestNumber(in.number()), wire::from_wire(*in.fingerprint())},
+          MacKey{wire::from_wire(*in.mac_key()).bytes}};
 }
 
 std::expected<Hint, RejectReason> read(const wire::hint::RelayedAuths& in) {
@@ -61,9 +60,8 @@ Bytes encode_frame(const Echo& echo) {
 Bytes encode_frame(const DirectAuth& auth) {
   flatbuffers::FlatBufferBuilder builder(kShortBytes);
   const wire::Digest32 fingerprint = wire::to_wire(auth.request.fingerprint);
-  const wire::Digest32 key = wire::to_wire(Digest{auth.key.value_or(MacKey{}).bytes});
-  return seal(builder, wire::hint::CreateRequestAuth(builder, auth.request.number.value, &fingerprint,
-                                                     auth.key ? &key : nullptr));
+  const wire::Digest32 key = wire::to_wire(Digest{auth.key.bytes});
+  return seal(builder, wire::hint::CreateRequestAuth(builder, auth.request.number.value, &fingerprint, &key));
 }
 
 Bytes encode_frame(const RelayedAuths& auths) {

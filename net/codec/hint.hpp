@@ -23,7 +23,7 @@ struct Echo {
 // A request authenticator that the client sends straight to a backup, so that its channel authenticates it.
 struct DirectAuth {
   RequestAuth request;
-  std::optional<MacKey> key = {};  // with which this backup checks the session's relayed authenticators
+  MacKey key = {};  // with which this backup checks the session's relayed authenticators
 };
 // A request authenticator that reaches a backup through the primary, so a MAC authenticates it.
 struct RelayedAuth {

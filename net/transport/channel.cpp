@@ -10,6 +10,7 @@
 #include "core/assert.hpp"
 #include "core/mutant.hpp"
 #include "crypto/hash/digest.hpp"
+#include "net/codec/frame.hpp"
 #include "net/transport/limits.hpp"
 
 namespace breakwater {
@@ -69,7 +70,10 @@ struct ChannelCallbacks {
   static int check_key(X509_STORE_CTX* store, void*) {
     const auto* ssl = static_cast<SSL*>(X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx()));
     Channel& channel = *static_cast<Channel*>(SSL_get_app_data(ssl));
-    const EVP_PKEY* const key = X509_get0_pubkey(X509_STORE_CTX_get0_cert(store));
+    const X509* const certificate = X509_STORE_CTX_get0_cert(store);
+    channel.has_other_wire_version_ = ASN1_INTEGER_get(X509_get0_serialNumber(certificate)) != wire::kWireVersion;
+
+    const EVP_PKEY* const key = X509_get0_pubkey(certificate);
     std::size_t size = TransportPublicKey::kSize;
     const bool is_accepted = key != nullptr && EVP_PKEY_get_id(key) == EVP_PKEY_ED25519 &&
                              EVP_PKEY_get_raw_public_key(key, channel.claimed_.bytes.data(), &size) == 1 &&
@@ -142,7 +146,7 @@ TlsIdentity::TlsIdentity(const TransportSecretKey& secret) : signer_(SigningKey:
       key_ != nullptr && made != nullptr && name != nullptr &&
       X509_NAME_add_entry_by_txt(name.get(), "CN", MBSTRING_ASC, as_bytes("breakwater").data(), -1, -1, 0) == 1 &&
       X509_set_subject_name(made, name.get()) == 1 && X509_set_issuer_name(made, name.get()) == 1 &&
-      ASN1_INTEGER_set(X509_get_serialNumber(made), 1) == 1 &&
+      ASN1_INTEGER_set(X509_get_serialNumber(made), wire::kWireVersion) == 1 &&
       ASN1_TIME_set_string(X509_getm_notBefore(made), "700101000000Z") == 1 &&
       ASN1_TIME_set_string(X509_getm_notAfter(made), "99991231235959Z") == 1 &&
       X509_set_pubkey(made, key_.get()) == 1 && X509_sign(made, key_.get(), nullptr) > 0);

@@ -74,6 +74,9 @@ class Channel {
   const TransportPublicKey& claimed_key() const { return claimed_; }
   // True if the channel is open, and its next frames come from the holder of `key`. A false proof breaks the channel.
   bool is_from(const TransportPublicKey& key);
+  // The serial number of a program's certificate is its wire version. A peer with another one ignores all our frames
+  // without an answer, so only this can tell the user why.
+  bool has_other_wire_version() const { return has_other_wire_version_; }
   // The size of the frame that is arriving.
   std::size_t partial_bytes() const { return awaited_; }
 
@@ -94,6 +97,7 @@ class Channel {
   TransportPublicKey claimed_, proven_;
   Signature proof_;  // of `claimed_`, while that differs from `proven_`
   int handshake_messages_ = 0;
+  bool has_other_wire_version_ = false;
 
   ByteView arriving_;  // during arrived()
   std::size_t reads_ = 0;

@@ -84,6 +84,7 @@ class ZmqClientTransport final : public ClientTransport {
   std::size_t open_links() const override {
     return std::ranges::count_if(links_, [](const auto& entry) { return entry.second->is_connected(); });
   }
+  std::set<ReplicaId> with_other_wire_version() const override { return peers_with_other_wire_version(links_); }
   ReplicaSet closed_links() const override {
     ReplicaSet closed;
     for (const auto& [id, link] : links_) closed.set(id.value, link->is_closed());

@@ -203,4 +203,12 @@ void Link::flush() {
   if (is_connected() && channel_->is_open()) buffer_.flush(*channel_, socket_, route_);
 }
 
+std::set<ReplicaId> peers_with_other_wire_version(const std::map<ReplicaId, std::unique_ptr<Link>>& links) {
+  std::set<ReplicaId> peers;
+  for (const auto& [id, link] : links) {
+    if (link->has_other_wire_version()) peers.insert(id);
+  }
+  return peers;
+}
+
 }  // namespace breakwater

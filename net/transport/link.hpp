@@ -41,6 +41,7 @@ class Link {
   // True from the end of a connection, or of an attempt to make one, until the next is open.
   bool is_closed() const { return has_ended_ || has_failed_; }
   bool was_ever_open() const { return was_ever_open_; }
+  bool has_other_wire_version() const { return is_connected() && channel_->has_other_wire_version(); }
 
   // Queues a frame, or drops and counts it. Until `time`, frames also wait for a link that is not connected.
   void send(ByteView frame, std::uint32_t settings_checksum = 0);
@@ -95,5 +96,8 @@ class Link {
   Clock::time_point until_;  // when the wait ends, or a connection that is not open times out
   Clock::time_point next_poll_, suspended_until_, frames_wait_until_;
 };
+
+// Returns the replicas whose link has_other_wire_version().
+std::set<ReplicaId> peers_with_other_wire_version(const std::map<ReplicaId, std::unique_ptr<Link>>& links);
 
 }  // namespace breakwater

@@ -105,6 +105,7 @@ class ZmqReplicaTransport final : public ReplicaTransport {
     return times;
   }
   const std::set<ReplicaId>& with_other_settings() const override { return with_other_settings_; }
+  std::set<ReplicaId> with_other_wire_version() const override { return peers_with_other_wire_version(links_); }
   ReplicaSet closed_links() const override {
     ReplicaSet closed;
     for (const auto& [id, link] : links_) closed.set(id.value, link->was_ever_open() && link->is_closed());

@@ -170,6 +170,8 @@ class ReplicaTransport {
   // The peers whose latest frame had another `settings_checksum`. Such frames are not delivered. The reference is
   // valid as long as the transport; poll() and renew() change the set.
   virtual const std::set<ReplicaId>& with_other_settings() const = 0;
+  // The connected peers whose program has another wire version (net/codec/frame.hpp).
+  virtual std::set<ReplicaId> with_other_wire_version() const = 0;
   // The peers whose link was open, has ended, and is not open again, as of the last poll(). A peer that has yet to
   // start is not among them. A host that vanishes closes nothing, so it appears only when TCP gives up.
   virtual ReplicaSet closed_links() const = 0;
@@ -237,6 +239,8 @@ class ClientTransport {
   virtual std::size_t open_links() const = 0;
   // The servers whose last connection has ended, or could not be made, as of the same moment.
   virtual ReplicaSet closed_links() const { return {}; }
+  // The connected servers whose program has another wire version (net/codec/frame.hpp).
+  virtual std::set<ReplicaId> with_other_wire_version() const { return {}; }
 };
 
 }  // namespace breakwater

@@ -138,9 +138,7 @@ std::expected<NumberedEvent, std::string> read_event(std::string_view line) {
   }
   event.fields = type->second.fields;
   for (auto& [name, value] : event.fields) {
-    // Its writer may not have had that engine, and version 2.0.0 recorded no liars.
-    const bool is_optional = find_engine(name) != nullptr || name == "liars";
-    if (is_optional && !json.contains(name)) continue;
+    if (find_engine(name) != nullptr && !json.contains(name)) continue;  // its writer may not have had that engine
     if (!std::visit([&, key = name](auto& target) { return take_field(json, key, target); }, value))
       return std::unexpected(fmt::format("its field '{}' is missing or wrong", name));
   }

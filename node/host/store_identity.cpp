@@ -19,9 +19,10 @@ StoreIdentity store_identity(const ClusterConfig& cluster, ReplicaId self) {
                                         kIdempotencyWindow, kIdempotencyTableBytes})
     settings[std::string(setting.name)] = std::to_string(p.service.get(setting));
   if (cluster.service != kBookingService) settings["service"] = cluster.service;  // so that peers compare it too
-  // A change of the group is valid only if its engine is known, so all members must know the same engines.
-  constexpr std::size_t kEnginesOfRelease1 = 2;
-  if (engines().size() != kEnginesOfRelease1) settings["engines"] = engine_names("");
+  // A change of the group is valid only if its engine is known, so all members must know the same engines. The
+  // store format leaves the key out for a program that has only PBFT and Raft.
+  constexpr std::size_t kBuiltInEngines = 2;
+  if (engines().size() != kBuiltInEngines) settings["engines"] = engine_names("");
   if (const auto& [slot, root] = cluster.first_state; slot.value > 0)
     settings["first state"] = fmt::format("{} {}", slot.value, to_hex(root.view()));
   if (p.operators_needed > 1) settings["operators_needed"] = std::to_string(p.operators_needed);

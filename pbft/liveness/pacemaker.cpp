@@ -104,7 +104,7 @@ ViewChangeReason Pacemaker::own_reason_to_leave() const {
 // Returns why this backup wants another primary, or `none`.
 ViewChangeReason Pacemaker::complaint() const {
   using enum ViewChangeReason;
-  if (peers_.is_disconnected(view_.primary())) return primary_left;
+  if (peers_.is_disconnected(view_.primary())) return primary_disconnected;
   if (view_.is_changing() || view_.is_primary()) return none;
   if (fault_detector_.primary_fault() != PrimaryFault::none || is_barred_from_leading(view_.primary()))
     return primary_lies;

@@ -92,6 +92,13 @@ Roster ChainEntry::roster(const Roster& group) const {
   return roster;
 }
 
+SequenceNumber Chain::last_outdated_slot() const {
+  SequenceNumber last;
+  for (std::size_t i = 0; i < reconfigurations_.size() && entries_[i].configuration.is_outdated(); ++i)
+    last = reconfigurations_[i].slot;
+  return last;
+}
+
 const ChainEntry* Chain::named(const Digest& name) const {
   const auto found = std::ranges::find(entries_, name, &ChainEntry::name);
   return found == entries_.end() ? nullptr : &*found;

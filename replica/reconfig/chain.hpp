@@ -69,6 +69,8 @@ class Chain {
   bool is_cleared_after(std::uint32_t number, ReplicaId id, std::uint32_t up_to = UINT32_MAX) const;
   const std::vector<Reconfiguration>& reconfigurations() const { return reconfigurations_; }
 
+  // The last slot of the outdated configurations with which the chain begins, or 0 if it has none.
+  SequenceNumber last_outdated_slot() const;
   // Null for a name that is not in this chain.
   const ChainEntry* named(const Digest& name) const;
   // The configuration that decides slot `n`.

@@ -54,6 +54,9 @@ struct Configuration {
   ExecutionSettings execution_settings() const {
     return {protocol.checkpoint_interval, protocol.service, protocol_version};
   }
+  // This program lacks the rules of such a configuration, and must never execute its slots. A chain may begin with
+  // some.
+  bool is_outdated() const { return protocol_version < kOldestProtocolVersion; }
   // Null if there is no such member.
   const Member* member(ReplicaId id) const;
   std::set<ReplicaId> with_standing(Standing standing) const;
@@ -64,8 +67,12 @@ struct Configuration {
 std::string listed(const std::set<ReplicaId>& ids);
 std::string ids_of(const Configuration& configuration);
 
-// Returns one line that says why this program no longer runs that protocol version, or nothing.
-std::optional<std::string> protocol_version_error(std::uint32_t protocol_version);
+// Returns the line that refuses a file of a version below kOldestProtocolVersion. The caller puts the file's name
+// first.
+std::string protocol_version_error(std::uint32_t protocol_version);
+// Returns the line about replicas whose program has another wire version.
+std::string wire_version_error(const std::set<ReplicaId>& replicas);
+
 // Returns the first setting that is out of range or contradicts another, as "NAME must ...". Nothing if all are valid.
 std::optional<std::string> validation_error(const ProtocolSettings& settings, const EngineDescriptor& engine);
 // Returns one line that says why no group can run in this configuration, or nothing.

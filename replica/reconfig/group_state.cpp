@@ -20,11 +20,6 @@ bool has_key(const Configuration& configuration, const PublicKeys& keys) {
   return std::ranges::any_of(configuration.replicas, [&](const auto& m) { return share_a_key(m.second.keys(), keys); });
 }
 
-// Older protocol versions took any key, and their slots must execute as they did.
-bool are_acceptable(const PublicKeys& keys, const ChainEntry& chain_entry) {
-  return chain_entry.configuration.protocol_version < kProtocolVersionOfRelease2 || are_valid(keys);
-}
-
 }  // namespace
 
 std::vector<PublicKeys> PendingChanges::planned_keys_of(ReplicaId member) const {
@@ -191,7 +186,7 @@ bool GroupState::is_in_effect(const AddClient& add) const {
 }
 
 GroupReason GroupState::refusal(const AddClient& add) const {
-  if (!is_client_name(add.name) || !are_acceptable(add.keys, chain_entry_)) return GroupReason::malformed;
+  if (!is_client_name(add.name) || !are_valid(add.keys)) return GroupReason::malformed;
   if (client_named(clients_, add.name) != clients_.end()) return GroupReason::name_taken;
   if (clients_.size() >= kMaxClients || clients_.rbegin()->first >= kLastClient) return GroupReason::too_many_clients;
   const bool is_planned = plan() != nullptr && has_key(plan()->next, add.keys);
@@ -208,7 +203,7 @@ bool GroupState::is_in_effect(const RotateClient& rotate) const {
 }
 
 GroupReason GroupState::refusal(const RotateClient& rotate) const {
-  if (!are_acceptable(rotate.keys, chain_entry_)) return GroupReason::malformed;
+  if (!are_valid(rotate.keys)) return GroupReason::malformed;
   const auto known = client_named(clients_, rotate.name);
   if (known == clients_.end() || known->second.is_revoked) return GroupReason::unknown_client;
   if (known->second.version != rotate.replaces) return GroupReason::superseded;

@@ -12,9 +12,7 @@ constexpr std::chrono::seconds kCrowdedAfterLargeSlot{1};  // how long relaying 
 constexpr std::chrono::seconds kRelaySuspension{1};
 }  // namespace
 
-AuthSender::AuthSender(ClientTransport& transport, const Quorums& quorums, bool may_relay)
-    : transport_(transport), quorums_(quorums) {
-  if (!may_relay) return;
+AuthSender::AuthSender(ClientTransport& transport, const Quorums& quorums) : transport_(transport), quorums_(quorums) {
   for (const ReplicaId id : quorums.ids()) keys_[id] = *MacKey::from(random_bytes(MacKey::kSize));
 }
 
@@ -24,14 +22,14 @@ void AuthSender::send_directly(const Request& request, ReplicaId primary) {
   const ReplicaSet closed = transport_.closed_links();
   for (const ReplicaId id : quorums_.ids()) {
     if (id == primary || closed[id.value]) continue;
-    if (!keys_.empty()) auth.key = keys_.at(id);
+    auth.key = keys_.at(id);
     transport_.send(id, encode_frame(auth));
   }
 }
 
 // Never relays in the shared session: several processes use it, and each would replace the MAC keys of the others.
 bool AuthSender::relay(const Request& request, ReplicaId primary, Clock::time_point now) {
-  const bool have_keys = !keys_.empty() && session_ != kSharedSession && session_of(request.number) == session_;
+  const bool have_keys = session_ != kSharedSession && session_of(request.number) == session_;
   if (!have_keys || now >= std::min(chosen_until_, crowded_until_) || transport_.closed_links()[primary.value])
     return false;
 

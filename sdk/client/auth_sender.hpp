@@ -18,8 +18,8 @@ class AuthSender {
   using Clock = std::chrono::steady_clock;
   static constexpr std::size_t kLargeSlot = 16;  // requests
 
-  // `may_relay`: the group's protocol version has relayed authenticators. `transport` must outlive this.
-  AuthSender(ClientTransport& transport, const Quorums& quorums, bool may_relay);
+  // `transport` must outlive this.
+  AuthSender(ClientTransport& transport, const Quorums& quorums);
 
   // Call one of these before the request is sent. relay() returns false if it has sent nothing.
   void send_directly(const Request& request, ReplicaId primary);
@@ -35,7 +35,7 @@ class AuthSender {
  private:
   ClientTransport& transport_;
   Quorums quorums_;
-  std::map<ReplicaId, MacKey> keys_;    // empty if the group cannot relay
+  std::map<ReplicaId, MacKey> keys_;
   SessionId session_ = kSharedSession;  // for which the backups have the keys
   std::vector<ReplicaId> repliers_;
   Clock::time_point chosen_until_, crowded_until_, suspended_until_;

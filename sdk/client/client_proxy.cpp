@@ -146,9 +146,8 @@ Bytes ClientProxy::take_acknowledgements(RequestNumber next) {
   return distances;
 }
 
-void ClientProxy::enable_request_auths(std::uint32_t protocol_version) {
-  if (routing_policy_->sends_request_auths())
-    auth_sender_.emplace(transport_, quorums_, protocol_version >= kProtocolVersionOfRelease2_1);
+void ClientProxy::enable_request_auths() {
+  if (routing_policy_->sends_request_auths()) auth_sender_.emplace(transport_, quorums_);
 }
 
 void ClientProxy::send_first_time(Pending& pending, Clock::time_point now) {

@@ -64,8 +64,8 @@ class ClientProxy {
                      std::optional<Signers> signers = {});
 
   // Until the next follow(), the client sends the backups an authenticator for each request, if they would otherwise
-  // check its signature. `protocol_version` is that of the configuration.
-  void enable_request_auths(std::uint32_t protocol_version);
+  // check its signature.
+  void enable_request_auths();
 
   // receive() calls these with what a replica says about later configurations. The content is not checked yet.
   std::function<void(const ChainResponse&)> on_reconfigurations;

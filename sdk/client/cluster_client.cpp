@@ -55,7 +55,7 @@ ClusterClient::ClusterClient(const ClusterDir& cluster, const std::string& name,
   transport_ = std::move(*transport);
   const ClientIdentity identity{id, cluster.config.cluster, random_u64(), {entry.version, entry.key}};
   client_ = std::make_unique<ClientProxy>(identity, routing_policy_of(cluster.config, bench_), *transport_, *signer_);
-  client_->enable_request_auths(cluster.config.protocol_version);
+  client_->enable_request_auths();
   client_->on_reconfigurations = [this](const ChainResponse& answer) {
     std::ignore = chain_.follow(answer.reconfigurations);  // a false reconfiguration changes nothing
     must_save_chain_ |= chain_.latest().configuration.number != followed_;
@@ -69,10 +69,19 @@ ClusterClient::~ClusterClient() {
 }
 
 void ClusterClient::drive(ClientProxy::Clock::time_point now, bool may_discover) {
+  expect_same_wire_version();
   if (may_discover) discover(now);
   if (chain_.latest().configuration.number != followed_) follow(now);
   if (const auto driven = session_->drive(now); !driven) throw UserError(driven.error());
   client_->drive(now);
+}
+
+// Liars alone must not stop a client, so a few members of another version do not count.
+void ClusterClient::expect_same_wire_version() const {
+  const std::set<ReplicaId> others = transport_->with_other_wire_version();
+  if (others.empty()) return;
+  const Quorums quorums = chain_.latest().configuration.quorums();
+  if (others.size() > quorums.n - quorums.quorum) throw UserError(wire_version_error(others));
 }
 
 void ClusterClient::discover(ClientProxy::Clock::time_point now) {
@@ -107,7 +116,7 @@ void ClusterClient::follow(ClientProxy::Clock::time_point now) {
   next_discovery_ = now + Discovery::kAfter;
   if (receipt_timeout_) want_receipts(*receipt_timeout_);
   client_->follow(routing_policy_of(latest, bench_), now);
-  client_->enable_request_auths(latest.protocol_version);
+  client_->enable_request_auths();
 }
 
 void ClusterClient::want_receipts(ClientProxy::Clock::duration timeout) {

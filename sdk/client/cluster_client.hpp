@@ -51,6 +51,7 @@ class ClusterClient {
     Roster roster;
     Ed25519Checker checker{roster};
   };
+  void expect_same_wire_version() const;
   void discover(ClientProxy::Clock::time_point now);
   void follow(ClientProxy::Clock::time_point now);
 

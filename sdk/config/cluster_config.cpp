@@ -63,11 +63,6 @@ void read_chain(const toml::table& table, ClusterConfig& config, std::string& fi
   const std::string fix = "; take cluster.toml from another host";
   Reader first(links.empty() ? ByteView() : ByteView(links.front()));
   Chain chain(config.cluster, decode_configuration(first), config.first_state);
-  if (const auto too_old = protocol_version_error(chain.latest().configuration.protocol_version);
-      too_old && first.finished()) {
-    first_error = *too_old;
-    return;
-  }
   if (!first.finished() || chain.latest().configuration.number != 1 || validation_error(chain.latest().configuration)) {
     return s.report_error("links", "lacks the first configuration" + fix);
   }
@@ -270,11 +265,11 @@ std::expected<ClusterConfig, ConfigError> parse_cluster_config(const std::string
     config.engine = s.text("engine");
     config.number = static_cast<std::uint32_t>(s.number("configuration", 1, UINT32_MAX, 1));
     config.protocol_version = static_cast<std::uint32_t>(s.number("rules", 1, UINT32_MAX));
-    if (first_error.empty()) first_error = protocol_version_error(config.protocol_version).value_or("");
+    if (first_error.empty() && config.is_outdated())
+      first_error = protocol_version_error(config.protocol_version) + ", then use the new cluster.toml";
     config.first =
         ReplicaId(static_cast<std::uint32_t>(s.number("leads_first", 0, config.number > 1 ? kMaxReplicas - 1 : 0, 0)));
     config.fault_injection = s.flag("fault_injection");
-    s.flag("began_with_changes");  // a file may have this key, which has no effect
     config.log = {s.one_of("log_format", {"text", "json"}), s.one_of("log_level", {"info", "debug", "warning"})};
     if (find_engine(config.engine) == nullptr) s.report_error("engine", "must be " + engine_names());
   }

@@ -75,7 +75,7 @@ bool SnapshotPins::release_unlocked() {
   return pins_.size() < had;
 }
 
-// LMDB's own tools, and version 2.0.0, lock the first byte of lock.mdb while they have the store open.
+// LMDB's own tools lock the first byte of lock.mdb while they have the store open.
 bool SnapshotPins::has_lmdb_tool() const {
   const FileDescriptor file(::openat(directory_, kLockFile, O_RDONLY | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC));
   return file.is_open() && is_any_locked(file.get(), 0, 1);

@@ -18,7 +18,7 @@ class ReadSnapshot {
   Transaction& operator*() const { return *txn_; }
   Transaction* operator->() const { return txn_.get(); }
   // Returns false if the writer may have reused its pages, so that what was read must not be used. That happens only
-  // if the writer has restarted or ended meanwhile, or runs version 2.0.0.
+  // if the writer has restarted or ended meanwhile.
   bool is_intact() const;
 
  private:

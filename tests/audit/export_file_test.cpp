@@ -84,7 +84,7 @@ BOOST_AUTO_TEST_CASE(an_unknown_format_is_named) {
   bytes[std::string_view("breakwater checkpoint\n").size()] = 9;
   const auto decoded = decode_export(bytes);
   BOOST_REQUIRE(!decoded.has_value());
-  BOOST_TEST(mentions(decoded.error(), "has checkpoint format 9, this program knows format 1"), decoded.error());
+  BOOST_TEST(mentions(decoded.error(), "has export format 9, and this program reads only format 4"), decoded.error());
 }
 
 BOOST_AUTO_TEST_CASE(what_the_group_did_not_certify_is_refused) {

@@ -108,17 +108,6 @@ class Results(ClusterTest):
             self.assertIn(part, page)
         self.assertNotRegex(page, r"https?://|<script|<link|src=|@import|url\(")
 
-    def test_the_16_clients_of_an_older_result_are_not_taken_for_64(self):
-        separate = {**case("pbft", 64, 1000), "name": "pbft-4 durable unbundled o64 16B"}
-        old, new = ({**result(), "cases": [c]} for c in (separate, {**separate, "clients": 64}))
-        found, warnings = self.compare(old, new)
-        self.assertNotIn((separate["name"], "throughput_per_s"), found)
-        self.assertIn("(16 clients)", warnings)
-
-    def test_the_cases_of_an_older_result_are_grouped_by_load(self):
-        cases = [{k: c[k] for k in ("name", "throughput_per_s")} for c in sorted(result()["cases"], key=str)]
-        self.assertEqual(self.page_of({"cases": cases}).count('<tr class="point">'), 2)
-
     def test_few_rounds_get_no_large_type(self):
         self.assertNotRegex(self.page_of(result(rounds=4)), '<strong>|class="answer"')
 

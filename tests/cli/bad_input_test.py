@@ -47,7 +47,7 @@ MISTAKES = {
     "log --id 0 --from 5 --to 3": "--to 3 is before --from 5",
     "audit": "start",
     "replica --id 4": "--id 4",
-    "replica --id 0 --byzantine equivocate": "fault_injection",
+    "replica --id 0 --byzantine 0=equivocate": "fault_injection",
     "start --detach --byzantine 0=equivocate": "fault_injection",
     "start --detach --byzantine 0=mumble": "mumble",
     "start --detach --byzantine 7=silent": "7=silent",
@@ -155,7 +155,7 @@ class BadInput(ClusterTest):
         self.expect_refusals(
             {
                 "start --detach --byzantine 0=mumble": "mumble",
-                "replica --id 0 --byzantine mumble": "mumble",
+                "replica --id 0 --byzantine 0=mumble": "mumble",
                 "start --detach --byzantine 0=silent:volume=3": "volume=3",
             }
         )

@@ -136,7 +136,7 @@ class CommandLine(ClusterTest):
             (["stop", "--id", 4], "0 to 3"),
             (["start", "--id", 4], "0 to 3"),
             (["start", "--id", 1, "--byzantine", "2=silent"], "add --id 2"),
-            (["start", "--id", 1, "--byzantine", "silent"], "running already"),
+            (["start", "--id", 1, "--byzantine", "1=silent"], "running already"),
         ):
             self.expect_refusal(self.cluster.run(*words, expect=2), named)
         self.assertEqual(self.cluster.run("stop", "--id", 3).stdout, "stopped replica 3\n")
@@ -147,7 +147,7 @@ class CommandLine(ClusterTest):
 
         alone = self.cluster.ask("start", "--detach", "--id", 1)
         self.assertEqual((alone["ready"], alone["started"], running()), (False, 1, [0, 1]))
-        foreground = self.cluster.begin("start", "--id", 2, "--byzantine", "equivocate:from=1000")
+        foreground = self.cluster.begin("start", "--id", 2, "--byzantine", "2=equivocate:from=1000")
         self.assertRegex(foreground.stdout.readline(), "^(ready|running)")
         self.assertEqual(self.cluster.reserve(1, "--timeout", 120)["outcome"], "accepted")
         self.assertIn(b"equivocate:from=1000", pathlib.Path(f"/proc/{self.cluster.pid(2)}/cmdline").read_bytes())

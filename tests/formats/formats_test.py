@@ -1,4 +1,4 @@
-"""The program reads the stores and proofs of each release. write_fixtures.py has saved them.
+"""The program goes on with what release 2.1.0 wrote, and refuses what is older. write_fixtures.py has saved the files.
 
 Those groups have signed their ports. So where it may, the suite runs in a network namespace of its own.
 """
@@ -8,35 +8,75 @@ import shutil
 import subprocess
 import unittest
 
-from rig import TIMEOUT_S, ClusterTest, needs
+from formats.verifier import Verifier
+from rig import TIMEOUT_S, ClusterTest, Gateway, for_each_engine, get, needs, wait_until
 from rig.namespaces import enter_namespaces
 
-HERE = pathlib.Path(__file__).resolve().parent
+RELEASE = pathlib.Path(__file__).resolve().parent / "2.1.0"
 HAS_OWN_NETWORK = shutil.which("ip") and enter_namespaces("--map-root-user", "--net")
+runs_replicas = unittest.skipUnless(
+    HAS_OWN_NETWORK, "it needs the program ip, and the right to make a network namespace"
+)
 
 
-@needs("mdb_load")
-class BothEngines:
-    release = "1.0.0"
+def load_store(dump, store):
+    shutil.rmtree(store, ignore_errors=True)
+    store.mkdir(parents=True)
+    subprocess.run(["mdb_load", "-f", dump, store], check=True, capture_output=True)
+    (store / "lock.mdb").unlink()
+
+
+class SavedGroup(ClusterTest):
+    folder = RELEASE
 
     def setUp(self):
         super().setUp()
-        shutil.copytree(HERE / self.release / self.engine, self.cluster.dir)
+        if HAS_OWN_NETWORK:
+            subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+        shutil.copytree(self.folder / self.engine, self.cluster.dir)
         for key in self.cluster.dir.rglob("key"):
             key.chmod(0o600)
-        for dump in self.cluster.dir.glob("*/store.dump"):
-            (store := dump.parent / "store").mkdir()
-            subprocess.run(["mdb_load", "-f", dump, store], check=True, capture_output=True)
-            (store / "lock.mdb").unlink()
+        for dump in self.cluster.dir.glob("replica-*/store.dump"):
+            load_store(dump, dump.parent / "store")
+
+    def saved(self, name):
+        """Returns a file with the bytes of NAME.hex."""
+        file = self.cluster.tmp / name.replace("/", "-")
+        file.write_bytes(bytes.fromhex((self.cluster.dir / f"{name}.hex").read_text()))
+        return file
+
+    def book(self, *words, **more):
+        done = self.cluster.run("book", *words, "--timeout", TIMEOUT_S, **more)
+        return done.stdout + done.stderr
+
+
+@for_each_engine
+@needs("mdb_load")
+class GroupOfTheRelease(SavedGroup):
+    def setUp(self):
+        super().setUp()
+        with open(self.cluster.replica_dir(1) / "store/wal", "wb") as log:
+            log.truncate(8 << 20)
+            for offset, sector in map(str.split, (self.cluster.replica_dir(1) / "wal.hex").read_text().splitlines()):
+                log.seek(int(offset))
+                log.write(bytes.fromhex(sector))
 
     def test_the_history_executes_to_the_saved_state(self):
         self.cluster.run("store", "check", "--id", 1)
-        audit = self.cluster.ask("audit")
-        self.assertEqual((audit["verdict"], audit["state_digests_equal"]), ("safe", True), audit)
+        audit = self.cluster.expect_safe()
+        self.assertEqual((audit["sales_are_known"], audit["state_digests_equal"]), (True, True), audit)
 
-    @unittest.skipUnless(HAS_OWN_NETWORK, "it needs the program ip, and the right to make a network namespace")
+    def test_the_store_with_a_log_gives_the_saved_export(self):
+        tmp, saved = self.cluster.tmp, self.saved("export")
+        then, now = (self.cluster.ask("store", "verify", file) for file in (saved, self.cluster.export(1)))
+        for field in ("root", "sequence", "last_slot", "last_slot_time_us", "undecided_slots"):
+            self.assertEqual(now[field], then[field], field)
+        plan = self.cluster.ask("group", "restore", "plan", saved, tmp / "manifest", "--into", tmp / "new")
+        self.assertNotIn("has not signed it", " ".join(plan["uncertainties"]))
+        self.assertEqual(plan["decided"], then["last_slot"])
+
+    @runs_replicas
     def test_the_group_goes_on(self):
-        subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
         self.cluster.start()
         self.assertIn("suite A-1", self.book("show", "--booking", "long"))
         self.assertIn(
@@ -46,94 +86,97 @@ class BothEngines:
         self.assertIn("suite A-3", self.book("show", "--booking", "waiting"))
         self.assertIn("worker", self.book("show", "--shard", "north"))
         self.assertIn("stale_epoch", self.book("--as", "operator", "bump-epoch", "--expect", 0, expect=1))
-        for voyage in ("N1", "N2"):
-            self.book("--as", "operator", "open", "--voyage", voyage, "--class", "A", "--names", f"only-{voyage}")
-        stay = "reserve", "--voyage", "N1,N2", "--class", "A", "--booking", "stay"
-        if self.release == "1.0.0":
-            self.assertIn("sold_out", self.book(*stay, expect=1))
-            self.cluster.change("--protocol-version", "latest")
-        self.assertIn("no_single_suite", self.book(*stay, expect=1))
-        if self.release == "2.0.0":
-            self.cluster.change("--protocol-version", "latest")
-            self.book("cancel", "--booking", "waiting")
         self.cluster.stop()
-        self.assertEqual(self.cluster.ask("audit")["verdict"], "safe")
-
-    def book(self, *words, **more):
-        done = self.cluster.run("book", *words, "--timeout", TIMEOUT_S, **more)
-        return done.stdout + done.stderr
+        self.cluster.expect_safe()
 
 
-class Raft(BothEngines, ClusterTest):
-    engine = "raft"
+@for_each_engine
+@needs("mdb_load")
+class SwitchedGroup(SavedGroup):
+    """It began under protocol version 6. It has one booking from before its switch, and one from after it."""
+
+    folder = RELEASE / "switched"
+
+    def expect_both_bookings(self):
+        self.assertIn("suite C-1", self.book("show", "--booking", "before"))
+        self.assertIn("suite C-2", self.book("show", "--booking", "after"))
+
+    def expect_refusal(self, *words):
+        def files():
+            return {file: file.is_file() and file.read_bytes() for file in self.cluster.tmp.rglob("*")}
+
+        before = files()
+        self.assertRegex(self.cluster.run(*words, expect=2).stderr, r"\A.*Breakwater 2\.1\.0.*\n\Z")
+        self.assertEqual([file for file, _ in files().items() ^ before.items()], [], words)
+
+    def test_the_audit_begins_at_the_switch(self):
+        switch = Verifier((self.cluster.dir / "cluster.toml").read_text()).chain[1].base
+        audit = self.cluster.expect_safe()
+        self.assertEqual((audit["from"], audit["to"], audit["sales_are_known"]), (switch + 1, audit["slots"], False))
+        self.assertIn(f"not covered: slots 1 to {switch}, because they ran under", self.cluster.run("audit").stdout)
+
+    @runs_replicas
+    def test_it_goes_on_with_a_new_gateway_and_a_newcomer(self):
+        self.cluster.start()
+        self.expect_both_bookings()
+        gateway = Gateway(self.cluster, "--no-auth")
+        wait_until(lambda: get(gateway.url + "/v1/bookings/before")[0] == 200, "the gateway has fetched the state")
+
+        self.cluster.run("stop", "--id", 1)
+        load_store(self.cluster.dir / "before/store.dump", self.cluster.replica_dir(1) / "store")
+        self.cluster.change("--replace", 1, "--timeout", TIMEOUT_S)
+        self.cluster.reserve("new")
+        self.cluster.wait_for_agreement()
+        self.cluster.stop()
+        self.cluster.expect_safe()
+
+    @runs_replicas
+    def test_a_saved_and_a_new_export_restore_it(self):
+        self.cluster.restore([self.saved("export"), self.cluster.export(2)])
+        self.cluster.start()
+        self.expect_both_bookings()
+
+    def test_a_cluster_file_from_before_the_switch_is_refused(self):
+        shutil.copy(self.cluster.dir / "before/cluster.toml", self.cluster.dir)
+        for words in ("start --detach", "replica --id 1", "gateway", "audit", "status", "store compact --id 1"):
+            self.expect_refusal(*words.split())
+
+    def test_a_store_that_has_missed_the_switch_is_refused(self):
+        load_store(self.cluster.dir / "before/store.dump", self.cluster.replica_dir(1) / "store")
+        self.expect_refusal("start", "--detach")
+        self.expect_refusal("replica", "--id", 1)
+        self.expect_refusal("store", "export", "--id", 1, self.cluster.tmp / "new")
+
+        load_store(self.cluster.dir / "before/store.dump", self.cluster.dir / "followers/gateway-1/store")
+        (self.cluster.dir / "followers/gateway-1/lock").touch()
+        self.expect_refusal("gateway", "--listen", "127.0.0.1:0")
+
+    def test_an_export_from_before_the_switch_or_of_an_older_format_is_refused(self):
+        tmp, of_format_3 = self.cluster.tmp, self.saved("export")
+        of_format_3.write_bytes(of_format_3.read_bytes().replace(b"checkpoint\n\4", b"checkpoint\n\3", 1))
+        for file in (self.saved("before/export"), of_format_3):
+            self.expect_refusal("store", "verify", file)
+            self.expect_refusal("group", "restore", "plan", file, tmp / "manifest", "--into", tmp / "new")
+            self.expect_refusal("store", "import", file, "--id", 60)
 
 
-class Pbft(BothEngines, ClusterTest):
-    def verify(self, kind):
-        (file := self.cluster.tmp / kind).write_bytes(bytes.fromhex((self.cluster.dir / f"{kind}.hex").read_text()))
-        return self.cluster.run(kind, "verify", file).stdout
+@needs("mdb_load")
+class Proofs(SavedGroup):
+    def test_the_receipt_proves_its_booking(self):
+        said = self.cluster.run("receipt", "verify", self.saved("receipt")).stdout
+        self.assertRegex(said, r"accepted.*booking long.*suite A-1")
 
-    def test_the_receipt_still_proves_its_booking(self):
-        self.assertRegex(self.verify("receipt"), r"accepted.*booking long.*suite A-1")
-
-    def test_the_evidence_still_convicts(self):
-        self.assertIn("convicts replica 0", self.verify("evidence"))
+    def test_the_evidence_convicts(self):
+        self.assertIn("convicts replica 0", self.cluster.run("evidence", "verify", self.saved("evidence")).stdout)
 
 
-class WithLog:
-    """From release 2.0.0 on, replica 1 has a write-ahead log, and its export is saved."""
+@needs("mdb_load")
+class ProofsOfASwitchedGroup(SavedGroup):
+    folder = RELEASE / "switched"
 
-    def setUp(self):
-        super().setUp()
-        with open(self.cluster.replica_dir(1) / "store/wal", "wb") as log:
-            log.truncate(8 << 20)
-            for offset, sector in map(str.split, (self.cluster.replica_dir(1) / "wal.hex").read_text().splitlines()):
-                log.seek(int(offset))
-                log.write(bytes.fromhex(sector))
-
-
-class Release20(WithLog):
-    release = "2.0.0"
-
-    def test_the_store_with_a_log_gives_the_saved_export(self):
-        export = self.cluster.export(1)
-        saved = bytes.fromhex((self.cluster.dir / "export.hex").read_text())
-        content = slice(len(b"breakwater checkpoint\n") + 4, len(saved) - 32)  # a later format only adds to it
-        self.assertEqual(export.read_bytes()[content], saved[content])
-        self.cluster.run("store", "verify", export)
-        export.write_bytes(saved)
-        self.cluster.run("store", "verify", export)
-        tmp = self.cluster.tmp
-        plan = self.cluster.ask("group", "restore", "plan", export, tmp / "manifest", "--into", tmp / "new")
-        self.assertFalse(plan["nothing_lost"])
-        self.assertIn("an older program made it", " ".join(plan["uncertainties"]))
-
-
-class Release21(WithLog):
-    release = "2.1.0"
-
-    def test_the_store_with_a_log_gives_the_saved_export(self):
-        tmp = self.cluster.tmp
-        (saved := tmp / "saved").write_bytes(bytes.fromhex((self.cluster.dir / "export.hex").read_text()))
-        then, now = (self.cluster.ask("store", "verify", file) for file in (saved, self.cluster.export(1)))
-        for field in ("root", "sequence", "last_slot", "last_slot_time_us", "undecided_slots"):
-            self.assertEqual(now[field], then[field], field)
-        plan = self.cluster.ask("group", "restore", "plan", saved, tmp / "manifest", "--into", tmp / "new")
-        self.assertNotRegex(" ".join(plan["uncertainties"]), "an older program made it|has not signed it")
-        self.assertEqual(plan["decided"], then["last_slot"])
-
-
-class Raft20(Release20, Raft):
-    pass
-
-
-class Pbft20(Release20, Pbft):
-    pass
-
-
-class Raft21(Release21, Raft):
-    pass
-
-
-class Pbft21(Release21, Pbft):
-    pass
+    def test_receipts_from_before_and_after_the_switch_prove_their_bookings(self):
+        verifier = Verifier((self.cluster.dir / "cluster.toml").read_text())
+        for booking in ("before", "after"):
+            receipt = self.saved(f"receipt-{booking}")
+            self.assertRegex(self.cluster.run("receipt", "verify", receipt).stdout, f"accepted.*booking {booking}")
+            self.assertIn(booking.encode(), verifier.receipt(receipt.read_bytes())[1][-1])

@@ -23,7 +23,7 @@ from formats.verifier import (
 )
 from rig import IS_FULL_TIER, ROOT, ClusterTest
 
-SAVED = ROOT / "tests/formats/1.0.0/pbft"
+SAVED = ROOT / "tests/formats/2.1.0/pbft"
 ROSTER = (SAVED / "cluster.toml").read_text()
 VERIFIER = Verifier(ROSTER)
 GROUP, CONFIG = VERIFIER.chain

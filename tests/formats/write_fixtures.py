@@ -1,10 +1,15 @@
 #!/usr/bin/env python3
 """Saves what a release writes, as text, so that formats_test.py can show that later programs still read it.
 
-    tests/formats/write_fixtures.py DIRECTORY
+    tests/formats/write_fixtures.py DIRECTORY [OLDER_PROTOCOL_VERSION]
 
 For each engine, DIRECTORY gets a stopped group with its keys and an export; PBFT also has a receipt and evidence.
 Replica 1 was killed, so it has a write-ahead log.
+
+With an older protocol version, which the program must still run, the groups are small. They begin under that version,
+and switch to the latest one. Their folder before/ has the cluster.toml, and the store and an export of replica 1, from
+before the switch. BREAKWATER_PROGRAM names the program.
+
 The keys are for this test only.
 """
 
@@ -74,26 +79,63 @@ def used_sectors(log):
         yield from (f"{at} {log[at : at + 512].rstrip(bytes(1)).hex()}\n" for at in range(start, end, 512))
 
 
-def save(cluster, out):
-    cluster.run("audit")  # it writes the evidence
+def save_hex(file, copy):
+    copy.write_text(file.read_bytes().hex("\n", -50) + "\n")
+
+
+def save_store(store, dump):
+    subprocess.run(["mdb_dump", "-a", "-f", dump, store], check=True)
+
+
+def save_group(cluster, out):
     for file in [cluster.dir / "cluster.toml", *cluster.dir.rglob("key")]:
         (copy := out / file.relative_to(cluster.dir)).parent.mkdir(parents=True, exist_ok=True)
         shutil.copy(file, copy)
     for store in cluster.dir.glob("replica-*/store"):
-        subprocess.run(["mdb_dump", "-a", "-f", out / store.parent.name / "store.dump", store], check=True)
+        save_store(store, out / store.parent.name / "store.dump")
+    save_hex(cluster.export(1), out / "export.hex")
+    for receipt in cluster.dir.glob("receipt*"):
+        save_hex(receipt, out / f"{receipt.name}.hex")
+
+
+def write_group(cluster, out):
+    fill(cluster)
+    cluster.run("audit")  # it writes the evidence
+    save_group(cluster, out)
     (out / "replica-1/wal.hex").write_text("".join(used_sectors((cluster.replica_dir(1) / "store/wal").read_bytes())))
-    (out / "export.hex").write_text(cluster.export(1).read_bytes().hex("\n", -50) + "\n")
     if cluster.engine == "pbft":
-        (out / "receipt.hex").write_text((cluster.dir / "receipt").read_bytes().hex("\n", -50) + "\n")
-        (out / "evidence.hex").write_text(min(cluster.dir.glob("evidence/*.bwe")).read_bytes().hex("\n", -50) + "\n")
+        save_hex(min(cluster.dir.glob("evidence/*.bwe")), out / "evidence.hex")
 
 
-def main(directory):
+def write_switched_group(cluster, out, older_version):
+    def reserve_and_stop(booking):
+        cluster.reserve(booking, *["--receipt", cluster.dir / f"receipt-{booking}"] * (cluster.engine == "pbft"))
+        cluster.wait_for_agreement()
+        cluster.stop()
+
+    cluster.init("--desks", 1, timers=DEFAULT_TIMERS, settings={"rules": older_version})
+    cluster.start()
+    cluster.open("V", "C", 4)
+    reserve_and_stop("before")
+    (before := out / "before").mkdir(parents=True)
+    shutil.copy(cluster.dir / "cluster.toml", before)
+    save_store(cluster.replica_dir(1) / "store", before / "store.dump")
+    save_hex(cluster.export(1), before / "export.hex")
+
+    cluster.start()
+    cluster.change("--protocol-version", "latest")
+    reserve_and_stop("after")
+    save_group(cluster, out)
+
+
+def main(directory, older_version=None):
     for engine in ("pbft", "raft"):
         with Cluster(engine) as cluster:
-            fill(cluster)
-            save(cluster, pathlib.Path(directory) / engine)
+            if older_version:
+                write_switched_group(cluster, pathlib.Path(directory) / engine, older_version)
+            else:
+                write_group(cluster, pathlib.Path(directory) / engine)
 
 
 if __name__ == "__main__":
-    sys.exit(__doc__ if len(sys.argv) != 2 else main(sys.argv[1]))
+    sys.exit(__doc__ if len(sys.argv) not in (2, 3) else main(*sys.argv[1:]))

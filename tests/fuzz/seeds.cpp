@@ -77,8 +77,7 @@ void add_messages(std::vector<Seed>& out) {
   }
   out.push_back({"hint_frame", "echo", encode_frame(Echo{7, true})});
   const RequestAuth auth{RequestNumber(3), hash("seed", {})};
-  out.push_back({"hint_frame", "request_auth", encode_frame(DirectAuth{auth})});
-  out.push_back({"hint_frame", "request_auth_with_key", encode_frame(DirectAuth{auth, MacKey{{1}}})});
+  out.push_back({"hint_frame", "request_auth", encode_frame(DirectAuth{auth, MacKey{{1}}})});
   out.push_back({"hint_frame", "relayed_auths", encode_frame(RelayedAuths{{ClientId(1), ReplicaId(2), auth}})});
   for (const auto& sample : samples::chain_samples()) {
     out.push_back({"chain_frame", sample.name, encode_chain_frame(sample.body)});
@@ -270,7 +269,7 @@ void add_checkpoint_files(std::vector<Seed>& out) {
   origin.settings = {{"engine", "pbft"}};
   origin.last_root = file.root;
   origin.evidence = {to_bytes("evidence")};
-  file.set_origin(origin);
+  file.origin = origin;
   file.after_gap[SequenceNumber(130)] = to_bytes("later");
   file.signature.emplace();
   add("with_origin");

@@ -85,7 +85,7 @@ class Service:
                 "--byzantine takes a replica's id and a strategy, such as 0=random"
             )
             self.byzantine_id = int(number)
-            self.replicas[self.byzantine_id].words += ["--byzantine", strategy]
+            self.replicas[self.byzantine_id].words += ["--byzantine", f"{number}={strategy}"]
         self.token, token_file = secrets.token_hex(16), cluster.tmp / "token"
         token_file.touch(0o600)
         token_file.write_text(self.token)

@@ -51,8 +51,8 @@ BOOST_AUTO_TEST_CASE(the_table_lists_every_kind_of_message) {
   BOOST_TEST(lab_of("raft").messages.types.size() == kOfRaft + kOfTransfer + 1);  // relayed-request
 }
 
-// An engine without a table of messages takes any name, so a scenario file of version 2.0.0 may hold the old ones.
-BOOST_AUTO_TEST_CASE(a_rule_matches_catch_up_messages_by_their_former_names_too) {
+// An engine without a table of messages takes any name.
+BOOST_AUTO_TEST_CASE(a_rule_matches_catch_up_messages_by_their_names) {
   const auto matches = [](const std::string& name, MessageKind kind) {
     adversary::Subject subject;
     subject.name = name_of(kind);
@@ -60,9 +60,7 @@ BOOST_AUTO_TEST_CASE(a_rule_matches_catch_up_messages_by_their_former_names_too)
   };
   BOOST_TEST(matches("catch-up-request", MessageKind::catch_up_request));
   BOOST_TEST(matches("catch-up-response", MessageKind::catch_up_response));
-  BOOST_TEST(matches("follow", MessageKind::catch_up_request));
-  BOOST_TEST(matches("followed", MessageKind::catch_up_response));
-  BOOST_TEST(!matches("follow", MessageKind::catch_up_response));
+  BOOST_TEST(!matches("catch-up-request", MessageKind::catch_up_response));
 }
 
 BOOST_AUTO_TEST_CASE(a_rule_matches_only_if_all_its_conditions_do) {

@@ -154,7 +154,7 @@ class Cluster:
     def export(self, number):
         """Returns a new file with the export of that replica."""
         file = self.tmp / f"export-{len(list(self.tmp.glob('export-*')))}"
-        self.run("store", "export", "--replica", number, file)
+        self.run("store", "export", "--id", number, file)
         return file
 
     def restore(self, exports, *words, old=None, trusts_state=False):

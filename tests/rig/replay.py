@@ -58,7 +58,7 @@ def executed(cluster, number=None):
 
 
 def slots_of(cluster, number):
-    return cluster.ask("log", "--replica", number)["slots"]
+    return cluster.ask("log", "--id", number)["slots"]
 
 
 def count_accepted(slots):

@@ -15,9 +15,8 @@ using namespace std::chrono_literals;
 const std::string kDirect = "1 2 3 0 ", kRelayed = "0 0 ";  // who gets the authenticators, and then the request
 
 struct Crowd : ClientRig {
-  explicit Crowd(std::uint32_t protocol_version = kProtocolVersionOfRelease2_1, SessionId session = SessionId(9))
-      : number(number_in(session, 0).value) {
-    client.enable_request_auths(protocol_version);
+  explicit Crowd(SessionId session = SessionId(9)) : number(number_in(session, 0).value) {
+    client.enable_request_auths();
   }
 
   // Returns the receivers.
@@ -53,7 +52,7 @@ BOOST_AUTO_TEST_CASE(each_backup_can_check_only_its_own_mac) {
   Crowd crowd;
   BOOST_TEST(crowd.call() == kDirect);
   std::vector<MacKey> keys;
-  for (const std::size_t i : {0, 1, 2}) keys.push_back(crowd.hint<DirectAuth>(i).key.value());
+  for (const std::size_t i : {0, 1, 2}) keys.push_back(crowd.hint<DirectAuth>(i).key);
   crowd.answer({2, 3});
 
   BOOST_TEST(crowd.call() == kRelayed);
@@ -65,13 +64,11 @@ BOOST_AUTO_TEST_CASE(each_backup_can_check_only_its_own_mac) {
   }
 }
 
-BOOST_AUTO_TEST_CASE(an_old_group_and_the_shared_session_get_direct_authenticators) {
-  Crowd old(kProtocolVersionOfRelease2_1 - 1), shared(kProtocolVersionOfRelease2_1, kSharedSession);
-  for (Crowd* crowd : {&old, &shared}) {
-    crowd->call();
-    crowd->answer({2, 3});
-    BOOST_TEST(crowd->call() == kDirect);
-  }
+BOOST_AUTO_TEST_CASE(the_shared_session_gets_direct_authenticators) {
+  Crowd crowd(kSharedSession);
+  crowd.call();
+  crowd.answer({2, 3});
+  BOOST_TEST(crowd.call() == kDirect);
 }
 
 BOOST_AUTO_TEST_CASE(one_replica_cannot_feign_a_crowd) {

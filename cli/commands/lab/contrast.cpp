@@ -116,7 +116,7 @@ std::vector<FaultModel> chosen_faults(const ContrastArguments& a) {
 
 // Returns the strategy in a value of --byzantine.
 std::string strategy_of_first_leader(const std::string& byzantine) {
-  const ByzantineReplica liar = parse_byzantine(byzantine, ReplicaId(0));
+  const ByzantineReplica liar = parse_byzantine(byzantine);
   if (liar.id != ReplicaId(0))
     throw UserError(fmt::format("--byzantine '{}': here only replica 0 can lie; write 0={}", byzantine, liar.strategy));
   for (const std::string_view engine : {"pbft", "raft"}) {
@@ -188,7 +188,7 @@ void add_contrast_command(Subcommand app, const GlobalOptions& options) {
       "--only", a->only, "run one row: crash-stop, crash-recovery, partition, byzantine, raft-to-pbft, over-budget");
   const Option lie =
       command
-          .add_option("--byzantine,--lie", a->byzantine,
+          .add_option("--byzantine", a->byzantine,
                       fmt::format("{}: run one row, in which this replica lies; ID must be 0, which leads first",
                                   kByzantineForm))
           .excludes(only);

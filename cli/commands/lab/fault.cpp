@@ -118,12 +118,11 @@ int change_strategy(const GlobalOptions& options, const ByzantineWords& a) {
   return kUnknown;
 }
 
-// Version 2.0.0 took the replica and the strategy as two words.
-ByzantineWords read_byzantine(const std::string& first, const std::string& second) {
-  ByzantineWords liar = second.empty() ? split_byzantine(first) : ByzantineWords{first, second};
+ByzantineWords read_byzantine(const std::string& text) {
+  ByzantineWords liar = split_byzantine(text);
   if (liar.replica.empty() || liar.strategy.empty())
     throw UserError(
-        fmt::format("'{}' lacks a replica or a strategy; write {}, such as primary=equivocate", first, kByzantineForm));
+        fmt::format("'{}' lacks a replica or a strategy; write {}, such as primary=equivocate", text, kByzantineForm));
   return liar;
 }
 
@@ -135,20 +134,19 @@ void add_fault_command(Subcommand app, const GlobalOptions& options) {
   command.add_subcommand("list", "explain the strategies with which a replica can lie").runs([&options] {
     return list_strategies(options);
   });
-  const auto first = std::make_shared<std::string>(), second = std::make_shared<std::string>();
+  const auto word = std::make_shared<std::string>();
 
   Subcommand set = command.add_subcommand("set", "make a running replica play a strategy, without a restart");
-  set.add_option("liar", *first,
+  set.add_option("liar", *word,
                  fmt::format("{}, such as 0=silent; the ID 'primary' or 'leader' means the replica that leads now; "
                              "'fault list' explains the strategies",
                              kByzantineForm))
       .required();
-  set.add_option("strategy", *second).hidden();
-  set.runs([&options, first, second] { return change_strategy(options, read_byzantine(*first, *second)); });
+  set.runs([&options, word] { return change_strategy(options, read_byzantine(*word)); });
 
   Subcommand clear = command.add_subcommand("clear", "make a running replica follow the protocol again");
-  clear.add_option("id", *first, "the replica's id, or 'primary' or 'leader' (default: all that run)");
-  clear.runs([&options, first] { return change_strategy(options, {*first, ""}); });
+  clear.add_option("id", *word, "the replica's id, or 'primary' or 'leader' (default: all that run)");
+  clear.runs([&options, word] { return change_strategy(options, {*word, ""}); });
 
   command
       .add_subcommand(

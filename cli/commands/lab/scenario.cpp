@@ -390,9 +390,7 @@ void add_scenario_command(Subcommand app, const GlobalOptions& options) {
       return static_cast<int>(kUnknown);
     }
   });
-  shrink
-      .add_option("--save,--out", a->out,
-                  "write the result here; otherwise it replaces FILE, which is kept as FILE.orig")
+  shrink.add_option("--save", a->out, "write the result here; otherwise it replaces FILE, which is kept as FILE.orig")
       .not_empty("must name a file");
   shrink.runs([&options, a] { return shrink_scenario(options, *a); });
 }

@@ -21,4 +21,9 @@ Record reconfiguration_record(const Reconfiguration& reconfiguration);
 // Returns the store's reconfigurations in order, unchecked.
 std::expected<std::vector<Reconfiguration>, StoreError> reconfigurations_of(const Store& store);
 
+// Returns an error if `store` has a state from before the chain's switch to a protocol version that this program runs.
+// To load that state and go on would execute slots under the wrong rules. A store without a state can fetch a later
+// one.
+std::expected<void, StoreError> refuse_outdated_state(const Store& store, const Chain& chain);
+
 }  // namespace breakwater

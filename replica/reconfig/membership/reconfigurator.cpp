@@ -95,7 +95,7 @@ std::expected<void, StoreError> Reconfigurator::read_store() {
   chain_ = learned_chain_;
   saved_reconfigurations_ = reconfigurations->size();
   membership_ = *membership;
-  return {};
+  return refuse_outdated_state(store, chain_);
 }
 
 // `membership` names the configuration of the replica's state.

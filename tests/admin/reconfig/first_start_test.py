@@ -223,7 +223,7 @@ class OnVolumes(ClusterTest):
         self.cluster.wait_for_agreement(without=[3])
         self.cluster.run("stop")  # this drops the messages that wait for replica 3
         for number in range(4):  # a silent replica still sends echoes
-            self.cluster.begin("replica", "--id", number, *["--byzantine", "silent"] * (number < 3))
+            self.cluster.begin("replica", "--id", number, *["--byzantine", f"{number}=silent"] * (number < 3))
         wait_until(lambda: "behind its peers" in probe(), "it is behind")
         wait_until(lambda: all(one["up"] for one in self.cluster.replicas().values()), "all can be told to speak")
         self.cluster.run("fault", "clear", "--timeout", TIMEOUT_S)

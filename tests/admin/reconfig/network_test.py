@@ -128,6 +128,19 @@ class Network(ClusterTest):
         wait_until(has_heard_both, "the late member has heard both liars")
         wait_until(has_heard_both, "it still answers")
 
+    @needs("openssl")
+    def test_programs_of_another_wire_version_are_refused_with_one_line(self):
+        """openssl plays those programs. The serial number of its certificate is not our wire version."""
+        self.cluster.init("--engine", "raft", "--replicas", 3)
+        for member in self.members()[1:]:
+            key = self.pem_of(f"replica-{member['id']}")
+            for port in (member["client_port"], member["replica_port"]):
+                self.openssl("s_server", "-accept", f"127.0.0.1:{port}", "-cert", key).stdin.write(b"welcome\n")
+
+        for words in (("status", "--timeout", 60), ("replica", "--id", 0)):
+            said = self.cluster.run(*words, expect=2)
+            self.assertIn("the other version that runs on replicas 1, 2", (said.stdout + said.stderr).splitlines()[-1])
+
     def forward(self, port, delay_s=0):
         """Forwards a port of 127.0.0.5 to 127.0.0.6. After the handshake, each answer takes `delay_s`."""
         listener = socket.create_server(("127.0.0.5", port))

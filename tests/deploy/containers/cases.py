@@ -269,7 +269,7 @@ class Kubernetes(Case):
         self.assertIn("lacks the line 'replica 2'", other_id.stderr)
         shell("mkdir -p ~/lie/replica-{0,3}/store")
         shell("touch ~/lie/replica-0/store/planted && ln -s x ~/lie/replica-3/store/planted")
-        audit = self.with_false_answer("copy --replica 3", "tar -cC ~/lie replica-0 replica-3", "audit")
+        audit = self.with_false_answer("copy --id 3", "tar -cC ~/lie replica-0 replica-3", "audit")
         self.assertIn("may lack the store of replica 3", audit.stderr)
         self.assertEqual(shell(f"{KUBECTL} exec operator-0 -- find /tmp . -name planted"), "")
 

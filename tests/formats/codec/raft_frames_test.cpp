@@ -183,7 +183,7 @@ BOOST_AUTO_TEST_CASE(random_bytes_are_refused) {
 BOOST_AUTO_TEST_CASE(another_protocol_or_message_is_unexpected) {
   using Kind = wire::raft::Message;
   BOOST_TEST(outcome(small_frame(wire::kWireVersion, Kind::InstallSnapshotResult)) == "decoded");
-  BOOST_TEST(outcome(small_frame(wire::kWireVersion - 1, Kind::InstallSnapshotResult)) == "unexpected_message");
+  BOOST_TEST(outcome(small_frame(wire::kWireVersion - 1, Kind::InstallSnapshotResult)) == "other_wire_version");
   BOOST_TEST(outcome(small_frame(wire::kWireVersion, static_cast<Kind>(77))) == "unexpected_message");
   BOOST_TEST(outcome(small_frame(wire::kWireVersion, Kind::NONE)) == "unexpected_message");
 }

@@ -129,8 +129,8 @@ BOOST_AUTO_TEST_CASE(a_decided_slot_needs_a_certificate_of_commits) {
 BOOST_AUTO_TEST_CASE(another_protocol_or_message_is_unexpected) {
   using Kind = wire::pbft::Message;
   BOOST_TEST(outcome(decode_pbft_frame(commit_frame(wire::kWireVersion, Kind::Commit))) == "decoded");
-  BOOST_TEST(outcome(decode_pbft_frame(commit_frame(wire::kWireVersion + 1, Kind::Commit))) == "unexpected_message");
-  BOOST_TEST(outcome(decode_pbft_frame(commit_frame(0, Kind::Commit))) == "unexpected_message");
+  BOOST_TEST(outcome(decode_pbft_frame(commit_frame(wire::kWireVersion + 1, Kind::Commit))) == "other_wire_version");
+  BOOST_TEST(outcome(decode_pbft_frame(commit_frame(0, Kind::Commit))) == "other_wire_version");
   BOOST_TEST(outcome(decode_pbft_frame(commit_frame(wire::kWireVersion, static_cast<Kind>(77)))) ==
              "unexpected_message");
   BOOST_TEST(outcome(decode_pbft_frame(commit_frame(wire::kWireVersion, Kind::NONE))) == "unexpected_message");

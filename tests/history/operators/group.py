@@ -1,7 +1,4 @@
-"""The group as its operator knows it: the commands that were run, and the faults that were made.
-
-The commands have the spellings of version 2.0.0, so that --program can name that version too.
-"""
+"""The group as its operator knows it: the commands that were run, and the faults that were made."""
 
 import contextlib
 import dataclasses
@@ -115,7 +112,6 @@ class Group:
             self.files.append(text)
         file = tomllib.loads(text)
         self.engine, self.configuration = file["cluster"]["engine"], file["cluster"].get("configuration", 1)
-        self.protocol_version = file["cluster"]["rules"]
         self.settings = {"operators_needed": 1} | file["protocol"]
         self.may_be_full |= min(self.settings["max_suites"], self.settings["idempotency_table_bytes"]) < 10**6
         self.members = {member["id"] for member in file["replica"]}

@@ -59,7 +59,11 @@ class Coverage(unittest.TestCase):
 
     def test_each_kind_of_change_has_a_step(self):
         # A history restores on one machine. The test of the runbook makes a plan with requests.
-        for command, file, exempt in (("change", "steps.py", {"--as"}), ("restore plan", "restores.py", {"--request"})):
+        # A switch of the protocol version needs two programs, so tests/admin/reconfig/upgrade_test.py has it.
+        for command, file, exempt in (
+            ("change", "steps.py", {"--as", "--protocol-version"}),
+            ("restore plan", "restores.py", {"--request"}),
+        ):
             options = set(re.findall(r"(?m)^  (--[a-z-]+)", run_program("group", *command.split(), "--help").stdout))
             self.assertIn("--move", options)
             self.assertEqual(options - exempt - set(re.findall("--[a-z-]+", (FOLDER / file).read_text())), set())
@@ -117,7 +121,7 @@ class Truth(unittest.TestCase):
         self.assertEqual(player.shrink(failure, end=float("inf")).history, [0, 3, 8, 11])
 
 
-CREATE = ["create_group", {"engine": "pbft", "extra": 0, "edits": {}, "volume": "ext4", "is_old": False}]
+CREATE = ["create_group", {"engine": "pbft", "extra": 0, "edits": {}, "volume": "ext4"}]
 RESTORE = [
     "restore",
     {"members": [], "others": [], "kills": True, "damage": None, "version": 0, "drops": 0, "option": ""},
@@ -149,4 +153,4 @@ class Replay(ClusterTest):
         for saved in re.findall(r"--replay (\S+)", said):
             pathlib.Path(saved).unlink()
         self.assertEqual(re.findall("FALSE: (.*)", said), ["a plan that promises all calls keeps them"], said)
-        self.assertIn("breakwater store export --replica 0 backup-0\n", said)
+        self.assertIn("breakwater store export --id 0 backup-0\n", said)

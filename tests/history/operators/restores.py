@@ -36,7 +36,7 @@ def back_up(world, member, imports):
     knows = ledger.last_slot() if number in catch_up(world) else 0
 
     def export_tells_its_age():
-        file, done = export(group, f"--replica {number}")
+        file, done = export(group, f"--id {number}")
         group.transcript.pop()
         said = expect_success("store export", done)
         lacks = ledger.calls_after(said["last_slot"] + said["undecided_slots"])
@@ -46,13 +46,13 @@ def back_up(world, member, imports):
     try:
         file = eventually(export_tells_its_age)
     finally:
-        group.note(f"breakwater store export --replica {number} backup-{len(group.backups)}")
+        group.note(f"breakwater store export --id {number} backup-{len(group.backups)}")
     file = (group.home / file).rename(group.home / f"backup-{len(group.backups)}").name
     said = group.run(f"store verify {file}")
     group.backups.append(Export(file, knows))
     if imports and said["sequence"]:
         learner = group.new_machine("learner")
-        group.run(f"store import --replica 60 {file}", dir=learner)
+        group.run(f"store import --id 60 {file}", dir=learner)
         shutil.rmtree(group.home / learner)
 
 
@@ -120,7 +120,7 @@ def strike(world, members, others, kills, damage):
 
     exports = list(group.backups) if "backups" in others else []
     for machine, number in group.retired if "retired" in others else []:
-        file, done = export(group, f"--replica {number}", machine)
+        file, done = export(group, f"--id {number}", machine)
         exports += [Export(file, 0)] * (done.returncode == 0)
     if "gateway" in others:
         with world.checking("the gateway's export"):
@@ -130,7 +130,7 @@ def strike(world, members, others, kills, damage):
 
     for number in sorted(set(map(group.member, members))):
         is_damaged = damage is not None and flip_bit(group, f"cluster/replica-{number}/store/wal", damage)
-        file, done = export(group, f"--replica {number}")
+        file, done = export(group, f"--id {number}")
         expect(done.returncode == 0, f"a {'damaged' if is_damaged else 'sound'} store can be exported", done.stderr)
         exports.append(Export(file, last_slot if number in current and not is_damaged else 0))
     return exports or group.backups

@@ -63,9 +63,8 @@ def step(weight=1, needs_quorum=True, **choices):
     extra=(0, 0, 1, 2),
     edits=SETTINGS,
     volume=("ext4", "xfs", "btrfs"),
-    is_old=(False, False, False, True),
 )
-def create_group(world, engine, extra, edits, volume, is_old):
+def create_group(world, engine, extra, edits, volume):
     """Each history begins with this. Before the first start, the operator may edit the settings by hand."""
     group = world.group
     if world.volume:
@@ -73,10 +72,7 @@ def create_group(world, engine, extra, edits, volume, is_old):
     replicas = extra + (4 if engine == "pbft" else 3)
     group.run(f"init --fault-injection --engine {engine} --replicas {replicas} --base-port {group.cluster.first_port}")
     group.read_cluster_file()
-    world.latest_protocol_version = group.protocol_version
     edits = {name: value for name, value in fitting(group, edits).items() if name not in NOT_AT_FIRST}
-    if is_old:
-        edits["rules"] = 6  # the protocol version of release 2.0.0
     if edits:
         group.note(f"# edit cluster/cluster.toml: {edits}")
         group.cluster.set(**edits)
@@ -95,7 +91,7 @@ def go_live(world):
     group = world.group
     group.run("status --wait")
     (group.home / "backup-0").unlink(missing_ok=True)
-    group.run("store export --replica 0 backup-0")
+    group.run("store export --id 0 backup-0")
     group.backups.append(Export("backup-0", 0))
     world.site.start()
 
@@ -135,7 +131,6 @@ def finish_bookings(world, count, cancels):
 
 @step(2)
 def repeat_with_new_deadlines(world):
-    upgrade_protocol(world)  # version 6 does not promise to renew the key
     world.group.note("# callers repeat their calls with the same keys and new deadlines")
     calls = [call for call in world.ledger.calls if call.slot and time.time() < call.remembered_until]
     world.renewed = calls[:: len(calls) // 8 + 1]
@@ -284,12 +279,6 @@ def switch_engine(world):
 
 
 @step()
-def upgrade_protocol(world):
-    if world.group.protocol_version < world.latest_protocol_version:
-        change(world, "group change --protocol-version latest")
-
-
-@step()
 def abandon_change(world):
     """Nobody starts the newcomer."""
     group = world.group
@@ -389,7 +378,7 @@ def inject_liar(world, member, lie):
     if number not in group.down:
         group.suspect(number)
         lie = lie if group.must_be_safe() or lie == "silent" else "lie-to-clients"
-        group.run(f"fault set {number} {lie}")
+        group.run(f"fault set {number}={lie}")
         group.silent = group.silent | {number} if lie == "silent" else group.silent - {number}
         group.liars.add(number)
 
@@ -442,8 +431,8 @@ def compact_store(world, member):
     group, number = world.group, world.group.member(member)
     if number in group.correct():
         group.stop(number)
-        group.run(f"store check --replica {number}")
-        group.run(f"store compact --replica {number}")
+        group.run(f"store check --id {number}")
+        group.run(f"store compact --id {number}")
         group.start(number)
 
 
@@ -451,8 +440,8 @@ def compact_store(world, member):
 def audit_copies(world):
     group, copies = world.group, world.group.new_name("stores")
     for number in sorted(group.members):
-        group.run(f"store copy --replica {number} {copies}")
+        group.run(f"store copy --id {number} {copies}")
     said = group.attempt("audit", dir=copies).json
     expect(said["verdict"] != "violated" or group.exceeded_bound, "'violated' means a broken promise", said)
-    group.run(f"log --replica {min(group.correct())}", dir=copies)
+    group.run(f"log --id {min(group.correct())}", dir=copies)
     shutil.rmtree(group.home / copies)

@@ -23,7 +23,7 @@ Exports fewest_survivors(Cluster& world, Random& random) {
     auto store = Store::open(world.host(id.value).disk(), {chain.group(), id});
     if (!store || store->is_empty()) continue;
     audit::ExportFile file = audit::make_export(*store, chain, audit::Uncertified::accept).value();
-    file.set_origin(audit::origin_of(*store, group));
+    file.origin = audit::origin_of(*store, group);
     file.is_authentic = true;
     exports[std::to_string(id.value)] = std::move(file);
   }

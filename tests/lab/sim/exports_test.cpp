@@ -126,10 +126,9 @@ BOOST_AUTO_TEST_CASE(an_uncertified_state_is_proven_by_slots_or_by_votes) {
 BOOST_AUTO_TEST_CASE(the_slots_must_lead_to_the_state_that_an_export_names) {
   ChangingGroup group("pbft");
   ExportFile file = export_of(group, 0);
-  file.set_origin({});
-  file.origin->last_root = group[0].application.root();
+  file.origin.last_root = group[0].application.root();
   BOOST_TEST(restore(group, {{"a", file}}).has_value());
-  file.origin->last_root = Digest{{1}};
+  file.origin.last_root = Digest{{1}};
   BOOST_TEST(!restore(group, {{"a", file}}).has_value());
 }
 
@@ -162,9 +161,9 @@ BOOST_AUTO_TEST_CASE(a_survivor_was_exported_after_the_last_slot_and_not_long_ag
   history.time = AgreedTime(10 * kMinuteUs);
   const auto counts = [&](std::uint64_t made_in_minute, std::uint64_t planned_in_minute) {
     ExportFile file = export_of(group, 0);
-    file.set_origin(origin_of(group[0].store, audited));
+    file.origin = origin_of(group[0].store, audited);
     file.is_authentic = true;
-    file.origin->made_at = AgreedTime(made_in_minute * kMinuteUs);
+    file.origin.made_at = AgreedTime(made_in_minute * kMinuteUs);
     return !survivors_among({{"a", file}}, audited, history, AgreedTime(planned_in_minute * kMinuteUs)).members.empty();
   };
   BOOST_TEST(counts(11, 12));

@@ -84,6 +84,16 @@ BOOST_DATA_TEST_CASE(the_successor_dies_too, kEngines* boost::unit_test::data::x
   BOOST_TEST(group.books());
 }
 
+BOOST_AUTO_TEST_CASE(a_backup_reports_that_its_connection_to_the_primary_closed) {
+  Group group(closing("pbft", group_of(4)));
+  group.host(0).crash();
+  BOOST_REQUIRE(group.replaces(0));
+  std::multiset<ViewChangeReason> reasons;
+  for (const std::uint32_t id : {1u, 2u, 3u}) reasons.insert(group.host(id).status().view_change_reason);
+  BOOST_TEST(reasons.count(ViewChangeReason::primary_disconnected) > 0u);
+  BOOST_TEST(reasons.count(ViewChangeReason::primary_left) == 0u);
+}
+
 BOOST_DATA_TEST_CASE(without_closed_links_only_a_hand_over_saves_the_timeout, kEngines, engine) {
   for (const bool hands_over : {false, true}) {
     sim::ClusterOptions options = closing(engine, group_of(4));
