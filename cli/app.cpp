@@ -1,7 +1,7 @@
+// Starts the program: registers all commands, runs the chosen one, and prints its result or its error.
 #include "cli/app.hpp"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <poll.h>
 #include <unistd.h>
 
@@ -39,7 +39,7 @@ constexpr const char* kQuickStart = R"(Breakwater: a Byzantine-fault-tolerant bo
 
 With a replica that lies:
 
-  breakwater start --detach --fault-injection             in place of the first line
+  breakwater start --detach --fault-injection             start like this instead, to allow faults
   breakwater fault set primary=equivocate
   breakwater lab                                          or attack a simulated group in your browser
 
@@ -54,7 +54,7 @@ int fail_with(std::string line) {
   while (line.ends_with('\n')) line.pop_back();
   std::ranges::replace(line, '\n', ' ');
   if (is_stderr_journal()) std::cerr << journal_prefix(Severity::error);
-  std::cerr << "breakwater: " << printable(line) << "\n";
+  warn("{}", printable(line));
   return kUserError;
 }
 
@@ -68,7 +68,7 @@ void occupy_standard_descriptors() {
   }
 }
 
-// A name also stands for the commands under it.
+// In both lists, a name includes its subcommands: "scenario" covers "scenario run".
 constexpr std::string_view kWithoutCluster[] = {
     "scenario", "contrast", "sim", "bench compare", "bench export", "completion", "manual", "help", "lab"};
 constexpr std::string_view kWaitingForGroup[] = {
@@ -77,7 +77,8 @@ constexpr std::string_view kWaitingForGroup[] = {
     "client rotate", "client revoke", "book",        "send",          "changes",      "replay",      "load",
     "bench",         "fault set",     "fault clear", "fault reset",   "links",        "store export"};
 
-// Every command takes the global options, and none may ignore one silently.
+// Every command accepts --dir and --timeout, and none may ignore them silently. So a command without a cluster warns
+// about --dir, and a command that waits for no group gets --timeout as a limit on its whole run.
 void apply_global_options(const GlobalOptions& options, const std::string& command) {
   const auto names_it = [&](std::string_view name) { return (command + " ").starts_with(std::string(name) + " "); };
   const bool has_no_cluster = std::ranges::any_of(kWithoutCluster, names_it);
@@ -87,14 +88,14 @@ void apply_global_options(const GlobalOptions& options, const std::string& comma
 }
 
 void add_commands(Subcommand app, GlobalOptions& options) {
-  app.add_option("--dir", options.dir, "the cluster directory (default: $BREAKWATER_DIR, then ./cluster)")
-      .not_empty("must name a directory");
-  app.add_flag("--json", options.json, "print one JSON document on one line of stdout");
+  app.add_option("--dir", options.dir, "the cluster directory (default: $BREAKWATER_DIR, then ./cluster)");
+  app.add_flag("--json", options.wants_json, "print one JSON document on one line of stdout");
   app.add_option("--timeout", options.timeout_s,
-                 "how many seconds to wait for the group; a command that needs no group stops after so many")
+                 "how many seconds to wait for the group; a command that needs no group stops after this time")
       .range(0.001, 1e6);
   app.has_version(fmt::format("breakwater {} (commit {}, protocol versions up to {}, store format {})", version(),
                               source_commit(), options.program.latest_protocol_version, kStoreFormat));
+
   add_init_command(app, options);
   add_start_command(app, options);
   add_stop_command(app, options);
@@ -103,6 +104,7 @@ void add_commands(Subcommand app, GlobalOptions& options) {
   add_doctor_command(app, options);
   add_health_command(app, options);
   app.list_under("Run a cluster");
+
   if (options.program.books()) {
     add_book_command(app, options);
     add_changes_command(app, options);
@@ -113,15 +115,18 @@ void add_commands(Subcommand app, GlobalOptions& options) {
   }
   add_gateway_command(app, options);
   app.list_under("Use it");
+
   add_group_commands(app, options);
   add_client_command(app, options);
   add_store_command(app, options);
   app.list_under("Change and repair it");
+
   add_log_command(app, options);
   add_audit_command(app, options);
   add_evidence_command(app, options);
   add_receipt_command(app, options);
   app.list_under("Check what it decided");
+
   add_fault_command(app, options);
   add_links_command(app, options);
   add_sim_command(app, options);
@@ -132,11 +137,12 @@ void add_commands(Subcommand app, GlobalOptions& options) {
     add_bench_command(app, options);
   }
   app.list_under("Attack and measure");
-  add_help_commands(app, options);
+
+  add_help_commands(app);
   app.list_under("Get help");
 }
 
-// As `head` does when it has seen enough.
+// A reader such as `head` closes the pipe when it has seen enough. That is no failure of the command.
 bool has_reader_of_stdout_gone() {
   pollfd out{STDOUT_FILENO, 0, 0};
   return ::poll(&out, 1, 0) > 0 && (out.revents & (POLLERR | POLLHUP)) != 0;
@@ -151,8 +157,9 @@ std::filesystem::path GlobalOptions::cluster() const {
   const std::filesystem::path file = path / "cluster.toml";
   std::error_code unreadable;
   if (is_service_checked_ || !std::filesystem::is_regular_file(file, unreadable)) return path;
-  if (const auto config =
-          load_cluster_config(file)) {  // otherwise the command reports the fault when it reads the file
+
+  // If the file does not load, the command reports that when it reads the file itself.
+  if (const auto config = load_cluster_config(file)) {
     expect_own_service(*config, file);
     is_service_checked_ = true;
   }
@@ -161,10 +168,10 @@ std::filesystem::path GlobalOptions::cluster() const {
 
 void GlobalOptions::expect_own_service(const ClusterConfig& config, const std::filesystem::path& file) const {
   if (config.service == program.service) return;
-  throw UserError(
-      fmt::format("{} belongs to the service '{}', but this program runs '{}'; use the program that made that cluster, "
-                  "or name another cluster",
-                  file.string(), config.service, program.service));
+  throw user_error(
+      "{} belongs to the service '{}', but this program runs '{}'; use the program that made that cluster, "
+      "or name another cluster",
+      file.string(), config.service, program.service);
 }
 
 std::filesystem::path GlobalOptions::roster(const std::string& given) const {
@@ -177,7 +184,7 @@ std::filesystem::path GlobalOptions::roster(const std::string& given) const {
 }
 
 void GlobalOptions::note_unused_dir(const std::string& reason) const {
-  if (!dir.empty()) std::cerr << "breakwater: --dir is not used, because " << reason << "\n";
+  if (!dir.empty()) warn("--dir is not used, because {}", reason);
 }
 
 void GlobalOptions::limit_duration() const {
@@ -199,20 +206,24 @@ int breakwater::run(int argc, char** argv, const Program& program) {
   std::signal(SIGXFSZ, SIG_IGN);  // report a file size limit as a full disk
   std::signal(SIGCHLD, SIG_DFL);  // if the caller ignores this signal, the exit codes of children are lost
   allow_many_connections();
+
   if (argc == 1) {
     std::cout << (program.books() ? kQuickStart
                                   : "Try: start --detach, send COMMAND, audit, stop. --help lists all commands.\n");
     return kDone;
   }
+
   GlobalOptions options;
   options.program = program;
   if (!program.books()) options.program_name = argv[0];
   int exit_code = kDone;
   try {
     if (const auto failure = start_crypto()) throw *failure;
-    exit_code = run_command_line(
+    const CommandResult result = run_command_line(
         argc, argv, [&](Subcommand app) { add_commands(app, options); },
         [&](const std::string& command) { apply_global_options(options, command); });
+    options.printer().print(result);
+    exit_code = result.exit_code;
   } catch (const UserError& error) {
     return fail_with(error.what());
   } catch (const std::system_error& error) {  // about a file, or a thread
@@ -222,9 +233,10 @@ int breakwater::run(int argc, char** argv, const Program& program) {
   } catch (const std::bad_alloc&) {
     return fail_with(fmt::format("there is not enough memory for this command; {}", fix_for_errno(ENOMEM)));
   }
+
   std::cout.flush();
   if (std::cout.good() || has_reader_of_stdout_gone()) return exit_code;
-  std::cerr << "breakwater: " << (exit_code == kDone ? "the command succeeded, but its" : "the")
-            << " output could not be written; free space at its destination\n";
+  warn("{} output could not be written; free space at its destination",
+       exit_code == kDone ? "the command succeeded, but its" : "the");
   return exit_code == kDone ? kUnknown : exit_code;
 }

@@ -1,4 +1,4 @@
-// What every subcommand shares: global options, exit codes, errors.
+// The options that all commands share: --dir, --json and --timeout.
 #pragma once
 
 #include <chrono>
@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 
+#include "cli/output/printer.hpp"
 #include "node/program.hpp"
 #include "sdk/config/user_error.hpp"
 
@@ -15,15 +16,20 @@ struct ClusterConfig;
 
 namespace breakwater::cli {
 
-enum ExitCode : int { kDone = 0, kRefused = 1, kUserError = 2, kUnknown = 3 };
+// Takes the arguments of fmt::format(). The message should say what is wrong, and how to fix it.
+template <class... Values>
+UserError user_error(fmt::format_string<Values...> format, Values&&... values) {
+  return UserError(fmt::format(format, std::forward<Values>(values)...));
+}
 
 struct GlobalOptions {
-  std::string dir;  // as given; if it is empty, cluster() uses the default
-  bool json = false;
+  std::string dir;          // as given; if it is empty, cluster() uses the default
+  bool wants_json = false;  // commands do not read it; they print through printer()
   std::optional<double> timeout_s;
   Program program = this_program();
   std::string program_name = "breakwater";  // what the user types to run it
 
+  Printer printer() const { return Printer(wants_json); }
   // Returns the cluster's directory as an absolute path. Throws UserError if the cluster there has another service.
   // Every command finds its cluster through this function, so none can change a cluster before that check.
   std::filesystem::path cluster() const;
@@ -31,14 +37,15 @@ struct GlobalOptions {
   void expect_own_service(const ClusterConfig& config, const std::filesystem::path& file) const;
   // Returns `given`, the value of --roster, or else the cluster's cluster.toml.
   std::filesystem::path roster(const std::string& given) const;
-  // For a command that has another source than the cluster directory: tells the user that --dir does not count.
+  // If --dir was given, warns that this command ignores it.
   void note_unused_dir(const std::string& reason) const;
+  // Returns --timeout, or `seconds` if it was not given.
   std::chrono::milliseconds timeout_or(double seconds) const;
   // For a command that never waits for a group: makes --timeout, if given, limit the whole command.
   void limit_duration() const;
 
  private:
-  mutable bool is_service_checked_ = false;  // a large cluster.toml is slow to read
+  mutable bool is_service_checked_ = false;  // cluster() checks only once, because a large cluster.toml is slow to read
 };
 
 }  // namespace breakwater::cli

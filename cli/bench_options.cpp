@@ -1,6 +1,6 @@
+// Declares the options of `bench`, refuses combinations that cannot be measured, and plans the run.
 #include "cli/bench_options.hpp"
 
-#include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <bit>
@@ -22,7 +22,7 @@ using bench::Choice;
 
 constexpr std::uint32_t kMaxOutstanding = 4096, kMaxRate = 1'000'000, kMaxRoundTripMs = 1000;
 
-// What --vary takes, in the order of bench::Axis.
+// For each quantity that --vary can vary: its limits and its default points. The table is in the order of bench::Axis.
 struct AxisOption {
   Choice::Values Choice::* values;
   std::string_view same_as;  // the option that sets those values too
@@ -48,15 +48,14 @@ const EngineDescriptor& subject_of(const Choice& choice) {
   return *(choice.engine ? choice.engine : bench::kProduct.engine);
 }
 
-// Reads "f" or "f=1,2,4".
+// Reads the value of --vary, such as "f" or "f=1,2,4".
 void add_axis(Choice& choice, const std::string& text) {
   const std::string name = text.substr(0, text.find('='));
   const auto axis = std::ranges::find(bench::kAxisNames, name);
-  const auto wrong = [&](const std::string& fix) {
-    return UserError(fmt::format("--vary {}: {}", printable(text), fix));
-  };
+  const auto wrong = [&](const std::string& fix) { return user_error("--vary {}: {}", printable(text), fix); };
   if (axis == bench::kAxisNames.end())
-    throw wrong(fmt::format("choose from {}; points may follow, as in f=1,2,4", fmt::join(bench::kAxisNames, ", ")));
+    throw wrong(fmt::format("choose from {}; you may add the values to measure, as in f=1,2,4",
+                            fmt::join(bench::kAxisNames, ", ")));
   const AxisOption& option = kAxisOptions[axis - bench::kAxisNames.begin()];
   Choice::Values& values = choice.*option.values;
   if (!values.empty()) throw wrong(fmt::format("{} sets that too; leave one of them out", option.same_as));
@@ -83,14 +82,14 @@ bench::Fault parse_fault(const std::string& text, const EngineDescriptor& engine
   const auto [replica, strategy] = split_byzantine(text);
   const bench::Fault fault{strategy, replica == "backup" || replica == "follower"};
   if (!fault.strikes_backup && !replica.empty() && replica != "primary" && replica != "leader") {
-    throw UserError(fmt::format("--fault {0}={1}: any replica may lead; write primary={1} or backup={1}",
-                                printable(replica), printable(strategy)));
+    throw user_error("--fault {0}={1}: any replica may lead; write primary={1} or backup={1}", printable(replica),
+                     printable(strategy));
   }
   if (fault.is_possible_under(engine)) return fault;
-  throw UserError(fmt::format("--fault: {}; or give crash", adversary::parse_strategy(strategy, engine.name).error()));
+  throw user_error("--fault: {}; or give crash", adversary::parse_strategy(strategy, engine.name).error());
 }
 
-// The options that choose what is measured, as far as they were given.
+// Returns the names of the options that the user gave and that choose what is measured.
 std::set<std::string_view> given_options(const BenchOptions& a, const GlobalOptions& options) {
   const Choice& c = a.choice;
   std::set<std::string_view> given;
@@ -121,7 +120,7 @@ std::set<std::string_view> given_options(const BenchOptions& a, const GlobalOpti
 
 void check_combination(const std::set<std::string_view>& given) {
   using Names = std::set<std::string_view>;
-  // Each of these options works only with the others of its row.
+  // The first option of a row may be combined only with the options that the row lists.
   const std::pair<std::string_view, Names> kCompanions[] = {
       {"--suite", {"--engine", "--only"}},
       {"--full", {"--engine", "--only"}},
@@ -133,7 +132,7 @@ void check_combination(const std::set<std::string_view>& given) {
   for (const auto& [option, companions] : kCompanions) {
     for (const std::string_view other : given) {
       if (given.contains(option) && other != option && !companions.contains(other))
-        throw UserError(fmt::format("{} does not work with {}; leave one of them out", other, option));
+        throw user_error("{} does not work with {}; leave one of them out", other, option);
     }
   }
 }
@@ -141,22 +140,20 @@ void check_combination(const std::set<std::string_view>& given) {
 void check(const bench::BenchCase& c) {
   const EngineDescriptor& engine = *c.kind.engine;
   if (c.round_trip_ms % 2 != 0)
-    throw UserError(fmt::format("a round trip of {} ms is not possible; give --round-trip-ms and --vary even numbers",
-                                c.round_trip_ms));
+    throw user_error("a round trip of {} ms is not possible; give --round-trip-ms and --vary even numbers",
+                     c.round_trip_ms);
   if (c.term_ms > 0u && c.term_ms < 500u)
-    throw UserError(fmt::format("--term-ms {}: give at least 500, or 0 for no rotation", *c.term_ms));
+    throw user_error("--term-ms {}: give at least 500, or 0 for no rotation", *c.term_ms);
   if (c.loss_ppm == LinkFault::kAllLost) throw UserError("--loss: nothing would arrive; give a share such as 1%");
   if (std::size_t{c.bundle} * c.payload_bytes > kMaxRequestBodyBytes / 2)  // see Client::send()
     throw UserError(c.name() + ": the call would be too large; lower --bundle or --payload");
+
   if (!c.fault) return;
   if (!bench::Workload{c.payload_bytes}.makes_bookings())
-    throw UserError(
-        fmt::format("--fault needs bookings; give --payload at most {}", bench::Workload::kMaxBookingPayload));
+    throw user_error("--fault needs bookings; give --payload at most {}", bench::Workload::kMaxBookingPayload);
   const auto strategy = adversary::parse_strategy(c.fault->strategy, engine.name);
   if (!strategy) return;
-  const auto wrong = [&](const std::string& fix) {
-    return UserError(fmt::format("--fault {}: {}", c.fault->strategy, fix));
-  };
+  const auto wrong = [&](const std::string& fix) { return user_error("--fault {}: {}", c.fault->strategy, fix); };
   if (strategy->options.contains("from")) throw wrong("the fault comes in the middle of the run; leave out from=");
   if (strategy->options.contains("with") && std::bit_width(*strategy->own_option) > c.kind.replicas)
     throw wrong(fmt::format("name replicas from 0 to {}", c.kind.replicas - 1));
@@ -165,7 +162,8 @@ void check(const bench::BenchCase& c) {
     throw wrong(fmt::format("the load comes from desk-1 to desk-{}; name one of them", LoadOptions::kDefaultClients));
 }
 
-// A smaller group takes the first regions, so its engine may be named with the places of the product's group.
+// An engine with a smaller group than the default engine's uses the first regions of --place. So the same --place works
+// with either --engine.
 void add_regions(Choice& choice, const RegionOptions& regions) {
   choice.matrix = bench::read_region_matrix(regions.file);
   const std::uint32_t needed = choice.running            ? choice.running->replicas
@@ -179,7 +177,7 @@ void add_regions(Choice& choice, const RegionOptions& regions) {
   if (choice.outstanding.empty() && choice.rates.empty()) choice.outstanding = {1};
 }
 
-// Without a load, a running group gets a short curve.
+// Applies --dir. If the user names no load, the running group is measured with 1, 16, 64 and 256 calls in flight.
 void add_running_group(Choice& choice, const ClusterConfig& config, bool has_regions) {
   if (!choice.replicas.empty() || !choice.round_trips_ms.empty() || !choice.payloads.empty())
     throw UserError("--vary: with --dir, only the load can vary; give --vary load, or leave out --dir");
@@ -199,12 +197,11 @@ Choice choice_of(const BenchOptions& a, const std::optional<ClusterDir>& running
   const EngineDescriptor& engine = subject_of(choice);
   for (const std::uint32_t replicas : choice.replicas) {
     if (replicas >= engine.min_replicas && replicas <= kMaxReplicas) continue;
-    throw UserError(fmt::format("--replicas {}: a {} group has {} to {} replicas{}", replicas, engine.name,
-                                engine.min_replicas, kMaxReplicas,
-                                a.engine ? "" : "; --engine chooses another engine"));
+    throw user_error("--replicas {}: a {} group has {} to {} replicas{}", replicas, engine.name, engine.min_replicas,
+                     kMaxReplicas, a.engine ? "" : "; --engine chooses another engine");
   }
   if (!choice.terms_ms.empty() && !bench::Kind{&engine}.has_primary_terms())
-    throw UserError(fmt::format("--term-ms is for {}; leave out --engine or --term-ms", bench::kProduct.engine->title));
+    throw user_error("--term-ms is for {}; leave out --engine or --term-ms", bench::kProduct.engine->title);
 
   if (a.loss) choice.loss_ppm = parse_loss(*a.loss);
   if (a.vary) add_axis(choice, *a.vary);
@@ -226,12 +223,12 @@ Choice choice_of(const BenchOptions& a, const std::optional<ClusterDir>& running
                                      {"--term-ms", choice.terms_ms},
                                      {"--preload", choice.preload}}) {
     if (values.size() > 1 && (choice.fault || choice.matrix))
-      throw UserError(fmt::format("with {}, give {} one value", choice.fault ? "--fault" : "--regions", name));
+      throw user_error("with {}, give {} one value", choice.fault ? "--fault" : "--regions", name);
   }
   return choice;
 }
 
-// A run shares at most two and a half minutes among its points, unless they are many.
+// The points of a run share 140 seconds, but each gets at least 8.
 BenchTiming timing_of(const BenchOptions& a, const BenchRun& run, const GlobalOptions& options) {
   using namespace std::chrono_literals;
   using Ms = std::chrono::milliseconds;
@@ -239,7 +236,7 @@ BenchTiming timing_of(const BenchOptions& a, const BenchRun& run, const GlobalOp
   timing.per_point = std::clamp<Ms>(Ms(140s) / std::ssize(run.plan.points), 8s, timing.per_point);
   const std::vector<bench::BenchCase>& cases = run.plan.points.front().cases;
   const bench::BenchCase& any = cases.front();
-  if (any.is_open_loop()) timing.window = 400ms, timing.warm_up = 100ms;  // a queue needs time to show
+  if (any.is_open_loop()) timing.window = 400ms, timing.warm_up = 100ms;  // a backlog takes time to build up
   if (run.running) timing.per_point = 6s, timing.timeout = options.timeout_or(20);
 
   if (a.window_ms) timing.window = Ms(*a.window_ms);
@@ -257,7 +254,7 @@ BenchRun BenchOptions::checked_run(const GlobalOptions& options) const {
   BenchRun run;
   if (!options.dir.empty()) run.running = open_cluster(options.cluster());
 
-  // --only alone searches all cases.
+  // If --only is the only option, it chooses among the cases of --full.
   const Choice chosen = choice_of(*this, run.running);
   const bool is_full = full || given == std::set<std::string_view>{"--only"};
   std::vector<Choice> runs = is_full ? bench::full_runs() : suite ? bench::suite_runs() : std::vector{chosen};
@@ -266,14 +263,14 @@ BenchRun BenchOptions::checked_run(const GlobalOptions& options) const {
   if (run.plan.points.empty()) {
     const bench::Plan all = bench::plan_of(runs);
     if (all.points.empty()) throw UserError("--outstanding counts commands: it must not be less than --bundle");
-    throw UserError(fmt::format("--only {}: no case has that in its name; an example of a name is '{}'",
-                                printable(*only), all.points.front().cases.back().name()));
+    throw user_error("--only {}: no case has that in its name; an example of a name is '{}'", printable(*only),
+                     all.points.front().cases.back().name());
   }
 
   for (const bench::Point& point : run.plan.points) std::ranges::for_each(point.cases, check);
   const EngineDescriptor& last = *run.plan.points.front().cases.back().kind.engine;
   if (chosen.fault && !chosen.fault->is_possible_under(last))
-    throw UserError(fmt::format("--only leaves only {}, which has no such strategy; leave --only out", last.title));
+    throw user_error("--only leaves only {}, which has no such strategy; leave --only out", last.title);
   run.timing = timing_of(*this, run, options);
   run.ends_when_saturated = vary == "load";
   return run;
@@ -285,64 +282,64 @@ double BenchOptions::p99_bound_ms(const BenchRun& run) const {
 
 void add_bench_options(Subcommand command, BenchOptions& a) {
   Choice& choice = a.choice;
-  command.add_option("--vary", a.vary, "draw a curve over load, f, distance or size; f=1,2,4 gives the points");
-  command.add_option(
-      "--fault", a.fault,
-      "in mid-run, the leader plays a strategy of 'fault list', or 'crash'; backup=STRATEGY strikes a backup");
+  const auto add_list = [&](const char* name, Choice::Values& values, const char* help) {
+    return command.add_option(name, values, help).comma_separated();
+  };
+
+  command.add_option("--vary", a.vary,
+                     "measure a curve over one quantity: load, f (faults tolerated), distance (round-trip time) or "
+                     "size (of a command); you may add its values, as in f=1,2,4");
+  command.add_option("--fault", a.fault,
+                     "in the middle of the run, make the leader crash ('crash') or play a "
+                     "strategy from 'fault list'; backup=STRATEGY does that to a backup");
   add_result_file_options(command, a.files);
-  command.add_flag("--suite", a.suite, "measure each safeguard, and groups of up to ten replicas; takes a few minutes");
-  command.add_flag("--full", a.full, "measure every combination; takes about half an hour");
+  command.add_flag(
+      "--suite", a.suite,
+      "measure what each kind of signature and the disk cost, and groups of up to ten replicas; takes a few minutes");
+  command.add_flag("--full", a.full, "measure every combination of group and load; takes about half an hour");
   command.add_option("--only", a.only,
-                     "keep the cases whose names contain this; * matches any text; alone, it searches --full");
+                     "measure only the cases whose names contain this text; * matches anything; without other options, "
+                     "it chooses among the cases of --full");
   std::vector<std::string> names;
   for (const EngineDescriptor* engine : engines()) names.emplace_back(engine->name);
   command.add_option("--engine", a.engine, "measure only this engine; if it signs, also without its signatures")
       .one_of(names);
   command.add_flag("--control", choice.has_control,
-                   "measure a group against its equal, to test the intervals on this machine");
+                   "compare two identical groups, to see whether the confidence intervals hold on this machine");
 
-  command
-      .add_option("--replicas", choice.replicas,
-                  "the numbers of replicas; without --engine, the baseline gets the same f")
-      .comma_separated();
-  command.add_option("--outstanding", choice.outstanding, "total commands in flight")
-      .comma_separated()
+  add_list("--replicas", choice.replicas,
+           "the group sizes to measure; without --engine, the other engine's group tolerates as many faults");
+  add_list("--outstanding", choice.outstanding, "how many commands are in flight at once, from all clients together")
       .range(1, kMaxOutstanding);
-  command.add_option("--open-loop", choice.rates, "send this many commands a second, without waiting for answers")
-      .comma_separated()
+  add_list("--open-loop", choice.rates, "send this many commands a second, without waiting for answers")
       .range(1, kMaxRate);
-  command.add_option("--bundle", choice.bundles, "commands in a call")
-      .comma_separated()
+  add_list("--bundle", choice.bundles, "how many commands a client sends in one call")
       .range(1u, kMaxCommandsPerRequest - 1);
-  command.add_option("--payload", choice.payloads, "bytes of names and ids in a command")
-      .comma_separated()
+  add_list("--payload", choice.payloads, "how many bytes of names and ids each command carries")
       .range(bench::Workload::kMinPayload, bench::Workload::kMaxPayload);
-  command.add_option("--round-trip-ms", choice.round_trips_ms, "the round-trip time of every link")
-      .comma_separated()
-      .range(0, kMaxRoundTripMs);
+  add_list("--round-trip-ms", choice.round_trips_ms, "the round-trip time of every link").range(0, kMaxRoundTripMs);
   command.add_option("--loss", a.loss, "the share of messages that every link loses, such as 1%");
-  command.add_option("--term-ms", choice.terms_ms, "the terms of a primary; 0 turns rotation off")
-      .comma_separated()
+  add_list("--term-ms", choice.terms_ms,
+           "how long a primary leads before it hands over to the next; 0 turns this rotation off")
       .range(0, 600000);
-  command.add_option("--preload", choice.preload, "make this many bookings first, which stay")
-      .comma_separated()
+  add_list("--preload", choice.preload, "make this many bookings before measuring, to start from a large state")
       .range(0, 100'000'000);
   command.add_flag("--in-memory", choice.in_memory, "keep stores in memory and sync nothing");
   add_region_options(command, a.regions, "measure the latency with the leader in each region in turn");
 
-  command.add_option("--windows", a.windows, "how many rounds to measure; each case has one window in a round")
+  command.add_option("--windows", a.windows, "the number of rounds; each measures every case for one window")
       .range(1, 1000)
       .show_default("as many as fit");
-  command.add_option("--window-ms", a.window_ms, "the length of a window; it lasts for at least four calls in a row")
+  command.add_option("--window-ms", a.window_ms, "how long one measurement lasts; at least four calls in a row")
       .range(50, 600000)
       .show_default("100; 400 in an open loop");
   command.add_option("--warm-up-ms", a.warm_up_ms, "how long the load runs before each window")
       .range(0, 600000)
-      .show_default("300 the first time; then one call for each in flight, or 100 in an open loop");
-  command.add_option("--timeline-ms", a.timeline_ms, "with --fault: how long each group runs around the fault")
+      .show_default("300 at first; later, until as many calls are answered as are in flight, or 100 in an open loop");
+  command.add_option("--timeline-ms", a.timeline_ms, "with --fault: how long each group runs, fault included")
       .range(200, 600000)
       .show_default("16000");
-  command.add_option("--p99-ms", a.p99_ms, "with --vary load: find the highest rate that keeps p99 under this")
+  command.add_option("--p99-ms", a.p99_ms, "with --vary load: find the highest rate whose p99 latency is below this")
       .range(1, 600000)
       .show_default("100, plus three round trips");
 }

@@ -1,51 +1,49 @@
+// Sends the command of `book`, and explains the group's answer: the booking, why it was refused, or why nothing is
+// known.
 #include "cli/booking_request.hpp"
 
-#include <fmt/format.h>
-#include <iostream>
 #include <variant>
 
 #include "admin/health/group_status.hpp"
 #include "admin/interrupts.hpp"
+#include "admin/stores/proof_file.hpp"
 #include "booking/command_kind.hpp"
 #include "booking/results.hpp"
-#include "cli/output/output.hpp"
-#include "cli/receipt_writer.hpp"
-#include "core/text/plural.hpp"
 #include "node/events/event.hpp"
+#include "replica/reconfig/proof_envelope.hpp"
 #include "sdk/verify/proofs.hpp"
 
 namespace breakwater::cli {
 
 namespace {
 
-constexpr auto kProcessCheckDelay = std::chrono::milliseconds(300);  // without an answer by then, check the processes
+constexpr auto kProcessCheckDelay = std::chrono::milliseconds(300);  // then check whether any replica runs
+constexpr std::chrono::seconds kReceiptWait{3};  // how long to ask for signed replies after the outcome
 
 // What is known about a request after the wait.
 struct Answer : SendResult {
   std::optional<booking::Result> result;  // what the group decided, if that is known
 };
 
-Answer ask(const ClusterDir& cluster, ClusterClient& client, const booking::Command& command,
-           ClientProxy::Clock::duration timeout) {
-  const SendResult send_result = send_and_wait(cluster, client, booking::encode(command), timeout);
+Answer ask(Sender& sender, const booking::Command& command, ClientProxy::Clock::duration timeout) {
+  const SendResult send_result = sender.send(booking::encode(command), timeout);
   return {send_result,
           send_result.has_result() ? booking::decode_result(send_result.outcome->results[0]) : std::nullopt};
 }
 
-// The outcome is that of the last page, with the time of all.
-Answer ask_for_all_pages(const ClusterDir& cluster, ClusterClient& client, const booking::Show& show,
-                         ClientProxy::Clock::duration timeout) {
+// A long answer to `show` comes in pages. The returned outcome is that of the last page, with the latency of all pages.
+Answer ask_for_all_pages(Sender& sender, const booking::Show& show, ClientProxy::Clock::duration timeout) {
   Answer answer;
   std::chrono::microseconds latency{};
   answer.result = booking::show_all_pages(show, [&](const booking::Show& page) {
-    answer = ask(cluster, client, page, timeout - latency);
+    answer = ask(sender, page, timeout - latency);
     if (answer.outcome) latency = answer.outcome->latency += latency;
     return answer.result;
   });
   return answer;
 }
 
-// The flags of `book show` that tell whether a command happened. Empty if the command only reads.
+// Returns the options of `book show` with which the user can see whether a command happened. Empty if it only reads.
 std::string show_flags_for(const booking::Command& command) {
   const std::string name(booking::describe_kind(command).shown_by);
   if (name.empty()) return "";
@@ -104,7 +102,9 @@ Json answer_json(const Answer& answer, const std::string& client, const Clients&
                {"result", nullptr},
                {"replies", events::numbers_of(outcome.replicas)},
                {"sent", answer.is_sent()}};
-  if (answer.result) json.update(outcome_json(*answer.result, clients));
+  if (!answer.result) return json;
+  json.update(outcome_json(*answer.result, clients));
+  if (const auto* view = std::get_if<booking::ClassesView>(&answer.result->view)) json["classes"] = view->classes;
   return json;
 }
 
@@ -164,7 +164,7 @@ std::string view_text(const booking::ClosedView& view) {
   return fmt::format("voyage {} is closed; {} had a suite on it", view.voyage, plural(view.bookings, "booking"));
 }
 
-// Only refusals have these.
+// Only refusals have these three views.
 std::string view_text(std::monostate) { return ""; }
 std::string view_text(const booking::ClassesView&) { return ""; }
 std::string view_text(const booking::SplitView& view) {
@@ -250,6 +250,7 @@ std::string hint_for(const booking::Result& result, const booking::Command& comm
 std::string refusal(const booking::Result& result, const booking::Command& command, const ClusterDir& cluster) {
   std::string line = fmt::format("refused: {}", name_of(result.reason));
   if (const std::string hint = hint_for(result, command, cluster); !hint.empty()) line += ": " + hint;
+
   const auto* has = std::get_if<booking::ClassesView>(&result.view);
   if (has == nullptr || has->classes.empty()) return line;
   line += fmt::format(": voyage {} has the class{}", has->voyage, has->count == 1 ? "" : "es");
@@ -258,63 +259,117 @@ std::string refusal(const booking::Result& result, const booking::Command& comma
   return others == 0 ? line : fmt::format("{} and {} more", line, others);
 }
 
+// The caller guarantees that the answer has a result.
+Lines decided_text(const Answer& answer, const booking::Command& command, const ClusterDir& cluster) {
+  const booking::Result& result = *answer.result;
+  const bool is_show = std::holds_alternative<booking::Show>(command);
+  Lines text;
+  if (!result.accepted) text.add("{}", refusal(result, command, cluster));
+  else text.add("accepted  {}", is_show ? shown_text(result, cluster.config.clients) : result_text(result));
+  text.add("  slot {}, {}, {:g} ms", answer.outcome->sequence.value, agreement(*answer.outcome),
+           static_cast<double>(answer.outcome->latency.count()) / 1000);
+  return text;
+}
+
+// Returns `file`. Throws UserError unless it is empty or can take a receipt of this group.
+std::string checked_receipt_file(const ClusterDir& cluster, const std::string& file) {
+  if (file.empty()) return file;
+  if (!cluster.config.descriptor().signs) {
+    const EngineDescriptor* const signing = *std::ranges::find_if(engines(), &EngineDescriptor::signs);
+    throw user_error(
+        "no receipt from a group with engine \"{}\" ({}): its replicas trust each other and sign nothing; "
+        "ask a {} group, or leave --receipt out",
+        cluster.config.engine, cluster.cluster_file().string(), signing->title);
+  }
+  if (const std::string warning = cluster.config.bench.warning(); !warning.empty()) {
+    throw user_error("no receipt from this group ({}): it is {}; leave --receipt out", cluster.cluster_file().string(),
+                     warning);
+  }
+  if (file.starts_with('-')) throw user_error("--receipt must name a file, and {} looks like an option", file);
+  or_throw(can_write_new_file(file));
+  return file;
+}
+
 }  // namespace
 
-SendResult send_and_wait(const ClusterDir& cluster, ClusterClient& client, Bytes command,
-                         ClientProxy::Clock::duration timeout) {
+void add_send_options(Subcommand command, SendOptions& options) {
+  command.add_option("--as", options.as, "the client that sends the command").show_default();
+  command.add_option("--receipt", options.receipt, "save a signed proof of the outcome in this new file");
+}
+
+Sender::Sender(const ClusterDir& cluster, const SendOptions& options)
+    : cluster_(cluster),
+      receipt_file_(checked_receipt_file(cluster, options.receipt)),
+      client_(cluster, options.as, nullptr, ClusterClient::kOne) {
+  if (!receipt_file_.empty()) client_.want_receipts(kReceiptWait);
+}
+
+SendResult Sender::send(Bytes command, ClientProxy::Clock::duration timeout) {
   SendResult answer;
-  client.submit({std::move(command)}, timeout, [&](const RequestOutcome& outcome) { answer.outcome = outcome; });
+  client_.submit({std::move(command)}, timeout, [&](const RequestOutcome& outcome) { answer.outcome = outcome; });
   const ClientProxy::Clock::time_point check_at = ClientProxy::Clock::now() + kProcessCheckDelay;
   bool has_checked = false;
   while (!answer.outcome && !was_interrupted()) {
-    poll_clients({&client});
-    answer.sent = std::max(answer.sent, client.client().first_outstanding());
+    poll_clients({&client_});
+    answer.sent = std::max(answer.sent, client_.client().first_outstanding());
     if (has_checked || ClientProxy::Clock::now() < check_at) continue;
     has_checked = true;
-    if (!answer.is_sent() && client.client().announce_replies() == 0 && is_stopped(cluster)) break;
+    if (!answer.is_sent() && answering_replicas() == 0 && is_stopped(cluster_)) break;
   }
   if (answer.outcome) answer.sent = std::max(answer.sent, answer.outcome->number);
   return answer;
 }
 
-int book(const GlobalOptions& options, const std::string& as, const std::string& receipt_file,
-         const booking::Command& command) {
+bool Sender::save_receipt(const RequestOutcome& outcome, Lines& text) {
+  if (receipt_file_.empty()) return false;
+  const Chain& chain = client_.chain();
+  const ChainEntry& entry = chain.of_slot(outcome.sequence);
+  if (outcome.receipt) {
+    const auto written = write_new_file(receipt_file_, with_reconfigurations(chain, entry, encode(*outcome.receipt)));
+    if (written) text.add("  receipt {}", receipt_file_);
+    else receipt_error_ = fmt::format("{}; the outcome stands", written.error());
+  } else if (outcome.status != ReplyStatus::executed) {
+    receipt_error_ = "the group did not execute the request";
+  } else if (!entry.configuration.descriptor().signs) {
+    receipt_error_ =
+        fmt::format("a {} configuration decided that slot; the outcome stands", entry.configuration.engine);
+  } else {
+    receipt_error_ = fmt::format(
+        "only {} of the {} required replicas still had their signature of slot {}; the outcome stands, and "
+        "a new request can get a receipt: 'breakwater book --receipt FILE show ...'",
+        outcome.signed_replies, entry.configuration.quorums().weak, outcome.sequence.value);
+  }
+  return receipt_error_.empty();
+}
+
+int Sender::finish(int exit_code) const {
+  if (receipt_error_.empty()) return exit_code;
+  warn("no receipt: {}", receipt_error_);
+  return exit_code == kDone ? kUnknown : exit_code;  // not kUserError, because the group has executed the command
+}
+
+CommandResult book(const GlobalOptions& options, const SendOptions& send_options, const booking::Command& command) {
+  const auto& [as, receipt] = send_options;
   const ClusterDir cluster = open_cluster(options.cluster());
   if (const std::size_t bytes = booking::encode(command).size(); bytes > kMaxCommandBytes) {
-    throw UserError(fmt::format("this command has {} bytes, but the limit is {}; use shorter names, or fewer at a time",
-                                bytes, kMaxCommandBytes));
+    throw user_error("this command has {} bytes, but the limit is {}; use shorter names, or fewer at a time", bytes,
+                     kMaxCommandBytes);
   }
+
   catch_interrupts();
-  std::optional<ReceiptWriter> receipt;
-  if (!receipt_file.empty()) receipt.emplace(cluster, receipt_file);
-  ClusterClient client(cluster, as, nullptr, ClusterClient::kOne);
-  if (receipt) client.want_receipts(ReceiptWriter::kWait);
+  Sender sender(cluster, send_options);
   const auto* const show = std::get_if<booking::Show>(&command);
-  // A receipt proves the result of one request, so it is for one page.
-  const Answer answer = show != nullptr && !receipt ? ask_for_all_pages(cluster, client, *show, options.timeout_or(30))
-                                                    : ask(cluster, client, command, options.timeout_or(30));
-  if (receipt && answer.outcome) receipt->save(*answer.outcome, client.chain());
-  if (options.json) {
-    Json json = answer_json(answer, as, cluster.config.clients);
-    const auto* has = answer.result ? std::get_if<booking::ClassesView>(&answer.result->view) : nullptr;
-    if (has != nullptr) json["classes"] = has->classes;
-    if (receipt) json["receipt"] = receipt->is_saved() ? Json(receipt->file()) : Json(nullptr);
-    print_json(json);
-  }
-  if (!answer.result) {
-    if (!options.json)
-      std::cout << unknown_outcome_text(cluster, as, answer, client.client().announce_replies(), command) << "\n";
-    return kUnknown;
-  }
-  const booking::Result& result = *answer.result;
-  if (!options.json) {
-    if (!result.accepted) std::cout << refusal(result, command, cluster) << "\n";
-    else std::cout << "accepted  " << (show ? shown_text(result, cluster.config.clients) : result_text(result)) << "\n";
-    std::cout << "  slot " << answer.outcome->sequence.value << ", " << agreement(*answer.outcome) << ", "
-              << static_cast<double>(answer.outcome->latency.count()) / 1000 << " ms\n";
-  }
-  const int exit_code = result.accepted ? kDone : kRefused;
-  return receipt ? receipt->report(options, exit_code) : exit_code;
+  // A receipt proves the result of one request, so with --receipt, `show` gets only one page.
+  const Answer answer = show != nullptr && receipt.empty() ? ask_for_all_pages(sender, *show, options.timeout_or(30))
+                                                           : ask(sender, command, options.timeout_or(30));
+
+  Json json = answer_json(answer, as, cluster.config.clients);
+  Lines text = answer.result
+                   ? decided_text(answer, command, cluster)
+                   : Lines("{}", unknown_outcome_text(cluster, as, answer, sender.answering_replicas(), command));
+  const bool has_receipt = answer.outcome && sender.save_receipt(*answer.outcome, text);
+  if (!receipt.empty()) json["receipt"] = has_receipt ? Json(receipt) : Json(nullptr);
+  return {json, text, answer.result ? sender.finish(answer.result->accepted ? kDone : kRefused) : kUnknown};
 }
 
 }  // namespace breakwater::cli

@@ -1,14 +1,14 @@
-// Sends one booking command to the group and prints the outcome for a person or a script.
+// Sends one command to the group, waits for its outcome, and saves its receipt. `book` and `send` share this.
 #pragma once
 
 #include "breakwater/booking.hpp"
-#include "cli/app.hpp"
+#include "cli/commands/commands.hpp"
 #include "sdk/client/cluster_client.hpp"
 
 namespace breakwater::cli {
 
 struct SendResult {
-  RequestNumber sent;                     // 0 if nothing was sent
+  RequestNumber sent;                     // the request's number, or 0 if nothing was sent
   std::optional<RequestOutcome> outcome;  // empty if the wait was cut short
 
   bool is_sent() const { return sent.value != 0; }
@@ -16,14 +16,35 @@ struct SendResult {
     return outcome && outcome->status == ReplyStatus::executed && outcome->results.size() == 1;
   }
 };
-// Waits until there is an outcome, the user interrupts, or no replica is left to answer. If there is no outcome, the
-// caller must not pump `client` again.
-SendResult send_and_wait(const ClusterDir& cluster, ClusterClient& client, Bytes command,
-                         ClientProxy::Clock::duration timeout);
 
-// Sends `command` as the client `as`, saves a receipt in `receipt_file` unless that is empty, and prints the outcome.
-// Returns the exit code. Throws UserError. During the call, an interrupt ends the wait, not the process.
-int book(const GlobalOptions& options, const std::string& as, const std::string& receipt_file,
-         const booking::Command& command);
+struct SendOptions {
+  std::string as = "desk-1", receipt;
+};
+void add_send_options(Subcommand command, SendOptions& options);
+
+class Sender {
+ public:
+  // Throws UserError if a receipt is wanted, but the group
+  // does not sign its replies, or the file exists or is unwritable.
+  Sender(const ClusterDir& cluster, const SendOptions& options);
+
+  // Waits until there is an outcome, the user interrupts, or no replica is left to answer. If there is no outcome, the
+  // caller must not send again.
+  SendResult send(Bytes command, ClientProxy::Clock::duration timeout);
+  std::size_t answering_replicas() { return client_.client().announce_replies(); }
+  // If a receipt is wanted, writes it atomically, and names it in `text`. Returns whether it wrote one.
+  bool save_receipt(const RequestOutcome& outcome, Lines& text);
+  // If save_receipt() failed, explains why on stderr, and turns kDone into kUnknown. Returns the exit code.
+  int finish(int exit_code) const;
+
+ private:
+  const ClusterDir& cluster_;
+  std::string receipt_file_;  // empty if no receipt is wanted
+  std::string receipt_error_;
+  ClusterClient client_;
+};
+
+// Sends a booking command, and describes its outcome. Throws UserError.
+CommandResult book(const GlobalOptions& options, const SendOptions& send_options, const booking::Command& command);
 
 }  // namespace breakwater::cli

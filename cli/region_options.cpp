@@ -49,13 +49,12 @@ bench::Placement RegionOptions::placement(const bench::RegionMatrix& matrix, std
 }
 
 void add_region_options(Subcommand command, RegionOptions& options, const std::string& purpose) {
-  command.add_option("--regions", options.file, "a CSV matrix of round trips between regions, in ms: " + purpose)
-      .not_empty("name a CSV file");
+  command.add_option("--regions", options.file,
+                     "a CSV file with the round-trip times between regions, in ms: " + purpose);
   command.add_option("--place", options.by_replica, "with --regions: the region of each replica, such as R0,R1,R2,R3")
       .comma_separated();
-  command
-      .add_option("--client-region", options.client, "with --regions: where the clients are (default: the first place)")
-      .not_empty("name a region");
+  command.add_option("--client-region", options.client,
+                     "with --regions: the clients' region (default: that of the first replica)");
 }
 
 }  // namespace breakwater::cli

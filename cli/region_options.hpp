@@ -1,4 +1,5 @@
-// --regions, --place and --client-region, which `bench` and `links` share.
+// The options that place replicas and clients in geographic regions: --regions, --place and --client-region.
+// `bench` and `links` share them.
 #pragma once
 
 #include "bench/regions.hpp"
@@ -12,8 +13,9 @@ struct RegionOptions {
 
   // Throws UserError if only --place or --client-region was given.
   bool are_given() const;
-  // Without --place, a matrix of exactly `replicas` regions gives them. Without --client-region, the clients are in the
-  // first place. `why` explains the number to the user, as in "the group has 4 replicas". Throws UserError.
+  // Returns the region of each replica and of the clients. --place may be left out if the matrix has exactly one region
+  // for each replica. Without --client-region, the clients are in the first replica's region. `why` tells the user
+  // where the number `replicas` comes from, as in "the group has 4 replicas". Throws UserError.
   bench::Placement placement(const bench::RegionMatrix& matrix, std::size_t replicas, const std::string& why) const;
 };
 

@@ -17,7 +17,7 @@ std::optional<ReplicaId> parse_replica_id(const std::string& word) {
   return ReplicaId(static_cast<std::uint32_t>(*number));
 }
 
-// A leader that is cut off may not know that the others have left its view.
+// Returns the leader of the latest view. A leader that is cut off may still claim to lead an older view.
 std::optional<ReplicaId> present_leader(const GroupStatus& group, const Quorums& quorums) {
   std::optional<ReplicaId> leader;
   ViewNumber latest = group.reached(quorums, &StatusReport::view);

@@ -1,4 +1,4 @@
-// How the command line names a liar (ID=STRATEGY), and the replica that leads.
+// Reads the arguments that name a replica: ID=STRATEGY for a Byzantine one, and "primary" for the one that leads.
 #pragma once
 
 #include <chrono>
@@ -11,7 +11,7 @@ namespace breakwater::cli {
 
 inline constexpr std::string_view kByzantineForm = "ID=STRATEGY[:key=value,...]";
 
-// Neither part is checked. `replica` is empty if the text is only a strategy.
+// The two parts of ID=STRATEGY, unchecked. `replica` is empty if the text has no "ID=".
 struct ByzantineWords {
   std::string replica, strategy;
 };

@@ -1,7 +1,9 @@
-// The options that `sim` and `scenario` share.
+// The arguments that `sim`, `scenario` and `lab` share: a scenario's file, --seeds, and --mutant, which switches on a
+// deliberate bug.
 #pragma once
 
 #include <cstdint>
+#include <string>
 
 #include "cli/parser/command_line.hpp"
 
@@ -11,8 +13,13 @@ namespace breakwater::cli {
 std::pair<std::uint64_t, std::uint64_t> parse_seeds(const std::string& text);
 
 Option add_mutant_option(Subcommand command, std::string& name);
-// Returns the mutant that --mutant names, or else BW_MUTANT, or else the file. It is empty for "none". Announces the
-// bug on stderr. Throws UserError for an unknown name.
+// Returns the mutant that --mutant names, or else the variable BW_MUTANT, or else the scenario file. The name is empty
+// for "none". Announces the mutant on stderr. Throws UserError for an unknown name.
 std::string choose_mutant(std::string option, const std::string& in_file = "");
+
+// These two return the text of a scenario, or throw UserError.
+std::string read_scenario_text(const std::string& file);
+// `word` is a file, or the name of an attack or a lesson that is built into the program. If it is both, the file wins.
+std::string read_file_or_shipped(const std::string& word);
 
 }  // namespace breakwater::cli

@@ -1,10 +1,7 @@
-// audit: reads every store of the cluster and checks it all.
-#include <fmt/format.h>
+// audit: reads the stores of all replicas, and checks that they agree, that no suite was sold twice, and who lied.
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <iostream>
-#include <ranges>
 
 #include "admin/health/health_check.hpp"
 #include "admin/progress.hpp"
@@ -12,8 +9,6 @@
 #include "admin/stores/isolated_read.hpp"
 #include "audit/convictions.hpp"
 #include "cli/commands/commands.hpp"
-#include "cli/output/output.hpp"
-#include "core/text/plural.hpp"
 #include "core/text/printable.hpp"
 #include "node/events/event.hpp"
 
@@ -54,7 +49,7 @@ Json conflicts_json(const audit::Report& report) {
   return conflicts;
 }
 
-// "Cannot tell" has the exit code of an unknown outcome, for scripts that check only the exit code.
+// An audit that cannot tell must not look like a success to a script that checks only the exit code.
 int exit_code_of(audit::Verdict verdict) {
   switch (verdict) {
     case audit::Verdict::safe: return kDone;
@@ -73,7 +68,8 @@ Json accountability_json(const audit::Report& report) {
   return nullptr;
 }
 
-void print_accountability(const audit::Report& report) {
+// If a slot was decided twice, says whether the audit has convicted as many replicas as must have lied.
+void add_accountability(Lines& text, const audit::Report& report) {
   if (report.accountability == audit::Accountability::no_conflict) return;
   const ChainEntry& chain_entry = report.chain->of_slot(report.conflicts.front().sequence);
   if (chain_entry.configuration.descriptor().signs) {
@@ -82,13 +78,11 @@ void print_accountability(const audit::Report& report) {
     for (const EvidenceSummary& evidence : report.evidence) {
       if (evidence.first.statement.cluster == chain_entry.name) guilty.insert(evidence.accused());
     }
-    std::cout << "  it takes " << quorums.f + 1 << (quorums.f == 0 ? " replica that lies" : " replicas that lie")
-              << " to decide a slot twice; " << guilty.size() << " of " << quorums.n
-              << " are convicted by their signatures\n";
+    text.add("  it takes {} to decide a slot twice; {} of {} are convicted by their signatures",
+             plural(quorums.f + 1, "replica that lies", "replicas that lie"), guilty.size(), quorums.n);
   }
-  if (report.accountability == audit::Accountability::indeterminate) {
-    std::cout << "  the audit cannot tell who lied: " << report.indeterminate_because << "\n";
-  }
+  if (report.accountability == audit::Accountability::indeterminate)
+    text.add("  the audit cannot tell who lied: {}", report.indeterminate_because);
 }
 
 const char* name_of(audit::CoverageGap::Why why) {
@@ -111,6 +105,7 @@ Json report_json(const audit::Report& report, const std::vector<EvidenceFile>& f
   }
   for (const audit::FaultBoundExceeded& o : report.fault_bound_exceeded)
     fault_bound_exceeded.push_back({{"configuration", o.configuration}, {"to", o.to.value}});
+
   Json evidence = Json::array(), damage = Json::array(), replaced = Json::array(), checkpoints = Json::array();
   for (const EvidenceFile& file : files) {
     evidence.push_back({{"accused", file.evidence.accused().value},
@@ -123,10 +118,12 @@ Json report_json(const audit::Report& report, const std::vector<EvidenceFile>& f
   for (const auto& [id, number] : accused_before(report))
     replaced.push_back({{"replica", id.value}, {"configuration", number}});
   for (const SequenceNumber n : report.checkpoints_in_conflict) checkpoints.push_back(n.value);
+
   Json call_violations = Json::array();
   for (const audit::CallViolation& v : report.call_violations)
     call_violations.push_back({{"sequence", v.sequence.value}, {"client", v.client.value}, {"what", v.what}});
   for (const audit::Damage& d : report.damage) damage.push_back({{"replica", d.replica.value}, {"what", d.what}});
+
   return {
       {"verdict", verdict_name(report)},
       {"uncertainties", report.uncertainties},
@@ -160,166 +157,174 @@ Json report_json(const audit::Report& report, const std::vector<EvidenceFile>& f
       {"former_damage", report.former_damage}};
 }
 
-// Prints the grounds for the verdict.
-void print_checks(const audit::Report& report) {
-  const audit::Signatures::Counts& counts = report.signatures;
-  if (!report.conflicts.empty() || !report.checkpoints_in_conflict.empty() || report.states_differ_at) {
-    std::cout << "  the histories differ, so there may be double sales that these stores do not show\n";
+bool covers_only_some_slots(const audit::Report& report) {
+  return report.from.value > 1 || report.to.value < report.slots;
+}
+
+void add_sales_check(Lines& text, const audit::Report& report) {
+  const bool do_histories_differ =
+      !report.conflicts.empty() || !report.checkpoints_in_conflict.empty() || report.states_differ_at;
+  if (do_histories_differ) {
+    text.add("  the histories differ, so there may be double sales that these stores do not show");
   } else if (report.chain->last_outdated_slot().value > 0) {
-    std::cout << "  this program cannot execute the first slots of this group, so the sales are not recomputed\n";
+    text.add("  this program cannot execute the first slots of this group, so the sales are not recomputed");
   } else if (!report.sales_are_known) {
-    std::cout << "  no store here has the whole history of this group, so the sales are not recomputed\n";
+    text.add("  no store here has the whole history of this group, so the sales are not recomputed");
   } else if (report.double_sold.empty()) {
-    const bool is_a_part = report.from.value > 1 || report.to.value < report.slots;
-    std::cout << "  no suite was sold twice"
-              << (!report.uncertainties.empty() || report.to < report.from ? " in these stores\n"
-                  : is_a_part                                              ? " in these slots\n"
-                                                                           : "\n");
-  }
-  const auto signs = [](const ChainEntry& chain_entry) { return chain_entry.configuration.descriptor().signs; };
-  if (std::ranges::any_of(report.chain->entries(), signs)) {
-    std::cout << "  " << plural(counts.certificates_checked, "commit certificate") << " checked, "
-              << counts.certificates_invalid << " invalid; " << plural(counts.requests_checked, "client signature")
-              << " checked, " << counts.requests_forged << " forged\n";
-    for (const ChainEntry& chain_entry : report.chain->entries()) {
-      if (!signs(chain_entry))
-        std::cout << "  configuration " << chain_entry.configuration.number
-                  << " signs nothing, so the audit only compares its logs\n";
-    }
-  } else {
-    std::cout << "  nothing here is signed, so the audit can compare the logs, but cannot identify a liar\n";
-  }
-  for (const std::string& line : report.former_damage) {
-    std::cout << "  a former store is damaged, and may have held slots that contradict the others: " << printable(line)
-              << "\n";
-  }
-  for (const SequenceNumber n : report.checkpoints_in_conflict) {
-    std::cout << "  a quorum certified another state at checkpoint " << n.value << "\n";
-  }
-  if (report.states_differ_at) {
-    std::cout << "  state digests DIFFER at checkpoint " << report.states_differ_at->value << "\n";
-  } else if (report.common_checkpoint) {
-    std::cout << "  state digests equal at checkpoint " << report.common_checkpoint->value << "\n";
-  } else {
-    std::cout << "  the stores have no common checkpoint, so their states are not compared\n";
+    const bool is_uncertain = !report.uncertainties.empty() || report.to < report.from;
+    const char* const scope = covers_only_some_slots(report) ? " in these slots" : "";
+    text.add("  no suite was sold twice{}", is_uncertain ? " in these stores" : scope);
   }
 }
 
-// A long list shows only this many entries.
-constexpr std::size_t kListed = 20;
-void print_rest(std::size_t all, const std::string& what) {
-  if (all > kListed) std::cout << "  and " << plural(all - kListed, "more " + what) << "; --json lists all\n";
+void add_signature_check(Lines& text, const audit::Report& report) {
+  const auto signs = [](const ChainEntry& entry) { return entry.configuration.descriptor().signs; };
+  if (std::ranges::none_of(report.chain->entries(), signs))
+    return text.add("  nothing here is signed, so the audit can compare the logs, but cannot identify a liar");
+
+  const audit::Signatures::Counts& counts = report.signatures;
+  text.add("  {} checked, {} invalid; {} checked, {} forged", plural(counts.certificates_checked, "commit certificate"),
+           counts.certificates_invalid, plural(counts.requests_checked, "client signature"), counts.requests_forged);
+  for (const ChainEntry& entry : report.chain->entries()) {
+    if (!signs(entry))
+      text.add("  configuration {} signs nothing, so the audit only compares its logs", entry.configuration.number);
+  }
 }
 
-// Explains why the verdict begins after a reconfiguration.
-void print_not_covered(const audit::Report& report) {
+void add_store_checks(Lines& text, const audit::Report& report) {
+  for (const std::string& line : report.former_damage)
+    text.add("  a former store is damaged, and may have held slots that contradict the others: {}", printable(line));
+  for (const SequenceNumber n : report.checkpoints_in_conflict)
+    text.add("  a quorum certified another state at checkpoint {}", n.value);
+  if (report.states_differ_at) text.add("  state digests DIFFER at checkpoint {}", report.states_differ_at->value);
+  else if (report.common_checkpoint)
+    text.add("  state digests equal at checkpoint {}", report.common_checkpoint->value);
+  else text.add("  the stores have no common checkpoint, so their states are not compared");
+
+  for (const audit::Damage& d : report.damage) text.add("  replica {}: {}", d.replica.value, printable(d.what));
+  for (const ReplicaId id : report.missing) text.add("  replica {} has no store here", id.value);
+  if (!report.missing.empty())
+    text.add("  to fetch a store, run this on its host: breakwater store copy --id N stores");
+}
+
+// Explains why the verdict leaves out the slots before a reconfiguration.
+void add_not_covered(Lines& text, const audit::Report& report) {
   if (const SequenceNumber last = report.chain->last_outdated_slot(); last.value > 0) {
-    std::cout << "  not covered: slots 1 to " << last.value << ", because they ran under a protocol version below "
-              << kOldestProtocolVersion << "; Breakwater 2.1.0 audits them\n";
+    text.add(
+        "  not covered: slots 1 to {}, because they ran under a protocol version below {}; Breakwater 2.1.0 audits "
+        "them",
+        last.value, kOldestProtocolVersion);
   }
-  for (const audit::CoverageGap& u : report.coverage_gaps) {
-    std::cout << "  not covered: slots 1 to " << u.to.value << ", because the store that replica " << u.replica.value
-              << " used in configuration " << u.configuration << " " << name_of(u.why) << "; if "
-              << (u.why == audit::CoverageGap::Why::missing ? "it still" : "a whole copy")
-              << " exists, bring it here as replica-" << u.replica.value << "/store.former\n";
+  for (const audit::CoverageGap& gap : report.coverage_gaps) {
+    text.add(
+        "  not covered: slots 1 to {0}, because the store that replica {1} used in configuration {2} {3}; if {4} "
+        "exists, bring it here as replica-{1}/store.former",
+        gap.to.value, gap.replica.value, gap.configuration, name_of(gap.why),
+        gap.why == audit::CoverageGap::Why::missing ? "it still" : "a whole copy");
   }
-  for (const audit::FaultBoundExceeded& o : report.fault_bound_exceeded) {
-    std::cout << "  not covered: slots 1 to " << o.to.value
-              << " and the change after them, because more members of configuration " << o.configuration
-              << " are convicted than it could tolerate; either those replicas lied, or their old keys leaked\n";
+  for (const audit::FaultBoundExceeded& exceeded : report.fault_bound_exceeded) {
+    text.add(
+        "  not covered: slots 1 to {} and the change after them, because more members of configuration {} are "
+        "convicted than it could tolerate; either those replicas lied, or their old keys leaked",
+        exceeded.to.value, exceeded.configuration);
   }
 }
 
-// Prints the verdict and what it covers.
-void print_verdict(const audit::Report& report) {
-  const Configuration& latest = latest_of(report);
-  const auto is_here = [&](const auto& member) {
-    return !member.second.is_vacant() && !report.missing.contains(member.first);
-  };
-  const auto stores = std::ranges::count_if(latest.replicas, is_here);
-  const std::string from = std::to_string(report.from.value);
-  std::string range = plural(report.slots - report.chain->first_state().slot.value, "slot");
+// Names what the verdict covers, as in "12 slots in 4 stores of a ... group".
+std::string audited_scope(const audit::Report& report) {
+  std::string slots = plural(report.slots - report.chain->first_state().slot.value, "slot");
   if (report.to < report.from) {
     if (report.verdict == audit::Verdict::safe && report.slots > 0)
-      range = fmt::format("slots from {} on (none yet)", from);
-  } else if (!report.violated() && (report.from.value > 1 || report.to.value < report.slots)) {
-    range = fmt::format("slots {} to {}", from, report.to.value);
+      slots = fmt::format("slots from {} on (none yet)", report.from.value);
+  } else if (!report.violated() && covers_only_some_slots(report)) {
+    slots = fmt::format("slots {} to {}", report.from.value, report.to.value);
   }
-  const std::string slots = fmt::format("{} in {} of a {} group", range, plural(stores, "store"), latest.engine);
-  const std::string survives = latest.descriptor().survives(latest.quorums());
-  switch (report.verdict) {
-    case audit::Verdict::safe: std::cout << "safe: " << slots << "; " << survives << "\n"; break;
-    case audit::Verdict::violated: std::cout << "VIOLATED: " << slots << "; " << survives << "\n"; break;
-    case audit::Verdict::indeterminate: std::cout << "CANNOT TELL: no contradiction in " << slots << ", but\n"; break;
-  }
-  for (const std::string& reason : report.uncertainties) std::cout << "  " << printable(reason) << "\n";
-  if (!report.violated()) print_not_covered(report);
-  for (const audit::LaggingStore& store : report.lagging_stores) {
-    std::cout << "  the store of replica " << store.replica.value << " ends at slot " << store.end.value;
-    if (store.is_old_copy()) {
-      std::cout << ", but it voted on slot " << store.voted.value
-                << ": it is an old copy, and no replica may start on it\n";
-    } else {
-      std::cout << ": any later decisions of that replica are not known\n";
-    }
-  }
-  for (const Reconfiguration& reconfiguration : report.chain->reconfigurations()) {
-    std::cout << "  configuration " << reconfiguration.next.number << " (" << reconfiguration.next.engine
-              << ") decides from slot " << reconfiguration.slot.value + 1 << "\n";
-  }
+
+  const Configuration& latest = latest_of(report);
+  const auto stores = std::ranges::count_if(latest.replicas, [&](const auto& member) {
+    return !member.second.is_vacant() && !report.missing.contains(member.first);
+  });
+  return fmt::format("{} in {} of a {} group", slots, plural(stores, "store"), latest.engine);
 }
 
-void print_accused(const audit::Report& report, const std::vector<EvidenceFile>& files, const ClusterDir& cluster) {
-  for (const ReplicaId id : report.accused) std::cout << "  convicted: replica " << id.value << "\n";
+void add_verdict(Lines& text, const audit::Report& report) {
+  const Configuration& latest = latest_of(report);
+  const std::string scope = audited_scope(report), survives = latest.descriptor().survives(latest.quorums());
+  switch (report.verdict) {
+    case audit::Verdict::safe: text.add("safe: {}; {}", scope, survives); break;
+    case audit::Verdict::violated: text.add("VIOLATED: {}; {}", scope, survives); break;
+    case audit::Verdict::indeterminate: text.add("CANNOT TELL: no contradiction in {}, but", scope); break;
+  }
+
+  for (const std::string& reason : report.uncertainties) text.add("  {}", printable(reason));
+  if (!report.violated()) add_not_covered(text, report);
+  for (const audit::LaggingStore& store : report.lagging_stores) {
+    text.add("  the store of replica {} ends at slot {}{}", store.replica.value, store.end.value,
+             store.is_old_copy()
+                 ? fmt::format(", but it voted on slot {}: it is an old copy, and no replica may start on it",
+                               store.voted.value)
+                 : ": any later decisions of that replica are not known");
+  }
+  for (const Reconfiguration& change : report.chain->reconfigurations())
+    text.add("  configuration {} ({}) decides from slot {}", change.next.number, change.next.engine,
+             change.slot.value + 1);
+}
+
+void add_violations(Lines& text, const audit::Report& report) {
+  constexpr std::size_t kListed = 20;
+  const bool was_reconfigured = !report.chain->reconfigurations().empty();
+  list_first(text, report.conflicts, kListed, "slot", [](const audit::Conflict& conflict) {
+    return fmt::format("slot {} was decided in {} ways", conflict.sequence.value, conflict.replicas.size());
+  });
+  list_first(text, report.double_sold, kListed, "suite", [&](const audit::DoubleSale& sale) {
+    return fmt::format("voyage {}, suite {} was sold to bookings {}{}", sale.suite.voyage, sale.suite.suite,
+                       fmt::join(sale.bookings, ", "),
+                       was_reconfigured ? fmt::format(", last in slot {}", sale.sequence.value) : "");
+  });
+  list_first(text, report.call_violations, kListed, "call", [](const audit::CallViolation& call) {
+    return fmt::format("slot {}, client {}: {}", call.sequence.value, call.client.value, call.what);
+  });
+}
+
+void add_convicted(Lines& text, const audit::Report& report) {
+  for (const ReplicaId id : report.accused) text.add("  convicted: replica {}", id.value);
   for (const auto& [id, number] : accused_before(report)) {
-    std::cout << "  convicted in configuration " << number << ": replica " << id.value
-              << (report.chain->is_cleared_after(number, id) ? ", which has been replaced, removed or pardoned since\n"
-                                                             : "\n");
+    text.add("  convicted in configuration {}: replica {}{}", number, id.value,
+             report.chain->is_cleared_after(number, id) ? ", which has been replaced, removed or pardoned since" : "");
   }
   for (const ReplicaId id : report.liars) {
-    if (!report.accused.contains(id)) std::cout << "  counts as a liar: replica " << id.value << "\n";
+    if (!report.accused.contains(id)) text.add("  counts as a liar: replica {}", id.value);
   }
+}
+
+// Lists one file for each replica and kind of lie, because a replica may repeat its lie in every slot.
+void add_evidence_files(Lines& text, const std::vector<EvidenceFile>& files, const ClusterDir& cluster) {
   if (files.empty() || files.front().file.empty()) return;
-  std::set<std::pair<ReplicaId, std::string_view>> shown;  // a liar may tell the same kind of lie in every slot
+  std::set<std::pair<ReplicaId, std::string_view>> shown;
   for (const EvidenceFile& file : files) {
-    if (shown.emplace(file.evidence.accused(), file.evidence.kind).second)
-      std::cout << "    " << file.file.string() << "\n";
+    if (shown.emplace(file.evidence.accused(), file.evidence.kind).second) text.add("    {}", file.file.string());
   }
   if (shown.size() < files.size())
-    std::cout << "    and " << plural(files.size() - shown.size(), "more file")
-              << " of these kinds; --json lists all\n";
-  std::cout << "  check the files with public keys alone: breakwater evidence verify FILES --roster "
-            << shell_word(cluster.cluster_file().string()) << "\n";
+    text.add("    and {} of these kinds; --json lists all", plural(files.size() - shown.size(), "more file"));
+  text.add("  check the files with public keys alone: breakwater evidence verify FILES --roster {}",
+           shell_word(cluster.cluster_file().string()));
 }
 
-void print_report(const audit::Report& report, const std::vector<EvidenceFile>& files, const ClusterDir& cluster) {
-  print_verdict(report);
-  for (const audit::Conflict& c : report.conflicts | std::views::take(kListed)) {
-    std::cout << "  slot " << c.sequence.value << " was decided in " << c.replicas.size() << " ways\n";
-  }
-  print_rest(report.conflicts.size(), "slot");
-  for (const audit::DoubleSale& sale : report.double_sold | std::views::take(kListed)) {
-    std::cout << "  voyage " << sale.suite.voyage << ", suite " << sale.suite.suite << " was sold to bookings "
-              << fmt::format("{}", fmt::join(sale.bookings, ", "));
-    if (!report.chain->reconfigurations().empty()) std::cout << ", last in slot " << sale.sequence.value;
-    std::cout << "\n";
-  }
-  print_rest(report.double_sold.size(), "suite");
-  for (const audit::CallViolation& v : report.call_violations | std::views::take(kListed)) {
-    std::cout << "  slot " << v.sequence.value << ", client " << v.client.value << ": " << v.what << "\n";
-  }
-  print_rest(report.call_violations.size(), "call");
-  print_checks(report);
-  for (const audit::Damage& d : report.damage)
-    std::cout << "  replica " << d.replica.value << ": " << printable(d.what) << "\n";
-  for (const ReplicaId id : report.missing) std::cout << "  replica " << id.value << " has no store here\n";
-  if (!report.missing.empty())
-    std::cout << "  to fetch a store, run this on its host: breakwater store copy --id N stores\n";
-  print_accountability(report);
-  print_accused(report, files, cluster);
+CommandResult audit_result(const audit::Report& report, const std::vector<EvidenceFile>& files,
+                           const ClusterDir& cluster) {
+  Lines text;
+  add_verdict(text, report);
+  add_violations(text, report);
+  add_sales_check(text, report);
+  add_signature_check(text, report);
+  add_store_checks(text, report);
+  add_accountability(text, report);
+  add_convicted(text, report);
+  add_evidence_files(text, files, cluster);
+  return {report_json(report, files), text, exit_code_of(report.verdict)};
 }
 
-int audit_cluster(const GlobalOptions& options) {
+CommandResult audit_cluster(const GlobalOptions& options) {
   continue_in_child_process();
   const ClusterDir cluster = open_cluster(options.cluster());
   std::optional<ProgressLine> line;
@@ -330,16 +335,15 @@ int audit_cluster(const GlobalOptions& options) {
   audit::Report report = audit_stores(cluster, progress, options.program);
   audit::add_known_liars(report, marked_liars(cluster, latest_of(report)));
   line.reset();
+
   std::vector<EvidenceFile> evidence;
   try {
     evidence = write_evidence(cluster, report);
   } catch (const std::runtime_error& error) {  // the verdict is still valid
-    std::cerr << "breakwater: the evidence is not written to files: " << error.what() << "\n";
+    warn("the evidence is not written to files: {}", error.what());
     for (const EvidenceSummary& e : report.evidence) evidence.push_back({e, {}});
   }
-  if (options.json) print_json(report_json(report, evidence));
-  else print_report(report, evidence, cluster);
-  return exit_code_of(report.verdict);
+  return audit_result(report, evidence, cluster);
 }
 
 }  // namespace

@@ -1,7 +1,6 @@
-// book: sends one command to the group. The subcommands and their flags follow from breakwater/booking.hpp.
-#include <fmt/format.h>
+// book: sends one booking command to the group. Its subcommands and their options are generated from the commands that
+// breakwater/booking.hpp declares.
 #include <algorithm>
-#include <memory>
 
 #include "booking/command_kind.hpp"
 #include "cli/booking_request.hpp"
@@ -13,10 +12,7 @@ namespace breakwater::cli {
 
 namespace {
 
-struct BookArguments {
-  std::string as = "desk-1", receipt;
-};
-using SendCommand = std::function<int(const booking::Command&)>;
+using SendCommand = std::function<CommandResult(const booking::Command&)>;
 
 // "nightly:7" is a job and its token. The last colon separates them.
 booking::Fence parse_fence(const std::string& text) {
@@ -24,19 +20,19 @@ booking::Fence parse_fence(const std::string& text) {
   if (colon != std::string::npos && colon > 0) {
     if (const auto token = whole_number(text.substr(colon + 1))) return {text.substr(0, colon), *token};
   }
-  throw UserError(fmt::format("--fence: '{}' is not JOB:TOKEN, such as nightly:7; `acquire` gives the token", text));
+  throw user_error("--fence: '{}' is not JOB:TOKEN, such as nightly:7; `acquire` gives the token", text);
 }
 
-// Fields that many commands share need no text of their own.
+// Returns the help for a field. Fields that many commands share have none of their own, and get it from this table.
 std::string help_for(const booking::Field& field) {
   constexpr std::pair<std::string_view, const char*> kUsual[] = {
       {"voyage", "the voyage's name"},
       {"booking", "the booking's id: 1 to 64 of A-Za-z0-9._-"},
       {"class", "the class of the suites"},
       {"suite", "the suite's name"},
-      {"job", "the job's name"},
+      {"job", "the name of a job that only one lease holder may do at a time"},
       {"shard", "the shard's name"},
-      {"owner", "the new owner's name"}};
+      {"owner", "the name of the shard's new owner"}};
   for (const auto& [name, help] : kUsual) {
     if (*field.help == 0 && name == field.name) return help;
   }
@@ -75,17 +71,17 @@ std::vector<std::string> split_voyages(const std::vector<std::string>& lists) {
     }
   }
   if (names.size() > booking::kMaxVoyagesPerBooking) {
-    throw UserError(fmt::format("--voyage: {} voyages are too many; one booking has at most {}", names.size(),
-                                booking::kMaxVoyagesPerBooking));
+    throw user_error("--voyage: {} voyages are too many; one booking has at most {}", names.size(),
+                     booking::kMaxVoyagesPerBooking);
   }
   for (const std::string& name : names) {
     if (std::ranges::count(names, name) > 1)
-      throw UserError(fmt::format("--voyage: '{}' is there twice; name each voyage once", printable(name)));
+      throw user_error("--voyage: '{}' is there twice; name each voyage once", printable(name));
   }
   return names;
 }
 
-// It has the same syntax as a list, so that a list is never taken for a name.
+// A single voyage is escaped like a list of voyages, so that "V1,V2" is an error, and never one odd name.
 std::string one_voyage(const std::string& text) {
   std::vector<std::string> names = split_voyages({text});
   if (names.size() == 1) return std::move(names[0]);
@@ -94,9 +90,8 @@ std::string one_voyage(const std::string& text) {
 
 void check_id(const booking::Field& field, const std::string& id) {
   if (booking::is_booking_id(id)) return;
-  throw UserError(
-      fmt::format("--{}: '{}' is not a booking id; use 1 to 64 characters of A-Z, a-z, 0-9, '.', '_' and '-'",
-                  field.name, printable(id)));
+  throw user_error("--{}: '{}' is not a booking id; use 1 to 64 characters of A-Z, a-z, 0-9, '.', '_' and '-'",
+                   field.name, printable(id));
 }
 
 // Turns the fields from what was typed into what is sent. A script may pass --suite "$S" --class "$C" with one of them
@@ -122,7 +117,7 @@ void read_fields(C& c) {
   });
 }
 
-// The group would only answer "malformed".
+// Explains options that exclude each other before the command is sent, because the group would only answer "malformed".
 template <class C>
 void check_alternatives(const C& c) {
   if constexpr (requires { c.target; }) {
@@ -132,9 +127,8 @@ void check_alternatives(const C& c) {
       throw UserError("name either a suite (--suite S) or a class (--class C)");
   } else if constexpr (std::is_same_v<C, booking::Party>) {
     if (!c.is_valid()) {
-      throw UserError(
-          fmt::format("give 1 to {} different --bookings, and either --class C or as many different --suites",
-                      booking::kMaxPartySize));
+      throw user_error("give 1 to {} different --bookings, and either --class C or as many different --suites",
+                       booking::kMaxPartySize);
     }
   } else if constexpr (booking::OneOf<C, booking::Open, booking::Extend>) {
     if ((c.suites == 0) == c.names.empty()) throw UserError("give either --suites N (at least 1) or --names S1,S2,...");
@@ -149,10 +143,12 @@ void add_kind(Subcommand parent, const SendCommand& send) {
   add_fields(command, *c);
   constexpr bool kHasGuard = requires { c->guard; };
   if constexpr (kHasGuard) {
-    command.add_option("--fence", *fence, "JOB:TOKEN; refuse the command if that lease is no longer held")
-        .not_empty("'' is not JOB:TOKEN");
-    command.add_option("--epoch", c->guard.epoch, "refuse the command if the cluster is in another epoch");
+    command.add_option("--fence", *fence,
+                       "JOB:TOKEN from 'book acquire': refuse the command if that lease is no longer held");
+    command.add_option("--epoch", c->guard.epoch,
+                       "refuse the command unless the cluster is in this epoch; see 'book show --epoch'");
   }
+
   command.runs([=] {
     if constexpr (kHasGuard) {
       if (!fence->empty()) c->guard.fence = parse_fence(*fence);
@@ -163,7 +159,7 @@ void add_kind(Subcommand parent, const SendCommand& send) {
   });
 }
 
-// Several kinds share the subcommand `show`.
+// The subcommand `show` stands for four commands: Show, ShowShard, ShowJob and ShowEpoch.
 struct ShowArguments {
   booking::Show show;
   std::string shard, job;
@@ -178,6 +174,7 @@ booking::Command show_of(ShowArguments a) {
     throw UserError(
         "show one thing: a voyage (--voyage V [--suite S]), --booking B, --shard H, --job J or the --epoch");
   }
+
   if (a.show.suite && !a.show.voyage) throw UserError("--suite goes with --voyage and nothing else");
   if (a.show.after && (!a.show.voyage || a.show.suite)) throw UserError("--after goes with --voyage and nothing else");
   if (!a.shard.empty()) return booking::ShowShard{a.shard};
@@ -201,11 +198,9 @@ void add_show(Subcommand parent, const SendCommand& send) {
 void add_book_command(Subcommand app, const GlobalOptions& options) {
   const Subcommand command = app.add_subcommand("book", "send one booking command to the group");
   command.needs_subcommand();
-  const auto a = std::make_shared<BookArguments>();
-  command.add_option("--as", a->as, "the client that sends the command").show_default();
-  command.add_option("--receipt", a->receipt, "save a signed proof of the outcome in this new file")
-      .not_empty("must name a file");
-  const SendCommand send = [&options, a](const booking::Command& c) { return book(options, a->as, a->receipt, c); };
+  const auto a = std::make_shared<SendOptions>();
+  add_send_options(command, *a);
+  const SendCommand send = [&options, a](const booking::Command& c) { return book(options, *a, c); };
   booking::for_each_kind([&]<class C>(std::type_identity<C>) {
     using namespace booking;
     if constexpr (std::is_same_v<C, Show>) add_show(command, send);

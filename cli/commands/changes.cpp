@@ -1,13 +1,12 @@
-// changes: prints the booking events in order, or keeps a database up to date with them.
-#include <fmt/format.h>
-#include <iostream>
-#include <memory>
+// changes: prints the booking events in order, or keeps the tables of a database up to date with them.
+//
+// The command runs a learner, which verifies the group's slots and writes their events to a local journal. ChangeReader
+// copies the events from that journal to stdout, or to the database (the "read model").
 #include <thread>
 
 #include "admin/interrupts.hpp"
 #include "admin/progress.hpp"
 #include "cli/commands/commands.hpp"
-#include "cli/output/output.hpp"
 #include "gateway/feed/embedded_learner.hpp"
 #include "gateway/feed/read_model.hpp"
 #include "sdk/config/cluster_dir.hpp"
@@ -22,25 +21,26 @@ struct ChangesArguments {
   bool rebuilds = false;  // we have emptied the database, so refill it from a checkpoint if old events are gone
 };
 
-void print_event(std::string_view line) {
-  const Json event = Json::parse(line, nullptr, false);
+Lines event_text(std::string_view json) {
+  const Json event = Json::parse(json, nullptr, false);
   if (!event.is_object())
-    throw UserError("the follower's journal is damaged; remove 'followers' from the cluster directory");
-  std::cout << (event["id"].is_null() ? "state" : event["id"].get<std::string>()) << "  "
-            << event["type"].get<std::string>();
+    throw UserError("the local journal of events is damaged; remove 'followers' from the cluster directory");
+
+  std::string fields;
   for (const auto& [key, value] : event.items()) {
     if (value.is_null() || key == "id" || key == "slot" || key == "type" || key.ends_with("voyages")) continue;
-    std::cout << " " << key << "=";
+    fields += " " + key + "=";
     if (key == "suites") {
-      std::cout << value.size();
-    } else if (key.ends_with("voyage")) {  // all of them, as the option --voyage takes them
+      fields += std::to_string(value.size());
+    } else if (key.ends_with("voyage")) {  // list all voyages, in the form that the option --voyage takes
       const char* comma = "";
-      for (const Json& name : event.at(key + "s")) std::cout << std::exchange(comma, ",") << as_word(name);
+      for (const Json& name : event.at(key + "s")) fields += std::exchange(comma, ",") + as_word(name);
     } else {
-      std::cout << as_word(value);
+      fields += as_word(value);
     }
   }
-  std::cout << "\n";
+  const std::string id = event["id"].is_null() ? "state" : event["id"].get<std::string>();
+  return Lines("{}  {}{}", id, event["type"].get<std::string>(), fields);
 }
 
 std::optional<feed::ReadModel> open_model(const ClusterDir& cluster, const ChangesArguments& a,
@@ -61,8 +61,7 @@ class ChangeReader {
         learner_(cluster, {model_ ? "database-" + model_->name() : "changes", a_.as, a_.follow}) {
     if (model_) at_ = {model_->position()};
     if (model_ && a_.checkpoint && at_.slot > 0)
-      std::cerr << fmt::format(
-          "breakwater: --checkpoint counts only for an empty database; this one continues after slot {}\n", at_.slot);
+      warn("--checkpoint counts only for an empty database; this one continues after slot {}", at_.slot);
   }
 
   // Returns the exit code, or nothing if the database was emptied, and a new reader must fill it.
@@ -75,7 +74,7 @@ class ChangeReader {
                     "the group does not have the history of the earlier events; begin again with --checkpoint");
       model_->reset(model_name_);
       if (was_interrupted()) return kUnknown;
-      std::cerr << "breakwater: the database held a history that the group does not have; its tables are rebuilt\n";
+      warn("the database held a history that the group does not have; its tables are rebuilt");
       return std::nullopt;
     }
   }
@@ -93,7 +92,8 @@ class ChangeReader {
     const std::string refusal = fmt::format("{}; begin again with --checkpoint", ids_.why_refused(given));
     if (!position) return fail(kRefused, refusal);
     at_ = *position;
-    // Until now a signal ends the process at once, because opening a locked database may take for ever.
+
+    // Signals are caught only from here on. Opening a locked database may take for ever, and Ctrl-C must end that.
     catch_interrupts();
     learner_.start([] {});
     const std::jthread guard(end_soon_after_interrupt, a_.follow ? kDone : kUnknown);
@@ -103,14 +103,20 @@ class ChangeReader {
                   "cluster.toml); see 'breakwater status'");
     if (was_interrupted()) return a_.follow ? kDone : kUnknown;
     if (feed::is_of_later_restore(given, learner_.progress().group_slot)) return fail(kRefused, refusal);
-    if (!model_ && at_.slot == 0) ids_ = learner_.progress().ids;  // it has nothing from an earlier history
+    if (!model_ && at_.slot == 0) ids_ = learner_.progress().ids;  // no event is printed yet, so any history will do
+    return copy_events();
+  }
+
+  // Copies the events up to the slot that the learner has reached. With --follow, it goes on until it is interrupted.
+  int copy_events() {
     const std::uint64_t end = learner_.progress().span.last;
     if (a_.checkpoint && !model_) take_checkpoint();
-    while (!was_interrupted() && std::cout.good()) {
+    while (!was_interrupted() && printer_.flush()) {
       const feed::EmbeddedLearner::Progress now = learner_.progress();
       expect_same_history();
       const bool has_more = at_ < feed::EventId{now.span.last};
-      if (has_more && model_ && at_.slot == 0 && (a_.checkpoint || (a_.rebuilds && now.span.has_lost(at_)))) {
+      const bool is_database_empty = model_ && at_.slot == 0;
+      if (has_more && is_database_empty && (a_.checkpoint || (a_.rebuilds && now.span.has_lost(at_)))) {
         take_checkpoint();
         continue;
       }
@@ -122,30 +128,36 @@ class ChangeReader {
       if (!a_.follow && at_.slot >= end) break;
       if (has_more) continue;
       if (!a_.follow)
-        return fail(kUnknown, "the output is incomplete: this follower started over; run the command again");
+        return fail(kUnknown, "the output is incomplete: the local journal started over; run the command again");
+
       emit_heartbeat({now.span.last}, now.is_connected);
       if (!now.is_connected) expect_same_group();
       refresh_model();
       std::this_thread::sleep_for(kPause);
     }
-    if (model_ && options_.json) print_json({{"slot", at_.slot}, {"events", events_}});
-    else if (model_) std::cout << "the database is at slot " << at_.slot << "; events applied: " << events_ << "\n";
+
+    if (model_) {
+      printer_.print({{{"slot", at_.slot}, {"events", events_}},
+                      Lines("the database is at slot {}; events applied: {}", at_.slot, events_)});
+    }
     return was_interrupted() && !a_.follow ? kUnknown : kDone;
   }
 
-  // Call it after each read from the learner, before the data is used. Emptying a database renames it, and each name
-  // has its own learner. So if that learner has ever discarded a history, the tables still hold that history.
+  // Throws HistoryDiscarded if the learner has dropped the history from which this reader has taken events, as after a
+  // restore. Call it after each read from the learner, before the data is used. For a database, a history that was
+  // dropped in an earlier run counts too: emptying a database gives it a new name, and so a new learner.
   void expect_same_history() const {
     const feed::EventIds now = learner_.progress().ids;
     if (now != ids_ || (model_ && (now.discarded_to > 0 || model_->name() != model_name_))) throw HistoryDiscarded();
   }
 
   static int fail(int code, const std::string& line) {
-    std::cerr << "breakwater: " << line << "\n";
+    warn("{}", line);
     return code;
   }
 
-  // A full pipe or a locked database can hold the main thread for ever. Exiting at any moment loses no data.
+  // Ends the process three seconds after an interrupt, because a full pipe or a locked database can block the main
+  // thread for ever. Exiting at any moment loses no data.
   static void end_soon_after_interrupt(const std::stop_token& stop, int code) {
     constexpr int kPauses = 300;
     for (int pauses = 0; !stop.stop_requested(); std::this_thread::sleep_for(kPause)) {
@@ -153,7 +165,8 @@ class ChangeReader {
     }
   }
 
-  // The timeout counts only while neither slots nor state come. With --follow it has no default.
+  // Waits until the learner has caught up with the group. Returns false if it makes no progress for --timeout. With
+  // --follow and no --timeout, it waits for ever.
   bool catch_up() {
     std::optional<ProgressLine> line;
     std::uint64_t reached = 0, fetched = 0;
@@ -163,7 +176,8 @@ class ChangeReader {
       if (std::exchange(reached, now.span.last) != now.span.last) moved = Clock::now();
       if (std::exchange(fetched, now.fetched_bytes) != now.fetched_bytes) moved = Clock::now();
       if ((!a_.follow || options_.timeout_s) && Clock::now() - moved > options_.timeout_or(30)) break;
-      // A heartbeat would look like the end of an empty checkpoint.
+
+      // With --checkpoint, the first heartbeat marks the end of the state, so none may come before it.
       if (a_.follow && now.is_isolated && !a_.checkpoint) emit_heartbeat(at_, false);
       if (now.is_isolated) expect_same_group();
       if (!line && now.group_slot > reached) line.emplace("slots", now.group_slot);
@@ -185,24 +199,26 @@ class ChangeReader {
       }
     };
     take(lines, state->end.slot);
-    if (!model_)
-      std::cout << (options_.json ? feed::heartbeat_json(state->end, true)
-                                  : fmt::format("that was the state at slot {}", state->end.slot))
-                << std::endl;
+    if (model_) return;
+    printer_.print_encoded(feed::heartbeat_json(state->end, true),
+                           [&] { return Lines("that was the state at slot {}", state->end.slot); });
+    printer_.flush();
   }
 
+  // Copies the next events from the journal. Returns false if the journal has pruned them.
   bool take_page() {
     std::optional<feed::Journal::Page> page;
     try {
       page = journal_.read(at_, kPageBytes, true);
     } catch (const feed::DatabaseError& error) {
       if (!a_.follow || !error.is_transient) throw;
-      std::this_thread::sleep_for(10 * kPause);  // even a reader needs space under copy-on-write
+      std::this_thread::sleep_for(10 * kPause);  // the disk may be full; on copy-on-write, even reading needs space
       return true;
     }
     expect_same_history();
-    if (!page) throw UserError("this follower's journal has lost events; run it again");
+    if (!page) throw UserError("the local journal has lost events; run the command again");
     if (page->is_gone) return false;
+
     const auto lines = [&](const auto& visit) {
       for (const feed::Journal::Line& line : page->lines) visit(line.json);
     };
@@ -217,21 +233,19 @@ class ChangeReader {
       return;
     }
     at_ = {end};
-    lines([&](std::string_view line) {
-      if (options_.json) std::cout << line << "\n";
-      else print_event(line);
-    });
-    std::cout.flush();
+    lines([&](std::string_view line) { printer_.print_encoded(line, [&] { return event_text(line); }); });
+    printer_.flush();
   }
 
-  // After a restore, the directory holds a group that this reader cannot follow. Other errors in the file may pass.
+  // Throws UserError if cluster.toml has come to name another group, as after a restore. A file that does not load is
+  // ignored, because that may be temporary.
   void expect_same_group() {
     const FileStamp stamp = learner_.cluster_file_stamp();
     if (std::exchange(checked_file_, stamp) != stamp && load_cluster_config(cluster_.cluster_file()))
       open_again(cluster_);
   }
 
-  // A database that fails over may lose its last commits, also while no slot comes.
+  // Reads the database's position again from time to time, because a failover may lose its last commits.
   void refresh_model() {
     if (!model_ || Clock::now() < next_refresh_) return;
     model_->refresh();
@@ -239,19 +253,23 @@ class ChangeReader {
     next_refresh_ = Clock::now() + feed::kHeartbeatInterval;
   }
 
+  // A heartbeat tells a script that the feed is alive. People need none, so its text is empty.
   void emit_heartbeat(feed::EventId end, bool is_connected) {
-    if (model_ || !options_.json || Clock::now() < next_heartbeat_) return;
+    if (model_ || Clock::now() < next_heartbeat_) return;
     next_heartbeat_ = Clock::now() + feed::kHeartbeatInterval;
     const bool is_within_slot = end.index != feed::EventId::kEnd;
-    std::cout << feed::heartbeat_json(is_within_slot ? end : ids_.end_of(end.slot), is_connected, is_within_slot)
-              << std::endl;
+    const std::string json =
+        feed::heartbeat_json(is_within_slot ? end : ids_.end_of(end.slot), is_connected, is_within_slot);
+    printer_.print_encoded(json, [] { return Lines(); });
+    printer_.flush();
   }
 
   const GlobalOptions& options_;
+  const Printer printer_ = options_.printer();
   const ChangesArguments& a_;
   const ClusterDir cluster_;
   FileStamp checked_file_;
-  feed::EventId at_;
+  feed::EventId at_;  // the last event that was copied
   std::uint64_t events_ = 0;
   Clock::time_point next_heartbeat_, next_refresh_;
   std::optional<feed::ReadModel> model_;
@@ -270,18 +288,21 @@ void add_changes_command(Subcommand app, const GlobalOptions& options) {
   const Option after =
       command.add_option("--after", a->after, "begin after this slot, or after the event with this id").show_default();
   command.add_flag("--follow", a->follow, "keep running, and print new events as they happen");
-  command.add_flag("--checkpoint", a->checkpoint, "begin with the present state instead of the history");
+  command.add_flag("--checkpoint", a->checkpoint,
+                   "begin with events that describe the present state, instead of all past events");
   command
       .add_option("--to", a->to,
-                  "sqlite:FILE or postgresql:URL: keep tables there up to date; continues where it stopped")
-      .not_empty("name a database")
+                  "sqlite:FILE or postgresql:URL: apply the events to tables in this database; a later run continues "
+                  "where this one stopped")
       .excludes(after);
-  command.add_option("--as", a->as, "the reader or operator whose key to use (default: one whose key is here)");
+  command.add_option("--as", a->as,
+                     "the reader or operator whose key to use (default: one whose key is on this machine)");
+
   command.runs([&options, a] {
     const auto position = feed::EventId::parse(a->after);
-    if (!position)
-      throw UserError(fmt::format("--after {}: give a slot such as 12, or an event's id such as 12/0", a->after));
+    if (!position) throw user_error("--after {}: give a slot such as 12, or an event's id such as 12/0", a->after);
     if (a->checkpoint && a->after != "0") throw UserError("give --after or --checkpoint, but not both");
+
     const auto read = [&] {
       for (;; a->rebuilds = true) {
         ChangeReader reader(options, open_cluster(options.cluster()), *a, *position);

@@ -1,6 +1,5 @@
 // client: lists and changes the clients that may send requests to the group.
 #include <iostream>
-#include <memory>
 
 #include "admin/reconfig/client_change.hpp"
 #include "admin/reconfig/key_request.hpp"
@@ -15,16 +14,15 @@ struct ClientArguments {
   std::string name, role, as, request;
 };
 
-int request_keys(const GlobalOptions& options, const ClientArguments& a) {
+CommandResult request_keys(const GlobalOptions& options, const ClientArguments& a) {
   const ClusterDir cluster = open_cluster(options.cluster());
   expect_client_name(a.name);
   const PublicKeys keys = unused_client_keys(cluster, a.name);
   write_request(a.request, cluster.id(), a.name, keys);
-  if (options.json) print_json({{"file", a.request}, {"fingerprint", fingerprint(keys)}});
-  else
-    std::cout << a.request << " asks for the client " << a.name << ", with the keys of fingerprint "
-              << fingerprint(keys) << "\nGive it to an operator. Afterwards, copy the operator's cluster.toml here.\n";
-  return kDone;
+
+  Lines text("{} asks for the client {}, with the keys of fingerprint {}", a.request, a.name, fingerprint(keys));
+  text.add("Give it to an operator. Afterwards, copy the operator's cluster.toml here.");
+  return {{{"file", a.request}, {"fingerprint", fingerprint(keys)}}, text};
 }
 
 }  // namespace
@@ -37,18 +35,21 @@ void add_client_command(Subcommand app, const GlobalOptions& options) {
                           Clients::value_type (*work)(OperatorSession&, const ClientArguments&)) {
     Subcommand command = client.add_subcommand(name, help);
     command.add_option("NAME", a->name, "the client's name").required();
-    command.add_option("--as", a->as, "the operator (default: one whose key is here)");
+    command.add_option("--as", a->as, "the operator who signs this (default: one whose key is on this machine)");
     command.runs([&options, a, work, rotates = name == "rotate"] {
+      // An operator who was interrupted while rotating their own keys may only have to switch to the new ones.
       if (rotates && a->request.empty() && a->name == operator_name(open_cluster(options.cluster()), a->as) &&
           finish_own_rotation(open_cluster(options.cluster()), a->name, std::cerr)) {
-        print_client(options, *open_cluster(options.cluster()).config.client_named(a->name));
+        options.printer().print(client_result(*open_cluster(options.cluster()).config.client_named(a->name)));
         return int{kDone};
       }
-      return as_operator(options, a->as, [&](OperatorSession& session) { print_client(options, work(session, *a)); });
+      return as_operator(options, a->as,
+                         [&](OperatorSession& session) { options.printer().print(client_result(work(session, *a))); });
     });
     return command;
   };
-  const std::string with_request = "a file from 'client request'; without it, the keys are made here";
+  const std::string with_request =
+      "a file from 'client request'; without it, the client's keys are made on this machine";
   client.add_subcommand("list", "list all clients, with their roles").runs([&options] {
     return show_group(options, true);
   });
@@ -56,7 +57,7 @@ void add_client_command(Subcommand app, const GlobalOptions& options) {
   Subcommand command = change("add", "add a new client", [](OperatorSession& session, const ClientArguments& given) {
     return add_client(session, given.name, *role_named(given.role), given.request);
   });
-  command.add_option("--role", a->role, "what the client may do")
+  command.add_option("--role", a->role, "the client's role, which decides what it may do; a desk sends bookings")
       .required()
       .one_of({"desk", "operator", "reader", "coordinator"});
   command.add_option("--request", a->request, with_request);

@@ -1,7 +1,10 @@
-// The subcommands: one file each. Each function registers its command.
+// What every command needs, and the functions that register the commands. Each is in the file named after its command.
 #pragma once
 
+#include <memory>
+
 #include "cli/app.hpp"
+#include "cli/output/output.hpp"
 #include "cli/parser/command_line.hpp"
 
 namespace breakwater {
@@ -10,7 +13,7 @@ struct InitArguments;
 
 namespace breakwater::cli {
 
-// Returns the options that say where the replicas are.
+// Adds the options that `init` and `start` share. Returns those that choose the number and addresses of the replicas.
 std::vector<Option> add_init_options(Subcommand command, InitArguments& arguments);
 void add_init_command(Subcommand app, const GlobalOptions& options);
 void add_start_command(Subcommand app, const GlobalOptions& options);
@@ -20,10 +23,10 @@ void add_status_command(Subcommand app, const GlobalOptions& options);
 void add_doctor_command(Subcommand app, const GlobalOptions& options);
 void add_health_command(Subcommand app, const GlobalOptions& options);
 void add_gateway_command(Subcommand app, const GlobalOptions& options);
-void add_help_commands(Subcommand app, const GlobalOptions& options);
+void add_help_commands(Subcommand app);
 void add_group_commands(Subcommand app, const GlobalOptions& options);
 void add_restore_commands(Subcommand group, const GlobalOptions& options);
-int show_group(const GlobalOptions& options, bool only_clients);
+CommandResult show_group(const GlobalOptions& options, bool only_clients);
 void add_client_command(Subcommand app, const GlobalOptions& options);
 void add_book_command(Subcommand app, const GlobalOptions& options);
 void add_send_command(Subcommand app, const GlobalOptions& options);
@@ -39,7 +42,7 @@ void add_fault_command(Subcommand app, const GlobalOptions& options);
 void add_links_command(Subcommand app, const GlobalOptions& options);
 void add_contrast_command(Subcommand app, const GlobalOptions& options);
 void add_bench_command(Subcommand app, const GlobalOptions& options);
-void add_bench_result_commands(Subcommand parent, const GlobalOptions& options);
+void add_bench_result_commands(Subcommand parent);
 void add_store_command(Subcommand app, const GlobalOptions& options);
 void add_store_file_commands(Subcommand store, const GlobalOptions& options);
 void add_lab_command(Subcommand app, const GlobalOptions& options);

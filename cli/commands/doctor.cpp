@@ -1,11 +1,8 @@
 // doctor: gives one verdict on the group, and says how to fix what it finds.
-#include <fmt/format.h>
 #include <sys/utsname.h>
 
 #include <algorithm>
 #include <fstream>
-#include <iostream>
-#include <memory>
 
 #include "admin/health/diagnosis.hpp"
 #include "admin/health/unfit_volumes.hpp"
@@ -20,56 +17,46 @@ namespace breakwater::cli {
 
 namespace {
 
-void print_findings(const std::vector<Finding>& findings, std::string_view prefix) {
+// Returns the findings as JSON, and adds them to the text. There, neighbors that have the same fix form one paragraph.
+Json add_findings(Lines& text, const std::vector<Finding>& findings, std::string_view prefix) {
+  Json json = Json::array();
   for (std::size_t i = 0; i < findings.size(); ++i) {
-    if (i == 0 || findings[i - 1].fix != findings[i].fix) std::cout << "\n";
-    std::cout << "  " << prefix << findings[i].what << "\n";
-    if (i + 1 == findings.size() || findings[i + 1].fix != findings[i].fix)
-      std::cout << "    fix: " << findings[i].fix << "\n";
+    const Finding& f = findings[i];
+    json.push_back({{"cause", f.cause}, {"replica", or_null(f.replica)}, {"what", f.what}, {"fix", f.fix}});
+    if (i == 0 || findings[i - 1].fix != f.fix) text.add("");
+    text.add("  {}{}", prefix, f.what);
+    if (i + 1 == findings.size() || findings[i + 1].fix != f.fix) text.add("    fix: {}", f.fix);
   }
+  return json;
 }
 
-void print_diagnosis(const HealthCheck& health_check, const Diagnosis& diagnosis) {
-  std::cout << verdict_line(diagnosis) << "\n";
-  if (health_check.configuration_on_file != health_check.cluster.config.number) {
-    std::cout << "  cluster.toml was old: it named configuration " << health_check.configuration_on_file
-              << ", and the group is in " << health_check.cluster.config.number << "\n";
-  }
+CommandResult diagnosis_result(const HealthCheck& health_check, const Diagnosis& diagnosis) {
+  const std::uint32_t present = health_check.cluster.config.number, on_file = health_check.configuration_on_file;
+  Json json = {{"verdict", name_of(diagnosis.verdict)},
+               {"summary", diagnosis.summary},
+               {"faults_left", or_null(diagnosis.faults_left)},
+               {"liars_left", or_null(diagnosis.liars_left)},
+               {"liars", events::numbers_of(diagnosis.liars)},
+               {"configuration", present},
+               {"configuration_on_file", on_file},
+               {"open_slot", nullptr}};
+  Lines text("{}", verdict_line(diagnosis));
+  if (on_file != present)
+    text.add("  cluster.toml was old: it named configuration {}, and the group is in {}", on_file, present);
+
   if (const std::optional<OpenSlot>& open = diagnosis.open) {
-    std::cout << "  slot " << open->slot.value << " waits in the phase " << open->phase;
-    if (!open->missing.empty()) std::cout << ", for " << named_replicas(open->missing);
-    std::cout << "\n";
+    json["open_slot"] = {
+        {"slot", open->slot.value}, {"phase", open->phase}, {"missing", events::numbers_of(open->missing)}};
+    text.add("  slot {} waits in the phase {}{}", open->slot.value, open->phase,
+             open->missing.empty() ? "" : ", for " + named_replicas(open->missing));
   }
-  print_findings(diagnosis.findings, "");
-  print_findings(unfit_volumes(health_check.cluster), "warning: ");
+  json["findings"] = add_findings(text, diagnosis.findings, "");
+  json["warnings"] = add_findings(text, unfit_volumes(health_check.cluster), "warning: ");
+  return {json, text};
 }
 
-Json findings_json(const std::vector<Finding>& findings) {
-  Json all = Json::array();
-  for (const Finding& f : findings)
-    all.push_back({{"cause", f.cause}, {"replica", or_null(f.replica)}, {"what", f.what}, {"fix", f.fix}});
-  return all;
-}
-
-Json diagnosis_json(const HealthCheck& health_check, const Diagnosis& diagnosis) {
-  Json open = nullptr;
-  if (diagnosis.open) {
-    open = {{"slot", diagnosis.open->slot.value}, {"phase", diagnosis.open->phase}, {"missing", Json::array()}};
-    for (const ReplicaId id : diagnosis.open->missing) open["missing"].push_back(id.value);
-  }
-  return {{"verdict", name_of(diagnosis.verdict)},
-          {"summary", diagnosis.summary},
-          {"faults_left", or_null(diagnosis.faults_left)},
-          {"liars_left", or_null(diagnosis.liars_left)},
-          {"liars", events::numbers_of(diagnosis.liars)},
-          {"configuration", health_check.cluster.config.number},
-          {"configuration_on_file", health_check.configuration_on_file},
-          {"open_slot", std::move(open)},
-          {"findings", findings_json(diagnosis.findings)},
-          {"warnings", findings_json(unfit_volumes(health_check.cluster))}};
-}
-
-// A replica's user could make its log a link to a secret.
+// Returns the last lines of a log. It does not follow a symbolic link, because the user who runs the replica could
+// point that link at a secret.
 Json end_of_log(const std::filesystem::path& file) {
   constexpr std::uintmax_t kMaxBytes = 64 * 1024;
   std::error_code none;
@@ -84,7 +71,7 @@ Json end_of_log(const std::filesystem::path& file) {
   return lines;
 }
 
-// The report holds no key and no booking.
+// Writes the file of --report. Users may pass it on, so it must hold no secret key and no booking.
 void write_report(const std::filesystem::path& file, const HealthCheck& health_check, const Diagnosis& diagnosis) {
   const ClusterDir& cluster = health_check.cluster;
   utsname machine{};
@@ -100,11 +87,12 @@ void write_report(const std::filesystem::path& file, const HealthCheck& health_c
                                                 {"store_bytes", no_store ? Json(nullptr) : Json(bytes)},
                                                 {"log", end_of_log(data_dir / "log")}};
   }
+
   const Json report = {{"version", version()},
                        {"time_s", std::time(nullptr)},
                        {"machine", fmt::format("{} {} {}", machine.sysname, machine.release, machine.machine)},
-                       {"diagnosis", diagnosis_json(health_check, diagnosis)},
-                       {"status", status_json(health_check, diagnosis)},
+                       {"diagnosis", diagnosis_result(health_check, diagnosis).json},
+                       {"status", status_result(health_check, diagnosis).json},
                        {"replicas_here", std::move(local_replicas)},
                        {"cluster_toml", to_toml(cluster.config)}};
   or_throw(
@@ -115,16 +103,18 @@ int doctor(const GlobalOptions& options, const std::string& report) {
   if (!report.empty()) {
     if (const auto possible = can_write_new_file(report); !possible) throw UserError("--report: " + possible.error());
   }
-  // A group may need one view change to answer.
+
+  // Wait for three leader timeouts, because the group may need a view change before it answers.
   const ClusterConfig config = open_cluster(options.cluster()).config;
   const double timeout_s = std::clamp(3e-3 * config.protocol.*config.descriptor().leader_timeout_ms, 6.0, 60.0);
   const HealthCheck health_check = run_health_check(options.cluster(), options.timeout_or(timeout_s));
   const Diagnosis diagnosis = diagnose(health_check);
-  if (options.json) print_json(diagnosis_json(health_check, diagnosis));
-  else print_diagnosis(health_check, diagnosis);
+  options.printer().print(diagnosis_result(health_check, diagnosis));
   if (!report.empty()) write_report(report, health_check, diagnosis);
+
   if (diagnosis.verdict == Diagnosis::Verdict::compromised) return kRefused;
-  return diagnosis.verdict == Diagnosis::Verdict::healthy ? kDone : diagnosis.faults_left ? kRefused : kUnknown;
+  if (diagnosis.verdict == Diagnosis::Verdict::healthy) return kDone;
+  return diagnosis.faults_left ? kRefused : kUnknown;
 }
 
 }  // namespace
@@ -135,7 +125,7 @@ void add_doctor_command(Subcommand app, const GlobalOptions& options) {
   const auto report = std::make_shared<std::string>();
   command.add_option(
       "--report", *report,
-      "also write the status, the settings and the ends of the logs to this new file; it holds no secret");
+      "also write the status, the settings and the last lines of the logs to this new file; it holds no secret");
   command.runs([&options, report] { return doctor(options, *report); });
 }
 

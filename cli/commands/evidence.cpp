@@ -1,11 +1,6 @@
-// evidence verify: checks who lied, offline, using only public keys.
-#include <fmt/format.h>
-#include <iostream>
-#include <memory>
-
+// evidence verify: checks files that prove that a replica lied. It works offline, and needs only public keys.
 #include "admin/stores/proof_file.hpp"
 #include "cli/commands/commands.hpp"
-#include "cli/output/output.hpp"
 #include "core/text/named_replicas.hpp"
 #include "node/events/event.hpp"
 #include "sdk/config/cluster_config.hpp"
@@ -18,13 +13,6 @@ namespace {
 struct EvidenceArguments {
   std::vector<std::string> files;
   std::string roster;
-};
-
-// What one file proves, for people and for scripts.
-struct EvidenceVerdict {
-  std::optional<ReplicaId> convicted;
-  std::string text;
-  Json json;
 };
 
 std::expected<audit::CheckedEvidence, std::string> read_evidence(const std::string& file, const ClusterConfig& config,
@@ -41,11 +29,13 @@ Json statement_json(const SignedStatement& s) {
   return {{"bytes", to_hex(s.statement.encode())}, {"signature", to_hex(s.signature.view())}};
 }
 
-// Each file begins with the roster's own chain, so that its verdict does not depend on the other files.
-EvidenceVerdict judge_evidence(const std::string& file, const ClusterConfig& config) {
+// Checking a file may add the reconfigurations that it carries to the chain of configurations. So each file gets a
+// fresh chain from cluster.toml, and its verdict does not depend on the other files.
+CommandResult judge_evidence(const std::string& file, const ClusterConfig& config) {
   Chain chain = config.chain();
   const auto checked = read_evidence(file, config, chain);
   const auto conviction = checked ? checked->conviction : std::unexpected(checked.error());
+
   Json statements = Json::array();
   Json public_key = nullptr;
   const auto* const opened = checked ? &checked->opened : nullptr;
@@ -58,7 +48,7 @@ EvidenceVerdict judge_evidence(const std::string& file, const ClusterConfig& con
     if (const PublicKey* key = roster.key_of(evidence->first.statement.signer)) public_key = to_hex(key->view());
   }
 
-  EvidenceVerdict verdict;
+  CommandResult verdict{.exit_code = conviction ? kDone : kRefused};
   verdict.json = {{"convicts", conviction.has_value()},
                   {"accused", conviction ? Json(conviction->accused.value) : Json(nullptr)},
                   {"kind", conviction ? Json(conviction->kind) : Json(nullptr)},
@@ -68,51 +58,42 @@ EvidenceVerdict judge_evidence(const std::string& file, const ClusterConfig& con
                   {"statements", std::move(statements)},
                   {"public_key", std::move(public_key)}};
   if (!conviction) {
-    verdict.text = fmt::format("convicts nobody: {}\n", conviction.error());
+    verdict.text = Lines("convicts nobody: {}", conviction.error());
     return verdict;
   }
 
-  verdict.convicted = conviction->accused;
-  verdict.text = fmt::format("convicts replica {}: {}\n", conviction->accused.value, conviction->why);
+  verdict.text = Lines("convicts replica {}: {}", conviction->accused.value, conviction->why);
   if (!chain.reconfigurations().empty()) {
-    verdict.text += fmt::format(
-        "  in configuration {}{}\n", opened->chain_entry.configuration.number,
+    verdict.text.add(
+        "  in configuration {}{}", opened->chain_entry.configuration.number,
         has_ended ? ", which has ended: anyone who has obtained its old keys since then could have made this" : "");
   }
   if (!evidence->second)
-    verdict.text +=
-        "  this verdict also depends on the other keys and the settings in the roster, so they must be the group's\n";
+    verdict.text.add(
+        "  this verdict also depends on the other keys and the settings in the roster, so they must be the group's");
   return verdict;
 }
 
-int verify_evidence_file(const GlobalOptions& options, const std::string& file, const ClusterConfig& config) {
-  const EvidenceVerdict verdict = judge_evidence(file, config);
-  if (options.json) print_json(verdict.json);
-  else std::cout << verdict.text;
-  return verdict.convicted ? kDone : kRefused;
-}
-
-int verify_evidence_files(const GlobalOptions& options, const std::vector<std::string>& files,
-                          const ClusterConfig& config) {
+CommandResult verify_evidence_files(const std::vector<std::string>& files, const ClusterConfig& config) {
   Json verdicts = Json::array();
+  Lines text;
   std::set<ReplicaId> convicted;
   std::size_t convicting = 0;
   for (const std::string& file : files) {
-    EvidenceVerdict verdict = judge_evidence(file, config);
-    if (!options.json) std::cout << file << ": " << verdict.text;
+    CommandResult verdict = judge_evidence(file, config);
+    text.all += file + ": " + verdict.text.all;
     verdict.json["file"] = file;
-    verdicts.push_back(std::move(verdict.json));
-    if (!verdict.convicted) continue;
-    convicted.insert(*verdict.convicted);
+    verdicts.push_back(verdict.json);
+    if (verdict.exit_code != kDone) continue;
+    convicted.emplace(verdict.json["accused"].get<std::uint32_t>());
     ++convicting;
   }
 
   const bool do_all_convict = convicting == files.size();
-  if (options.json)
-    print_json({{"convicts", do_all_convict}, {"convicted", events::numbers_of(convicted)}, {"files", verdicts}});
-  else
-    std::cout << fmt::format("convicted: {}, by {} of {} files\n", named_replicas(convicted), convicting, files.size());
-  return do_all_convict ? kDone : kRefused;
+  text.add("convicted: {}, by {} of {} files", named_replicas(convicted), convicting, files.size());
+  return {{{"convicts", do_all_convict}, {"convicted", events::numbers_of(convicted)}, {"files", verdicts}},
+          text,
+          do_all_convict ? kDone : kRefused};
 }
 
 }  // namespace
@@ -128,8 +109,8 @@ void add_evidence_command(Subcommand app, const GlobalOptions& options) {
                      "a cluster.toml with the public keys (default: the one in the cluster directory)");
   command.runs([&options, a] {
     const ClusterConfig config = or_throw(load_cluster_config(options.roster(a->roster)));
-    return a->files.size() == 1 ? verify_evidence_file(options, a->files.front(), config)
-                                : verify_evidence_files(options, a->files, config);
+    if (a->files.size() == 1) return judge_evidence(a->files.front(), config);
+    return verify_evidence_files(a->files, config);
   });
 }
 

@@ -1,18 +1,13 @@
 // gateway: serves bookings, the dashboard, the metrics and the health of a group over HTTP, or plays a recording.
-#include <fmt/format.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
 #include <cstdlib>
-#include <fstream>
-#include <iostream>
-#include <memory>
 
 #include "admin/health/group_status.hpp"
 #include "admin/interrupts.hpp"
 #include "admin/reconfig/published_file.hpp"
 #include "cli/commands/commands.hpp"
-#include "cli/output/output.hpp"
 #include "gateway/api/booking_api.hpp"
 #include "gateway/certificate_monitor.hpp"
 #include "gateway/dashboard/page.hpp"
@@ -22,7 +17,6 @@
 #include "node/monitoring/log_queue.hpp"
 #include "node/monitoring/systemd.hpp"
 #include "node/os/scheduling.hpp"
-#include "store/files/durable_tree.hpp"
 
 namespace breakwater::cli {
 
@@ -35,8 +29,33 @@ struct GatewayArguments {
   std::string as, reader, operator_client, token_file, cluster_file;
   std::string tls_cert, tls_key;
   bool no_auth = false;
-  std::optional<gateway::CertificateMonitor> certificate;  // from those two files
+  std::optional<gateway::CertificateMonitor> certificate;  // loaded from --tls-cert and --tls-key
 };
+
+// Tells the user where the gateway listens, and how to write through it.
+CommandResult site_result(std::string address, bool uses_tls, const gateway::RouteContext& site,
+                          gateway::BookingApi* booking_api, const std::string& token_file) {
+  if (address.starts_with("0.0.0.0:")) address.replace(0, 7, "127.0.0.1");  // browsers refuse 0.0.0.0
+  const std::string url = (uses_tls ? "https://" : "http://") + address;
+  const bool injects_faults = site.fault_injector != nullptr;
+  const std::string dashboard = url + (injects_faults ? "/#token=" + site.fault_token : "/");
+
+  Lines text("the dashboard is at {}", dashboard);
+  if (site.is_live) text.add("also serving {}/metrics, /readyz and /healthz", url);
+  if (booking_api != nullptr && booking_api->read_replica() != nullptr)
+    text.add("bookings are at {}/v1; /openapi.json describes them", url);
+  const bool takes_writes = booking_api != nullptr && booking_api->takes_writes();
+  if (takes_writes && site.auth.trusts_direct_calls)
+    text.add("anyone on this machine may write without a token; do not put a proxy in front of this gateway");
+  else if (takes_writes && !token_file.empty())
+    text.add("to write, send 'Authorization: Bearer TOKEN' with the token in {}", token_file);
+
+  return {{{"url", url},
+           {"board", dashboard},
+           {"token", injects_faults ? Json(site.fault_token) : Json(nullptr)},
+           {"token_file", or_null(token_file)}},
+          text};
+}
 
 int serve_site(const GlobalOptions& options, GatewayArguments& a, gateway::HttpServer& server,
                const gateway::RouteContext& site, gateway::BookingApi* booking_api = nullptr,
@@ -46,28 +65,9 @@ int serve_site(const GlobalOptions& options, GatewayArguments& a, gateway::HttpS
     server.use_tls(a.certificate->certificate());
     a.certificate->tick();
   }
-  std::string address = server.address();
-  if (address.starts_with("0.0.0.0:")) address.replace(0, 7, "127.0.0.1");  // browsers refuse the former
-  const std::string url = (a.certificate ? "https://" : "http://") + address;
-  const std::string dashboard = url + (site.fault_injector != nullptr ? "/#token=" + site.fault_token : "/");
-  if (options.json) {
-    print_json({{"url", url},
-                {"board", dashboard},
-                {"token", site.fault_injector != nullptr ? Json(site.fault_token) : Json(nullptr)},
-                {"token_file", or_null(token_file)}});
-  } else {
-    std::cout << "the dashboard is at " << dashboard << "\n";
-    if (site.is_live) std::cout << "also serving " << url << "/metrics, /readyz and /healthz\n";
-    if (booking_api != nullptr && booking_api->read_replica() != nullptr)
-      std::cout << "bookings are at " << url << "/v1; /openapi.json describes them\n";
-    const bool takes_writes = booking_api != nullptr && booking_api->takes_writes();
-    if (takes_writes && site.auth.trusts_direct_calls)
-      std::cout << "anyone on this machine may write without a token; do not put a proxy in front of this gateway\n";
-    else if (takes_writes && !token_file.empty())
-      std::cout << "to write, send 'Authorization: Bearer TOKEN' with the token in " << token_file << "\n";
-  }
-  std::cout.flush();
+  options.printer().print(site_result(server.address(), a.certificate.has_value(), site, booking_api, token_file));
   notify_systemd("READY=1\nSTATUS=serving");
+
   const auto should_stop = [&] {
     if (booking_api != nullptr) booking_api->tick();
     if (a.certificate) a.certificate->tick();
@@ -82,35 +82,37 @@ int serve_site(const GlobalOptions& options, GatewayArguments& a, gateway::HttpS
   return kDone;
 }
 
-// The gateway has eight clients. They need most files while they try to reach members that are down.
+// Returns how many file descriptors the gateway keeps for its own use. Its eight clients of the group need the most
+// while they try to reach members that are down.
 std::size_t own_files(const ClusterDir& cluster) { return 256 + 64 * cluster.config.replicas.size(); }
 
 void expect_files_for(const ClusterDir& cluster) {
   const rlim_t needed = std::max<rlim_t>(1024, own_files(cluster) + 256);
   rlimit files{};
   if (::getrlimit(RLIMIT_NOFILE, &files) == 0 && files.rlim_cur < needed)
-    throw UserError(fmt::format("the gateway needs {} open files; raise the limit (ulimit -Hn)", needed));
+    throw user_error("the gateway needs {} open files; raise the limit (ulimit -Hn)", needed);
 }
 
-// The variable may have been set for another gateway. So it gives way to options that ask for the token.
+// Returns whether local callers may write without the token. BREAKWATER_NO_AUTH may have been set for another gateway,
+// so it is ignored if --token-file or a public --listen address shows that this one needs the token.
 bool trusts_direct_calls(const GatewayArguments& a, const gateway::HttpServer& server) {
   if (a.no_auth && !server.is_on_loopback())
-    throw UserError(fmt::format("--no-auth would let anyone write to {}; drop it, or listen on 127.0.0.1", a.listen));
+    throw user_error("--no-auth would let anyone write to {}; drop it, or listen on 127.0.0.1", a.listen);
   const char* const variable = std::getenv("BREAKWATER_NO_AUTH");
   if (a.no_auth || variable == nullptr || std::string_view(variable) != "1") return a.no_auth;
   if (server.is_on_loopback() && a.token_file.empty()) return true;
-  std::cerr << "breakwater: writes need the token; BREAKWATER_NO_AUTH counts only on loopback, without --token-file\n";
+  warn("writes need the token; BREAKWATER_NO_AUTH counts only on loopback, without --token-file");
   return false;
 }
 
-// Returns "" if the gateway can do without a token, and has no place for one.
+// Returns the name of the token's file. Returns "" if the cluster directory is read-only and no token is needed.
 std::string token_file_of(const GatewayArguments& a, const ClusterDir& cluster, bool is_needed) {
   if (!a.token_file.empty()) return a.token_file;
   const std::filesystem::path file = cluster.dir / "gateway-token";
   if (std::filesystem::exists(file) || ::access(cluster.dir.c_str(), W_OK) == 0) return file.string();
   if (!is_needed) return "";
-  throw UserError(fmt::format("{} is read-only, so the gateway cannot make its token there; give --token-file FILE",
-                              cluster.dir.string()));
+  throw user_error("{} is read-only, so the gateway cannot make its token there; give --token-file FILE",
+                   cluster.dir.string());
 }
 
 int serve_group(const GlobalOptions& options, GatewayArguments& a) {
@@ -121,6 +123,7 @@ int serve_group(const GlobalOptions& options, GatewayArguments& a) {
   const ClusterDir cluster = open_cluster(options.cluster());
   keys_of_client(cluster, asking_client(cluster));  // report a missing key now, and not to each caller
   expect_files_for(cluster);
+
   gateway::HttpServer server(a.listen, own_files(cluster));
   gateway::WriteAuth auth{.token = "", .trusts_direct_calls = trusts_direct_calls(a, server)};
   const std::string token_file = options.program.books() ? token_file_of(a, cluster, !auth.trusts_direct_calls) : "";
@@ -130,6 +133,7 @@ int serve_group(const GlobalOptions& options, GatewayArguments& a) {
     booking_api.emplace(server, gateway::BookingApi::Options{cluster, a.as, a.reader, a.operator_client, auth,
                                                              options.timeout_or(10), options.timeout_or(2)});
   }
+
   gateway::Monitoring monitoring(server, cluster, booking_api ? &*booking_api : nullptr, options.timeout_or(2));
   gateway::EventBuffer event_buffer;
   const std::jthread poller(gateway::poll_status, cluster, std::ref(monitoring.group()), std::ref(event_buffer));
@@ -152,16 +156,9 @@ int serve_group(const GlobalOptions& options, GatewayArguments& a) {
 int export_page(const GlobalOptions& options, const GatewayArguments& a, gateway::EventBuffer& event_buffer) {
   std::error_code none;
   if (std::filesystem::equivalent(a.play, a.page, none))
-    throw UserError("--save names the recording; name another file");
-  std::ofstream out(a.page);
-  out << gateway::dashboard_page(R"({"live":false,"exported":true})", event_buffer.all());
-  out.close();
-  if (!out)
-    throw UserError(
-        fmt::format("--save: {} cannot be written; name a file in a directory that exists and has free space", a.page));
-  sync_tree(a.page);
-  if (options.json) print_json({{"page", a.page}});
-  else std::cout << "open " << a.page << " in a browser; it needs no other file\n";
+    throw UserError("--save would overwrite the recording; name another file");
+  write_whole_file(a.page, gateway::dashboard_page(R"({"live":false,"exported":true})", event_buffer.all()));
+  options.printer().print({{{"page", a.page}}, Lines("open {} in a browser; it needs no other file", a.page)});
   return kDone;
 }
 
@@ -173,6 +170,7 @@ int run_gateway(const GlobalOptions& options, GatewayArguments& a) {
     queue_stdout();
     return run_as_daemon([&] { return serve_group(options, a); });
   }
+
   catch_interrupts();
   if (!a.page.empty()) options.limit_duration();
   gateway::EventBuffer event_buffer(a.play);
@@ -190,20 +188,18 @@ void add_gateway_command(Subcommand app, const GlobalOptions& options) {
       app.add_subcommand("gateway", "serve bookings, the change feed, the dashboard and metrics over HTTP");
   const auto a = std::make_shared<GatewayArguments>();
   const Option listen =
-      command.add_option("--listen", a->listen, "HOST:PORT; port 0 chooses a free port").show_default();
+      command.add_option("--listen", a->listen, "HOST:PORT to listen on; port 0 chooses a free port").show_default();
   const Option name =
-      command.add_option("--name", a->names, "a host name under which callers may reach it").one_value_each_time();
+      command.add_repeatable("--name", a->names, "a host name under which callers may reach the gateway");
   const Option no_auth =
       command.add_flag("--no-auth", a->no_auth,
                        "on loopback, let callers write without the token, unless a proxy says that it forwarded them; "
                        "BREAKWATER_NO_AUTH=1 does the same");
-  const Option tls_cert =
-      command
-          .add_option("--tls-cert", a->tls_cert,
-                      "serve HTTPS with this PEM certificate chain; it is read again when it changes")
-          .not_empty("give a PEM file");
+  const Option tls_cert = command.add_option(
+      "--tls-cert", a->tls_cert, "serve HTTPS with this PEM certificate chain; it is read again when it changes");
   const Option tls_key = command.add_option("--tls-key", a->tls_key, "the certificate's PEM key").needs(tls_cert);
   tls_cert.needs(tls_key);
+
   const Option play =
       command.add_option("--play", a->play, "show a recording instead: a file written by 'sim --trace'");
   command.add_option("--save", a->page, "with --play: write the recording as one self-contained HTML page, and exit")
@@ -211,16 +207,20 @@ void add_gateway_command(Subcommand app, const GlobalOptions& options) {
       .excludes(name)
       .excludes(tls_cert)
       .excludes(no_auth);
-  command.add_option("--cluster-file", a->cluster_file, "a cluster.toml to wait for; DIR's copy follows its changes")
+  command
+      .add_option("--cluster-file", a->cluster_file,
+                  "wait until this cluster.toml exists, and copy it and its later changes to the cluster directory")
       .excludes(play);
+
   const auto add_for_bookings = [&](const char* option, std::string& value, const char* help) {
     if (options.program.books()) command.add_option(option, value, help).excludes(play);
   };
   add_for_bookings("--as", a->as,
                    "the desk that sends the bookings; use the same for all gateways of a site (default: the first "
-                   "whose key is here)");
+                   "whose key is on this machine)");
   add_for_bookings("--reader", a->reader,
-                   "the client that follows the log (default: a reader here, or else an operator)");
+                   "the client as which the gateway reads the group's log (default: a reader whose key is on this "
+                   "machine, or else an operator)");
   add_for_bookings("--operator", a->operator_client,
                    "the operator whose key lets callers open and close voyages and suites");
   add_for_bookings(

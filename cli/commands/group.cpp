@@ -1,8 +1,4 @@
-// group: changes the group's configuration.
-#include <fmt/format.h>
-#include <iostream>
-#include <memory>
-
+// group: changes the group's members, engine and settings. Each change ends one configuration and begins the next.
 #include "admin/reconfig/client_change.hpp"
 #include "admin/reconfig/data_dirs.hpp"
 #include "admin/reconfig/group_change.hpp"
@@ -12,6 +8,7 @@
 #include "cli/commands/commands.hpp"
 #include "cli/output/group_output.hpp"
 #include "crypto/hash/digest.hpp"
+#include "node/events/event.hpp"
 
 namespace breakwater::cli {
 
@@ -24,24 +21,22 @@ struct GroupArguments {
   bool dry_run = false, is_lost = false, is_new = false;
 };
 
-void print_changed(const GlobalOptions& options, const ChangeResult& changed) {
+CommandResult changed_result(const ChangeResult& changed) {
   const Configuration& c = changed.chain_entry.configuration;
-  if (options.json) {
-    Json json = {{"outcome", "begun"},
-                 {"configuration", c.number},
-                 {"from", changed.chain_entry.base.value + 1},
-                 {"took_ms", changed.took.count()}};
-    json.update(configuration_json(c));
-    json["voting"] = json["may_be_switched_off"] = Json::array();
-    for (const ReplicaId id : changed.voting) json["voting"].push_back(id.value);
-    for (const Member& member : changed.left) json["may_be_switched_off"].push_back(member_json(member, "left"));
-    return print_json(json);
+  const std::uint64_t first_slot = changed.chain_entry.base.value + 1;
+  const auto took_ms = changed.took.count();
+  Json json = {{"outcome", "begun"}, {"configuration", c.number}, {"from", first_slot}, {"took_ms", took_ms}};
+  json.update(configuration_json(c));
+  json.update({{"may_be_switched_off", Json::array()}, {"voting", events::numbers_of(changed.voting)}});
+  Lines text("configuration {} has begun with slot {}{}; {} of {} vote", c.number, first_slot,
+             took_ms > 0 ? fmt::format(", {} ms after the request", took_ms) : "", changed.voting.size(),
+             c.replicas.size());
+
+  for (const Member& member : changed.left) {
+    json["may_be_switched_off"].push_back(member_json(member, "left"));
+    text.add("replica {} at {} may be switched off", member.id.value, address_text(member));
   }
-  std::cout << "configuration " << c.number << " has begun with slot " << changed.chain_entry.base.value + 1;
-  if (changed.took.count() > 0) std::cout << ", " << changed.took.count() << " ms after the request";
-  std::cout << "; " << changed.voting.size() << " of " << c.replicas.size() << " vote\n";
-  for (const Member& member : changed.left)
-    std::cout << "replica " << member.id.value << " at " << address_text(member) << " may be switched off\n";
+  return {json, text};
 }
 
 int change(const GlobalOptions& options, const GroupArguments& a) {
@@ -49,6 +44,7 @@ int change(const GlobalOptions& options, const GroupArguments& a) {
   nothing.absent = a.change_options.absent;
   if (a.change_options == nothing)
     throw UserError("name a change, such as --add HOST; see 'breakwater group change --help'");
+
   return as_operator(options, a.as, [&](OperatorSession& session) {
     const auto on_plan = [&](const PlannedChange& plan) {
       const Configuration& present = session.chain().named(plan.ends)->configuration;
@@ -56,11 +52,14 @@ int change(const GlobalOptions& options, const GroupArguments& a) {
       for (const std::string& file : a.change_options.requests)
         asking.insert(read_member_request(file, session.cluster().id()).id);
       for (const std::uint32_t id : a.change_options.replace) asking.emplace(id);
-      if (!options.json) print_plan(plan, present, asking);
-      else if (a.dry_run) print_json({{"outcome", "dry_run"}, {"change", plan_json(plan, present, asking)}});
+
+      const CommandResult planned = plan_result(plan, present, asking);
+      if (a.dry_run) options.printer().print({{{"outcome", "dry_run"}, {"change", planned.json}}, planned.text});
+      else options.printer().note(planned.text);
       return !a.dry_run;
     };
-    if (const auto changed = change_group(session, a.change_options, on_plan)) print_changed(options, *changed);
+    if (const auto changed = change_group(session, a.change_options, on_plan))
+      options.printer().print(changed_result(*changed));
   });
 }
 
@@ -74,13 +73,15 @@ void drop(const GlobalOptions& options, OperatorSession& session, const std::opt
     throw refused(fmt::format("it is too late: configuration {} has begun meanwhile; see 'breakwater group show'",
                               session.cluster().config.number));
   }
+
   stop_newcomers(session.cluster(), *plan);
   forget_change(session.cluster());
-  if (options.json) print_json({{"outcome", "cancelled"}});
-  else std::cout << "the change is dropped; configuration " << session.cluster().config.number << " goes on\n";
+  options.printer().print({{{"outcome", "cancelled"}},
+                           Lines("the change is dropped; configuration {} goes on", session.cluster().config.number)});
 }
 
-// Saves a plan to a file. The group forgets the plan once it takes effect, but a repeated command must report success.
+// Finds the open proposal with this name. The group forgets a plan once it takes effect, but a repeated `group approve`
+// must still report success. So this saves an open plan in a file, and looks there if the group has no such proposal.
 Proposal proposal_named(const std::string& name, const PendingChanges& pending_changes, OperatorSession& session) {
   std::optional<Proposal> open;
   if (pending_changes.plan && short_name(*pending_changes.plan) == name) open = *pending_changes.plan;
@@ -94,6 +95,7 @@ Proposal proposal_named(const std::string& name, const PendingChanges& pending_c
     resume_file.write(out.bytes());
   }
   if (open) return *open;
+
   const Bytes saved = resume_file.read();
   Reader in(saved);
   PlannedChange plan = decode_plan(in);
@@ -111,24 +113,27 @@ int approve(const GlobalOptions& options, const GroupArguments& a) {
       if (pending_changes.plan && pending_changes.plan->digest() != dropping->plan) throw refused(kSupersededMessage);
       return drop(options, session, pending_changes.plan);
     }
+
     const auto* const plan = std::get_if<PlannedChange>(&proposal);
-    if (plan == nullptr && !options.json) std::cout << "approving: " << describe_with_keys(proposal) << std::endl;
-    if (plan == nullptr) return print_client(options, approve_for_client(session, proposal));
-    if (!options.json && plan->ends == session.chain().latest().name) print_checked_plan(session, *plan);
-    print_changed(options, execute_plan(session, *plan));
+    const Printer printer = options.printer();
+    if (plan == nullptr) {
+      printer.note(Lines("approving: {}", describe_with_keys(proposal)));
+      return printer.print(client_result(approve_for_client(session, proposal)));
+    }
+    if (plan->ends == session.chain().latest().name) printer.note(checked_plan_result(session, *plan).text);
+    printer.print(changed_result(execute_plan(session, *plan)));
     forget_change(session.cluster());
   });
 }
 
-void print_request(const GlobalOptions& options, const GroupArguments& a, const Member& made) {
-  if (options.json)
-    return print_json({{"file", a.file},
-                       {"fingerprint", fingerprint(made.keys())},
-                       {"member", member_json(made, a.is_new ? "votes" : "learns")}});
-  std::cout << a.file << " asks for replica " << a.id << " at " << address_text(made)
-            << ", with the keys of fingerprint " << fingerprint(made.keys()) << "\nGive it to an operator, for "
-            << (a.is_new ? "'breakwater init --request FILE' or 'breakwater group restore plan'.\n"
-                         : "'breakwater group change --request FILE', and start the replica.\n");
+CommandResult request_result(const GroupArguments& a, const Member& made) {
+  const std::string keys = fingerprint(made.keys());
+  Lines text("{} asks for replica {} at {}, with the keys of fingerprint {}", a.file, a.id, address_text(made), keys);
+  if (a.is_new)
+    text.add("Give it to an operator, for 'breakwater init --request FILE' or 'breakwater group restore plan'.");
+  else text.add("Give it to an operator, for 'breakwater group change --request FILE', and start the replica.");
+  return {{{"file", a.file}, {"fingerprint", keys}, {"member", member_json(made, a.is_new ? "votes" : "learns")}},
+          text};
 }
 
 int request(const GlobalOptions& options, const GroupArguments& a) {
@@ -136,8 +141,9 @@ int request(const GlobalOptions& options, const GroupArguments& a) {
     if (a.is_new) {
       const Member made = prepare_founding_request(options.cluster(), ReplicaId(a.id), a.host);
       write_request(a.file, kNewCluster, made);
-      return print_request(options, a, made);
+      return options.printer().print(request_result(a, made));
     }
+
     const ClusterLock lock(options.cluster());
     const ClusterDir cluster = open_cluster(options.cluster());
     const auto of_first_start = weakly_canonical(cluster.replica_dir(ReplicaId(a.id)) += ".request");
@@ -145,7 +151,7 @@ int request(const GlobalOptions& options, const GroupArguments& a) {
     if (!is_of_first_start) or_throw(can_write_new_file(a.file));
     const Member made = prepare_request(cluster, ReplicaId(a.id), a.host, a.is_lost);
     write_request(a.file, cluster.id(), made, is_of_first_start);
-    print_request(options, a, made);
+    options.printer().print(request_result(a, made));
   });
 }
 
@@ -158,43 +164,36 @@ void add_group_commands(Subcommand app, const GlobalOptions& options) {
   group.needs_subcommand();
   const auto for_operator = [&](const std::string& name, const std::string& help) {
     Subcommand command = group.add_subcommand(name, help);
-    command.add_option("--as", a->as, "the operator (default: one whose key is here)");
+    command.add_option("--as", a->as, "the operator who signs this (default: one whose key is on this machine)");
     return command;
   };
-  const auto add_absent = [&](Subcommand command) {
-    command
-        .add_option("--absent", changes.absent,
-                    "continue without this replica; if it is on another host, it loses its keys")
-        .one_value_each_time();
-  };
-  group.add_subcommand("show", "show all configurations, and the changes that are pending").runs([&options] {
-    return show_group(options, false);
-  });
+  const std::string absent_help =
+      "do not wait for the replica with this id; if it is on another host, it loses its keys";
+  group.add_subcommand("show", "show the group's past and present configurations, and any pending changes")
+      .runs([&options] { return show_group(options, false); });
 
-  Subcommand command = for_operator("change", "begin the next configuration; all options together are one change");
-  command.add_option("--add", changes.add, "HOST[:PORT]: add a replica there").one_value_each_time();
-  command.add_option("--remove", changes.remove, "remove the replica with this id").one_value_each_time();
-  command.add_option("--move", changes.move, "ID=HOST[:PORT]: give this replica another address").one_value_each_time();
-  command.add_option("--request", changes.requests, "a host's request file: adds or replaces that replica")
-      .one_value_each_time();
-  command.add_option("--set", changes.set, "NAME=VALUE: change a setting under [protocol] in cluster.toml")
-      .one_value_each_time();
-  command.add_option("--replace", changes.replace, "replace the replica with this id, whose disk is lost")
-      .one_value_each_time();
-  command.add_option("--rotate", changes.rotate, "give new keys to the replica with this id; it keeps its store")
-      .one_value_each_time();
-  command.add_option("--pardon", changes.pardon, "end the conviction of the replica with this id")
-      .one_value_each_time();
+  Subcommand command =
+      for_operator("change", "change the members, the engine or the settings; all options take effect together");
+  command.add_repeatable("--add", changes.add, "HOST[:PORT]: add a replica there");
+  command.add_repeatable("--remove", changes.remove, "remove the replica with this id");
+  command.add_repeatable("--move", changes.move, "ID=HOST[:PORT]: give this replica another address");
+  command.add_repeatable("--request", changes.requests,
+                         "add or replace the replica that made this file with 'group request'");
+  command.add_repeatable("--set", changes.set, "NAME=VALUE: change a setting under [protocol] in cluster.toml");
+  command.add_repeatable("--replace", changes.replace, "replace the replica with this id, whose disk is lost");
+  command.add_repeatable("--rotate", changes.rotate, "give new keys to the replica with this id; it keeps its store");
+  command.add_repeatable("--pardon", changes.pardon,
+                         "trust the replica with this id again, although it was convicted of lying");
   command.add_option("--engine", changes.engine, "switch to this engine: " + engine_names(""));
   command.add_option("--protocol-version", changes.protocol_version, "switch to a later protocol version")
       .one_of({"latest"});
-  add_absent(command);
+  command.add_repeatable("--absent", changes.absent, absent_help);
   command.add_flag("--dry-run", a->dry_run, "only show what the next configuration would be");
   command.runs([&options, a] { return change(options, *a); });
 
   command = for_operator("lead", "make this replica the primary or leader");
   command.add_option("ID", changes.lead, "the replica's id").required();
-  add_absent(command);
+  command.add_repeatable("--absent", changes.absent, absent_help);
   command.runs([&options, a] { return change(options, *a); });
 
   command = for_operator("approve", "approve what another operator proposed, and carry it out");

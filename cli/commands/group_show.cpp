@@ -1,13 +1,12 @@
-// group show: prints the chain of configurations, the clients, and pending changes.
-#include <fmt/format.h>
-#include <iostream>
+// group show: prints the group's past and present configurations, and the pending changes. client list: prints its
+// clients.
+#include <fmt/ranges.h>
 
 #include "admin/health/group_status.hpp"
 #include "admin/reconfig/discovery.hpp"
 #include "admin/reconfig/key_request.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/output/group_output.hpp"
-#include "core/text/plural.hpp"
 #include "sdk/config/key_files.hpp"
 
 namespace breakwater::cli {
@@ -25,90 +24,109 @@ struct GroupView {
     if (now == nullptr || now->is_vacant()) return "left";
     return reports.contains(member.id) && !reports.at(member.id).votes ? "learns" : "votes";
   }
-  // Each proposal once, with the operators that approved it.
-  std::map<std::string, std::pair<Proposal, std::vector<std::string>>> proposals() const {
-    std::map<std::string, std::pair<Proposal, std::vector<std::string>>> all;
+
+  struct OpenProposal {
+    Proposal proposal;
+    std::vector<std::string> approved_by;
+  };
+  std::map<std::string, OpenProposal> proposals_by_name() const {
+    std::map<std::string, OpenProposal> all;
     for (const auto& [by, proposal] : pending_changes.approvals) {
-      all.try_emplace(short_name(proposal), proposal, std::vector<std::string>())
-          .first->second.second.push_back(clients.at(by).name);
+      OpenProposal& open = all.try_emplace(short_name(proposal), OpenProposal{proposal, {}}).first->second;
+      open.approved_by.push_back(clients.at(by).name);
     }
     return all;
   }
 };
 
-Json pending_json(OperatorSession& session, const GroupView& view) {
+// This function and the next return a field of the JSON, and add the same facts to the text.
+Json add_configurations(Lines& text, const GroupView& view) {
+  Json all = Json::array();
+  if (view.chain.first_state().slot.value > 0) text.add("this group was restored from exports");
+  for (const ChainEntry& entry : view.chain.entries()) {
+    const Reconfiguration* const end = view.chain.end_of(entry);
+    const std::uint64_t first = entry.base.value + 1;
+    Json json = configuration_json(entry.configuration);
+    json.update({{"name", to_hex(entry.name.view())},
+                 {"from", first},
+                 {"to", end != nullptr ? Json(end->slot.value) : Json(nullptr)},
+                 {"members", Json::array()}});
+    for (const auto& [id, member] : entry.configuration.replicas)
+      json["members"].push_back(member_json(member, view.role_of(member)));
+    all.push_back(std::move(json));
+
+    const std::string slots =
+        end != nullptr ? fmt::format("{} to {}", first, end->slot.value) : fmt::format("{} on", first);
+    text.add("configuration {:<3}{}  slots {:<16} {}", entry.configuration.number, to_hex(entry.name.view().first(4)),
+             slots, summary(entry.configuration));
+  }
+
+  for (const auto& [id, member] : view.chain.latest().configuration.replicas) {
+    std::string remark(view.reports.contains(id) ? view.role_of(member) : "no answer");
+    if (member.is_vacant()) remark = "has no keys; see 'breakwater group change --replace'";
+    if (member.standing == Standing::convicted) remark += "; it is convicted";
+    text.add("{}", member_row(member, remark));
+  }
+  return all;
+}
+
+Json add_pending_changes(Lines& text, OperatorSession& session, const GroupView& view) {
   if (!view.pending_changes.plan && view.pending_changes.approvals.empty()) return nullptr;
-  Json json = {
-      {"change", view.pending_changes.plan ? checked_plan_json(session, *view.pending_changes.plan) : Json(nullptr)},
-      {"proposals", Json::array()}};
-  for (const auto& [name, open] : view.proposals()) {
-    const auto* const plan = std::get_if<PlannedChange>(&open.first);
-    const std::optional<PublicKeys> keys = client_keys_in(open.first);
+  const auto add_plan = [&](const PlannedChange& plan) {
+    const CommandResult checked = checked_plan_result(session, plan);
+    text.append(checked.text);
+    return checked.json;
+  };
+
+  Json json = {{"change", nullptr}, {"proposals", Json::array()}};
+  if (const auto& plan = view.pending_changes.plan) {
+    text.add(
+        "\nA change is approved, but not made. 'breakwater group approve {}' continues it; 'breakwater group cancel' "
+        "cancels it.",
+        short_name(*plan));
+    json["change"] = add_plan(*plan);
+  }
+  for (const auto& [name, open] : view.proposals_by_name()) {
+    const auto* const plan = std::get_if<PlannedChange>(&open.proposal);
+    const std::optional<PublicKeys> keys = client_keys_in(open.proposal);
+    text.add("\nProposal {}: {}; approved by {}", name, describe_with_keys(open.proposal),
+             fmt::join(open.approved_by, " "));
     json["proposals"].push_back({{"id", name},
-                                 {"what", describe(open.first)},
+                                 {"what", describe(open.proposal)},
                                  {"fingerprint", keys ? Json(fingerprint(*keys)) : Json(nullptr)},
-                                 {"approved_by", open.second},
-                                 {"change", plan != nullptr ? checked_plan_json(session, *plan) : Json(nullptr)}});
+                                 {"approved_by", open.approved_by},
+                                 {"change", plan != nullptr ? add_plan(*plan) : Json(nullptr)}});
   }
   return json;
 }
 
-Json group_json(OperatorSession& session, const GroupView& view) {
-  Json configurations = Json::array();
-  for (const ChainEntry& chain_entry : view.chain.entries()) {
-    const Reconfiguration* const end = view.chain.end_of(chain_entry);
-    Json json = configuration_json(chain_entry.configuration);
-    json["name"] = to_hex(chain_entry.name.view());
-    json["from"] = chain_entry.base.value + 1;
-    json["to"] = end != nullptr ? Json(end->slot.value) : Json(nullptr);
-    json["members"] = Json::array();
-    for (const auto& [id, member] : chain_entry.configuration.replicas)
-      json["members"].push_back(member_json(member, view.role_of(member)));
-    configurations.push_back(std::move(json));
+CommandResult clients_result(const Clients& clients) {
+  CommandResult result{.json = {{"clients", Json::array()}}};
+  for (const Clients::value_type& entry : clients) {
+    const auto& [id, client] = entry;
+    result.json["clients"].push_back(client_result(entry).json);
+    result.text.add("{:>5}  {:<20} {}{}", id.value, client.name, name_of(client.role),
+                    client.is_revoked ? ", revoked" : "");
   }
-  return {{"configurations", std::move(configurations)},
-          {"clients", clients_json(view.clients)},
-          {"pending", pending_json(session, view)}};
+  return result;
 }
 
-void print_group(OperatorSession& session, const GroupView& view) {
-  if (view.chain.first_state().slot.value > 0) std::cout << "this group was restored from exports\n";
-  for (const ChainEntry& chain_entry : view.chain.entries()) {
-    const Reconfiguration* const end = view.chain.end_of(chain_entry);
-    const std::uint64_t first = chain_entry.base.value + 1;
-    const std::string slots =
-        end != nullptr ? fmt::format("{} to {}", first, end->slot.value) : fmt::format("{} on", first);
-    std::cout << fmt::format("configuration {:<3}{}  slots {:<16} {}\n", chain_entry.configuration.number,
-                             to_hex(chain_entry.name.view().first(4)), slots, summary(chain_entry.configuration));
-  }
-  const Configuration& present = view.chain.latest().configuration;
-  for (const auto& [id, member] : present.replicas) {
-    const std::string_view role = member.is_vacant()          ? "has no keys; see 'breakwater group change --replace'"
-                                  : view.reports.contains(id) ? view.role_of(member)
-                                                              : "no answer";
-    print_member_line(member, std::string(role) + (member.standing == Standing::convicted ? "; it is convicted" : ""));
-  }
+CommandResult group_result(OperatorSession& session, const GroupView& view) {
+  Lines text;
+  Json json = {{"configurations", add_configurations(text, view)}};
+  json.update(clients_result(view.clients).json);
   const auto revoked = std::ranges::count_if(view.clients, [](const auto& client) { return client.second.is_revoked; });
-  std::cout << plural(std::ssize(view.clients) - revoked, "client") << ", " << revoked
-            << " revoked; operators_needed is " << present.protocol.operators_needed << "\n";
-  if (view.pending_changes.plan) {
-    std::cout << "\nA change is approved, but not made. 'breakwater group approve "
-              << short_name(*view.pending_changes.plan) << "' continues it; 'breakwater group cancel' cancels it.\n";
-    print_checked_plan(session, *view.pending_changes.plan);
-  }
-  for (const auto& [name, open] : view.proposals()) {
-    std::cout << "\nProposal " << name << ": " << describe_with_keys(open.first) << "; approved by";
-    for (const std::string& by : open.second) std::cout << " " << by;
-    std::cout << "\n";
-    if (const auto* plan = std::get_if<PlannedChange>(&open.first)) print_checked_plan(session, *plan);
-  }
+  text.add("{}, {} revoked; operators_needed is {}", plural(std::ssize(view.clients) - revoked, "client"), revoked,
+           view.chain.latest().configuration.protocol.operators_needed);
+  json["pending"] = add_pending_changes(text, session, view);
+  return {json, text};
 }
 
 }  // namespace
 
-int show_group(const GlobalOptions& options, bool only_clients) {
+CommandResult show_group(const GlobalOptions& options, bool only_clients) {
   const ClusterDir cluster = open_cluster(options.cluster());
-  // Members report their next keys only to an operator.
+  // Ask as an operator if possible, because members report the keys for their next configuration only to operators.
   const std::optional<std::string> an_operator =
       local_client_name(cluster.dir, cluster.config.clients, ClientRole::operator_role);
   OperatorSession session(cluster, an_operator ? *an_operator : asking_client(cluster), options.timeout_or(3),
@@ -117,23 +135,15 @@ int show_group(const GlobalOptions& options, bool only_clients) {
   const std::optional<GroupReport> agreed_report = session.agreed_report(session.timeout(), &reports);
   session.save();
   if (!agreed_report) {
-    std::cerr << "breakwater: too few replicas answered, so this shows only what cluster.toml knows\n";
-    if (const auto why = reports.empty() ? explain_no_answer(session) : std::nullopt)
-      std::cerr << "breakwater: " << *why << "\n";
+    warn("too few replicas answered, so this shows only what cluster.toml knows");
+    if (const auto why = reports.empty() ? explain_no_answer(session) : std::nullopt) warn("{}", *why);
   }
+
   const GroupView view{session.chain(), session.cluster().config.clients,
                        agreed_report ? agreed_report->pending_changes : PendingChanges(), reports};
-  if (options.json) {
-    print_json(only_clients ? Json{{"clients", clients_json(view.clients)}} : group_json(session, view));
-  } else if (only_clients) {
-    for (const auto& [id, client] : view.clients) {
-      std::cout << fmt::format("{:>5}  {:<20} {}{}\n", id.value, client.name, name_of(client.role),
-                               client.is_revoked ? ", revoked" : "");
-    }
-  } else {
-    print_group(session, view);
-  }
-  return agreed_report || is_stopped(cluster) ? kDone : kUnknown;
+  CommandResult result = only_clients ? clients_result(view.clients) : group_result(session, view);
+  if (!agreed_report && !is_stopped(cluster)) result.exit_code = kUnknown;
+  return result;
 }
 
 }  // namespace breakwater::cli

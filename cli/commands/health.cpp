@@ -1,15 +1,11 @@
-// health: checks the replicas of this host. It needs no key.
-#include <iostream>
-#include <memory>
-
+// health: checks the replicas of this host, for container probes and monitoring. It needs no client's key.
+#include "node/monitoring/health.hpp"
 #include "admin/health/conflict_search.hpp"
 #include "admin/health/diagnosis.hpp"
 #include "admin/process/process.hpp"
 #include "cli/commands/commands.hpp"
-#include "cli/output/output.hpp"
 #include "core/text/printable.hpp"
 #include "node/last_error.hpp"
-#include "node/monitoring/health.hpp"
 #include "sdk/config/cluster_dir.hpp"
 #include "sdk/config/key_files.hpp"
 
@@ -17,7 +13,8 @@ namespace breakwater::cli {
 
 namespace {
 
-// A directory without a process counts only for a member, or for a probe. Others have left, or wait to be started.
+// Returns the replicas to check. A probe checks every data directory. Otherwise, a directory whose replica neither runs
+// nor is a member is skipped, because that replica has left the group or has not joined yet.
 std::set<ReplicaId> replicas_here(const ClusterDir& cluster, bool is_probe) {
   std::set<ReplicaId> ids = cluster.data_dir_ids();
   std::erase_if(ids, [&](ReplicaId id) {
@@ -30,7 +27,8 @@ std::set<ReplicaId> replicas_here(const ClusterDir& cluster, bool is_probe) {
   return ids;
 }
 
-// A replica's report also says whose states differ from its own. So the reports of one host can show a fork.
+// Diagnoses the group from the reports of this host's replicas alone. They can still show a fork, because each report
+// names the peers whose states differ from its own.
 Diagnosis diagnose_from_here(const ClusterDir& cluster, GroupStatus group, std::chrono::milliseconds timeout) {
   std::erase_if(group.reports, [&](const auto& report) { return cluster.config.member(report.first) == nullptr; });
   group.evaluate(cluster.config);
@@ -46,7 +44,8 @@ Diagnosis diagnose_from_here(const ClusterDir& cluster, GroupStatus group, std::
   return diagnose(health_check);
 }
 
-// A busy replica always lacks the latest slots. It is behind if it still lacks them in its next report.
+// Implements --probe ready. A busy replica has always decided some slots that it has not executed yet. So it counts as
+// behind only if it has still not executed them in its next report.
 std::optional<std::string> why_not_ready(const StatusReport& report, const std::filesystem::path& data_dir,
                                          std::chrono::milliseconds timeout) {
   const bool learns = report.role == ReplicaRole::learner;
@@ -57,60 +56,81 @@ std::optional<std::string> why_not_ready(const StatusReport& report, const std::
   return next && next->executed >= report.chosen ? std::nullopt : std::optional("it is behind its peers");
 }
 
-// A probe judges a replica by its own report alone. It needs no cluster.toml, because a first start has none.
-int check_health(const GlobalOptions& options, std::optional<std::uint32_t> only, const std::string& probe,
-                 bool needs_peer) {
-  const ClusterDir cluster = probe.empty() ? open_cluster(options.cluster()) : ClusterDir{options.cluster(), {}};
-  const std::set<ReplicaId> ids = only ? std::set{ReplicaId(*only)} : replicas_here(cluster, !probe.empty());
+struct HealthArguments {
+  std::optional<std::uint32_t> id;
+  std::string probe;
+  bool needs_peer = false;
+};
+
+GroupStatus ask_replicas_here(const ClusterDir& cluster, const std::set<ReplicaId>& ids,
+                              std::chrono::milliseconds timeout) {
   GroupStatus group;
   for (const ReplicaId id : ids) {
-    std::optional<StatusReport> report = ask_health(cluster.replica_dir(id), options.timeout_or(3));
+    std::optional<StatusReport> report = ask_health(cluster.replica_dir(id), timeout);
     if (!report) {
       if (is_running(cluster, id)) group.late.insert(id);
       continue;
     }
     report->replica = id;
     group.add(*report);
-    group.reports.at(id).waiting_for = printable(report->waiting_for);  // whole, because it may end with a fix
+    group.reports.at(id).waiting_for = printable(report->waiting_for);  // add() shortens it, but it may end with a fix
   }
-  const Diagnosis diagnosis = !probe.empty() ? Diagnosis() : diagnose_from_here(cluster, group, options.timeout_or(1));
+  return group;
+}
+
+std::string why_no_report(const ClusterDir& cluster, ReplicaId id, bool runs) {
+  const std::string why =
+      runs ? "its process runs, but does not answer: it is starting, hangs, or has another network namespace"
+           : "it does not run";
+  const auto error = last_error_of(cluster.replica_dir(id));
+  return error ? why + ": " + *error : why;
+}
+
+// A probe judges a replica by its own report alone. It reads no cluster.toml, because a new replica has none yet.
+CommandResult check_health(const GlobalOptions& options, const HealthArguments& a) {
+  const bool is_probe = !a.probe.empty();
+  const ClusterDir cluster = is_probe ? ClusterDir{options.cluster(), {}} : open_cluster(options.cluster());
+  const std::set<ReplicaId> ids = a.id ? std::set{ReplicaId(*a.id)} : replicas_here(cluster, is_probe);
+  const GroupStatus group = ask_replicas_here(cluster, ids, options.timeout_or(3));
+  const Diagnosis diagnosis = is_probe ? Diagnosis() : diagnose_from_here(cluster, group, options.timeout_or(1));
+
   Json replicas = Json::array();
+  Lines text;
   bool are_healthy = true;
-  for (const ReplicaId id : ids) {
-    bool is_healthy = false;
-    std::string line =
-        group.late.contains(id)
-            ? "its process runs, but does not answer: it is starting, hangs, or has another network namespace"
-            : "it does not run";
-    if (const auto error = last_error_of(cluster.replica_dir(id))) line += ": " + *error;
-    if (const auto report = group.reports.find(id); report != group.reports.end()) {
-      auto problem = probe.empty() ? problem_of(report->second, diagnosis, cluster.quorums()) : std::nullopt;
-      if (probe == "ready") problem = why_not_ready(report->second, cluster.replica_dir(id), options.timeout_or(3));
-      if (needs_peer && !problem && report->second.cause == WaitCause::members) problem = "it hears no peer";
-      is_healthy = !problem;
-      line = describe_replica(report->second) + (problem ? "; " + *problem : "");
-    }
+  const auto add_verdict = [&](ReplicaId id, bool is_healthy, const std::string& message) {
     are_healthy = are_healthy && is_healthy;
-    replicas.push_back({{"id", id.value}, {"healthy", is_healthy}, {"message", line}});
-    if (!options.json)
-      std::cout << "replica " << id.value << (is_healthy ? " is healthy: " : " is UNHEALTHY: ") << line << "\n";
+    replicas.push_back({{"id", id.value}, {"healthy", is_healthy}, {"message", message}});
+    text.add("replica {} is {}: {}", id.value, is_healthy ? "healthy" : "UNHEALTHY", message);
+  };
+  for (const ReplicaId id : ids) {
+    if (!group.reports.contains(id)) {
+      add_verdict(id, false, why_no_report(cluster, id, group.late.contains(id)));
+      continue;
+    }
+    const StatusReport& report = group.reports.at(id);
+    auto problem = is_probe ? std::nullopt : problem_of(report, diagnosis, cluster.quorums());
+    if (a.probe == "ready") problem = why_not_ready(report, cluster.replica_dir(id), options.timeout_or(3));
+    if (a.needs_peer && !problem && report.cause == WaitCause::members) problem = "it hears no peer";
+    add_verdict(id, !problem, describe_replica(report) + (problem ? "; " + *problem : ""));
   }
-  if (options.json) print_json({{"healthy", are_healthy}, {"replicas", std::move(replicas)}});
-  return are_healthy ? kDone : kRefused;
+
+  return {{{"healthy", are_healthy}, {"replicas", replicas}}, text, are_healthy ? kDone : kRefused};
 }
 
 }  // namespace
 
 void add_health_command(Subcommand app, const GlobalOptions& options) {
   Subcommand command = app.add_subcommand("health", "check the replicas of this host, without a client's key");
-  const auto id = std::make_shared<std::optional<std::uint32_t>>();
-  const auto probe = std::make_shared<std::string>();
-  const auto needs_peer = std::make_shared<bool>();
-  command.add_option("--id", *id, "check only this replica");
-  command.add_option("--probe", *probe, "needs no quorum; live: its loop runs; ready: it has a store and is not behind")
+  const auto a = std::make_shared<HealthArguments>();
+  command.add_option("--id", a->id, "check only this replica");
+  command
+      .add_option("--probe", a->probe,
+                  "check each replica on its own, even without a quorum. live: it answers; ready: it also has a store, "
+                  "and is not behind its peers")
       .one_of({"live", "ready"});
-  command.add_flag("--needs-peer", *needs_peer, "also fail while it hears no other member, as for a rollout");
-  command.runs([=, &options] { return check_health(options, *id, *probe, *needs_peer); });
+  command.add_flag("--needs-peer", a->needs_peer,
+                   "also fail while a replica hears no other member; use it between the restarts of a rollout");
+  command.runs([&options, a] { return check_health(options, *a); });
 }
 
 }  // namespace breakwater::cli

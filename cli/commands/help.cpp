@@ -1,11 +1,5 @@
 // help, completion, manual: print the help texts, and turn them into shell completion and manual pages.
-#include <fmt/format.h>
-#include <fstream>
-#include <iostream>
-#include <memory>
-
 #include "cli/commands/commands.hpp"
-#include "cli/output/output.hpp"
 #include "core/text/spelling.hpp"
 #include "store/files/durable_tree.hpp"
 
@@ -23,62 +17,55 @@ void expect_command(const CommandNode& root, const std::vector<std::string>& pat
       std::vector<std::string> known(at->commands.size());
       std::ranges::transform(at->commands, known.begin(), &CommandNode::name);
       const auto meant = nearest(word, known);
-      throw UserError(fmt::format(
+      throw user_error(
           "'breakwater{}' has no command '{}'; {}", above, word,
-          meant ? fmt::format("did you mean '{}'?", *meant) : fmt::format("see 'breakwater help{}'", above)));
+          meant ? fmt::format("did you mean '{}'?", *meant) : fmt::format("see 'breakwater help{}'", above));
     }
     at = &*found;
     above += " " + word;
   }
 }
 
-int print_help(const GlobalOptions& options, const CommandNode& root, const std::vector<std::string>& path) {
-  expect_command(root, path);
-  if (options.json) print_json({{"help", help_text(root, path)}});
-  else std::cout << help_text(root, path);
-  return kDone;
+// The text is the document as it is, and the JSON has it in one field.
+CommandResult document_result(const char* field, const std::string& document) {
+  CommandResult result{.json = {{field, document}}};
+  result.text.all = document;
+  return result;
 }
 
-int write_manual(const GlobalOptions& options, const CommandNode& root, const std::filesystem::path& directory) {
+CommandResult write_manual(const CommandNode& root, const std::filesystem::path& directory) {
   create_directories_durably(directory);
   Json files = Json::array();
   const auto write = [&](const std::string& title, const CommandNode* command) {
     const std::filesystem::path file = directory / (title + ".1");
-    std::ofstream out(file);
-    out << manual_page(root, command);
-    out.close();
-    if (!out) throw UserError(file.string() + " cannot be written; name another directory");
-    sync_tree(file);
+    write_whole_file(file, manual_page(root, command));
     files.push_back(file.string());
   };
   write(root.name, nullptr);
   for (const CommandNode& command : root.commands) write(fmt::format("{}-{}", root.name, command.name), &command);
-  if (options.json) print_json({{"pages", files}});
-  else std::cout << "wrote " << files.size() << " pages to " << directory.string() << "\n";
-  return kDone;
+  return {{{"pages", files}}, Lines("wrote {} pages to {}", files.size(), directory.string())};
 }
 
 }  // namespace
 
-void add_help_commands(Subcommand app, const GlobalOptions& options) {
+void add_help_commands(Subcommand app) {
   const auto path = std::make_shared<std::vector<std::string>>();
   Subcommand help = app.add_subcommand("help", "explain a command, as its --help does");
-  help.add_option("command", *path, "such as: scenario run (default: list all commands)");
-  help.runs([&options, app, path] { return print_help(options, app.tree(), *path); });
+  help.add_option("command", *path, "the command to explain, such as: scenario run (default: list all commands)");
+  help.runs([app, path] {
+    expect_command(app.tree(), *path);
+    return document_result("help", help_text(app.tree(), *path));
+  });
 
   const auto word = std::make_shared<std::string>();
   Subcommand completion = app.add_subcommand("completion", "print the script that completes commands in a shell");
-  completion.add_option("shell", *word, "load it with: source <(breakwater completion bash)")
+  completion.add_option("shell", *word, "your shell; load the script with: source <(breakwater completion bash)")
       .one_of({"bash", "zsh", "fish"})
       .required();
-  completion.runs([&options, word] {
-    if (options.json) print_json({{"script", completion_script(*word)}});
-    else std::cout << completion_script(*word);
-    return kDone;
-  });
+  completion.runs([word] { return document_result("script", completion_script(*word)); });
   Subcommand manual = app.add_subcommand("manual", "write the manual pages");
   manual.add_option("directory", *word, "the directory for the pages").not_empty("must name a directory").required();
-  manual.runs([&options, app, word] { return write_manual(options, app.tree(), *word); });
+  manual.runs([app, word] { return write_manual(app.tree(), *word); });
 }
 
 }  // namespace breakwater::cli

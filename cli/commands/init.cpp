@@ -1,9 +1,6 @@
-// init: creates the keys and cluster.toml.
-#include <fmt/format.h>
+// init: creates a cluster directory, with cluster.toml and the keys of the replicas and clients.
 #include <algorithm>
 #include <array>
-#include <iostream>
-#include <memory>
 #include <thread>
 
 #include "admin/init.hpp"
@@ -11,8 +8,6 @@
 #include "admin/process/hosts.hpp"
 #include "admin/reconfig/key_request.hpp"
 #include "cli/commands/commands.hpp"
-#include "cli/output/output.hpp"
-#include "core/text/plural.hpp"
 #include "sdk/config/cluster_dir.hpp"
 #include "sdk/engines.hpp"
 
@@ -20,31 +15,46 @@ namespace breakwater::cli {
 
 namespace {
 
-// The keys were made here, so each host needs its directory.
-void print_steps_for_hosts(const ClusterDir& cluster) {
-  const std::string install = "    install -o breakwater -g breakwater ";
-  std::cout << "\nInstall the package on every host. Then, as root:\n";
+// The replicas' keys were made on this machine, so the operator must carry each replica's directory to its host.
+void add_steps_for_hosts(Lines& text, const ClusterDir& cluster) {
+  text.add("\nInstall the package on every host. Then, as root:");
   for (const auto& [id, member] : cluster.config.replicas) {
-    const std::string data_dir = fmt::format("replica-{}", id.value);
-    std::cout << "\n  on " << member.host << ": open TCP port " << member.replica_port << " to the other replicas, and "
-              << member.client_port << " to clients.\n  Copy cluster.toml and " << data_dir << "/ there, and run:\n"
-              << install << "-m 0640 cluster.toml /var/lib/breakwater/\n"
-              << "    cp -r " << data_dir << " /var/lib/breakwater/\n"
-              << "    chown -R breakwater: /var/lib/breakwater/" << data_dir << "\n"
-              << "    systemctl enable --now breakwater-replica@" << id.value << "\n";
+    text.add("\n  on {}: open TCP port {} to the other replicas, and {} to clients.", member.host, member.replica_port,
+             member.client_port);
+    text.add("  Copy cluster.toml and replica-{}/ there, and run:", id.value);
+    text.add("    install -o breakwater -g breakwater -m 0640 cluster.toml /var/lib/breakwater/");
+    text.add("    cp -r replica-{} /var/lib/breakwater/", id.value);
+    text.add("    chown -R breakwater: /var/lib/breakwater/replica-{}", id.value);
+    text.add("    systemctl enable --now breakwater-replica@{}", id.value);
   }
-  std::cout << "\nThen delete the directories replica-* here: a second copy must never start.\n"
-            << "Keep clients/operator/ off the replicas' hosts.\n"
-            << "next: " << command_for(cluster.dir, "status --wait") << "\n";
+  text.add("\nThen delete the directories replica-* here: a second copy of a replica must never start.");
+  text.add("Keep clients/operator/ off the replicas' hosts.");
 }
 
-void print_steps_after_requests(const ClusterDir& cluster) {
+// The hosts made their own keys, so the operator must check that the request files came from them.
+void add_steps_after_requests(Lines& text, const ClusterDir& cluster) {
   for (const auto& [id, member] : cluster.config.replicas) {
-    std::cout << fmt::format("  replica {} on {}, ports {} and {}, has the keys of fingerprint {}\n", id.value,
-                             member.host, member.replica_port, member.client_port, fingerprint(member.keys()));
+    text.add("  replica {} on {}, ports {} and {}, has the keys of fingerprint {}", id.value, member.host,
+             member.replica_port, member.client_port, fingerprint(member.keys()));
   }
-  std::cout << "Compare the fingerprints with the hosts' owners. Then copy cluster.toml to each host.\nnext: "
-            << command_for(cluster.dir, "status --wait") << "\n";
+  text.add("Compare the fingerprints with the hosts' owners. Then copy cluster.toml to each host.");
+}
+
+CommandResult init_result(const ClusterDir& cluster, bool was_kept, bool has_requests) {
+  const ClusterConfig& config = cluster.config;
+  const std::string dir = cluster.dir.string();
+  const std::size_t replicas = config.replicas.size(), desks = config.clients.size() - 1;  // without the operator
+  const Json json = {{"dir", dir}, {"replicas", replicas}, {"desks", desks}};
+  if (was_kept) return {json, Lines("kept the cluster in {}", dir)};
+
+  Lines text("made {}: {}, {}, operator and {}", dir, config.engine, plural(replicas, "replica"),
+             plural(desks, "desk"));
+  const auto is_here = [](const auto& member) { return is_known_to_be_local(member.second.host); };
+  const bool starts_here = !has_requests && std::ranges::all_of(config.replicas, is_here);
+  if (has_requests) add_steps_after_requests(text, cluster);
+  else if (!starts_here) add_steps_for_hosts(text, cluster);
+  text.add("next: {}", command_for(cluster.dir, starts_here ? "start --detach" : "status --wait"));
+  return {json, text};
 }
 
 struct InitOptions : InitArguments {
@@ -55,10 +65,12 @@ struct InitOptions : InitArguments {
 
 ClusterConfig form_group(const std::filesystem::path& dir, InitOptions& a) {
   if (std::filesystem::exists(a.publish))
-    throw UserError(a.publish + " belongs to a group already; give or restore its --dir, and add --if-missing");
+    throw UserError(a.publish +
+                    " belongs to a group already; name that group's directory with --dir (restore it if it is lost), "
+                    "and add --if-missing");
   for (const std::string& file : a.requests) {
     if (!a.if_missing || std::filesystem::exists(file)) continue;
-    std::cerr << "breakwater: waiting for " << file << "\n";
+    warn("waiting for {}", file);
     catch_interrupts();
     while (!std::filesystem::exists(file) && !was_interrupted())
       std::this_thread::sleep_for(std::chrono::milliseconds(100));
@@ -67,7 +79,7 @@ ClusterConfig form_group(const std::filesystem::path& dir, InitOptions& a) {
   return init_cluster(dir, static_cast<const InitArguments&>(a));
 }
 
-// Whether the group has ever had the keys of that request, at its address.
+// Returns whether any configuration of the group has had a member with the keys and the address in this request file.
 bool was_granted(const std::string& request, const ClusterDir& cluster) {
   const auto has_had = [chain = cluster.config.chain()](const Member& asked) {
     return std::ranges::any_of(chain.entries(), [&](const ChainEntry& entry) {
@@ -85,7 +97,8 @@ bool was_granted(const std::string& request, const ClusterDir& cluster) {
   });
 }
 
-// A container repeats its command for ever, also after the group has changed. So a difference is only a warning.
+// Implements --if-missing for a cluster that exists. A container runs the same `init` at every start, also after the
+// group has changed. So options that do not match the cluster get only a warning.
 ClusterConfig keep_group(const std::filesystem::path& dir, const InitOptions& a) {
   const ClusterDir cluster = open_cluster(dir);
   std::string unused = conflicting_options(a, cluster.config);
@@ -93,10 +106,8 @@ ClusterConfig keep_group(const std::filesystem::path& dir, const InitOptions& a)
     if (!was_granted(file, cluster)) unused += fmt::format("{}--request {}", unused.empty() ? "" : ", ", file);
   }
   if (!unused.empty())
-    std::cerr << fmt::format(
-        "breakwater: the cluster exists already, so this is not used: {}; see 'breakwater group change', or name a new "
-        "--dir\n",
-        unused);
+    warn("the cluster exists already, so this is not used: {}; see 'breakwater group change', or name a new --dir",
+         unused);
   return cluster.config;
 }
 
@@ -108,10 +119,14 @@ std::vector<Option> add_init_options(Subcommand command, InitArguments& a) {
     sizes += fmt::format("{}{}: {} when not given, {}", sizes.empty() ? "" : "; ", engine->name, engine->min_replicas,
                          engine->size_hint);
   }
+
   const Option replicas = command.add_option("--replicas", a.replicas, fmt::format("how many replicas ({})", sizes));
-  command.add_option("--engine", a.engine, engine_names("")).show_default(std::string(default_engine().name));
+  command.add_option("--engine", a.engine, "the consensus protocol: " + engine_names(""))
+      .show_default(std::string(default_engine().name));
   const Option base_port =
-      command.add_option("--base-port", a.base_port, "the first port (default: any free ports)").range(1, 65535);
+      command
+          .add_option("--base-port", a.base_port, "number the replicas' ports from this one (default: any free ports)")
+          .range(1, 65535);
   const Option hosts =
       command.add_option("--hosts", a.hosts, "HOST[:PORT]: one for all replicas, or one for each").comma_separated();
   command.add_option("--desks", a.desks, "how many booking clients to create, named desk-1 to desk-N")
@@ -126,29 +141,17 @@ void add_init_command(Subcommand app, const GlobalOptions& options) {
   const auto a = std::make_shared<InitOptions>();
   a->service = options.program.service;
   const std::vector<Option> placement = add_init_options(command, *a);
-  const Option request = command.add_option("--request", a->requests, "each replica's request file");
+  const Option request = command.add_option(
+      "--request", a->requests, "a file from 'group request --new' for each replica, if the hosts make their own keys");
   for (const Option other : placement) request.excludes(other);
-  command.add_flag("--if-missing", a->if_missing, "keep a cluster that exists; otherwise wait for the request files");
+  command.add_flag("--if-missing", a->if_missing,
+                   "if the cluster exists, keep it; if not, wait until the request files exist, and create it");
   command.add_option("--publish", a->publish, "also write cluster.toml to this file, for 'replica --cluster-file'");
   command.runs([&options, a] {
     const bool keeps = a->if_missing && exists(options.cluster() / "cluster.toml");
     const ClusterConfig made = keeps ? keep_group(options.cluster(), *a) : form_group(options.cluster(), *a);
     if (!a->publish.empty()) or_throw(save_cluster_config(a->publish, made));
-    const std::size_t replicas = made.replicas.size(), desks = made.clients.size() - 1;  // without the operator
-    if (options.json) {
-      print_json({{"dir", options.cluster().string()}, {"replicas", replicas}, {"desks", desks}});
-    } else if (keeps) {
-      std::cout << "kept the cluster in " << options.cluster().string() << "\n";
-    } else {
-      std::cout << "made " << options.cluster().string() << ": " << made.engine << ", " << plural(replicas, "replica")
-                << ", operator and " << plural(desks, "desk") << "\n";
-      const auto is_here = [](const auto& member) { return is_known_to_be_local(member.second.host); };
-      if (!a->requests.empty()) print_steps_after_requests({options.cluster(), made});
-      else if (std::ranges::all_of(made.replicas, is_here))
-        std::cout << "next: " << command_for(options.cluster(), "start --detach") << "\n";
-      else print_steps_for_hosts({options.cluster(), made});
-    }
-    return kDone;
+    return init_result({options.cluster(), made}, keeps, !a->requests.empty());
   });
 }
 

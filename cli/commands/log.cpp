@@ -1,14 +1,9 @@
 // log: shows the decided slots in one replica's store.
-#include <fmt/format.h>
-#include <iostream>
-#include <memory>
-
 #include "admin/process/process.hpp"
 #include "admin/stores/isolated_read.hpp"
 #include "admin/stores/store_files.hpp"
 #include "audit/history.hpp"
 #include "cli/commands/commands.hpp"
-#include "cli/output/output.hpp"
 #include "sdk/verify/proofs.hpp"
 #include "store/wal/store_guard.hpp"
 
@@ -44,7 +39,7 @@ Json commands_json(const StoredSlot& slot, const Program& program, const Clients
   return commands;
 }
 
-// The result of each command of a request that has no results.
+// Returns the result to show for each command of a request that the replica did not execute.
 Json missing_result(SessionVerdict verdict) {
   const auto refused = [](std::string_view reason) {
     return Json{{"outcome", "refused"}, {"reason", reason}, {"result", nullptr}};
@@ -52,7 +47,8 @@ Json missing_result(SessionVerdict verdict) {
   if (verdict == SessionVerdict::expired) return refused(name_of(booking::Reason::expired_request));
   if (verdict == SessionVerdict::number_reused) return refused(name_of(booking::Reason::number_reused));
   if (verdict == SessionVerdict::key_refused) return refused("key_refused");
-  return {{"outcome", "unknown"}, {"reason", nullptr}, {"result", nullptr}};  // a long answer is not kept for a repeat
+  return {
+      {"outcome", "unknown"}, {"reason", nullptr}, {"result", nullptr}};  // a repeat whose answer was too long to keep
 }
 
 // Returns one result per command, or null if the slots needed to compute the results are no longer kept.
@@ -92,11 +88,6 @@ Json slot_json(const audit::HistorySlot& history, const ClusterConfig& config, c
           {"proven", is_signed ? Json(is_proven) : Json(nullptr)}};
 }
 
-void print_heading(const ChainEntry& chain_entry) {
-  std::cout << "configuration " << chain_entry.configuration.number << " (" << chain_entry.configuration.engine
-            << "), from slot " << chain_entry.base.value + 1 << "\n";
-}
-
 std::string outcome_text(const Json& outcome) {
   if (outcome.contains("first_sequence"))
     return fmt::format("repeats the call of slot {}, executes nothing", outcome["first_sequence"].dump());
@@ -111,24 +102,24 @@ std::string outcome_text(const Json& outcome) {
   return text;
 }
 
-void print_slot(const Json& slot) {
-  std::cout << "slot " << slot["sequence"] << "  view " << slot["view"] << "  "
-            << slot["digest"].get<std::string>().substr(0, 12);
-  if (!slot["signers"].empty()) std::cout << "  signed by replicas";
-  for (const Json& id : slot["signers"]) std::cout << " " << id;
-  if (slot["proven"] == false) std::cout << "  NOT PROVEN: no quorum signed it";
-  if (slot["forged"] == true) std::cout << "  FORGED: it holds a request that its client did not sign";
-  std::cout << (slot["commands"].empty() ? "  executes nothing\n" : "\n");
+void add_slot(Lines& text, const Json& slot) {
+  std::string remarks = slot["signers"].empty() ? "" : "  signed by replicas";
+  for (const Json& id : slot["signers"]) remarks += " " + id.dump();
+  if (slot["proven"] == false) remarks += "  NOT PROVEN: no quorum signed it";
+  if (slot["forged"] == true) remarks += "  FORGED: it holds a request that its client did not sign";
+  if (slot["commands"].empty()) remarks += "  executes nothing";
+  text.add("slot {}  view {}  {}{}", slot["sequence"].dump(), slot["view"].dump(),
+           slot["digest"].get<std::string>().substr(0, 12), remarks);
+
   for (std::size_t i = 0; i < slot["commands"].size(); ++i) {
-    const Json& command = slot["commands"][i];
-    std::cout << fmt::format("  {} #{}  {}", command["client"].get<std::string>(), as_word(command["request"]),
-                             command["command"]["kind"].get<std::string>());
-    for (const auto& [key, word] : field_words(command["command"])) std::cout << " " << key << "=" << word;
-    std::cout << "  -> "
-              << (slot["results"].is_array() ? outcome_text(slot["results"][i]) : "this store cannot tell the outcome");
-    if (const std::string call = command.contains("call") ? call_text(command["call"]) : ""; !call.empty())
-      std::cout << "  (" << call << ")";
-    std::cout << "\n";
+    const Json& entry = slot["commands"][i];
+    std::string command = entry["command"]["kind"].get<std::string>();
+    for (const auto& [key, word] : field_words(entry["command"])) command += fmt::format(" {}={}", key, word);
+    const std::string outcome =
+        slot["results"].is_array() ? outcome_text(slot["results"][i]) : "this store cannot tell the outcome";
+    const std::string call = call_text(entry.value("call", Json()));
+    text.add("  {} #{}  {}  -> {}{}", entry["client"].get<std::string>(), as_word(entry["request"]), command, outcome,
+             call.empty() ? "" : "  (" + call + ")");
   }
 }
 
@@ -137,70 +128,75 @@ std::string damaged(const ClusterDir& cluster, ReplicaId id, const std::vector<s
                      cluster.store_file(id).parent_path().string(), problems.front());
 }
 
-int print_log(const GlobalOptions& options, const LogArguments& arguments) {
-  continue_in_child_process();
-  const ClusterDir cluster = open_cluster(options.cluster());
-  const ReplicaId id = known_replica(cluster, arguments.replica);
-  if (arguments.to && *arguments.to < arguments.from) {
-    throw UserError(fmt::format("--to {} is before --from {}", *arguments.to, arguments.from));
-  }
-  std::vector<std::string> problems;
+// Returns the damage that does not keep us from reading the store. Throws UserError for damage that does.
+std::vector<std::string> check_readable(const ClusterDir& cluster, ReplicaId id) {
   if (is_running(cluster, id)) {
     or_throw(try_reading(cluster.replica_dir(id) / "store"));
-  } else {
-    const FileCheck check = check_offline(cluster, id);
-    problems = check.problems();
-    if (check.fault) throw UserError(damaged(cluster, id, problems));
+    return {};
   }
-  const auto file = StoreFile::open(cluster, id);
-  if (file == nullptr) {
-    throw UserError(fmt::format("replica {} has no store in {}; start it first, or run this on its host", id.value,
-                                cluster.replica_dir(id).string()));
-  }
-  audit::AuditedGroup group = audit_group(cluster.config, file->store(), options.program);
-  if (!cluster.config.bench.warning().empty()) group.ignore_signatures();  // made without signatures
-  bool first = true;
-  if (options.json) {
-    // A log may not fit into memory, so the document stays open and the slots follow one by one.
-    const std::string& engine = group.latest().chain_entry->configuration.engine;
-    const std::string empty_log = Json{{"replica", id.value}, {"engine", engine}, {"slots", Json::array()}}.dump();
-    std::cout << empty_log.substr(0, empty_log.rfind(']'));
-  }
+  const FileCheck check = check_offline(cluster, id);
+  if (check.fault) throw UserError(damaged(cluster, id, check.problems()));
+  return check.problems();
+}
+
+// Prints the slots from --from to --to. If there are none, it says why.
+void print_slots(const GlobalOptions& options, const LogArguments& a, const ClusterDir& cluster, StoreFile& file,
+                 audit::Findings& findings) {
+  audit::AuditedGroup group = audit_group(cluster.config, file.store(), options.program);
+  if (!cluster.config.bench.warning().empty()) group.ignore_signatures();  // a benchmark's group may not sign
+  const Printer printer = options.printer();
+  const std::string& engine = group.latest().chain_entry->configuration.engine;
+  printer.begin_list({{"replica", a.replica}, {"engine", engine}, {"slots", Json::array()}});
+
   audit::Signatures signatures;
-  audit::Findings findings;
-  std::optional<SequenceNumber> last, begins;
-  bool has_past = false;
-  audit::walk_history(file->store(), group, signatures, findings, [&](const audit::HistorySlot& history) {
+  std::optional<SequenceNumber> first_stored, last_read;
+  bool has_printed = false, has_superseded_slots = false;
+  audit::walk_history(file.store(), group, signatures, findings, [&](const audit::HistorySlot& history) {
     const SequenceNumber n = history.slot.sequence;
-    has_past |= history.is_superseded;
+    has_superseded_slots |= history.is_superseded;
     if (history.is_superseded) return true;
-    if (!begins) begins = n;
-    if ((arguments.to && n.value > *arguments.to) || (last && n != last->next())) return false;
-    last = n;
-    if (n.value < arguments.from) return true;
-    const Json json = slot_json(history, cluster.config, options.program);
-    if (options.json) {
-      std::cout << (first ? "" : ",") << json_line(json);
-    } else {
-      if (group.has_changed() && (first || n == history.period.base().next()))
-        print_heading(*history.period.chain_entry);
-      print_slot(json);
+    if (!first_stored) first_stored = n;
+    const bool follows_gap = last_read && n != last_read->next();
+    if (follows_gap || (a.to && n.value > *a.to)) return false;
+    last_read = n;
+    if (n.value < a.from) return true;
+
+    CommandResult slot{.json = slot_json(history, cluster.config, options.program)};
+    if (group.has_changed() && (!has_printed || n == history.period.base().next())) {
+      const ChainEntry& entry = *history.period.chain_entry;
+      slot.text.add("configuration {} ({}), from slot {}", entry.configuration.number, entry.configuration.engine,
+                    entry.base.value + 1);
     }
-    first = false;
+    add_slot(slot.text, slot.json);
+    printer.print_in_list(slot, !std::exchange(has_printed, true));
     return true;
   });
-  if (options.json) {
-    std::cout << "]}" << std::endl;
-  } else if (first && last) {
-    std::cout << "nothing yet: the log ends with slot " << last->value << "\n";
-  } else if (first && begins) {
-    std::cout << "not here any more: the log begins with slot " << begins->value << "\n";
-  } else if (first && has_past) {
-    std::cout << "no slots here: this replica has taken over a state, and has executed nothing since\n";
+  printer.end_list();
+
+  if (has_printed) return;
+  if (last_read) printer.note(Lines("nothing yet: the log ends with slot {}", last_read->value));
+  else if (first_stored) printer.note(Lines("not here any more: the log begins with slot {}", first_stored->value));
+  else if (has_superseded_slots)
+    printer.note(
+        Lines("no slots here: this replica has copied a state from its peers, and has executed nothing since"));
+}
+
+int print_log(const GlobalOptions& options, const LogArguments& a) {
+  continue_in_child_process();
+  const ClusterDir cluster = open_cluster(options.cluster());
+  const ReplicaId id = known_replica(cluster, a.replica);
+  if (a.to && *a.to < a.from) throw user_error("--to {} is before --from {}", *a.to, a.from);
+  const std::vector<std::string> problems = check_readable(cluster, id);
+  const auto file = StoreFile::open(cluster, id);
+  if (file == nullptr) {
+    throw user_error("replica {} has no store in {}; start it first, or run this on its host", id.value,
+                     cluster.replica_dir(id).string());
   }
-  if (const auto lines = findings.lines(); !lines.empty()) {
+
+  audit::Findings findings;
+  print_slots(options, a, cluster, *file, findings);
+  if (const auto lines = findings.lines(); !lines.empty())
     throw UserError(lines.front() + "; the log above may be incomplete");
-  }
   if (!problems.empty()) throw UserError(damaged(cluster, id, problems));
   return kDone;
 }

@@ -1,13 +1,10 @@
-// receipt verify: checks the outcome of one request, offline, using only public keys.
-#include <fmt/format.h>
+// receipt verify: checks a receipt, which proves what the group answered to one request. It works offline, and needs
+// only public keys.
+#include <fmt/ranges.h>
 #include <algorithm>
-#include <iostream>
-#include <memory>
 
 #include "admin/stores/proof_file.hpp"
 #include "cli/commands/commands.hpp"
-#include "cli/output/output.hpp"
-#include "core/quorum.hpp"
 #include "sdk/config/cluster_config.hpp"
 #include "sdk/verify/proofs.hpp"
 
@@ -31,25 +28,26 @@ std::expected<OpenedReceipt, std::string> read_receipt(const std::string& file, 
 }
 
 // A command and its outcome, as in the JSON output.
-struct Line {
+struct ProvedCommand {
   Json command, outcome, call;  // `call` is null for a command without one
 
   bool has_run_in_this_slot() const { return !outcome.contains("repeated") && outcome["outcome"] != "not_run"; }
 };
 
 // Returns nothing if this program cannot decode one of the results.
-std::optional<std::vector<Line>> lines_of(const Receipt& receipt, const Program& program, const Clients& clients) {
-  std::vector<Line> lines;
+std::optional<std::vector<ProvedCommand>> commands_of_receipt(const Receipt& receipt, const Program& program,
+                                                              const Clients& clients) {
+  std::vector<ProvedCommand> proved;
   const auto commands = decode_commands(receipt.body);  // a valid receipt has them
   for (const CommandOutcome& outcome : outcomes_of(commands.value(), receipt.results)) {
-    lines.push_back({command_json(outcome.command, program), outcome_json(outcome, program, clients),
-                     outcome.call ? call_json(*outcome.call) : Json(nullptr)});
-    if (lines.back().outcome.is_null()) return std::nullopt;
+    proved.push_back({command_json(outcome.command, program), outcome_json(outcome, program, clients),
+                      outcome.call ? call_json(*outcome.call) : Json(nullptr)});
+    if (proved.back().outcome.is_null()) return std::nullopt;
   }
-  return lines.empty() ? std::nullopt : std::optional(std::move(lines));
+  return proved.empty() ? std::nullopt : std::optional(std::move(proved));
 }
 
-// {"kind":"reserve","voyage":"V1","booking":"8841"} as "reserve, voyage V1, booking 8841".
+// Formats {"kind":"reserve","voyage":"V1","booking":"8841"} as "reserve, voyage V1, booking 8841".
 std::string words(const Json& json) {
   std::string out = json.value("kind", "");
   for (const auto& [key, word] : field_words(json)) out += fmt::format("{}{} {}", out.empty() ? "" : ", ", key, word);
@@ -60,96 +58,91 @@ std::vector<std::string> voyages_in(const Json& json) {
   return json.contains("voyages") ? json["voyages"].get<std::vector<std::string>>() : std::vector<std::string>();
 }
 
-void print_outcome(const Line& line) {
-  const Json &outcome = line.outcome, &result = outcome[outcome.contains("existing") ? "existing" : "result"];
-  std::cout << "  asked: " << words(line.command) << voyage_lines(voyages_in(line.command)) << "\n";
-  if (const std::string call = line.call.is_null() ? "" : call_text(line.call); !call.empty())
-    std::cout << "  call: " << call << "\n";
-  if (outcome["outcome"] == "unknown") {
-    std::cout << "  an earlier attempt executed it, but its result was too long to keep\n";
-    return;
-  }
-  std::cout << "  " << (outcome["outcome"] == "not_run" ? "did not run" : outcome["outcome"].get<std::string>());
+std::string outcome_words(const ProvedCommand& entry) {
+  const Json& outcome = entry.outcome;
+  if (outcome["outcome"] == "unknown") return "an earlier attempt executed it, but its result was too long to keep";
+  std::string text = outcome["outcome"] == "not_run" ? "did not run" : outcome["outcome"].get<std::string>();
   if (outcome.contains("first_sequence"))
-    std::cout << " in slot " << outcome["first_sequence"] << ", at an earlier attempt";
-  if (!outcome["reason"].is_null()) std::cout << ": " << outcome["reason"].get<std::string>();
-  if (outcome.contains("existing")) std::cout << ", and it is already exactly that";
+    text += fmt::format(" in slot {}, at an earlier attempt", outcome["first_sequence"].dump());
+  if (!outcome["reason"].is_null()) text += ": " + outcome["reason"].get<std::string>();
+  if (outcome.contains("existing")) text += ", and it is already exactly that";
+
+  const Json& result = outcome[outcome.contains("existing") ? "existing" : "result"];
   if (result.contains("bookings") && result["bookings"].is_array()) {
-    for (const Json& booking : result["bookings"]) std::cout << "\n    " << words(booking);
+    for (const Json& booking : result["bookings"]) text += "\n    " + words(booking);
   } else if (!result.is_null()) {
-    std::cout << ": " << words(result);
-    if (voyages_in(result) != voyages_in(line.command)) std::cout << voyage_lines(voyages_in(result));
+    text += ": " + words(result);
+    if (voyages_in(result) != voyages_in(entry.command)) text += voyage_lines(voyages_in(result));
   }
-  std::cout << "\n";
+  return text;
 }
 
-std::string signers(const Receipt& receipt) {
-  std::string out;
-  for (const Certificate::Entry& entry : receipt.replies.entries) {
-    out += (out.empty() ? "" : &entry == &receipt.replies.entries.back() ? " and " : ", ");
-    out += std::to_string(entry.signer.value);
-  }
-  return out;
+// "0, 1 and 2"
+std::string signers_text(std::span<const std::uint32_t> ids) {
+  if (ids.size() < 2) return fmt::format("{}", fmt::join(ids, ""));
+  return fmt::format("{} and {}", fmt::join(ids.first(ids.size() - 1), ", "), ids.back());
 }
 
-Json proved_json(const OpenedReceipt& opened, const std::vector<Line>& lines, const ClusterConfig& config) {
+CommandResult proved_result(const OpenedReceipt& opened, const std::vector<ProvedCommand>& proved,
+                            const ClusterConfig& config) {
   const Receipt& receipt = opened.proof;
-  Json commands = Json::array(), results = Json::array(), ids = Json::array();
-  for (const Line& line : lines) {
-    commands.push_back(line.command);
-    results.push_back(line.outcome);
-    if (!line.call.is_null()) results.back()["call"] = line.call;
-  }
-  for (const Certificate::Entry& entry : receipt.replies.entries) ids.push_back(entry.signer.value);
-  return {{"proves", true},
-          {"why", nullptr},
-          {"cluster", to_hex(config.cluster.view())},
-          {"configuration", opened.chain_entry.configuration.number},
-          {"client", audit::client_name(config.clients, receipt.client)},
-          {"request", request_json(receipt.number)},
-          {"sequence", receipt.sequence().value},
-          {"commands", std::move(commands)},
-          {"results", std::move(results)},
-          {"signers", std::move(ids)}};
-}
+  const std::string client = audit::client_name(config.clients, receipt.client);
+  const bool has_run = std::ranges::all_of(proved, &ProvedCommand::has_run_in_this_slot);
+  Lines text("proves: slot {} {} request {} of {}", receipt.sequence().value, has_run ? "executed" : "answered",
+             request_name(receipt.number), client);
 
-void print_proved(const OpenedReceipt& opened, const std::vector<Line>& lines, const ClusterConfig& config) {
-  const Receipt& receipt = opened.proof;
-  const bool has_run = std::ranges::all_of(lines, &Line::has_run_in_this_slot);
-  std::cout << "proves: slot " << receipt.sequence().value << (has_run ? " executed" : " answered") << " request "
-            << request_name(receipt.number) << " of " << audit::client_name(config.clients, receipt.client) << "\n";
-  for (const Line& line : lines) print_outcome(line);
+  Json commands = Json::array(), results = Json::array();
+  for (const ProvedCommand& entry : proved) {
+    commands.push_back(entry.command);
+    results.push_back(entry.outcome);
+    if (!entry.call.is_null()) results.back()["call"] = entry.call;
+    text.add("  asked: {}{}", words(entry.command), voyage_lines(voyages_in(entry.command)));
+    if (const std::string call = call_text(entry.call); !call.empty()) text.add("  call: {}", call);
+    text.add("  {}", outcome_words(entry));
+  }
+
+  std::vector<std::uint32_t> signers;
+  for (const Certificate::Entry& reply : receipt.replies.entries) signers.push_back(reply.signer.value);
   const Configuration& configuration = opened.chain_entry.configuration;
-  const Quorums quorums = configuration.quorums();
   const bool has_changed = config.number > 1 || configuration.number > 1;
-  std::cout << "  signed by replicas " << signers(receipt) << " of " << quorums.n
-            << (has_changed ? fmt::format(" in configuration {}", configuration.number) : "")
-            << "; at least one of them is honest, "
-            << "unless more than " << quorums.f << " of the group's replicas lie\n";
+  text.add(
+      "  signed by replicas {} of {}{}; at least one of them is honest, unless more than {} of the group's replicas "
+      "lie",
+      signers_text(signers), configuration.quorums().n,
+      has_changed ? fmt::format(" in configuration {}", configuration.number) : "", configuration.quorums().f);
+
+  return {{{"proves", true},
+           {"why", nullptr},
+           {"cluster", to_hex(config.cluster.view())},
+           {"configuration", configuration.number},
+           {"client", client},
+           {"request", request_json(receipt.number)},
+           {"sequence", receipt.sequence().value},
+           {"commands", std::move(commands)},
+           {"results", std::move(results)},
+           {"signers", signers}},
+          text};
 }
 
-int verify(const GlobalOptions& options, const ReceiptArguments& arguments) {
+CommandResult verify(const GlobalOptions& options, const ReceiptArguments& arguments) {
   const std::filesystem::path roster = options.roster(arguments.roster);
   const auto config = or_throw(load_cluster_config(roster));
-  options.expect_own_service(config, roster);  // only its own service can decode the commands
+  options.expect_own_service(config, roster);  // a program can decode only the commands of its own service
+
   Chain chain = config.chain();
   const std::expected<OpenedReceipt, std::string> receipt = read_receipt(arguments.file, config, chain);
-  const auto lines = receipt ? lines_of(receipt->proof, options.program, config.clients) : std::nullopt;
-  if (!lines) {
+  const auto proved = receipt ? commands_of_receipt(receipt->proof, options.program, config.clients) : std::nullopt;
+  if (!proved) {
     const std::string why = receipt ? "its outcome is in a form that this program does not know" : receipt.error();
-    if (options.json) print_json({{"proves", false}, {"why", why}});
-    else std::cout << "proves nothing: " << why << "\n";
-    return kRefused;
+    return {{{"proves", false}, {"why", why}}, Lines("proves nothing: {}", why), kRefused};
   }
-  if (options.json) print_json(proved_json(*receipt, *lines, config));
-  else print_proved(*receipt, *lines, config);
-  return kDone;
+  return proved_result(*receipt, *proved, config);
 }
 
 }  // namespace
 
 void add_receipt_command(Subcommand app, const GlobalOptions& options) {
-  Subcommand receipt = app.add_subcommand("receipt", "check proof of what the group answered");
+  Subcommand receipt = app.add_subcommand("receipt", "check a receipt, which proves what the group answered");
   receipt.needs_subcommand();
   Subcommand command = receipt.add_subcommand("verify", "check a receipt offline, using only public keys");
   const auto a = std::make_shared<ReceiptArguments>();

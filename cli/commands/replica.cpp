@@ -1,7 +1,5 @@
 // replica: runs one replica in the foreground.
-#include <fmt/format.h>
 #include <iostream>
-#include <memory>
 
 #include "admin/reconfig/client_change.hpp"
 #include "admin/reconfig/first_start.hpp"
@@ -27,7 +25,8 @@ struct ReplicaArguments {
   FirstStartOptions first_start;
 };
 
-// A learner outside the group connects as a reader. On a machine with an operator's key, that reader is added first.
+// A learner that is no member connects to the group as a client with the role reader. Returns that client's keys. If
+// this machine has no reader's key but an operator's, it adds a new reader to the group first.
 SecretKeys reader_keys(const GlobalOptions& options, std::string name) {
   if (name.empty())
     name = local_client_name(options.cluster(), open_cluster(options.cluster()).config.clients, ClientRole::reader)
@@ -39,19 +38,18 @@ SecretKeys reader_keys(const GlobalOptions& options, std::string name) {
       OperatorSession session(cluster, operator_name(cluster, ""), options.timeout_or(30), std::cerr);
       add_client(session, name, ClientRole::reader, "");
     } catch (const std::runtime_error& failure) {  // GroupCommandError or UserError
-      throw UserError(
-          fmt::format("a learner needs the key of a reader, from 'breakwater client add NAME --role reader', and none "
-                      "could be added: {}",
-                      failure.what()));
+      throw user_error(
+          "a learner needs the key of a reader, from 'breakwater client add NAME --role reader', and none "
+          "could be added: {}",
+          failure.what());
     }
-    std::cerr << "breakwater: added the reader " << name << " for this learner\n";
+    warn("added the reader {} for this learner", name);
   }
+
   const ClusterDir cluster = open_cluster(options.cluster());
   const SecretKeys keys = keys_of_client(cluster, name);
-  if (cluster.config.client_named(name)->second.role != ClientRole::reader) {
-    throw UserError(
-        fmt::format("--as {}: a learner needs a client with the role reader; see 'breakwater client add'", name));
-  }
+  if (cluster.config.client_named(name)->second.role != ClientRole::reader)
+    throw user_error("--as {}: a learner needs a client with the role reader; see 'breakwater client add'", name);
   return keys;
 }
 
@@ -60,14 +58,28 @@ std::string host_to_listen_on(const ReplicaArguments& a) {
   std::string host = a.listen.value_or(variable == nullptr ? "" : variable);
   if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
   if ((!a.listen && host.empty()) || host == "*" || is_host(host)) return host;
-  throw UserError(fmt::format("{} '{}': give an address or a name of this machine, without a port, or '*' for all",
-                              a.listen ? "--listen" : "BREAKWATER_LISTEN", host));
+  throw user_error("{} '{}': give an address or a name of this machine, without a port, or '*' for all",
+                   a.listen ? "--listen" : "BREAKWATER_LISTEN", host);
 }
 
 std::string own_strategy(const std::string& byzantine, ReplicaId self) {
   const ByzantineReplica liar = parse_byzantine(byzantine);
   if (liar.id == self) return liar.strategy;
-  throw UserError(fmt::format("--byzantine '{}': this command runs replica {}; name that one", byzantine, self.value));
+  throw user_error("--byzantine '{}': this command runs replica {}; name that one", byzantine, self.value);
+}
+
+void prepare_learner(const GlobalOptions& options, const ReplicaArguments& a, ReplicaOptions& replica) {
+  const ClusterDir cluster = open_cluster(options.cluster());
+  const KeyFiles files(cluster.replica_dir(replica.id));
+  const bool has_asked_to_join = !files.spares().empty();  // `group request` has made keys for it
+  if (files.current() || (cluster.config.member(replica.id) != nullptr && !has_asked_to_join))
+    throw user_error("--id {} belongs to a member; give the learner another id", replica.id.value);
+  if (!has_asked_to_join && a.listen) throw UserError("a learner opens no port; leave --listen out");
+  if (has_asked_to_join && !a.as.empty())
+    throw user_error("replica {} has asked to join, and learns with its own keys; leave --as out", replica.id.value);
+
+  if (!has_asked_to_join) replica.reader = reader_keys(options, a.as);
+  create_directories_durably(cluster.replica_dir(replica.id));
 }
 
 int run_one(const GlobalOptions& options, const ReplicaArguments& a) {
@@ -76,28 +88,18 @@ int run_one(const GlobalOptions& options, const ReplicaArguments& a) {
   expect_supported_lmdb();
   if (!a.id && !a.learn) throw UserError("--id is required; it says which replica to run");
   if (!a.learn && !a.as.empty()) throw UserError("--as goes only with --learn");
-  if (!a.learn && options.timeout_s) throw UserError("a member waits for its group for ever; leave --timeout out");
+  if (!a.learn && options.timeout_s)
+    throw UserError("a replica waits for its group without a time limit; leave --timeout out");
+
   ReplicaOptions replica{options.cluster(), ReplicaId(a.id.value_or(kUnnamedLearner)), std::nullopt, kSystemClocks,
                          options.program};
   if (!a.byzantine.empty()) replica.byzantine = own_strategy(a.byzantine, replica.id);
   replica.is_controlled = a.controlled;
   replica.listen = host_to_listen_on(a);
-  replica.logs_json = options.json;
-  if (a.learn) {
-    const ClusterDir cluster = open_cluster(options.cluster());
-    const KeyFiles files(cluster.replica_dir(replica.id));
-    if (files.current() || (cluster.config.member(replica.id) != nullptr && files.spares().empty())) {
-      throw UserError(fmt::format("--id {} belongs to a member; give the learner another id", replica.id.value));
-    }
-    if (files.spares().empty() && a.listen) throw UserError("a learner opens no port; leave --listen out");
-    if (!files.spares().empty() && !a.as.empty())
-      throw UserError(
-          fmt::format("replica {} has asked to join, and learns with its own keys; leave --as out", replica.id.value));
-    if (files.spares().empty()) replica.reader = reader_keys(options, a.as);  // a newcomer learns under its own keys
-    create_directories_durably(cluster.replica_dir(replica.id));
-  }
+  replica.logs_json = options.wants_json;
+  if (a.learn) prepare_learner(options, a, replica);
   if (a.is_first_start) prepare_first_start(replica, a.first_start);
-  options.cluster();  // checks the service of a cluster.toml that has come meanwhile
+  options.cluster();  // a first start has only now received its cluster.toml, so check its service
   return run_replica(replica);
 }
 
@@ -108,20 +110,35 @@ void add_replica_command(Subcommand app, const GlobalOptions& options) {
       app.add_subcommand("replica", "run one replica in the foreground; it logs to stderr, with --json as JSON");
   const auto a = std::make_shared<ReplicaArguments>();
   command.add_option("--id", a->id, fmt::format("the replica's id (a learner's default: {})", kUnnamedLearner));
-  command.add_option("--listen", a->listen,
-                     "HOST: listen here, whatever address the others use; '*' for all interfaces (default: "
-                     "$BREAKWATER_LISTEN, or its address in cluster.toml)");
-  const Option learn = command.add_flag("--learn", a->learn, "as a learner, verify the log but do not vote");
+  command.add_option(
+      "--listen", a->listen,
+      "HOST: listen on this address, even if the others use another one; '*' for all interfaces (default: "
+      "$BREAKWATER_LISTEN, or its address in cluster.toml)");
+
+  const Option learn =
+      command.add_flag("--learn", a->learn, "run a learner, which verifies and executes the log, but does not vote");
   const Option first =
-      command.add_flag("--first-start", a->is_first_start, "make a key and a store if there are none, and ask to join");
+      command.add_flag("--first-start", a->is_first_start,
+                       "if the replica has no keys and no store yet, make them, and write a request to join the group");
   first.excludes(learn);
   auto& [host, cluster_file, request_file] = a->first_start;
   if (const char* const variable = std::getenv("BREAKWATER_HOST")) host = variable;
-  command.add_option("--host", host, "HOST:PORT for the request (default: $BREAKWATER_HOST)").needs(first);
-  command.add_option("--cluster-file", cluster_file, "a cluster.toml to wait for; it updates DIR's copy at each start")
+  command
+      .add_option(
+          "--host", host,
+          "with --first-start: HOST:PORT at which the others can reach this replica (default: $BREAKWATER_HOST)")
       .needs(first);
-  command.add_option("--request-file", request_file, "where to write it (default: DIR/replica-N.request)").needs(first);
-  command.add_option("--as", a->as, "the reader whose key a learner uses (default: one whose key is here)");
+  command
+      .add_option("--cluster-file", cluster_file,
+                  "with --first-start: wait until this cluster.toml exists, and update the cluster directory from it")
+      .needs(first);
+  command
+      .add_option(
+          "--request-file", request_file,
+          "with --first-start: where to write the request (default: replica-N.request in the cluster directory)")
+      .needs(first);
+
+  command.add_option("--as", a->as, "the reader whose key a learner uses (default: one whose key is on this machine)");
   command.add_option("--byzantine", a->byzantine, fmt::format("{}: make this replica lie", kByzantineForm));
   command.add_flag("--controlled", a->controlled, "wait for the faults of 'scenario run --live'").hidden();
   command.runs([&options, a] { return run_one(options, *a); });

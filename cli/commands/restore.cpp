@@ -1,16 +1,13 @@
-// group restore plan, sign, apply: found a new group from exports.
+// group restore plan, sign, apply: after a group is lost, found a new one from the exports of its stores. `plan` writes
+// a manifest that describes the new group, operators `sign` it, and `apply` creates the new cluster directory.
 #include "admin/backup/restore.hpp"
 
-#include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <iostream>
-#include <memory>
 
 #include "admin/process/hosts.hpp"
 #include "admin/reconfig/key_request.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/output/group_output.hpp"
-#include "core/text/plural.hpp"
 #include "core/text/printable.hpp"
 
 namespace breakwater::cli {
@@ -46,69 +43,78 @@ Json restore_json(const char* outcome, const ClusterConfig& next) {
           {"members", std::move(members)}};
 }
 
-// Shows all that a plan can choose, and the clients that only the exports know.
-void print_manifest(const GlobalOptions& options, const RestoreArguments& a, const ClusterDir& old,
-                    const RestorePlan& plan, const char* outcome) {
+// Shows everything that the signers must check: what the plan has chosen, and the clients that only the exports know.
+Lines new_group_text(const ClusterConfig& old, const ClusterConfig& next) {
+  Lines text("the new group {} will be {}", to_hex(next.cluster.view().first(8)), summary(next));
+  for (const auto& [id, member] : next.replicas)
+    text.add("{}", member_row(member, "with the keys of fingerprint " + fingerprint(member.keys())));
+  for (const Setting& setting : all_settings()) {
+    const std::uint64_t before = setting.get(old.protocol), after = setting.get(next.protocol);
+    if (before != after) text.add("  {} {} -> {}", setting.name, before, after);
+  }
+  for (const auto& [id, client] : next.clients) {
+    if (old.clients.contains(id) && old.clients.at(id) == client) continue;
+    text.add("  the exports add or change the client {} ({}), with the keys of fingerprint {}", printable(client.name),
+             name_of(client.role), fingerprint(client.keys()));
+  }
+  return text;
+}
+
+CommandResult manifest_result(const RestoreArguments& a, const ClusterDir& old, const RestorePlan& plan,
+                              const char* outcome) {
   const Manifest& manifest = plan.manifest;
   const ClusterConfig next = manifest.group(a.files.back());
   const std::vector<std::string> signers = manifest.signers(old.config);
   const std::uint32_t needed = next.protocol.operators_needed;
-  if (options.json) {
-    Json json = restore_json(outcome, next);
-    json.update({{"sequence", manifest.last_state.slot.value},
-                 {"decided", plan.decided.value},
-                 {"nothing_lost", plan.loss.is_nothing_lost},
-                 {"uncertainties", plan.loss.sentences},
-                 {"signers", signers},
-                 {"operators_needed", needed}});
-    return print_json(json);
-  }
-  std::cout << fmt::format("the new group {} will be {}\n", to_hex(next.cluster.view().first(8)), summary(next));
-  for (const auto& [id, member] : next.replicas)
-    print_member_line(member, "with the keys of fingerprint " + fingerprint(member.keys()));
-  for (const Setting& setting : all_settings()) {
-    const std::uint64_t before = setting.get(old.config.protocol), after = setting.get(next.protocol);
-    if (before != after) std::cout << fmt::format("  {} {} -> {}\n", setting.name, before, after);
-  }
-  for (const auto& [id, client] : next.clients) {
-    if (old.config.clients.contains(id) && old.config.clients.at(id) == client) continue;
-    std::cout << fmt::format("  the exports add or change the client {} ({}), with the keys of fingerprint {}\n",
-                             printable(client.name), name_of(client.role), fingerprint(client.keys()));
-  }
-  const SequenceNumber last = manifest.last_state.slot;
-  std::cout << "It continues the history up to slot " << last.value;
-  std::cout << (plan.time.value == 0 ? "" : ", of " + utc_text(plan.time.value)) << ".\n";
-  for (const std::string& sentence : plan.loss.sentences) std::cout << sentence << "\n";
+  Json json = restore_json(outcome, next);
+  json.update({{"sequence", manifest.last_state.slot.value},
+               {"decided", plan.decided.value},
+               {"nothing_lost", plan.loss.is_nothing_lost},
+               {"uncertainties", plan.loss.sentences},
+               {"signers", signers},
+               {"operators_needed", needed}});
+
+  Lines text = new_group_text(old.config, next);
+  text.add("It continues the history up to slot {}{}.", manifest.last_state.slot.value,
+           plan.time.value == 0 ? "" : ", decided at " + utc_text(plan.time.value));
+  for (const std::string& sentence : plan.loss.sentences) text.add("{}", sentence);
   if (next.service == kBookingService) {
-    std::cout << (manifest.fences_all ? "All leases and epochs end" : "Leases and epochs go on")
-              << ". New fencing tokens and epochs will be above " << next.first_state.slot.value << ".\n";
+    text.add("{}. New fencing tokens and epochs will be above {}.",
+             manifest.fences_all ? "All leases and epochs end" : "Leases and epochs go on",
+             next.first_state.slot.value);
   }
-  std::cout << fmt::format("{} must sign; {}\n", plural(needed, "operator"),
-                           signers.empty() ? "none has" : fmt::format("signed by {}", fmt::join(signers, ", ")));
+
+  text.add("{} must sign; {}", plural(needed, "operator"),
+           signers.empty() ? "none has" : fmt::format("signed by {}", fmt::join(signers, ", ")));
   if (signers.size() < needed)
-    std::cout << "next, with the old group stopped, each signer in turn: " << a.command(old, "sign") << "\n";
-  else std::cout << "next, wherever the new keys are: " << a.command(old, "apply", " --into NEW_DIR") << "\n";
+    text.add("next, with the old group stopped, each signer in turn: {}", a.command(old, "sign"));
+  else text.add("next, wherever the new keys are: {}", a.command(old, "apply", " --into NEW_DIR"));
+  return {json, text};
 }
 
-void print_applied(const GlobalOptions& options, const ClusterDir& cluster) {
-  if (options.json) return print_json(restore_json("restored", cluster.config));
-  std::cout << fmt::format("{} holds the group {}, which begins with slot {}\n", cluster.dir.string(),
-                           cluster.id().substr(0, 16), cluster.config.first_state.slot.value + 1);
-  bool runs_here = false;
-  if (std::ranges::none_of(cluster.config.replicas,
-                           [&](const auto& member) { return cluster.has_store(member.first); }))
-    std::cout << "No replica's keys are there. Also apply the manifest where the keys were made; if they are lost, "
-                 "make a new plan.\n";
+CommandResult applied_result(const ClusterDir& cluster) {
+  Lines text("{} holds the group {}, which begins with slot {}", cluster.dir.string(), cluster.id().substr(0, 16),
+             cluster.config.first_state.slot.value + 1);
+  bool has_any_store = false, runs_here = false;
   for (const auto& [id, member] : cluster.config.replicas) {
     if (!cluster.has_store(id)) continue;
     const bool is_here = is_local(member.host);
+    has_any_store = true;
     runs_here |= is_here;
-    print_member_line(member, is_here ? "is ready" : "is ready; unless this is its host, move its directory there");
+    text.add("{}",
+             member_row(member, is_here ? "is ready" : "is ready; unless this is its host, move its directory there"));
   }
-  std::cout
-      << "Give its cluster.toml to all clients, gateways and learners, and restart them. The old group must never "
-         "run again.\nnext: "
-      << (runs_here ? start_command(cluster) : command_for(cluster.dir, "status --wait")) << "\n";
+  if (!has_any_store) {
+    text.add(
+        "No replica's keys are there. Also apply the manifest where the keys were made; if they are lost, make a new "
+        "plan.");
+  }
+
+  text.add(
+      "Give its cluster.toml to all clients, gateways and learners, and restart them. The old group must never run "
+      "again.");
+  text.add("next: {}", runs_here ? start_command(cluster) : command_for(cluster.dir, "status --wait"));
+  return {restore_json("restored", cluster.config), text};
 }
 
 }  // namespace
@@ -117,45 +123,47 @@ void add_restore_commands(Subcommand group, const GlobalOptions& options) {
   const auto a = std::make_shared<RestoreArguments>();
   const Subcommand restore = group.add_subcommand("restore", "after a disaster: begin a new group from exports");
   restore.needs_subcommand();
-  const auto add_step = [&](const char* name, const char* help, const std::function<void(const ClusterDir&)>& run) {
+  const auto add_step = [&](const char* name, const char* help,
+                            const std::function<CommandResult(const ClusterDir&)>& run) {
     const Subcommand step = restore.add_subcommand(name, help);
     step.add_option(
             "FILES", a->files,
             "EXPORT... MANIFEST: a file from 'store export' for each store that is left, and then the file that "
             "describes the new group")
         .required();
-    step.add_flag("--trust-state", a->trusts_state, "accept an export's state although nothing proves it");
-    step.runs([&options, run] { return run_group_command(options, [&] { run(open_cluster(options.cluster())); }); });
+    step.add_flag("--trust-state", a->trusts_state, "accept an export's state even if no signatures prove it");
+    step.runs([&options, run] {
+      return run_group_command(options, [&] { options.printer().print(run(open_cluster(options.cluster()))); });
+    });
     return step;
   };
 
   Subcommand step =
-      add_step("plan", "write the manifest; --dir is the old group", [&options, a](const ClusterDir& old) {
+      add_step("plan", "write the new group's manifest; --dir is the old group", [&options, a](const ClusterDir& old) {
         const auto until = a->until ? std::optional(SequenceNumber(*a->until)) : std::nullopt;
-        print_manifest(options, *a, old, plan_restore(old, a->input(options), a->change_options, until), "planned");
+        return manifest_result(*a, old, plan_restore(old, a->input(options), a->change_options, until), "planned");
       });
   ChangeOptions& changes = a->change_options;
-  const Option request = step.add_option("--request", changes.requests,
-                                         "a host's file from 'replica --first-start'; give one for each replica")
-                             .one_value_each_time();
-  request.excludes(step.add_option("--into", a->into, "without requests: make all keys in this new cluster directory"));
-  request.excludes(step.add_option("--add", changes.add, "HOST[:PORT]: add a replica there").one_value_each_time());
-  request.excludes(step.add_option("--remove", changes.remove, "leave out this replica").one_value_each_time());
-  request.excludes(step.add_option("--move", changes.move, "ID=HOST[:PORT]: give this replica another address")
-                       .one_value_each_time());
+  const Option request = step.add_repeatable("--request", changes.requests,
+                                             "a host's file from 'replica --first-start'; give one for each replica");
+  request.excludes(step.add_option(
+      "--into", a->into, "instead of --request: make the keys of all replicas in this new cluster directory"));
+  request.excludes(step.add_repeatable("--add", changes.add, "HOST[:PORT]: add a replica there"));
+  request.excludes(step.add_repeatable("--remove", changes.remove, "leave out this replica"));
+  request.excludes(step.add_repeatable("--move", changes.move, "ID=HOST[:PORT]: give this replica another address"));
   step.add_option("--until", a->until, "SLOT: leave out all later slots, such as one whose command stops the service");
-  step.add_option("--set", changes.set, "NAME=VALUE: change a setting under [protocol]").one_value_each_time();
+  step.add_repeatable("--set", changes.set, "NAME=VALUE: change a setting under [protocol]");
 
   step = add_step("sign", "check the manifest, and sign it as an operator", [&options, a](const ClusterDir& old) {
     const RestorePlan plan = sign_restore(old, a->input(options), a->dry_run ? "" : operator_name(old, a->as));
-    print_manifest(options, *a, old, plan, a->dry_run ? "dry_run" : "signed");
+    return manifest_result(*a, old, plan, a->dry_run ? "dry_run" : "signed");
   });
-  step.add_option("--as", a->as, "the operator (default: one whose key is here)")
+  step.add_option("--as", a->as, "the operator who signs this (default: one whose key is on this machine)")
       .excludes(step.add_flag("--dry-run", a->dry_run, "only check and show what you would sign"));
 
   step =
       add_step("apply", "make the new cluster directory from the signed manifest",
-               [&options, a](const ClusterDir& old) { print_applied(options, apply_restore(old, a->input(options))); });
+               [&options, a](const ClusterDir& old) { return applied_result(apply_restore(old, a->input(options))); });
   step.add_option("--into", a->into, "the new cluster directory, with the keys of its replicas if it has any")
       .required()
       .not_empty("name a directory");

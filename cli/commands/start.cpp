@@ -1,7 +1,4 @@
 // start: starts the local replicas of the cluster that are not running.
-#include <fmt/format.h>
-#include <iostream>
-#include <memory>
 #include <thread>
 
 #include "admin/file_lock.hpp"
@@ -11,7 +8,6 @@
 #include "admin/process/start.hpp"
 #include "admin/stores/supported_lmdb.hpp"
 #include "cli/commands/commands.hpp"
-#include "cli/output/output.hpp"
 #include "cli/replica_arguments.hpp"
 #include "core/text/named_replicas.hpp"
 #include "lab/adversary/strategies.hpp"
@@ -30,32 +26,31 @@ struct StartArguments {
   std::vector<std::string> byzantine;
 };
 
-// After `group request`, a replica has only spare keys. It answers nobody until a configuration names them.
+// `group request` makes keys that the group does not know yet. Until a configuration names them, the replica answers
+// nobody, so `start` would wait for it in vain.
 bool awaits_admission(const ClusterDir& cluster, ReplicaId id) {
   const KeyFiles keys(cluster.replica_dir(id));
   const Member* const member = cluster.config.member(id);
   return !keys.current() && !keys.spares().empty() && (member == nullptr || !keys.has_spare(member->keys()));
 }
 
-// `option` is what named the replica, for the error.
+// Throws UserError unless this machine can start the replica. The error begins with `option`, which named the replica.
 ReplicaId startable_member(const ClusterDir& cluster, std::uint32_t id, const std::string& option) {
   if (awaits_admission(cluster, ReplicaId(id))) {
-    throw UserError(fmt::format("{}: the group has not admitted the keys of replica {} yet; run it with: {}", option,
-                                id, command_for(cluster.dir, fmt::format("replica --id {}", id))));
+    throw user_error("{}: the group has not admitted the keys of replica {} yet; run it with: {}", option, id,
+                     command_for(cluster.dir, fmt::format("replica --id {}", id)));
   }
   const Member* const member = cluster.config.member(ReplicaId(id));
-  if (member == nullptr)
-    throw UserError(fmt::format("{}: this cluster has replicas {}", option, ids_of(cluster.config)));
-  if (!is_local(member->host))
-    throw UserError(fmt::format("{}: replica {} lives on {}; start it there", option, id, member->host));
+  if (member == nullptr) throw user_error("{}: this cluster has replicas {}", option, ids_of(cluster.config));
+  if (!is_local(member->host)) throw user_error("{}: replica {} lives on {}; start it there", option, id, member->host);
   if (member->is_vacant()) {
-    throw UserError(fmt::format("{}: replica {} has no keys of this configuration; run: {}", option, id,
-                                command_for(cluster.dir, fmt::format("group change --replace {}", id))));
+    throw user_error("{}: replica {} has no keys of this configuration; run: {}", option, id,
+                     command_for(cluster.dir, fmt::format("group change --replace {}", id)));
   }
   return member->id;
 }
 
-// Returns the strategy of each liar. Runs before anything is started.
+// Checks the values of --byzantine, and returns the strategy of each Byzantine replica.
 std::map<ReplicaId, std::string> strategies_of(const ClusterDir& cluster, const std::set<ReplicaId>& only,
                                                const std::vector<std::string>& given) {
   std::map<ReplicaId, std::string> out;
@@ -64,12 +59,11 @@ std::map<ReplicaId, std::string> strategies_of(const ClusterDir& cluster, const 
     const ByzantineReplica liar = parse_byzantine(item);
     const ReplicaId id = startable_member(cluster, liar.id.value, option);
     if (!only.empty() && !only.contains(id))
-      throw UserError(fmt::format("{}: this command does not start that replica; add --id {}", option, id.value));
+      throw user_error("{}: this command does not start that replica; add --id {}", option, id.value);
     const auto strategy = adversary::parse_strategy(liar.strategy, cluster.config);
     if (!strategy) throw UserError("--byzantine: " + strategy.error());
     expect_fault_injection(cluster, "--byzantine");
-    if (!out.emplace(id, liar.strategy).second)
-      throw UserError(fmt::format("--byzantine names replica {} twice", id.value));
+    if (!out.emplace(id, liar.strategy).second) throw user_error("--byzantine names replica {} twice", id.value);
   }
   return out;
 }
@@ -78,83 +72,99 @@ std::map<ReplicaId, std::string> strategies_of(const ClusterDir& cluster, const 
 void expect_matching_options(const ClusterDir& cluster, const InitArguments& wanted) {
   const std::string options = conflicting_options(wanted, cluster.config);
   if (options.empty()) return;
-  throw UserError(
-      fmt::format("{} exists already (a {} group of {}), and start cannot change its {}; leave that out, or name a new "
-                  "directory with --dir",
-                  cluster.dir.string(), cluster.config.engine, cluster.config.replicas.size(), options));
+  throw user_error(
+      "{} exists already (a {} group of {}), and start cannot change its {}; leave that out, or name a new "
+      "directory with --dir",
+      cluster.dir.string(), cluster.config.engine, cluster.config.replicas.size(), options);
 }
 
-// A replica may be started alone, so a missing quorum is then not a failure.
-void print_started(const GlobalOptions& options, const ClusterDir& cluster, const StartedReplicas& started,
-                   std::size_t voting) {
-  const Quorums quorums = cluster.quorums();
-  const bool is_ready = started.only().empty() || voting >= quorums.quorum;
-  if (!started.only().empty()) {
-    for (const ReplicaId id : started.found_running())
-      std::cerr << "breakwater: replica " << id.value << " was running already\n";
-  }
-  if (options.json)
-    return print_json({{"ready", is_ready}, {"started", started.count()}, {"dir", cluster.dir.string()}});
-  if (is_ready) std::cout << "ready" << std::endl;
-  else
-    std::cout << "running, but the group has no quorum: it needs " << quorums.quorum << " replicas that vote, and has "
-              << voting << std::endl;
-}
-
-int start(const GlobalOptions& options, const StartArguments& arguments) {
-  expect_supported_lmdb();
+// Creates the cluster first, if the directory holds none.
+ClusterDir open_or_create_cluster(const GlobalOptions& options, const StartArguments& arguments) {
   if (!std::filesystem::exists(options.cluster() / "cluster.toml")) {
-    if (!arguments.byzantine.empty() && !arguments.init.fault_injection) {
+    if (!arguments.byzantine.empty() && !arguments.init.fault_injection)
       throw UserError("--byzantine needs a cluster with fault injection: add --fault-injection to create one");
-    }
     try {
       init_cluster(options.cluster(), arguments.init);
     } catch (const UserError&) {
-      if (!std::filesystem::exists(options.cluster() / "cluster.toml")) throw;  // if it exists, another `start` won
+      if (!std::filesystem::exists(options.cluster() / "cluster.toml"))
+        throw;  // if it exists, another `start` created it
     }
   }
-  const ClusterDir cluster = open_cluster(options.cluster());
-  expect_matching_options(cluster, arguments.init);
-  std::set<ReplicaId> only;
-  for (const std::uint32_t id : arguments.ids) only.insert(startable_member(cluster, id, fmt::format("--id {}", id)));
-  const std::map<ReplicaId, std::string> byzantine = strategies_of(cluster, only, arguments.byzantine);
-  catch_interrupts();
-  FileLock lock(cluster.dir / "start.lock");  // two commands would each start some replicas, and miss the rest
-  const auto deadline = ClientProxy::Clock::now() + options.timeout_or(30);
+  return open_cluster(options.cluster());
+}
+
+// Without this lock, two commands would each start some of the replicas, and miss the rest.
+void wait_for_start_lock(FileLock& lock, std::chrono::milliseconds timeout) {
+  const auto deadline = ClientProxy::Clock::now() + timeout;
   while (!lock.take() && !was_interrupted()) {
     if (ClientProxy::Clock::now() >= deadline)
       throw UserError("another 'breakwater start' of this cluster is still running");
     std::this_thread::sleep_for(std::chrono::milliseconds(20));
   }
-  StartedReplicas started(cluster, only, byzantine);
-  std::vector<std::string> exit_messages;
-  const bool have_answered =
-      wait_for_answers(cluster, started, options.timeout_or(30 + seconds_to_read_stores(cluster)), exit_messages);
-  const std::size_t voting = have_answered ? wait_for_remaining_replicas(cluster, started, exit_messages).size() : 0;
-  lock.release();
-  for (const ReplicaId id : started.reap_exited()) exit_messages.push_back(started.describe_exit(id));
-  for (const std::string& message : exit_messages) std::cerr << "breakwater: " << message << "\n";
-  if (!have_answered) {
-    if (!arguments.detach || was_interrupted()) started.stop();
-    const std::string who = only.empty() ? "no quorum answered" : named_replicas(only) + " did not answer";
-    if (was_interrupted()) std::cerr << "breakwater: interrupted; the started replicas were stopped\n";
-    else std::cerr << "breakwater: " << who << " in time; " << started.advice() << "\n";
-    if (options.json) print_json({{"ready", false}, {"started", started.count()}, {"dir", cluster.dir.string()}});
-    return kUnknown;
-  }
-  if (!only.empty() && std::ranges::none_of(only, [&](ReplicaId id) { return started.runs(id); })) return kUserError;
-  print_started(options, cluster, started, voting);
-  if (arguments.detach) return exit_messages.empty() ? kDone : kUserError;
-  // If the reader of "ready" is gone, nobody else would stop the replicas.
-  while (!was_interrupted() && std::cout) {
-    for (const ReplicaId id : started.reap_exited()) std::cerr << "breakwater: " << started.describe_exit(id) << "\n";
+}
+
+Json started_json(const ClusterDir& cluster, const StartedReplicas& started, bool is_ready) {
+  return {{"ready", is_ready}, {"started", started.count()}, {"dir", cluster.dir.string()}};
+}
+
+// With --id, the user starts only some replicas, so a missing quorum is no failure.
+CommandResult started_result(const ClusterDir& cluster, const StartedReplicas& started, std::size_t voting) {
+  const std::uint32_t quorum = cluster.quorums().quorum;
+  if (started.only().empty() || voting >= quorum) return {started_json(cluster, started, true), Lines("ready")};
+  return {started_json(cluster, started, false),
+          Lines("running, but the group has no quorum: it needs {} replicas that vote, and has {}", quorum, voting)};
+}
+
+// Without --detach, the command stays until its replicas have exited, or stops them when it is interrupted. It also
+// stops them if it could not print "ready", because then nobody knows that they run.
+int supervise(StartedReplicas& started, const Printer& printer) {
+  while (!was_interrupted() && printer.flush()) {
+    for (const ReplicaId id : started.reap_exited()) warn("{}", started.describe_exit(id));
     started.adopt_restarted();
     if (started.count() == 0) return started.has_failure() ? kUserError : kDone;
     std::this_thread::sleep_for(std::chrono::milliseconds(100));
   }
   started.adopt_restarted();
   started.stop();
-  return std::cout ? kDone : kUnknown;
+  return printer.flush() ? kDone : kUnknown;
+}
+
+int start(const GlobalOptions& options, const StartArguments& arguments) {
+  expect_supported_lmdb();
+  const ClusterDir cluster = open_or_create_cluster(options, arguments);
+  expect_matching_options(cluster, arguments.init);
+  std::set<ReplicaId> only;
+  for (const std::uint32_t id : arguments.ids) only.insert(startable_member(cluster, id, fmt::format("--id {}", id)));
+  const std::map<ReplicaId, std::string> byzantine = strategies_of(cluster, only, arguments.byzantine);
+
+  catch_interrupts();
+  FileLock lock(cluster.dir / "start.lock");
+  wait_for_start_lock(lock, options.timeout_or(30));
+  StartedReplicas started(cluster, only, byzantine);
+  std::vector<std::string> exit_messages;
+  const bool have_answered =
+      wait_for_answers(cluster, started, options.timeout_or(30 + seconds_to_read_stores(cluster)), exit_messages);
+  const std::size_t voting = have_answered ? wait_for_remaining_replicas(cluster, started, exit_messages).size() : 0;
+  lock.release();
+
+  for (const ReplicaId id : started.reap_exited()) exit_messages.push_back(started.describe_exit(id));
+  for (const std::string& message : exit_messages) warn("{}", message);
+  if (!have_answered) {
+    if (!arguments.detach || was_interrupted()) started.stop();
+    const std::string who = only.empty() ? "no quorum answered" : named_replicas(only) + " did not answer";
+    if (was_interrupted()) warn("interrupted; the started replicas were stopped");
+    else warn("{} in time; {}", who, started.advice());
+    options.printer().print({.json = started_json(cluster, started, false)});
+    return kUnknown;
+  }
+
+  if (!only.empty()) {
+    if (std::ranges::none_of(only, [&](ReplicaId id) { return started.runs(id); })) return kUserError;
+    for (const ReplicaId id : started.found_running()) warn("replica {} was running already", id.value);
+  }
+  options.printer().print(started_result(cluster, started, voting));
+  if (!arguments.detach) return supervise(started, options.printer());
+  return exit_messages.empty() ? kDone : kUserError;
 }
 
 }  // namespace
@@ -164,15 +174,14 @@ void add_start_command(Subcommand app, const GlobalOptions& options) {
       app.add_subcommand("start", "start the replicas of this machine; create the cluster directory if needed");
   const auto a = std::make_shared<StartArguments>();
   a->init.service = options.program.service;
-  command.add_option("--id", a->ids, "start only this replica, and do not insist on a quorum; repeat it for several")
+  command
+      .add_option("--id", a->ids, "start only this replica, and succeed even without a quorum; repeat it for several")
       .comma_separated();
   command.add_flag("--detach", a->detach, "leave the replicas in the background, and return when a quorum answers");
-  command
-      .add_option(
-          "--byzantine", a->byzantine,
-          fmt::format("{}: make this replica lie, for example 0=equivocate; 'fault list' explains the strategies",
-                      kByzantineForm))
-      .one_value_each_time();
+  command.add_repeatable(
+      "--byzantine", a->byzantine,
+      fmt::format("{}: make this replica lie, for example 0=equivocate; 'fault list' explains the strategies",
+                  kByzantineForm));
   add_init_options(command, a->init);
   command.runs([&options, a] { return start(options, *a); });
 }

@@ -1,12 +1,8 @@
 // status: shows the state of the group, as the replicas report it.
-#include <sys/ioctl.h>
-#include <unistd.h>
+#include <fmt/chrono.h>
 
 #include <algorithm>
 #include <ctime>
-#include <iomanip>
-#include <iostream>
-#include <sstream>
 #include <thread>
 
 #include "cli/commands/commands.hpp"
@@ -27,19 +23,15 @@ int exit_code_of(const HealthCheck& snapshot, const Diagnosis& diagnosis) {
   return diagnosis.verdict == Diagnosis::Verdict::compromised ? kRefused : kDone;
 }
 
-// It reads cluster.toml each time, because the keys may have changed.
+// Asks all replicas for their reports. It reads cluster.toml again each time, because the keys may have changed.
 HealthCheck poll_group(const GlobalOptions& options, HealthChecker& checker, std::chrono::milliseconds timeout) {
   ClusterDir cluster = open_cluster(options.cluster());
   GroupStatus group = ask_and_follow_group(cluster, timeout, true);
   return checker.check(cluster, std::move(group), timeout);
 }
 
-void print_snapshot(const GlobalOptions& options, const HealthCheck& snapshot, const Diagnosis& diagnosis) {
-  if (options.json) print_json(status_json(snapshot, diagnosis));
-  else print_status(std::cout, snapshot, diagnosis);
-}
-
-// Under load the replicas are never at one slot. So each must reach what the group had decided at an earlier poll.
+// Implements --wait. Under load, the replicas are never all at the same slot. So they count as in sync once each has
+// executed what the group had decided at the previous poll (`mark`).
 int wait_until_in_sync(const GlobalOptions& options) {
   constexpr std::chrono::milliseconds kPollTimeout{3000}, kPause{100};
   const auto deadline = ClientProxy::Clock::now() + options.timeout_or(60);
@@ -49,34 +41,19 @@ int wait_until_in_sync(const GlobalOptions& options) {
     const HealthCheck snapshot = poll_group(options, checker, std::min(kPollTimeout, options.timeout_or(60)));
     const Diagnosis diagnosis = diagnose(snapshot);
     const Quorums quorums = snapshot.cluster.quorums();
+
     const bool is_forked = diagnosis.verdict == Diagnosis::Verdict::forked;
     const bool all_vote = !is_forked && snapshot.group.is_steady && snapshot.group.voting().size() == quorums.n;
     const bool is_in_sync = all_vote && mark && std::ranges::all_of(snapshot.group.reports, [&](const auto& report) {
                               return report.second.executed >= *mark;
                             });
     if (is_in_sync || is_forked || ClientProxy::Clock::now() >= deadline) {
-      print_snapshot(options, snapshot, diagnosis);
-      if (!is_in_sync)
-        std::cerr << "breakwater: the replicas are not in sync; see " << command_for(snapshot.cluster.dir, "doctor")
-                  << "\n";
+      options.printer().print(status_result(snapshot, diagnosis));
+      if (!is_in_sync) warn("the replicas are not in sync; see {}", command_for(snapshot.cluster.dir, "doctor"));
       return is_in_sync ? kDone : kUnknown;
     }
     mark = all_vote ? std::optional(snapshot.group.reached(quorums, &StatusReport::chosen)) : std::nullopt;
   }
-}
-
-// Draws over the last frame without clearing it first, so that nothing flickers. It shows what fits the window.
-void redraw(const std::string& frame, const winsize& window) {
-  std::istringstream lines(frame);
-  std::string out = "\033[H";
-  std::size_t rows = 0;
-  for (std::string line; std::getline(lines, line);) {
-    const auto width = std::ranges::count_if(line, [](unsigned char c) { return (c & 0xC0) != 0x80; });
-    rows += 1 + (window.ws_col == 0 ? 0 : static_cast<std::size_t>(width) / window.ws_col);
-    if (window.ws_row > 0 && rows >= window.ws_row) break;
-    out += line + "\033[K\n";
-  }
-  std::cout << out << "\033[J";
 }
 
 int watch_group(const GlobalOptions& options) {
@@ -84,19 +61,11 @@ int watch_group(const GlobalOptions& options) {
   for (;; std::this_thread::sleep_for(std::chrono::seconds(1))) {
     const HealthCheck snapshot = poll_group(options, checker, options.timeout_or(1));
     const Diagnosis diagnosis = diagnose(snapshot);
-    if (options.json) {
-      print_snapshot(options, snapshot, diagnosis);
-    } else {
-      const std::time_t now = std::time(nullptr);
-      std::tm local{};
-      std::ostringstream frame;
-      frame << std::put_time(::localtime_r(&now, &local), "%T  ") << snapshot.cluster.dir.string() << "\n";
-      print_status(frame, snapshot, diagnosis);
-      winsize window{};
-      if (::ioctl(STDOUT_FILENO, TIOCGWINSZ, &window) == 0) redraw(frame.str(), window);
-      else std::cout << frame.str() << "\n";
-    }
-    if (!std::cout.flush()) return exit_code_of(snapshot, diagnosis);  // the reader of the output is gone
+    const CommandResult status = status_result(snapshot, diagnosis);
+    Lines frame("{:%T}  {}", fmt::localtime(std::time(nullptr)), snapshot.cluster.dir.string());
+    frame.append(status.text);
+    options.printer().redraw({status.json, frame});
+    if (!options.printer().flush()) return exit_code_of(snapshot, diagnosis);  // the reader of the output is gone
   }
 }
 
@@ -112,10 +81,11 @@ void add_status_command(Subcommand app, const GlobalOptions& options) {
     if (a->watch && a->wait) throw UserError("--watch never ends, so it cannot --wait; give one of them");
     if (a->watch) return watch_group(options);
     if (a->wait) return wait_until_in_sync(options);
+
     HealthChecker checker;
     const HealthCheck snapshot = poll_group(options, checker, options.timeout_or(3));
     const Diagnosis diagnosis = diagnose(snapshot);
-    print_snapshot(options, snapshot, diagnosis);
+    options.printer().print(status_result(snapshot, diagnosis));
     return exit_code_of(snapshot, diagnosis);
   });
 }

@@ -1,8 +1,6 @@
-// store: works on one replica's store. `store check` shows which parts are sound, and `store copy` is for audits.
-#include <fmt/format.h>
+// store check, compact, copy: check one replica's store for damage, shrink its file, or copy it for an audit.
 #include <unistd.h>
 #include <iostream>
-#include <memory>
 
 #include "admin/ownership.hpp"
 #include "admin/stores/isolated_read.hpp"
@@ -10,8 +8,6 @@
 #include "admin/stores/store_files.hpp"
 #include "audit/store_report.hpp"
 #include "cli/commands/commands.hpp"
-#include "cli/output/output.hpp"
-#include "core/text/plural.hpp"
 #include "core/text/printable.hpp"
 #include "store/lmdb/blank_store.hpp"
 #include "store/repair.hpp"
@@ -56,31 +52,33 @@ Json report_json(const audit::StoreReport& report) {
           {"evidence", report.evidence}};
 }
 
-void print_check(const FileCheck& check, const std::optional<audit::StoreReport>& report) {
-  std::cout << "pages     " << check.pages << ", of them " << check.free_pages << " free\n";
-  if (check.content.head) std::cout << "writes    " << plural(check.content.head->transactions, "transaction") << "\n";
+Lines file_check_text(const FileCheck& check) {
+  Lines text("pages     {}, of them {} free", check.pages, check.free_pages);
+  if (check.content.head) text.add("writes    {}", plural(check.content.head->transactions, "transaction"));
   for (std::size_t t = 0; t < kTableCount && !check.fault; ++t) {
     const TableCheck& table = check.content.tables[t];
-    std::cout << fmt::format("{:<12}{}, {}{}\n", name_of(static_cast<Table>(t)), plural(table.records, "record"),
-                             plural(table.bytes, "byte"), table.sound() ? "" : "  DAMAGED");
+    text.add("{:<12}{}, {}{}", name_of(static_cast<Table>(t)), plural(table.records, "record"),
+             plural(table.bytes, "byte"), table.sound() ? "" : "  DAMAGED");
   }
-  if (!report) return;
-  if (report->checkpoint) {
-    std::cout << "checkpoint " << report->checkpoint->value
-              << (report->checkpoint_is_certified ? ", certified\n" : "\n");
-  }
-  if (report->first_slot) {
-    std::cout << "slots " << report->first_slot->value << " to " << report->last_slot->value << ", "
-              << report->signatures.certificates_checked - report->signatures.certificates_invalid
-              << " kept with a good certificate\n";
-  }
-  if (const std::uint64_t forged = report->signatures.requests_forged; forged != 0)
-    std::cout << plural(forged, "decided request lacks", "decided requests lack")
-              << " a good signature; the store is not the cause: run 'breakwater audit'\n";
-  if (report->evidence != 0) std::cout << plural(report->evidence, "piece") << " of evidence\n";
+  return text;
 }
 
-// Returns the last slot that the replica's next start drops, if that alone repairs the store (store/repair.hpp).
+void add_contents(Lines& text, const audit::StoreReport& report) {
+  if (report.checkpoint)
+    text.add("checkpoint {}{}", report.checkpoint->value, report.checkpoint_is_certified ? ", certified" : "");
+  if (report.first_slot) {
+    text.add("slots {} to {}, {} of them with a good certificate", report.first_slot->value, report.last_slot->value,
+             report.signatures.certificates_checked - report.signatures.certificates_invalid);
+  }
+  if (const std::uint64_t forged = report.signatures.requests_forged; forged != 0) {
+    text.add("{} a good signature; the store is not the cause: run 'breakwater audit'",
+             plural(forged, "decided request lacks", "decided requests lack"));
+  }
+  if (report.evidence != 0) text.add("{} of evidence", plural(report.evidence, "piece"));
+}
+
+// If only old, archived slots are damaged, the replica's next start repairs the store by dropping them
+// (store/repair.hpp). Returns the last slot that it will drop in that case.
 std::optional<SequenceNumber> fixed_by_a_start(const ClusterDir& cluster, ReplicaId id, const FileCheck& found) {
   if (found.sound() || found.fault) return std::nullopt;
   const auto file = StoreFile::open(cluster, id);
@@ -89,7 +87,7 @@ std::optional<SequenceNumber> fixed_by_a_start(const ClusterDir& cluster, Replic
   return checkpoint ? droppable_archive(found.content, *checkpoint) : std::nullopt;
 }
 
-int check(const GlobalOptions& options, const StoreArguments& arguments) {
+CommandResult check(const GlobalOptions& options, const StoreArguments& arguments) {
   const ClusterDir cluster = open_cluster(options.cluster());
   const ReplicaId id = stopped_replica(cluster, arguments.replica);
   const FileCheck found = check_offline(cluster, id);
@@ -100,35 +98,35 @@ int check(const GlobalOptions& options, const StoreArguments& arguments) {
     problems = report->problems;
   }
   const std::optional<SequenceNumber> dropped = fixed_by_a_start(cluster, id, found);
-  if (options.json) {
-    print_json({{"replica", id.value},
-                {"sound", problems.empty()},
-                {"fixed_by_a_start", dropped.has_value()},
-                {"problems", problems},
-                {"pages", found.pages},
-                {"free_pages", found.free_pages},
-                {"transactions", found.content.head ? Json(found.content.head->transactions) : Json(nullptr)},
-                {"tables", tables_json(found.content)},
-                {"contents", report ? report_json(*report) : Json(nullptr)}});
-  } else {
-    print_check(found, report);
-    for (const std::string& line : problems) std::cout << "DAMAGED: " << printable(line) << "\n";
-    if (problems.empty()) std::cout << "sound\n";
-    else if (!dropped) std::cout << "damaged: this replica must not vote on it\n";
-    else
-      std::cout << "damaged only in data that the replica does not need: its next start drops the slots up to "
-                << dropped->value << "\n";
-  }
-  return problems.empty() ? kDone : kRefused;
+
+  const Json json = {{"replica", id.value},
+                     {"sound", problems.empty()},
+                     {"fixed_by_a_start", dropped.has_value()},
+                     {"problems", problems},
+                     {"pages", found.pages},
+                     {"free_pages", found.free_pages},
+                     {"transactions", found.content.head ? Json(found.content.head->transactions) : Json(nullptr)},
+                     {"tables", tables_json(found.content)},
+                     {"contents", report ? report_json(*report) : Json(nullptr)}};
+  Lines text = file_check_text(found);
+  if (report) add_contents(text, *report);
+  for (const std::string& line : problems) text.add("DAMAGED: {}", printable(line));
+  if (problems.empty()) text.add("sound");
+  else if (!dropped) text.add("damaged: this replica must not vote with this store");
+  else
+    text.add("damaged only in data that the replica does not need: its next start drops the slots up to {}",
+             dropped->value);
+  return {json, text, problems.empty() ? kDone : kRefused};
 }
 
-int compact(const GlobalOptions& options, const StoreArguments& arguments) {
+CommandResult compact(const GlobalOptions& options, const StoreArguments& arguments) {
   const ClusterDir cluster = open_cluster(options.cluster());
   const ReplicaId id = stopped_replica(cluster, arguments.replica);
   const std::filesystem::path directory = cluster.store_file(id).parent_path();
   if (!has_store_file(directory))
-    throw UserError(fmt::format("replica {} has no store in {}; run this on its host", id.value, directory.string()));
+    throw user_error("replica {} has no store in {}; run this on its host", id.value, directory.string());
   act_as_owner_of(cluster.store_file(id));
+
   const auto mib = [](std::uint64_t bytes) {
     return fmt::format("{:.1f} MiB", static_cast<double>(bytes) / (1 << 20));
   };
@@ -136,24 +134,19 @@ int compact(const GlobalOptions& options, const StoreArguments& arguments) {
     std::cerr << "checking and copying " << mib(std::filesystem::file_size(cluster.store_file(id))) << "\n";
   const auto [before, after] = or_throw(compact_store(directory));
   const std::uint64_t freed = before - std::min(before, after);
-  if (options.json)
-    print_json({{"replica", id.value}, {"bytes_before", before}, {"bytes_after", after}, {"bytes_freed", freed}});
-  else
-    std::cout << fmt::format("compacted the store of replica {} from {} to {}, and gave back {}\n", id.value,
-                             mib(before), mib(after), mib(freed));
-  return kDone;
+  return {{{"replica", id.value}, {"bytes_before", before}, {"bytes_after", after}, {"bytes_freed", freed}},
+          Lines("compacted the store of replica {} from {} to {}, and gave back {}", id.value, mib(before), mib(after),
+                mib(freed))};
 }
 
-int copy_for_audit(const GlobalOptions& options, const StoreArguments& arguments) {
+CommandResult copy_for_audit(const GlobalOptions& options, const StoreArguments& arguments) {
   continue_in_child_process();
   const ClusterDir cluster = open_cluster(options.cluster());
   const ReplicaId id = known_replica(cluster, arguments.replica);
   copy_stores(cluster, id, arguments.directory);
-  if (options.json) print_json({{"replica", id.value}, {"dir", arguments.directory}});
-  else
-    std::cout << fmt::format("copied the store of replica {} to {}; add those of the other replicas, then run: {}\n",
-                             id.value, arguments.directory, command_for(arguments.directory, "audit"));
-  return kDone;
+  return {{{"replica", id.value}, {"dir", arguments.directory}},
+          Lines("copied the store of replica {} to {}; add those of the other replicas, then run: {}", id.value,
+                arguments.directory, command_for(arguments.directory, "audit"))};
 }
 
 }  // namespace
@@ -162,18 +155,19 @@ void add_store_command(Subcommand app, const GlobalOptions& options) {
   Subcommand command = app.add_subcommand("store", "check, compact, copy, export or import one replica's store");
   command.needs_subcommand();
   const auto a = std::make_shared<StoreArguments>();
-  Subcommand checking = command.add_subcommand("check", "check a store for damage; exit code 1 if it is damaged");
-  checking.add_option("--id", a->replica, "the replica whose store to check").required();
-  checking.runs([&options, a] { return check(options, *a); });
-  Subcommand compacting =
-      command.add_subcommand("compact", "give the free pages of a stopped replica's store back to its disk");
-  compacting.add_option("--id", a->replica, "the replica whose store to compact").required();
-  compacting.runs([&options, a] { return compact(options, *a); });
-  Subcommand copying =
-      command.add_subcommand("copy", "copy a store for an audit on another machine; the replica may run");
-  copying.add_option("DIRECTORY", a->directory, "it gets cluster.toml and replica-N").required();
-  copying.add_option("--id", a->replica, "the replica whose store to copy").required();
-  copying.runs([&options, a] { return copy_for_audit(options, *a); });
+
+  const auto add = [&](const char* name, const char* help,
+                       CommandResult (*run)(const GlobalOptions&, const StoreArguments&)) {
+    const Subcommand step = command.add_subcommand(name, help);
+    step.add_option("--id", a->replica, fmt::format("the replica whose store to {}", name)).required();
+    step.runs([&options, a, run] { return run(options, *a); });
+    return step;
+  };
+  add("check", "check a store for damage; exit code 1 if it is damaged", check);
+  add("compact", "shrink the file of a stopped replica's store, to free disk space", compact);
+  add("copy", "copy a store for an audit on another machine; the replica may keep running", copy_for_audit)
+      .add_option("DIRECTORY", a->directory, "where to put the copy, as cluster.toml and replica-N/")
+      .required();
   add_store_file_commands(command, options);
 }
 

@@ -1,14 +1,11 @@
-// store export, import, verify: write, load and check an export, which is a portable file.
-#include <fmt/format.h>
+// store export, import, verify: write, load and check an export. An export is a portable file with a store's checkpoint
+// and its later slots.
 #include <iostream>
-#include <memory>
 
 #include "admin/backup/backup.hpp"
 #include "admin/backup/export_store.hpp"
 #include "admin/stores/isolated_read.hpp"
 #include "cli/commands/commands.hpp"
-#include "cli/output/output.hpp"
-#include "core/text/plural.hpp"
 #include "core/text/printable.hpp"
 #include "node/os/clocks.hpp"
 
@@ -48,18 +45,18 @@ bool is_certified(const ExportFile& file, const Chain& chain) {
 }
 
 std::string described(const ExportFile& file, const Chain& chain) {
-  if (file.sequence.value == 0)
-    return fmt::format("the first {} of cluster {}",
-                       file.decided.size() == 1 ? "slot"
-                       : file.decided.empty()   ? "state"
-                                                : plural(file.decided.size(), "slot"),
+  if (file.sequence.value == 0) {
+    const std::string slots = file.decided.size() == 1 ? "slot" : plural(file.decided.size(), "slot");
+    return fmt::format("the first {} of cluster {}", file.decided.empty() ? "state" : slots,
                        to_hex(file.cluster.view().first(8)));
+  }
+
   const std::string text = fmt::format(
       "checkpoint {} of cluster {}, {}, root {}", file.sequence.value, to_hex(file.cluster.view()).substr(0, 16),
       plural(file.leaves.size(), "leaf", "leaves"), to_hex(file.root.view()).substr(0, 16));
   std::string signers = signers_of(file).size() == 1 ? "replica" : "replicas";
   for (const std::uint32_t id : signers_of(file)) signers += fmt::format(" {}", id);
-  if (const Reconfiguration* const reconfiguration = file.reconfiguration()) {  // every engine signs that
+  if (const Reconfiguration* const reconfiguration = file.reconfiguration()) {  // it is signed under every engine
     return fmt::format("{}, the first state of configuration {}; {} signed that change", text,
                        reconfiguration->next.number, signers);
   }
@@ -84,7 +81,7 @@ std::string time_and_age(AgreedTime time) {
   return fmt::format("{}, {} ago", utc_text(time.value), age);
 }
 
-// Each line continues the name of the file.
+// Returns what is doubtful about the export. The caller puts the file's name in front of each line.
 std::vector<std::string> export_warnings(const ExportFile& file) {
   const audit::Origin& origin = file.origin;
   if (origin.made_at == AgreedTime()) return {};  // run_import() has dropped the origin
@@ -126,75 +123,73 @@ Json file_json(const ExportFile& file, const Chain& chain) {
           {"signers", signers_of(file)}};
 }
 
-// `written` is null unless this command has made the file.
-void print_export(const GlobalOptions& options, const Chain& chain, const ExportFile& file, const std::string& done,
-                  const WrittenExport* written = nullptr) {
+// `name` is the file or the store that holds the export. `written` is null unless this command has written it.
+CommandResult export_result(const Chain& chain, const ExportFile& file, const std::string& name,
+                            const WrittenExport* written = nullptr) {
   Json json = file_json(file, chain);
+  Lines text("{}: {}", name, described(file, chain));
+  if (!file.decided.empty() && file.sequence.value > 0)
+    text.add("  and {}, up to slot {}", plural(file.decided.size(), "later slot"), file.last_decided().value);
+  if (!file.undecided.empty()) text.add("  and the replica's votes on {}", plural(file.undecided.size(), "more slot"));
+  if (!file.after_gap.empty()) text.add("  and {} after a gap", plural(file.after_gap.size(), "slot"));
+  if (const EngineDescriptor* const engine = engine_of_unsigned_slot(file, chain))
+    text.add("  {} signs no slot, so nothing proves those slots", engine->title);
+  if (const AgreedTime time = audit::time_of_last_slot(file, chain); time.value > 0)
+    text.add("  its last slot is from {}", time_and_age(time));
+
   std::vector<std::string> warnings = export_warnings(file);
   if (written != nullptr) {
     json["store"] = printable(written->store.string());
+    text.add("  it was read from {}", printable(written->store.string()));
     for (const std::filesystem::path& other : written->unreadable)
       warnings.push_back("may be stale: an unreadable copy may have later slots; also export with --from " +
                          printable(other.string()));
   }
   json["warnings"] = warnings;
-  for (const std::string& line : warnings) std::cerr << fmt::format("breakwater: warning: {} {}\n", done, line);
-  if (options.json) return print_json(json);
-
-  std::cout << done << ": " << described(file, chain) << "\n";
-  if (!file.decided.empty() && file.sequence.value > 0)
-    std::cout << fmt::format("  and {}, up to slot {}\n", plural(file.decided.size(), "later slot"),
-                             file.last_decided().value);
-  if (!file.undecided.empty()) std::cout << "  and its votes on " << plural(file.undecided.size(), "more slot") << "\n";
-  if (!file.after_gap.empty()) std::cout << "  and " << plural(file.after_gap.size(), "slot") << " after a gap\n";
-  if (const EngineDescriptor* const engine = engine_of_unsigned_slot(file, chain))
-    std::cout << "  " << engine->title << " signs no slot, so nothing proves those\n";
-  if (const AgreedTime time = audit::time_of_last_slot(file, chain); time.value > 0)
-    std::cout << "  its last slot is from " << time_and_age(time) << "\n";
-  if (written != nullptr) std::cout << "  it was read from " << printable(written->store.string()) << "\n";
+  for (const std::string& line : warnings) warn("warning: {} {}", name, line);
+  return {json, text};
 }
 
-int run_export(const GlobalOptions& options, const FileArguments& a) {
+CommandResult run_export(const GlobalOptions& options, const FileArguments& a) {
   continue_in_child_process();
   const ClusterDir cluster = open_cluster(options.cluster());
   const WrittenExport written = export_store(cluster, a.source, a.file, options.program, options.timeout_or(10));
-  print_export(options, audit::chain_with(written.file, cluster.config.chain()), written.file, a.file, &written);
-  return kDone;
+  return export_result(audit::chain_with(written.file, cluster.config.chain()), written.file, a.file, &written);
 }
 
-int run_import(const GlobalOptions& options, const FileArguments& a) {
+CommandResult run_import(const GlobalOptions& options, const FileArguments& a) {
   const ClusterDir cluster = open_cluster(options.cluster());
   ExportFile file = import_checkpoint(cluster.dir, a.replica, a.file, std::cerr);
-  file.decided = file.undecided = {};  // the learner fetches them
+  file.decided = file.undecided = {};  // only the checkpoint is imported; the learner fetches later slots
   file.after_gap.clear();
   file.origin = {};
-  print_export(options, audit::chain_with(file, cluster.config.chain()), file,
-               (cluster.replica_dir(ReplicaId(a.replica)) / "store").string());
-  return kDone;
+  return export_result(audit::chain_with(file, cluster.config.chain()), file,
+                       (cluster.replica_dir(ReplicaId(a.replica)) / "store").string());
 }
 
-int run_verify(const GlobalOptions& options, const FileArguments& a) {
+CommandResult run_verify(const GlobalOptions& options, const FileArguments& a) {
   const auto config = or_throw(load_cluster_config(options.roster(a.roster)));
   const ClusterDir cluster{options.cluster(), config};
   const auto [chain, files] = read_exports({a.file}, cluster, audit::Uncertified::refuse);
-  print_export(options, chain, files.at(a.file), a.file);
-  return kDone;
+  return export_result(chain, files.at(a.file), a.file);
 }
 
 }  // namespace
 
 void add_store_file_commands(Subcommand store, const GlobalOptions& options) {
   const auto a = std::make_shared<FileArguments>();
-  const auto add = [&](const char* name, const char* what, int (*run)(const GlobalOptions&, const FileArguments&)) {
+  const auto add = [&](const char* name, const char* what,
+                       CommandResult (*run)(const GlobalOptions&, const FileArguments&)) {
     Subcommand command = store.add_subcommand(name, what);
-    command.add_option("FILE", a->file, "the file of the export").required();
+    command.add_option("FILE", a->file, "the export file").required();
     command.runs([&options, a, run] { return run(options, *a); });
     return command;
   };
   const Subcommand exporting =
       add("export", "write a store's checkpoint and all its later slots to a file", run_export);
   exporting.add_option("--id", a->source.replica,
-                       "the replica to export from (default: the latest copy of a gateway or a feed)");
+                       "the replica to export from (default: the most recent store that a gateway or 'changes' keeps "
+                       "in the cluster directory)");
   exporting.add_option(
       "--from", a->source.directory,
       "DIR: the store to read, such as cluster/followers/gateway-1/store.former; --dir must name its group");

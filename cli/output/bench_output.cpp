@@ -1,9 +1,7 @@
+// Builds the JSON of a benchmark, and then the table from that JSON.
 #include "cli/output/bench_output.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
-#include <iostream>
 
 #include "bench/headline.hpp"
 #include "bench/report/figure.hpp"
@@ -21,7 +19,7 @@ using bench::quotient;
 using bench::Window;
 using bench::Work;
 
-// Null without an interval.
+// Returns one end of the confidence interval, or null if the estimate has no interval.
 Json end_json(const Estimate& e, double Estimate::* end) { return e.has_interval() ? rounded(e.*end) : Json(nullptr); }
 
 Json interval_json(const Estimate& e) {
@@ -143,7 +141,7 @@ Json figures_json(const Measurement& measured) {
           {"windows", std::move(windows)}};
 }
 
-// What is known only of replicas that the benchmark has started on this machine.
+// Processor time is known only for replicas that the benchmark itself has started on this machine.
 Json processor_json(const Measurement& measured, const Calibration& calibration) {
   const Work work = measured.total().work;
   const bench::Floor floor = floor_of(measured, calibration);
@@ -155,7 +153,7 @@ Json processor_json(const Measurement& measured, const Calibration& calibration)
           {"machine_others_share", rounded(std::max(0.0, quotient(work.others_us, work.machine_us)))}};
 }
 
-// A step of the timeline is given at its end.
+// In the timeline, "at_ms" is the time at which the step ends.
 Json attack_json(const bench::Attack& attack, const bench::Fault& fault) {
   const std::optional<bench::AuditFindings>& audit = attack.audit;
   Json timeline = Json::array();
@@ -198,35 +196,33 @@ Json case_json(const bench::Result& result, const bench::MeasuredPoint& point, c
   return json;
 }
 
-void print_paragraph(const std::string& text) {
+void add_paragraph(Lines& text, const std::string& paragraph) {
   constexpr std::size_t kLineBytes = 118;
-  if (!text.empty()) std::cout << "\n";
-  for (const std::string& line : bench::wrapped(text, kLineBytes)) std::cout << line << "\n";
+  if (!paragraph.empty()) text.add("");
+  for (const std::string& line : bench::wrapped(paragraph, kLineBytes)) text.add("{}", line);
 }
 
-void print_table(const std::vector<bench::TablePoint>& points) {
+void add_table(Lines& text, const std::vector<bench::TablePoint>& points) {
   std::vector<std::size_t> widths;
   for (const std::string& cell : bench::kTableHead) widths.push_back(cell.size());
   for (const bench::TablePoint& point : points) {
     for (const bench::Cells& row : point.rows)
       std::ranges::transform(widths, row, widths.begin(), [](auto w, auto& cell) { return std::max(w, cell.size()); });
   }
-  const auto print_row = [&](const bench::Cells& row) {
-    std::cout << fmt::format("  {:<{}}", row.front(), widths.front());
-    for (std::size_t i = 1; i < row.size(); ++i) std::cout << fmt::format(" {:>{}}", row[i], widths[i] + (i < 3));
-    std::cout << "\n";
+  const auto add_row = [&](const bench::Cells& row) {
+    std::string line = fmt::format("  {:<{}}", row.front(), widths.front());
+    for (std::size_t i = 1; i < row.size(); ++i) line += fmt::format(" {:>{}}", row[i], widths[i] + (i < 3));
+    text.add("{}", line);
   };
 
-  std::cout << "\n";
-  print_row(bench::kTableHead);
+  text.add("");
+  add_row(bench::kTableHead);
   for (const bench::TablePoint& point : points) {
-    std::cout << point.heading << "\n";
-    std::ranges::for_each(point.rows, print_row);
-    for (const std::string& remark : point.remarks) std::cout << "    " << remark << "\n";
+    text.add("{}", point.heading);
+    std::ranges::for_each(point.rows, add_row);
+    for (const std::string& remark : point.remarks) text.add("    {}", remark);
   }
 }
-
-}  // namespace
 
 Json bench_json(const bench::Result& result, double p99_bound_ms) {
   Json cases = Json::array(), costs = Json::array(), fault;
@@ -250,20 +246,27 @@ Json bench_json(const bench::Result& result, double p99_bound_ms) {
           {"ended_early", or_null(result.ended_early)}};
 }
 
-void print_bench(const Json& result) {
+Lines bench_text(const Json& result) {
   using bench::text_at;
-  std::cout << fmt::format("{}\n{}: {}\n", bench::origin_of(result), text_at(result, "machine/host"),
-                           bench::machine_of(result));
-  if (const std::string dir = text_at(result, "dir"); !dir.empty()) std::cout << "the group in " << dir << "\n";
+  Lines text("{}\n{}: {}", bench::origin_of(result), text_at(result, "machine/host"), bench::machine_of(result));
+  if (const std::string dir = text_at(result, "dir"); !dir.empty()) text.add("the group in {}", dir);
   if (const auto points = bench::table_of(result); !points.empty()) {
-    print_table(points);
-    print_paragraph(bench::table_legend(result));
+    add_table(text, points);
+    add_paragraph(text, bench::table_legend(result));
   }
 
-  for (const Json& note : bench::field_at(result, "headline/notes")) print_paragraph(text_at(note, ""));
-  for (const char* path : {"cleanup", "headline/sentence"}) {  // each on one line, for those who copy or search it
-    if (const std::string text = text_at(result, path); !text.empty()) std::cout << "\n" << text << "\n";
+  for (const Json& note : bench::field_at(result, "headline/notes")) add_paragraph(text, text_at(note, ""));
+  for (const char* path : {"cleanup", "headline/sentence"}) {  // not wrapped, so that users can copy and search them
+    if (const std::string line = text_at(result, path); !line.empty()) text.add("\n{}", line);
   }
+  return text;
+}
+
+}  // namespace
+
+CommandResult bench_result(const bench::Result& result, double p99_bound_ms) {
+  const Json json = bench_json(result, p99_bound_ms);
+  return {json, bench_text(json)};
 }
 
 }  // namespace breakwater::cli

@@ -1,4 +1,4 @@
-// Prints what `bench` has found.
+// Turns the measurements of `bench` into its JSON and its table.
 #pragma once
 
 #include "bench/result.hpp"
@@ -6,10 +6,7 @@
 
 namespace breakwater::cli {
 
-// Returns the document for `bench --json`. Figures that were not measured are null.
-Json bench_json(const bench::Result& result, double p99_bound_ms);
-
-// Prints that document as a table. The last line is its sentence.
-void print_bench(const Json& result);
+// In the JSON, figures that were not measured are null. The text is a table, and its last line is the headline.
+CommandResult bench_result(const bench::Result& result, double p99_bound_ms);
 
 }  // namespace breakwater::cli

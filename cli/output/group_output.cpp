@@ -1,12 +1,8 @@
 #include "cli/output/group_output.hpp"
 
-#include <fmt/format.h>
-#include <iostream>
-
 #include "admin/reconfig/data_dirs.hpp"
 #include "admin/reconfig/discovery.hpp"
 #include "admin/reconfig/key_request.hpp"
-#include "core/text/plural.hpp"
 #include "core/text/printable.hpp"
 #include "node/events/event.hpp"
 #include "sdk/config/key_files.hpp"
@@ -15,7 +11,8 @@ namespace breakwater::cli {
 
 namespace {
 
-// `member` comes from the plan, or from the present configuration if it leaves.
+// Says what the plan does to a member. `member` is its entry in the plan or, if it leaves, in the present
+// configuration.
 std::string status_of(const Member& member, const PlannedChange& plan, const Configuration& present,
                       bool has_own_keys) {
   const Member* const before = present.member(member.id);
@@ -31,7 +28,8 @@ bool is_operator(const OperatorSession& session) {
   return session.cluster().config.client_named(session.name())->second.role == ClientRole::operator_role;
 }
 
-// Returns the plan's members that do not confirm their keys. Only operators can ask; others get the new members.
+// Returns the plan's members that do not confirm that it names their keys. Only an operator may ask them. For any other
+// client, this returns the members that the plan adds.
 std::set<ReplicaId> unconfirmed_in(OperatorSession& session, const PlannedChange& plan) {
   const bool may_ask = is_operator(session);
   const GroupReports reports = may_ask ? session.ask({.with_next_keys = true}, session.timeout()) : GroupReports{};
@@ -44,13 +42,32 @@ std::set<ReplicaId> unconfirmed_in(OperatorSession& session, const PlannedChange
   return unconfirmed;
 }
 
-Json client_json(ClientId id, const ClientEntry& client) {
-  return {{"name", client.name},
-          {"id", id.value},
-          {"role", name_of(client.role)},
-          {"revoked", client.is_revoked},
-          {"key_version", client.version.value},
-          {"public_key", to_hex(client.key.view())}};
+Lines plan_text(const PlannedChange& plan, const Configuration& present, const std::set<ReplicaId>& with_own_keys) {
+  Lines text("configuration {} will be {}", plan.next.number, summary(plan.next));
+  std::map<ReplicaId, Member> all = plan.next.replicas;
+  all.insert(present.replicas.begin(), present.replicas.end());
+  for (const auto& [id, member] : all) {
+    std::string what = status_of(member, plan, present, with_own_keys.contains(id));
+    if (with_own_keys.contains(id) && !member.is_vacant())
+      what += ", with the keys of fingerprint " + fingerprint(member.keys());
+    if (id == plan.next.first) what += ", and leads";
+    if (plan.absent.contains(id)) what += "; ABSENT, so it counts as a fault";
+    if (plan.next.with_standing(Standing::convicted).contains(id))
+      what += "; it is CONVICTED until it is replaced or pardoned";
+    if (plan.next.with_standing(Standing::cleared).contains(id) && present.member(id) != nullptr)
+      what += "; any conviction ends";
+    text.add("{}", member_row(member, what));
+  }
+
+  for (const Setting& setting : all_settings()) {
+    const std::uint64_t before = setting.get(present.protocol), after = setting.get(plan.next.protocol);
+    if (before != after && plan.next.descriptor().has(setting)) text.add("  {} {} -> {}", setting.name, before, after);
+  }
+  if (present.descriptor().signs && !plan.next.descriptor().signs)
+    text.add("  WARNING: from then on, one liar can sell a suite twice, and there are no receipts");
+  if (plan.next.protocol_version > present.protocol_version)
+    text.add("  gateways, feeds and learners with an older program stop following the group; upgrade them first");
+  return text;
 }
 
 }  // namespace
@@ -64,9 +81,8 @@ int run_group_command(const GlobalOptions& options, const std::function<void()>&
     const char* const outcome = end.reason == refused     ? "refused"
                                 : end.reason == no_quorum ? "unknown"
                                                           : "approvals_missing";
-    if (options.json) print_json({{"outcome", outcome}, {"reason", printable(end.what())}});
-    std::cout.flush();
-    std::cerr << "breakwater: " << printable(end.what()) << "\n";
+    options.printer().print({.json = {{"outcome", outcome}, {"reason", printable(end.what())}}});
+    warn("{}", printable(end.what()));
     return end.reason == no_quorum ? kUnknown : kRefused;
   }
 }
@@ -74,10 +90,10 @@ int run_group_command(const GlobalOptions& options, const std::function<void()>&
 std::string operator_name(const ClusterDir& cluster, const std::string& as) {
   if (!as.empty()) return as;
   if (const auto name = local_client_name(cluster.dir, cluster.config.clients, ClientRole::operator_role)) return *name;
-  throw UserError(
-      fmt::format("no operator's key under {}; run this on an operator's machine. A host asks for new keys with "
-                  "'breakwater group request', and a client with 'breakwater client request'",
-                  (cluster.dir / "clients").string()));
+  throw user_error(
+      "no operator's key under {}; run this on an operator's machine. A host asks for new keys with "
+      "'breakwater group request', and a client with 'breakwater client request'",
+      (cluster.dir / "clients").string());
 }
 
 int as_operator(const GlobalOptions& options, const std::string& as,
@@ -88,6 +104,7 @@ int as_operator(const GlobalOptions& options, const std::string& as,
     const std::string name = operator_name(cluster, as);
     OperatorSession session(cluster, name, options.timeout_or(60), std::cerr);
     if (!is_operator(session)) throw refused(name + " is not an operator; name one with --as");
+
     try {
       work(session);
     } catch (const GroupCommandError& end) {
@@ -124,7 +141,8 @@ Json configuration_json(const Configuration& c) {
           {"settings", std::move(settings)}};
 }
 
-Json plan_json(const PlannedChange& plan, const Configuration& present, const std::set<ReplicaId>& with_own_keys) {
+CommandResult plan_result(const PlannedChange& plan, const Configuration& present,
+                          const std::set<ReplicaId>& with_own_keys) {
   Json json = configuration_json(plan.next);
   json["absent"] = events::numbers_of(plan.absent);
   json["members"] = Json::array();
@@ -135,13 +153,7 @@ Json plan_json(const PlannedChange& plan, const Configuration& present, const st
     entry["fingerprint"] = has_own_keys && !member.is_vacant() ? Json(fingerprint(member.keys())) : Json(nullptr);
     json["members"].push_back(std::move(entry));
   }
-  return json;
-}
-
-Json clients_json(const Clients& clients) {
-  Json all = Json::array();
-  for (const auto& [id, client] : clients) all.push_back(client_json(id, client));
-  return all;
+  return {std::move(json), plan_text(plan, present, with_own_keys)};
 }
 
 std::string summary(const Configuration& c) {
@@ -154,55 +166,29 @@ std::string address_text(const Member& member) {
                      member.replica_port);
 }
 
-void print_member_line(const Member& member, std::string_view remark) {
-  std::cout << fmt::format("{:>4}  {:<22} {}\n", member.id.value, address_text(member), remark);
+std::string member_row(const Member& member, std::string_view remark) {
+  return fmt::format("{:>4}  {:<22} {}", member.id.value, address_text(member), remark);
 }
 
-void print_plan(const PlannedChange& plan, const Configuration& present, const std::set<ReplicaId>& with_own_keys) {
-  std::cout << "configuration " << plan.next.number << " will be " << summary(plan.next) << "\n";
-  std::map<ReplicaId, Member> all = plan.next.replicas;
-  all.insert(present.replicas.begin(), present.replicas.end());
-  for (const auto& [id, member] : all) {
-    std::string what = status_of(member, plan, present, with_own_keys.contains(id));
-    if (with_own_keys.contains(id) && !member.is_vacant())
-      what += ", with the keys of fingerprint " + fingerprint(member.keys());
-    if (id == plan.next.first) what += ", and leads";
-    if (plan.absent.contains(id)) what += "; ABSENT, so it counts as a fault";
-    if (plan.next.with_standing(Standing::convicted).contains(id))
-      what += "; it is CONVICTED until it is replaced or pardoned";
-    if (plan.next.with_standing(Standing::cleared).contains(id) && present.member(id) != nullptr)
-      what += "; any conviction ends";
-    print_member_line(member, what);
-  }
-  for (const Setting& setting : all_settings()) {
-    const std::uint64_t before = setting.get(present.protocol), after = setting.get(plan.next.protocol);
-    if (before != after && plan.next.descriptor().has(setting))
-      std::cout << "  " << setting.name << " " << before << " -> " << after << "\n";
-  }
-  if (present.descriptor().signs && !plan.next.descriptor().signs)
-    std::cout << "  WARNING: from then on, one liar can sell a suite twice, and there are no receipts\n";
-  if (plan.next.protocol_version > present.protocol_version)
-    std::cout << "  gateways, feeds and learners with an older program stop following the group; upgrade them first\n";
-  std::cout << std::flush;
-}
-
-void print_checked_plan(OperatorSession& session, const PlannedChange& plan) {
-  print_plan(plan, session.cluster().config, unconfirmed_in(session, plan));
+CommandResult checked_plan_result(OperatorSession& session, const PlannedChange& plan) {
+  CommandResult result = plan_result(plan, session.cluster().config, unconfirmed_in(session, plan));
+  result.json["keys_checked"] = is_operator(session);
   if (!is_operator(session))
-    std::cout << "  only an operator can see whether the members that stay get their own keys\n";
+    result.text.add("  only an operator can see whether the members that stay get their own keys");
+  return result;
 }
 
-Json checked_plan_json(OperatorSession& session, const PlannedChange& plan) {
-  Json json = plan_json(plan, session.cluster().config, unconfirmed_in(session, plan));
-  json["keys_checked"] = is_operator(session);
-  return json;
-}
-
-void print_client(const GlobalOptions& options, const Clients::value_type& entry) {
+CommandResult client_result(const Clients::value_type& entry) {
   const auto& [id, client] = entry;
-  if (options.json) return print_json(client_json(id, client));
-  std::cout << client.name << " (" << name_of(client.role) << ", id " << id.value << ") "
-            << (client.is_revoked ? "is revoked" : "has the keys of fingerprint " + fingerprint(client.keys())) << "\n";
+  const std::string state =
+      client.is_revoked ? "is revoked" : "has the keys of fingerprint " + fingerprint(client.keys());
+  return {{{"name", client.name},
+           {"id", id.value},
+           {"role", name_of(client.role)},
+           {"revoked", client.is_revoked},
+           {"key_version", client.version.value},
+           {"public_key", to_hex(client.key.view())}},
+          Lines("{} ({}, id {}) {}", client.name, name_of(client.role), id.value, state)};
 }
 
 }  // namespace breakwater::cli

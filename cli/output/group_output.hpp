@@ -1,4 +1,4 @@
-// What the commands `group` and `client` print, and how they end.
+// What the commands `group` and `client` share: how they describe members, plans and clients, and how they fail.
 #pragma once
 
 #include "admin/reconfig/operator_session.hpp"
@@ -16,21 +16,22 @@ std::string operator_name(const ClusterDir& cluster, const std::string& as);
 int as_operator(const GlobalOptions& options, const std::string& as, const std::function<void(OperatorSession&)>& work);
 
 Json member_json(const Member& member, std::string_view role);
-// Without "name", "from", "to" and "members".
+// `group show` adds the fields "name", "from", "to" and "members" to this.
 Json configuration_json(const Configuration& configuration);
-// `with_own_keys` are the members whose keys do not come from the replica that has their id now.
-Json plan_json(const PlannedChange& plan, const Configuration& present, const std::set<ReplicaId>& with_own_keys);
-Json clients_json(const Clients& clients);
 
 // "pbft, 4 replicas, protocol version 5; 1 of 4 may lie or crash"
 std::string summary(const Configuration& configuration);
 std::string address_text(const Member& member);
-void print_member_line(const Member& member, std::string_view remark);
-void print_plan(const PlannedChange& plan, const Configuration& present, const std::set<ReplicaId>& with_own_keys);
-// These two are for a plan that somebody else made. Only the members can tell whether it names their keys, and they
-// tell only operators.
-void print_checked_plan(OperatorSession& session, const PlannedChange& plan);
-Json checked_plan_json(OperatorSession& session, const PlannedChange& plan);
-void print_client(const GlobalOptions& options, const Clients::value_type& client);
+// A row of a table of members: the id, the address, and `remark`.
+std::string member_row(const Member& member, std::string_view remark);
+
+// Describes how the planned configuration differs from the present one. `with_own_keys` are the members whose planned
+// keys do not come from the replica that has their id now, so the operator should compare their fingerprints.
+CommandResult plan_result(const PlannedChange& plan, const Configuration& present,
+                          const std::set<ReplicaId>& with_own_keys);
+// The same for a plan that somebody else made. It first asks the members whether the plan names their keys. They answer
+// only operators.
+CommandResult checked_plan_result(OperatorSession& session, const PlannedChange& plan);
+CommandResult client_result(const Clients::value_type& client);
 
 }  // namespace breakwater::cli

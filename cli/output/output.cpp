@@ -1,11 +1,14 @@
+// Converts booking commands, group commands and their results to JSON, and JSON values to words.
 #include "cli/output/output.hpp"
 
 #include <fmt/chrono.h>
 #include <fmt/ranges.h>
+#include <unistd.h>
 #include <algorithm>
 #include <cmath>
+#include <cstring>
 #include <ctime>
-#include <iostream>
+#include <fstream>
 
 #include "booking/command_kind.hpp"
 #include "booking/fields.hpp"
@@ -13,7 +16,9 @@
 #include "core/text/printable.hpp"
 #include "gateway/api/responses.hpp"
 #include "replica/reconfig/commands.hpp"
+#include "sdk/config/user_error.hpp"
 #include "sdk/verify/proofs.hpp"
+#include "store/files/durable_tree.hpp"
 
 namespace breakwater::cli {
 
@@ -68,11 +73,12 @@ Json group_command_json(const GroupCommand& command) {
 }
 
 Json group_outcome_json(const GroupResult& result) {
-  const bool is_done = result.reason == GroupReason::none, counts = result.reason == GroupReason::approvals_missing;
+  const bool is_done = result.reason == GroupReason::none;
+  const bool awaits_approvals = result.reason == GroupReason::approvals_missing;
   Json details = nullptr;
-  if (counts) details["approvals"] = result.approvals;
+  if (awaits_approvals) details["approvals"] = result.approvals;
   for (const ReplicaId id : result.missing) details["missing"].push_back(id.value);
-  return {{"outcome", is_done || counts ? "accepted" : "refused"},
+  return {{"outcome", is_done || awaits_approvals ? "accepted" : "refused"},
           {"reason", is_done ? Json(nullptr) : Json(name_of(result.reason))},
           {"result", std::move(details)}};
 }
@@ -113,7 +119,7 @@ Json view_json(const booking::Result& result, const Clients& clients) {
                         {"lease_expires_us", v.lease ? Json(v.lease->expires_us) : Json(nullptr)}};
           },
           [](const booking::EpochView& v) { return Json{{"epoch", v.epoch}}; },
-          [](const booking::ClassesView&) { return Json(nullptr); },  // of a refusal
+          [](const booking::ClassesView&) { return Json(nullptr); },  // only refusals have these two
           [](const booking::SplitView&) { return Json(nullptr); },
       },
       result.view);
@@ -167,6 +173,7 @@ std::string voyage_lines(const std::vector<std::string>& voyages) {
 }
 
 std::string call_text(const Json& call) {
+  if (call.is_null()) return "";
   std::vector<std::string> parts;
   if (!call["key"].is_null()) parts.push_back("key " + printable(as_word(call["key"])));
   if (!call["deadline_us"].is_null()) parts.push_back("deadline " + utc_text(call["deadline_us"]));
@@ -186,8 +193,6 @@ Json request_json(RequestNumber number) {
   return session_of(number) == kSharedSession ? Json(number.value) : Json(request_name(number));
 }
 
-void print_json(const Json& json) { std::cout << json_line(json) << std::endl; }
-
 Json command_json(ByteView encoded, const Program& program) {
   if (const auto command = decode_group_command(encoded)) return group_command_json(*command);
   if (!program.books()) return {{"kind", "send"}, {"text", as_text(encoded)}};
@@ -199,6 +204,7 @@ Json outcome_json(const CommandOutcome& outcome, const Program& program, const C
     return {{"outcome", "unknown"}, {"reason", nullptr}, {"result", nullptr}, {"repeated", true}};
   if (outcome.status != CallStatus::executed && outcome.status != CallStatus::repeated)
     return {{"outcome", "not_run"}, {"reason", name_of(outcome.status)}, {"result", nullptr}};
+
   Json json = executed_json(outcome.result, program, clients);
   if (outcome.status == CallStatus::repeated && !json.is_null())
     json.update({{"repeated", true}, {"first_sequence", outcome.first_slot.value}});
@@ -221,6 +227,7 @@ Json command_json(const std::optional<booking::Command>& command) {
     if constexpr (requires { value.has_value(); }) json[field.name] = *value;
     else json[field.name] = value;
   };
+
   std::visit([&]<class C>(const C& c) { C::fields(c, put); }, *command);
   if (const auto* wait = std::get_if<booking::Wait>(&*command)) put_voyages(json, {wait->voyage});
   if (std::holds_alternative<booking::ShowEpoch>(*command)) json["epoch"] = true;
@@ -255,6 +262,26 @@ Json sales_json(const std::vector<audit::DoubleSale>& double_sold) {
                      {"sequence", sale.sequence.value}});
   }
   return sales;
+}
+
+void expect_writable(std::string_view option, const std::filesystem::path& file) {
+  std::error_code ignored;
+  const std::filesystem::path target = std::filesystem::exists(file, ignored) ? file : file.parent_path() / ".";
+  if (!std::filesystem::is_directory(file, ignored) && ::access(target.c_str(), W_OK) == 0) return;
+  throw UserError(
+      fmt::format("{} {}: cannot be written; name a file in a directory that exists and that you may write to", option,
+                  file.string()));
+}
+
+void write_whole_file(const std::filesystem::path& file, std::string_view text) {
+  std::ofstream out(file, std::ios::binary);
+  out << text << std::flush;
+  if (!out) throw UserError(fmt::format("cannot write {}: {}; check that path", file.string(), std::strerror(errno)));
+  sync_tree(file);
+}
+
+bool is_named_as_picture(const std::filesystem::path& file) {
+  return std::ranges::count(std::array{".svg", ".png", ".jpg", ".jpeg", ".pdf"}, file.extension()) > 0;
 }
 
 }  // namespace breakwater::cli

@@ -1,25 +1,29 @@
-// Formats output: JSON for scripts, and values for people.
+// Formats the values that several commands print, such as booking commands and their outcomes, as JSON and as words.
+// Also writes the files that users name in options.
 #pragma once
 
-#include <nlohmann/json.hpp>
+#include <filesystem>
 #include <optional>
+#include <ranges>
 
 #include "audit/audit.hpp"
 #include "breakwater/booking.hpp"
 #include "breakwater/server.hpp"
+#include "cli/output/printer.hpp"
 #include "core/sessions/call.hpp"
+#include "core/text/plural.hpp"
 #include "crypto/clients.hpp"
 
 namespace breakwater::cli {
 
-using Json = nlohmann::ordered_json;
+// Adds the line that `describe` makes for each of the first `limit` items, and then says how many are left out.
+void list_first(Lines& text, const auto& items, std::size_t limit, std::string_view noun, const auto& describe) {
+  for (const auto& item : items | std::views::take(limit)) text.add("  {}", describe(item));
+  if (items.size() > limit)
+    text.add("  and {}; --json lists all", plural(items.size() - limit, fmt::format("more {}", noun)));
+}
 
-// Replaces invalid UTF-8 instead of throwing.
-inline std::string json_line(const Json& json) { return json.dump(-1, ' ', false, Json::error_handler_t::replace); }
-// One document on one line of stdout.
-void print_json(const Json& json);
-
-// Null stands for an empty text or a missing value. An id or a slot becomes its number.
+// Returns null for an empty text or a missing value. An id or a slot becomes its plain number.
 inline Json or_null(std::string_view text) { return text.empty() ? Json(nullptr) : Json(text); }
 template <class T>
 Json or_null(const std::optional<T>& given) {
@@ -30,19 +34,21 @@ Json or_null(const std::optional<T>& given) {
 
 // Formats a value for people. Quotes a name that could be mistaken for several fields.
 std::string as_word(const Json& value);
-// The fields of a command or result as words, without its "kind". It has either "voyage" or "voyages".
+// Returns the name and the value of each field of a command or a result, except "kind". The JSON has both "voyage" and
+// "voyages"; this keeps the first for one voyage, and the second for several.
 std::vector<std::pair<std::string, std::string>> field_words(const Json& object);
 // A few voyages as "V1,V2,V3", and many as "V1,...,V90 (90)".
 std::string voyages_text(const std::vector<std::string>& voyages);
 // Lists all voyages in indented lines, each after a newline. Empty if voyages_text() names them all.
 std::string voyage_lines(const std::vector<std::string>& voyages);
-// What call_json() returns, as "key K, deadline T". Empty if the call has neither.
+// Formats the output of call_json() as "key K, deadline T". Empty if the call is null, or has neither.
 std::string call_text(const Json& call);
-// Agreed time, to the second: "2030-01-31 12:00:00 UTC".
+// Formats microseconds since 1970, to the second: "2030-01-31 12:00:00 UTC".
 std::string utc_text(std::uint64_t us);
-// "17" in the shared session, and "40312:17" in session 40312.
+// Names a request: "17" for request 17 of the client's shared session, and "40312:17" for that of session 40312.
 std::string request_name(RequestNumber number);
-// A number in the shared session. Otherwise the name, because JavaScript rounds numbers above 2^53.
+// Returns a number for a request of the shared session. Other requests get their name, because their numbers may
+// exceed 2^53, which JavaScript would round.
 Json request_json(RequestNumber number);
 
 // Rounds to three decimals, the precision of the measurements. Returns null for a value that was not measured.
@@ -63,7 +69,14 @@ Json outcome_json(const booking::Result& result, const Clients& clients);
 Json call_json(const CallHeader& call);
 // "safe", "violated" or "indeterminate".
 std::string_view verdict_name(const audit::Report& report);
-// [{"voyage","suite","bookings","sequence"}]
+// Returns [{"voyage","suite","bookings","sequence"}], with an entry for each suite that was sold twice.
 Json sales_json(const std::vector<audit::DoubleSale>& double_sold);
+
+// Throws UserError unless the file that `option` names can be written. Call it first, so that no long run is wasted.
+void expect_writable(std::string_view option, const std::filesystem::path& file);
+// Replaces the file's content, and syncs it. Throws UserError or filesystem_error with the system's reason.
+void write_whole_file(const std::filesystem::path& file, std::string_view text);
+// Commands refuse to write HTML under such a name, because an image viewer would open it and fail.
+bool is_named_as_picture(const std::filesystem::path& file);
 
 }  // namespace breakwater::cli

@@ -1,36 +1,17 @@
 #include "cli/output/result_files.hpp"
 
-#include <fmt/format.h>
-#include <unistd.h>
-
 #include <fstream>
 
 #include "bench/report/report.hpp"
-#include "cli/output/whole_file.hpp"
 #include "sdk/config/user_error.hpp"
 
 namespace breakwater::cli {
 
-namespace {
-
-void expect_result_file(std::string_view option, const std::filesystem::path& file) {
-  std::error_code ignored;
-  const std::filesystem::path directory = file.parent_path() / ".";
-  const bool is_there = std::filesystem::exists(file, ignored);
-  if (std::filesystem::is_directory(file, ignored) || ::access((is_there ? file : directory).c_str(), W_OK) != 0) {
-    throw UserError(
-        fmt::format("{} {}: cannot be written; name a file in a directory that exists and that you may write to",
-                    option, file.string()));
-  }
-}
-
-}  // namespace
-
 void ResultFiles::check() const {
   if (report && is_named_as_picture(*report) && !report->ends_with(".svg"))
     throw UserError(fmt::format("--report {}: name FILE.html for the page, or FILE.svg for the chart", *report));
-  if (report) expect_result_file("--report", *report);
-  if (csv) expect_result_file("--csv", *csv);
+  if (report) expect_writable("--report", *report);
+  if (csv) expect_writable("--csv", *csv);
   if (report && report == csv)
     throw UserError(fmt::format("--report and --csv both name {}; give each its own file", *csv));
 }
@@ -46,13 +27,14 @@ void ResultFiles::write(const Json& result) const {
 }
 
 void add_result_file_options(Subcommand command, ResultFiles& files) {
-  command.add_option("--report", files.report,
-                     "write a page with a chart and the table to this file; FILE.svg gets only the chart");
-  command.add_option("--csv", files.csv, "write a table to this file, with a row for each case");
+  command.add_option(
+      "--report", files.report,
+      "write an HTML page with a chart and the table to this file; if its name ends in .svg, only the chart");
+  command.add_option("--csv", files.csv, "write the results to this CSV file, with a row for each case");
 }
 
 Json read_result(const std::string& file) {
-  constexpr int kMaxDepth = 16;  // copying a value takes stack space for each level
+  constexpr int kMaxDepth = 16;  // deeper nesting could overflow the stack, because copying JSON recurses
   const auto wrong = [&](std::string_view what) {
     return UserError(fmt::format("{}: {}; save a result with: breakwater bench --json > FILE", file, what));
   };
@@ -62,6 +44,7 @@ Json read_result(const std::string& file) {
     if (depth > kMaxDepth) throw wrong("is nested too deeply for a result");
     return true;
   };
+
   Json result = Json::parse(in, limit_depth, /*allow_exceptions=*/false);
   if (result.is_discarded()) throw wrong("is not valid JSON");
   if (!bench::field_at(result, "cases").is_array() && !bench::field_at(result, "headline").is_object())

@@ -1,4 +1,5 @@
-// The files of a benchmark's result. Each is made from the JSON of `bench`, so a saved result gives the same files.
+// The files that `bench` writes for --report and --csv. They are made from its JSON, so `bench export` can make the
+// same files from a saved result.
 #pragma once
 
 #include "cli/output/output.hpp"

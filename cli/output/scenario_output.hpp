@@ -1,4 +1,4 @@
-// Prints the verdict of a scenario, and writes scenario files.
+// What `scenario` and `sim` put out: the verdict on a played scenario, scenario files, and the proofs for --receipts.
 #pragma once
 
 #include <filesystem>
@@ -9,17 +9,25 @@
 
 namespace breakwater::cli {
 
-// {"safe","live","convicted","rules":[{"fired","rule"}],"as_expected",...}; docs/scenarios.md lists all fields.
-Json verdict_json(const scenario::Scenario& scenario, const scenario::Verdict& verdict);
-// Prints the rules and steps in words, the verdict, and what differs from the expectations.
-void print_scenario_verdict(const scenario::Scenario& scenario, const scenario::Verdict& verdict);
+// Lists the rules and steps, the verdict, and what differs from the scenario's expectations. docs/scenarios.md explains
+// the fields of the JSON.
+CommandResult verdict_result(const scenario::Scenario& scenario, const scenario::Verdict& verdict);
 
 // Throws UserError if the file cannot be written.
 void write_scenario(const std::filesystem::path& file, const scenario::Scenario& scenario);
 
-// scenario::shrink(), with a progress line. Throws UserError if it cannot start a process.
+// Runs scenario::shrink(), and shows a progress line. Throws UserError if it cannot start a process.
 std::optional<scenario::Shrunk> shrink_with_progress(const scenario::Scenario& scenario, std::size_t max_runs);
 // "2 rules and 1 step"
 std::string scenario_size(const scenario::Scenario& scenario);
+
+// These two save the buyers' receipts for each suite that was sold twice, the evidence against the Byzantine replicas,
+// and a cluster.toml with the public keys that verify both.
+// Call the first before the run. It makes the directory, and throws UserError if the files could not be saved there.
+void prepare_proofs(const scenario::Scenario& played, const std::filesystem::path& dir);
+// Writes the files, and adds their names and the commands that verify them to `result`. The caller guarantees that the
+// run had real signatures. Throws UserError.
+void save_proofs(const scenario::Scenario& played, const scenario::Verdict& verdict, const std::filesystem::path& dir,
+                 CommandResult& result);
 
 }  // namespace breakwater::cli

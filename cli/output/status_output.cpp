@@ -1,6 +1,7 @@
+// Builds the result of `status` from the replicas' reports: a row for each replica, with notes on what is wrong with
+// it.
 #include "cli/output/status_output.hpp"
 
-#include <fmt/format.h>
 #include <algorithm>
 
 #include "admin/process/hosts.hpp"
@@ -55,21 +56,19 @@ Json counters_json(const StatusReport& r) {
   return all;
 }
 
-Json replica_json(const ClusterDir& cluster, const Member& replica, const GroupStatus& group) {
-  const ReplicaId id = replica.id;
-  const auto it = group.reports.find(id);
-  if (it == group.reports.end()) {
-    return {{"id", id.value},          {"up", false},
-            {"votes", false},          {"process", name_of(process_of(cluster, replica))},
-            {"role", nullptr},         {"version", nullptr},
-            {"view", nullptr},         {"chosen", nullptr},
-            {"executed", nullptr},     {"stable_checkpoint", nullptr},
-            {"state_digest", nullptr}, {"suspects", Json::array()},
-            {"byzantine", nullptr},    {"cut_off", Json::array()},
-            {"slowed", Json::array()}, {"uptime_s", nullptr},
-            {"rss_bytes", nullptr},    {"mutant", nullptr}};
-  }
-  const StatusReport& r = it->second;
+Json silent_replica_json(ReplicaId id, ReplicaProcess process) {
+  return {{"id", id.value},          {"up", false},
+          {"votes", false},          {"process", name_of(process)},
+          {"role", nullptr},         {"version", nullptr},
+          {"view", nullptr},         {"chosen", nullptr},
+          {"executed", nullptr},     {"stable_checkpoint", nullptr},
+          {"state_digest", nullptr}, {"suspects", Json::array()},
+          {"byzantine", nullptr},    {"cut_off", Json::array()},
+          {"slowed", Json::array()}, {"uptime_s", nullptr},
+          {"rss_bytes", nullptr},    {"mutant", nullptr}};
+}
+
+Json replica_json(const ClusterDir& cluster, ReplicaId id, const StatusReport& r, const GroupStatus& group) {
   return {{"id", id.value},
           {"up", true},
           {"votes", group.voting().contains(id)},
@@ -98,13 +97,13 @@ Json replica_json(const ClusterDir& cluster, const Member& replica, const GroupS
 }
 
 // Describes a replica that did not answer.
-std::string silent_replica_text(const ClusterDir& cluster, const Member& replica) {
+std::string silent_replica_text(const ClusterDir& cluster, const Member& replica, ReplicaProcess process) {
   if (replica.is_vacant() && !is_known_to_be_local(replica.host))
     return "has no keys of this configuration; on its host: breakwater " + lost_store_request(replica.id);
   if (replica.is_vacant())
     return "has no keys of this configuration: " +
            lost_store_command(cluster.replica_dir(replica.id) / "store", replica.id);
-  switch (process_of(cluster, replica)) {
+  switch (process) {
     case ReplicaProcess::runs:
       if (const auto problem = host_problem_of(cluster, replica.id)) return "waits for " + *problem;
       return "no answer, though its process runs: see " + (cluster.replica_dir(replica.id) / "log").string();
@@ -118,7 +117,7 @@ std::string silent_replica_text(const ClusterDir& cluster, const Member& replica
   return "no answer from " + replica.host;
 }
 
-// At least `narrowest`, and wide enough for the field of every report with two spaces before it.
+// Returns the width of the column that shows `field`: its longest value and two spaces, but at least `narrowest`.
 std::size_t column_width(const GroupStatus& group, auto StatusReport::* field, std::size_t narrowest) {
   for (const auto& [id, report] : group.reports)
     narrowest = std::max(narrowest, std::to_string((report.*field).value).size() + 2);
@@ -127,13 +126,17 @@ std::size_t column_width(const GroupStatus& group, auto StatusReport::* field, s
 std::size_t view_column_width(const GroupStatus& group) { return column_width(group, &StatusReport::view, 6); }
 std::size_t slot_column_width(const GroupStatus& group) { return column_width(group, &StatusReport::chosen, 10); }
 
-void print_replica(std::ostream& out, const ClusterDir& cluster, const StatusReport& r, const GroupStatus& group) {
+std::string replica_row(const StatusReport& r, const GroupStatus& group) {
   constexpr std::size_t kRoleWidth = 13;  // a longer role takes a space from the next column
   const std::size_t view_width = kRoleWidth + view_column_width(group) - name_of(r.role).size();
-  out << fmt::format("{0}{1:>{8}}{2:>{7}}{3:>{7}}{4:>{7}}  {5}  {6}\n", name_of(r.role), r.view.value, r.chosen.value,
+  return fmt::format("{0}{1:>{8}}{2:>{7}}{3:>{7}}{4:>{7}}  {5}  {6}", name_of(r.role), r.view.value, r.chosen.value,
                      r.executed.value, r.stable_checkpoint.value, to_hex(r.state_digest.view()).substr(0, 8),
                      r.version.empty() ? "older" : r.version, slot_column_width(group), view_width);
-  const auto note = [&](const std::string& text) { out << "      " << text << "\n"; };
+}
+
+// Adds a line below the replica's row for each thing that is unusual about it.
+void add_replica_notes(Lines& text, const ClusterDir& cluster, const StatusReport& r, const GroupStatus& group) {
+  const auto note = [&](const std::string& line) { text.add("      {}", line); };
   if (!group.voting().contains(r.replica))
     note(group.behind.contains(r.replica) ? "does not vote, because it has fallen behind the others" : "does not vote");
   if (const auto skew = group.skewed_clocks.find(r.replica); skew != group.skewed_clocks.end()) {
@@ -147,24 +150,46 @@ void print_replica(std::ostream& out, const ClusterDir& cluster, const StatusRep
   } else if (const auto others = group.disconnected_peers.find(r.replica); others != group.disconnected_peers.end()) {
     note(fmt::format("it and {} have heard nothing from each other for some seconds", named_replicas(others->second)));
   }
+
   if (!r.byzantine.empty()) note("BYZANTINE: " + r.byzantine);
   const InjectedFaults injected = InjectedFaults::of(r);
   if (!injected.mutant.empty()) note("MUTANT: " + injected.mutant);
   else if (injected.is_marked && !is_lying_strategy(r.byzantine)) note("counts as a liar until it has new keys");
   if (!r.cut_off.empty()) note("CUT OFF from " + named_replicas(r.cut_off));
   if (!r.slowed.empty()) note("SLOWED to " + named_replicas(r.slowed));
+
   const std::set<ReplicaId> all_convicted = group.convicted(cluster.config);
-  std::set<ReplicaId> convicted, claimed;  // one replica's word may be a lie
+  std::set<ReplicaId> convicted, claimed;  // a suspicion that only one replica reports may itself be a lie
   for (const ReplicaId suspect : r.suspects) (all_convicted.contains(suspect) ? convicted : claimed).insert(suspect);
   if (!convicted.empty()) note("holds evidence against " + named_replicas(convicted));
   if (!claimed.empty()) note(fmt::format("claims that {} lied; an audit checks that", named_replicas(claimed)));
+
   if (!r.waiting_for.empty()) note("waits for " + r.waiting_for);
   const std::uint64_t ahead_ms = r.agreed_time_ahead_ms;
   constexpr std::uint64_t kReportThresholdMs = 60'000;
   if (ahead_ms > kReportThresholdMs) {
-    note(fmt::format("agreed time is {} s ahead of its clock: until then no hold and no lease ends by itself",
-                     ahead_ms / 1000));
+    note(fmt::format(
+        "agreed time is {} s ahead of its clock: until its clock catches up, no hold and no lease ends by itself",
+        ahead_ms / 1000));
   }
+}
+
+Lines status_heading(const HealthCheck& health_check, const Diagnosis& diagnosis) {
+  const ClusterConfig& config = health_check.cluster.config;
+  const GroupStatus& group = health_check.group;
+  const Quorums q = config.quorums();
+  Lines text("cluster {}  configuration {}  engine {}  n {}  {}", health_check.cluster.id().substr(0, 16),
+             config.number, config.engine, q.n, config.descriptor().survives(q));
+
+  const std::string verdict = verdict_line(diagnosis);
+  if (group.can_decide && group.reports.size() < q.quorum)
+    text.add("{}; only {} of {} can be reached from here", verdict, group.reports.size(), q.n);
+  else text.add("{}; {} of {} vote, and a quorum needs {}", verdict, group.voting().size(), q.n, q.live_quorum());
+  if (const std::string warning = config.bench.warning(); !warning.empty()) text.add("*** {} ***", warning);
+
+  text.add("  id  role         {4:>{5}}{0:>{3}}{1:>{3}}{2:>{3}}  state     version", "decided", "executed", "stable",
+           slot_column_width(group), "view", view_column_width(group));
+  return text;
 }
 
 }  // namespace
@@ -177,63 +202,52 @@ std::string verdict_line(const Diagnosis& diagnosis) {
   return fmt::format("{}: {}", word, diagnosis.summary);
 }
 
-void print_status(std::ostream& out, const HealthCheck& health_check, const Diagnosis& diagnosis) {
+CommandResult status_result(const HealthCheck& health_check, const Diagnosis& diagnosis) {
   const ClusterDir& cluster = health_check.cluster;
   const GroupStatus& group = health_check.group;
-  const Quorums q = cluster.quorums();
-  out << "cluster " << cluster.id().substr(0, 16) << "  configuration " << cluster.config.number << "  engine "
-      << cluster.config.engine << "  n " << q.n << "  " << cluster.config.descriptor().survives(q) << "\n"
-      << verdict_line(diagnosis)
-      << (group.can_decide && group.reports.size() < q.quorum
-              ? fmt::format("; only {} of {} can be reached from here\n", group.reports.size(), q.n)
-              : fmt::format("; {} of {} vote, and a quorum needs {}\n", group.voting().size(), q.n, q.live_quorum()));
-  if (const std::string warning = cluster.config.bench.warning(); !warning.empty()) {
-    out << "*** " << warning << " ***\n";
+  Lines text = status_heading(health_check, diagnosis);
+  Json replicas = Json::array();
+  bool is_any_gone = false;
+  for (const auto& [id, member] : cluster.config.replicas) {
+    if (const auto report = group.reports.find(id); report != group.reports.end()) {
+      replicas.push_back(replica_json(cluster, id, report->second, group));
+      text.add("{:>4}  {}", id.value, replica_row(report->second, group));
+      add_replica_notes(text, cluster, report->second, group);
+    } else {
+      const ReplicaProcess process = process_of(cluster, member);
+      replicas.push_back(silent_replica_json(id, process));
+      text.add("{:>4}  {}", id.value, silent_replica_text(cluster, member, process));
+      is_any_gone |= process == ReplicaProcess::gone;
+    }
   }
-  out << fmt::format("  id  role         {4:>{5}}{0:>{3}}{1:>{3}}{2:>{3}}  state     version\n", "decided", "executed",
-                     "stable", slot_column_width(group), "view", view_column_width(group));
-  for (const auto& [id, replica] : cluster.config.replicas) {
-    out << fmt::format("{:>4}  ", id.value);
-    const auto it = group.reports.find(id);
-    if (it != group.reports.end()) print_replica(out, cluster, it->second, group);
-    else out << silent_replica_text(cluster, replica) << "\n";
-  }
+
   for (const Finding& finding : diagnosis.findings) {  // the table shows the other causes
     if (finding.cause == "fork" || finding.cause == "state_differs" || finding.cause == "liar")
-      out << "WARNING: " << finding.what << "\n";
+      text.add("WARNING: {}", finding.what);
   }
-  const bool is_any_gone = std::ranges::any_of(cluster.config.replicas, [&](const auto& replica) {
-    return !group.reports.contains(replica.first) && process_of(cluster, replica.second) == ReplicaProcess::gone;
-  });
-  if (is_any_gone) out << "Start the stopped replicas: " << start_command(cluster) << "\n";
+  if (is_any_gone) text.add("Start the stopped replicas: {}", start_command(cluster));
   else if (diagnosis.verdict != Diagnosis::Verdict::healthy)
-    out << "For causes and fixes: " << command_for(cluster.dir, "doctor") << "\n";
-  out << std::flush;
-}
+    text.add("For causes and fixes: {}", command_for(cluster.dir, "doctor"));
 
-Json status_json(const HealthCheck& health_check, const Diagnosis& diagnosis) {
-  const ClusterDir& cluster = health_check.cluster;
-  const GroupStatus& group = health_check.group;
   const Quorums q = cluster.quorums();
-  Json replicas = Json::array();
-  for (const auto& [id, replica] : cluster.config.replicas) replicas.push_back(replica_json(cluster, replica, group));
-  return {{"engine", cluster.config.engine},
-          {"configuration", cluster.config.number},
-          {"n", q.n},
-          {"f", q.f},
-          {"quorum", q.quorum},
-          {"verdict", name_of(diagnosis.verdict)},
-          {"quorum_healthy", diagnosis.faults_left.has_value()},
-          {"cluster", cluster.id()},
-          {"survives", cluster.config.descriptor().survives(q)},
-          {"voting", group.voting().size()},
-          {"absent", group.absent(q)},
-          {"spare", or_null(diagnosis.faults_left)},
-          {"liars_left", or_null(diagnosis.liars_left)},
-          {"liars", events::numbers_of(diagnosis.liars)},
-          {"convicted", events::numbers_of(group.convicted(cluster.config))},
-          {"insecure", or_null(cluster.config.bench.warning())},
-          {"replicas", std::move(replicas)}};
+  Json json = {{"engine", cluster.config.engine},
+               {"configuration", cluster.config.number},
+               {"n", q.n},
+               {"f", q.f},
+               {"quorum", q.quorum},
+               {"verdict", name_of(diagnosis.verdict)},
+               {"quorum_healthy", diagnosis.faults_left.has_value()},
+               {"cluster", cluster.id()},
+               {"survives", cluster.config.descriptor().survives(q)},
+               {"voting", group.voting().size()},
+               {"absent", group.absent(q)},
+               {"spare", or_null(diagnosis.faults_left)},
+               {"liars_left", or_null(diagnosis.liars_left)},
+               {"liars", events::numbers_of(diagnosis.liars)},
+               {"convicted", events::numbers_of(group.convicted(cluster.config))},
+               {"insecure", or_null(cluster.config.bench.warning())},
+               {"replicas", std::move(replicas)}};
+  return {std::move(json), std::move(text)};
 }
 
 }  // namespace breakwater::cli

@@ -1,3 +1,4 @@
+// Parses the command line with CLI11, and rewords its errors so that they name the mistake and the fix.
 #include "cli/parser/command_line.hpp"
 
 #include <fmt/format.h>
@@ -24,14 +25,13 @@ constexpr const char* kNoHeading = "Commands";
 // sixteen, and a number that is too large as the maximum.
 std::string decimal(std::string& text, std::uint64_t maximum) {
   const std::optional<std::uint64_t> value = whole_number(text);
-  if (!value || *value > maximum) {
+  if (!value || *value > maximum)
     return fmt::format("'{}' is not a whole number from 0 to {} in decimal digits", text, maximum);
-  }
   text = std::to_string(*value);
   return "";
 }
 
-// Rejects "nan", which would pass a range check.
+// Accepts only a finite number, because "nan" would pass a range check. Returns the error, or "".
 std::string finite(std::string& text) {
   double value = 0;
   const char* const end = text.data() + text.size();
@@ -43,7 +43,7 @@ template <class T>
 constexpr bool kHas32Bits = std::is_same_v<T, std::uint32_t> || std::is_same_v<T, std::optional<std::uint32_t>> ||
                             std::is_same_v<T, std::vector<std::uint32_t>>;
 
-// The names of the commands that the line has chosen so far, such as {"group", "change"}.
+// Returns the commands that the command line has chosen so far, such as {"group", "change"}.
 std::vector<std::string> chosen_path(const CLI::App* app) {
   std::vector<std::string> path;
   while (!app->get_subcommands().empty()) {
@@ -55,9 +55,8 @@ std::vector<std::string> chosen_path(const CLI::App* app) {
 
 std::vector<std::string> commands_of(const CLI::App& app) {
   std::vector<std::string> names;
-  for (const CLI::App* under : app.get_subcommands([](const CLI::App*) { return true; })) {
+  for (const CLI::App* under : app.get_subcommands([](const CLI::App*) { return true; }))
     names.push_back(under->get_name());
-  }
   return names;
 }
 
@@ -100,7 +99,8 @@ std::string unknown_word(const CLI::App* app, const char* kind, const std::strin
   return fmt::format("{}; see '{} --help'", line, full_name(app));
 }
 
-// Explains a refused command line: its first misplaced word, or the missing subcommand. Nothing if all words fit.
+// Explains why CLI11 refused a command line: names its first wrong word, or says that a subcommand is missing. Returns
+// nothing if it finds neither mistake.
 std::optional<std::string> misspelt(const CLI::App& app, const std::vector<std::string>& words) {
   const CLI::App* at = &app;
   std::set<const CLI::Option*> given;
@@ -122,6 +122,7 @@ std::optional<std::string> misspelt(const CLI::App& app, const std::vector<std::
     if (std::ranges::find(commands, word) == commands.end()) return unknown_word(at, "command", word, commands);
     at = at->get_subcommand(word);
   }
+
   const std::vector<std::string> commands = commands_of(*at);
   if (commands.empty() || at->get_require_subcommand_min() == 0) return std::nullopt;
   return fmt::format("'{}' needs a command: {}", full_name(at), fmt::join(commands, ", "));
@@ -136,7 +137,7 @@ std::string explained(const CLI::App& app, const CLI::ParseError& error) {
   return fmt::format("{}; see '{} --help'", error.what(), command);
 }
 
-// Option::one_of() keeps its values in the name of the type, as "TEXT:{a,b}".
+// Copies an option into plain data. The values of Option::one_of() are read from CLI11's type name, "TEXT:{a,b}".
 OptionNode node_of(const CLI::Option& option) {
   const std::string name = option.get_name(), type = option.get_type_name();
   OptionNode node{name,
@@ -231,7 +232,7 @@ CommandNode Subcommand::tree() const {
   return node;
 }
 
-void Subcommand::runs(std::function<int()> action) const {
+void Subcommand::runs(std::function<CommandResult()> action) const {
   app_->callback([app = app_, chosen = chosen_, run = std::move(action)] {
     if (app->get_subcommands().empty()) {
       *chosen = run;
@@ -245,18 +246,20 @@ void Subcommand::runs(std::function<int()> action) const {
   });
 }
 
-int run_command_line(int argc, char** argv, const std::function<void(Subcommand)>& describe,
-                     const std::function<void(const std::string&)>& prepare) {
+CommandResult run_command_line(int argc, char** argv, const std::function<void(Subcommand)>& describe,
+                               const std::function<void(const std::string&)>& prepare) {
   CLI::App app("A Byzantine-fault-tolerant booking authority.", "breakwater");
   app.set_help_flag("-h,--help", "print this help");
-  std::function<int()> chosen;
+  std::function<CommandResult()> chosen;
   const Subcommand root(app.fallthrough(), &chosen);
   describe(root);
+
   if (argc > 1 && std::string_view(argv[1]) == "--complete") {
     std::cout << completions(root.tree(), {argv + 2, argv + argc});
-    return 0;
+    return {};
   }
-  for (const std::string_view word : std::span(argv, argc)) {  // CLI11 would read the next option as the value
+
+  for (const std::string_view word : std::span(argv, argc)) {  // after "--name=", CLI11 would take the next word
     if (word.starts_with("--") && word.find('=') == word.size() - 1) {
       throw UserError(fmt::format("{} has no value; give one, or leave the option out", word));
     }
@@ -266,12 +269,13 @@ int run_command_line(int argc, char** argv, const std::function<void(Subcommand)
     app.parse(argc, argv);
   } catch (const CLI::CallForHelp&) {
     std::cout << help_text(root.tree(), chosen_path(&app));
-    return 0;
+    return {};
   } catch (const CLI::Success& version) {
-    return app.exit(version);
+    return {.exit_code = app.exit(version)};
   } catch (const CLI::ParseError& error) {
     throw UserError(misspelt(app, {argv + 1, argv + argc}).value_or(explained(app, error)));
   }
+
   if (!chosen) throw UserError("no command given; 'breakwater --help' lists them");
   prepare(fmt::format("{}", fmt::join(chosen_path(&app), " ")));
   return chosen();

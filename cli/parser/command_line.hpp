@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "cli/output/printer.hpp"
 #include "cli/parser/command_tree.hpp"
 
 namespace CLI {
@@ -27,7 +28,7 @@ class Option {
   Option needs(Option other) const;
   Option comma_separated() const;
   Option one_value_each_time() const;
-  // For --help.
+  // These three change only what --help shows.
   Option show_default() const;
   Option show_default(const std::string& text) const;
   Option hidden() const;
@@ -39,32 +40,41 @@ class Option {
 // A subcommand also takes the options of the commands above it.
 class Subcommand {
  public:
-  Subcommand(CLI::App* app, std::function<int()>* chosen) : app_(app), chosen_(chosen) {}
+  Subcommand(CLI::App* app, std::function<CommandResult()>* chosen) : app_(app), chosen_(chosen) {}
 
   Subcommand add_subcommand(const std::string& name, const std::string& help) const;
   // `value` must live until the command has run. The end of command_line.cpp lists the types that work. An
   // optional std::string refuses an empty value, which would look as if the option were left out.
   template <class T>
   Option add_option(const std::string& name, T& value, const std::string& help = "") const;
+  // An option that may be given several times, with one value each time.
+  template <class T>
+  Option add_repeatable(const std::string& name, std::vector<T>& values, const std::string& help) const {
+    return add_option(name, values, help).one_value_each_time();
+  }
   Option add_flag(const std::string& name, bool& value, const std::string& help) const;
   void needs_subcommand() const;
-  // --help lists the commands that were added since the last call under this heading.
+  // Gives this heading in --help to the commands that were added since the last call.
   void list_under(const std::string& heading) const;
   // Adds --version, which prints `text` and ends the program.
   void has_version(const std::string& text) const;
   CommandNode tree() const;
-  // `action` returns the program's exit code. If this command also has subcommands, they refuse its options.
-  void runs(std::function<int()> action) const;
+  // Sets what the command does. If it also has subcommands, its options are errors there.
+  void runs(std::function<CommandResult()> action) const;
+  // The same for an action that prints for itself, and returns only the exit code.
+  void runs(const std::function<int()>& action) const {
+    runs([action] { return CommandResult{.exit_code = action()}; });
+  }
 
  private:
   CLI::App* app_;
-  std::function<int()>* chosen_;  // the parser puts the action of the chosen command here
+  std::function<CommandResult()>* chosen_;  // the parser puts the action of the chosen command here
 };
 
-// Lets `describe` add the commands, then runs the chosen one and returns its exit code. Throws UserError for a wrong
+// Lets `describe` add the commands, then runs the chosen one and returns its result. Throws UserError for a wrong
 // command line. If the first word is --complete, it prints what may follow the other words instead. `prepare` runs just
 // before the command, and gets its name, such as "store check".
-int run_command_line(int argc, char** argv, const std::function<void(Subcommand)>& describe,
-                     const std::function<void(const std::string&)>& prepare);
+CommandResult run_command_line(int argc, char** argv, const std::function<void(Subcommand)>& describe,
+                               const std::function<void(const std::string&)>& prepare);
 
 }  // namespace breakwater::cli

@@ -7,7 +7,7 @@
 namespace breakwater::cli {
 
 struct OptionNode {
-  std::string name;  // "--dir"; without dashes for a word such as a file's name
+  std::string name;  // "--dir"; a positional argument, such as a file, has no dashes
   std::string help, default_value;
   bool takes_value = false, is_required = false;
   std::vector<std::string> values;  // empty if it takes any value
@@ -19,7 +19,7 @@ struct CommandNode {
   std::string heading;              // --help lists the command under it
   std::vector<OptionNode> options;  // its own; it also takes those of the commands above it
   std::vector<CommandNode> commands;
-  bool runs_alone = false;  // it needs none of its commands, and they do not take its options
+  bool runs_alone = false;  // it can run without a subcommand; its subcommands then do not take its options
 };
 
 std::string to_upper(std::string text);
@@ -30,10 +30,10 @@ std::string help_text(const CommandNode& root, const std::vector<std::string>& p
 // `words` are what follows the program's name; the last one is being typed. Returns lines of "WORD<tab>HELP". No line
 // means that the shell should offer files.
 std::string completions(const CommandNode& root, const std::vector<std::string>& words);
-// The script for "bash", "zsh" or "fish". It asks the program, so it never gets out of date.
+// Returns the script for "bash", "zsh" or "fish". It runs `breakwater --complete`, so it never gets out of date.
 std::string completion_script(const std::string& shell);
 
-// The page for the program, or for `command` with all commands under it, in man(7).
+// Returns the manual page of the program, or of `command` and its subcommands, in the format of man(7).
 std::string manual_page(const CommandNode& root, const CommandNode* command = nullptr);
 
 }  // namespace breakwater::cli

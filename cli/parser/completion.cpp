@@ -1,3 +1,4 @@
+// Shell completion: the scripts for bash, zsh and fish, and the answers that those scripts ask the program for.
 #include <algorithm>
 #include <optional>
 #include <utility>
@@ -8,7 +9,7 @@ namespace breakwater::cli {
 
 namespace {
 
-// Bash splits "--dir=h" and "1=host:7400" into several words, so this splits the line itself.
+// Bash splits "--dir=h" and "1=host:7400" into several words, so this script splits the line itself.
 constexpr const char* kBash = R"sh(_breakwater() {
   local words line=${COMP_LINE:0:COMP_POINT}
   read -ra words <<<"$line"
@@ -50,10 +51,10 @@ std::string completion_script(const std::string& shell) {
 std::string completions(const CommandNode& root, const std::vector<std::string>& words) {
   const CommandNode* at = &root;
   std::vector<OptionNode> options = root.options;
-  std::optional<OptionNode> open;  // its value comes next
+  std::optional<OptionNode> open;  // the option whose value is the next word
   for (std::size_t i = 0; i + 1 < words.size(); ++i) {
     if (std::exchange(open, std::nullopt)) continue;
-    if (at == &root && words[i] == "help") continue;  // the names of commands follow it
+    if (at == &root && words[i] == "help") continue;  // after "help", complete the names of commands
     const auto option = std::ranges::find(options, words[i], &OptionNode::name);
     if (words[i].starts_with('-') && option != options.end() && option->takes_value) open = *option;
     const auto command = std::ranges::find(at->commands, words[i], &CommandNode::name);
@@ -62,6 +63,7 @@ std::string completions(const CommandNode& root, const std::vector<std::string>&
     at = &*command;
     options.insert(options.begin(), at->options.begin(), at->options.end());
   }
+
   const std::string typed = words.empty() ? "" : words.back();
   std::string lines;
   const auto offer = [&](const std::string& word, const std::string& help) {

@@ -1,3 +1,4 @@
+// Lays out the text of --help for one command: its usage line, its subcommands and its options.
 #include <fmt/format.h>
 #include <algorithm>
 #include <sstream>
@@ -11,7 +12,8 @@ namespace {
 
 constexpr std::size_t kHelpColumns = 100, kOptionIndent = 26, kCommandIndent = 16;
 
-// The text begins at column `indent`, and is wrapped. After a long term it begins on the next line.
+// Formats a command or an option (`term`) with its explanation (`text`). The explanation begins at column `indent`,
+// or on the next line if the term is too long, and is wrapped.
 std::string help_entry(const std::string& term, const std::string& text, std::size_t indent) {
   std::string out, line = "  " + term;
   const auto end_line = [&] { out += std::exchange(line, "") + "\n"; };
@@ -43,17 +45,20 @@ std::string help_text(const CommandNode& root, const std::vector<std::string>& p
     usage += " " + name;
     options.insert(options.begin(), command->options.begin(), command->options.end());
   }
+
   if (!command->commands.empty()) usage += command->runs_alone ? " [COMMAND]" : " COMMAND";
   for (const OptionNode& option : options) {
     if (option.is_required) usage += " " + help_term(option);
     else if (!option.name.starts_with('-')) usage += fmt::format(" [{}]", help_term(option));
   }
   std::string out = fmt::format("{}\n\nUsage: {} [OPTIONS]\n", command->help, usage);
+
   std::string heading;
   for (const CommandNode& under : command->commands) {
     if (std::exchange(heading, under.heading) != under.heading) out += fmt::format("\n{}:\n", heading);
     out += help_entry(under.name, under.help, kCommandIndent);
   }
+
   if (!options.empty()) out += "\nOptions:\n";
   for (const OptionNode& option : options) {
     const std::string usual = option.default_value.empty() ? "" : fmt::format(" (default: {})", option.default_value);

@@ -1,3 +1,4 @@
+// Turns the help texts into manual pages, in the roff format that `man` reads.
 #include <fmt/format.h>
 #include <algorithm>
 #include <utility>
@@ -9,6 +10,7 @@ namespace breakwater::cli {
 
 namespace {
 
+// Escapes the characters that have a meaning in roff.
 std::string roff(const std::string& text) {
   std::string out = text.starts_with('.') ? "\\&" : "";
   for (const char c : text) {
@@ -38,10 +40,8 @@ std::string synopsis(const std::string& path, const CommandNode& command) {
     if (option.is_required) out += " " + usage_of(option);
     else if (!option.name.starts_with('-')) out += fmt::format(" [{}]", usage_of(option));
   }
-  return fmt::format("{}{}\n", out,
-                     command.commands.empty() ? ""
-                     : command.runs_alone     ? " [\\fICOMMAND\\fR]"
-                                              : " \\fICOMMAND\\fR");
+  if (!command.commands.empty()) out += command.runs_alone ? " [\\fICOMMAND\\fR]" : " \\fICOMMAND\\fR";
+  return out + "\n";
 }
 
 std::string commands_in_roff(const std::string& path, const CommandNode& command) {
@@ -72,6 +72,7 @@ std::string manual_page(const CommandNode& root, const CommandNode* command) {
     if (!command->commands.empty()) out += ".SH COMMANDS\n" + commands_in_roff(path, *command);
     return out + ".SH SEE ALSO\n.BR breakwater (1)\nhas the exit codes, and the options that every command takes.\n";
   }
+
   out += ".SH COMMANDS\n";
   std::string heading;
   for (const CommandNode& under : root.commands) {
@@ -81,7 +82,7 @@ std::string manual_page(const CommandNode& root, const CommandNode* command) {
   return out +
          ".SH EXIT STATUS\n"
          ".TP\n0\ndone\n"
-         ".TP\n1\nthe system answered \"no\"\n"
+         ".TP\n1\nthe answer is \"no\": a command was refused, or a check found a fault\n"
          ".TP\n2\nthe command, a file or the machine is wrong; one line on stderr says how to fix it\n"
          ".TP\n3\nno quorum answered in time, so the outcome is unknown\n"
          ".SH SEE ALSO\n/usr/share/doc/breakwater/docs/operations.md\n";

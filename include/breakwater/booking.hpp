@@ -121,7 +121,7 @@ struct Target {
   std::optional<std::string> suite = {}, suite_class = {};
 
   static void fields(auto& c, const auto& visit) {
-    visit(detail::field("voyages", "the booking gets the same suite on each"), c.voyages);
+    visit(detail::field("voyages", "the booking gets the same suite on each voyage"), c.voyages);
     visit(detail::optional_field("suite", "a suite by name"), c.suite);
     visit(detail::optional_field("class", "the lowest free suite of this class"), c.suite_class);
   }
@@ -158,7 +158,7 @@ struct Hold {
   static void fields(auto& c, const auto& visit) {
     Target::fields(c.target, visit);
     visit(detail::field("booking"), c.booking);
-    visit(detail::field("ttl", "seconds"), c.ttl_seconds);
+    visit(detail::field("ttl", "how many seconds the hold lasts"), c.ttl_seconds);
   }
   bool is_valid() const { return target.is_valid() && is_booking_id(booking); }
   bool operator==(const Hold&) const = default;
@@ -186,7 +186,7 @@ struct Prolong {
   static constexpr detail::Kind kKind{24, "prolong", detail::Effect::needs_slot, "booking", "make a hold last longer"};
   static void fields(auto& c, const auto& visit) {
     visit(detail::field("booking"), c.booking);
-    visit(detail::field("ttl", "seconds from now"), c.ttl_seconds);
+    visit(detail::field("ttl", "the hold ends this many seconds from now"), c.ttl_seconds);
   }
   bool is_valid() const { return is_booking_id(booking); }
   bool operator==(const Prolong&) const = default;
@@ -243,7 +243,7 @@ struct ChangeSuite {
                                       "move a booking to another suite; if that is refused, it keeps its suite"};
   static void fields(auto& c, const auto& visit) {
     visit(detail::field("booking"), c.booking);
-    visit(detail::optional_field("voyages", "all its voyages from now on (default: those it has)"), c.voyages);
+    visit(detail::optional_field("voyages", "all voyages of the changed booking (default: as now)"), c.voyages);
     visit(detail::optional_field("suite", "a suite by name"), c.suite);
     visit(detail::optional_field("class", "the lowest free suite of this class"), c.suite_class);
   }
@@ -267,8 +267,8 @@ struct Party {
   static constexpr detail::Kind kKind{18, "party", detail::Effect::needs_slot, "booking",
                                       "take a suite for each of several bookings, or none at all"};
   static void fields(auto& c, const auto& visit) {
-    visit(detail::field("voyages", "each booking gets the same suite on each"), c.voyages);
-    visit(detail::field("bookings", "their ids"), c.bookings);
+    visit(detail::field("voyages", "each booking keeps one suite on all these voyages"), c.voyages);
+    visit(detail::field("bookings", "the ids of the party's bookings, with commas"), c.bookings);
     visit(detail::optional_field("class", "the lowest free suites of this class"), c.suite_class);
     visit(detail::optional_field("suites", "one suite for each booking, by name"), c.suites);
     visit(detail::optional_field("ttl", "hold the suites for this many seconds, instead of reserving them"),
@@ -308,7 +308,7 @@ struct Extend {
   static void fields(auto& c, const auto& visit) {
     visit(detail::field("voyage"), c.voyage);
     visit(detail::field("class"), c.suite_class);
-    visit(detail::optional_field("suites", "N: the class then has CLASS-1 ... CLASS-N"), c.suites);
+    visit(detail::optional_field("suites", "the new total; the class then has CLASS-1 ... CLASS-N"), c.suites);
     visit(detail::optional_field("names", "the names of the new suites, instead of --suites"), c.names);
   }
   bool is_valid() const { return names.size() <= kMaxNamesPerOpen; }
@@ -377,8 +377,8 @@ struct Acquire {
                                       "take the lease of a job, and get a new fencing token"};
   static void fields(auto& c, const auto& visit) {
     visit(detail::field("job"), c.job);
-    visit(detail::field("candidate", "who will do the job"), c.candidate);
-    visit(detail::field("ttl", "seconds"), c.ttl_seconds);
+    visit(detail::field("candidate", "the name of the worker that asks for the lease"), c.candidate);
+    visit(detail::field("ttl", "how many seconds the lease lasts"), c.ttl_seconds);
   }
   bool operator==(const Acquire&) const = default;
 };
@@ -395,7 +395,7 @@ struct Renew {
   static void fields(auto& c, const auto& visit) {
     visit(detail::field("job"), c.job);
     visit(detail::field("token", "the fencing token from `acquire`"), c.token);
-    visit(detail::optional_field("ttl", "seconds (default: the same as last time)"), c.ttl_seconds);
+    visit(detail::optional_field("ttl", "the lease's length in seconds (default: as last time)"), c.ttl_seconds);
   }
   bool operator==(const Renew&) const = default;
 };

@@ -191,6 +191,19 @@ class Sources(unittest.TestCase):
             ["admission.cpp", "engine.cpp", "engine.hpp", "factory.cpp", "recovery.cpp", "status.cpp"],
         )
 
+    def test_only_the_printer_chooses_between_text_and_json(self):
+        def files_with(pattern):
+            sources = ROOT.glob("cli/**/*.[ch]pp")
+            return {f.name for f in sources if re.search(pattern, f.read_text(encoding="utf-8"))}
+
+        # `replica` prints no result. It passes the option on, as the format of its log.
+        self.assertEqual(files_with(r"\bwants_json\b"), {"app.hpp", "app.cpp", "replica.cpp"})
+        # The other two print the help and the quick start, before any command runs.
+        self.assertEqual(
+            files_with(r"std::cout|\b(printf|puts|fmt::print)\("),
+            {"printer.hpp", "printer.cpp", "command_line.cpp", "app.cpp"},
+        )
+
     def test_no_todo_without_a_reference(self):
         bare = [
             f"{f.relative_to(ROOT)}"

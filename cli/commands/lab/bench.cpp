@@ -1,8 +1,7 @@
-// bench: measures what Byzantine tolerance costs, or a running group.
+// bench: measures what Byzantine tolerance costs in throughput and latency. With --dir, it measures a running group.
 #include <unistd.h>
 
 #include <iostream>
-#include <memory>
 
 #include "admin/interrupts.hpp"
 #include "cli/bench_options.hpp"
@@ -12,17 +11,18 @@ namespace breakwater::cli {
 
 namespace {
 
-// It overwrites one line of a terminal. Elsewhere, it prints a line as each point begins.
+// On a terminal, the progress overwrites one line. In a file or a pipe, it gets a line for each point of the benchmark.
 BenchProgress progress_on_stderr() {
   if (::isatty(STDERR_FILENO) != 0)
     return [](const std::string& text) { std::cerr << "\r\033[K\033[?7l" << text << "\033[?7h" << std::flush; };
   return [last = std::string()](const std::string& text) mutable {
     const std::string point = text.substr(0, text.find(':'));
-    if (point != text && std::exchange(last, point) != point) std::cerr << "breakwater: bench: " << point << "\n";
+    if (point != text && std::exchange(last, point) != point) warn("bench: {}", point);
   };
 }
 
-// What a fault does to a group is a result, unless the group should have survived it.
+// The harm that an injected fault does is a finding, not a failure. Only a violation of safety under a fault that the
+// engine must tolerate fails the command.
 int exit_code_of(const bench::Measurement& measured) {
   if (!measured.attack || !measured.attack->audit) return measured.failure ? kUnknown : kDone;
   const bench::Kind& kind = measured.bench_case.kind;
@@ -40,14 +40,12 @@ int bench_command(const GlobalOptions& options, const BenchOptions& a) {
   const BenchProgress progress = progress_on_stderr();
   const bench::Result result = run_bench(run, progress);
   progress("");
-  const Json json = bench_json(result, a.p99_bound_ms(run));
-  if (options.json) print_json(json);
-  else print_bench(json);
-  if (!result.points.empty()) a.files.write(json);
+  const CommandResult printed = bench_result(result, a.p99_bound_ms(run));
+  options.printer().print(printed);
+  if (!result.points.empty()) a.files.write(printed.json);
 
   if (!result.ended_early.empty()) {
-    std::cerr << "breakwater: bench ended early: " << result.ended_early
-              << (result.dir.empty() ? "; nothing is left running" : "") << "\n";
+    warn("bench ended early: {}{}", result.ended_early, result.dir.empty() ? "; nothing is left running" : "");
     return kUnknown;
   }
   for (const bench::MeasuredPoint& point : result.points) {
@@ -65,7 +63,7 @@ void add_bench_command(Subcommand app, const GlobalOptions& options) {
       "bench", "measure what Byzantine tolerance costs; with --dir (not $BREAKWATER_DIR), measure that running group");
   const auto a = std::make_shared<BenchOptions>();
   add_bench_options(command, *a);
-  add_bench_result_commands(command, options);
+  add_bench_result_commands(command);
   command.runs([&options, a] { return bench_command(options, *a); });
 }
 

@@ -1,9 +1,4 @@
-// bench compare and bench export: work on results that `bench --json` has printed.
-#include <fmt/format.h>
-
-#include <iostream>
-#include <memory>
-
+// bench compare and bench export: read results that were saved from `bench --json`, and compare them or write reports.
 #include "bench/report/comparison.hpp"
 #include "bench/report/figure.hpp"
 #include "cli/commands/commands.hpp"
@@ -37,65 +32,61 @@ Json comparison_json(const Json& before, const Json& after, const bench::Compari
       {"old", origin(before)}, {"new", origin(after)}, {"differences", differences}, {"warnings", comparison.warnings}};
 }
 
-void print_differences(const std::vector<bench::Difference>& differences) {
-  constexpr const char* kRow = "  {:<20}{:>10}{:>10}{:>9}  {}\n";
-  std::cout << fmt::format("\n{:>32}{:>10}{:>9}\n", "old", "new", "new/old");
-  std::string name;
-  for (const bench::Difference& d : differences) {
-    if (std::exchange(name, d.name) != d.name) std::cout << name << "\n";
-    const auto shown = [&](double value) { return value < 100 ? fmt::format("{:.2f}", value) : bench::figure(value); };
-    const bool is_better = (d.after > d.before) == d.figure.ends_with("_per_s");
-    std::cout << fmt::format(kRow, d.figure, shown(d.before), shown(d.after), fmt::format("{:.2f}", d.after / d.before),
-                             !d.exceeds_noise    ? "noise unknown: too few windows"
-                             : !*d.exceeds_noise ? "within the noise"
-                             : is_better         ? "BETTER, beyond the noise"
-                                                 : "WORSE, beyond the noise");
-  }
-  std::cout
-      << "\nA difference is beyond the noise if the two 95 % intervals do not overlap. An interval shows only what\n"
-         "varied within its run, so repeat both runs before you trust a small difference.\n";
+const char* significance_of(const bench::Difference& d) {
+  if (!d.exceeds_noise) return "noise unknown: too few windows";
+  if (!*d.exceeds_noise) return "within the noise";
+  const bool is_better = (d.after > d.before) == d.figure.ends_with("_per_s");
+  return is_better ? "BETTER, beyond the noise" : "WORSE, beyond the noise";
 }
 
-int compare_saved(const GlobalOptions& options, const SavedResults& a) {
+void add_differences(Lines& text, const std::vector<bench::Difference>& differences) {
+  const auto shown = [](double value) { return value < 100 ? fmt::format("{:.2f}", value) : bench::figure(value); };
+  text.add("\n{:>32}{:>10}{:>9}", "old", "new", "new/old");
+  std::string name;
+  for (const bench::Difference& d : differences) {
+    if (std::exchange(name, d.name) != d.name) text.add("{}", name);
+    text.add("  {:<20}{:>10}{:>10}{:>9.2f}  {}", d.figure, shown(d.before), shown(d.after), d.after / d.before,
+             significance_of(d));
+  }
+  text.add("\nA difference is beyond the noise if the two 95 % intervals do not overlap. An interval shows only what");
+  text.add("varied within its run, so repeat both runs before you trust a small difference.");
+}
+
+CommandResult compare_saved(const SavedResults& a) {
   const Json before = read_result(a.before), after = read_result(a.after);
   const bench::Comparison comparison = bench::compare_results(before, after);
   if (comparison.differences.empty()) {
-    throw UserError(fmt::format("{} and {} have no measured case in common; run bench with the same options for both",
-                                a.before, a.after));
+    throw user_error("{} and {} have no measured case in common; run bench with the same options for both", a.before,
+                     a.after);
   }
-  if (options.json) {
-    print_json(comparison_json(before, after, comparison));
-    return kDone;
-  }
-  std::cout << fmt::format("old: {}, {}\nnew: {}, {}\n", a.before, bench::origin_of(before), a.after,
-                           bench::origin_of(after));
-  for (const std::string& warning : comparison.warnings) std::cout << "warning: " << warning << "\n";
-  print_differences(comparison.differences);
-  return kDone;
+
+  Lines text("old: {}, {}\nnew: {}, {}", a.before, bench::origin_of(before), a.after, bench::origin_of(after));
+  for (const std::string& warning : comparison.warnings) text.add("warning: {}", warning);
+  add_differences(text, comparison.differences);
+  return {comparison_json(before, after, comparison), text};
 }
 
-int export_saved(const GlobalOptions& options, const SavedResults& a) {
+CommandResult export_saved(const SavedResults& a) {
   if (!a.files.report && !a.files.csv)
     throw UserError("name what to write: --report FILE.html, --report FILE.svg or --csv FILE");
   a.files.check();
   a.files.write(read_result(a.exported));
-  if (options.json) print_json({{"report", or_null(a.files.report)}, {"csv", or_null(a.files.csv)}});
-  return kDone;
+  return {.json = {{"report", or_null(a.files.report)}, {"csv", or_null(a.files.csv)}}};
 }
 
 }  // namespace
 
-void add_bench_result_commands(Subcommand parent, const GlobalOptions& options) {
+void add_bench_result_commands(Subcommand parent) {
   const auto a = std::make_shared<SavedResults>();
   const Subcommand compare = parent.add_subcommand("compare", "compare two results of bench --json, case by case");
   compare.add_option("old-file", a->before, "the earlier result").required();
   compare.add_option("new-file", a->after, "the later result").required();
-  compare.runs([&options, a] { return compare_saved(options, *a); });
+  compare.runs([a] { return compare_saved(*a); });
   const Subcommand write =
       parent.add_subcommand("export", "write the report or the CSV of a saved result, without measuring");
   write.add_option("file", a->exported, "a file with the output of bench --json").required();
   add_result_file_options(write, a->files);
-  write.runs([&options, a] { return export_saved(options, *a); });
+  write.runs([a] { return export_saved(*a); });
 }
 
 }  // namespace breakwater::cli

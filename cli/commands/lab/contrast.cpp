@@ -1,18 +1,14 @@
-// contrast: compares Raft and PBFT under the four fault models, and changes from one to the other, on real processes.
-
-#include <fmt/format.h>
+// contrast: injects the same faults into a Raft group and a PBFT group of real processes, and compares what happens.
+// One row of its table instead switches a group from Raft to PBFT.
 #include <fmt/ranges.h>
 #include <future>
-#include <iostream>
-#include <memory>
-#include <sstream>
 
 #include "admin/interrupts.hpp"
 #include "admin/process/live_group.hpp"
 #include "admin/progress.hpp"
 #include "admin/temporary_directory.hpp"
+#include "bench/report/figure.hpp"
 #include "cli/commands/commands.hpp"
-#include "cli/output/output.hpp"
 #include "cli/replica_arguments.hpp"
 #include "lab/adversary/strategies.hpp"
 #include "lab/live/contrast.hpp"
@@ -56,49 +52,44 @@ std::string accused_text(const ContrastResult& r) {
   return fmt::format("replica {} ({})", listed({r.accused.begin(), r.accused.end()}), fmt::join(r.proofs, ", "));
 }
 
-void print_line(const std::string& fault, const ContrastResult& r) {
+// Says what the group did when more than f replicas were faulty.
+const char* beyond_f_text(const ContrastResult& r) {
+  if (!r.over_f) return "";
+  if (r.over_f->live) return "GOES ON";
+  return r.over_f->safe ? "stops, safe" : "stops, UNSAFE";
+}
+
+void add_table_row(Lines& text, std::string_view fault, const ContrastResult& r) {
   const std::string back =
       r.recovery ? fmt::format("{:.1f} s", static_cast<double>(r.recovery->count()) / 1000) : "never";
-  const std::string over = !r.over_f        ? ""
-                           : r.over_f->live ? "GOES ON"
-                           : r.over_f->safe ? "stops, safe"
-                                            : "stops, UNSAFE";
-  std::cout << fmt::format("{:<16}{:<6}{:<3}{:<6}{:<6}{:>10}{:>11}  {:<13}{}{}\n", fault, r.engine, r.quorums.n,
-                           r.safe ? "yes" : "NO", r.live ? "yes" : "NO", r.double_sold.size(), back, over,
-                           accused_text(r), r.as_expected ? "" : "   <-- NOT as the fault model says");
+  text.add("{:<16}{:<6}{:<3}{:<6}{:<6}{:>10}{:>11}  {:<13}{}{}", fault, r.engine, r.quorums.n, r.safe ? "yes" : "NO",
+           r.live ? "yes" : "NO", r.double_sold.size(), back, beyond_f_text(r), accused_text(r),
+           r.as_expected ? "" : "   <-- NOT as the fault model says");
 }
 
-// Prints an indented, wrapped paragraph.
-void print_paragraph(const std::string& heading, const std::string& text) {
-  constexpr std::size_t kWidth = 110;
-  std::cout << "\n" << heading << "\n";
-  std::istringstream words(text);
-  std::string line = " ";
-  for (std::string word; words >> word;) {
-    if (line.size() + 1 + word.size() > kWidth) {
-      std::cout << line << "\n";
-      line = " ";
-    }
-    line += " " + word;
-  }
-  std::cout << line << "\n";
-}
-
-void print_rows(const std::vector<Row>& rows, const std::filesystem::path& work_dir, bool is_kept) {
-  std::cout
-      << "fault           engine n safe  live  sold twice  back after  beyond f     convicted, on what evidence\n";
+CommandResult rows_result(const std::vector<Row>& rows, const std::filesystem::path& work_dir, bool is_kept) {
+  constexpr std::size_t kLineBytes = 108;
+  Json json = Json::array();
+  Lines text("fault           engine n safe  live  sold twice  back after  beyond f     convicted, on what evidence");
   for (const Row& row : rows) {
-    if (row.raft) print_line(std::string(row.fault.name), *row.raft);
-    print_line(row.raft ? "" : std::string(row.fault.name), row.pbft);
+    json.push_back({{"fault", row.fault.name},
+                    {"raft", contrast_json(row.raft, is_kept)},
+                    {"pbft", contrast_json(row.pbft, is_kept)}});
+    if (row.raft) add_table_row(text, row.fault.name, *row.raft);
+    add_table_row(text, row.raft ? std::string_view() : row.fault.name, row.pbft);
   }
+
   for (const Row& row : rows) {
     const std::string raft = row.raft ? fmt::format("Raft: {} ", row.raft->detail) : "";
-    print_paragraph(fmt::format("{}: {}", row.fault.name, row.fault.what), raft + "PBFT: " + row.pbft.detail);
+    text.add("\n{}: {}", row.fault.name, row.fault.what);
+    for (const std::string& line : bench::wrapped(raft + "PBFT: " + row.pbft.detail, kLineBytes))
+      text.add("  {}", line);
   }
   if (is_kept) {
-    std::cout << "\nThe cluster directories are in " << work_dir.string()
-              << "; audit one: " << command_for(rows.front().pbft.cluster, "audit") << "\n";
+    text.add("\nThe cluster directories are in {}; audit one: {}", work_dir.string(),
+             command_for(rows.front().pbft.cluster, "audit"));
   }
+  return {{{"rows", json}}, text, std::ranges::all_of(rows, &Row::as_expected) ? kDone : kRefused};
 }
 
 std::vector<FaultModel> chosen_faults(const ContrastArguments& a) {
@@ -109,7 +100,7 @@ std::vector<FaultModel> chosen_faults(const ContrastArguments& a) {
     known += fmt::format("{}, ", fault.name);
     if (a.only.empty() || fault.name == a.only) faults.push_back(fault);
   }
-  if (faults.empty()) throw UserError(fmt::format("--only {}: the faults are {}{}", a.only, known, kOverBudget.name));
+  if (faults.empty()) throw user_error("--only {}: the faults are {}{}", a.only, known, kOverBudget.name);
   if (a.over_budget) faults.push_back(kOverBudget);
   return faults;
 }
@@ -118,7 +109,7 @@ std::vector<FaultModel> chosen_faults(const ContrastArguments& a) {
 std::string strategy_of_first_leader(const std::string& byzantine) {
   const ByzantineReplica liar = parse_byzantine(byzantine);
   if (liar.id != ReplicaId(0))
-    throw UserError(fmt::format("--byzantine '{}': here only replica 0 can lie; write 0={}", byzantine, liar.strategy));
+    throw user_error("--byzantine '{}': here only replica 0 can lie; write 0={}", byzantine, liar.strategy);
   for (const std::string_view engine : {"pbft", "raft"}) {
     if (const auto strategy = adversary::parse_strategy(liar.strategy, engine); !strategy)
       throw UserError("--byzantine: " + strategy.error());
@@ -126,7 +117,8 @@ std::string strategy_of_first_leader(const std::string& byzantine) {
   return liar.strategy;
 }
 
-// With a strategy, `faults` has only the row for it. A row takes many seconds, so the progress line counts them.
+// If `strategy` is not empty, `faults` has one entry, and the first leader plays that strategy. A row takes many
+// seconds, so it runs on another thread while this one shows the progress.
 std::vector<Row> play_rows(const std::vector<FaultModel>& faults, const std::string& strategy,
                            const std::filesystem::path& work_dir) {
   constexpr std::chrono::milliseconds kPause{250};
@@ -144,7 +136,7 @@ std::vector<Row> play_rows(const std::vector<FaultModel>& faults, const std::str
   return rows;
 }
 
-int contrast(const GlobalOptions& options, const ContrastArguments& a) {
+CommandResult contrast(const ContrastArguments& a) {
   catch_interrupts();
   const std::string strategy = a.byzantine.empty() ? "" : strategy_of_first_leader(a.byzantine);
   const std::vector<FaultModel> faults =
@@ -153,39 +145,30 @@ int contrast(const GlobalOptions& options, const ContrastArguments& a) {
   const auto work_dir = is_kept ? scenario::directory_to_keep(a.keep) : make_temporary_directory("contrast");
   std::optional<TemporaryDirectory> temporary;
   if (!is_kept) temporary.emplace(work_dir);
+
   std::vector<Row> rows;
   try {
     rows = play_rows(faults, strategy, work_dir);
   } catch (const ExperimentFailed& failure) {
     if (was_interrupted()) {
-      std::cerr << "breakwater: contrast: interrupted; nothing is left running\n";
-      return kUnknown;
+      warn("contrast: interrupted; nothing is left running");
+      return {.exit_code = kUnknown};
     }
-    throw UserError(fmt::format("contrast: {}; nothing is left running", failure.what()));
+    throw user_error("contrast: {}; nothing is left running", failure.what());
   }
-  if (options.json) {
-    Json json = Json::array();
-    for (const Row& row : rows) {
-      json.push_back({{"fault", row.fault.name},
-                      {"raft", contrast_json(row.raft, is_kept)},
-                      {"pbft", contrast_json(row.pbft, is_kept)}});
-    }
-    print_json({{"rows", std::move(json)}});
-  } else {
-    print_rows(rows, work_dir, is_kept);
-  }
-  return std::ranges::all_of(rows, &Row::as_expected) ? kDone : kRefused;
+  return rows_result(rows, work_dir, is_kept);
 }
 
 }  // namespace
 
-void add_contrast_command(Subcommand app, const GlobalOptions& options) {
+void add_contrast_command(Subcommand app, const GlobalOptions&) {
   Subcommand command =
       app.add_subcommand("contrast", "compare Raft and PBFT under four fault models, on real processes");
   const auto a = std::make_shared<ContrastArguments>();
   command.add_option("--keep", a->keep, "keep the cluster directories in this new directory, for an audit");
   const Option only = command.add_option(
-      "--only", a->only, "run one row: crash-stop, crash-recovery, partition, byzantine, raft-to-pbft, over-budget");
+      "--only", a->only,
+      "run only this row of the table: crash-stop, crash-recovery, partition, byzantine, raft-to-pbft, over-budget");
   const Option lie =
       command
           .add_option("--byzantine", a->byzantine,
@@ -194,7 +177,7 @@ void add_contrast_command(Subcommand app, const GlobalOptions& options) {
           .excludes(only);
   command.add_flag("--over-budget", a->over_budget, "also let f+1 replicas lie together, more than PBFT survives")
       .excludes(lie);
-  command.runs([&options, a] { return contrast(options, *a); });
+  command.runs([a] { return contrast(*a); });
 }
 
 }  // namespace breakwater::cli

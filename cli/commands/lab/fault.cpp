@@ -1,8 +1,5 @@
-// fault: explains the strategies, and makes running replicas play them.
-#include <fmt/format.h>
+// fault: lists the strategies with which a replica can lie, and makes running replicas start or stop playing them.
 #include <fmt/ranges.h>
-#include <iostream>
-#include <memory>
 
 #include "admin/health/diagnosis.hpp"
 #include "admin/health/group_status.hpp"
@@ -25,24 +22,24 @@ int list_strategies(const GlobalOptions& options) {
   const bool has_cluster = !options.dir.empty() && std::filesystem::exists(options.cluster() / "cluster.toml");
   const std::string engine = has_cluster ? open_cluster(options.cluster()).config.engine : "";
   Json strategies = Json::array();
-  std::string table = fmt::format("{:<22}{:<12}what the replica does\n", "strategy", "engines");
+  Lines text("{:<22}{:<12}what the replica does", "strategy", "engines");
   for (const adversary::StrategyEntry& s : adversary::strategy_descriptions()) {
     const std::vector<std::string_view> names = adversary::engines_with_strategy(s.name);
     if (has_cluster && std::ranges::count(names, engine) == 0) continue;
     strategies.push_back({{"name", s.name}, {"summary", s.summary}, {"option", or_null(s.option)}, {"engines", names}});
-    table += fmt::format("{:<22}{:<12}{}\n", s.name, fmt::format("{} ", fmt::join(names, ", ")), s.summary);
-    if (!s.option.empty()) table += fmt::format("{:<34}option: {}\n", "", s.option);
+    text.add("{:<22}{:<12}{}", s.name, fmt::format("{} ", fmt::join(names, ", ")), s.summary);
+    if (!s.option.empty()) text.add("{:<34}option: {}", "", s.option);
   }
-  if (options.json) print_json({{"strategies", std::move(strategies)}});
-  else
-    std::cout << table << "\nEach also takes from=SLOT, and then begins at that slot. In a cluster that was made "
-              << "with --fault-injection:\n\n  breakwater fault set primary=equivocate\n  breakwater fault clear\n  "
-                 "breakwater fault reset\n";
+
+  text.add(
+      "\nEach also takes from=SLOT, and then begins at that slot. In a cluster that was made with --fault-injection:");
+  text.add("\n  breakwater fault set primary=equivocate\n  breakwater fault clear\n  breakwater fault reset");
+  options.printer().print({{{"strategies", strategies}}, text});
   if (!has_cluster) options.note_unused_dir("it holds no cluster");  // last, so that the table does not hide it
   return kDone;
 }
 
-// `id` has just been given a strategy.
+// Warns if the group has more faulty replicas than it tolerates, now that replica `id` has been told to lie.
 void warn_beyond_fault_bound(ClusterDir cluster, ReplicaId id) {
   constexpr std::chrono::seconds kTimeout{2};
   GroupStatus group = ask_and_follow_group(cluster, kTimeout, false);
@@ -59,29 +56,30 @@ void warn_beyond_fault_bound(ClusterDir cluster, ReplicaId id) {
 
   const bool may_fork = diagnosis.verdict == Diagnosis::Verdict::compromised;
   if (!may_fork && faulty.size() <= quorums.n - quorums.live_quorum()) return;
-  std::cerr << fmt::format(
-      "breakwater: warning: {} {} now faulty (lying, convicted, down or cut off), so the group may stop{} ({}); "
-      "to start afresh, run: {}\n",
+  warn(
+      "warning: {} {} now faulty (lying, convicted, down or cut off), so the group may stop{} ({}); "
+      "to start afresh, run: {}",
       named_replicas(faulty), faulty.size() == 1 ? "is" : "are", may_fork ? " or fork" : "",
       cluster.config.descriptor().survives(quorums), command_for(cluster.dir, "fault reset"));
 }
 
 int reset_cluster(const GlobalOptions& options) {
   expect_fault_injection(open_cluster(options.cluster()), "'fault reset'");
-  continue_in_child_process();  // for the audit
+  continue_in_child_process();  // the reset audits the stores, which running replicas may change meanwhile
   return as_operator(options, "", [&](OperatorSession& session) {
     const std::set<ReplicaId> pardoned = reset_faults(session, options.program);
     const Configuration& now = session.cluster().config;
-    if (options.json)
-      return print_json(
-          {{"outcome", "reset"}, {"configuration", now.number}, {"pardoned", events::numbers_of(pardoned)}});
-    if (!pardoned.empty()) std::cout << "pardoned " << named_replicas(pardoned) << "\n";
-    std::cout << fmt::format("the cluster is reset, and has kept its bookings; replica {} leads\n", now.first.value);
+    Lines text;
+    if (!pardoned.empty()) text.add("pardoned {}", named_replicas(pardoned));
+    text.add("the cluster is reset, and has kept its bookings; replica {} leads", now.first.value);
+    options.printer().print(
+        {{{"outcome", "reset"}, {"configuration", now.number}, {"pardoned", events::numbers_of(pardoned)}}, text});
   });
 }
 
-// Without a replica, it changes all that run. Without a strategy, they stop lying.
-int change_strategy(const GlobalOptions& options, const ByzantineWords& a) {
+// Implements `fault set` and `fault clear`. An empty `a.replica` means all running replicas, and an empty `a.strategy`
+// makes them stop lying.
+CommandResult change_strategy(const GlobalOptions& options, const ByzantineWords& a) {
   const ClusterDir cluster = open_cluster(options.cluster());
   std::set<ReplicaId> ids;
   for (const auto& [id, member] : cluster.config.replicas) {
@@ -89,40 +87,40 @@ int change_strategy(const GlobalOptions& options, const ByzantineWords& a) {
   }
   if (!a.replica.empty()) {
     const std::optional<ReplicaId> named = find_replica(cluster, a.replica, options.timeout_or(10));
-    if (!named) {
-      throw UserError(
-          fmt::format("there is no replica '{}'; name one of {}, or write primary", a.replica, ids_of(cluster.config)));
-    }
+    if (!named)
+      throw user_error("there is no replica '{}'; name one of {}, or write primary", a.replica, ids_of(cluster.config));
     ids = {*named};
   }
 
   const std::set<ReplicaId> unconfirmed = set_strategies(cluster, ids, a.strategy, options.timeout_or(10));
   if (!a.strategy.empty()) warn_beyond_fault_bound(cluster, *ids.begin());
   std::erase_if(ids, [&](ReplicaId id) { return unconfirmed.contains(id); });
-  if (options.json) {
-    print_json({{"strategy", or_null(a.strategy)},
-                {"confirmed", events::numbers_of(ids)},
-                {"unconfirmed", events::numbers_of(unconfirmed)}});
-  } else if (!a.strategy.empty() && !ids.empty()) {
-    std::cout << fmt::format("{} now plays '{}', until it restarts or you run: {}\n", named_replicas(ids), a.strategy,
-                             command_for(cluster.dir, fmt::format("fault clear {}", ids.begin()->value)));
+
+  Lines text;
+  if (!ids.empty() && !a.strategy.empty()) {
+    text.add("{} now plays '{}', until it restarts or you run: {}", named_replicas(ids), a.strategy,
+             command_for(cluster.dir, fmt::format("fault clear {}", ids.begin()->value)));
   } else if (!ids.empty()) {
-    std::cout << named_replicas(ids) << (ids.size() == 1 ? " follows" : " follow")
-              << " the protocol. A replica that was only slow or silent counts as correct again.\n"
-              << "A former liar counts as faulty, and keeps any conviction, until you run: "
-              << command_for(cluster.dir, "fault reset") << "\n";
+    text.add("{} {} the protocol. A replica that was only slow or silent counts as correct again.", named_replicas(ids),
+             ids.size() == 1 ? "follows" : "follow");
+    text.add("A former liar counts as faulty, and keeps any conviction, until you run: {}",
+             command_for(cluster.dir, "fault reset"));
   }
-  if (unconfirmed.empty()) return kDone;
-  std::cerr << fmt::format("breakwater: {} did not confirm the change in time; to see if it was made, run: {}\n",
-                           named_replicas(unconfirmed), command_for(cluster.dir, "status"));
-  return kUnknown;
+  if (!unconfirmed.empty()) {
+    warn("{} did not confirm the change in time; to see if it was made, run: {}", named_replicas(unconfirmed),
+         command_for(cluster.dir, "status"));
+  }
+  return {{{"strategy", or_null(a.strategy)},
+           {"confirmed", events::numbers_of(ids)},
+           {"unconfirmed", events::numbers_of(unconfirmed)}},
+          text,
+          unconfirmed.empty() ? kDone : kUnknown};
 }
 
 ByzantineWords read_byzantine(const std::string& text) {
   ByzantineWords liar = split_byzantine(text);
   if (liar.replica.empty() || liar.strategy.empty())
-    throw UserError(
-        fmt::format("'{}' lacks a replica or a strategy; write {}, such as primary=equivocate", text, kByzantineForm));
+    throw user_error("'{}' lacks a replica or a strategy; write {}, such as primary=equivocate", text, kByzantineForm);
   return liar;
 }
 
@@ -150,7 +148,8 @@ void add_fault_command(Subcommand app, const GlobalOptions& options) {
 
   command
       .add_subcommand(
-          "reset", "end all lies, heal the links, start stopped replicas, and pardon the convicted; the bookings stay")
+          "reset",
+          "end all lies, heal the links, start stopped replicas, and pardon convicted replicas; the bookings stay")
       .runs([&options] { return reset_cluster(options); });
 }
 

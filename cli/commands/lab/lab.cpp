@@ -1,16 +1,10 @@
 // lab: serves the page on which the user attacks the simulated engines.
-#include <fmt/format.h>
-
-#include <iostream>
-
 #include "admin/interrupts.hpp"
 #include "cli/commands/commands.hpp"
-#include "cli/output/output.hpp"
-#include "cli/scenario_files.hpp"
+#include "cli/simulator_options.hpp"
 #include "lab/pages/lab_site.hpp"
 #include "lab/scenario/file.hpp"
 #include "lab/scenario/shipped.hpp"
-#include "sdk/config/user_error.hpp"
 
 namespace breakwater::cli {
 
@@ -26,7 +20,7 @@ int serve_lab(const GlobalOptions& options, const LabArguments& a) {
   const std::string text = a.file.empty() ? std::string(first_lesson.text) : read_file_or_shipped(a.file);
   const scenario::Scenario opening = or_throw(scenario::parse(text, name, scenario::Target::simulator));
   if (scenario::to_toml(opening).size() > gateway::HttpServer::kMaxBodyBytes / 2)
-    throw UserError(fmt::format("{0} is too long for the page; make it shorter with 'scenario shrink {0}'", name));
+    throw user_error("{0} is too long for the page; make it shorter with 'scenario shrink {0}'", name);
 
   gateway::HttpServer server(a.listen);
   if (!server.is_on_loopback())
@@ -35,9 +29,8 @@ int serve_lab(const GlobalOptions& options, const LabArguments& a) {
 
   catch_interrupts();
   const std::string url = fmt::format("http://{}/", server.address());
-  if (options.json) print_json({{"url", url}});
-  else std::cout << "the lab is at " << url << "\nopen that in a browser; Ctrl-C ends the lab\n";
-  std::cout.flush();
+  options.printer().print(
+      {{{"url", url}}, Lines("the lab is at {}\nopen that in a browser; Ctrl-C ends the lab", url)});
   server.run(std::move(site), was_interrupted, {});
   return kDone;
 }
@@ -47,7 +40,7 @@ int serve_lab(const GlobalOptions& options, const LabArguments& a) {
 void add_lab_command(Subcommand app, const GlobalOptions& options) {
   Subcommand command = app.add_subcommand("lab", "attack the engines in your browser, with a course of lessons");
   const auto a = std::make_shared<LabArguments>();
-  command.add_option("file", a->file, "a scenario file, or a name of 'scenario list' (default: the first lesson)");
+  command.add_option("file", a->file, "a scenario file, or a name from 'scenario list' (default: the first lesson)");
   command.add_option("--listen", a->listen, "HOST:PORT on loopback; port 0 chooses a free port").show_default();
   command.runs([&options, a] { return serve_lab(options, *a); });
 }

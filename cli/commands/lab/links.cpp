@@ -1,17 +1,14 @@
-// links: makes the links between running replicas slow, thin, lossy or cut, and heals them.
-#include <fmt/format.h>
+// links: adds delay, a bandwidth limit or loss to the network links between running replicas, cuts them, or heals them.
 #include <charconv>
 #include <cmath>
-#include <iostream>
-#include <memory>
 
 #include "bench/live/region_links.hpp"
 #include "cli/commands/commands.hpp"
-#include "cli/output/output.hpp"
 #include "cli/region_options.hpp"
 #include "cli/replica_arguments.hpp"
 #include "core/text/named_replicas.hpp"
 #include "lab/live/link_commands.hpp"
+#include "node/events/event.hpp"
 
 namespace breakwater::cli {
 
@@ -29,9 +26,9 @@ struct LinksArguments {
 std::array<std::set<ReplicaId>, 2> parse_between(const std::string& text, const ClusterDir& cluster,
                                                  std::chrono::milliseconds timeout) {
   const auto wrong = [&](const std::string& why) {
-    return UserError(fmt::format(
+    return user_error(
         "--between '{}': {}; write the two sides as 0:1,2 or clients:0 or primary:others, with replicas from {}", text,
-        why, ids_of(cluster.config)));
+        why, ids_of(cluster.config));
   };
   if (std::ranges::count(text, ':') != 1) throw wrong("there must be two sides");
   const bool has_others = text.ends_with(":others");
@@ -73,20 +70,19 @@ std::string link_in_words(const LinkFault& fault) {
                      100.0 * fault.loss_ppm / LinkFault::kAllLost, bandwidth_in_words(fault));
 }
 
-// What the command did, for people and for scripts.
+// What the command did. `json` has only the fields that depend on --between or --regions.
 struct LinksChange {
   std::set<ReplicaId> unconfirmed;
-  std::string text;
+  Lines text;
   Json json = Json::object();
 };
 
 LinksChange set_equal_links(const ClusterDir& cluster, const std::string& between, const LinkFault& fault,
                             std::chrono::milliseconds timeout) {
-  if (between.empty()) return {set_links(cluster, fault, timeout), "all links are " + link_in_words(fault) + "\n"};
+  if (between.empty()) return {set_links(cluster, fault, timeout), Lines("all links are {}", link_in_words(fault))};
   const auto [one, other] = parse_between(between, cluster, timeout);
   return {set_links(cluster, one, other, fault, timeout),
-          fmt::format("the links between {} and {} are {}\n", side_in_words(one), side_in_words(other),
-                      link_in_words(fault)),
+          Lines("the links between {} and {} are {}", side_in_words(one), side_in_words(other), link_in_words(fault)),
           {{"between", between}}};
 }
 
@@ -97,57 +93,55 @@ LinksChange set_region_links(const ClusterDir& cluster, const RegionOptions& reg
   const bench::Placement placement =
       regions.placement(matrix, ids.size(), fmt::format("the group has {} replicas", ids.size()));
   const auto requests = region_links(ids, delays_of(matrix, placement), common);
-  LinksChange change{
-      send_link_faults(cluster, requests, timeout),
-      fmt::format("the links have the delays of {}, with the clients in {}:\n", matrix.file, placement.client),
-      {{"delay_ms", nullptr}, {"client_region", placement.client}}};
+
+  LinksChange change{send_link_faults(cluster, requests, timeout),
+                     Lines("the links have the delays of {}, with the clients in {}:", matrix.file, placement.client),
+                     {{"delay_ms", nullptr}, {"client_region", placement.client}}};
   for (std::size_t i = 0; i < ids.size(); ++i) {
     const SetLinkFaults& own = requests.at(ids[i]);
     Json to_replicas = Json::object();
-    change.text += fmt::format("  replica {} in {}: ", ids[i].value, placement.replicas[i]);
+    std::string delays;
     for (const auto& [to, fault] : own.links) {
       to_replicas[std::to_string(to.value)] = fault.delay_ms;
-      change.text += fmt::format("{} ms to replica {}, ", fault.delay_ms, to.value);
+      delays += fmt::format("{} ms to replica {}, ", fault.delay_ms, to.value);
     }
-    change.text += fmt::format("{} ms to and from clients\n", own.clients->delay_ms);
+    change.text.add("  replica {} in {}: {}{} ms to and from clients", ids[i].value, placement.replicas[i], delays,
+                    own.clients->delay_ms);
     change.json["replicas"].push_back({{"id", ids[i].value},
                                        {"region", placement.replicas[i]},
                                        {"delay_ms", std::move(to_replicas)},
                                        {"client_delay_ms", own.clients->delay_ms}});
   }
   if (common != LinkFault{}) {
-    change.text += fmt::format("each link also has up to {} ms of jitter and {:g} % loss{}\n", common.jitter_ms,
-                               100.0 * common.loss_ppm / LinkFault::kAllLost, bandwidth_in_words(common));
+    change.text.add("each link also has up to {} ms of jitter and {:g} % loss{}", common.jitter_ms,
+                    100.0 * common.loss_ppm / LinkFault::kAllLost, bandwidth_in_words(common));
   }
   return change;
 }
 
-int links(const GlobalOptions& options, const LinksArguments& a) {
+CommandResult links(const GlobalOptions& options, const LinksArguments& a) {
   const LinkFault fault{a.delay_ms.value_or(0), a.jitter_ms, parse_loss(a.loss), a.kbit_per_s.value_or(0)};
   const bool has_regions = a.regions.are_given();
   if (has_regions && (a.delay_ms || !a.between.empty())) {
-    throw UserError(fmt::format("--regions sets the delay of every link; leave out {}, or give it in a second command",
-                                a.delay_ms ? "--delay-ms" : "--between"));
+    throw user_error("--regions sets the delay of every link; leave out {}, or give it in a second command",
+                     a.delay_ms ? "--delay-ms" : "--between");
   }
   const ClusterDir cluster = open_cluster(options.cluster());
   const LinksChange change = has_regions ? set_region_links(cluster, a.regions, fault, options.timeout_or(5))
                                          : set_equal_links(cluster, a.between, fault, options.timeout_or(5));
-  if (options.json) {
-    Json json = {{"between", nullptr},
-                 {"delay_ms", fault.delay_ms},
-                 {"jitter_ms", fault.jitter_ms},
-                 {"loss", static_cast<double>(fault.loss_ppm) / LinkFault::kAllLost},
-                 {"bandwidth_kbit", or_null(a.kbit_per_s)},
-                 {"unconfirmed", Json::array()}};
-    for (const ReplicaId id : change.unconfirmed) json["unconfirmed"].push_back(id.value);
-    json.update(change.json);
-    print_json(json);
-  } else if (change.unconfirmed.empty()) {
-    std::cout << change.text;
-  } else {
-    std::cout << named_replicas(change.unconfirmed) << " did not confirm the change in time\n";
-  }
-  return change.unconfirmed.empty() ? kDone : kUnknown;
+
+  Json json = {{"between", nullptr},
+               {"delay_ms", fault.delay_ms},
+               {"jitter_ms", fault.jitter_ms},
+               {"loss", static_cast<double>(fault.loss_ppm) / LinkFault::kAllLost},
+               {"bandwidth_kbit", or_null(a.kbit_per_s)},
+               {"unconfirmed", events::numbers_of(change.unconfirmed)}};
+  json.update(change.json);
+  const bool is_confirmed = change.unconfirmed.empty();
+  return {
+      json,
+      is_confirmed ? change.text : Lines("{} did not confirm the change in time", named_replicas(change.unconfirmed)),
+      is_confirmed ? kDone : kUnknown};
 }
 
 }  // namespace
@@ -159,7 +153,7 @@ std::uint32_t parse_loss(const std::string& text) {
   const bool is_number = std::from_chars(text.data(), end, share).ptr == end;
   if (is_percent) share /= 100;
   if (!is_number || !(share >= 0 && share <= 1))
-    throw UserError(fmt::format("--loss {}: give a share such as 0.01 or 1%; 1 or 100% cuts the links", text));
+    throw user_error("--loss {}: give a share such as 0.01 or 1%; 1 or 100% cuts the links", text);
   return static_cast<std::uint32_t>(std::lround(share * LinkFault::kAllLost));
 }
 
@@ -173,11 +167,9 @@ void add_links_command(Subcommand app, const GlobalOptions& options) {
   command.add_option("--bandwidth-kbit", a->kbit_per_s, "kilobits per second on each link, in each direction")
       .range(1, 100'000'000);
   command.add_option("--loss", a->loss, "the share of messages that is lost, such as 0.01 or 1%; 1 cuts the links");
-  command
-      .add_option("--between", a->between,
-                  "IDS:IDS, such as 0:1,2,3 or clients:0 or primary:others; the remaining links stay as they are "
-                  "(default: all links, also those of clients)")
-      .not_empty("name two sides, such as 0:1,2,3");
+  command.add_option("--between", a->between,
+                     "change only the links between these two sides, such as 0:1,2,3 or clients:0 or primary:others "
+                     "(default: all links, also those of clients)");
   add_region_options(command, a->regions, "give every link the delay between its two ends");
   command.runs([&options, a] { return links(options, *a); });
 }

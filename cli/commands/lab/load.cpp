@@ -1,10 +1,7 @@
 // load: sends bookings to a running group until Ctrl-C.
 #include "bench/live/load.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
-#include <iostream>
 
 #include "admin/interrupts.hpp"
 #include "admin/process/live_group.hpp"
@@ -21,10 +18,10 @@ struct LoadArguments {
   std::optional<double> seconds;
 };
 
-// A voyage lasts about two seconds, so that a dashboard has little to draw. Old voyages close, so that the state stays
-// small however long the load runs.
+// Sizes each voyage to sell out in about two seconds, so that the dashboard has few suites to draw. Old voyages are
+// closed, so that the state stays small however long the load runs.
 LoadOptions steady_load(double rate, std::chrono::milliseconds timeout) {
-  constexpr double kMinSuites = 100;  // the dashboard draws so many
+  constexpr double kMinSuites = 100;  // the dashboard has room for this many
   constexpr std::uint32_t kMaxBookings = 100'000;
   bench::Workload workload = bench::Workload::with_unique_names("load");
   workload.suites = static_cast<std::uint32_t>(std::clamp<double>(2 * rate, kMinSuites, booking::kMaxSuitesPerClass));
@@ -65,24 +62,26 @@ int load_command(const GlobalOptions& options, const LoadArguments& a) {
     if (!was_interrupted()) failure = failed.what();
   } catch (const UserError& error) {
     if (!load) throw;
-    failure = error.what();  // the user must still learn what stays
+    failure = error.what();  // go on, to tell the user which bookings stay in the group
   }
   const std::chrono::duration<double> elapsed = BenchLoad::Clock::now() - begun;
+
   // After Ctrl-C, a group that is down must not keep the user waiting.
   constexpr std::chrono::milliseconds kAfterInterrupt{3000};
   const std::string left = load ? load->clean_up(was_interrupted() ? std::min(timeout, kAfterInterrupt) : timeout) : "";
   const LoadTotals totals = load ? load->totals() : LoadTotals{};
-  print_load_summary(totals, elapsed.count(), options.json, left);
-  if (!failure.empty()) std::cerr << "breakwater: " << failure << "\n";
+  options.printer().print(load_result(totals, elapsed.count(), left));
+  if (!failure.empty()) warn("{}", failure);
   return failure.empty() && totals.unknown == 0 && totals.not_sent.empty() ? kDone : kUnknown;
 }
 
 }  // namespace
 
 void add_load_command(Subcommand app, const GlobalOptions& options) {
-  Subcommand command = app.add_subcommand("load", "send bookings to the group until Ctrl-C, on voyages of its own");
+  Subcommand command =
+      app.add_subcommand("load", "send bookings to the group until Ctrl-C, on voyages that this command opens");
   const auto a = std::make_shared<LoadArguments>();
-  command.add_option("--rate", a->rate, "bookings a second").range(0.01, 1e6).show_default();
+  command.add_option("--rate", a->rate, "how many bookings to send each second").range(0.01, 1e6).show_default();
   command.add_option("--seconds", a->seconds, "stop after this time").range(0.001, 1e8);
   command.runs([&options, a] { return load_command(options, *a); });
 }

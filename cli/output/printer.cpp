@@ -1,0 +1,65 @@
+// The only code that chooses between the text and the JSON of a result.
+#include "cli/output/printer.hpp"
+
+#include <sys/ioctl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <sstream>
+
+namespace breakwater::cli {
+
+namespace {
+
+// Returns the terminal codes that draw as much of `text` as fits the window. They overwrite the old text instead of
+// clearing the screen first, so that nothing flickers.
+std::string frame_of(const std::string& text, const winsize& window) {
+  const auto begins_character = [](unsigned char byte) { return (byte & 0xC0) != 0x80; };  // in UTF-8
+  std::istringstream lines(text);
+  std::string frame = "\033[H";
+  std::size_t rows = 0;
+  for (std::string line; std::getline(lines, line);) {
+    const auto width = static_cast<std::size_t>(std::ranges::count_if(line, begins_character));
+    rows += 1 + (window.ws_col == 0 ? 0 : width / window.ws_col);
+    if (window.ws_row > 0 && rows >= window.ws_row) break;
+    frame += line + "\033[K\n";
+  }
+  return frame + "\033[J";
+}
+
+}  // namespace
+
+void Printer::print(const CommandResult& result) const {
+  if (result.json.is_null()) return;
+  std::cout << (is_json_ ? json_line(result.json) + "\n" : result.text.all) << std::flush;
+}
+
+void Printer::note(const Lines& text) const {
+  if (!is_json_) std::cout << text.all << std::flush;
+}
+
+void Printer::redraw(const CommandResult& result) const {
+  if (is_json_) return print(result);
+  winsize window{};
+  const bool is_terminal = ::ioctl(STDOUT_FILENO, TIOCGWINSZ, &window) == 0;
+  std::cout << (is_terminal ? frame_of(result.text.all, window) : result.text.all + "\n") << std::flush;
+}
+
+void Printer::print_encoded(std::string_view json, const std::function<Lines()>& text) const {
+  if (is_json_) std::cout << json << "\n";
+  else std::cout << text().all;
+}
+
+void Printer::begin_list(const Json& head) const {
+  const std::string whole = json_line(head);
+  if (is_json_) std::cout << whole.substr(0, whole.rfind(']'));
+}
+
+void Printer::print_in_list(const CommandResult& item, bool is_first) const {
+  if (is_json_) std::cout << (is_first ? "" : ",") << json_line(item.json);
+  else std::cout << item.text.all;
+}
+
+void Printer::end_list() const { std::cout << (is_json_ ? "]}\n" : "") << std::flush; }
+
+}  // namespace breakwater::cli
