@@ -9,9 +9,12 @@ else()  # a project that includes ours builds only what it links
   set_directory_properties(PROPERTIES EXCLUDE_FROM_ALL ON)
 endif()
 option(BREAKWATER_LIBPQ "Let `changes --to` write to PostgreSQL, if libpq is there" ON)
-option(BREAKWATER_MUTANTS "Compile in the bugs that the simulator and fault injection can switch on" ON)
+option(BREAKWATER_LAB "Build the lab and the benchmark: adversaries, mutants, the simulator and fault injection" ON)
 option(BREAKWATER_WERROR "Warnings are errors" OFF)
 option(BREAKWATER_FUZZERS "Build the libFuzzer program: clang only, preset sanitize" OFF)
+if(NOT BREAKWATER_LAB)
+  set(BUILD_TESTING OFF)  # the tests need the simulator
+endif()
 list(PREPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/scripts/cmake)
 include(dependencies)
 include(compiler)
@@ -43,13 +46,25 @@ target_include_directories(bw_internal INTERFACE ${PROJECT_SOURCE_DIR} include)
 target_include_directories(bw_internal SYSTEM INTERFACE ${generated} ${BREAKWATER_CPPZMQ})
 target_link_libraries(bw_internal INTERFACE ${verify_needs} ${client_needs} ${server_needs} CLI11::CLI11 Boost::headers
                       nlohmann_json::nlohmann_json)
-if(NOT BREAKWATER_MUTANTS)
-  target_compile_definitions(bw_internal INTERFACE BREAKWATER_NO_MUTANTS)
-endif()
+# The option is a header and not a flag, so both builds can share the units that do not include it, through ccache.
+file(CONFIGURE OUTPUT ${generated}/build_options.hpp CONTENT [[
+#pragma once
+#cmakedefine01 BREAKWATER_LAB
+namespace breakwater {
+inline constexpr bool kHasLab = BREAKWATER_LAB;
+}
+]])
 
 # A part has the files of the given folders, without subfolders. It is compiled as one unit, or in so many UNITS.
 # No unit should take more than a twentieth of the build, or more cores would wait for it.
+# The parts of `lab` join the library `server`, or are left out.
 function(breakwater_part library name optimization)
+  if(library STREQUAL "lab")
+    if(NOT BREAKWATER_LAB)
+      return()
+    endif()
+    set(library server)
+  endif()
   cmake_parse_arguments(part "" UNITS "" ${ARGN})
   list(TRANSFORM part_UNPARSED_ARGUMENTS APPEND /*.cpp OUTPUT_VARIABLE patterns)
   file(GLOB sources CONFIGURE_DEPENDS ${patterns})
@@ -78,22 +93,25 @@ breakwater_part(client net -O2 net/transport replica/reconfig/discovery)
 breakwater_part(client client -O2 sdk/client)
 breakwater_part(server store -O2 store store/lmdb store/wal)
 breakwater_part(server replica -O2 replica replica/reconfig/membership replica/transfer)
-breakwater_part(server sim -O2 lab/sim lab/sim/cluster lab/sim/cluster/host
+breakwater_part(lab sim -O2 lab/sim lab/sim/cluster lab/sim/cluster/host
                 lab/sim/crypto lab/sim/oracles lab/sim/plan UNITS 2)
-breakwater_part(server node -O2 node lab/injection node/host node/monitoring node/os UNITS 3)
+breakwater_part(server node -O2 node node/host node/monitoring node/os UNITS 2)
+breakwater_part(lab injection -O2 lab/injection)
 breakwater_part(server verification -O2 node/verification)
-breakwater_part(server bench -O2 bench bench/live)
+breakwater_part(lab bench -O2 bench bench/live)
 breakwater_part(server audit -O1 audit audit/export audit/models)
 breakwater_part(server http -O1 gateway/http)
-breakwater_part(server adversary -O1 lab lab/adversary lab/pbft lab/raft UNITS 2)
+breakwater_part(lab adversary -O1 lab lab/adversary lab/pbft lab/raft UNITS 2)
 breakwater_part(server events -O1 node/events)
 breakwater_part(server feed -O1 gateway/feed)
 breakwater_part(server gateway -O1 gateway gateway/api gateway/dashboard UNITS 2)
 breakwater_part(server admin -Og admin admin/backup admin/health admin/process admin/reconfig
                 admin/stores UNITS 2)
-breakwater_part(server scenario -Og lab/scenario lab/scenario/file lab/live lab/pages UNITS 3)
-breakwater_part(server report -Og bench/report)
-breakwater_part(server cli -Og cli cli/commands cli/commands/lab cli/output UNITS 4)
+breakwater_part(lab scenario -Og lab/scenario lab/scenario/file lab/live UNITS 3)
+breakwater_part(lab pages -Og lab/pages lab/trace)
+breakwater_part(lab report -Og bench/report)
+breakwater_part(server cli -Og cli cli/commands cli/output UNITS 3)
+breakwater_part(lab lab_cli -Og cli/lab cli/lab/output UNITS 2)
 breakwater_part(server parser -Og cli/parser)
 # Every replica executes every command, in many small functions. GCC's default limits stop inlining them too early.
 set(more_inlining --param=inline-unit-growth=200 --param=max-inline-insns-single=200 --param=max-inline-insns-auto=60)
@@ -132,12 +150,16 @@ endfunction()
 file(GLOB web CONFIGURE_DEPENDS gateway/web/* gateway/api/*.json)
 list(APPEND web ${DYGRAPHS}/dygraph.min.js ${DYGRAPHS}/dygraph.min.css)
 breakwater_embed(gateway gateway/dashboard/page.hpp gateway::dashboard_files ${web})
-file(GLOB fault_models CONFIGURE_DEPENDS lab/scenario/fault_models/*.toml)
-breakwater_embed(scenario lab/scenario/embedded_files.hpp fault_model_files ${fault_models})
-file(GLOB attacks CONFIGURE_DEPENDS lab/scenario/attacks/*.toml)
-breakwater_embed(scenario lab/scenario/embedded_files.hpp attack_files ${attacks})
-file(GLOB lessons CONFIGURE_DEPENDS lab/scenario/lessons/*.toml)
-breakwater_embed(scenario lab/scenario/embedded_files.hpp lesson_files ${lessons})
+if(BREAKWATER_LAB)
+  file(GLOB fault_models CONFIGURE_DEPENDS lab/scenario/fault_models/*.toml)
+  breakwater_embed(scenario lab/scenario/embedded_files.hpp fault_model_files ${fault_models})
+  file(GLOB attacks CONFIGURE_DEPENDS lab/scenario/attacks/*.toml)
+  breakwater_embed(scenario lab/scenario/embedded_files.hpp attack_files ${attacks})
+  file(GLOB lessons CONFIGURE_DEPENDS lab/scenario/lessons/*.toml)
+  breakwater_embed(scenario lab/scenario/embedded_files.hpp lesson_files ${lessons})
+  file(GLOB lab_web CONFIGURE_DEPENDS lab/pages/web/*)
+  breakwater_embed(pages lab/pages/web_files.hpp lab_web_files ${lab_web})
+endif()
 
 add_custom_target(bw_version BYPRODUCTS ${generated}/version.cpp VERBATIM
                   COMMAND ${CMAKE_COMMAND} -DVERSION=${version} -DSOURCE=${PROJECT_SOURCE_DIR}

@@ -77,6 +77,7 @@ ClusterConfig make_config(const InitArguments& a, const std::filesystem::path& d
   config.protocol_version = this_program().latest_protocol_version;
   config.protocol.max_batch_requests = kMaxRequestsPerBatch;
   config.fault_injection = a.fault_injection;
+  config.record_switches_in_id();
   config.replicas = a.members.empty() ? make_members(a, dir) : a.members;
   if (const auto error = validation_error(config))
     throw UserError((a.members.empty() ? "--hosts: " : "--request: ") + *error);

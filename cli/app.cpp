@@ -14,6 +14,7 @@
 #include "admin/interrupts.hpp"
 #include "breakwater/version.hpp"
 #include "cli/commands/commands.hpp"
+#include "cli/without_lab.hpp"
 #include "core/text/printable.hpp"
 #include "node/monitoring/systemd.hpp"
 #include "node/os/scheduling.hpp"
@@ -36,7 +37,8 @@ constexpr const char* kQuickStart = R"(Breakwater: a Byzantine-fault-tolerant bo
   breakwater doctor                                       find what is wrong, and how to fix it
   breakwater audit                                        check every store
   breakwater stop
-
+)";
+constexpr const char* kQuickStartOfLab = R"(
 With a replica that lies:
 
   breakwater start --detach --fault-injection             start like this instead, to allow faults
@@ -46,9 +48,15 @@ With a replica that lies:
 What Byzantine tolerance costs on this machine:
 
   breakwater bench
-
+)";
+constexpr const char* kQuickStartEnd = R"(
 'breakwater help' lists all commands, and 'breakwater help COMMAND' explains one.
 )";
+
+std::string quick_start(const Program& program) {
+  if (!program.books()) return "Try: start --detach, send COMMAND, audit, stop. --help lists all commands.\n";
+  return fmt::format("{}{}{}", kQuickStart, kHasLab ? kQuickStartOfLab : "", kQuickStartEnd);
+}
 
 int fail_with(std::string line) {
   while (line.ends_with('\n')) line.pop_back();
@@ -108,8 +116,10 @@ void add_commands(Subcommand app, GlobalOptions& options) {
   if (options.program.books()) {
     add_book_command(app, options);
     add_changes_command(app, options);
-    add_replay_command(app, options);
-    add_load_command(app, options);
+    if constexpr (kHasLab) {
+      add_replay_command(app, options);
+      add_load_command(app, options);
+    }
   } else {
     add_send_command(app, options);
   }
@@ -127,16 +137,18 @@ void add_commands(Subcommand app, GlobalOptions& options) {
   add_receipt_command(app, options);
   app.list_under("Check what it decided");
 
-  add_fault_command(app, options);
-  add_links_command(app, options);
-  add_sim_command(app, options);
-  if (options.program.books()) {
-    add_lab_command(app, options);
-    add_scenario_command(app, options);
-    add_contrast_command(app, options);
-    add_bench_command(app, options);
+  if constexpr (kHasLab) {
+    add_fault_command(app, options);
+    add_links_command(app, options);
+    add_sim_command(app, options);
+    if (options.program.books()) {
+      add_lab_command(app, options);
+      add_scenario_command(app, options);
+      add_contrast_command(app, options);
+      add_bench_command(app, options);
+    }
+    app.list_under("Attack and measure");
   }
-  app.list_under("Attack and measure");
 
   add_help_commands(app);
   app.list_under("Get help");
@@ -161,6 +173,7 @@ std::filesystem::path GlobalOptions::cluster() const {
   // If the file does not load, the command reports that when it reads the file itself.
   if (const auto config = load_cluster_config(file)) {
     expect_own_service(*config, file);
+    if (!kHasLab) refuse_lab_cluster(*config, file);
     is_service_checked_ = true;
   }
   return path;
@@ -208,8 +221,7 @@ int breakwater::run(int argc, char** argv, const Program& program) {
   allow_many_connections();
 
   if (argc == 1) {
-    std::cout << (program.books() ? kQuickStart
-                                  : "Try: start --detach, send COMMAND, audit, stop. --help lists all commands.\n");
+    std::cout << quick_start(program);
     return kDone;
   }
 
@@ -218,6 +230,7 @@ int breakwater::run(int argc, char** argv, const Program& program) {
   if (!program.books()) options.program_name = argv[0];
   int exit_code = kDone;
   try {
+    if (!kHasLab) refuse_lab_words({argv + 1, argv + argc});
     if (const auto failure = start_crypto()) throw *failure;
     const CommandResult result = run_command_line(
         argc, argv, [&](Subcommand app) { add_commands(app, options); },

@@ -43,11 +43,11 @@ bool is_foreign(const HttpRequest& request) {
   return !origin.empty() && origin != "http://" + request.host && origin != "https://" + request.host;
 }
 
-HttpResponse page_of(const RouteContext& site, bool has_fault_token) {
+HttpResponse page_of(const RouteContext& site, bool has_token) {
   Json settings = {{"run", site.event_buffer.run()}, {"live", site.is_live}};
-  if (site.fault_injector != nullptr) settings["strategies"] = strategies_json();
-  if (site.fault_injector != nullptr && has_fault_token) settings["token"] = site.fault_token;
-  return page_response(dashboard_page(serialize(settings)));
+  if (site.plugin == nullptr) return page_response(dashboard_page(serialize(settings)));
+  if (has_token) settings["token"] = site.plugin->token();
+  return page_response(site.plugin->page(std::move(settings)));
 }
 
 // Some proxies do not say that they forward. So the page has the token only where the user has declared, with
@@ -65,7 +65,7 @@ HttpResponse events_for(const HttpRequest& request, const RouteContext& site) {
   const std::string query = request.query.empty() ? "after=0" : request.query;
   const auto after = query.starts_with(kAfter) ? whole_number(query.substr(kAfter.size())) : std::nullopt;
   if (!after) return problem(400, "malformed", "ask with ?after=NUMBER");
-  const bool is_busy = site.fault_injector != nullptr && site.fault_injector->is_busy();
+  const bool is_busy = site.plugin != nullptr && site.plugin->is_busy();
   return {200,
           "application/jsonl",
           site.event_buffer.after(*after),
@@ -74,25 +74,13 @@ HttpResponse events_for(const HttpRequest& request, const RouteContext& site) {
            {"Breakwater-Busy", is_busy ? "true" : "false"}}};
 }
 
-void post_fault(const RouteCall& call, const RouteContext& site) {
-  if (!require_token(call, site.fault_token,
-                     "load the address that the gateway printed when it started, with its #token"))
-    return;
-  auto request = parse_fault_request(call.request.body);
-  if (!request) call.respond(problem(400, "malformed", request.error()));
-  else if (!site.fault_injector->ask(std::move(*request)))
-    call.respond(problem(429, "overloaded", "earlier requests still wait; try again"));
-  else call.respond({202, "text/plain", "the events will say what happened\n"});
-}
-
 std::vector<Route> routes_of(const RouteContext& site) {
   std::vector<Route> routes = site.more_routes;
   routes.push_back(page_route(site));
   routes.push_back({"GET", "/healthz", [](const RouteCall& call) { call.respond({200, "text/plain", "alive\n"}); }});
   routes.push_back(
       {"GET", "/dashboard/events", [site](const RouteCall& call) { call.respond(events_for(call.request, site)); }});
-  if (site.fault_injector != nullptr)
-    routes.push_back({"POST", "/dashboard/play", [site](const RouteCall& call) { post_fault(call, site); }});
+  if (site.plugin != nullptr) routes.push_back(site.plugin->route());
   return routes;
 }
 

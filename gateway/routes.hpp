@@ -3,7 +3,8 @@
 
 #include <set>
 
-#include "gateway/dashboard/fault_injector.hpp"
+#include "gateway/dashboard/dashboard_plugin.hpp"
+#include "gateway/dashboard/event_buffer.hpp"
 #include "gateway/http/route.hpp"
 
 namespace breakwater::gateway {
@@ -11,10 +12,9 @@ namespace breakwater::gateway {
 // What it refers to must outlive the handler's use.
 struct RouteContext {
   EventBuffer& event_buffer;
-  bool is_live;                   // false for a recording
-  FaultInjector* fault_injector;  // null unless the cluster allows fault injection
-  std::set<std::string> names;    // callers may use these host names, "localhost" and any address
-  std::string fault_token;        // for the fault injector
+  bool is_live;                 // false for a recording
+  DashboardPlugin* plugin;      // or null
+  std::set<std::string> names;  // callers may use these host names, "localhost" and any address
   WriteAuth auth;
   std::vector<Route> more_routes = {};
 };

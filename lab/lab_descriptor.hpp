@@ -6,9 +6,9 @@
 
 #include "core/random.hpp"
 #include "lab/adversary/rule.hpp"
-#include "lab/adversary/tracing.hpp"
 #include "lab/sim/cluster/options.hpp"
 #include "replica/proof_format.hpp"
+#include "replica/tracing.hpp"
 
 namespace breakwater {
 
@@ -30,7 +30,6 @@ inline std::size_t batch_bytes(const BatchPtr& batch) { return batch == nullptr 
 struct MessageModel {
   // Every kind of message between replicas, the proposal of a batch first. If it is empty, a rule may give any name.
   std::vector<adversary::MessageType> types = {};
-  std::optional<adversary::Subject> (*subject_of)(const Message&) = nullptr;
   // Returns a changed copy, or the message itself if it has no fields. It may offer more fields than a rule can name.
   // The replica of `author` signs the copy, which makes it a lie. If that is null, the old signatures stay.
   MessagePtr (*mutate)(const MessagePtr&, adversary::Mutation&, const EngineFactory* author) = nullptr;
@@ -52,7 +51,11 @@ struct MessageModel {
 struct LabDescriptor {
   std::string_view engine;  // EngineDescriptor::name
   MessageModel messages = {};
-  Tracing tracing = {};
+
+  // An engine that has a model (docs/spec/README.md) sets both of these. They return the fields of a JSON object, or an
+  // empty string if the record or the message promises nothing.
+  std::string (*write_step)(const Record&) = nullptr;
+  std::string (*send_step)(const Message&) = nullptr;
 
   // --- Byzantine replicas, in the simulator and in real processes
 

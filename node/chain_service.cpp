@@ -53,7 +53,7 @@ void ChainService::take(const FromClient& from, const ChainMessage::Body& body) 
   } else {
     return refuse(RejectReason::not_permitted);
   }
-  parts_.host.message_sender().answer_query(from.route, encode_chain_frame(answer));
+  parts_.host.message_sender().send_frame(from.route, encode_chain_frame(answer));
 }
 
 // The log shows every client's bookings, and learners share the budget of peers. So writers may not follow it.

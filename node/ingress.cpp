@@ -1,6 +1,4 @@
 // The node's gate: what happens to each frame, from its arrival to the replica.
-#include "node/ingress.hpp"
-
 #include <algorithm>
 
 #include "breakwater/version.hpp"
@@ -230,7 +228,7 @@ void Node::on_status_query(const FromClient& from, const StatusQuery& query) {
   const bool may_watch = parts_.host.has_role(from.client, ClientRole::operator_role) ||
                          parts_.host.has_role(from.client, ClientRole::reader);
   report.events = query.events && may_watch ? trace_buffer_.read(*query.events, replica_.executed()) : "";
-  parts_.host.message_sender().answer_query(from.route, encode_frame(report));
+  parts_.host.message_sender().send_frame(from.route, encode_frame(report));
 }
 
 // A digest hashes all changed leaves. Clients other than operators get at most 5 % of a replica's time for it.

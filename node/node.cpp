@@ -57,13 +57,9 @@ Node::Node(NodeParts parts)
     parts_.metrics.note_proposal(message);
     trace_buffer_.tracer().sent(message);
   };
-  parts_.host.message_sender().on_transmit = [this](ReplicaId to, const Message& message, const auto& delivery) {
-    events::MessageTracer& tracer = trace_buffer_.tracer().messages();
-    tracer.sent(to, message, delivery);
-    if (delivery.copies > 0 && parts_.host.links().is_cut(to)) tracer.lost(to, message, "the link is cut");
+  parts_.host.message_sender().on_transmit = [this](ReplicaId to, const Message& message) {
+    trace_buffer_.tracer().messages().sent(to, message);
   };
-  if (events::ClientTracer* const tracer = client_tracer())
-    parts_.host.message_sender().on_reply = std::bind_front(&events::ClientTracer::reply, tracer);
   enter_configuration();
   replica_.add_observer(*this);
   replica_.add_observer(trace_buffer_.tracer());
@@ -207,16 +203,15 @@ bool Node::take_input() {
 // With `may_wait`, waits for input if there is nothing else to do before the next tick.
 std::size_t Node::read_sockets(bool may_wait) {
   const Clock::time_point now = parts_.clocks.steady();
-  const Clock::time_point due = ingress_->release(now);
   const std::chrono::microseconds wake_time(replica_.wake_time_us());
   const Clock::time_point wake = wake_time.count() > 0 ? Clock::time_point(wake_time) : next_tick_;
-  const auto left = std::chrono::ceil<std::chrono::microseconds>(std::min({next_tick_, due, wake}) - now);
+  const auto left = std::chrono::ceil<std::chrono::microseconds>(std::min(next_tick_, wake) - now);
   const std::chrono::microseconds none(0);
   const bool waits = may_wait && !has_input();
   return transport().poll(
       waits ? std::max(left, none) : none, kMaxFramesAtOnce,
-      [this](ReplicaId from, ByteView frame) { ingress_->receive(from, frame); },
-      [this](const FromClient& from, ByteView frame) { ingress_->receive(from, frame); });
+      [this](ReplicaId from, ByteView frame) { enqueue(Principal::of(from), frame, {}); },
+      [this](const FromClient& from, ByteView frame) { enqueue(Principal::of(from.client), frame, from.route); });
 }
 
 // Returns true if the round may go on.

@@ -9,7 +9,6 @@
 #include "core/admission/admission_queue.hpp"
 #include "node/chain_service.hpp"
 #include "node/host/auth_relay.hpp"
-#include "node/ingress.hpp"
 #include "node/monitoring/event_log.hpp"
 #include "node/monitoring/state_comparison.hpp"
 #include "node/monitoring/status_report.hpp"
@@ -25,8 +24,9 @@ namespace breakwater {
 // Last, it ticks if a tick is due. A round stops reading after a peer's message, because others wait for this replica's
 // response. It also ends once it has wasted some time on useless input. One thread, apart from the workers of the
 // verification pool. They go on while the round performs its effects.
-class Node final : public Ingress, private ReplicaObserver {
+class Node final : private ReplicaObserver {
  public:
+  using Clock = std::chrono::steady_clock;
   static constexpr int kOpenStoreAgain = 75;  // as EX_TEMPFAIL in sysexits(3)
 
   explicit Node(NodeParts parts);
@@ -34,27 +34,20 @@ class Node final : public Ingress, private ReplicaObserver {
     parts_.host.on_reconfigure = nullptr;
     parts_.host.message_sender().on_send = nullptr;
     parts_.host.message_sender().on_transmit = nullptr;
-    parts_.host.message_sender().on_reply = nullptr;
   }
-
-  events::ClientTracer* client_tracer() { return trace_buffer_.tracer().clients(); }  // or null
 
   // Runs until SIGTERM or SIGINT, or until the replica has left its group, then returns 0. A durability failure is an
   // error; nothing that depended on the failed write was sent. A store that turns out to be an old copy is an error
   // too. It returns kOpenStoreAgain if a write failed for a cause that may pass.
   // After a signal, a leader first hands over, for at most half a second and four round trips.
   std::expected<int, ConfigError> run();
+
+  // The rest is for a NodePlugin.
+  TraceBuffer& trace_buffer() { return trace_buffer_; }
   // Takes input for at most a tick, but neither ticks nor performs effects. Call it only before run().
   void answer_queries();
   // Sends a status report that also shows what has changed since the last tick.
   void send_fresh_status(const FromClient& to);
-
-  // From now on, all frames go to `decorator`, which passes them on to receive(). It must live until run() returns.
-  void decorate(Ingress& decorator) { ingress_ = &decorator; }
-  void receive(ReplicaId from, ByteView frame) override { enqueue(Principal::of(from), frame, {}); }
-  void receive(const FromClient& from, ByteView frame) override {
-    enqueue(Principal::of(from.client), frame, from.route);
-  }
 
  private:
   static std::int64_t nanoseconds(std::chrono::nanoseconds time) { return time.count(); }
@@ -133,7 +126,6 @@ class Node final : public Ingress, private ReplicaObserver {
   Clock::duration tick_length_;
   Clock::time_point next_tick_;
   std::uint32_t drain_rounds_ = 0;
-  Ingress* ingress_ = this;
   EventLog events_;
   TraceBuffer trace_buffer_;
   StateComparison states_{[this] { return replica_.state_digest(); }};

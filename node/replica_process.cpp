@@ -1,17 +1,14 @@
 #include "node/replica_process.hpp"
 
 #include <fmt/format.h>
-#include <signal.h>
-#include <sys/prctl.h>
 
 #include "breakwater/version.hpp"
-#include "core/mutant.hpp"
-#include "lab/injection/faulty_ingress.hpp"
 #include "node/host/store_identity.hpp"
 #include "node/host_waiter.hpp"
 #include "node/last_error.hpp"
 #include "node/monitoring/log.hpp"
 #include "node/monitoring/systemd.hpp"
+#include "node/node.hpp"
 #include "node/old_copy.hpp"
 #include "node/os/scheduling.hpp"
 #include "node/os/signals.hpp"
@@ -51,7 +48,6 @@ struct Inputs {
   const ReplicaOptions& options;
   ClusterConfig cluster;
   std::filesystem::path data_dir;  // replica-N/
-  std::string mutant;              // the line that announces it, or empty
 
   // The cluster directory is opened once, as the working directory. So the replica keeps its files if that is moved.
   std::filesystem::path lasting_data_dir() const { return data_dir.filename(); }
@@ -64,19 +60,6 @@ struct HostParts {
   HealthListener& health;
   std::optional<ExitOnStopSignal>& starting;
 };
-
-void check_faults(const ReplicaOptions& options, const ClusterConfig& cluster) {
-  if (!cluster.fault_injection && (options.byzantine || options.is_controlled || !requested_mutant().empty())) {
-    const char* const asked = options.byzantine ? "--byzantine" : options.is_controlled ? "--controlled" : "BW_MUTANT";
-    throw UserError(
-        fmt::format("{} needs fault_injection = true in {}; leave it out, or make a new cluster that has it: "
-                    "breakwater init --dir NEW_DIR --fault-injection",
-                    asked, (options.cluster / "cluster.toml").string()));
-  }
-  if (!options.byzantine) return;
-  const auto strategy = adversary::parse_strategy(*options.byzantine, cluster);
-  if (!strategy) throw UserError("--byzantine: " + strategy.error());
-}
 
 // The reconfigurator checks the keys fully. These checks need no store, so they run first.
 std::optional<ConfigError> check_keys(const ReplicaOptions& options, const ClusterConfig& cluster,
@@ -103,8 +86,7 @@ Inputs read_inputs(const ReplicaOptions& options) {
     throw UserError(lack->message);
   expect_not_restored({options.cluster, cluster});
   expect_not_outdated(data_dir / "store", cluster);
-  check_faults(options, cluster);
-  return {options, std::move(cluster), data_dir, or_throw(activate_mutant(requested_mutant()))};
+  return {options, std::move(cluster), data_dir};
 }
 
 void announce(spdlog::logger& log, const Inputs& in, const ProcessHost& host, const Replica& replica) {
@@ -117,10 +99,6 @@ void announce(spdlog::logger& log, const Inputs& in, const ProcessHost& host, co
            version(), in.options.id.value, host.latest().engine, host.latest().replicas.size(),
            to_hex(in.cluster.cluster.view()).substr(0, 16), host.latest().number, listeners,
            replica.status().view.value, replica.executed().value);
-  if (!host.byzantine().empty()) {
-    log.warn("*** FAULT INJECTION: this replica is Byzantine and plays '{}' ***", host.byzantine());
-  }
-  if (!in.mutant.empty()) log.warn("*** FAULT INJECTION: {} ***", in.mutant);
   if (const std::string warning = in.cluster.bench.warning(); !warning.empty()) log.warn("*** {} ***", warning);
 }
 
@@ -132,8 +110,8 @@ RunResult run_with_store(const Inputs& in, const HostParts& parts, Store& store,
   const std::unique_ptr<StateMachine> machine = options.program.make_service();
   KeyFiles keys(in.lasting_data_dir());
   ProcessHost host(in.cluster,
-                   {options.id, options.byzantine, options.program.latest_protocol_version, in.data_dir, store,
-                    options.clocks, options.is_controlled, options.listen},
+                   {options.id, options.program.latest_protocol_version, in.data_dir, store, options.clocks,
+                    options.listen, options.make_plugin},
                    log);
   notify_systemd("STATUS=loading its state");
   const auto reconfigurator =
@@ -154,8 +132,7 @@ RunResult run_with_store(const Inputs& in, const HostParts& parts, Store& store,
                              log,        metrics,          *machine,         &parts.health};
   Node node(node_parts);
   parts.starting.reset();
-  const auto code =
-      in.cluster.fault_injection ? FaultyIngress(node, node_parts, options.is_controlled).run() : node.run();
+  const auto code = host.plugin() != nullptr ? host.plugin()->run(node, node_parts) : node.run();
   return code ? RunResult(*code) : std::unexpected(RunFailure{code.error().message, false, true});
 }
 
@@ -210,8 +187,12 @@ RunResult run_on_disk(const Inputs& in, const HostParts& parts) {
 
 // Runs with the same store code in memory. Every record is sealed and kept, but nothing is written or synced.
 RunResult run_in_memory(const Inputs& in, const HostParts& parts) {
+  const StoreIdentity identity = store_identity(in.cluster, in.options.id);
+  // The store on disk will be marked as an old copy, so it must not be that of another group.
+  if (const auto own = open_trusted(in.data_dir / "store", identity); !own) return fault(own.error());
+
   MemoryDisk disk;
-  auto store = Store::open(disk, store_identity(in.cluster, in.options.id));
+  auto store = Store::open(disk, identity);
   if (!store) return fault(store.error().message);
   Metrics metrics(in.options.clocks);
   return run_with_store(in, parts, *store, metrics);
@@ -261,7 +242,6 @@ std::expected<int, ConfigError> run_locked(const Inputs& in, spdlog::logger& log
 
 int run_replica(const ReplicaOptions& options) {
   prefer_throughput();  // before any thread starts
-  if (options.is_controlled) ::prctl(PR_SET_PDEATHSIG, SIGTERM);
   const Inputs in = read_inputs(options);
   std::filesystem::current_path(options.cluster);
   const LogSettings settings{options.logs_json ? "json" : in.cluster.log.format, in.cluster.log.level};

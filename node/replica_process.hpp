@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "node/node_plugin.hpp"
 #include "node/os/clocks.hpp"
 #include "node/program.hpp"
 #include "sdk/config/cluster_config.hpp"
@@ -16,15 +17,12 @@ inline constexpr std::uint32_t kUnnamedLearner = 100;  // the id of `replica --l
 struct ReplicaOptions {
   std::filesystem::path cluster;  // absolute; holds cluster.toml and replica-N/
   ReplicaId id;
-  std::optional<std::string> byzantine;  // "STRATEGY[:key=value,...]"
   Clocks clocks;
   Program program = this_program();
   std::optional<SecretKeys> reader = {};  // the keys of a client that may read; set for a learner that is not a member
-  // Fault injection: a scenario controls this process. It does nothing until an operator has sent it the rules, it
-  // takes part with an empty store without asking, and it ends with the thread that started it.
-  bool is_controlled = false;
   std::string listen = {};  // the host to listen on; if empty, that follows from the member's host in the configuration
   bool logs_json = false;   // whatever log_format says
+  NodePluginMaker make_plugin = nullptr;  // only for a group with fault injection
 };
 
 // Runs until SIGTERM or SIGINT; logs to stderr. Returns the exit code: 0 after a clean stop. It waits for as long as a

@@ -3,6 +3,7 @@
 #include "pbft/codec/codec.hpp"
 #include "pbft/evidence/proofs.hpp"
 #include "pbft/factory.hpp"
+#include "pbft/tracing.hpp"
 #include "replica/reconfig/chain.hpp"
 
 namespace breakwater::pbft {
@@ -91,6 +92,8 @@ constinit const EngineDescriptor kDescriptor = {
     },
     .vote_phases = 2,
     .broadcasts_votes = true,
+    .scope_of = message_scope,
+    .trace_of = message_trace,
     .proofs = kProofFormat,
 };
 

@@ -3,6 +3,7 @@
 #include "raft/codec/codec.hpp"
 #include "raft/entry.hpp"
 #include "raft/factory.hpp"
+#include "raft/tracing.hpp"
 #include "replica/reconfig/chain.hpp"
 
 namespace breakwater::raft {
@@ -84,6 +85,8 @@ constinit const EngineDescriptor kDescriptor = {
     },
     .make_routing_policy = make_routing_policy,
     .vote_phases = 1,
+    .scope_of = message_scope,
+    .trace_of = message_trace,
     .proofs = kProofFormat,
 };
 

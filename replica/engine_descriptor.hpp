@@ -15,6 +15,8 @@ namespace breakwater {
 
 struct ChainEntry;     // replica/reconfig/chain.hpp
 struct Configuration;  // replica/reconfig/configuration.hpp
+struct MessageScope;   // replica/tracing.hpp
+struct MessageTrace;   // likewise
 
 // What a replica process or the simulator gives to the engine of one replica in one configuration.
 struct EngineContext {
@@ -88,6 +90,12 @@ struct EngineDescriptor {
   std::uint32_t vote_phases = 0;
   // If true, every member hears all others, counts the votes, and replies to clients. If false, only the leader does.
   bool broadcasts_votes = false;
+
+  // --- the dashboard's diagrams, and the rules of scenarios
+
+  // Both are optional. They get the messages of all engines, and return nothing for those of another engine.
+  std::optional<MessageScope> (*scope_of)(const Message&) = nullptr;
+  std::optional<MessageTrace> (*trace_of)(const Message&) = nullptr;
 
   // --- the audit, exports and evidence
 

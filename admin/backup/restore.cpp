@@ -105,6 +105,7 @@ ClusterConfig successor_of(MergedExports& merged, const Manifest& manifest, cons
   known.first_state.root = audit::root_of(first_leaves(std::move(merged.history.leaves), known, manifest));
   known.history.reset();
   known.log = {};
+  known.bench = {};  // the new id does not record these switches
   return known;
 }
 

@@ -11,9 +11,9 @@
 #include "admin/process/hosts.hpp"
 #include "admin/process/process.hpp"
 #include "breakwater/booking.hpp"
-#include "lab/injection/injected_faults.hpp"
 #include "net/transport/resolver.hpp"
 #include "node/last_error.hpp"
+#include "node/monitoring/injected_faults.hpp"
 #include "node/os/ports.hpp"
 #include "sdk/client/cluster_client.hpp"
 

@@ -25,7 +25,6 @@ bool has_same_host_settings(const ClusterConfig& own, const ClusterConfig& publi
   ClusterConfig mixed = own;
   mixed.fault_injection = published.fault_injection;
   mixed.log = published.log;
-  mixed.bench = published.bench;
   mixed.limits = published.limits;
   return to_toml(mixed) == to_toml(own);
 }

@@ -9,7 +9,7 @@
 #include "admin/stores/cluster_audit.hpp"
 #include "bench/live/case_cluster.hpp"
 #include "lab/adversary/strategies.hpp"
-#include "lab/live/link_commands.hpp"
+#include "lab/live/fault_commands.hpp"
 #include "node/events/event.hpp"
 
 namespace breakwater {

@@ -27,6 +27,7 @@ ClusterDir make_bench_cluster(const bench::BenchCase& bench_case, const BenchClu
   settings.insecure_unsigned_requests = kind.engine->signs && !kind.signed_requests;
   settings.signed_requests = !kind.engine->signs && kind.signed_requests;
   settings.in_memory = !bench_case.durable;
+  cluster.config.record_switches_in_id();  // the stores are still blank, so they know no id yet
   // A primary's term goes on during a suspension, so it grows with the groups. The timeline of a fault has no
   // suspension.
   std::uint32_t& term_ms = cluster.config.protocol.primary_term_ms;

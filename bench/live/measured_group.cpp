@@ -7,8 +7,8 @@
 #include "admin/progress.hpp"
 #include "bench/live/case_cluster.hpp"
 #include "core/text/printable.hpp"
-#include "lab/injection/injected_faults.hpp"
-#include "lab/live/link_commands.hpp"
+#include "lab/live/fault_commands.hpp"
+#include "node/monitoring/injected_faults.hpp"
 
 namespace breakwater {
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "bench/regions.hpp"
-#include "lab/live/link_commands.hpp"
+#include "lab/live/fault_commands.hpp"
 
 namespace breakwater {
 

@@ -3,6 +3,7 @@
 
 #include <memory>
 
+#include "build_options.hpp"
 #include "cli/app.hpp"
 #include "cli/output/output.hpp"
 #include "cli/parser/command_line.hpp"
@@ -31,20 +32,22 @@ void add_client_command(Subcommand app, const GlobalOptions& options);
 void add_book_command(Subcommand app, const GlobalOptions& options);
 void add_send_command(Subcommand app, const GlobalOptions& options);
 void add_changes_command(Subcommand app, const GlobalOptions& options);
-void add_replay_command(Subcommand app, const GlobalOptions& options);
-void add_load_command(Subcommand app, const GlobalOptions& options);
 void add_log_command(Subcommand app, const GlobalOptions& options);
 void add_audit_command(Subcommand app, const GlobalOptions& options);
 void add_evidence_command(Subcommand app, const GlobalOptions& options);
 void add_receipt_command(Subcommand app, const GlobalOptions& options);
+void add_store_command(Subcommand app, const GlobalOptions& options);
+void add_store_file_commands(Subcommand store, const GlobalOptions& options);
+
+// cli/lab/ defines these. Call them only under `if constexpr (kHasLab)`.
+void add_replay_command(Subcommand app, const GlobalOptions& options);
+void add_load_command(Subcommand app, const GlobalOptions& options);
 std::uint32_t parse_loss(const std::string& text);  // in parts per million; throws UserError
 void add_fault_command(Subcommand app, const GlobalOptions& options);
 void add_links_command(Subcommand app, const GlobalOptions& options);
 void add_contrast_command(Subcommand app, const GlobalOptions& options);
 void add_bench_command(Subcommand app, const GlobalOptions& options);
 void add_bench_result_commands(Subcommand parent);
-void add_store_command(Subcommand app, const GlobalOptions& options);
-void add_store_file_commands(Subcommand store, const GlobalOptions& options);
 void add_lab_command(Subcommand app, const GlobalOptions& options);
 void add_scenario_command(Subcommand app, const GlobalOptions& options);
 void add_sim_command(Subcommand app, const GlobalOptions& options);

@@ -14,6 +14,7 @@
 #include "gateway/dashboard/status_poller.hpp"
 #include "gateway/monitoring.hpp"
 #include "gateway/routes.hpp"
+#include "lab/plugins.hpp"
 #include "node/monitoring/log_queue.hpp"
 #include "node/monitoring/systemd.hpp"
 #include "node/os/scheduling.hpp"
@@ -37,8 +38,8 @@ CommandResult site_result(std::string address, bool uses_tls, const gateway::Rou
                           gateway::BookingApi* booking_api, const std::string& token_file) {
   if (address.starts_with("0.0.0.0:")) address.replace(0, 7, "127.0.0.1");  // browsers refuse 0.0.0.0
   const std::string url = (uses_tls ? "https://" : "http://") + address;
-  const bool injects_faults = site.fault_injector != nullptr;
-  const std::string dashboard = url + (injects_faults ? "/#token=" + site.fault_token : "/");
+  const bool injects_faults = site.plugin != nullptr;
+  const std::string dashboard = url + (injects_faults ? "/#token=" + site.plugin->token() : "/");
 
   Lines text("the dashboard is at {}", dashboard);
   if (site.is_live) text.add("also serving {}/metrics, /readyz and /healthz", url);
@@ -52,7 +53,7 @@ CommandResult site_result(std::string address, bool uses_tls, const gateway::Rou
 
   return {{{"url", url},
            {"board", dashboard},
-           {"token", injects_faults ? Json(site.fault_token) : Json(nullptr)},
+           {"token", injects_faults ? Json(site.plugin->token()) : Json(nullptr)},
            {"token_file", or_null(token_file)}},
           text};
 }
@@ -136,20 +137,15 @@ int serve_group(const GlobalOptions& options, GatewayArguments& a) {
 
   gateway::Monitoring monitoring(server, cluster, booking_api ? &*booking_api : nullptr, options.timeout_or(2));
   gateway::EventBuffer event_buffer;
-  const std::jthread poller(gateway::poll_status, cluster, std::ref(monitoring.group()), std::ref(event_buffer));
+  std::unique_ptr<gateway::DashboardPlugin> plugin;
+  if constexpr (kHasLab) plugin = gateway::make_fault_buttons(cluster, event_buffer);
+  const std::jthread poller(gateway::poll_status, cluster, std::ref(monitoring.group()), std::ref(event_buffer),
+                            plugin.get());
   std::jthread file_follower;
   if (!a.cluster_file.empty()) file_follower = std::jthread(follow_published_file, own_file, a.cluster_file);
-  std::optional<gateway::FaultInjector> fault_injector;
-  if (cluster.config.fault_injection) fault_injector.emplace(cluster, event_buffer);
   if (a.certificate) a.certificate->record_in(cluster.dir);
   return serve_site(options, a, server,
-                    {event_buffer,
-                     true,
-                     fault_injector ? &*fault_injector : nullptr,
-                     {a.names.begin(), a.names.end()},
-                     to_hex(random_bytes(16)),
-                     auth,
-                     monitoring.routes()},
+                    {event_buffer, true, plugin.get(), {a.names.begin(), a.names.end()}, auth, monitoring.routes()},
                     booking_api ? &*booking_api : nullptr, token_file);
 }
 
@@ -164,7 +160,8 @@ int export_page(const GlobalOptions& options, const GatewayArguments& a, gateway
 
 int run_gateway(const GlobalOptions& options, GatewayArguments& a) {
   if (a.play.empty() && !a.page.empty())
-    throw UserError("--save needs --play FILE; 'sim --seed N --trace FILE' writes such a file");
+    throw UserError(kHasLab ? "--save needs --play FILE; 'sim --seed N --trace FILE' writes such a file"
+                            : "--save needs --play FILE");
   if (!a.tls_cert.empty()) a.certificate.emplace(a.tls_cert, a.tls_key);
   if (a.play.empty()) {
     queue_stdout();
@@ -178,7 +175,7 @@ int run_gateway(const GlobalOptions& options, GatewayArguments& a) {
   if (!a.page.empty()) return export_page(options, a, event_buffer);
   queue_stderr();
   gateway::HttpServer server(a.listen);
-  return serve_site(options, a, server, {event_buffer, false, nullptr, {a.names.begin(), a.names.end()}, "", {}});
+  return serve_site(options, a, server, {event_buffer, false, nullptr, {a.names.begin(), a.names.end()}, {}});
 }
 
 }  // namespace
@@ -202,11 +199,13 @@ void add_gateway_command(Subcommand app, const GlobalOptions& options) {
 
   const Option play =
       command.add_option("--play", a->play, "show a recording instead: a file written by 'sim --trace'");
-  command.add_option("--save", a->page, "with --play: write the recording as one self-contained HTML page, and exit")
-      .excludes(listen)
-      .excludes(name)
-      .excludes(tls_cert)
-      .excludes(no_auth);
+  const Option save = command.add_option("--save", a->page,
+                                         "with --play: write the recording as one self-contained HTML page, and exit");
+  save.excludes(listen).excludes(name).excludes(tls_cert).excludes(no_auth);
+  if (!kHasLab) {  // only the lab makes recordings
+    play.hidden();
+    save.hidden();
+  }
   command
       .add_option("--cluster-file", a->cluster_file,
                   "wait until this cluster.toml exists, and copy it and its later changes to the cluster directory")

@@ -7,6 +7,7 @@
 #include "cli/commands/commands.hpp"
 #include "cli/output/group_output.hpp"
 #include "cli/replica_arguments.hpp"
+#include "lab/plugins.hpp"
 #include "node/os/signals.hpp"
 #include "node/replica_process.hpp"
 #include "sdk/config/host_name.hpp"
@@ -91,15 +92,14 @@ int run_one(const GlobalOptions& options, const ReplicaArguments& a) {
   if (!a.learn && options.timeout_s)
     throw UserError("a replica waits for its group without a time limit; leave --timeout out");
 
-  ReplicaOptions replica{options.cluster(), ReplicaId(a.id.value_or(kUnnamedLearner)), std::nullopt, kSystemClocks,
-                         options.program};
-  if (!a.byzantine.empty()) replica.byzantine = own_strategy(a.byzantine, replica.id);
-  replica.is_controlled = a.controlled;
+  ReplicaOptions replica{options.cluster(), ReplicaId(a.id.value_or(kUnnamedLearner)), kSystemClocks, options.program};
+  const FaultOptions faults{a.byzantine.empty() ? "" : own_strategy(a.byzantine, replica.id), a.controlled};
   replica.listen = host_to_listen_on(a);
   replica.logs_json = options.wants_json;
   if (a.learn) prepare_learner(options, a, replica);
   if (a.is_first_start) prepare_first_start(replica, a.first_start);
   options.cluster();  // a first start has only now received its cluster.toml, so check its service
+  if constexpr (kHasLab) replica.make_plugin = prepare_fault_injection(replica.cluster, faults);
   return run_replica(replica);
 }
 
@@ -139,8 +139,10 @@ void add_replica_command(Subcommand app, const GlobalOptions& options) {
       .needs(first);
 
   command.add_option("--as", a->as, "the reader whose key a learner uses (default: one whose key is on this machine)");
-  command.add_option("--byzantine", a->byzantine, fmt::format("{}: make this replica lie", kByzantineForm));
-  command.add_flag("--controlled", a->controlled, "wait for the faults of 'scenario run --live'").hidden();
+  if (kHasLab) {
+    command.add_option("--byzantine", a->byzantine, fmt::format("{}: make this replica lie", kByzantineForm));
+    command.add_flag("--controlled", a->controlled, "wait for the faults of 'scenario run --live'").hidden();
+  }
   command.runs([&options, a] { return run_one(options, *a); });
 }
 

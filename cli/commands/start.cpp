@@ -10,8 +10,7 @@
 #include "cli/commands/commands.hpp"
 #include "cli/replica_arguments.hpp"
 #include "core/text/named_replicas.hpp"
-#include "lab/adversary/strategies.hpp"
-#include "lab/live/link_commands.hpp"
+#include "lab/plugins.hpp"
 #include "sdk/client/client_proxy.hpp"
 #include "sdk/config/key_files.hpp"
 
@@ -60,9 +59,7 @@ std::map<ReplicaId, std::string> strategies_of(const ClusterDir& cluster, const 
     const ReplicaId id = startable_member(cluster, liar.id.value, option);
     if (!only.empty() && !only.contains(id))
       throw user_error("{}: this command does not start that replica; add --id {}", option, id.value);
-    const auto strategy = adversary::parse_strategy(liar.strategy, cluster.config);
-    if (!strategy) throw UserError("--byzantine: " + strategy.error());
-    expect_fault_injection(cluster, "--byzantine");
+    if constexpr (kHasLab) expect_byzantine_option(cluster, liar.strategy);
     if (!out.emplace(id, liar.strategy).second) throw user_error("--byzantine names replica {} twice", id.value);
   }
   return out;
@@ -178,10 +175,12 @@ void add_start_command(Subcommand app, const GlobalOptions& options) {
       .add_option("--id", a->ids, "start only this replica, and succeed even without a quorum; repeat it for several")
       .comma_separated();
   command.add_flag("--detach", a->detach, "leave the replicas in the background, and return when a quorum answers");
-  command.add_repeatable(
-      "--byzantine", a->byzantine,
-      fmt::format("{}: make this replica lie, for example 0=equivocate; 'fault list' explains the strategies",
-                  kByzantineForm));
+  if (kHasLab) {
+    command.add_repeatable(
+        "--byzantine", a->byzantine,
+        fmt::format("{}: make this replica lie, for example 0=equivocate; 'fault list' explains the strategies",
+                    kByzantineForm));
+  }
   add_init_options(command, a->init);
   command.runs([&options, a] { return start(options, *a); });
 }

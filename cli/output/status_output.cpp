@@ -7,8 +7,8 @@
 #include "admin/process/hosts.hpp"
 #include "admin/process/process.hpp"
 #include "core/text/named_replicas.hpp"
-#include "lab/injection/injected_faults.hpp"
 #include "node/events/event.hpp"
+#include "node/monitoring/injected_faults.hpp"
 
 namespace breakwater::cli {
 

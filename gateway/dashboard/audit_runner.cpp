@@ -13,10 +13,6 @@ bool has_all_stores(const ClusterDir& cluster) {
   return std::ranges::all_of(cluster.config.replicas, [&](const auto& r) { return cluster.has_store(r.first); });
 }
 
-events::Event contrast_event(const std::string& state, const std::string& detail = "") {
-  return {"contrast", wall_ms(), std::nullopt, {{"strategy", "equivocate"}, {"state", state}, {"detail", detail}}};
-}
-
 }  // namespace
 
 void AuditRunner::poll(const ClusterDir& cluster, SequenceNumber executed) {
@@ -39,23 +35,13 @@ void AuditRunner::poll(const ClusterDir& cluster, SequenceNumber executed) {
   }
 }
 
-void AuditRunner::contrast() {
-  if (std::exchange(has_contrasted_, true)) return;
-  event_buffer_.add(contrast_event("running"));
-  contrast_.emplace(std::vector<std::string>{"contrast", "--json", "--byzantine", "0=equivocate"});
-}
-
 void AuditRunner::collect() {
-  if (const auto end = audit_ ? audit_->end() : std::nullopt) {
-    audit_.reset();
-    audit_ended_ = Clock::now();
-    audit_took_ = end->took;
-    emit_audit(*end);
-  }
-  if (const auto end = contrast_ ? contrast_->end() : std::nullopt) {
-    contrast_.reset();
-    emit_contrast(*end);
-  }
+  const auto end = audit_ ? audit_->end() : std::nullopt;
+  if (!end) return;
+  audit_.reset();
+  audit_ended_ = Clock::now();
+  audit_took_ = end->took;
+  emit_audit(*end);
 }
 
 void AuditRunner::emit_audit(const Job::End& end) {
@@ -74,17 +60,6 @@ void AuditRunner::emit_audit(const Job::End& end) {
                   {"to", to},
                   {"accused", report.at("accused").get<events::Numbers>()},
                   {"sold_twice", std::uint64_t{report.at("double_sold").size()}}};
-  event_buffer_.add(event);
-}
-
-void AuditRunner::emit_contrast(const Job::End& end) {
-  const auto report = nlohmann::json::parse(end.last_line, nullptr, false);
-  if (!report.contains("rows"))
-    return event_buffer_.add(contrast_event("failed", "a group did not work well enough to sell anything"));
-  events::Event event = contrast_event("done");
-  for (const auto& [engine, result] : report.at("rows").at(0).items()) {
-    if (result.is_object()) event.fields[engine] = std::uint64_t{result.at("double_sold").size()};
-  }
   event_buffer_.add(event);
 }
 

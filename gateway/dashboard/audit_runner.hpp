@@ -1,4 +1,4 @@
-// Provides the dashboard's verdicts. The gateway checks nothing itself: it runs `audit` and `contrast`.
+// Provides the dashboard's verdicts. The gateway checks nothing itself: it runs `audit`.
 #pragma once
 
 #include "gateway/dashboard/event_buffer.hpp"
@@ -18,25 +18,21 @@ class AuditRunner {
 
   // Call it after each poll of the group. Throws UserError.
   void poll(const ClusterDir& cluster, SequenceNumber executed);
-  // Has an equivocating replica lead two other groups, one of each engine. Only the first call acts. Throws UserError.
-  void contrast();
-  // Emits the results of the commands that have ended.
+  // Emits the result of an audit that has ended.
   void collect();
 
  private:
   using Clock = std::chrono::steady_clock;
   void emit_audit(const Job::End& end);
-  void emit_contrast(const Job::End& end);
 
   EventBuffer& event_buffer_;
-  std::optional<Job> audit_, contrast_;
+  std::optional<Job> audit_;
   SequenceNumber seen_;
   std::optional<SequenceNumber> audited_;  // what the group had executed when the last audit began
   int repeats_ = 0;                        // of audits that did not reach that slot
   bool needs_quiet_ = false;               // the running audit ends if the group gets busy
   Clock::time_point audit_ended_, busy_at_;
   Clock::duration audit_took_{};
-  bool has_contrasted_ = false;
 };
 
 }  // namespace breakwater::gateway

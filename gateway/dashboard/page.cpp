@@ -29,24 +29,29 @@ std::string for_script(std::string_view json) {
   return safe;
 }
 
-std::string fill_template(std::string_view rest, const std::map<std::string_view, std::string>& parts) {
+// Replaces each {{NAME}} with that part or file. A name that is neither, such as a file of the lab, leaves nothing.
+std::string fill_template(std::string_view rest, const std::map<std::string_view, std::string>& parts,
+                          const WebFiles& files) {
   std::string page;
   for (std::size_t open = 0; (open = rest.find("{{")) != std::string_view::npos;) {
     const std::size_t close = rest.find("}}", open);
     BW_ASSERT(close != std::string_view::npos);
-    page.append(rest.substr(0, open)).append(parts.at(rest.substr(open + 2, close - open - 2)));
+    const std::string_view name = rest.substr(open + 2, close - open - 2);
+    page.append(rest.substr(0, open));
+    if (parts.contains(name)) page.append(parts.at(name));
+    else if (files.contains(name)) page.append(files.at(name));
     rest.remove_prefix(close + 2);
   }
   return page.append(rest);
 }
 
 // Adds the modules that `importer` needs, directly or through others.
-void add_imports(std::string_view importer, Json& modules) {
-  for (const auto& [file, text] : dashboard_files()) {
+void add_imports(std::string_view importer, const WebFiles& files, Json& modules) {
+  for (const auto& [file, text] : files) {
     const std::string name = fmt::format("dashboard/{}", file);
     if (modules.contains(name) || !importer.contains('"' + name + '"')) continue;
     modules[name] = as_data_url(text);
-    add_imports(text, modules);
+    add_imports(text, files, modules);
   }
 }
 
@@ -71,36 +76,24 @@ Json engines_json() {
   return all;
 }
 
-std::string page_with_events(std::string_view html, const std::string& settings, const std::string& events) {
-  const auto files = dashboard_files();
-  Json modules = Json::object();
-  add_imports(files.at(html), modules);
-  const std::map<std::string_view, std::string> parts = {
-      {"nonce", to_hex(random_bytes(16))},
-      {"style", fmt::format("{}{}", files.at("dygraph.min.css"), files.at("dashboard.css"))},
-      {"screen", std::string(files.at("screen.css"))},
-      {"dygraphs", std::string(files.at("dygraph.min.js"))},
-      {"modules", serialize(Json::object({{"imports", modules}}))},
-      {"own_style", std::string(files.at("dashboard.css"))},
-      {"report_style", std::string(files.at("report.css"))},
-      {"lab_style", std::string(files.at("lab.css"))},
-      {"engines", for_script(serialize(engines_json()))},
-      {"settings", for_script(settings)},
-      {"events", for_script(events)}};
-  return fill_template(files.at(html), parts);
-}
-
 }  // namespace
 
+std::string render_page(std::string_view html, const std::string& settings, const std::string& events, WebFiles files) {
+  files.merge(dashboard_files());
+  Json modules = Json::object();
+  add_imports(files.at(html), files, modules);
+  return fill_template(files.at(html),
+                       {{"nonce", to_hex(random_bytes(16))},
+                        {"modules", serialize(Json::object({{"imports", modules}}))},
+                        {"engines", for_script(serialize(engines_json()))},
+                        {"settings", for_script(settings)},
+                        {"events", for_script(events)}},
+                       files);
+}
+
 std::string dashboard_page(const std::string& settings, const std::string& events) {
-  return page_with_events("index.html", settings, events);
+  return render_page("index.html", settings, events, {});
 }
-
-std::string report_page(const std::string& report, const std::string& events) {
-  return page_with_events("report.html", report, events);
-}
-
-std::string lab_page(const std::string& settings) { return page_with_events("lab.html", settings, ""); }
 
 std::string receipt_page(const ClusterConfig& cluster) {
   const Chain trusted = cluster.chain();
@@ -122,12 +115,7 @@ std::string receipt_page(const ClusterConfig& cluster) {
   }
   const std::string trust =
       serialize({{"settings", all_settings().size()}, {"configurations", configurations}, {"desks", desks}});
-  const auto files = dashboard_files();
-  return fill_template(files.at("receipt.html"), {{"nonce", to_hex(random_bytes(16))},
-                                                  {"style", std::string(files.at("receipt.css"))},
-                                                  {"script", std::string(files.at("receipt.js"))},
-                                                  {"trust", for_script(trust)},
-                                                  {"engines", for_script(serialize(engines_json()))}});
+  return render_page("receipt.html", trust, "", {});
 }
 
 }  // namespace breakwater::gateway

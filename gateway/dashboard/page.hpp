@@ -1,4 +1,4 @@
-// Makes the pages of the dashboard, a scenario's report, the lab and receipts. None needs any other address.
+// Makes the pages of the dashboard and of receipts. Each page has all its files inside, so it loads nothing else.
 #pragma once
 
 #include <map>
@@ -9,17 +9,17 @@
 
 namespace breakwater::gateway {
 
-// The embedded files, by name. scripts/cmake/embed.cmake writes the definition.
-std::map<std::string_view, std::string_view> dashboard_files();
+using WebFiles = std::map<std::string_view, std::string_view>;  // their contents, by name
+
+// The files of gateway/web/. scripts/cmake/embed.cmake writes the definition.
+WebFiles dashboard_files();
 
 // `settings` is a JSON object for gateway/web/main.js. An exported page has its `events` inside, as lines.
 std::string dashboard_page(const std::string& settings, const std::string& events = "");
 
-// `report` is a JSON object for gateway/web/report.js, and `events` are lines.
-std::string report_page(const std::string& report, const std::string& events);
-
-// `settings` is a JSON object for gateway/web/lab.js.
-std::string lab_page(const std::string& settings);
+// Makes a page from the file `html`, which is among `files` or dashboard_files(). The page gets the scripts that it
+// imports. In it, {{settings}} and {{events}} stand for those arguments, and {{NAME}} for the file NAME, if it exists.
+std::string render_page(std::string_view html, const std::string& settings, const std::string& events, WebFiles files);
 
 // gateway/web/receipt.html, with the public keys of the replicas and the names of the desks inside.
 std::string receipt_page(const ClusterConfig& cluster);

@@ -6,8 +6,8 @@
 #include "gateway/dashboard/audit_runner.hpp"
 #include "gateway/dashboard/report_reader.hpp"
 #include "gateway/http/server.hpp"
-#include "lab/injection/injected_faults.hpp"
 #include "node/events/tracer.hpp"
+#include "node/monitoring/injected_faults.hpp"
 
 namespace breakwater::gateway {
 
@@ -15,8 +15,8 @@ namespace {
 
 class StatusPoller {
  public:
-  StatusPoller(ClusterDir cluster, GroupMonitor& monitor, EventBuffer& event_buffer)
-      : cluster_(std::move(cluster)), monitor_(monitor), event_buffer_(event_buffer) {}
+  StatusPoller(ClusterDir cluster, GroupMonitor& monitor, EventBuffer& event_buffer, DashboardPlugin* plugin)
+      : cluster_(std::move(cluster)), monitor_(monitor), event_buffer_(event_buffer), plugin_(plugin) {}
 
   void run(const std::stop_token& stop) {
     while (!stop.stop_requested()) {
@@ -100,7 +100,8 @@ class StatusPoller {
     for (const ReplicaId id : awaited) note_silence(id);
     flush_events();
     emit_verdict();
-    run_audit();
+    audit_runner_.poll(cluster_, group_.reached(cluster_.quorums(), &StatusReport::executed));
+    if (plugin_ != nullptr) plugin_->observe(group_);
     // Our key may have been rotated or revoked. A replica that has missed this, or lies, still answers.
     const std::size_t answers = replicas_.size() - awaited.size();
     const bool should_reconnect =
@@ -206,15 +207,10 @@ class StatusPoller {
     for (const EvidenceSummary& evidence : conflict.evidence) tracer.convicted(evidence.encoded);
   }
 
-  void run_audit() {
-    audit_runner_.poll(cluster_, group_.reached(cluster_.quorums(), &StatusReport::executed));
-    const auto equivocates = [](const auto& report) { return report.second.byzantine.starts_with("equivocate"); };
-    if (cluster_.config.fault_injection && std::ranges::any_of(group_.reports, equivocates)) audit_runner_.contrast();
-  }
-
   ClusterDir cluster_;
   GroupMonitor& monitor_;
   EventBuffer& event_buffer_;
+  DashboardPlugin* const plugin_;
   AuditRunner audit_runner_{event_buffer_};
   std::optional<ClusterClient> client_;
   bool is_writer_ = false;
@@ -233,8 +229,9 @@ class StatusPoller {
 
 }  // namespace
 
-void poll_status(const std::stop_token& stop, ClusterDir cluster, GroupMonitor& monitor, EventBuffer& event_buffer) {
-  StatusPoller(std::move(cluster), monitor, event_buffer).run(stop);
+void poll_status(const std::stop_token& stop, ClusterDir cluster, GroupMonitor& monitor, EventBuffer& event_buffer,
+                 DashboardPlugin* plugin) {
+  StatusPoller(std::move(cluster), monitor, event_buffer, plugin).run(stop);
 }
 
 }  // namespace breakwater::gateway

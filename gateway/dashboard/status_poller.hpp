@@ -3,12 +3,15 @@
 
 #include <thread>
 
+#include "gateway/dashboard/dashboard_plugin.hpp"
 #include "gateway/dashboard/event_buffer.hpp"
 #include "gateway/group_monitor.hpp"
 
 namespace breakwater::gateway {
 
 // Returns when `stop` is requested, so give it a thread of its own. Errors go to the log, and it tries again.
-void poll_status(const std::stop_token& stop, ClusterDir cluster, GroupMonitor& monitor, EventBuffer& event_buffer);
+// `plugin` may be null.
+void poll_status(const std::stop_token& stop, ClusterDir cluster, GroupMonitor& monitor, EventBuffer& event_buffer,
+                 DashboardPlugin* plugin);
 
 }  // namespace breakwater::gateway

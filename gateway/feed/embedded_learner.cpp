@@ -335,7 +335,7 @@ class EmbeddedLearner::Inner final : public ReplicaObserver {
     log->set_level(spdlog::level::err);
     KeyFiles no_keys(data_dir_);
     ProcessHost host(cluster_.config,
-                     {kSelf, {}, this_program().latest_protocol_version, data_dir_, *store_, kSystemClocks}, *log);
+                     {kSelf, this_program().latest_protocol_version, data_dir_, *store_, kSystemClocks}, *log);
     const auto recovered = Reconfigurator::recover(
         {kSelf, *store_, booking_state_, host.message_sender(), no_keys, host, keys_, "", Learner::kNever, this},
         cluster_.config.chain());

@@ -4,7 +4,6 @@ import { drawCharts } from "dashboard/charts.js";
 import { makeDiagramPanel } from "dashboard/diagram_panel.js";
 import { byId, clock, html, show } from "dashboard/dom.js";
 import { drawEvidence } from "dashboard/evidence.js";
-import { makeFaultControls } from "dashboard/fault_controls.js";
 import { Network } from "dashboard/network.js";
 import { drawReplicas } from "dashboard/replicas.js";
 import { drawSuites } from "dashboard/suites.js";
@@ -19,8 +18,6 @@ const settings = JSON.parse(byId("settings").textContent);
 const inAddress = (name) => new URLSearchParams(location.hash.slice(1)).get(name);
 const timeline = new Timeline(settings.live);
 const say = (text) => show(byId("latest"), text);
-const updateControls =
-  settings.strategies && makeFaultControls({ ...settings, token: settings.token ?? inAddress("token") }, say);
 const drawDiagram = makeDiagramPanel(byId("messages"));
 const network = new Network();
 const time = (ms) => (settings.live ? clock(ms) : `${((ms - timeline.model.begun) / 1000).toFixed(2)} s`);
@@ -29,6 +26,7 @@ let isRunning = settings.live,
   isBusy = false,
   gatewayTime = 0,
   player = null,
+  updateControls = null,
   lastNews = null,
   openTab = "Overview";
 
@@ -156,6 +154,12 @@ for (const failure of ["error", "unhandledrejection"]) {
     show(byId("verdict"));
     show(byId("headline"), "This page has failed, and may be out of date. Its console says why.");
   });
+}
+
+// Only the lab's plug-in adds these settings, and the module with the buttons.
+if (settings.strategies) {
+  const { makeFaultControls } = await import("dashboard/fault_controls.js");
+  updateControls = makeFaultControls({ ...settings, token: settings.token ?? inAddress("token") }, say);
 }
 
 if (settings.exported) await timeline.add(byId("events").textContent);

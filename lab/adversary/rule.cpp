@@ -2,8 +2,7 @@
 
 #include <algorithm>
 
-#include "core/engine/transfer_messages.hpp"
-#include "lab/lab_descriptor.hpp"
+#include "replica/tracing.hpp"
 
 namespace breakwater::adversary {
 
@@ -16,21 +15,12 @@ bool is_about(const Rule& rule, const Subject& subject) {
          (subject.slots && rule.slot->first <= subject.slots->last && subject.slots->first <= rule.slot->last);
 }
 
-Subject view_and_slots(const Message& message) {
-  for (const LabDescriptor* lab : labs()) {
-    if (lab->messages.subject_of == nullptr) continue;
-    if (const std::optional<Subject> subject = lab->messages.subject_of(message)) return *subject;
-  }
-  if (const auto* m = dynamic_cast<const TransferMessage*>(&message)) return {{}, only_slot(m->checkpoint)};
-  if (const std::optional<SlotPhase> phase = message.phase()) return {{}, only_slot(phase->slot)};
-  return {};
-}
-
 }  // namespace
 
 Subject subject_of(const Message& message) {
-  Subject subject = view_and_slots(message);
-  subject.name = message.name();
+  const MessageScope scope = scope_of(message);
+  Subject subject{.view = scope.view, .slots = {}, .name = message.name()};
+  if (scope.slots) subject.slots = Range{scope.slots->first, scope.slots->last};
   return subject;
 }
 

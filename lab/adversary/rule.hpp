@@ -18,7 +18,7 @@ struct Range {
 // The network may drop, delay or duplicate any message. Only a Byzantine sender may equivocate or mutate.
 enum class Action : std::uint8_t { drop, delay, duplicate, equivocate, mutate };
 
-// The view and the slots that a message is about. An append-entries is about the entries that it carries.
+// What a rule may ask about a message. The view and the slots are those of its MessageScope.
 struct Subject {
   std::optional<std::uint64_t> view;
   std::optional<Range> slots;
@@ -26,7 +26,6 @@ struct Subject {
   std::string_view name = {};             // of the message
   std::uint64_t time_ms = 0;              // since the scenario began; subject_of() leaves it to the caller
 };
-inline Range only_slot(SequenceNumber n) { return {n.value, n.value}; }
 Subject subject_of(const Message& message);
 
 // What `from` or `to` names besides ids.

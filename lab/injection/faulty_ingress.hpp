@@ -1,35 +1,36 @@
-// The decorator between a node and its sockets. It exists only in a cluster with `fault_injection = true`.
+// Filters the frames that arrive at a replica with fault injection, before its node gets them.
 #pragma once
 
+#include "lab/injection/faulty_node.hpp"
 #include "node/node.hpp"
 
 namespace breakwater {
 
-// It takes an operator's fault settings, and drops, delays or repeats the frames that arrive. NetSender does the same
-// to the frames that leave. The arguments must outlive it. One thread.
-class FaultyIngress final : private Ingress {
+// It takes an operator's fault settings, and drops, delays or repeats the other frames. It passes each frame on to the
+// handler `next`. The arguments of the constructor must outlive it. One thread.
+class FaultyIngress {
  public:
-  FaultyIngress(Node& node, const NodeParts& parts, bool is_controlled);
+  using ReplicaHandler = ReplicaTransport::ReplicaHandler;
+  using ClientHandler = ReplicaTransport::ClientHandler;
 
-  // Like Node::run(). A controlled replica first waits for the rules of its scenario (see ReplicaOptions).
-  std::expected<int, ConfigError> run();
+  FaultyIngress(FaultyNode& plugin, Node& node, const NodeParts& parts) : plugin_(plugin), node_(node), parts_(parts) {}
+
+  void receive(ReplicaId from, ByteView frame, const ReplicaHandler& next);
+  void receive(const FromClient& from, ByteView frame, const ClientHandler& next);
+  // Passes on the frames that it has held back until `now`. Returns whether there were any.
+  bool release(LinkFaults::Clock::time_point now, const ReplicaHandler& next_of_replica,
+               const ClientHandler& next_of_client);
 
  private:
-  void receive(ReplicaId from, ByteView frame) override;
-  void receive(const FromClient& from, ByteView frame) override;
-  Clock::time_point release(Clock::time_point now) override;
-  void pass_on(const FromClient& from, ByteView frame);
+  void pass_on(const FromClient& from, ByteView frame, const ClientHandler& next);
   bool take_setting(const FromClient& from, ByteView frame);
-  bool apply(const ClientFrame& setting);
-  void campaign_if_first();
 
+  FaultyNode& plugin_;
   Node& node_;
   const NodeParts& parts_;
   Replica& replica_ = parts_.reconfigurator.replica();
-  LinkFaults& links_ = parts_.host.links();
-  bool awaits_rules_;                // until they come, the node gets no request and no frame of a peer
+  LinkFaults& links_ = plugin_.links();
   std::vector<Bytes> early_frames_;  // of the first member's campaign, which begins before the rules come here
-  std::unique_ptr<ReplicaObserver> step_recorder_;
 };
 
 }  // namespace breakwater

@@ -53,10 +53,8 @@ class LinkFaults {
 
   // Changes the named links. Returns false if they had these faults already.
   bool set(const SetLinkFaults& faults);
-  // A new configuration has no twins.
   void keep_only(const Quorums& members) {
     std::erase_if(peers_, [&](const auto& peer) { return !members.has(peer.first); });
-    twins.clear();
   }
   std::map<ReplicaId, std::uint16_t> twins;  // as in SetFaults
   // The two processes of a peer cannot be told apart. So this replica hears them unless both links are cut.

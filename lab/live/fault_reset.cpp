@@ -12,8 +12,8 @@
 #include "admin/reconfig/group_change.hpp"
 #include "admin/stores/cluster_audit.hpp"
 #include "core/text/named_replicas.hpp"
-#include "lab/injection/injected_faults.hpp"
-#include "lab/live/link_commands.hpp"
+#include "lab/live/fault_commands.hpp"
+#include "node/monitoring/injected_faults.hpp"
 
 namespace breakwater {
 

@@ -12,7 +12,7 @@
 #include "booking/fields.hpp"
 #include "core/text/plural.hpp"
 #include "gateway/dashboard/event_buffer.hpp"
-#include "lab/scenario/steps.hpp"
+#include "lab/trace/record_steps.hpp"
 #include "store/files/durable_tree.hpp"
 
 namespace breakwater::scenario {

@@ -6,14 +6,14 @@
 #include <nlohmann/json.hpp>
 
 #include "crypto/transport_key.hpp"
-#include "gateway/dashboard/page.hpp"
 #include "gateway/routes.hpp"
-#include "lab/pages/sim_tracer.hpp"
+#include "lab/pages/web_files.hpp"
 #include "lab/scenario/lesson.hpp"
 #include "lab/scenario/mutants.hpp"
 #include "lab/scenario/shipped.hpp"
 #include "lab/scenario/shrink.hpp"
 #include "lab/sim/workers.hpp"
+#include "lab/trace/sim_tracer.hpp"
 
 namespace breakwater::scenario {
 
@@ -123,7 +123,8 @@ HttpResponse play_file(const std::string& text) {
 
 gateway::HttpServer::Handler make_lab_site(const gateway::HttpServer& server, const Scenario& opening) {
   const std::string token = to_hex(random_bytes(16));  // only the page has it, and other origins cannot read the page
-  const HttpResponse page = gateway::page_response(gateway::lab_page(lab_settings(opening, token)));
+  const HttpResponse page =
+      gateway::page_response(gateway::render_page("lab.html", lab_settings(opening, token), "", lab_web_files()));
   const auto play = [token](const RouteCall& call) {
     if (require_token(call, token, "the lab has restarted; load this page again"))
       call.respond(play_file(call.request.body));

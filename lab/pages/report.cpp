@@ -4,8 +4,8 @@
 #include <fstream>
 #include <nlohmann/json.hpp>
 
-#include "gateway/dashboard/page.hpp"
 #include "lab/adversary/client_names.hpp"
+#include "lab/pages/web_files.hpp"
 #include "lab/scenario/mutants.hpp"
 #include "node/events/event_fields.hpp"
 #include "node/monitoring/trace_buffer.hpp"
@@ -170,7 +170,7 @@ ReportData report_data(const std::vector<RecordedRun>& runs) {
 
 std::string html_report(const std::vector<RecordedRun>& runs) {
   const ReportData data = report_data(runs);
-  return gateway::report_page(data.json, data.event_lines);
+  return gateway::render_page("report.html", data.json, data.event_lines, lab_web_files());
 }
 
 void begin_trace(const std::filesystem::path& data_dir) {

@@ -18,12 +18,12 @@ struct RecordedRun {
   Target target = Target::simulator;
   std::uint64_t began_ms = 0;  // when the scenario began, in the time of the events
   Verdict verdict = {};
-  // From a SimTracer (lab/pages/sim_tracer.hpp) or from read_trace(). Each replica's events must be in their order;
+  // From a SimTracer (lab/trace/sim_tracer.hpp) or from read_trace(). Each replica's events must be in their order;
   // the replicas may follow each other in any order.
   std::vector<events::Event> events = {};
 };
 
-// What gateway/web/runs.js reads. An empty line separates the events of two runs.
+// What lab/pages/web/runs.js reads. An empty line separates the events of two runs.
 struct ReportData {
   std::string json, event_lines;
 };

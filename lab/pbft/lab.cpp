@@ -7,8 +7,10 @@
 #include "pbft/evidence/proofs.hpp"
 
 namespace breakwater::pbft {
-Tracing tracing();  // tracing.cpp
-}
+// steps.cpp defines these.
+std::string write_step(const Record& record);
+std::string send_step(const Message& message);
+}  // namespace breakwater::pbft
 
 namespace breakwater::adversary {
 
@@ -181,7 +183,8 @@ const LabDescriptor& pbft_lab() {
   static const LabDescriptor lab = {
       .engine = pbft::kDescriptor.name,
       .messages = pbft_messages(),
-      .tracing = pbft::tracing(),
+      .write_step = pbft::write_step,
+      .send_step = pbft::send_step,
       .strategies = kPbftStrategies,
       .make_rule_engine = make_pbft_rule_engine,
       .skip_resignation = skip_resignation,

@@ -1,4 +1,4 @@
-// What the lab knows about PBFT's messages: their mutable fields, views and slots, sizes, hashes and votes.
+// What the lab knows about PBFT's messages: their mutable fields, sizes, hashes and votes.
 #include <algorithm>
 
 #include "lab/adversary/mutation.hpp"
@@ -127,32 +127,6 @@ MessagePtr mutate_pbft(const MessagePtr& message, Mutation& mutation, const Engi
   }
 }
 
-std::optional<Subject> pbft_subject(const Message& m) {
-  if (dynamic_cast<const pbft::PbftMessage*>(&m) == nullptr) return std::nullopt;
-  const auto* statement = dynamic_cast<const pbft::StatementMessage*>(&m);
-  switch (m.kind()) {
-    case MessageKind::pre_prepare:
-    case MessageKind::prepare:
-    case MessageKind::commit: return Subject{statement->view().value, only_slot(statement->sequence())};
-    case MessageKind::checkpoint: return Subject{{}, only_slot(statement->sequence())};
-    case MessageKind::view_change:
-    case MessageKind::view_change_header:
-    case MessageKind::new_view: return Subject{statement->view().value, {}};
-    case MessageKind::status: return Subject{static_cast<const pbft::Status&>(m).view.value, {}};
-    case MessageKind::decided_slot: {
-      const Statement& commit = static_cast<const pbft::DecidedSlot&>(m).commits.statement;
-      return Subject{commit.view.value, only_slot(commit.sequence)};
-    }
-    case MessageKind::stable_checkpoint:
-      return Subject{{}, only_slot(static_cast<const pbft::StableCheckpoint&>(m).votes.statement.sequence)};
-    case MessageKind::proof: {
-      const Statement& lie = static_cast<const pbft::Proof&>(m).first.statement;
-      return Subject{lie.view.value, only_slot(lie.sequence)};
-    }
-    default: return Subject{};
-  }
-}
-
 std::size_t pbft_bytes(const Message& message) {
   if (dynamic_cast<const pbft::PbftMessage*>(&message) == nullptr) return 0;
   switch (message.kind()) {
@@ -226,7 +200,6 @@ MessageModel pbft_messages() {
   };
   // clang-format on
   return {.types = std::move(types),
-          .subject_of = pbft_subject,
           .mutate = mutate_pbft,
           .variable_bytes = pbft_bytes,
           .add_to_hash = hash_pbft,

@@ -4,10 +4,6 @@
 #include "raft/descriptor.hpp"
 #include "raft/factory.hpp"
 
-namespace breakwater::raft {
-Tracing tracing();  // tracing.cpp
-}
-
 namespace breakwater::adversary {
 
 // The other files of this folder define these.
@@ -121,7 +117,6 @@ const LabDescriptor& raft_lab() {
   static const LabDescriptor lab = {
       .engine = raft::kDescriptor.name,
       .messages = raft_messages(),
-      .tracing = raft::tracing(),
       .strategies = kRaftStrategies,
       .make_rule_engine = make_raft_rule_engine,
       .make_campaigner = make_campaigner,

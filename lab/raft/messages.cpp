@@ -1,4 +1,4 @@
-// What the lab knows about Raft's messages: their mutable fields, views and slots, sizes, hashes and votes.
+// What the lab knows about Raft's messages: their mutable fields, sizes, hashes and votes.
 #include "raft/messages.hpp"
 #include "lab/adversary/mutation.hpp"
 #include "lab/lab_descriptor.hpp"
@@ -63,33 +63,6 @@ MessagePtr mutate_raft(const MessagePtr& message, Mutation& mutation, const Engi
                    raft::InstallSnapshot, raft::InstallSnapshotResult, raft::CommittedSlot>(message, mutation);
 }
 
-std::optional<Subject> raft_subject(const Message& m) {
-  if (dynamic_cast<const raft::RaftMessage*>(&m) == nullptr) return std::nullopt;
-  const std::uint64_t term = static_cast<const raft::RaftMessage&>(m).term.value;
-  switch (m.kind()) {
-    case MessageKind::append_entries: {
-      const auto& append = static_cast<const raft::AppendEntries&>(m);
-      if (append.entries.empty()) break;
-      return Subject{term, Range{append.previous_index.value + 1, append.previous_index.value + append.entries.size()}};
-    }
-    case MessageKind::append_entries_result: {  // the answer to a heartbeat accepts the latest entry again
-      const auto& result = static_cast<const raft::AppendEntriesResult&>(m);
-      if (!result.success) break;
-      return Subject{term, Range{std::min(result.previous_index.value + 1, result.index.value), result.index.value}};
-    }
-    case MessageKind::install_snapshot:
-      return Subject{term, only_slot(static_cast<const raft::InstallSnapshot&>(m).sequence)};
-    case MessageKind::install_snapshot_result:
-      return Subject{term, only_slot(static_cast<const raft::InstallSnapshotResult&>(m).sequence)};
-    case MessageKind::committed_slot: {
-      const raft::ArchivedEntry& archived = static_cast<const raft::CommittedSlot&>(m).archived;
-      return Subject{archived.entry.term.value, only_slot(archived.sequence)};
-    }
-    default: break;
-  }
-  return Subject{term, {}};
-}
-
 std::size_t raft_bytes(const Message& message) {
   if (const auto* m = dynamic_cast<const raft::CommittedSlot*>(&message)) return batch_bytes(m->archived.entry.batch);
   if (const auto* m = dynamic_cast<const raft::InstallSnapshot*>(&message)) return m->slot.size();
@@ -151,7 +124,6 @@ MessageModel raft_messages() {
   };
   // clang-format on
   return {.types = std::move(types),
-          .subject_of = raft_subject,
           .mutate = mutate_raft,
           .variable_bytes = raft_bytes,
           .add_to_hash = hash_raft,

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstdlib>
 
 #include "core/assert.hpp"
 #include "core/mutant.hpp"
@@ -10,8 +11,17 @@
 
 namespace breakwater::scenario {
 
-#ifndef BREAKWATER_NO_MUTANTS
 namespace {
+
+struct MutantRow {
+  Mutant mutant;
+  std::string_view identifier, summary;
+};
+constexpr MutantRow kMutantRows[] = {
+#define BREAKWATER_X(name, what) {Mutant::name, #name, what},
+    BREAKWATER_MUTANT_LIST(BREAKWATER_X)
+#undef BREAKWATER_X
+};
 
 // tests/mutants/protocol_rules_test.py checks that each of these works until it is attacked.
 constexpr Mutant kProtocolRules[] = {Mutant::no_prepare,
@@ -30,21 +40,11 @@ constexpr Mutant kProtocolRules[] = {Mutant::no_prepare,
                                      Mutant::raft_commits_in_minority};
 
 }  // namespace
-#endif
 
 std::vector<MutantDescription> mutants() {
   std::vector<MutantDescription> all;
-#ifndef BREAKWATER_NO_MUTANTS
-#define BREAKWATER_X(name, what) {Mutant::name, #name, what},
-  struct Row {
-    Mutant mutant;
-    std::string_view name, summary;
-  };
-  static constexpr Row kRows[] = {BREAKWATER_MUTANT_LIST(BREAKWATER_X)};
-#undef BREAKWATER_X
-  for (const Row& row : kRows)
-    all.push_back({std::string(row.name), row.summary, std::ranges::count(kProtocolRules, row.mutant) > 0});
-#endif
+  for (const MutantRow& row : kMutantRows)
+    all.push_back({std::string(row.identifier), row.summary, std::ranges::count(kProtocolRules, row.mutant) > 0});
   for (MutantDescription& each : all) std::ranges::replace(each.name, '_', '-');
   return all;
 }
@@ -57,7 +57,6 @@ std::expected<MutantDescription, std::string> find_mutant(std::string name) {
     if (each.name == name) return each;
     names.push_back(each.name);
   }
-  if (names.empty()) return std::unexpected("this program has no mutants; build it with -DBREAKWATER_MUTANTS=ON");
   const auto meant = nearest(name, names);
   const std::string fix =
       meant ? fmt::format("did you mean '{}'?", *meant) : "'breakwater scenario mutants' lists them";
@@ -65,6 +64,24 @@ std::expected<MutantDescription, std::string> find_mutant(std::string name) {
 }
 
 const EngineDescriptor* engine_of_mutant(std::string_view name) { return find_engine(name.substr(0, name.find('-'))); }
+
+std::string_view requested_mutant() {
+  const char* const name = std::getenv("BW_MUTANT");
+  return name == nullptr ? "" : name;
+}
+
+std::expected<std::string, std::string> activate_mutant(std::string_view name) {
+  if (name == "none") active_mutant = Mutant::none;
+  if (name.empty() || name == "none") return "";
+
+  std::string identifier(name);
+  std::ranges::replace(identifier, '-', '_');
+  const MutantRow* const found = std::ranges::find(kMutantRows, identifier, &MutantRow::identifier);
+  if (found == std::end(kMutantRows))
+    return std::unexpected(fmt::format("BW_MUTANT: there is no mutant '{}'; 'scenario mutants' lists them", name));
+  active_mutant = found->mutant;
+  return fmt::format("the mutant '{}' is on: {}", name, found->summary);
+}
 
 void switch_mutant(const std::string& name) { BW_ASSERT(activate_mutant(name.empty() ? "none" : name)); }
 

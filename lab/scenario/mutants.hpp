@@ -16,7 +16,6 @@ struct MutantDescription {
   // rule. If false, it is a bug in one place, which only tests our tests.
   bool is_protocol_rule = false;
 };
-// Empty if the program was built without mutants.
 std::vector<MutantDescription> mutants();
 
 // "none" and the empty name give an empty description. The error is one line with a fix.
@@ -24,6 +23,14 @@ std::expected<MutantDescription, std::string> find_mutant(std::string name);
 
 // Returns the engine with whose name the mutant's name begins, or null.
 const EngineDescriptor* engine_of_mutant(std::string_view name);
+
+// The value of the environment variable BW_MUTANT, or empty. The variable has no effect by itself.
+std::string_view requested_mutant();
+
+// Switches the mutant on, or with "none" off; an empty name does nothing. No replica may run meanwhile. Only the
+// simulator, a replica of a cluster with fault injection, and tests may call it. Returns a line that announces the bug,
+// which is empty without one. The error is one line for the user.
+std::expected<std::string, std::string> activate_mutant(std::string_view name);
 
 // Makes this the only active mutant of the process; an empty name leaves none. No replica may be running in the
 // process. The caller guarantees that find_mutant() knows the name.

@@ -40,7 +40,7 @@ struct StatusReport {
   // Only if the query asked for the digest:
   Digest state_digest;                          // of the state after `executed`
   std::map<std::string, std::string> settings;  // see node/monitoring/shared_settings.hpp
-  // A replica with injected faults always adds those to `settings`; see lab/injection/injected_faults.hpp.
+  // A replica with injected faults always adds those to `settings`; see node/monitoring/injected_faults.hpp.
 
   std::set<ReplicaId> suspects, with_other_settings;
   std::set<ReplicaId> silent_peers;                   // for some seconds

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <array>
 
-#include "lab/lab_descriptor.hpp"
+#include "core/quorum.hpp"
 
 namespace breakwater::events {
 
@@ -17,19 +17,6 @@ constexpr std::size_t kMaxEventsPerPeer = 24, kMaxEventsPerPeerOfAll = 256;  // 
 constexpr std::uint64_t kMaxUnsampledTopicsPerSecond = 3, kMinMsBetweenLies = 10'000;
 
 }  // namespace
-
-MessageTrace trace_of(const Message& message) {
-  for (const LabDescriptor* lab : labs()) {
-    const auto trace = lab->tracing.message;
-    if (auto known = trace != nullptr ? trace(message) : std::nullopt) return std::move(*known);
-  }
-  return {};
-}
-
-std::string fault_in_words(const adversary::Delivery& delivery) {
-  const char* const action = delivery.copies == 0 ? "dropped" : delivery.delay_ms > 0 ? "delayed" : "duplicated";
-  return delivery.rule == 0 ? "" : fmt::format("{} by rule {}", action, delivery.rule);
-}
 
 Topic topic_of(const Statement& lie) {
   const bool is_of_view = lie.kind == StatementKind::view_change || lie.kind == StatementKind::new_view;
@@ -63,12 +50,9 @@ void MessageTracer::clear() {
   led_view_.reset();
 }
 
-void MessageTracer::sent(ReplicaId to, const Message& message, const adversary::Delivery& delivery) {
-  if (delivery.rule == 0 && delivery.lie.empty()) return add({.type = Type::sent, .peer = to}, message);
-  const std::string fault = fault_in_words(delivery);
-  const auto extra = std::make_shared<Extra>(Extra{delivery.lie, delivery.copies == 0 ? "" : fault});
-  add({.type = Type::sent, .peer = to, .extra = extra}, message);
-  if (delivery.copies == 0) lost(to, message, fault);
+void MessageTracer::sent_with_fault(ReplicaId to, const Message& message, const std::string& lie,
+                                    const std::string& fault) {
+  add({.type = Type::sent, .peer = to, .extra = std::make_shared<Extra>(Extra{lie, fault})}, message);
 }
 
 void MessageTracer::lost(ReplicaId to, const Message& message, const std::string& why) {
@@ -107,11 +91,11 @@ void MessageTracer::add_quorum(std::string_view kind, const Record& cause) {
 
 void MessageTracer::add(Record record, const Message& message) {
   if (message.kind() == MessageKind::relayed_request) return;  // these are many, and have no topic
-  const adversary::Subject subject = adversary::subject_of(message);
+  const MessageScope scope = scope_of(message);
   MessageTrace meaning = trace_of(message);
   record.kind = message.name();
   record.author = message.sender();
-  record.view = subject.view.value_or(0);
+  record.view = scope.view.value_or(0);
   record.detail = meaning.detail;
   if (!meaning.signers.empty() || !meaning.carried.empty()) {
     Extra extra = record.extra != nullptr ? *record.extra : Extra{};
@@ -133,8 +117,8 @@ void MessageTracer::add(Record record, const Message& message) {
   }
   const bool leads = is_sent && meaning.is_from_elected_leader && !record.is_lie();
   if (leads && std::exchange(led_view_, record.view) != record.view) add_quorum("election", record);
-  if (!subject.slots) return;
-  const std::uint64_t first = std::max<std::uint64_t>(subject.slots->first, 1), last = subject.slots->last;
+  if (!scope.slots) return;
+  const std::uint64_t first = std::max<std::uint64_t>(scope.slots->first, 1), last = scope.slots->last;
   if (first > last) return;
   for (std::uint64_t before = std::min<std::uint64_t>(last - first, kMaxSlotsPerMessage - 1) + 1; before-- > 0;) {
     record.topic = {Topic::Kind::slot, last - before};

@@ -4,9 +4,10 @@
 #include <deque>
 #include <functional>
 
-#include "lab/adversary/replica_faults.hpp"
-#include "lab/adversary/tracing.hpp"
+#include "core/engine/ready.hpp"
+#include "core/reject_reason.hpp"
 #include "node/events/event.hpp"
+#include "replica/tracing.hpp"
 
 namespace breakwater::events {
 
@@ -19,12 +20,6 @@ struct Topic {
 
 // Where a lie is shown. Of two statements in conflict, pass the second.
 Topic topic_of(const Statement& lie);
-
-// Such as "dropped by rule 2"; empty if no rule has acted.
-std::string fault_in_words(const adversary::Delivery& delivery);
-
-// What the message's engine says about it.
-MessageTrace trace_of(const Message& message);
 
 // Equal events are emitted once, so retransmissions add none. Messages without a slot or view change, such as
 // heartbeats, give none. Its memory, and the events of each topic and peer, are bounded. One thread.
@@ -42,8 +37,11 @@ class MessageTracer {
   // Called when a topic begins to be traced, whatever the cause. It may be empty.
   std::function<void(Topic)> on_trace;
 
-  void sent(ReplicaId to, const Message& message, const adversary::Delivery& delivery);
-  // Call it after sent(), unless a rule dropped the message.
+  void sent(ReplicaId to, const Message& message) { add({.type = Type::sent, .peer = to}, message); }
+  // For fault injection. `lie` says why a correct replica would not have sent the message, and `fault` says what the
+  // network does to it. Either may be empty.
+  void sent_with_fault(ReplicaId to, const Message& message, const std::string& lie, const std::string& fault);
+  // Call it after one of the two functions above.
   void lost(ReplicaId to, const Message& message, const std::string& why);
   // `refusal` is the verdict of the cheap checks.
   void arrived(ReplicaId from, const Message& message, std::optional<RejectReason> refusal);

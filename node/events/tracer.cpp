@@ -22,8 +22,7 @@ Tracer::Tracer(ReplicaId self, Slots slots, Clock clock, Sink emit)
       slots_(slots),
       clock_(std::move(clock)),
       emit_(std::move(emit)),
-      messages_(self, slots == Slots::all, clock_, emit_),
-      clients_(self, clock_, emit_) {
+      messages_(self, slots == Slots::all, clock_, emit_) {
   if (slots == Slots::all) return;
   messages_.on_trace = [this](Topic topic) {
     if (topic.kind == Topic::Kind::slot) trace_slot(SequenceNumber(topic.number));
@@ -88,13 +87,13 @@ bool Tracer::mark_emitted(SequenceNumber slot, std::string what) {
 void Tracer::note_proposals(const Message& message, bool is_own) {
   const std::optional<SlotPhase> phase = message.phase();
   if (!phase || phase->kind != SlotPhase::Kind::proposal) return;
-  const adversary::Subject subject = adversary::subject_of(message);
+  const MessageScope scope = scope_of(message);
   const auto batch_at = trace_of(message).batch_at;
-  sees_batches_ = batch_at != nullptr && subject.slots;
+  sees_batches_ = batch_at != nullptr && scope.slots;
   if (!sees_batches_) return;
-  const ViewNumber view(subject.view.value_or(0));
-  for (std::uint64_t i = 0; i <= subject.slots->last - subject.slots->first; ++i) {
-    const SequenceNumber slot(subject.slots->first + i);
+  const ViewNumber view(scope.view.value_or(0));
+  for (std::uint64_t i = 0; i <= scope.slots->last - scope.slots->first; ++i) {
+    const SequenceNumber slot(scope.slots->first + i);
     const TracedBatch batch = batch_at(message, slot.value);
     if (batch.content == nullptr && batch.digest != kNullDigest) continue;
     sample_slot(slot, view, batch.content);
@@ -109,9 +108,9 @@ void Tracer::sent(const Message& message) {
   note_proposals(message, true);
   const MessageTrace meaning = trace_of(message);
   if (meaning.vote.empty()) return;
-  const adversary::Subject subject = adversary::subject_of(message);
-  const ViewNumber view(subject.view.value_or(0));
-  const SequenceNumber first(subject.slots.value().first), last(subject.slots->last);
+  const MessageScope scope = scope_of(message);
+  const ViewNumber view(scope.view.value_or(0));
+  const SequenceNumber first(scope.slots.value().first), last(scope.slots->last);
   if (meaning.batch_at == nullptr) {  // it accepts a range of slots, and does not say what they hold
     for (auto slot = traced_.lower_bound(first); slot != traced_.end() && slot->first <= last; ++slot)
       voted(slot->first, view, std::string(meaning.vote), "");

@@ -5,7 +5,6 @@
 #include <functional>
 #include <set>
 
-#include "node/events/client_tracer.hpp"
 #include "node/events/event_fields.hpp"
 #include "node/events/message_tracer.hpp"
 #include "replica/replica.hpp"
@@ -35,8 +34,6 @@ class Tracer final : public ReplicaObserver {
   void sent(const Message& message);
   // Call sent() first, and then tell this what happens to each copy.
   MessageTracer& messages() { return messages_; }
-  // Null unless all slots are traced.
-  ClientTracer* clients() { return slots_ == Slots::all ? &clients_ : nullptr; }
   void observe(const EngineStatus& status);
   // Emits the evidence and the proposals in it that this replica received, once for each configuration, liar and kind.
   void convicted(ByteView evidence);
@@ -67,7 +64,6 @@ class Tracer final : public ReplicaObserver {
   Clock clock_;
   Sink emit_;
   MessageTracer messages_;
-  ClientTracer clients_;
   std::map<SequenceNumber, std::set<std::string>> traced_;  // with their events, so that none is emitted twice
   std::deque<std::pair<SequenceNumber, std::function<void()>>> deferred_;  // the latest events of other slots
   std::pair<ViewNumber, SequenceNumber> newest_;                           // proposal

@@ -15,12 +15,9 @@ ProcessHost::ProcessHost(const ClusterConfig& cluster, Options options, spdlog::
       log_(log),
       group_(cluster.roster()),
       clients_(cluster.clients),
-      faults_(cluster.fault_injection ? std::make_unique<adversary::ReplicaFaults>(options_.self) : nullptr),
-      strategy_(options_.byzantine.value_or("")) {}
+      plugin_(options_.make_plugin ? options_.make_plugin(*this, log) : nullptr) {}
 
 std::expected<EngineParts, std::string> ProcessHost::make_parts(const Assignment& assignment) {
-  // A frame of this configuration must not go out under the next keys.
-  sender_.release(LinkFaults::Clock::time_point::max());
   const ChainEntry& latest = assignment.chain.latest();
   const bool has_reconfigured = member_role_ && latest_.name != latest.name;
   const Bytes final_frame =
@@ -28,7 +25,6 @@ std::expected<EngineParts, std::string> ProcessHost::make_parts(const Assignment
   const std::optional<MemberRole> before = std::exchange(member_role_, assignment.member_role);
   if (has_reconfigured) newcomers_.clear();
   latest_ = latest;
-  links_.keep_only(latest.configuration.quorums());
   leavers_ = assignment.leavers;
   keys_ = assignment.keys.channel();
   changes_.reset();
@@ -40,20 +36,12 @@ std::expected<EngineParts, std::string> ProcessHost::make_parts(const Assignment
   engine_.reset();
   roster_.emplace(assignment.chain_entry.roster(group_));
   engine_ = std::make_unique<HostedEngine>(cluster_, assignment.chain_entry, options_.self, assignment.keys.seed,
-                                           *roster_, options_.is_controlled);
+                                           *roster_, plugin_ && plugin_->trusts_store());
   std::vector<ReplicaId> peers;
   for (const auto& [id, peer] : transport_config().peers) peers.push_back(id);
   sender_.connect(*transport_, *engine_, std::move(peers));
   EngineParts engine_parts{*roster_, engine_->factory(), engine_->reply_signer(), engine_->slot_checker()};
-  if (faults_) {
-    apply_strategy();
-    const adversary::BranchParts branch_parts{options_.store, *roster_, assignment.chain_entry, engine_parts.signer};
-    engine_parts.decorate = [this, branch_parts](std::unique_ptr<Engine> correct) {
-      const Configuration& configuration = branch_parts.chain_entry.configuration;
-      if (faults_->strategy()) lab_of(configuration.engine).skip_resignation(*correct);
-      return faults_->decorate(std::move(correct), configuration, engine_->factory(), branch_parts);
-    };
-  }
+  if (plugin_) plugin_->decorate(engine_parts, assignment.chain_entry);
 
   announce(assignment, before, has_reconfigured);
   if (on_reconfigure) on_reconfigure();
@@ -79,10 +67,11 @@ std::expected<void, std::string> ProcessHost::connect(ByteView final_frame) {
     if (transport_error_ && !transport_error_->is_transient) return std::unexpected(transport_error_->message);
     return {};
   }
-  auto transport = ReplicaTransport::prepare(transport_config());
+  const ReplicaTransportConfig config = transport_config();
+  auto transport = ReplicaTransport::prepare(config);
   if (!transport && transport.error().is_transient) transport_error_ = transport.error();
   if (!transport) return std::unexpected(transport.error().message);
-  transport_ = std::move(*transport);
+  transport_ = plugin_ ? plugin_->decorate(std::move(*transport), config) : std::move(*transport);
   return {};
 }
 
@@ -109,13 +98,9 @@ ReplicaTransportConfig ProcessHost::transport_config() const {
   for (const Member& leaver : leavers_) {
     config.peers[leaver.id] = {tcp_endpoint(leaver.host, leaver.client_port), leaver.transport_key, true};
   }
-  for (const auto& [id, port] : links_.twins) {
-    const Member& peer = latest_.configuration.replicas.at(id);
-    config.peers[kFirstTwin.plus(id.value)] = {tcp_endpoint(peer.host, port), peer.transport_key};
-  }
   config.clients = admitted();
   config.limits = cluster_.limits;
-  config.settings_checksum = settings_checksum(store_identity(cluster_, options_.self).settings);
+  config.settings_checksum = checksum_for_peers(cluster_);
   return config;
 }
 
@@ -133,8 +118,7 @@ std::map<ClientId, TransportPublicKey> ProcessHost::admitted() const {
 
 std::expected<void, std::string> ProcessHost::admit(const GroupState& group) {
   if (std::exchange(changes_, group.changes()) == group.changes()) return {};
-  // What a slow link still holds may have come under a key that is replaced now.
-  if (merge(clients_, group.clients())) links_.drop(LinkFaults::Direction::from_clients);
+  merge(clients_, group.clients());
   newcomers_.clear();
   const PlannedChange* const plan = group.plan();
   if (plan != nullptr && plan->ends == latest_.name) newcomers_ = plan->next.replicas;
@@ -155,8 +139,7 @@ bool ProcessHost::has_role(ClientId id, ClientRole role) const {
 
 std::string ProcessHost::refusal_to_host(const Member& self, const Configuration& next) const {
   if (std::string why = message_size_error(next, cluster_.limits); !why.empty()) return why;
-  if (!cluster_.bench.warning().empty() || cluster_.bench.signed_requests)
-    return "this cluster was made for a measurement";
+  if (cluster_.bench != BenchSettings{}) return "this cluster was made for a measurement";
   const std::string host = listen_host(self.host);
   const std::string present_host = address_ ? listen_host(address_->host) : "";
   const bool may_overlap = is_host_name(present_host) || is_host_name(host);  // a name may cover every interface

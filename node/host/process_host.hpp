@@ -3,10 +3,10 @@
 
 #include <spdlog/logger.h>
 
-#include "lab/injection/injected_faults.hpp"
 #include "node/host/client_routes.hpp"
 #include "node/host/net_sender.hpp"
-#include "replica/reconfig/membership/reconfigurator.hpp"
+#include "node/node_plugin.hpp"
+#include "node/os/clocks.hpp"
 
 namespace breakwater {
 
@@ -19,13 +19,12 @@ class ProcessHost final : public ReplicaHost {
  public:
   struct Options {
     ReplicaId self;
-    std::optional<std::string> byzantine;  // a strategy; it is played in each configuration whose engine knows it
     std::uint32_t latest_protocol_version;
     std::filesystem::path data_dir;
     const Store& store;  // the replica's; it must outlive this object
     Clocks clocks;
-    bool is_controlled = false;  // see ReplicaOptions
-    std::string listen = {};     // likewise
+    std::string listen = {};  // see ReplicaOptions
+    NodePluginMaker make_plugin = nullptr;
   };
   ProcessHost(const ClusterConfig& cluster, Options options, spdlog::logger& log);
 
@@ -52,21 +51,13 @@ class ProcessHost final : public ReplicaHost {
   ReplicaTransport& transport() { return *transport_; }
   NetSender& message_sender() { return sender_; }
   ClientRoutes& routes() { return routes_; }
-  LinkFaults& links() { return links_; }
   const std::optional<Member>& address() const { return address_; }
   // Where this process listens if the others reach it at `host`; `*` for every interface.
   std::string listen_host(const std::string& host) const;
 
-  // The sender for the replica. Only with fault injection is it a wrapper around message_sender().
-  MessageSender& replica_sender() { return byzantine_sender_ ? *byzantine_sender_ : sender_; }
-  // The caller guarantees that the cluster allows fault injection. A refused request changes nothing, and neither does
-  // a repeated one.
-  std::expected<void, RejectReason> set_faults(const SetFaults& faults);
-  std::string byzantine() const { return faults_ && faults_->strategy() ? faults_->strategy()->text : ""; }
-  // True once the replica was told to lie in this configuration, by a strategy or a scenario. It outlasts a restart.
-  bool was_byzantine() const { return was_byzantine_; }
-  InjectedFaults injected_faults() const;
-  adversary::ReplicaFaults* faults() { return faults_.get(); }  // null without fault injection
+  const Options& options() const { return options_; }
+  NodePlugin* plugin() { return plugin_.get(); }  // or null
+  MessageSender& replica_sender() { return plugin_ ? plugin_->sender() : sender_; }
 
   // Called once the engine and the connections are those of the next configuration.
   std::function<void()> on_reconfigure;
@@ -75,8 +66,6 @@ class ProcessHost final : public ReplicaHost {
   ReplicaTransportConfig transport_config() const;
   std::map<ClientId, TransportPublicKey> admitted() const;
   std::expected<void, std::string> connect(ByteView final_frame);
-  void apply_strategy();
-  bool update_mark(std::string_view name, bool applies_now);
   void announce(const Assignment& assignment, std::optional<MemberRole> before, bool has_reconfigured) const;
 
   const ClusterConfig& cluster_;
@@ -95,16 +84,11 @@ class ProcessHost final : public ReplicaHost {
   std::optional<Roster> roster_;
   std::unique_ptr<HostedEngine> engine_;
 
-  const std::unique_ptr<adversary::ReplicaFaults> faults_;  // null without fault injection
-  std::string strategy_, scenario_;                         // as they were last set
-  bool was_byzantine_ = false, was_mutant_ = false;
-
   std::unique_ptr<ReplicaTransport> transport_;
   std::optional<TransportError> transport_error_;
   ClientRoutes routes_;
-  LinkFaults links_{random_u64()};
-  NetSender sender_{routes_, links_, faults_.get(), options_.clocks};
-  const std::unique_ptr<MessageSender> byzantine_sender_ = faults_ ? faults_->decorate(sender_) : nullptr;
+  NetSender sender_{routes_};
+  const std::unique_ptr<NodePlugin> plugin_;  // it comes last, because it may refer to all other members
 };
 
 }  // namespace breakwater

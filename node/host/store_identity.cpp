@@ -33,9 +33,10 @@ StoreIdentity store_identity(const ClusterConfig& cluster, ReplicaId self) {
   return {cluster.cluster, self, std::move(settings), cluster.service};
 }
 
-std::uint32_t settings_checksum(const SharedSettings& settings) {
+std::uint32_t checksum_for_peers(const ClusterConfig& cluster) {
   Writer out;
-  for (const auto& [name, setting_value] : settings) out.text(name).text(setting_value);
+  for (const auto& [name, setting_value] : store_identity(cluster, {}).settings) out.text(name).text(setting_value);
+  if (cluster.switches() != 0) out.u8(cluster.switches());
   return Reader(hash("rules", out.take()).view()).u32();
 }
 

@@ -8,7 +8,8 @@ namespace breakwater {
 
 // The identity includes the settings that the group began with. The chain names all later ones.
 StoreIdentity store_identity(const ClusterConfig& cluster, ReplicaId self);
-// Returns a checksum of the settings. Replicas compare it to detect that their settings differ.
-std::uint32_t settings_checksum(const SharedSettings& settings);
+// Returns a checksum of those settings, and of the group's switches. Replicas whose checksums differ do not hear each
+// other.
+std::uint32_t checksum_for_peers(const ClusterConfig& cluster);
 
 }  // namespace breakwater

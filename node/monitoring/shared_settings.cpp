@@ -34,9 +34,7 @@ std::map<std::string, std::string> shared_settings(const ClusterConfig& file, co
   for (const auto& [id, c] : initial_clients_of(file.clients))
     clients.u32(id.value).text(c.name).text(name_of(c.role)).fixed(c.key).fixed(c.transport_key);
   add("the checksum of [[client]]", checksum(clients));
-  add("the checksum of [bench]", checksum(Writer().text(file.bench.warning()).u8(file.bench.signed_requests)));
-  if (present.number > 1)
-    add("the checksum of the first configuration", settings_checksum(store_identity(file, {}).settings));
+  if (present.number > 1) add("the checksum of the first configuration", checksum_for_peers(file));
   return settings;
 }
 

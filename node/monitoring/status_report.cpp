@@ -63,8 +63,7 @@ StatusReport make_brief_report(const NodeParts& parts) {
   report.executed = parts.reconfigurator.replica().executed();
   report.stable_checkpoint = status.stable_checkpoint;
   report.suspects = {status.suspects.begin(), status.suspects.end()};
-  report.byzantine = parts.host.byzantine();
-  parts.host.injected_faults().add_to(report);
+  if (const NodePlugin* const plugin = parts.host.plugin()) plugin->add_to(report);
   report.settled = parts.metrics.settled();
   if (!FileDescriptor(::fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0)).is_open() && errno == EMFILE)
     status.wait_for(WaitCause::descriptors,
@@ -87,8 +86,6 @@ StatusReport make_status_report(const NodeParts& parts, bool with_state_digest) 
   }
   report.uptime_s = (parts.clocks.steady() - parts.started) / std::chrono::seconds(1);
   report.rss_bytes = resident_bytes();
-  report.cut_off = parts.host.links().peers(true);
-  report.slowed = parts.host.links().peers(false);
   report.clock_ms = parts.clocks.wall_ms();
   report.agreed_time_ahead_ms = replica.time_ahead_us() / 1000;
   report.capacity_used_percent = replica.application().capacity_used_percent();

@@ -24,10 +24,10 @@ class TraceBuffer {
   std::uint64_t first() const { return first_; }
   // Returns lines of events. `executed` is the slot that the machine has reached.
   std::string read(const EventQuery& question, SequenceNumber executed) const;
+  void add(const events::Event& event);
+  bool traces_all_slots() const { return file_.is_open(); }
 
  private:
-  void add(const events::Event& event);
-
   const ReplicaId self_;
   Clocks clocks_;
   const booking::BookingMachine* bookings_;  // null for another service

@@ -54,6 +54,27 @@ void read_bench(const toml::table& table, ClusterConfig& config, std::string& fi
   b.insecure_unsigned_requests = s.flag("insecure_unsigned_requests");
 }
 
+// If a group's id ends with this marker, its first byte has the group's switches.
+constexpr std::string_view kSwitchesMarker = "switches";
+constexpr std::uint8_t kFaultInjectionBit = 1;
+
+// The id of a restored group, or of one that version 2 has made, records no switches. Such a group has none of the
+// benchmark's. Its members compare `fault_injection` with each other instead (node/host/store_identity.hpp).
+std::string switches_error(const ClusterConfig& config) {
+  const ByteView id = config.cluster.view();
+  const bool is_recorded = as_text(id).ends_with(kSwitchesMarker);
+  const unsigned recorded = is_recorded ? id.front() : config.switches() & kFaultInjectionBit;
+  const unsigned changed = recorded ^ config.switches();
+  if (changed == 0) return "";
+  if (changed == kFaultInjectionBit) {
+    return fmt::format(
+        "this group was made with fault_injection = {}, which cannot change; set it back, or make a new group",
+        !config.fault_injection);
+  }
+  return "[bench] is not as it was when this group was made, and only a group that 'bench' has made may skip "
+         "signatures or syncs; undo that edit, or take cluster.toml from another host";
+}
+
 // Reads [chain]: the first configuration, then each reconfiguration. They must lead to the file's present
 // configuration.
 void read_chain(const toml::table& table, ClusterConfig& config, std::string& first_error) {
@@ -206,6 +227,17 @@ void fit_log_window(Configuration& configuration, const TransportLimits& limits)
   }
 }
 
+std::uint8_t ClusterConfig::switches() const {
+  return static_cast<std::uint8_t>(
+      (fault_injection ? kFaultInjectionBit : 0) | (bench.insecure_unsigned_votes ? 2 : 0) |
+      (bench.insecure_unsigned_requests ? 4 : 0) | (bench.signed_requests ? 8 : 0) | (bench.in_memory ? 16 : 0));
+}
+
+void ClusterConfig::record_switches_in_id() {
+  std::ranges::copy(as_bytes(kSwitchesMarker), cluster.bytes.end() - kSwitchesMarker.size());
+  cluster.bytes.front() = switches();
+}
+
 void ClusterConfig::move_to(const Chain& later) {
   if (later.reconfigurations().empty()) return;
   static_cast<Configuration&>(*this) = later.latest().configuration;
@@ -291,6 +323,7 @@ std::expected<ClusterConfig, ConfigError> parse_cluster_config(const std::string
     first_error = fmt::format("a {} group needs at least {} replicas ({}); list the others", config.engine,
                               config.descriptor().min_replicas, config.descriptor().size_hint);
   }
+  if (first_error.empty()) first_error = switches_error(config);
   read_chain(table("chain"), config, first_error);
   if (first_error.empty()) first_error = message_size_error(config, config.limits);
   if (!first_error.empty())

@@ -22,7 +22,7 @@ struct ConfigError {
 };
 
 // Switches safeguards off or on to measure what each costs. Only `breakwater bench` writes this section. It is absent
-// if all settings are false.
+// if all settings are false. A file is refused unless the group's id records the same settings.
 struct BenchSettings {
   bool insecure_unsigned_votes = false;     // nothing that a replica says is signed or checked
   bool insecure_unsigned_requests = false;  // clients do not sign, and nobody checks
@@ -51,6 +51,12 @@ struct ClusterConfig : Configuration {
   TransportLimits limits;
   Clients clients;
   std::optional<Chain> history;  // set once the group has changed
+
+  // `fault_injection` and `bench` are the group's switches, which let a replica skip checks. This is one bit for each.
+  std::uint8_t switches() const;
+  // Records the switches in the id of a new group. Stores and signatures name that id, so no host can change them
+  // later.
+  void record_switches_in_id();
 
   const Configuration& present() const { return *this; }
   Chain chain() const { return history ? *history : Chain(cluster, present(), first_state); }

@@ -226,15 +226,14 @@ class RunningGroup(ClusterTest):
 class InsecureCluster(ClusterTest):
     """Normally only `bench` makes such a cluster. Nobody may mistake it for one that gives proofs."""
 
-    def launch(self, settings):
+    def launch(self, *switches):
         self.cluster.init()
-        with open(self.cluster.dir / "cluster.toml", "a") as file:
-            file.write("\n[bench]\n" + settings)
+        self.cluster.add_bench_switches(*switches)
         self.cluster.start()
         self.cluster.open("V", "C", 3)
 
     def test_it_is_labelled_insecure_and_gives_no_proofs(self):
-        self.launch("insecure_unsigned_votes = true\ninsecure_unsigned_requests = true\n")
+        self.launch("insecure_unsigned_votes", "insecure_unsigned_requests")
         self.cluster.reserve(1)
         self.assertIn("replicas sign nothing", self.cluster.ask("status", expect=None)["insecure"])
         for text in (self.cluster.run("status", expect=None).stdout, self.cluster.log(0)):
@@ -249,7 +248,7 @@ class InsecureCluster(ClusterTest):
 
     def test_in_memory_leaves_no_store(self):
         """Even in the bench, a replica that forgot everything must not vote again."""
-        self.launch("in_memory = true\n")
+        self.launch("in_memory")
         self.cluster.run("log", "--id", 0, expect=2)
         self.assertIn("stores end with their processes", self.cluster.ask("status", expect=None)["insecure"])
         self.cluster.kill(2)

@@ -1,11 +1,11 @@
 // Switches on the mutant that BW_MUTANT names, before any case runs.
 #include <boost/test/unit_test.hpp>
 
-#include "core/mutant.hpp"
+#include "lab/scenario/mutants.hpp"
 
 struct RequestedMutant {
   void setup() {
-    const auto activated = breakwater::activate_mutant(breakwater::requested_mutant());
+    const auto activated = breakwater::scenario::activate_mutant(breakwater::scenario::requested_mutant());
     if (!activated) BOOST_FAIL(activated.error());
   }
 };

@@ -3,9 +3,9 @@
 #include <boost/test/unit_test.hpp>
 #include <cstdlib>
 
-#include "lab/scenario/steps.hpp"
 #include "lab/sim/cluster/rosters.hpp"
-#include "node/events/step_recorder.hpp"
+#include "lab/trace/record_steps.hpp"
+#include "lab/trace/step_recorder.hpp"
 #include "tests/support/assertions.hpp"
 #include "tests/support/pbft_config.hpp"
 

@@ -1,9 +1,8 @@
-// Events, from the replica that emits them to the gateway that must not trust them; and faulty links.
+// Events, from the replica that emits them to the gateway that must not trust them.
 #include <boost/test/unit_test.hpp>
 
 #include "gateway/dashboard/event_buffer.hpp"
 #include "gateway/dashboard/report_reader.hpp"
-#include "lab/injection/link_faults.hpp"
 #include "node/events/tracer.hpp"
 #include "raft/messages.hpp"
 #include "tests/support/assertions.hpp"
@@ -12,13 +11,12 @@ namespace breakwater::events_test {
 namespace {
 
 using namespace events;
-using namespace std::chrono_literals;
 
 constexpr ReplicaId kOne{1}, kTwo{2};
 
 Event decided(std::uint64_t slot, ReplicaId by = kOne) { return {"decided", 5000, by, {{"slot", slot}}}; }
 
-BOOST_AUTO_TEST_SUITE(events_and_links)
+BOOST_AUTO_TEST_SUITE(event_streams)
 
 BOOST_AUTO_TEST_CASE(a_line_comes_back_and_hostile_ones_do_not) {
   const Event note{"note", 7, std::nullopt, {{"text", "a \"line\"\n→"}}};
@@ -109,7 +107,7 @@ BOOST_AUTO_TEST_CASE(a_flood_gives_few_events_and_hides_no_other_peer) {
   tracer.trace({Topic::Kind::slot, 5});
   for (std::uint64_t term = 1; term <= 1000; ++term) {
     tracer.arrived(kTwo, append_of(kTwo, term, 5), std::nullopt);
-    tracer.sent(kTwo, raft::RequestVoteResult(kOne, ViewNumber(term), false, true, {}), {});
+    tracer.sent(kTwo, raft::RequestVoteResult(kOne, ViewNumber(term), false, true, {}));
   }
   tracer.arrived(ReplicaId(3), append_of(ReplicaId(3), 1, 5), std::nullopt);
   BOOST_TEST(by_peer[2] < 50u);
@@ -183,38 +181,6 @@ BOOST_AUTO_TEST_CASE(a_flood_of_one_replica_pushes_out_nothing_of_another) {
   for (std::uint64_t slot = 0; slot < 10'000; ++slot) event_buffer.add(decided(slot));
   BOOST_TEST(event_buffer.after(0).contains(R"("slot":424242)"));
   BOOST_TEST(std::ranges::count(event_buffer.all(), '\n') < 5000);
-}
-
-BOOST_AUTO_TEST_CASE(a_thin_link_sends_one_frame_after_the_other) {
-  LinkFaults links(1);
-  links.set({{{kOne, {.delay_ms = 5, .kbit_per_s = 800}}}});
-  const LinkFaults::Clock::time_point start;
-  for (int i = 0; i < 10; ++i) links.hold(kOne, Bytes(1000), start);
-  int arrived = 0;
-  links.release(start + 44ms, [&](ReplicaId, ByteView) { ++arrived; });
-  BOOST_TEST(arrived == 3);
-  BOOST_TEST(links.due() == start + 45ms);
-}
-
-BOOST_AUTO_TEST_CASE(a_faulty_link_delays_and_loses_but_keeps_the_order) {
-  LinkFaults links(1);
-  links.set({{{kOne, {.delay_ms = 50, .jitter_ms = 20, .loss_ppm = 250'000}}, {kTwo, kCut}}});
-  const LinkFaults::Clock::time_point start;
-  for (std::uint32_t i = 0; i < 1000; ++i) {
-    for (const ReplicaId to : {kOne, kTwo}) links.hold(to, Writer().u32(i).bytes(), start);
-  }
-  std::vector<std::uint32_t> arrived;
-  const LinkFaults::Send arrive = [&](ReplicaId, ByteView frame) { arrived.push_back(Reader(frame).u32()); };
-  links.release(start + 49ms, arrive);
-  BOOST_TEST(arrived.empty());
-  BOOST_TEST(links.due() >= start + 50ms);
-  links.release(start + 70ms, arrive);
-  BOOST_TEST(arrived.size() > 700);
-  BOOST_TEST(arrived.size() < 800);
-  BOOST_TEST(std::ranges::is_sorted(arrived));
-  links.set({{{kOne, {}}}});
-  BOOST_TEST(!links.is_faulty(kOne));
-  BOOST_TEST(links.is_cut(kTwo));
 }
 
 BOOST_AUTO_TEST_SUITE_END()

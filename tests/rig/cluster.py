@@ -117,6 +117,13 @@ class Cluster:
         for name, value in settings.items():
             self.edit_cluster_file(rf"(?m)^{name} = .*", f"{name} = {value}")
 
+    def add_bench_switches(self, *names, dir=None):
+        """Gives cluster.toml these switches, and the id that `bench` would have given to such a group."""
+        bits = {"insecure_unsigned_votes": 2, "insecure_unsigned_requests": 4, "in_memory": 16}
+        added = sum(bits[name] for name in names)
+        self.edit_cluster_file(r'(?m)^(id = ")(\w\w)', lambda id: f"{id[1]}{int(id[2], 16) | added:02x}", dir)
+        self.edit_cluster_file(r"\Z", "\n[bench]\n" + "".join(f"{name} = true\n" for name in names), dir)
+
     def edit_cluster_file(self, pattern, new, dir=None):
         file = (dir or self.dir) / "cluster.toml"
         text, count = re.subn(pattern, new, file.read_text(), count=1)

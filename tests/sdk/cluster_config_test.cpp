@@ -160,6 +160,7 @@ BOOST_AUTO_TEST_CASE(what_a_measured_cluster_leaves_out_is_written_and_read_back
   BOOST_TEST(sample().bench.warning() == "");
   ClusterConfig unsigned_one = sample();
   unsigned_one.bench = {.insecure_unsigned_votes = true, .insecure_unsigned_requests = true, .in_memory = true};
+  unsigned_one.record_switches_in_id();
   const auto parsed = parse_cluster_config(to_toml(unsigned_one), "f");
   BOOST_REQUIRE(parsed.has_value(), (parsed ? "" : parsed.error().message));
   BOOST_TEST(parsed->bench == unsigned_one.bench);
@@ -167,6 +168,7 @@ BOOST_AUTO_TEST_CASE(what_a_measured_cluster_leaves_out_is_written_and_read_back
 
   ClusterConfig raft = raft_sample();
   raft.bench.signed_requests = true;
+  raft.record_switches_in_id();
   const auto parsed_raft = parse_cluster_config(to_toml(raft), "f");
   BOOST_REQUIRE(parsed_raft.has_value(), (parsed_raft ? "" : parsed_raft.error().message));
   BOOST_TEST(parsed_raft->bench == raft.bench);
@@ -176,6 +178,23 @@ BOOST_AUTO_TEST_CASE(what_a_measured_cluster_leaves_out_is_written_and_read_back
   BOOST_TEST(mentions(fault_of(to_toml(raft_sample()) + "[bench]\ninsecure_unsigned_votes = true\n"),
                       "bench.insecure_unsigned_votes"));
   BOOST_TEST(mentions(fault_of(to_toml(sample()) + "[bench]\nin_memory = 1\n"), "bench.in_memory"));
+}
+
+BOOST_AUTO_TEST_CASE(a_group_keeps_the_switches_that_it_was_made_with) {
+  for (const auto member : {&BenchSettings::insecure_unsigned_votes, &BenchSettings::insecure_unsigned_requests,
+                            &BenchSettings::signed_requests, &BenchSettings::in_memory}) {
+    ClusterConfig config = member == &BenchSettings::signed_requests ? raft_sample() : sample();
+    config.bench.*member = true;
+    BOOST_TEST(mentions(fault_of(to_toml(config)), "[bench]"), "switched on, with an id that records nothing");
+
+    config.record_switches_in_id();
+    config.bench.*member = false;
+    BOOST_TEST(mentions(fault_of(to_toml(config)), "[bench]"), "switched off");
+
+    config.record_switches_in_id();
+    config.bench.*member = true;
+    BOOST_TEST(mentions(fault_of(to_toml(config)), "[bench]"), "switched on");
+  }
 }
 
 BOOST_AUTO_TEST_CASE(every_role_is_read_back) {

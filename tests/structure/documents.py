@@ -24,7 +24,7 @@ def exists(root, path):
 
 
 def subcommands(root):
-    text = "".join(f.read_text(encoding="utf-8") for f in root.glob("cli/commands/**/*.cpp"))
+    text = "".join(f.read_text(encoding="utf-8") for f in root.glob("cli/**/*.cpp"))
     return set(re.findall(r'add(?:_subcommand)?\(\s*"([a-z-]+)"', text))
 
 

@@ -24,7 +24,10 @@ STACK = [
 ]
 LEVEL = {folder: level for level, line in enumerate(STACK) for folder in line.split()}
 
-PROCESSES = ("node/", "admin/", "gateway/", "lab/injection/", "lab/live/", "lab/pages/")
+PROCESSES = ("node/", "admin/", "gateway/", "lab/injection/", "lab/live/", "lab/pages/", "lab/trace/")
+# A program without the lab leaves these out. Its other files may include only the lab's plug-ins, and only in cli/.
+OPTIONAL = ("lab/", "bench/", "cli/lab/")
+PLUGINS = "lab/plugins.hpp"
 # Third-party headers, by how their names begin, and the only places that may include them.
 ONLY_USERS = {
     "sodium": ("crypto/",),
@@ -59,6 +62,8 @@ def why_forbidden(name, included):
         return "use a path from the root, and nothing from tests/"
     if other != own and LEVEL.get(other, -1) >= LEVEL[own]:
         return f"{other}/ is not below {own}/"
+    if included.startswith(OPTIONAL) and not name.startswith(OPTIONAL) and included != PLUGINS:
+        return f"a program without the lab has this file too; move it to cli/lab/, or use {PLUGINS}"
     for prefix, users in ONLY_USERS.items():
         if included.startswith(prefix) and not name.startswith(users):
             return f"only {', '.join(users)} may"

@@ -53,6 +53,10 @@ class Layering(unittest.TestCase):
             ("pbft", '#include "core/mutant.hpp"'),
             ("core", "int max_desks;"),
             ("sdk/client", '#include "lab/sim/run.hpp"'),
+            ("gateway", '#include "lab/plugins.hpp"'),
+            ("cli/commands", '#include "lab/sim/run.hpp"'),
+            ("cli/output", '#include "bench/result.hpp"'),
+            ("cli", '#include "cli/lab/bench_options.hpp"'),
             ("sdk/examples", '#include "core/ids.hpp"'),
             ("include/breakwater", "#include <fmt/format.h>"),
             ("include/breakwater", '#include "core/ids.hpp"'),
@@ -68,7 +72,7 @@ class Layering(unittest.TestCase):
         may = re.compile(
             rf"pbft|raft|sdk/engines.cpp|lab_descriptor.cpp|mutant_list|scenario/mutants|{compare_engines}"
         )
-        files = [*layering.product_files(ROOT), *ROOT.glob("gateway/web/*.js")]
+        files = [*layering.product_files(ROOT), *ROOT.glob("gateway/web/*.js"), *ROOT.glob("lab/pages/web/*.js")]
         code = {str(f.relative_to(ROOT)): re.sub(r"//.*", "", f.read_text(encoding="utf-8")) for f in files}
         self.assertEqual(
             [name for name, text in code.items() if not may.search(name) and re.search(r"(?i)pbft|(?<!d)raft", text)],

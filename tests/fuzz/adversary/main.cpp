@@ -13,9 +13,9 @@
 #include <fstream>
 #include <iterator>
 
-#include "core/mutant.hpp"
 #include "core/text/plural.hpp"
 #include "core/text/whole_number.hpp"
+#include "lab/scenario/mutants.hpp"
 #include "tests/fuzz/adversary/adversary.hpp"
 #include "tests/fuzz/targets.hpp"
 
@@ -66,7 +66,8 @@ int play_seeds(const fuzz::Target& target, std::uint64_t first, std::uint64_t la
   for (std::uint64_t seed = first;; ++seed) {
     if (const Bytes input = fuzz::random_moves(seed); !passes(target, input)) {
       explain(target, input);
-      const std::string prefix = requested_mutant().empty() ? "" : fmt::format("BW_MUTANT={} ", requested_mutant());
+      const std::string prefix =
+          scenario::requested_mutant().empty() ? "" : fmt::format("BW_MUTANT={} ", scenario::requested_mutant());
       fmt::print("seed {0} fails; to repeat it, run: {1}test_adversary {2} {0} {0}\n", seed, prefix, target.name);
       return 1;
     }
@@ -90,7 +91,8 @@ int main(int argc, char** argv) {
   const std::vector<std::string> arguments(argv + 1, argv + argc);
   const fuzz::Target* const target = arguments.size() < 2 ? nullptr : fuzz::find_target(arguments[0]);
   if (target == nullptr || !target->takes_moves || crypto_init()) return refuse(kUsage);
-  if (const auto activated = activate_mutant(requested_mutant()); !activated) return refuse(activated.error());
+  if (const auto activated = scenario::activate_mutant(scenario::requested_mutant()); !activated)
+    return refuse(activated.error());
 
   if (arguments.size() == 2) {
     std::ifstream file(arguments[1], std::ios::binary);

@@ -201,8 +201,7 @@ class Libraries(ClusterTest):
             self.assertRegex(verify(kind, proof[:-1]), "^malformed_proof: ")
             self.assertRegex(verify(kind, proof, self.cluster.tmp / "other/cluster.toml"), "^invalid_proof: ")
             self.assertRegex(verify(kind, proof, self.cluster.tmp / "missing.toml"), "^bad_config: ")
-        with (self.cluster.dir / "cluster.toml").open("a") as file:
-            file.write("\n[bench]\ninsecure_unsigned_votes = true\n")
+        self.cluster.add_bench_switches("insecure_unsigned_votes")
         for kind, proof in proofs.items():
             self.assertRegex(verify(kind, proof), "^insecure_cluster: ")
 

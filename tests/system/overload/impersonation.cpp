@@ -27,7 +27,7 @@ class Impersonator : public Attacker {
       peers_.push_back(id);
     }
     config.limits = with_tiny_buffers(cluster).config.limits;
-    config.settings_checksum = settings_checksum(store_identity(cluster.config, self_.id).settings);
+    config.settings_checksum = checksum_for_peers(cluster.config);
     auto opened = ReplicaTransport::prepare(std::move(config));
     if (!opened) throw UserError(opened.error().message);
     transport_ = std::move(*opened);

@@ -11,7 +11,7 @@
 #include "bench/live/case_cluster.hpp"
 #include "bench/live/load.hpp"
 #include "bench/live/status_sampler.hpp"
-#include "lab/live/link_commands.hpp"
+#include "lab/live/fault_commands.hpp"
 
 namespace breakwater::overload {
 

@@ -1,0 +1,70 @@
+// bench: measures what Byzantine tolerance costs in throughput and latency. With --dir, it measures a running group.
+#include <unistd.h>
+
+#include <iostream>
+
+#include "admin/interrupts.hpp"
+#include "cli/lab/bench_options.hpp"
+#include "cli/lab/output/bench_output.hpp"
+
+namespace breakwater::cli {
+
+namespace {
+
+// On a terminal, the progress overwrites one line. In a file or a pipe, it gets a line for each point of the benchmark.
+BenchProgress progress_on_stderr() {
+  if (::isatty(STDERR_FILENO) != 0)
+    return [](const std::string& text) { std::cerr << "\r\033[K\033[?7l" << text << "\033[?7h" << std::flush; };
+  return [last = std::string()](const std::string& text) mutable {
+    const std::string point = text.substr(0, text.find(':'));
+    if (point != text && std::exchange(last, point) != point) warn("bench: {}", point);
+  };
+}
+
+// The harm that an injected fault does is a finding, not a failure. Only a violation of safety under a fault that the
+// engine must tolerate fails the command.
+int exit_code_of(const bench::Measurement& measured) {
+  if (!measured.attack || !measured.attack->audit) return measured.failure ? kUnknown : kDone;
+  const bench::Kind& kind = measured.bench_case.kind;
+  const bool must_be_safe = kind.engine->signs ? measured.attack->struck.size() <= kind.quorums().f
+                                               : measured.bench_case.fault->strategy == bench::Fault::kCrash;
+  return must_be_safe && measured.attack->audit->verdict == "violated" ? kRefused : kDone;
+}
+
+int bench_command(const GlobalOptions& options, const BenchOptions& a) {
+  const BenchRun run = a.checked_run(options);
+  a.files.check();
+  if (!run.running) options.limit_duration();
+  catch_interrupts();
+
+  const BenchProgress progress = progress_on_stderr();
+  const bench::Result result = run_bench(run, progress);
+  progress("");
+  const CommandResult printed = bench_result(result, a.p99_bound_ms(run));
+  options.printer().print(printed);
+  if (!result.points.empty()) a.files.write(printed.json);
+
+  if (!result.ended_early.empty()) {
+    warn("bench ended early: {}{}", result.ended_early, result.dir.empty() ? "; nothing is left running" : "");
+    return kUnknown;
+  }
+  for (const bench::MeasuredPoint& point : result.points) {
+    for (const bench::Measurement& measured : point.cases) {
+      if (const int code = exit_code_of(measured); code != kDone) return code;
+    }
+  }
+  return kDone;
+}
+
+}  // namespace
+
+void add_bench_command(Subcommand app, const GlobalOptions& options) {
+  Subcommand command = app.add_subcommand(
+      "bench", "measure what Byzantine tolerance costs; with --dir (not $BREAKWATER_DIR), measure that running group");
+  const auto a = std::make_shared<BenchOptions>();
+  add_bench_options(command, *a);
+  add_bench_result_commands(command);
+  command.runs([&options, a] { return bench_command(options, *a); });
+}
+
+}  // namespace breakwater::cli

@@ -1,0 +1,272 @@
+// Builds the JSON of a benchmark, and then the table from that JSON.
+#include "cli/lab/output/bench_output.hpp"
+
+#include <algorithm>
+
+#include "bench/headline.hpp"
+#include "bench/report/figure.hpp"
+#include "bench/report/table.hpp"
+#include "node/events/event.hpp"
+
+namespace breakwater::cli {
+
+namespace {
+
+using bench::Calibration;
+using bench::Estimate;
+using bench::Measurement;
+using bench::quotient;
+using bench::Window;
+using bench::Work;
+
+// Returns one end of the confidence interval, or null if the estimate has no interval.
+Json end_json(const Estimate& e, double Estimate::* end) { return e.has_interval() ? rounded(e.*end) : Json(nullptr); }
+
+Json interval_json(const Estimate& e) {
+  return {{"low", end_json(e, &Estimate::low)}, {"high", end_json(e, &Estimate::high)}};
+}
+
+Json ratio_json(const Estimate& ratio) {
+  return {{"ratio", ratio.value > 0 ? rounded(ratio.value) : Json(nullptr)},
+          {"ratio_low", end_json(ratio, &Estimate::low)},
+          {"ratio_high", end_json(ratio, &Estimate::high)}};
+}
+
+Json cost_json(const bench::MeasuredPoint& point, const bench::Cost& cost) {
+  Json json = {{"point", point.title},
+               {"what", cost.what},
+               {"from", cost.from->bench_case.name()},
+               {"to", cost.to->bench_case.name()},
+               {"figure", cost.compares_latency() ? "p50_us" : "throughput_per_s"}};
+  json.update(ratio_json(cost.ratio));
+  json.update({{"rounds", cost.ratio.samples}, {"reliable", cost.is_reliable()}});
+  return json;
+}
+
+Json headline_json(const bench::Headline& headline, double p99_bound_ms) {
+  Json json = {{"sentence", headline.sentence}};
+  json.update(ratio_json(headline.ratio));
+  json.update({{"pairs", headline.rounds},
+               {"reliable", headline.is_reliable},
+               {"too_noisy", headline.is_too_noisy},
+               {"notes", headline.notes}});
+  if (!headline.sustained.empty()) json["p99_bound_ms"] = p99_bound_ms;
+  for (const auto& [group, per_s] : headline.sustained) json["sustained_per_s"][group] = per_s;
+  return json;
+}
+
+Json machine_json(const bench::Provenance& provenance, const Calibration& c) {
+  Json writers = Json::object();
+  for (const auto& [count, us] : c.commit_us) writers[std::to_string(count)] = rounded(us);
+  return {{"host", provenance.host},
+          {"processor", provenance.processor},
+          {"system", provenance.system},
+          {"cores", c.cores},
+          {"ed25519_verify_us", rounded(c.verify_us)},
+          {"ed25519_sign_us", rounded(c.sign_us)},
+          {"ed25519_verify_all_busy_us", rounded(c.verify_busy_us)},
+          {"ed25519_sign_all_busy_us", rounded(c.sign_busy_us)},
+          {"commit_us", rounded(c.commit_us.at(1))},
+          {"commit_us_all_writing", rounded(c.commit_us.rbegin()->second)},
+          {"commit_us_by_writers", std::move(writers)}};
+}
+
+Json conditions_json(const bench::BenchCase& c) {
+  Json json = {{"name", c.name()},
+               {"group", c.kind.title()},
+               {"engine", c.kind.engine->name},
+               {"n", c.kind.replicas},
+               {"f", c.kind.quorums().f},
+               {"signed_requests", c.kind.signed_requests},
+               {"signed_votes", c.kind.signed_votes},
+               {"insecure", c.kind.is_insecure()},
+               {"durable", c.durable},
+               {"bundle", c.bundle},
+               {"bundling", c.bundling},
+               {"outstanding", c.is_open_loop() ? Json(nullptr) : Json(c.outstanding)},
+               {"open_loop_per_s", c.is_open_loop() ? Json(c.open_loop_per_s) : Json(nullptr)},
+               {"payload_bytes", c.payload_bytes},
+               {"standing", c.preload},
+               {"round_trip_ms", c.round_trip_ms},
+               {"loss", static_cast<double>(c.loss_ppm) / 1e6}};
+  if (c.placement) {
+    json.update({{"leader_region", c.placement->replicas.front()},
+                 {"client_region", c.placement->client},
+                 {"place", c.placement->replicas},
+                 {"lower_bound_us", rounded(1000 * c.region_bound_ms())}});
+  }
+  if (!c.bundling) json["clients"] = bench::kUnbundledClients;
+  if (c.term_ms) json["term_ms"] = *c.term_ms;
+  return json;
+}
+
+Json window_json(const Window& window) {
+  const auto latency = [&](double us) { return window.commands > 0 ? Json(us) : Json(nullptr); };
+  return {{"throughput_per_s", rounded(window.throughput_per_s())},
+          {"p50_us", latency(window.p50_us())},
+          {"p99_us", latency(window.p99_us())}};
+}
+
+Json figures_json(const Measurement& measured) {
+  const Window total = measured.total();
+  const Work& work = total.work;
+  Json windows = Json::array();
+  for (const auto& [window, invalid] : measured.windows) {
+    windows.push_back(window_json(window));
+    windows.back().update({{"valid", !invalid}, {"invalid_reason", or_null(invalid)}});
+  }
+  return {{"throughput_per_s", rounded(total.throughput_per_s())},
+          {"throughput_interval_per_s", interval_json(estimate_of(measured, &Window::throughput_per_s))},
+          {"kept_up", measured.has_kept_up()},
+          {"latency_us",
+           {{"p50", total.p50_us()},
+            {"p95", total.latency_us.percentile(0.95)},
+            {"p99", total.p99_us()},
+            {"max", total.latency_us.max()}}},
+          {"p50_interval_us", interval_json(estimate_of(measured, &Window::p50_us))},
+          {"per_booking",
+           {{"signatures", rounded(work.per_booking(&Work::signatures))},
+            {"verifications", rounded(work.per_booking(&Work::verifications))},
+            {"messages", rounded(work.per_booking(&Work::messages))},
+            {"bytes", rounded(work.per_booking(&Work::bytes))},
+            {"syncs", rounded(work.per_booking(&Work::syncs))}}},
+          {"bookings", work.bookings},
+          {"requests_per_slot", rounded(quotient(work.requests, work.slots))},
+          {"commands_per_request", rounded(quotient(work.bookings, work.requests))},
+          {"hand_overs", work.hand_overs},
+          {"machine_idle_share", rounded(quotient(work.idle_us, work.machine_us))},
+          {"machine_stolen_share", rounded(quotient(work.stolen_us, work.machine_us))},
+          {"valid_windows", measured.valid_windows()},
+          {"invalid_windows", measured.windows.size() - measured.valid_windows()},
+          {"windows", std::move(windows)}};
+}
+
+// Processor time is known only for replicas that the benchmark itself has started on this machine.
+Json processor_json(const Measurement& measured, const Calibration& calibration) {
+  const Work work = measured.total().work;
+  const bench::Floor floor = floor_of(measured, calibration);
+  return {{"busiest_replica_cpu_us", rounded(work.per_booking(&Work::busiest_us))},
+          {"cpu_us_per_command", rounded(work.per_booking(&Work::own_us))},
+          {"signature_floor_us_per_command", rounded(floor.cpu_us_per_command)},
+          {"floor_throughput_per_s", rounded(floor.throughput_per_s)},
+          {"latency_floor_us", rounded(floor.latency_us)},
+          {"machine_others_share", rounded(std::max(0.0, quotient(work.others_us, work.machine_us)))}};
+}
+
+// In the timeline, "at_ms" is the time at which the step ends.
+Json attack_json(const bench::Attack& attack, const bench::Fault& fault) {
+  const std::optional<bench::AuditFindings>& audit = attack.audit;
+  Json timeline = Json::array();
+  double at_ms = 0;
+  for (const Window& step : attack.timeline) {
+    timeline.push_back({{"at_ms", rounded(at_ms += 1000 * step.seconds)}});
+    timeline.back().update(window_json(step));
+  }
+  return {{"fault", attack.struck.empty() ? Json(nullptr) : Json(fault.strategy)},
+          {"struck", events::numbers_of(attack.struck)},
+          {"fault_at_ms", rounded(attack.fault_at_ms)},
+          {"outage_at_ms", rounded(attack.outage_at_ms)},
+          {"outage_ms", rounded(attack.outage_ms)},
+          {"outage_ended", attack.has_outage_ended},
+          {"refused", attack.refused},
+          {"unanswered", attack.unanswered},
+          {"pause_before_ms", rounded(attack.pause_before_ms)},
+          {"audit", audit ? Json(audit->verdict) : Json(nullptr)},
+          {"sold_twice", audit ? Json(audit->sold_twice) : Json(nullptr)},
+          {"convicted", audit ? Json(events::numbers_of(audit->convicted)) : Json(nullptr)},
+          {"outcome", outcome_of(attack)},
+          {"timeline", std::move(timeline)}};
+}
+
+Json case_json(const bench::Result& result, const bench::MeasuredPoint& point, const Measurement& measured) {
+  const auto reason = measured.invalid_reason();
+  Json json = conditions_json(measured.bench_case);
+  json.update({{"point", point.title},
+               {"judged_by_latency", is_judged_by_latency(measured)},
+               {"valid", !reason},
+               {"invalid_reason", or_null(reason)}});
+  for (const char* figure : {"throughput_per_s", "latency_us", "per_booking", "busiest_replica_cpu_us",
+                             "cpu_us_per_command", "signature_floor_us_per_command", "latency_floor_us"})
+    json[figure] = nullptr;
+
+  if (!measured.windows.empty()) json.update(figures_json(measured));
+  if (!measured.windows.empty() && result.dir.empty()) json.update(processor_json(measured, result.calibration));
+  if (measured.attack) json.update(attack_json(*measured.attack, *measured.bench_case.fault));
+  for (const auto& [id, strategy] : measured.byzantine) json["byzantine"][std::to_string(id.value)] = strategy;
+  return json;
+}
+
+void add_paragraph(Lines& text, const std::string& paragraph) {
+  constexpr std::size_t kLineBytes = 118;
+  if (!paragraph.empty()) text.add("");
+  for (const std::string& line : bench::wrapped(paragraph, kLineBytes)) text.add("{}", line);
+}
+
+void add_table(Lines& text, const std::vector<bench::TablePoint>& points) {
+  std::vector<std::size_t> widths;
+  for (const std::string& cell : bench::kTableHead) widths.push_back(cell.size());
+  for (const bench::TablePoint& point : points) {
+    for (const bench::Cells& row : point.rows)
+      std::ranges::transform(widths, row, widths.begin(), [](auto w, auto& cell) { return std::max(w, cell.size()); });
+  }
+  const auto add_row = [&](const bench::Cells& row) {
+    std::string line = fmt::format("  {:<{}}", row.front(), widths.front());
+    for (std::size_t i = 1; i < row.size(); ++i) line += fmt::format(" {:>{}}", row[i], widths[i] + (i < 3));
+    text.add("{}", line);
+  };
+
+  text.add("");
+  add_row(bench::kTableHead);
+  for (const bench::TablePoint& point : points) {
+    text.add("{}", point.heading);
+    std::ranges::for_each(point.rows, add_row);
+    for (const std::string& remark : point.remarks) text.add("    {}", remark);
+  }
+}
+
+Json bench_json(const bench::Result& result, double p99_bound_ms) {
+  Json cases = Json::array(), costs = Json::array(), fault;
+  for (const bench::MeasuredPoint& point : result.points) {
+    for (const Measurement& measured : point.cases) cases.push_back(case_json(result, point, measured));
+    for (const bench::Cost& cost : costs_of(point)) costs.push_back(cost_json(point, cost));
+    if (const auto& chosen = point.cases.front().bench_case.fault) fault = chosen->name();
+  }
+  const std::optional<bench::Headline> headline = headline_of(result, p99_bound_ms);
+  return {{"version", result.provenance.version},
+          {"commit", result.provenance.commit},
+          {"date", result.provenance.date},
+          {"machine", machine_json(result.provenance, result.calibration)},
+          {"headline", headline ? headline_json(*headline, p99_bound_ms) : Json(nullptr)},
+          {"vary", result.axis ? Json(bench::kAxisNames.at(static_cast<std::size_t>(*result.axis))) : Json(nullptr)},
+          {"fault", std::move(fault)},
+          {"costs", std::move(costs)},
+          {"cases", std::move(cases)},
+          {"dir", or_null(result.dir)},
+          {"cleanup", or_null(result.cleanup)},
+          {"ended_early", or_null(result.ended_early)}};
+}
+
+Lines bench_text(const Json& result) {
+  using bench::text_at;
+  Lines text("{}\n{}: {}", bench::origin_of(result), text_at(result, "machine/host"), bench::machine_of(result));
+  if (const std::string dir = text_at(result, "dir"); !dir.empty()) text.add("the group in {}", dir);
+  if (const auto points = bench::table_of(result); !points.empty()) {
+    add_table(text, points);
+    add_paragraph(text, bench::table_legend(result));
+  }
+
+  for (const Json& note : bench::field_at(result, "headline/notes")) add_paragraph(text, text_at(note, ""));
+  for (const char* path : {"cleanup", "headline/sentence"}) {  // not wrapped, so that users can copy and search them
+    if (const std::string line = text_at(result, path); !line.empty()) text.add("\n{}", line);
+  }
+  return text;
+}
+
+}  // namespace
+
+CommandResult bench_result(const bench::Result& result, double p99_bound_ms) {
+  const Json json = bench_json(result, p99_bound_ms);
+  return {json, bench_text(json)};
+}
+
+}  // namespace breakwater::cli

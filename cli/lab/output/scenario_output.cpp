@@ -1,0 +1,264 @@
+#include "cli/lab/output/scenario_output.hpp"
+
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <cctype>
+
+#include "admin/progress.hpp"
+#include "admin/stores/cluster_audit.hpp"
+#include "admin/stores/proof_file.hpp"
+#include "core/text/named_replicas.hpp"
+#include "lab/adversary/client_names.hpp"
+#include "lab/live/live_testbed.hpp"
+#include "lab/pages/report.hpp"
+#include "lab/scenario/file.hpp"
+#include "node/events/event.hpp"
+#include "sdk/config/suggested_commands.hpp"
+#include "sdk/config/user_error.hpp"
+
+namespace breakwater::cli {
+
+namespace {
+
+constexpr std::size_t kListedFindings = 3;
+
+void add_indented(Lines& text, std::string more) {
+  while (more.ends_with('\n')) more.pop_back();
+  for (std::size_t at = 0; (at = more.find('\n', at)) != std::string::npos; at += 3) more.insert(at + 1, "  ");
+  text.add("  {}", more);
+}
+
+void add_rules_and_steps(CommandResult& result, const scenario::Scenario& scenario, const scenario::Verdict& verdict) {
+  Json& json = result.json;
+  Lines& text = result.text;
+  for (std::size_t i = 0; i < scenario.rules.size(); ++i) {
+    const std::uint64_t fired = verdict.fired[i];
+    const std::string rule = scenario::describe(scenario.rules[i], scenario.options.engine);
+    json["rules"].push_back({{"fired", fired}, {"rule", rule}});
+    text.add("  rule {}: {} ({})", i + 1, rule, fired == 0 ? "never fired" : "fired " + plural(fired, "time"));
+  }
+
+  const std::ptrdiff_t books = std::ranges::count_if(scenario.steps, scenario::is_book);
+  const bool lists_books = books <= scenario::kListedBooks;
+  for (std::size_t i = 0; i < scenario.steps.size(); ++i) {
+    const std::string step = scenario::describe_step(scenario, i);
+    json["steps"].push_back({{"done", i < verdict.steps_done}, {"step", step}});
+    std::string outcome = i < verdict.steps_done ? "" : " (not reached)";
+    if (verdict.answers.contains(i)) {
+      json["steps"].back()["answer"] = verdict.answers.at(i);
+      outcome = fmt::format(" ({})", verdict.answers.at(i));
+    }
+    if (lists_books || !scenario::is_book(scenario.steps[i])) text.add("  step {}: {}{}", i + 1, step, outcome);
+  }
+  if (!lists_books) text.add("  {} more steps send commands", books);
+  if (verdict.stalled_at) text.add("  the load got no further than slot {}", verdict.stalled_at->value);
+}
+
+void add_audit_findings(Lines& text, const audit::Report& report) {
+  list_first(text, report.conflicts, kListedFindings, "slot", [](const audit::Conflict& conflict) {
+    std::vector<std::string> sides;
+    for (const auto& [digest, holders] : conflict.replicas)
+      sides.push_back(fmt::format("{} at {}", to_hex(digest.view()).substr(0, 6), named_replicas(holders)));
+    return fmt::format("slot {} was decided in {} ways: {}", conflict.sequence.value, sides.size(),
+                       fmt::join(sides, "; "));
+  });
+  list_first(text, report.double_sold, kListedFindings, "suite", [](const audit::DoubleSale& sale) {
+    return fmt::format("suite {} of voyage {} was sold to {}", sale.suite.suite, sale.suite.voyage,
+                       fmt::join(sale.bookings, " and to "));
+  });
+  if (report.states_differ_at) text.add("  the states differ after slot {}", report.states_differ_at->value);
+  if (!report.call_violations.empty()) add_indented(text, report.call_violations.begin()->what);
+}
+
+void add_safety(Lines& text, const scenario::Verdict& verdict) {
+  const std::vector<std::string>& unchecked = verdict.audit.uncertainties;
+  if (!verdict.safe) text.add("NOT SAFE{}", verdict.audit.violated() ? ": the audit finds a violation" : "");
+  else if (unchecked.empty()) text.add("safe: the audit finds no slot decided twice, and no suite sold twice");
+  else text.add("safe as far as the audit could check: {}", fmt::join(unchecked, "; "));
+  add_audit_findings(text, verdict.audit);
+
+  const auto name = [&](const scenario::ToldTwice::Buyer& buyer) {
+    return fmt::format("{} at {}", buyer.booking, adversary::name_of_client(verdict.commands[buyer.command].client));
+  };
+  list_first(text, verdict.told_twice, kListedFindings, "suite", [&](const scenario::ToldTwice& twice) {
+    return fmt::format("two buyers were told \"accepted\" for suite {} of voyage {}: {}, and {}", twice.suite.suite,
+                       twice.suite.voyage, name(twice.buyers[0]), name(twice.buyers[1]));
+  });
+  if (const auto& violation = verdict.violation; violation && violation->is_unsafe)
+    add_indented(text, fmt::format("{}: {}", violation->property, violation->detail));
+}
+
+std::string run_time_in_words(std::uint64_t ms) {
+  return ms < 1000 ? fmt::format("{} ms", ms) : fmt::format("{:.1f} s", static_cast<double>(ms) / 1000);
+}
+
+void add_liveness(Lines& text, const scenario::Scenario& scenario, const scenario::Verdict& verdict) {
+  const std::string reached = fmt::format("slot {} in {} {}", verdict.executed.value,
+                                          scenario.options.descriptor().view_word, verdict.view.value);
+  if (verdict.live) {
+    text.add("live{}: every command was answered, and the group reached {}", verdict.stalled() ? " afterwards" : "",
+             reached);
+  } else if (verdict.ended_at_violation()) {
+    text.add("liveness was not judged: the run ended after the violation, at {}", reached);
+  } else {
+    text.add("NOT LIVE: the group got no further than {}", reached);
+    add_indented(text, verdict.why_not_live);
+  }
+
+  const scenario::Timeline& timeline = verdict.timeline;
+  text.add("time: the run took {}; the median latency was {}, and the longest {}",
+           run_time_in_words(timeline.duration_ms), run_time_in_words(timeline.latency_ms(50)),
+           run_time_in_words(timeline.latency_ms(100)));
+  if (!std::ranges::all_of(timeline.waits, &scenario::Wait::is_answered))
+    text.add("  for a command without an answer, the latency is its wait until the end of the run");
+}
+
+void add_expectation(Lines& text, const scenario::Scenario& scenario, const std::vector<std::string>& differences) {
+  const bool expects_nothing = scenario.expect == scenario::Expectation{};
+  if (!differences.empty() && scenario.mutant.empty()) text.add("NOT AS EXPECTED");
+  else if (!differences.empty()) text.add("UNDER THE MUTANT, the run differs from what the file expects");
+  else if (!expects_nothing) text.add("as expected");
+  else text.add("the file expects nothing; [expect] takes keys such as safe, live, stalled and convicted");
+  for (const std::string& difference : differences) add_indented(text, difference);
+}
+
+// Leaves the lists "rules" and "steps" empty.
+Json verdict_json(const scenario::Verdict& verdict, const std::vector<std::string>& differences) {
+  Json conflicts = Json::array(), told_twice = Json::array(), violation;
+  for (const audit::Conflict& conflict : verdict.audit.conflicts) {
+    Json sides = Json::array();
+    for (const auto& [digest, holders] : conflict.replicas) sides.push_back(events::numbers_of(holders));
+    conflicts.push_back(
+        {{"sequence", conflict.sequence.value}, {"replicas", sides}, {"guilty", events::numbers_of(conflict.guilty)}});
+  }
+  for (const auto& [suite, buyers] : verdict.told_twice) {
+    const std::vector<std::string> bookings = {buyers[0].booking, buyers[1].booking};
+    told_twice.push_back({{"voyage", suite.voyage}, {"suite", suite.suite}, {"bookings", bookings}});
+  }
+  if (verdict.violation) violation = {{"property", verdict.violation->property}, {"detail", verdict.violation->detail}};
+
+  Json json = {{"safe", verdict.safe},
+               {"live", verdict.live},
+               {"convicted", events::numbers_of(verdict.convicted)},
+               {"rules", Json::array()},
+               {"as_expected", differences.empty()},
+               {"differences", differences},
+               {"steps", Json::array()},
+               {"audit", verdict_name(verdict.audit)},
+               {"unchecked", verdict.audit.uncertainties},
+               {"conflicts", conflicts},
+               {"double_sold", sales_json(verdict.audit.double_sold)},
+               {"told_twice", told_twice},
+               {"violation", violation},
+               {"why_not_live", verdict.live ? Json() : Json(verdict.why_not_live)},
+               {"stalled_at", or_null(verdict.stalled_at)},
+               {"executed", verdict.executed.value},
+               {"view", verdict.view.value}};
+  json.update(scenario::times_json(verdict));
+  return json;
+}
+
+// Returns the names of the files. The text says which receipts are missing.
+std::vector<std::string> save_receipts(const scenario::Verdict& verdict, const std::filesystem::path& dir,
+                                       Lines& text) {
+  if (verdict.told_twice.empty()) text.add("no suite had two buyers, so no receipt is saved");
+  std::vector<std::string> files;
+  std::set<std::size_t> seen;  // one command can buy several suites
+  for (const scenario::ToldTwice& twice : verdict.told_twice) {
+    for (const scenario::ToldTwice::Buyer& buyer : twice.buyers) {
+      if (!seen.insert(buyer.command).second) continue;
+      const Bytes& receipt = verdict.commands[buyer.command].receipt;
+      if (receipt.empty()) {
+        text.add("too few replicas signed the answer for {}, so it has no receipt", buyer.booking);
+        continue;
+      }
+      std::string name = buyer.booking;
+      std::ranges::replace_if(name, [](unsigned char c) { return std::isalnum(c) == 0; }, '-');
+      if (std::filesystem::exists(dir / (name + ".bwr"))) name += fmt::format(".{}", buyer.command);
+      or_throw(write_new_file(files.emplace_back((dir / (name + ".bwr")).string()), receipt));
+    }
+  }
+  return files;
+}
+
+}  // namespace
+
+CommandResult verdict_result(const scenario::Scenario& scenario, const scenario::Verdict& verdict) {
+  const std::vector<std::string> differences = scenario::differences(scenario, verdict);
+  CommandResult result{.json = verdict_json(verdict, differences), .exit_code = differences.empty() ? kDone : kRefused};
+  add_rules_and_steps(result, scenario, verdict);
+
+  Lines& text = result.text;
+  text.add("");
+  if (verdict.stalled()) {
+    const scenario::Period longest = std::ranges::max(verdict.timeline.stalls, {}, &scenario::Period::length_ms);
+    text.add("STALLED: commands waited, and nothing was decided for {}", run_time_in_words(longest.length_ms()));
+  }
+  add_safety(text, verdict);
+  add_liveness(text, scenario, verdict);
+  text.add("convicted: {}", named_replicas(verdict.convicted));
+  if (!scenario.mutant.empty() && !std::ranges::includes(scenario.byzantine, verdict.convicted))
+    text.add("  this mutant is a deliberate bug that checks our tests: it can get a correct replica convicted");
+
+  text.add("");
+  add_expectation(text, scenario, differences);
+  return result;
+}
+
+void write_scenario(const std::filesystem::path& file, const scenario::Scenario& scenario) {
+  const std::string text = scenario::to_toml(scenario);
+  if (const auto back = scenario::parse(text, file.string(), scenario::Target::simulator); !back)
+    throw UserError("a scenario file cannot hold this run: " + back.error());
+  write_whole_file(file, text);
+}
+
+std::optional<scenario::Shrunk> shrink_with_progress(const scenario::Scenario& scenario, std::size_t max_runs) {
+  ProgressLine progress("runs", std::nullopt);
+  try {
+    return scenario::shrink(scenario, max_runs, [&](const scenario::Shrunk& best) {
+      progress.show(best.runs, scenario_size(best.scenario) + " left");
+    });
+  } catch (const std::system_error& error) {
+    throw UserError(fmt::format("{}; raise this user's limits (ulimit -u, ulimit -n)", error.what()));
+  }
+}
+
+std::string scenario_size(const scenario::Scenario& scenario) {
+  return fmt::format("{} and {}", plural(scenario.rules.size(), "rule"), plural(scenario.steps.size(), "step"));
+}
+
+void prepare_proofs(const scenario::Scenario& played, const std::filesystem::path& dir) {
+  if (played.options.may_change)
+    throw UserError("--receipts needs a group that keeps its members; leave it out, or remove 'may_change'");
+  if (played.options.descriptor().signs) scenario::directory_to_keep(dir, "--receipts");
+}
+
+void save_proofs(const scenario::Scenario& played, const scenario::Verdict& verdict, const std::filesystem::path& dir,
+                 CommandResult& result) {
+  constexpr std::size_t kListedReceipts = 4;
+  Lines& text = result.text;
+  result.json.update({{"roster", nullptr}, {"receipts", Json::array()}, {"evidence", Json::array()}});
+  if (const EngineDescriptor& engine = played.options.descriptor(); !engine.signs)
+    return text.add("{} replicas sign nothing, so there are no receipts and no evidence", engine.title);
+
+  const std::string roster = (dir / "cluster.toml").string();
+  const ClusterDir cluster{dir, or_throw(parse_cluster_config(verdict.cluster_file, roster))};
+  or_throw(save_cluster_config(roster, cluster.config));
+  const std::vector<std::string> receipts = save_receipts(verdict, dir, text);
+  result.json.update({{"roster", roster}, {"receipts", receipts}});
+  if (!receipts.empty()) text.add("check the buyers' receipts, with public keys alone:");
+  list_first(text, receipts, kListedReceipts, "file", [&](const std::string& file) {
+    return fmt::format("breakwater receipt verify {} --roster {}", shell_word(file), shell_word(roster));
+  });
+
+  audit::Report report = verdict.audit;
+  report.chain = cluster.config.chain();
+  const std::vector<EvidenceFile> evidence = write_evidence(cluster, report);
+  for (const EvidenceFile& file : evidence) result.json["evidence"].push_back(file.file.string());
+  if (evidence.empty()) return;
+  text.add("check who lied:\n  breakwater evidence verify {}/*.bwe --roster {}",
+           shell_word(evidence.front().file.parent_path().string()), shell_word(roster));
+}
+
+}  // namespace breakwater::cli

@@ -1,0 +1,368 @@
+// scenario: plays a scripted attack in the simulator or on real processes, searches for an attack, or shrinks one. A
+// mutant is a deliberate bug, such as a missing rule of the protocol, that shows what the rule is for.
+#include <iostream>
+#include <thread>
+
+#include "admin/process/live_group.hpp"
+#include "admin/progress.hpp"
+#include "cli/commands/commands.hpp"
+#include "cli/lab/output/scenario_output.hpp"
+#include "cli/lab/simulator_options.hpp"
+#include "core/text/named_replicas.hpp"
+#include "lab/live/live_testbed.hpp"
+#include "lab/pages/report.hpp"
+#include "lab/scenario/lesson.hpp"
+#include "lab/scenario/mutants.hpp"
+#include "lab/scenario/search.hpp"
+#include "lab/scenario/shipped.hpp"
+#include "lab/scenario/simulate.hpp"
+#include "lab/sim/workers.hpp"
+#include "lab/trace/sim_tracer.hpp"
+#include "store/files/durable_tree.hpp"
+
+namespace breakwater::cli {
+
+namespace {
+
+struct ScenarioArguments {
+  std::string file, report, steps, keep, out, mutant, seeds;
+  std::optional<std::uint64_t> seed;
+  std::string receipts;
+  bool live = false;
+
+  scenario::Target target() const { return live ? scenario::Target::live : scenario::Target::simulator; }
+};
+
+CommandResult list_shipped() {
+  Json attacks = Json::array(), lessons = Json::array();
+  Lines attack_lines, text("lessons, in the order of the course; 'breakwater lab' teaches them:");
+  for (const scenario::ShippedFile& file : scenario::shipped_files()) {
+    const std::optional<scenario::Scenario> parsed = file.parsed();
+    if (!parsed) continue;
+    const std::string engine(parsed->options.engine);
+    (file.is_lesson ? text : attack_lines).add("  {:<24} {}  {}", file.name, engine, parsed->title);
+    if (file.is_lesson) lessons.push_back(file.name);
+    else
+      attacks.push_back(
+          {{"name", file.name}, {"engine", engine}, {"title", parsed->title}, {"source", parsed->source}});
+  }
+
+  text.add("\nattacks:\n{}", attack_lines.all);
+  text.add("play one: breakwater scenario run NAME --report attack.html");
+  text.add("to edit one, copy it from lab/scenario/attacks/ in the sources, or from");
+  text.add("share/doc/breakwater/attacks/ in the unpacked archive or under /usr");
+  return {{{"scenarios", attacks}, {"lessons", lessons}}, text};
+}
+
+CommandResult list_mutants() {
+  Json rows = Json::array();
+  Lines rules, bugs;
+  for (const auto& [name, summary, is_protocol_rule] : scenario::mutants()) {
+    rows.push_back({{"name", name}, {"summary", summary}, {"is_protocol_rule", is_protocol_rule}});
+    (is_protocol_rule ? rules : bugs).add("  {:<28} {}", name, summary);
+  }
+
+  Lines text("Deliberate bugs that check our tests; 'breakwater sim --mutant NAME' shows the simulator catch one:\n{}",
+             bugs.all);
+  text.add("Rules of the protocol, removed for replicas, clients, evidence and the audit alike:\n{}", rules.all);
+  text.add("attack one: breakwater scenario search --mutant NAME --save found.toml");
+  return {{{"mutants", rows}}, text};
+}
+
+scenario::Scenario parse_scenario(const std::string& text, const ScenarioArguments& a) {
+  scenario::Scenario parsed = or_throw(scenario::parse(text, a.file, a.target()));
+  parsed.options.seed = a.seed.value_or(parsed.options.seed);
+  parsed.mutant = choose_mutant(a.mutant, parsed.mutant);
+  const EngineDescriptor* const mutated = scenario::engine_of_mutant(parsed.mutant);
+  if (mutated != nullptr && mutated->name != parsed.options.engine && !parsed.options.may_change)
+    warn("warning: this mutant changes only {}, and the scenario runs {}", mutated->title,
+         parsed.options.descriptor().title);
+  return parsed;
+}
+
+Lines scenario_heading(const scenario::Scenario& played, const ScenarioArguments& a) {
+  const sim::ClusterOptions& o = played.options;
+  Lines text("{}", played.title.empty() ? a.file : played.title);
+  if (!played.source.empty()) text.add("  source: {}", played.source);
+  text.add("  {} {}; Byzantine: {}", plural(o.replicas, fmt::format("{} replica", o.descriptor().title)),
+           a.live ? "as real processes" : fmt::format("in the simulator, seed {}", o.seed),
+           named_replicas(played.byzantine));
+  if (!played.mutant.empty()) text.add("  mutant: {}", played.mutant);
+  if (a.live) return text;
+  for (const std::string& line : scenario::describe_options(played)) text.add("  {}", line);
+  return text;
+}
+
+// A simulated run adds its seed and the hash of its trace to `more`.
+scenario::RecordedRun play_once(const scenario::Scenario& played, const ScenarioArguments& a, Json& more) {
+  if (a.live) {
+    scenario::switch_mutant(played.mutant);           // for the clients and the audit
+    ::setenv("BW_MUTANT", played.mutant.c_str(), 1);  // for the replicas
+    scenario::RecordedRun run =
+        scenario::play_live(played, {a.keep, !a.report.empty(), a.steps, !a.receipts.empty()},
+                            [](const std::string& line) { std::cerr << "  ... " << line << "\n"; });
+    sync_tree(a.keep);
+    sync_tree(a.steps);
+    return run;
+  }
+
+  scenario::RecordedSimulation simulation =
+      scenario::record_simulation(played, {!a.report.empty(), a.steps, !a.receipts.empty()});
+  sync_tree(a.steps);
+  more["seed"] = played.options.seed;
+  more["trace_hash"] = fmt::format("{:016x}", simulation.trace_hash);
+  return std::move(simulation.run);
+}
+
+// For a mutant or a lesson, the report also shows the same attack on the protocol with all its rules.
+void write_report(const scenario::Scenario& played, const scenario::RecordedRun& run, ScenarioArguments a) {
+  std::vector<scenario::RecordedRun> runs{run};
+  if (const auto control = scenario::control_of(played); control && (played.lesson || !played.mutant.empty())) {
+    if (a.live) std::cerr << "  ... for the report, the attack is played again on the protocol with all its rules\n";
+    a.keep = a.steps = "";
+    Json unused;
+    runs.push_back(play_once(*control, a, unused));
+  }
+  write_whole_file(a.report, scenario::html_report(runs));
+}
+
+void check_outputs(const ScenarioArguments& a) {
+  const auto is_scenario = [&](const std::filesystem::path& file) {
+    std::error_code missing;
+    return std::filesystem::equivalent(a.file, file, missing) ||
+           file.lexically_normal() == std::filesystem::path(a.file).lexically_normal();
+  };
+  if (is_scenario(a.report))
+    throw UserError("--report would overwrite the scenario; name another file, such as report.html");
+  if (is_scenario(a.steps))
+    throw UserError("--steps would overwrite the scenario; name another file, such as steps.jsonl");
+  if (is_named_as_picture(a.report))
+    throw UserError(
+        "--report writes an HTML page; name a file such as report.html, open it, and press \"Save as SVG\"");
+  if (!a.report.empty()) expect_writable("--report", a.report);
+}
+
+CommandResult run_with_seeds(const ScenarioArguments& a, scenario::Scenario played) {
+  constexpr std::size_t kListedSeeds = 10;
+  const auto [first, last] = parse_seeds(a.seeds);
+  const auto play_seed = [&](std::uint64_t seed) {
+    played.options.seed = seed;
+    const scenario::Verdict verdict = scenario::simulate(played).verdict;
+    const std::vector<std::string> differences = scenario::differences(played, verdict);
+    sim::RunResult outcome;
+    outcome.faults = {{"safe", verdict.safe},
+                      {"live", verdict.live},
+                      {"unjudged", verdict.ended_at_violation()}};  // the workers add these counts up
+    if (!differences.empty()) outcome.violation = {"", differences.front()};
+    return outcome;
+  };
+
+  std::optional<ProgressLine> progress(std::in_place, "seeds", last - first + 1);
+  auto totals = sim::run_seeds(first, last, play_seed, std::max(1u, std::thread::hardware_concurrency()), false,
+                               [&](const sim::Totals& now) { progress->show(now.seeds); });
+  progress.reset();
+  if (!totals) throw UserError(totals.error());
+
+  Json failures = Json::array();
+  Lines text;
+  for (const sim::FailedSeed& failed : totals->failures) {
+    failures.push_back({{"seed", failed.seed}, {"difference", failed.detail}});
+    if (failures.size() <= kListedSeeds) text.add("seed {}: {}", failed.seed, failed.detail);
+  }
+  const std::uint64_t seeds = totals->seeds, safe = totals->faults["safe"], live = totals->faults["live"];
+  text.add("{}: {} safe, {} live, {} as expected", plural(seeds, "seed"), safe, live, seeds - failures.size());
+  if (const std::uint64_t unjudged = totals->faults["unjudged"])
+    text.add("after a violation, liveness was not judged for {}", plural(unjudged, "seed"));
+  if (!failures.empty()) text.add("to see one run, give --seed {} instead of --seeds", totals->failures[0].seed);
+  return {{{"seeds", seeds},
+           {"safe_seeds", safe},
+           {"live_seeds", live},
+           {"as_expected", failures.empty()},
+           {"failures", failures}},
+          text,
+          failures.empty() ? kDone : kRefused};
+}
+
+// Plays the scenario, and writes the files that the options ask for. `more` has further fields for the result's JSON.
+CommandResult play_scenario(const GlobalOptions& options, const ScenarioArguments& a, const scenario::Scenario& played,
+                            Json more) {
+  options.printer().note(scenario_heading(played, a));
+  const scenario::RecordedRun run = play_once(played, a, more);
+  if (!a.report.empty()) write_report(played, run, a);
+
+  CommandResult result = verdict_result(played, run.verdict);
+  if (!a.receipts.empty()) save_proofs(played, run.verdict, a.receipts, result);
+  result.json["mutant"] = or_null(played.mutant);
+  result.json.update(more);
+  if (!a.report.empty()) result.text.add("the report is in {}; open it in a browser", a.report);
+  if (a.keep.empty()) return result;
+  if (played.mutant.empty()) result.text.add("the stopped cluster stays: breakwater audit --dir {}", a.keep);
+  else
+    result.text.add(
+        "the stopped cluster stays in {}; other commands do not know its mutant, and may misjudge its stores", a.keep);
+  return result;
+}
+
+CommandResult run_scenario(const GlobalOptions& options, const ScenarioArguments& a) {
+  if (a.live && a.seed) throw UserError("--seed is for the simulator; leave out --seed or --live");
+  if (!a.live && !a.keep.empty()) throw UserError("--keep keeps the directory of real processes; add --live");
+  if (!a.seeds.empty() && (a.live || a.seed || !a.report.empty() || !a.steps.empty() || !a.receipts.empty()))
+    throw UserError("--seeds plays many simulated runs; leave out --live, --seed, --report, --steps and --receipts");
+
+  scenario::Scenario played = parse_scenario(read_file_or_shipped(a.file), a);
+  if (!a.seeds.empty()) return run_with_seeds(a, played);
+  check_outputs(a);
+  if (!a.receipts.empty()) prepare_proofs(played, a.receipts);
+  if (!a.live && !played.mutant.empty() && scenario::aborts(played)) {
+    played.options.always_checks_properties = true;  // the simulator's checks may find the bug before the assertion
+    if (scenario::aborts(played)) {
+      const std::string difference = "a replica fails an assertion under this mutant, so the run has no verdict";
+      warn("{}", difference);
+      return {.json = {{"mutant", played.mutant}, {"as_expected", false}, {"differences", {difference}}},
+              .exit_code = kRefused};
+    }
+  }
+
+  return play_scenario(options, a, played, Json::object());
+}
+
+scenario::Search search_with_progress(const std::string& mutant, std::uint64_t seed,
+                                      std::chrono::milliseconds timeout) {
+  const auto deadline = std::chrono::steady_clock::now() + timeout;
+  const EngineDescriptor* const mutated = scenario::engine_of_mutant(mutant);
+  const std::string_view engine = mutated != nullptr ? mutated->name : default_engine().name;
+  ProgressLine progress("candidates", std::nullopt);
+  return or_throw(scenario::search(engine, mutant, seed, [&](const scenario::Search& now) {
+    progress.show(now.candidates,
+                  now.harm == scenario::Harm::none ? "" : "found an attack; looking for a more harmful one");
+    return std::chrono::steady_clock::now() < deadline;
+  }));
+}
+
+// Saves `text` as FILE.orig, or as FILE.orig2 and so on if that name holds something else. Returns the name.
+std::string keep_original(const std::string& file, const std::string& text) {
+  std::string copy = file + ".orig";
+  for (int number = 2; std::filesystem::exists(copy) && read_scenario_text(copy) != text; ++number)
+    copy = fmt::format("{}.orig{}", file, number);
+  write_whole_file(copy, text);
+  return copy;
+}
+
+CommandResult search_attack(const GlobalOptions& options, const ScenarioArguments& a) {
+  constexpr std::size_t kShrinkRuns = 300;
+  check_outputs(a);
+  expect_writable("--save", a.file);
+  const std::string mutant = choose_mutant(a.mutant);
+  const scenario::Search found = search_with_progress(mutant, a.seed.value_or(1), options.timeout_or(60));
+  Json json = {
+      {"found", found.harm != scenario::Harm::none}, {"candidates", found.candidates}, {"aborted", found.aborted}};
+  if (found.harm == scenario::Harm::none) {
+    if (found.aborted > 0) warn("{} ended in a failed assertion", plural(found.aborted, "run"));
+    warn("the search found no attack among {} candidates; try a longer --timeout, or 'sim --mutant'", found.candidates);
+    return {.json = json, .exit_code = kRefused};
+  }
+
+  scenario::Scenario attack = shrink_with_progress(found.attack, kShrinkRuns).value().scenario;
+  attack.title = attack.mutant.empty() ? "An attack on the unchanged protocol" : "An attack on the mutant " + mutant;
+  attack.source = fmt::format("the command 'scenario search --mutant {} --seed {}'", a.mutant, a.seed.value_or(1));
+  const std::string earlier = std::filesystem::is_regular_file(a.file) ? read_scenario_text(a.file) : "";
+  if (!earlier.empty() && earlier != scenario::to_toml(attack))
+    warn("the earlier {} is kept as {}", a.file, keep_original(a.file, earlier));
+  write_scenario(a.file, attack);
+  json["file"] = a.file;
+
+  CommandResult result = play_scenario(options, a, attack, json);
+  result.text.add("\nthe search has succeeded: it tried {} candidates, and saved this attack in {}", found.candidates,
+                  a.file);
+  if (!attack.mutant.empty())
+    result.text.add("see the protocol survive it: breakwater scenario run {} --mutant none", a.file);
+  if (attack.mutant.empty()) warn("this attack needs no mutant; please report it as a bug");
+  result.exit_code = kDone;  // the search has succeeded, although the group has failed
+  return result;
+}
+
+CommandResult shrink_scenario(const ScenarioArguments& a) {
+  constexpr std::size_t kMaxRuns = 3000;
+  const std::string text = read_scenario_text(a.file);
+  const scenario::Scenario original = parse_scenario(text, a);
+  const std::optional<scenario::Shrunk> shrunk = shrink_with_progress(original, kMaxRuns);
+  if (!shrunk) {
+    warn("{} is safe, live and as expected, so there is no failure to shrink", a.file);
+    return {.json = {{"failure", nullptr}}, .exit_code = kRefused};
+  }
+
+  const scenario::Scenario& small = shrunk->scenario;
+  const std::string out = a.out.empty() ? a.file : a.out;
+  std::error_code missing;
+  const bool is_in_place = std::filesystem::equivalent(a.file, out, missing);
+  const std::string copy = is_in_place ? keep_original(a.file, text) : a.file;
+  write_scenario(out, small);
+
+  const bool is_minimal = shrunk->runs < kMaxRuns;
+  Lines lines;
+  for (const std::string& line : scenario::summary(small)) lines.add("  {}", line);
+  lines.add("{} became {} in {}; it fails as before: {}", scenario_size(original), scenario_size(small),
+            plural(shrunk->runs, "run"), shrunk->failure);
+  lines.add("the result is in {}, and the original in {}", out, copy);
+  if (!is_minimal) lines.add("the search ended at its limit; shrink the result again to go on");
+  return {{{"failure", shrunk->failure},
+           {"file", out},
+           {"original", copy},
+           {"rules", small.rules.size()},
+           {"steps", small.steps.size()},
+           {"runs", shrunk->runs},
+           {"is_minimal", is_minimal}},
+          lines};
+}
+
+}  // namespace
+
+void add_scenario_command(Subcommand app, const GlobalOptions& options) {
+  Subcommand command = app.add_subcommand("scenario", "play an attack, search for one, or shrink one");
+  command.needs_subcommand();
+  const auto a = std::make_shared<ScenarioArguments>();
+  command.add_subcommand("list", "list the lessons and attacks that come with the program").runs(list_shipped);
+  Subcommand run = command.add_subcommand(
+      "run", "play an attack in the simulator, and check the outcome against what its file expects");
+  command.add_subcommand("mutants", "list the mutants: the deliberate bugs that --mutant can switch on")
+      .runs(list_mutants);
+  Subcommand search = command.add_subcommand(
+      "search", "search for an attack that exploits a mutant, for at most --timeout (default: 60 s)");
+  Subcommand shrink = command.add_subcommand(
+      "shrink", "remove from a failing scenario every rule and step that the failure does not need");
+
+  run.add_option("file", a->file, "a scenario file (docs/scenarios.md), or a name from 'scenario list'").required();
+  shrink.add_option("file", a->file, "a scenario file (docs/scenarios.md)").required();
+  for (const Subcommand& each : {run, shrink}) {
+    each.add_option("--seed", a->seed, "the simulator's seed, instead of the file's");
+    add_mutant_option(each, a->mutant);
+  }
+
+  add_mutant_option(search, a->mutant).required();
+  search.add_option("--save", a->file, "write the attack to this file").not_empty("must name a file").required();
+  search.add_option("--seed", a->seed, "the seed of the search; another seed tries other attacks (default: 1)");
+  search.runs([&options, a] { return search_attack(options, *a); });
+  for (const Subcommand& each : {run, search})
+    each.add_option("--report", a->report, "write an HTML page with the message diagrams to this file");
+
+  run.add_option("--seeds", a->seeds, "A..B: play the scenario with each of these seeds");
+  run.add_flag("--live", a->live, "play the scenario on real processes instead of the simulator");
+  run.add_option("--steps", a->steps,
+                 "write the protocol steps of the correct replicas to this file; scripts/dev/check-steps checks them "
+                 "against the specification");
+  run.add_option("--receipts", a->receipts,
+                 "save the receipts of suites with two buyers, and the evidence, in this new directory");
+  run.add_option("--keep", a->keep, "with --live: keep the cluster in this new directory");
+  run.runs([&options, a] {
+    try {
+      return run_scenario(options, *a);
+    } catch (const ExperimentFailed& failure) {
+      warn("{}", failure.what());
+      return CommandResult{.exit_code = kUnknown};
+    }
+  });
+  shrink.add_option("--save", a->out, "write the result here; otherwise it replaces FILE, which is kept as FILE.orig");
+  shrink.runs([a] { return shrink_scenario(*a); });
+}
+
+}  // namespace breakwater::cli

@@ -1,0 +1,54 @@
+// A decorator of a replica's transport. It cuts links, and delays or loses the frames that pass.
+#pragma once
+
+#include "lab/injection/link_faults.hpp"
+#include "node/os/clocks.hpp"
+#include "replica/reconfig/configuration.hpp"
+
+namespace breakwater {
+
+class FaultyIngress;
+
+// The answers to an operator's queries always pass. Otherwise nobody could heal a cut. One thread.
+class FaultyTransport final : public ReplicaTransport {
+ public:
+  // `config` is what `inner` was prepared with.
+  FaultyTransport(std::unique_ptr<ReplicaTransport> inner, ReplicaTransportConfig config, Clocks clocks)
+      : inner_(std::move(inner)), config_(std::move(config)), clocks_(clocks) {}
+
+  LinkFaults& links() { return links_; }
+  // From now on, the second process of `peer`, on `port`, gets the same frames as the first.
+  std::optional<TransportError> add_twin(const Member& peer, std::uint16_t port);
+
+  // If this is set, it gets the frames that arrive, and decides which of them the handlers of poll() get, and when.
+  FaultyIngress* ingress = nullptr;
+
+  void send(ReplicaId to, ByteView frame) override;
+  void reply(const ClientRoute& route, ByteView frame) override;
+  std::size_t poll(std::chrono::microseconds timeout, std::size_t max_frames, const ReplicaHandler& on_replica,
+                   const ClientHandler& on_client) override;
+  std::optional<TransportError> renew(ReplicaTransportConfig config, ByteView final_frame) override;
+  void admit_clients(const std::map<ClientId, TransportPublicKey>& clients) override;
+
+  std::optional<TransportError> listen() override { return inner_->listen(); }
+  bool takes(const ClientRoute& route, std::size_t bytes) override { return inner_->takes(route, bytes); }
+  void disconnect(ClientId id, std::chrono::milliseconds duration) override { inner_->disconnect(id, duration); }
+  void disconnect(ReplicaId id, std::chrono::milliseconds duration) override { inner_->disconnect(id, duration); }
+  void flush() override { inner_->flush(); }
+  const TransportCounters& counters() const override { return inner_->counters(); }
+  std::size_t open_links() const override { return inner_->open_links(); }
+  std::map<ReplicaId, std::chrono::microseconds> round_trips() const override { return inner_->round_trips(); }
+  const std::set<ReplicaId>& with_other_settings() const override { return inner_->with_other_settings(); }
+  ReplicaSet closed_links() const override { return inner_->closed_links(); }
+
+ private:
+  void send_held_frames(LinkFaults::Clock::time_point until);
+  void drop_frames_of_replaced_keys(const std::map<ClientId, TransportPublicKey>& next);
+
+  const std::unique_ptr<ReplicaTransport> inner_;
+  ReplicaTransportConfig config_;  // the latest that `inner_` has got
+  Clocks clocks_;
+  LinkFaults links_{random_u64()};
+};
+
+}  // namespace breakwater

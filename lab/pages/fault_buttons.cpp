@@ -1,0 +1,336 @@
+// The lab's plug-in for the gateway: the dashboard's buttons, which inject faults into the real group.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <atomic>
+#include <deque>
+#include <iostream>
+#include <nlohmann/json.hpp>
+#include <thread>
+
+#include "admin/health/group_status.hpp"
+#include "gateway/dashboard/job.hpp"
+#include "lab/adversary/strategies.hpp"
+#include "lab/pages/web_files.hpp"
+#include "lab/plugins.hpp"
+#include "sdk/config/key_files.hpp"
+
+namespace breakwater::gateway {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr std::size_t kMaxRequests = 8;
+const std::set<std::string> kReplicaActions = {"lie", "restart", "stop", "cut", "slow", "remove", "replace"};
+const std::set<std::string> kGroupActions = {"clear", "heal", "reset", "book", "rush", "add", "engine"};
+
+using Words = std::vector<std::string>;
+
+// docs/dashboard.md lists the actions.
+struct FaultRequest {
+  std::string action;
+  ReplicaId replica;
+  std::string strategy;
+};
+
+// The value of `links --between` that names all links of one replica to the others.
+std::string links_of(const ClusterDir& cluster, ReplicaId replica) {
+  events::Numbers others = events::numbers_of(cluster.quorums().ids());
+  std::erase(others, replica.value);
+  return fmt::format("{}:{}", replica.value, fmt::join(others, ","));
+}
+
+std::string failure_note(std::string_view error) {
+  constexpr std::string_view kProgram = "breakwater: ";
+  return fmt::format("That did not work: {}", error.substr(error.starts_with(kProgram) ? kProgram.size() : 0));
+}
+
+events::Event contrast_event(const std::string& state, const std::string& detail = "") {
+  return {"contrast", wall_ms(), std::nullopt, {{"strategy", "equivocate"}, {"state", state}, {"detail", detail}}};
+}
+
+// `end` is that of the command `contrast --json`.
+events::Event contrast_result(const Job::End& end) {
+  const auto report = nlohmann::json::parse(end.last_line, nullptr, false);
+  if (!report.contains("rows")) return contrast_event("failed", "a group did not work well enough to sell anything");
+  events::Event event = contrast_event("done");
+  for (const auto& [engine, result] : report.at("rows").at(0).items()) {
+    if (result.is_object()) event.fields[engine] = std::uint64_t{result.at("double_sold").size()};
+  }
+  return event;
+}
+
+// Turns each action into commands of this program. A load and a change of the group run in the background.
+class ActionRunner {
+ public:
+  ActionRunner(ClusterDir known, EventBuffer& event_buffer, std::stop_token stop)
+      : known_(std::move(known)), event_buffer_(event_buffer), stop_(std::move(stop)) {}
+
+  void run(const FaultRequest& request) {
+    const ClusterDir cluster = open_again(known_);
+    const std::string &action = request.action, id = std::to_string(request.replica.value);
+    if (!cluster.config.fault_injection) throw UserError("this cluster no longer allows fault injection");
+    if (kReplicaActions.contains(action) && !cluster.config.replicas.contains(request.replica))
+      throw UserError("the group has replicas " + ids_of(cluster.config));
+    const std::string links = links_of(cluster, request.replica);
+    if (action == "lie") start_lie(cluster, request);
+    else if (action == "stop") stop(id);
+    else if (action == "restart") restart(id);
+    else if (action == "cut")
+      perform({"links", "--loss", "1", "--between", links}, fmt::format("The links of replica {} are cut.", id));
+    else if (action == "slow")
+      perform({"links", "--delay-ms", "100", "--jitter-ms", "20", "--between", links},
+              fmt::format("The links of replica {} now take 100 ms.", id));
+    else if (action == "heal") perform({"links"}, "All links are healed.");
+    else if (action == "clear") perform({"fault", "clear"}, "All lies have ended. A conviction stays until a reset.");
+    else if (action == "reset") reset();
+    else if (action == "book") start_steady_load();
+    else if (action == "rush") start(load_, {"load", "--rate", "2000", "--seconds", "5"});
+    else change(cluster, request);
+  }
+
+  bool is_changing() const { return change_.has_value(); }
+
+  // Lets an equivocating replica lead two other groups, one of each engine. Only the first call acts.
+  void start_contrast() {
+    if (std::exchange(has_contrasted_, true)) return;
+    event_buffer_.add(contrast_event("running"));
+    contrast_.emplace(Words{"contrast", "--json", "--byzantine", "0=equivocate"});
+  }
+
+  // Takes some milliseconds.
+  void step() {
+    if (const auto end = change_ ? change_->end() : std::nullopt) {
+      change_.reset();
+      event_buffer_.note(end->code == 0 ? "The change of the group is done." : failure_note(end->last_line));
+    }
+    if (const auto end = load_ ? load_->end() : std::nullopt) {
+      load_.reset();
+      event_buffer_.note(end->code == 0 ? "All bookings are sent."
+                                        : "The bookings have ended, and some got no answer.");
+    }
+    if (const auto end = contrast_ ? contrast_->end() : std::nullopt) {
+      contrast_.reset();
+      event_buffer_.add(contrast_result(*end));
+    }
+    std::this_thread::sleep_for(20ms);
+  }
+
+  // The gateway stops. A change should not stay half made.
+  void finish() {
+    for (const auto end = std::chrono::steady_clock::now() + 20s; change_; std::this_thread::sleep_for(20ms)) {
+      if (change_->end()) return;
+      if (std::chrono::steady_clock::now() < end) continue;
+      std::cerr << fmt::format("breakwater: a change of the group is interrupted; see: {}\n",
+                               command_for(known_.dir, "group show"));
+      return;
+    }
+  }
+
+ private:
+  // Interrupts the command that `job` still runs.
+  void start(std::optional<Job>& job, Words words) {
+    event_buffer_.note(fmt::format("The gateway runs “breakwater {}”.", fmt::join(words, " ")));
+    words.insert(words.end(), {"--dir", known_.dir.string()});
+    job.emplace(std::move(words));
+  }
+
+  Job::End wait_for(Job& job) {
+    for (; !stop_.stop_requested(); step()) {
+      if (const auto end = job.end()) return *end;
+    }
+    throw UserError("the gateway stops");
+  }
+
+  Job::End run_to_end(Words words) {
+    std::optional<Job> job;
+    start(job, std::move(words));
+    return wait_for(*job);
+  }
+
+  // Throws UserError if the command fails.
+  void perform(Words words, const std::string& success) {
+    if (const Job::End end = run_to_end(std::move(words)); end.code != 0) throw UserError(end.last_line);
+    event_buffer_.note(success);
+  }
+
+  void stop(const std::string& id) { perform({"stop", "--id", id}, fmt::format("Replica {} has stopped.", id)); }
+
+  void restart(const std::string& id) {
+    stop(id);
+    perform({"start", "--id", id, "--detach"}, fmt::format("Replica {} runs again, and follows the protocol.", id));
+  }
+
+  // A change that waits for a stuck group must not hold up the reset.
+  void reset() {
+    change_.reset();
+    load_.reset();
+    perform({"fault", "reset"}, "The group is reset, and has kept its bookings.");
+  }
+
+  void start_steady_load() { start(load_, {"load", "--rate", "5", "--seconds", "300"}); }
+
+  // An equivocating primary lies about the next requests that it gets. So the load pauses, and two desks ask for one
+  // suite. A group that is stuck gets the strategy all the same.
+  void start_lie(const ClusterDir& cluster, const FaultRequest& request) {
+    const auto strategy = adversary::parse_strategy(request.strategy, cluster.config);
+    if (!strategy) throw UserError(strategy.error());
+    const std::string id = std::to_string(request.replica.value);
+    const Words desks = local_desks(cluster);
+    const bool equivocates = strategy->name == "equivocate" || strategy->name == "collude";
+    const auto race = equivocates && desks.size() >= 2 ? prepare_race(cluster) : std::nullopt;
+    perform({"fault", "set", id + "=" + request.strategy},
+            fmt::format("Replica {} now plays “{}”.", id, request.strategy));
+    if (race) {
+      std::optional<Job> ada, ben;
+      const auto reserve = [&](const std::string& desk, const std::string& buyer) -> Words {
+        return {"book",     "--timeout",     "5",       "--as", desk,        "reserve",
+                "--voyage", "race-" + *race, "--suite", "S-12", "--booking", buyer + *race};
+      };
+      start(ada, reserve(desks[0], "ada-"));
+      start(ben, reserve(desks[1], "ben-"));
+      wait_for(*ada);
+      wait_for(*ben);
+    }
+    if (!load_) start_steady_load();  // in an idle group, there is nothing to lie about
+  }
+
+  // Opens the voyage race-N, and returns N. That is the last slot, so that each race has names of its own.
+  std::optional<std::string> prepare_race(const ClusterDir& cluster) {
+    load_.reset();
+    const SequenceNumber slot = ask_group(cluster, 1s, false).reached(cluster.quorums(), &StatusReport::executed);
+    const std::string race = std::to_string(slot.value);
+    const auto name = local_client_name(cluster.dir, cluster.config.clients, ClientRole::operator_role);
+    const Job::End end = run_to_end({"book", "--timeout", "5", "--as", name.value_or("operator"), "open", "--voyage",
+                                     "race-" + race, "--class", "S", "--suites", "12"});
+    return end.code == 0 ? std::optional(race) : std::nullopt;
+  }
+
+  void change(const ClusterDir& cluster, const FaultRequest& request) {
+    if (change_) throw UserError("a change of the group is under way; wait for it");
+    if (request.action == "replace") stop(std::to_string(request.replica.value));  // or the command refuses
+    Words words = {"group", "change"};
+    const auto following = std::ranges::find(engines(), cluster.config.engine, &EngineDescriptor::name) + 1;
+    const EngineDescriptor& next = following < engines().end() ? **following : *engines().front();
+    if (request.action == "engine") words.insert(words.end(), {"--engine", std::string(next.name)});
+    if (request.action == "add" || (request.action == "engine" && cluster.quorums().n < next.min_replicas))
+      words.insert(words.end(), {"--add", cluster.config.replicas.begin()->second.host});
+    if (kReplicaActions.contains(request.action))
+      words.insert(words.end(), {"--" + request.action, std::to_string(request.replica.value)});
+    start(change_, std::move(words));
+  }
+
+  const ClusterDir known_;
+  EventBuffer& event_buffer_;
+  const std::stop_token stop_;
+  std::optional<Job> change_, load_, contrast_;
+  bool has_contrasted_ = false;
+};
+
+// Reads a hostile body. The error is one line.
+std::expected<FaultRequest, std::string> parse_fault_request(const std::string& body) {
+  constexpr std::size_t kMaxBytes = 512;
+  const auto json = nlohmann::json::parse(body.size() <= kMaxBytes ? body : "", nullptr, false);
+  const auto text = [&](const char* name) {
+    return json.contains(name) && json[name].is_string() ? json[name].get<std::string>() : "";
+  };
+  FaultRequest request{text("action"), {}, text("strategy")};
+  if (kGroupActions.contains(request.action)) return request;
+  if (!kReplicaActions.contains(request.action))
+    return std::unexpected("send a JSON object with an action of docs/dashboard.md");
+  if (!json.contains("replica") || !json["replica"].is_number_unsigned() || json["replica"] >= Quorums::kIdLimit)
+    return std::unexpected("this action needs the number of a replica");
+  request.replica = ReplicaId(json["replica"].get<std::uint32_t>());
+  return request;
+}
+
+// A JSON array with the `name`, `summary`, `option` and `engines` of each strategy.
+Json strategies_json() {
+  Json strategies = Json::array();
+  for (const adversary::StrategyEntry& s : adversary::strategy_descriptions()) {
+    const auto names = adversary::engines_with_strategy(s.name);
+    strategies.push_back({{"name", s.name}, {"summary", s.summary}, {"option", s.option}, {"engines", names}});
+  }
+  return strategies;
+}
+
+class FaultButtons final : public DashboardPlugin {
+ public:
+  FaultButtons(const ClusterDir& cluster, EventBuffer& event_buffer)
+      : thread_([this, cluster, &event_buffer](const std::stop_token& stop) { work(cluster, event_buffer, stop); }) {}
+
+  std::string page(Json settings) const override {
+    settings["strategies"] = strategies_json();
+    return render_page("index.html", serialize(settings), "", lab_web_files());
+  }
+  Route route() override {
+    return {"POST", "/dashboard/play", [this](const RouteCall& call) { on_call(call); }};
+  }
+  const std::string& token() const override { return token_; }
+  bool is_busy() const override { return is_busy_; }
+
+  void observe(const GroupStatus& group) override {
+    const auto equivocates = [](const auto& report) { return report.second.byzantine.starts_with("equivocate"); };
+    if (std::ranges::any_of(group.reports, equivocates)) has_seen_equivocation_ = true;
+  }
+
+ private:
+  void on_call(const RouteCall& call) {
+    if (!require_token(call, token_, "load the address that the gateway printed when it started, with its #token"))
+      return;
+    auto request = parse_fault_request(call.request.body);
+    if (!request) call.respond(problem(400, "malformed", request.error()));
+    else if (!enqueue(std::move(*request)))
+      call.respond(problem(429, "overloaded", "earlier requests still wait; try again"));
+    else call.respond({202, "text/plain", "the events will say what happened\n"});
+  }
+
+  // Returns false if too many requests wait. A reset cancels those that wait.
+  bool enqueue(FaultRequest request) {
+    const std::lock_guard lock(mutex_);
+    if (request.action == "reset") requests_.clear();
+    if (requests_.size() >= kMaxRequests) return false;
+    is_busy_ = true;
+    requests_.push_back(std::move(request));
+    return true;
+  }
+
+  std::optional<FaultRequest> next(bool is_changing) {
+    const std::lock_guard lock(mutex_);
+    is_busy_ = is_changing || !requests_.empty();
+    if (requests_.empty()) return std::nullopt;
+    FaultRequest request = std::move(requests_.front());
+    requests_.pop_front();
+    return request;
+  }
+
+  void work(const ClusterDir& cluster, EventBuffer& event_buffer, const std::stop_token& stop) {
+    ActionRunner runner(cluster, event_buffer, stop);
+    while (!stop.stop_requested()) {
+      try {
+        if (has_seen_equivocation_) runner.start_contrast();
+        if (const std::optional<FaultRequest> request = next(runner.is_changing())) runner.run(*request);
+        runner.step();
+      } catch (const std::runtime_error& error) {  // UserError, or a file
+        event_buffer.note(failure_note(error.what()));
+      }
+    }
+    runner.finish();
+  }
+
+  const std::string token_ = to_hex(random_bytes(16));
+  std::mutex mutex_;
+  std::deque<FaultRequest> requests_;
+  std::atomic<bool> is_busy_ = false;  // a load in the background does not count
+  std::atomic<bool> has_seen_equivocation_ = false;
+  std::jthread thread_;  // it comes last, because it uses all other members
+};
+
+}  // namespace
+
+std::unique_ptr<DashboardPlugin> make_fault_buttons(const ClusterDir& cluster, EventBuffer& event_buffer) {
+  return cluster.config.fault_injection ? std::make_unique<FaultButtons>(cluster, event_buffer) : nullptr;
+}
+
+}  // namespace breakwater::gateway

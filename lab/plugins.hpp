@@ -1,0 +1,33 @@
+// How the commands `replica`, `start` and `gateway` reach the lab. They call these functions only under
+// `if constexpr (kHasLab)`, so a program without the lab needs no definition of them.
+#pragma once
+
+#include "gateway/dashboard/dashboard_plugin.hpp"
+#include "gateway/dashboard/event_buffer.hpp"
+#include "node/node_plugin.hpp"
+#include "sdk/config/cluster_dir.hpp"
+
+namespace breakwater {
+
+struct FaultOptions {
+  std::string strategy;  // "NAME[:key=value,...]", or empty; it is played in each configuration whose engine knows it
+  // A scenario controls this process. It does nothing until an operator has sent it the rules, it takes part with an
+  // empty store without asking its peers, and it ends with the thread that started it.
+  bool is_controlled = false;
+};
+
+// Prepares this process to run a replica of the cluster in `cluster_dir`, and switches on the mutant that BW_MUTANT
+// names. Returns an empty function for a group without fault injection. Throws UserError if such a group is asked for
+// any fault, or if the strategy or the mutant is unknown.
+NodePluginMaker prepare_fault_injection(const std::filesystem::path& cluster_dir, const FaultOptions& options);
+
+// Throws UserError unless a replica of this cluster can play the strategy that --byzantine has named.
+void expect_byzantine_option(const ClusterDir& cluster, const std::string& strategy);
+
+namespace gateway {
+// Returns the dashboard's buttons, or null for a group without fault injection. They work on a thread of their own, and
+// report what happened as events. `event_buffer` must outlive them.
+std::unique_ptr<DashboardPlugin> make_fault_buttons(const ClusterDir& cluster, EventBuffer& event_buffer);
+}  // namespace gateway
+
+}  // namespace breakwater

@@ -1,0 +1,16 @@
+// Lets the correct replicas of a run record their steps in one file (lab/trace/step_recorder.hpp).
+#pragma once
+
+#include <filesystem>
+
+#include "lab/sim/cluster/cluster.hpp"
+#include "sdk/config/cluster_dir.hpp"
+
+namespace breakwater::scenario {
+
+// Both replace the file, and throw UserError if it cannot be written. Call them before the replicas have any input.
+void record_steps(sim::Cluster& world, const std::filesystem::path& file);
+// The cluster must have fault injection, and must not run yet.
+void record_steps(const ClusterDir& cluster, const std::set<ReplicaId>& byzantine, const std::filesystem::path& file);
+
+}  // namespace breakwater::scenario

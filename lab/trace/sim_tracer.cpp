@@ -1,0 +1,100 @@
+#include "lab/trace/sim_tracer.hpp"
+
+#include "lab/scenario/simulate.hpp"
+#include "lab/trace/record_steps.hpp"
+
+namespace breakwater::scenario {
+
+std::uint64_t SimTracer::now() const { return sim::kEpochUs / 1000 + (world_ != nullptr ? world_->now_ms() : 0); }
+
+void SimTracer::note(const std::string& text) const { emit_({"note", now(), std::nullopt, {{"text", text}}}); }
+
+void SimTracer::watch(sim::Cluster& world) {
+  world_ = &world;
+  emit_configurations();
+  world.hooks().on_start = [this](std::uint32_t host, Replica& replica) { on_start(host, replica); };
+  world.hooks().on_loss = [this](std::uint32_t from, std::uint32_t to, const Message& message, const char* why) {
+    if (auto& tracer = hosts_[from].tracer) tracer->messages().lost(world_->host(to).id(), message, why);
+  };
+  world.hooks().on_transmit = [this](std::uint32_t from, std::uint32_t to, const Message& message,
+                                     const auto& delivery) {
+    auto& tracer = hosts_[from].tracer;
+    if (!tracer) return;
+    tracer->sent(message);
+    events::trace_delivery(tracer->messages(), world_->host(to).id(), message, delivery);
+  };
+  world.hooks().on_request = [this](std::uint32_t to, const Request& request, const auto& delivery) {
+    if (auto& clients = hosts_[to].clients) clients->request(request, delivery);
+  };
+  world.hooks().on_reply = [this](std::uint32_t from, const Reply& reply, const auto& delivery) {
+    if (auto& clients = hosts_[from].clients) clients->reply(reply, delivery);
+  };
+  world.hooks().on_tick = [this] { on_tick(); };
+}
+
+void SimTracer::on_start(std::uint32_t host, Replica& replica) {
+  const ReplicaId id = world_->host(host).id();
+  const auto clock = [this] { return now(); };
+  hosts_[host].clients.emplace(id, clock, emit_);
+  events::Tracer& tracer = hosts_[host].tracer.emplace(id, events::Tracer::Slots::all, clock, emit_);
+  tracer.begin_configuration(replica.executed());
+  replica.add_observer(tracer);
+}
+
+void SimTracer::emit_configurations() {
+  const auto& entries = world_->group().history().entries();
+  while (configurations_emitted_ < entries.size())
+    emit_(events::group_event(entries[configurations_emitted_++], now(), false));
+}
+
+void SimTracer::on_tick() {
+  emit_configurations();
+  for (auto& [host, node] : hosts_) {
+    if (!node.tracer || world_->host(host).id().value != host) continue;  // the first twin stands for both
+    const events::Event status =
+        world_->host(host).is_up() ? observe(host, node) : events::Event{"down", now(), ReplicaId(host)};
+    if (!node.status || node.status->fields != status.fields) emit_(status);
+    node.status = status;
+  }
+}
+
+events::Event SimTracer::observe(std::uint32_t host, TracedNode& node) {
+  const EngineStatus s = world_->host(host).status();
+  const std::uint32_t configuration = world_->host(host).reconfigurator().chain_entry().configuration.number;
+  const std::uint32_t before = std::exchange(node.configuration, configuration);
+  if (before != configuration && before != 0) node.tracer->begin_configuration(s.executed);
+  node.tracer->observe(s);
+  const auto& strategies = world_->options().byzantine;
+  const std::string other_strategy = world_->options().is_byzantine(host) ? "a lie of the simulator" : "";
+  return {"status",
+          now(),
+          ReplicaId(host),
+          {{"role", std::string(name_of(s.role))},
+           {"view", s.view.value},
+           {"chosen", s.chosen.value},
+           {"executed", s.executed.value},
+           {"commands", world_->host(host).replica().counters().commands},
+           {"waits_for", s.waiting_for},
+           {"strategy", strategies.contains(host) ? strategies.at(host) : other_strategy},
+           {"suspects", events::numbers_of(s.suspects)}}};
+}
+
+RecordedSimulation record_simulation(const Scenario& scenario, const SimulationOptions& options) {
+  RecordedRun run{.scenario = scenario, .began_ms = sim::kEpochUs / 1000};
+  SimTracer tracer([&](const events::Event& event) { run.events.push_back(event); });
+  const auto prepare = [&](sim::Cluster& world) {
+    if (options.with_events) tracer.watch(world);
+    if (!options.steps.empty()) record_steps(world, options.steps);
+  };
+  const auto note = [&](const std::string& line) {
+    if (options.with_events) tracer.note(line);
+  };
+
+  Scenario simulated = scenario;
+  simulated.options.real_crypto |= options.with_receipts;
+  Simulation simulation = simulate(simulated, prepare, note);
+  run.verdict = std::move(simulation.verdict);
+  return {std::move(run), simulation.outcome.trace_hash};
+}
+
+}  // namespace breakwater::scenario

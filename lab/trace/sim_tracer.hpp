@@ -1,0 +1,57 @@
+// Emits the events of a simulated cluster.
+#pragma once
+
+#include <filesystem>
+
+#include "lab/pages/report.hpp"
+#include "lab/sim/cluster/cluster.hpp"
+#include "lab/trace/delivery_tracer.hpp"
+#include "node/events/tracer.hpp"
+
+namespace breakwater::scenario {
+
+// It only observes, so the simulation runs as it does without it. It must outlive the run. One thread.
+class SimTracer {
+ public:
+  explicit SimTracer(events::Tracer::Sink emit) : emit_(std::move(emit)) {}
+
+  // Call it before Cluster::observe(), and before any time passes.
+  void watch(sim::Cluster& world);
+  // Emits a line of text, such as a step of a scenario, at the present simulated time.
+  void note(const std::string& text) const;
+
+ private:
+  struct TracedNode {
+    std::optional<events::Tracer> tracer;
+    std::optional<events::ClientTracer> clients;
+    std::optional<events::Event> status;  // the last one emitted
+    std::uint32_t configuration = 0;
+  };
+
+  std::uint64_t now() const;
+  void on_start(std::uint32_t host, Replica& replica);
+  void on_tick();
+  void emit_configurations();
+  events::Event observe(std::uint32_t host, TracedNode& node);
+
+  events::Tracer::Sink emit_;
+  sim::Cluster* world_ = nullptr;
+  std::map<std::uint32_t, TracedNode> hosts_;
+  std::size_t configurations_emitted_ = 0;
+};
+
+struct SimulationOptions {
+  bool with_events = false;          // for html_report()
+  std::filesystem::path steps = {};  // see record_steps()
+  bool with_receipts = false;        // for the commands of Verdict::told_twice; the replicas then sign with Ed25519
+};
+
+struct RecordedSimulation {
+  RecordedRun run;
+  std::uint64_t trace_hash = 0;
+};
+
+// Plays the scenario as simulate() does, and records what `options` ask for.
+RecordedSimulation record_simulation(const Scenario& scenario, const SimulationOptions& options);
+
+}  // namespace breakwater::scenario

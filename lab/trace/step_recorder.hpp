@@ -1,0 +1,44 @@
+// Records the steps of a replica, so that they can be checked against its engine's model. docs/spec/README.md has the
+// format. Of an engine without a model, it records only the start.
+#pragma once
+
+#include <filesystem>
+#include <set>
+#include <string>
+
+#include "lab/lab_descriptor.hpp"
+#include "replica/replica_observer.hpp"
+#include "store/files/file_descriptor.hpp"
+
+namespace breakwater::events {
+
+// A replica with fault injection records its steps if its data directory has this file.
+inline constexpr const char* kStepsFileName = "steps.jsonl";
+
+// Replaces `file` with the first line of a run. Returns false, and sets errno, if it cannot be written.
+bool create_steps_file(const std::filesystem::path& file, const std::set<ReplicaId>& byzantine);
+
+// All correct replicas of a run append to one file, with one system call for each line. So a step comes before every
+// step that it causes, and a killed process loses none. Lines that cannot be written are lost. One thread.
+class StepRecorder final : public ReplicaObserver {
+ public:
+  StepRecorder(const std::filesystem::path& file, ReplicaId self);
+
+  void on_start(const ChainEntry& chain_entry, std::uint64_t transactions, SequenceNumber executed) override;
+  void on_write(std::span<const Record> records, std::uint64_t transaction) override;
+  void on_durable() override;
+  void on_send(const Message& message) override;
+  void on_execute(const Committed& slot, const Answers&) override;
+  void before_install(SequenceNumber checkpoint) override;
+
+ private:
+  bool has_model() const { return lab_ != nullptr && lab_->write_step != nullptr; }
+  void add(std::string_view step, std::string_view fields) const;
+
+  FileDescriptor file_;
+  ReplicaId self_;
+  const LabDescriptor* lab_ = nullptr;  // of the present engine
+  bool is_writing_ = false;             // the latest line is a write
+};
+
+}  // namespace breakwater::events
