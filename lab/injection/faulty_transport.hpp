@@ -39,6 +39,7 @@ class FaultyTransport final : public ReplicaTransport {
   std::size_t open_links() const override { return inner_->open_links(); }
   std::map<ReplicaId, std::chrono::microseconds> round_trips() const override { return inner_->round_trips(); }
   const std::set<ReplicaId>& with_other_settings() const override { return inner_->with_other_settings(); }
+  std::set<ReplicaId> with_other_wire_version() const override { return inner_->with_other_wire_version(); }
   ReplicaSet closed_links() const override { return inner_->closed_links(); }
 
  private:
