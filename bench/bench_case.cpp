@@ -9,11 +9,11 @@
 
 namespace breakwater::bench {
 
-bool Kind::has_primary_terms() const {
+bool GroupKind::has_primary_terms() const {
   return std::ranges::count(engine->settings, "primary_term_ms", &EngineSetting::name) > 0;
 }
 
-std::string Kind::name() const {
+std::string GroupKind::name() const {
   std::string name = fmt::format("{}-{}", engine->name, replicas);
   if (is_control) return name + "-control";
   if (!engine->signs) return name + (signed_requests ? "-signed" : "");
@@ -21,7 +21,7 @@ std::string Kind::name() const {
   return name + (signed_requests ? "-signed-requests" : "-unsigned");
 }
 
-std::string Kind::title() const {
+std::string GroupKind::title() const {
   const std::string title(engine->title);
   if (is_control) return "equal " + title;
   if (signed_votes != signed_requests) return title + (signed_votes ? " with signed votes" : " with signed requests");

@@ -1,4 +1,4 @@
-// A case of the benchmark: one group under one load.
+// Describes one case of the benchmark: one group under one load.
 #pragma once
 
 #include <optional>
@@ -9,17 +9,17 @@
 
 namespace breakwater::bench {
 
-// A group and what it signs. What is left out is as the engine has it by default.
-struct Kind {
+// The group of a case: its engine, its size, and which messages it signs. The defaults are the engine's own.
+struct GroupKind {
   const EngineDescriptor* engine = &default_engine();
   std::uint32_t replicas = engine->min_replicas;
   bool signed_votes = engine->signs, signed_requests = engine->signs;
-  bool is_control = false;  // a second group that equals the first
+  bool is_control = false;  // a duplicate of another group, to measure the noise
 
-  bool operator==(const Kind&) const = default;
+  bool operator==(const GroupKind&) const = default;
   Quorums quorums() const { return engine->quorums(replicas); }
   bool has_primary_terms() const;
-  // Without all its signatures, an engine tolerates no liar. Such a group only measures what the signatures cost.
+  // Whether it leaves out signatures that its engine needs against Byzantine replicas, in order to measure their cost.
   bool is_insecure() const { return engine->signs && !(signed_votes && signed_requests); }
   // "raft-3", "raft-3-signed", "pbft-4-unsigned", "pbft-4-signed-votes", "pbft-4", "pbft-4-control".
   std::string name() const;
@@ -27,24 +27,24 @@ struct Kind {
   std::string title() const;
 };
 
-// What happens to one replica in the middle of a measurement.
+// The fault that is injected into one replica in the middle of a measurement.
 struct Fault {
   static constexpr std::string_view kCrash = "crash";
 
   std::string strategy;         // as --byzantine takes it, or kCrash for SIGKILL
-  bool strikes_backup = false;  // and otherwise the replica that leads
+  bool strikes_backup = false;  // if false, it strikes the primary or leader
 
   // As --fault takes it.
   std::string name() const { return (strikes_backup ? "backup=" : "") + strategy; }
   bool is_possible_under(const EngineDescriptor& engine) const;
 };
 
-// So many clients share the calls of an unbundled case. Each has its own key and its own connections.
+// The number of clients in a case without bundling. Each has its own key and its own connections.
 inline constexpr std::uint32_t kUnbundledClients = 64;
 
 // The defaults describe the product, with a few busy clients.
 struct BenchCase {
-  Kind kind = {};
+  GroupKind kind = {};
   bool durable = true;
   std::uint32_t bundle = 1;          // commands in a call
   std::uint32_t outstanding = 256;   // commands in flight, of all clients together
@@ -52,12 +52,12 @@ struct BenchCase {
   std::uint32_t round_trip_ms = 0;   // on every link, those of clients too; 0 is loopback
   std::uint32_t loss_ppm = 0;        // of the messages on every link
   bool bundling = true;        // if not, each call is a request of its own, and "unbundled" replaces "b1" in the name
-  double open_loop_per_s = 0;  // commands; if it is set, `outstanding` has no meaning
-  std::optional<std::uint32_t> term_ms = {};  // of a primary, if not the product's; 0 turns rotation off
+  double open_loop_per_s = 0;  // offered commands a second; if set, `outstanding` is ignored
+  std::optional<std::uint32_t> term_ms = {};  // overrides a primary's term; 0 turns rotation off
   std::uint32_t preload = 0;                  // bookings that are made before the measurement, and stay
-  std::optional<Placement> placement = {};    // in regions; the leader comes first
+  std::optional<Placement> placement = {};    // each replica's region, the leader's first
   Delays delays = {};                         // that follow from `placement`
-  std::optional<Fault> fault = {};            // a group whose engine cannot play it runs without a fault
+  std::optional<Fault> fault = {};            // ignored if the engine does not have the strategy
 
   bool is_open_loop() const { return open_loop_per_s > 0; }
   bool has_slow_links() const { return round_trip_ms > 0 || loss_ppm > 0; }

@@ -33,7 +33,7 @@ double thread_cpu_us() {
   return static_cast<double>(now.tv_sec) * 1e6 + static_cast<double>(now.tv_nsec) / 1e3;
 }
 
-// Distinct statements, and the key that signs them all.
+// A set of distinct statements with their signatures, on which signing and verifying are timed.
 class Signatures {
  public:
   Signatures() : key_(SigningKey::from_seed(Seed{{7}})), public_key_(key_.public_key()) {
@@ -85,7 +85,7 @@ double time_of(Operation operation, std::latch& ready) {
   return median_of(std::move(rounds));
 }
 
-// The mean of time_of() over so many threads, which run at once.
+// The mean of time_of() over `threads` threads that run at the same time.
 double mean_time_of(Operation operation, std::uint32_t threads) {
   std::latch ready(threads);
   std::vector<std::future<double>> times(threads);

@@ -1,4 +1,4 @@
-// The cost of the basic operations on this machine, measured in the same run as the cases.
+// Measures what a signature and a synced write cost on this machine, in the same run as the benchmark's cases.
 #pragma once
 
 #include <filesystem>

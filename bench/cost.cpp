@@ -4,8 +4,8 @@ namespace breakwater::bench {
 
 namespace {
 
-// Names what `to` has beyond `from`. Empty if that is no single step.
-std::string_view step_between(const Kind& from, const Kind& to) {
+// Names the one feature that `to` has and `from` lacks. Empty if they do not differ by exactly one feature.
+std::string_view step_between(const GroupKind& from, const GroupKind& to) {
   if (to.is_control) return "an equal group";
   if (from.engine != to.engine) {
     if (from.signed_requests || to.signed_votes != to.signed_requests) return "";

@@ -1,4 +1,4 @@
-// The factors between the cases of a point.
+// Compares the groups that were measured under one load (a point), to show what each feature costs, as a ratio.
 #pragma once
 
 #include "bench/result.hpp"
@@ -9,7 +9,7 @@ namespace breakwater::bench {
 // then tells how fast the group is.
 bool is_judged_by_latency(const Measurement& measured);
 
-// What the step from one case of a point to another costs. It refers to the point.
+// How much slower one case is than another that lacks one feature. It holds pointers into the MeasuredPoint.
 struct Cost {
   std::string_view what;  // "Byzantine tolerance", "the protocol", "signatures", ...
   const Measurement *from, *to;
@@ -20,8 +20,8 @@ struct Cost {
   bool is_reliable() const { return ratio.is_reliable() && !from->invalid_reason() && !to->invalid_reason(); }
 };
 
-// Returns each step whose two ends can be compared: both were measured, both or neither kept up with an open loop, and
-// both or neither met the fault. The last one is the point's main result.
+// Returns the cost of each feature whose two cases can be compared: both were measured, both or neither kept up with an
+// open loop, and both or neither met the fault. The last cost is the point's main result.
 std::vector<Cost> costs_of(const MeasuredPoint& point);
 
 }  // namespace breakwater::bench

@@ -9,11 +9,11 @@ namespace breakwater::bench {
 
 namespace {
 
-// Bounds on the correlation of neighbouring samples. A run cannot see drift that is slower than itself, so the lower
-// bound counts two samples as one at best.
+// Bounds on the assumed correlation of neighbouring samples. The lower bound allows for drift that is too slow for one
+// run to see: it makes two samples count as at most one.
 constexpr double kMinCorrelation = 1.0 / 3, kMaxCorrelation = 0.9;
 
-// From a table up to 10 degrees of freedom. Above, the series of Abramowitz and Stegun, 26.7.5.
+// The 97.5 % quantile of Student's t: from a table up to 10 degrees of freedom, then by Abramowitz and Stegun, 26.7.5.
 double student_t975(std::size_t degrees) {
   constexpr double kTable[] = {12.706, 4.303, 3.182, 2.776, 2.571, 2.447, 2.365, 2.306, 2.262, 2.228};
   if (degrees <= std::size(kTable)) return kTable[degrees - 1];

@@ -6,17 +6,16 @@
 
 namespace breakwater::bench {
 
-// With fewer rounds, an interval is itself too uncertain.
+// The fewest rounds that give a trustworthy confidence interval.
 inline constexpr std::size_t kMinRounds = 5;
 
-// A figure with its 95 % confidence interval. With fewer than two samples there is no interval: `low` and `high` then
-// equal `value`.
+// A figure with its 95 % confidence interval. With fewer than two samples, `low` and `high` equal `value`.
 struct Estimate {
   double value = 0, low = 0, high = 0;
   std::size_t samples = 0;
 
   bool has_interval() const { return samples > 1; }
-  // It has enough samples, and its interval spans at most a factor of two.
+  // Whether it has enough samples, and its interval spans at most a factor of two.
   bool is_reliable() const { return samples >= kMinRounds && high <= 2 * low; }
 };
 

@@ -11,17 +11,17 @@ namespace {
 //   the proposal stands for the leader's vote.
 // - Replies: each counter signs once, over all results of the slot.
 // - A checkpoint costs as much as a phase.
-SignatureCounts votes_per_slot(const Kind& kind, double checkpoint_interval) {
+SignatureCounts votes_per_slot(const GroupKind& kind, double checkpoint_interval) {
   const double n = kind.replicas, counters = kind.engine->broadcasts_votes ? n : 1;
   const double phases = kind.engine->vote_phases + 1 / checkpoint_interval;
-  const double replaced = kind.engine->vote_phases > 0 ? 1 : 0;  // by the proposal
+  const double replaced = kind.engine->vote_phases > 0 ? 1 : 0;  // the leader's vote that the proposal replaces
   return {.signs = 1 + (phases * n - replaced) + counters,
           .verifies = (n - 1) + phases * counters * (kind.quorums().quorum - 1) - replaced * (counters - 1)};
 }
 
 }  // namespace
 
-SignatureCounts signatures_per_slot(const Kind& kind, double requests, double checkpoint_interval) {
+SignatureCounts signatures_per_slot(const GroupKind& kind, double requests, double checkpoint_interval) {
   SignatureCounts sum;
   if (kind.signed_votes) sum = votes_per_slot(kind, checkpoint_interval);
   if (kind.signed_requests) {
@@ -34,7 +34,7 @@ SignatureCounts signatures_per_slot(const Kind& kind, double requests, double ch
 
 // The client signs, and the leader verifies and signs its proposal. In each phase, a member signs its vote, makes it
 // durable, and verifies the votes that it lacks. Then it signs the reply. The leader writes while the others do.
-CriticalPath critical_path_of(const Kind& kind) {
+CriticalPath critical_path_of(const GroupKind& kind) {
   const double phases = kind.engine->vote_phases;
   const double hops = phases > 0 ? 3 + phases : 2;  // the request, the proposal and the votes if any, and the reply
   CriticalPath path{.signatures = {}, .commits = std::max(phases, 1.0), .round_trips = hops / 2};

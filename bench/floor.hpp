@@ -20,7 +20,7 @@ struct SignatureCounts {
 // Counts what the group and its clients sign and verify for one slot of `requests` requests. Includes the slot's share
 // of a checkpoint every `checkpoint_interval` slots. A replica verifies the votes that it needs for a quorum. One
 // replica verifies each request.
-SignatureCounts signatures_per_slot(const Kind& kind, double requests, double checkpoint_interval);
+SignatureCounts signatures_per_slot(const GroupKind& kind, double requests, double checkpoint_interval);
 
 // The operations that must run in sequence between a client's request and its answer. Parallel work is not counted.
 struct CriticalPath {
@@ -28,14 +28,14 @@ struct CriticalPath {
   double commits = 0;  // synced transactions
   double round_trips = 0;
 };
-CriticalPath critical_path_of(const Kind& kind);
+CriticalPath critical_path_of(const GroupKind& kind);
 
 struct Floor {
   double cpu_us_per_command = 0;           // for signatures, at replicas and clients together
   std::optional<double> throughput_per_s;  // the limit that signatures set on all cores; empty if nothing is signed
   double latency_us = 0;
 };
-// As observed. A client signs the calls that wait together as one request.
+// The batch sizes that were measured. A client signs the calls that wait together as one request.
 struct Batching {
   double requests_per_slot, commands_per_request;
 };

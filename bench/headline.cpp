@@ -16,8 +16,8 @@ namespace {
 
 // The main result of a point, as the parts of a clause.
 struct Claim {
-  std::string verb;    // "Byzantine tolerance divides throughput"
-  std::string amount;  // "by 2.06 (95 % interval: 1.90 to 2.23) for a few busy clients"
+  std::string verb;    // "Raft books"
+  std::string amount;  // "2.06 times as much as PBFT (95 % interval: 1.90 to 2.23) for a few busy clients"
   Estimate estimate;
   bool is_cost;
   std::optional<std::string> invalid;  // why one of its cases is
@@ -31,10 +31,10 @@ std::string with_interval(const Estimate& e, std::string (*print)(double), std::
 std::optional<Claim> claim_of(const MeasuredPoint& point) {
   if (const std::vector<Cost> costs = costs_of(point); !costs.empty()) {
     const Cost& cost = costs.back();
-    const char* const verbs[2][2] = {{"divides throughput", "divide throughput"},
-                                     {"multiplies latency", "multiply latency"}};
-    return Claim{fmt::format("{} {}", cost.what, verbs[cost.compares_latency()][cost.what.ends_with('s')]),
-                 fmt::format("by {} {}", with_interval(cost.ratio, factor), point.title), cost.ratio, true,
+    const std::string cheaper = cost.from->bench_case.kind.title(), dearer = cost.to->bench_case.kind.title();
+    const std::string times = cost.compares_latency() ? " times as long as " + cheaper : " times as much as " + dearer;
+    return Claim{cost.compares_latency() ? dearer + " takes" : cheaper + " books",
+                 fmt::format("{} {}", with_interval(cost.ratio, factor, times), point.title), cost.ratio, true,
                  cost.to->invalid_reason().or_else([&] { return cost.from->invalid_reason(); })};
   }
 
@@ -50,8 +50,8 @@ std::optional<Claim> claim_of(const MeasuredPoint& point) {
       e, false, measured->invalid_reason()};
 }
 
-// The first point and the last that claim the same. A comparison says more than a single group. A curve over the load
-// shows the capacity at its end.
+// Returns the claim of the first point, and the last claim of the same sort; comparisons win over single groups. For a
+// curve over the load it returns only the last claim, which shows the capacity.
 std::vector<Claim> main_claims(const Result& result) {
   std::vector<Claim> claims;
   for (const MeasuredPoint& point : result.points) {
@@ -86,7 +86,7 @@ std::string listed(std::vector<std::string> parts) {
   return parts.empty() ? last : fmt::format("{} and {}", fmt::join(parts, ", "), last);
 }
 
-// The limit may lie beyond either end of the offered rates.
+// Words the highest sustained rates. The true limit may be below the lowest offered rate, or above the highest.
 std::string sustained_clause(const Result& result, const std::vector<Sustained>& rates, double p99_bound_ms) {
   const double lowest = result.points.front().cases.front().bench_case.open_loop_per_s;
   const double highest = result.points.back().cases.front().bench_case.open_loop_per_s;
@@ -102,7 +102,7 @@ std::string sustained_clause(const Result& result, const std::vector<Sustained>&
   return fmt::format("the highest rate with p99 under {:g} ms is {}", p99_bound_ms, listed(parts));
 }
 
-std::vector<std::string> outcome_parts(const Attack& attack) {
+std::vector<std::string> outcome_parts(const AttackOutcome& attack) {
   const auto counted = [](std::uint64_t count, std::string_view noun) {
     return fmt::format("{} {}{}", count == 0 ? "no" : whole(static_cast<double>(count)), noun, count > 1 ? "s" : "");
   };
@@ -224,7 +224,7 @@ std::optional<Headline> headline_of(const Result& result, double p99_bound_ms) {
   return headline;
 }
 
-std::string outcome_of(const Attack& attack) {
+std::string outcome_of(const AttackOutcome& attack) {
   return attack.struck.empty() ? "runs without a fault" : listed(outcome_parts(attack));
 }
 

@@ -1,4 +1,4 @@
-// A histogram of times that costs the same for a microsecond and for a minute.
+// A histogram of latencies, with the same relative precision for a microsecond and for a minute.
 #pragma once
 
 #include <cstdint>

@@ -14,7 +14,7 @@ struct LoadTotals {
   std::map<std::string, std::uint64_t> refused, not_sent;  // by reason
   bench::Histogram latency_us;                             // from the caller's call; once for each command
 
-  // Counts sent commands whose outcomes nobody waits for any longer.
+  // Counts `sent` commands as having an unknown outcome, because nobody waits for them any longer.
   void give_up(std::uint64_t sent) {
     commands += sent;
     unknown += sent;

@@ -21,32 +21,33 @@ bool contains_pattern(std::string_view text, std::string_view pattern) {
 }
 
 // Replaces each case by one for each of the values, in rising order.
-void combine(std::vector<BenchCase>& cases, const Choice::Values& values, void (*set)(BenchCase&, std::uint32_t)) {
+void combine(std::vector<BenchCase>& cases, const ParameterGrid::Values& values,
+             void (*set)(BenchCase&, std::uint32_t)) {
   if (values.empty()) return;
   for (const BenchCase& original : std::exchange(cases, {})) {
     for (const std::uint32_t value : std::set(values.begin(), values.end())) set(cases.emplace_back(original), value);
   }
 }
 
-// One case for each point. Its kind is the group that the others are compared with.
-std::vector<BenchCase> combinations_of(const Choice& choice) {
-  std::vector cases = {BenchCase{.kind = choice.running.value_or(Kind{choice.engine ? choice.engine : kProduct.engine}),
-                                 .durable = !choice.in_memory,
-                                 .loss_ppm = choice.loss_ppm,
-                                 .bundling = choice.bundling,
-                                 .fault = choice.fault}};
-  combine(cases, choice.preload, [](BenchCase& c, std::uint32_t value) { c.preload = value; });
-  combine(cases, choice.terms_ms, [](BenchCase& c, std::uint32_t value) { c.term_ms = value; });
-  combine(cases, choice.round_trips_ms, [](BenchCase& c, std::uint32_t value) { c.round_trip_ms = value; });
-  combine(cases, choice.replicas, [](BenchCase& c, std::uint32_t value) { c.kind.replicas = value; });
-  combine(cases, choice.bundles, [](BenchCase& c, std::uint32_t value) { c.bundle = value; });
-  combine(cases, choice.payloads, [](BenchCase& c, std::uint32_t value) { c.payload_bytes = value; });
-  combine(cases, choice.outstanding, [](BenchCase& c, std::uint32_t value) { c.outstanding = value; });
-  combine(cases, choice.rates, [](BenchCase& c, std::uint32_t value) { c.open_loop_per_s = value; });
+// Returns one case for each point, with the main group. The groups that it is compared with are added later.
+std::vector<BenchCase> combinations_of(const ParameterGrid& grid) {
+  std::vector cases = {BenchCase{.kind = grid.running.value_or(GroupKind{grid.engine ? grid.engine : kProduct.engine}),
+                                 .durable = !grid.in_memory,
+                                 .loss_ppm = grid.loss_ppm,
+                                 .bundling = grid.bundling,
+                                 .fault = grid.fault}};
+  combine(cases, grid.preload, [](BenchCase& c, std::uint32_t value) { c.preload = value; });
+  combine(cases, grid.terms_ms, [](BenchCase& c, std::uint32_t value) { c.term_ms = value; });
+  combine(cases, grid.round_trips_ms, [](BenchCase& c, std::uint32_t value) { c.round_trip_ms = value; });
+  combine(cases, grid.replicas, [](BenchCase& c, std::uint32_t value) { c.kind.replicas = value; });
+  combine(cases, grid.bundles, [](BenchCase& c, std::uint32_t value) { c.bundle = value; });
+  combine(cases, grid.payloads, [](BenchCase& c, std::uint32_t value) { c.payload_bytes = value; });
+  combine(cases, grid.outstanding, [](BenchCase& c, std::uint32_t value) { c.outstanding = value; });
+  combine(cases, grid.rates, [](BenchCase& c, std::uint32_t value) { c.open_loop_per_s = value; });
   std::erase_if(cases, [](const BenchCase& c) { return c.outstanding < c.bundle; });
 
-  const bool has_load = !choice.outstanding.empty() || !choice.rates.empty() || !choice.bundles.empty();
-  if (has_load || cases.size() != 1 || choice.fault) return cases;
+  const bool has_load = !grid.outstanding.empty() || !grid.rates.empty() || !grid.bundles.empty();
+  if (has_load || cases.size() != 1 || grid.fault) return cases;
   BenchCase busy = cases.front(), independent = busy, single = busy;
   independent.outstanding = kUnbundledClients;
   independent.bundling = false;
@@ -54,19 +55,19 @@ std::vector<BenchCase> combinations_of(const Choice& choice) {
   return {busy, independent, single};
 }
 
-// From the fewest safeguards to `subject`. Groups without signatures cannot be audited, so they meet no fault.
-std::vector<Kind> kinds_beside(const Kind& subject, const Choice& choice) {
+// The groups to compare, from the fewest safeguards up. A run with a fault omits unsigned ones, which have no audit.
+std::vector<GroupKind> kinds_beside(const GroupKind& subject, const ParameterGrid& grid) {
   const auto [engine, n] = std::pair(subject.engine, subject.replicas);
-  if (choice.running) return {subject};
-  if (choice.has_control) return {subject, {.engine = engine, .replicas = n, .is_control = true}};
+  if (grid.running) return {subject};
+  if (grid.has_control) return {subject, {.engine = engine, .replicas = n, .is_control = true}};
 
-  std::vector<Kind> kinds;
-  if (choice.engine == nullptr) {
+  std::vector<GroupKind> kinds;
+  if (grid.engine == nullptr) {
     kinds.push_back({kBaseline.engine, replicas_for(*kBaseline.engine, subject.quorums().f)});
-    if (choice.has_all_steps) kinds.push_back({kBaseline.engine, kinds.front().replicas, false, true});
+    if (grid.has_all_steps) kinds.push_back({kBaseline.engine, kinds.front().replicas, false, true});
   }
-  if (engine->signs && !choice.fault && !choice.matrix) kinds.push_back({engine, n, false, false});
-  if (engine->signs && choice.has_all_steps) kinds.push_back({engine, n, true, false});
+  if (engine->signs && !grid.fault && !grid.matrix) kinds.push_back({engine, n, false, false});
+  if (engine->signs && grid.has_all_steps) kinds.push_back({engine, n, true, false});
   kinds.push_back(subject);
   return kinds;
 }
@@ -81,7 +82,7 @@ std::string load_title(const BenchCase& c) {
   return fmt::format("with {} in flight{}", whole(c.outstanding), calls);
 }
 
-// A point of a curve is named by its place on the axis, and any other by all that differs from the defaults.
+// Titles a point: on a curve by its value on the axis, and otherwise by all that differs from the defaults.
 std::string title_of(const BenchCase& c, std::optional<Axis> axis) {
   const std::string f = fmt::format("at f = {}", c.kind.quorums().f);
   const std::string distance = fmt::format("over a round trip of {} ms", c.round_trip_ms);
@@ -98,19 +99,19 @@ std::string title_of(const BenchCase& c, std::optional<Axis> axis) {
   return title;
 }
 
-// The regions rotate among the replicas. A group without a replica in the leader's region is left out.
-std::vector<Point> in_each_region(const Point& point, const Choice& choice) {
+// Repeats a point with the leader in each region. It leaves out a group that has no replica in the leader's region.
+std::vector<Point> in_each_region(const Point& point, const ParameterGrid& grid) {
   std::vector<Point> points;
-  const std::vector<std::string>& regions = choice.placement.replicas;
+  const std::vector<std::string>& regions = grid.placement.replicas;
   for (std::size_t first = 0; first < regions.size(); ++first) {
     if (std::count(regions.begin(), regions.begin() + std::ptrdiff_t(first), regions[first]) > 0) continue;
     points.push_back({"with the leader in " + regions[first], {}});
     for (BenchCase c : point.cases) {
       if (first >= c.kind.replicas) continue;
-      Placement own = choice.placement;
+      Placement own = grid.placement;
       own.replicas.resize(c.kind.replicas);
       c.placement = own.rotated(first);
-      c.delays = delays_of(*choice.matrix, *c.placement);
+      c.delays = delays_of(*grid.matrix, *c.placement);
       points.back().cases.push_back(std::move(c));
     }
   }
@@ -119,7 +120,7 @@ std::vector<Point> in_each_region(const Point& point, const Choice& choice) {
 
 }  // namespace
 
-std::optional<Axis> Choice::axis() const {
+std::optional<Axis> ParameterGrid::axis() const {
   const auto varies = [](const Values& values) { return std::set(values.begin(), values.end()).size() > 1; };
   if (std::ranges::count_if(
           std::array{replicas, bundles, outstanding, payloads, round_trips_ms, terms_ms, preload, rates}, varies) != 1)
@@ -137,17 +138,17 @@ std::uint32_t replicas_for(const EngineDescriptor& engine, std::uint32_t f) {
   return n;
 }
 
-Plan plan_of(const std::vector<Choice>& runs, std::string_view pattern) {
+Plan plan_of(const std::vector<ParameterGrid>& runs, std::string_view pattern) {
   Plan plan{.axis = runs.size() == 1 ? runs.front().axis() : std::nullopt};
-  for (const Choice& choice : runs) {
-    for (BenchCase c : combinations_of(choice)) {
+  for (const ParameterGrid& grid : runs) {
+    for (BenchCase c : combinations_of(grid)) {
       Point point{title_of(c, plan.axis), {}};
-      if (choice.running) c.payload_bytes = Workload::with_unique_names("bench").payload_bytes;
-      for (const Kind& kind : kinds_beside(c.kind, choice)) {
+      if (grid.running) c.payload_bytes = Workload::with_unique_names("bench").payload_bytes;
+      for (const GroupKind& kind : kinds_beside(c.kind, grid)) {
         c.kind = kind;
         point.cases.push_back(c);
       }
-      std::ranges::move(choice.matrix ? in_each_region(point, choice) : std::vector{point},
+      std::ranges::move(grid.matrix ? in_each_region(point, grid) : std::vector{point},
                         std::back_inserter(plan.points));
     }
   }
@@ -158,7 +159,7 @@ Plan plan_of(const std::vector<Choice>& runs, std::string_view pattern) {
   return plan;
 }
 
-std::vector<Choice> suite_runs() {
+std::vector<ParameterGrid> suite_runs() {
   return {{.has_all_steps = true},
           {.outstanding = {16, 64}},
           {.outstanding = {256}, .bundling = false},
@@ -169,8 +170,8 @@ std::vector<Choice> suite_runs() {
           {.outstanding = {1, 64, 256, 1024}, .round_trips_ms = {40}}};
 }
 
-std::vector<Choice> full_runs() {
-  std::vector<Choice> runs;
+std::vector<ParameterGrid> full_runs() {
+  std::vector<ParameterGrid> runs;
   for (const bool in_memory : {false, true}) {
     for (const std::uint32_t replicas : {4, 7, 10}) {
       runs.push_back({.replicas = {replicas},

@@ -1,4 +1,4 @@
-// From the user's choice to the points that a run measures.
+// Turns the options of `bench` into a plan: the points to measure, and the cases at each point.
 #pragma once
 
 #include <array>
@@ -8,7 +8,7 @@
 
 namespace breakwater::bench {
 
-// The cases that take turns, so that they can be compared. They differ only in their kind.
+// The cases that are compared under one load. They take turns, and differ only in their group.
 struct Point {
   std::string title;  // it can end a sentence: "for a few busy clients", "at f = 2"
   std::vector<BenchCase> cases;
@@ -18,25 +18,25 @@ struct Point {
 enum class Axis : std::uint8_t { load, f, distance, size };
 inline constexpr std::array<std::string_view, 4> kAxisNames = {"load", "f", "distance", "size"};
 
-// There is a point for each combination of the lists' values. An empty list stands for the default of BenchCase.
-struct Choice {
+// What the user asks to measure. Each combination of the lists' values is a point; an empty list means the default.
+struct ParameterGrid {
   using Values = std::vector<std::uint32_t>;
 
-  const EngineDescriptor* engine = nullptr;  // null: the product, and the baseline at equal f
-  Values replicas = {};                      // of `engine`, or else of the product
+  const EngineDescriptor* engine = nullptr;  // null: PBFT, and Raft at equal f
+  Values replicas = {};                      // of `engine`, or else of PBFT
   Values bundles = {}, outstanding = {}, payloads = {}, round_trips_ms = {}, terms_ms = {}, preload = {};
   Values rates = {};  // of an open loop, in commands a second
   std::uint32_t loss_ppm = 0;
   bool in_memory = false, bundling = true;
   bool has_all_steps = false;  // also the groups that sign only votes, or only requests
-  bool has_control = false;    // only the group itself and an equal one
+  bool has_control = false;    // measure only the group and a duplicate, to show the noise
   std::optional<Fault> fault = {};
   // There is a point for each region of `placement` as the leader's. A smaller group takes the first regions.
   std::optional<RegionMatrix> matrix = {};
   Placement placement = {};
-  std::optional<Kind> running = {};  // the only group, if it runs already
+  std::optional<GroupKind> running = {};  // set to measure only a group that runs already
 
-  // The axis whose list is the only one with several values.
+  // The axis of the curve, if exactly one list has several values.
   std::optional<Axis> axis() const;
 };
 
@@ -44,8 +44,8 @@ struct Choice {
 std::uint32_t replicas_for(const EngineDescriptor& engine, std::uint32_t f);
 
 // The runs of --suite, which take a few minutes, and those of --full.
-std::vector<Choice> suite_runs();
-std::vector<Choice> full_runs();
+std::vector<ParameterGrid> suite_runs();
+std::vector<ParameterGrid> full_runs();
 
 struct Plan {
   std::vector<Point> points = {};
@@ -54,6 +54,6 @@ struct Plan {
 // Keeps the cases whose names contain `pattern`, in which * stands for any text. Leaves out combinations with fewer
 // outstanding commands than one bundle holds. A run with a single combination and neither a load nor a fault gets three
 // loads: a few busy clients, many independent ones, and one call at a time.
-Plan plan_of(const std::vector<Choice>& runs, std::string_view pattern = "");
+Plan plan_of(const std::vector<ParameterGrid>& runs, std::string_view pattern = "");
 
 }  // namespace breakwater::bench

@@ -1,3 +1,4 @@
+// Records which program measured a benchmark's result, when, and on which machine.
 #include <fmt/chrono.h>
 #include <sys/utsname.h>
 

@@ -13,7 +13,7 @@ namespace breakwater::bench {
 
 namespace {
 
-// Spreadsheets and people put quotes and spaces around a cell.
+// Splits a line of CSV, and trims the quotes and spaces that spreadsheets and people put around a cell.
 std::vector<std::string> matrix_cells(const std::string& line) {
   constexpr const char* kAround = " \t\r\"";
   std::vector<std::string> cells(1);
@@ -28,7 +28,7 @@ std::vector<std::string> matrix_cells(const std::string& line) {
   return cells;
 }
 
-// These two return what is wrong with the line, and the fix.
+// This function and the next take one line of the matrix. Each returns what is wrong with the line, and the fix.
 std::optional<std::string> take_matrix_header(RegionMatrix& matrix, const std::vector<std::string>& cells) {
   if (cells.size() < 2) return "the first line names no regions; write it with commas, such as region,paris,tokyo";
   for (std::size_t i = 1; i < cells.size(); ++i) {
@@ -127,7 +127,7 @@ Delays delays_of(const RegionMatrix& matrix, const Placement& placement) {
   return delays;
 }
 
-// The times count from the moment at which the leader has the request, and proposes it. That is its first vote.
+// Times count from the moment at which the leader has the request and proposes it. The proposal is its first vote.
 double latency_bound_ms(const EngineDescriptor& engine, const Delays& delays) {
   const Quorums quorums = engine.quorums(static_cast<std::uint32_t>(delays.client.size()));
   std::vector<double> times = delays.between[0];

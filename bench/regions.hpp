@@ -1,4 +1,4 @@
-// Replicas and clients in regions: a matrix of round trips, and the lowest latency that it allows.
+// Models a group that is spread over regions: a matrix of round trips, and the lowest latency that it allows.
 #pragma once
 
 #include <filesystem>

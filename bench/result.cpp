@@ -6,7 +6,7 @@ namespace breakwater::bench {
 
 namespace {
 
-// `figure_in` returns the figure of some of the rounds.
+// Estimates a figure from batches of consecutive rounds. `figure_in` returns the figure of one batch.
 Estimate by_batch_means(std::span<const std::size_t> rounds, Samples kind, const auto& figure_in) {
   constexpr std::size_t kMaxBatches = 20;
   const std::size_t batches = std::min(rounds.size(), kMaxBatches);

@@ -1,4 +1,4 @@
-// What `bench` finds: the windows of each case, what a fault did, and where the figures come from.
+// The result of `bench`: the measured windows of each case, the effect of a fault, and the machine that measured.
 #pragma once
 
 #include <set>
@@ -22,12 +22,12 @@ struct AuditFindings {
 };
 
 // What happened around a fault. Times count from the beginning of the timeline.
-struct Attack {
+struct AttackOutcome {
   std::vector<Window> timeline;  // one after the other, without gaps
-  std::set<ReplicaId> struck;    // empty if the engine cannot play the fault
+  std::set<ReplicaId> struck;    // the faulty replicas; empty if the engine lacks the strategy
   double fault_at_ms = 0;
-  double outage_at_ms = 0, outage_ms = 0;  // the longest time without a booking that ended after the fault
-  double pause_before_ms = 0;              // the longest before the fault; a shorter outage may have another cause
+  double outage_at_ms = 0, outage_ms = 0;  // the longest gap between bookings that ended after the fault
+  double pause_before_ms = 0;              // the longest gap before the fault, for comparison
   bool has_outage_ended = true;
   std::uint64_t refused = 0, unanswered = 0;  // commands, until the end of the measurement; none should be refused
   std::optional<AuditFindings> audit;         // at that end; absent if it was interrupted or failed
@@ -38,17 +38,17 @@ struct Measurement {
   BenchCase bench_case;
   std::vector<CheckedWindow> windows = {};          // one for each round
   std::optional<std::string> failure = {};          // why the group took no further turn
-  std::optional<Attack> attack = {};                // the windows come after it
-  std::map<ReplicaId, std::string> byzantine = {};  // the strategy or mutant that each has announced
-  bool has_injected_delays = false;                 // as a replica has announced
+  std::optional<AttackOutcome> attack = {};         // the windows come after it
+  std::map<ReplicaId, std::string> byzantine = {};  // the strategy or mutant that each replica reports
+  bool has_injected_delays = false;                 // a replica reports slowed or cut links
   double checkpoint_interval = 128;                 // of its group, in slots
 
   std::size_t valid_windows() const;
-  // All figures come from the valid windows, or from all if none is valid.
+  // Whether a round's window counts. Figures come from the valid windows, or from all windows if none is valid.
   bool is_included(std::size_t round) const { return !windows.at(round).invalid || valid_windows() == 0; }
   // The sum of the windows that count.
   Window total() const;
-  // In most windows, so that a single stall does not look like saturation. True for a closed loop.
+  // Whether the group kept up with an open loop in most windows; one stall is not saturation. True for a closed loop.
   bool has_kept_up() const;
   // A case is valid if most of its windows are. For an invalid case, returns the most common reason in one line.
   std::optional<std::string> invalid_reason() const;
@@ -84,9 +84,9 @@ struct Result {
   Calibration calibration;
   std::optional<Axis> axis;
   std::vector<MeasuredPoint> points;  // those that were finished
-  std::string dir;          // of the running group that was measured; empty if the benchmark made its own groups
-  std::string cleanup;      // what stays in that group, in whole sentences
-  std::string ended_early;  // why, in one line; empty if the run was finished
+  std::string dir;                    // the running group's directory; empty if the benchmark made its own groups
+  std::string cleanup;                // what stays in that group, in whole sentences
+  std::string ended_early;            // why, in one line; empty if the run was finished
 };
 
 }  // namespace breakwater::bench

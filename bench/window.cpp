@@ -23,7 +23,7 @@ Window& Window::operator+=(const Window& other) {
   return *this;
 }
 
-// In an open loop, calls that the group turns away are a result: it did not keep up.
+// Unanswered calls make only a closed loop invalid. In an open loop they are a result: the group did not keep up.
 std::optional<std::string> why_invalid(const Window& w, const GroupHealth& health) {
   if (w.unanswered > 0 && w.offered == 0)
     return plural(w.unanswered, "command was", "commands were") + " given up without an answer";

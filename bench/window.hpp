@@ -1,4 +1,4 @@
-// The windows of a measurement, and the rules for a valid window.
+// A window is one measured interval of a benchmark's load. This file has its counts, and the rules for a valid one.
 #pragma once
 
 #include <optional>
@@ -8,20 +8,20 @@
 
 namespace breakwater::bench {
 
-// Zero if `b` is zero.
+// Returns a / b, or zero if `b` is zero.
 inline double quotient(double a, double b) { return b == 0 ? 0 : a / b; }
 
-// What a whole turn took, from its first call to its last answer. Nothing is in flight at either end, so all of this
-// work was done for these bookings.
+// The work that a group did in one turn, from the first call to the last answer. Nothing is in flight at either end, so
+// all of this work was done for these bookings.
 struct Work {
   double bookings = 0;
   // Counted by the replicas, and summed over them.
   double signatures = 0, verifications = 0, messages = 0, bytes = 0, syncs = 0;
   // At the replica that counted most.
   double slots = 0, requests = 0, hand_overs = 0;
-  // Processor time in microseconds. It omits replicas that others have started.
-  double busiest_us = 0, own_us = 0;                                 // of one replica; of all replicas and clients
-  double machine_us = 0, idle_us = 0, stolen_us = 0, others_us = 0;  // all, and its parts; other machines steal
+  // Processor time in microseconds. It omits replicas that the benchmark did not start.
+  double busiest_us = 0, own_us = 0;                                 // the busiest replica; all replicas and clients
+  double machine_us = 0, idle_us = 0, stolen_us = 0, others_us = 0;  // the machine's total, and its parts
 
   Work& operator+=(const Work& other);
   double per_booking(double Work::* count) const { return quotient(this->*count, bookings); }
@@ -31,7 +31,7 @@ struct Work {
 struct Window {
   double seconds = 0;
   std::uint64_t commands = 0;    // answered
-  std::uint64_t refused = 0;     // of those, with a refusal that the case does not expect
+  std::uint64_t refused = 0;     // answered with an unexpected refusal
   std::uint64_t unanswered = 0;  // given up, or turned away because of overload
   Histogram latency_us;          // from the caller's call to its answer; it counts once per command
   double offered = 0;            // open loop: the commands that were due in this window
@@ -48,10 +48,10 @@ struct Window {
 // What the replicas reported after a turn.
 struct GroupHealth {
   std::size_t unreported_replicas = 0;  // that did not report
-  bool has_changed_view = false;        // and that was not planned
+  bool has_changed_view = false;        // a view change that was not a planned rotation
   bool has_laggard = false;             // a replica that is more than a log window behind no longer takes part
 };
-// Returns the first reason why the window says nothing about a healthy group, in one line, or else nothing.
+// Returns, in one line, the first reason why the window does not measure a healthy group. Nothing if it is valid.
 std::optional<std::string> why_invalid(const Window& window, const GroupHealth& health);
 
 }  // namespace breakwater::bench

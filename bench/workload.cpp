@@ -33,7 +33,7 @@ Workload Workload::with_unique_names(std::string_view name) {
   return {bytes, std::move(prefix)};
 }
 
-// The class takes the padding that does not fit into an id.
+// Returns the command that opens a voyage. The class's name holds the padding that does not fit into a booking's id.
 booking::Open Workload::opening(std::uint64_t voyage) const {
   const std::size_t class_bytes = makes_bookings() && payload_bytes > booking::kMaxNameBytes ? 8 : 1;
   return {fmt::format("{}V{}", prefix, voyage + 1), std::string(class_bytes, 'C'), suites, {}};

@@ -1,4 +1,4 @@
-// The commands of a load: bookings that stay.
+// Generates the commands of a benchmark's load: reservations that are never cancelled.
 #pragma once
 
 #include "breakwater/booking.hpp"
@@ -9,9 +9,9 @@ namespace breakwater::bench {
 struct Workload {
   static constexpr std::uint32_t kMinPayload = 15, kMaxBookingPayload = 72, kMaxPayload = 3000;
 
-  // Up to kMaxBookingPayload: the bytes of a booking's voyage, class and id together. They are padded to reach it.
-  // No booking is larger. So above that, it is the size of an `open` for a class that exists. This is the only large
-  // command that changes nothing. It is refused as `voyage_exists`, and only an operator may send it.
+  // Up to kMaxBookingPayload, this is the size of a booking's voyage, class and id together, which are padded to fit.
+  // No booking is larger, so above that the command is an `open` of this size for a class that exists. That is the only
+  // large command that changes nothing: it is refused as `voyage_exists`, and only an operator may send it.
   std::uint32_t payload_bytes = 16;
   std::string prefix = {};                             // of each voyage's name and each booking's id
   std::uint32_t suites = booking::kMaxSuitesPerClass;  // of each voyage

@@ -16,7 +16,7 @@ namespace breakwater {
 
 namespace {
 
-// Returns the replicas that it has struck. The backup is the one that would lead last.
+// Injects the fault, and returns the replicas that it struck. For a backup's fault, it picks the last in line to lead.
 std::set<ReplicaId> strike(LiveGroup& group, const bench::Fault& fault) {
   const ClusterDir& cluster = group.cluster();
   if (!fault.is_possible_under(cluster.config.descriptor())) return {};
@@ -27,7 +27,7 @@ std::set<ReplicaId> strike(LiveGroup& group, const bench::Fault& fault) {
     return struck;
   }
 
-  // Accomplices play the strategy too, and each must know the others.
+  // A strategy with accomplices runs on them too, and each must be told who the others are.
   adversary::Strategy strategy = adversary::parse_strategy(fault.strategy, cluster.config).value();
   if (strategy.options.contains("with")) {
     std::ranges::copy_if(ids, std::inserter(struck, struck.end()),
@@ -41,15 +41,15 @@ std::set<ReplicaId> strike(LiveGroup& group, const bench::Fault& fault) {
 
 }  // namespace
 
-bench::Attack attack_under_load(LiveGroup& group, BenchLoad& load, const bench::Fault& fault,
-                                std::chrono::milliseconds length, const BenchProgress& progress) {
+bench::AttackOutcome attack_under_load(LiveGroup& group, BenchLoad& load, const bench::Fault& fault,
+                                       std::chrono::milliseconds length, const BenchProgress& progress) {
   using Clock = BenchLoad::Clock;
   constexpr std::chrono::seconds kLongestWait{10};
   const int steps = 2 * static_cast<int>(std::clamp<std::int64_t>(length / std::chrono::milliseconds(200), 1, 50));
   const Clock::time_point begun = Clock::now();
   const auto now_ms = [&] { return std::chrono::duration<double, std::milli>(Clock::now() - begun).count(); };
 
-  bench::Attack attack;
+  bench::AttackOutcome attack;
   std::future<std::set<ReplicaId>> striking;  // on another thread, so that the load goes on
   std::uint64_t booked = 0;
   double booked_at_ms = 0;

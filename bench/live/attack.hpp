@@ -1,4 +1,4 @@
-// A fault in the middle of a load, and the audit after it.
+// Injects a fault into a group in the middle of a benchmark's load, and audits the group afterwards.
 #pragma once
 
 #include "admin/process/live_group.hpp"
@@ -7,16 +7,16 @@
 
 namespace breakwater {
 
-// Gets a few words on the present step, several times a second.
+// A callback that is told the current step in a few words, several times a second.
 using BenchProgress = std::function<void(const std::string&)>;
 
 // Runs `load`, which must have begun, for `length`, and injects `fault` after half of that time. The fault stays. If
-// the outage lasts at the end, it waits up to ten seconds more. Returns the timeline and its figures. Throws
-// ExperimentFailed, UserError.
-bench::Attack attack_under_load(LiveGroup& group, BenchLoad& load, const bench::Fault& fault,
-                                std::chrono::milliseconds length, const BenchProgress& progress);
+// the group still books nothing at the end, it waits up to ten seconds more. Returns the timeline and its figures.
+// Throws ExperimentFailed, UserError.
+bench::AttackOutcome attack_under_load(LiveGroup& group, BenchLoad& load, const bench::Fault& fault,
+                                       std::chrono::milliseconds length, const BenchProgress& progress);
 
-// The group's replicas must have stopped. Throws ExperimentFailed, UserError.
+// Audits the stores of a group whose replicas have stopped. Throws ExperimentFailed, UserError.
 bench::AuditFindings audit_group(const ClusterDir& cluster, const BenchProgress& progress);
 
 }  // namespace breakwater

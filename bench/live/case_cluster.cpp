@@ -11,7 +11,7 @@ namespace breakwater {
 
 ClusterDir make_bench_cluster(const bench::BenchCase& bench_case, const BenchClusterNeeds& needs,
                               const std::filesystem::path& dir) {
-  const bench::Kind& kind = bench_case.kind;
+  const bench::GroupKind& kind = bench_case.kind;
   InitArguments init;
   init.engine = kind.engine->name;
   init.replicas = kind.replicas;
@@ -20,7 +20,7 @@ ClusterDir make_bench_cluster(const bench::BenchCase& bench_case, const BenchClu
       needs.fault_injection || bench_case.has_slow_links() || bench_case.placement || bench_case.fault;
   ClusterDir cluster = make_cluster(dir, init);
   cluster.config.protocol.service.set(booking::kMaxSuites, 1'000'000'000);
-  // The replicas share one clock. But after a suspension, a waiting message looks as if its sender's clock were behind.
+  // Allow a large clock skew: after a suspension, a queued message looks as if its sender's clock were behind.
   if (needs.groups_in_turn > 1) cluster.config.protocol.max_clock_skew_ms = 3600 * 1000;
   BenchSettings& settings = cluster.config.bench;
   settings.insecure_unsigned_votes = kind.engine->signs && !kind.signed_votes;
@@ -28,8 +28,7 @@ ClusterDir make_bench_cluster(const bench::BenchCase& bench_case, const BenchClu
   settings.signed_requests = !kind.engine->signs && kind.signed_requests;
   settings.in_memory = !bench_case.durable;
   cluster.config.record_switches_in_id();  // the stores are still blank, so they know no id yet
-  // A primary's term goes on during a suspension, so it grows with the groups. The timeline of a fault has no
-  // suspension.
+  // A primary's term also runs while its group is suspended, so scale it by the groups. A fault run has no suspension.
   std::uint32_t& term_ms = cluster.config.protocol.primary_term_ms;
   if (kind.has_primary_terms() && (bench_case.term_ms == 0u || bench_case.placement)) term_ms = 24 * 3600 * 1000;
   else if (kind.has_primary_terms())
@@ -73,7 +72,7 @@ std::vector<ReplicaId> leader_first(const ClusterDir& cluster) {
   return ids;
 }
 
-// Each way takes whole milliseconds.
+// Links delay by whole milliseconds in each direction.
 void slow_down_links(const ClusterDir& cluster, const bench::BenchCase& bench_case) {
   std::set<ReplicaId> unconfirmed;
   if (bench_case.placement) {

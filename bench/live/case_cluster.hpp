@@ -1,4 +1,4 @@
-// The cluster of a measurement.
+// Creates and prepares the cluster on which one case of the benchmark is measured.
 #pragma once
 
 #include "bench/bench_case.hpp"

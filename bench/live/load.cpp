@@ -59,7 +59,7 @@ void BenchLoad::call(Client& client, std::vector<Bytes> commands, Handler handle
 }
 
 void BenchLoad::receive(Clock::time_point until) {
-  constexpr auto kMaxWait = std::chrono::milliseconds(5);  // for an answer, before the caller gets a turn
+  constexpr auto kMaxWait = std::chrono::milliseconds(5);  // the longest that one call of this function waits
   std::unique_lock lock(mutex_);
   has_answers_.wait_until(lock, std::min(until, Clock::now() + kMaxWait), [&] { return !answers_.empty(); });
   const auto answers = std::exchange(answers_, {});
@@ -125,7 +125,7 @@ void BenchLoad::drain() {
   while (awaited_ > 0) step(Clock::time_point::max());
 }
 
-// An attempt that got no answer may have executed. The next one then finds that the voyage exists.
+// Opens the next voyage. On a retry, "exists already" counts as success: the unanswered attempt may have executed.
 void BenchLoad::open_next_voyage() {
   if (std::exchange(is_opening_, true)) return;
   const bool is_retry = !unclosed_.insert(opened_).second;
@@ -139,7 +139,7 @@ void BenchLoad::open_next_voyage() {
            if (++opened_ > options_.max_voyages) close_voyage(opened_ - options_.max_voyages - 1);
            return;
          }
-         unclosed_.erase(opened_);  // it is not ours to close
+         unclosed_.erase(opened_);  // somebody else opened it, so we must not close it
          failure_.emplace(fmt::format("the group refused to open a voyage: {}", name_of(result->reason)));
        });
 }
@@ -152,7 +152,7 @@ void BenchLoad::close_voyage(std::uint64_t voyage) {
   });
 }
 
-// Returns nothing if the next call must wait for an answer.
+// Returns when the next call is due, or nothing if it must wait for an answer.
 std::optional<BenchLoad::Clock::time_point> BenchLoad::next_due() const {
   const std::size_t limit = open_loop_per_s_ > 0 ? Client::kMaxWaiting : calls_wanted_;
   const bool has_voyage = options_.workload.voyage_of(next_command_ + options_.bundle - 1) < opened_;

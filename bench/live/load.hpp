@@ -1,4 +1,4 @@
-// Booking load on a running group, through the public client with its defaults, unless LoadOptions changes them.
+// Generates booking load on a running group through the public client, and records throughput and latency.
 #pragma once
 
 #include <condition_variable>
@@ -23,10 +23,10 @@ struct LoadOptions {
   std::uint32_t bundle = 1;      // commands in a call
   bool bundling = true;          // as in ClientOptions
   bool idempotency_keys = true;  // off on a user's group, where they would fill the table that its own calls need
-  bool may_get_lies = false;     // so it books on a voyage whatever the answer to its opening was
-  std::uint32_t clients = kDefaultClients;    // at most so many make the bookings
+  bool may_get_lies = false;     // if so, any answer to opening a voyage counts as success
+  std::uint32_t clients = kDefaultClients;    // the most clients that share the bookings
   std::chrono::milliseconds timeout{20'000};  // of each call
-  std::chrono::milliseconds ramp_up{0};       // closed loop: the time in which it reaches its calls in flight
+  std::chrono::milliseconds ramp_up{0};       // closed loop: the time to reach all calls in flight
   std::uint64_t max_voyages = UINT64_MAX;     // beyond this many, it closes the oldest
 };
 
@@ -96,7 +96,7 @@ class BenchLoad {
   double open_loop_per_s_ = 0;  // 0 in a closed loop
   Clock::time_point begun_;
   std::uint64_t calls_since_begin_ = 0, next_command_ = 0, expected_answers_ = 0;
-  std::uint64_t awaited_ = 0;                             // calls of any kind
+  std::uint64_t awaited_ = 0;                             // unanswered calls of any kind
   std::map<std::uint64_t, Clock::time_point> in_flight_;  // when each booking call was due, by its first command
   std::uint64_t opened_ = 0;                              // the voyages below this number were opened
   bool is_opening_ = false;

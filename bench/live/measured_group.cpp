@@ -19,7 +19,7 @@ std::chrono::milliseconds round_trip_of(const bench::BenchCase& bench_case) {
 }
 
 LoadOptions load_options(const bench::BenchCase& bench_case, const BenchTiming& timing) {
-  // Over distance, calls that begin together stay together, and queue at every step. Those of real desks do not.
+  // Ramp up over slow links: calls that begin together stay together and queue at every step, unlike real ones.
   return {.workload = {bench_case.payload_bytes},
           .bundle = bench_case.bundle,
           .bundling = bench_case.bundling,
@@ -29,7 +29,7 @@ LoadOptions load_options(const bench::BenchCase& bench_case, const BenchTiming& 
           .ramp_up = std::chrono::milliseconds(8 * bench_case.round_trip_ms)};
 }
 
-// It may make a few thousand more than `bookings`.
+// Fills the group with `bookings` bookings, or up to a few thousand more.
 void preload_bookings(const ClusterDir& cluster, std::uint32_t bookings) {
   constexpr std::uint32_t kBundle = 64, kCalls = 32;
   BenchLoad load(cluster,
@@ -37,7 +37,7 @@ void preload_bookings(const ClusterDir& cluster, std::uint32_t bookings) {
   ProgressLine progress("preloaded bookings", bookings);
   for (load.begin(kCalls); load.totals().accepted < bookings; progress.show(load.totals().accepted)) {
     load.run_until_ended(load.ended_calls() + 1);
-    if (load.totals().unknown > 0) throw ExperimentFailed("the group did not answer while it was filled");
+    if (load.totals().unknown > 0) throw ExperimentFailed("the group did not answer during the preload");
   }
   load.drain();
 }
@@ -77,7 +77,7 @@ void MeasuredGroup::signal_replicas(int number) const {
   for (const auto& [id, pid] : replicas_->processes()) ::kill(pid, number);
 }
 
-// In a closed loop, it lasts at least until as many calls have ended as are in flight.
+// Runs the load without measuring. In a closed loop, it lasts at least until as many calls have ended as are in flight.
 void MeasuredGroup::warm_up(const bench::BenchCase& bench_case, std::chrono::milliseconds time) {
   const std::uint64_t ended = load_->ended_calls();
   const auto begun = load_->begin(bench_case.calls_in_flight(), bench_case.open_loop_per_s);
@@ -98,8 +98,8 @@ void MeasuredGroup::take_turn(bench::Measurement& measured) {
   if (is_placed_now) placed_in_ = latest_view(meter_.reports());
   const std::uint64_t booked = load_->expected_answers();
 
-  // A slot's answers come together. A window begins and ends with an answer, so that it holds whole slots. It
-  // lasts for four calls of each caller, so that most of a turn is measured.
+  // A slot's answers arrive together, so a window begins and ends with an answer, and holds whole slots. It lasts for
+  // at least four calls of each caller, so that most of a turn is measured.
   warm_up(bench_case, is_first ? timing_.first_warm_up : timing_.warm_up);
   load_->run_until_ended(load_->ended_calls() + 1);
   load_->take_window();
@@ -110,7 +110,7 @@ void MeasuredGroup::take_turn(bench::Measurement& measured) {
   load_->run_until_ended(load_->ended_calls() + 1);
   bench::Window window = load_->take_window();
   load_->drain();
-  // The calls that a stall holds at the end were due in this window. Leaving them out would hide the stall.
+  // Count the latency of calls that were still waiting when the window ended. Leaving them out would hide a stall.
   if (bench_case.is_open_loop()) window.latency_us.add(load_->take_window().latency_us);
 
   window.work = meter_.stop();
@@ -127,7 +127,7 @@ void MeasuredGroup::take_turn(bench::Measurement& measured) {
   measured.windows.push_back({window, flaw_of(window, bench_case)});
 }
 
-// After a fault, whatever the group does is a result.
+// Returns why a window is invalid, or nothing. After an injected fault, bad health is a result, and not a flaw.
 std::optional<std::string> MeasuredGroup::flaw_of(const bench::Window& window,
                                                   const bench::BenchCase& bench_case) const {
   if (replicas_ && bench_case.durable && !is_on_a_disk(cluster_.dir))

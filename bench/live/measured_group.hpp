@@ -1,4 +1,4 @@
-// A group with its clients, which is measured in turns.
+// One group of the benchmark with its clients. Groups take turns, and each turn yields one window of measurements.
 #pragma once
 
 #include <csignal>
@@ -9,7 +9,7 @@
 
 namespace breakwater {
 
-// If calls are slow, a turn takes longer than these say, because a load needs several calls in a row to settle.
+// How long the steps of a measurement take. With slow calls a turn takes longer, because the load must first settle.
 struct BenchTiming {
   std::chrono::milliseconds window{100};
   std::chrono::milliseconds first_warm_up{300}, warm_up{0};  // before a case's first window, and before each later one
@@ -31,13 +31,13 @@ class MeasuredGroup {
 
   // Runs the case's load, and adds a window to `measured`. Nothing is in flight afterwards.
   void take_turn(bench::Measurement& measured);
-  // For a fresh group and a case with a fault. Call the first before all turns, and the second after them.
+  // For a fresh group and a case with a fault. Call attack() before all turns, and stop_and_audit() after them.
   void attack(bench::Measurement& measured, const BenchProgress& progress);
   void stop_and_audit(bench::Measurement& measured, const BenchProgress& progress);
   // For a running group: closes the voyages, and heals the links if a turn has slowed them. Returns sentences that say
   // what stays in the group. It works after an interrupt too, and does not throw.
   std::string clean_up();
-  // Does nothing to a running group.
+  // Suspends the replicas of a fresh group. A group that was running before the benchmark is left alone.
   void suspend() const { signal_replicas(SIGSTOP); }
 
  private:

@@ -77,12 +77,12 @@ bool TraceReplay::open_voyages(const std::vector<TraceEvent>& events) {
   for (const TraceEvent& event : events) {
     for (const std::string& voyage : event.voyages) classes.emplace(voyage, event.suite_class);
   }
-  std::map<std::string, std::uint64_t> suites_of;  // each voyage; an earlier replay may have opened them all
+  std::map<std::string, std::uint64_t> suites_of;  // by voyage; an earlier replay may have opened them all
   for (const auto& [voyage, suite_class] : classes) suites_of[voyage] += capacity_of(suite_class);
 
   std::map<booking::Reason, std::size_t> refused;
   bool known = true;
-  std::vector<Bytes> again;  // each goes alone: its voyage has further classes, which raise the price
+  std::vector<Bytes> again;  // sent one by one, because a voyage with more classes costs more work
   for (auto next = classes.begin(); (next != classes.end() || !again.empty()) && !was_interrupted();) {
     std::vector<Bytes> bundle;
     if (next == classes.end()) {
@@ -134,7 +134,7 @@ void TraceReplay::run(const std::vector<TraceEvent>& events) {
   started_ = finished_ = ClientProxy::Clock::now();
   std::size_t left = events.size();
   ProgressLine progress("commands", left);
-  // Give up when as many requests time out in a row as can be in flight: later ones would time out too.
+  // Give up after as many timeouts in a row as there can be requests in flight: later requests would time out too.
   const std::uint64_t max_unanswered = std::uint64_t{arguments_.outstanding} * desks_.size();
   while (left > 0 && !was_interrupted() && unanswered_ < max_unanswered) {
     for (std::size_t d = 0; d < desks_.size(); ++d) {

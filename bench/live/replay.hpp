@@ -45,8 +45,8 @@ class TraceReplay {
   std::vector<std::unique_ptr<ClusterClient>> desks_;
   std::vector<ClusterClient*> clients_;
   LoadTotals totals_;
-  std::uint64_t unanswered_ = 0;  // requests in a row
-  std::size_t under_way_ = 0;     // commands
+  std::uint64_t unanswered_ = 0;  // requests in a row that timed out
+  std::size_t under_way_ = 0;     // commands in flight
   ClientProxy::Clock::time_point started_{}, finished_{};
 };
 

@@ -15,14 +15,14 @@ namespace breakwater {
 
 namespace {
 
-// Many systems keep /tmp in memory, where a synced transaction costs nothing.
+// Prefers /var/tmp if /tmp is in memory, where a synced transaction would cost nothing.
 std::filesystem::path make_bench_directory() {
   if (!is_on_a_disk("/tmp") && is_on_a_disk("/var/tmp")) ::setenv("TMPDIR", "/var/tmp", /*replace=*/0);
   return make_temporary_directory("bench");
 }
 
-// A floor is the best that the machine can do. So this avoids the replicas' scheduling class, in which a finished
-// commit waits for other busy processes.
+// Calibrates outside the replicas' scheduling class, in which a finished commit waits for other busy processes. The
+// floors must show the best that the machine can do.
 bench::Calibration calibrate_for(const BenchRun& run, const std::filesystem::path& dir) {
   std::vector<std::uint32_t> writers;
   for (const bench::Point& point : run.plan.points) {
@@ -34,7 +34,7 @@ bench::Calibration calibrate_for(const BenchRun& run, const std::filesystem::pat
   return calibration;
 }
 
-// Whether all groups are far behind an open loop.
+// Whether every group answers far fewer commands than the open loop offers.
 bool is_saturated(const bench::MeasuredPoint& point) {
   return std::ranges::all_of(point.cases, [](const bench::Measurement& measured) {
     const bench::Window total = measured.total();
@@ -97,19 +97,19 @@ class PointRun {
       return false;
     if (timing_.rounds) return round <= *timing_.rounds;
 
-    constexpr std::chrono::seconds kMaxOvertime{75};  // to reach the least number of rounds
+    constexpr std::chrono::seconds kMaxOvertime{75};  // the extra time allowed to reach the minimum of rounds
     return round == 1 ||
            would_end <= time_budget() + (round <= bench::kMinRounds ? kMaxOvertime : std::chrono::seconds(0));
   }
 
-  // The median of single calls needs few windows. A curve's capacity needs many, because checkpoints disturb it.
+  // How long to measure this point. Single calls need few windows. Saturation needs many, as checkpoints disturb it.
   std::chrono::duration<double> time_budget() const {
     constexpr double kForSingleCalls = 0.45, kForCapacity = 4;
     if (ends_when_saturated_ && is_saturated(measured_)) return kForCapacity * timing_.per_point;
     return (measured_.cases.front().bench_case.calls_in_flight() == 1 ? kForSingleCalls : 1) * timing_.per_point;
   }
 
-  // If it is interrupted or fails, the point keeps all else.
+  // Audits case `i`. If the audit is interrupted or fails, the case keeps its other results.
   void audit(std::size_t i) {
     bench::Measurement& measured = measured_.cases[i];
     try {
@@ -119,7 +119,7 @@ class PointRun {
     }
   }
 
-  // A group that fails is suspended, so that it does not disturb the others.
+  // Runs `step` unless case `i` has failed. If the step fails, its group is suspended, so that it disturbs no other.
   void unless_failed(std::size_t i, const std::function<void()>& step) {
     bench::Measurement& measured = measured_.cases[i];
     try {
@@ -168,7 +168,7 @@ bench::Result run_bench(const BenchRun& run, const BenchProgress& progress) {
     }
   } catch (const std::runtime_error& error) {
     const bool is_mistake = dynamic_cast<const ExperimentFailed*>(&error) == nullptr;
-    if (is_mistake && !running && result.points.empty()) throw;  // otherwise the user must still get what there is
+    if (is_mistake && !running && result.points.empty()) throw;  // otherwise report the partial results
     result.ended_early = was_interrupted() ? "interrupted" : error.what();
   }
 

@@ -1,4 +1,4 @@
-// The one way in which `bench` measures. docs/performance.md explains the method.
+// Runs a benchmark: measures each point of a plan, and collects the result. docs/performance.md explains the method.
 #pragma once
 
 #include "bench/live/measured_group.hpp"

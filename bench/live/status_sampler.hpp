@@ -5,12 +5,12 @@
 
 namespace breakwater {
 
-// Never waits. One thread.
+// None of its functions blocks. Use it from one thread.
 class StatusSampler {
  public:
   using Reports = std::map<ReplicaId, StatusReport>;
 
-  // Asks as the first client whose key is here. Throws UserError.
+  // Connects as the first client whose key is on this machine. Throws UserError.
   explicit StatusSampler(const ClusterDir& cluster);
 
   // Asks all replicas again, and forgets their earlier reports.

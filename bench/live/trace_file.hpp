@@ -22,7 +22,7 @@ struct TraceEvent {
 
 // Throws UserError that names the file, the line and what is wrong with it.
 std::vector<TraceEvent> read_trace(const std::filesystem::path& file);
-// The same from any stream; `name` is what errors call it.
+// The same from any stream; `name` stands for the file in error messages.
 std::vector<TraceEvent> read_trace(std::istream& in, const std::string& name);
 
 }  // namespace breakwater

@@ -17,14 +17,14 @@ namespace breakwater {
 class TraceQueue {
  public:
   struct Entry {
-    std::size_t booking;  // a hash of its id; if two ids have the same, one only waits needlessly
+    std::size_t booking;  // a hash of the booking's id; a collision only causes a needless wait
     Bytes command;
-    std::uint64_t work;  // the most that it can take of kMaxExtraWork
+    std::uint64_t work;  // its worst-case share of kMaxExtraWork
   };
   using Bundle = std::vector<Entry>;
 
-  // The event's class has at most `suites` suites. In the worst case, the search asks each voyage about each of them.
-  // The search for a split then does so twice more.
+  // Queues an event whose class has at most `suites` suites. In the worst case, the search for a free suite checks each
+  // of them on each voyage, and the search for a split stay does so twice more.
   void push(const TraceEvent& event, std::uint32_t suites) {
     const std::uint64_t per_voyage = booking::kWorkPerVoyage + booking::kWorkPerSplitVoyage +
                                      3 * std::uint64_t{suites} / booking::kSearchStepsPerWork + 1;

@@ -22,7 +22,7 @@ double cpu_time_us(pid_t pid) {
   return static_cast<double>(time.tv_sec) * 1e6 + static_cast<double>(time.tv_nsec) / 1e3;
 }
 
-// Each frame that left for a replica or a client. The fields of a report are fixed, so this count travels by name.
+// The frames that a replica has sent to replicas and clients. Reports have no field for it, so it is a named counter.
 std::uint64_t messages_of(const StatusReport& report) {
   return figure_of(report.debug_counters, std::string("frames_out"));
 }
@@ -33,7 +33,7 @@ std::uint64_t syncs_of(const StatusReport& report) {
   return syncs;
 }
 
-// A replica that has restarted counts from zero again.
+// The increase of a counter, or 0 if it fell because its replica restarted.
 double growth(std::uint64_t before, std::uint64_t after) {
   return static_cast<double>(after - std::min(after, before));
 }
@@ -41,7 +41,7 @@ double growth(std::uint64_t before, std::uint64_t after) {
 void add_counts(bench::Work& work, const StatusReport& before, const StatusReport& after) {
   work.signatures += growth(before.signatures_made, after.signatures_made);
   work.verifications += growth(before.verifications_done, after.verifications_done);
-  // The earlier report left after it was made, and is no work for a booking.
+  // The + 1 leaves out the frame that carried the earlier report, which that report could not count.
   work.messages += growth(messages_of(before) + 1, messages_of(after));
   work.bytes += growth(before.bytes_out + encode_status(before).size(), after.bytes_out);
   work.syncs += growth(syncs_of(before), syncs_of(after));
@@ -55,7 +55,7 @@ void add_counts(bench::Work& work, const StatusReport& before, const StatusRepor
 WorkMeter::WorkMeter(const ClusterDir& cluster)
     : cluster_(cluster), sampler_(cluster), reporting_(cluster.config.replicas.size()) {}
 
-// A replica that is down costs the timeout only once.
+// Reads all counters. It waits only for as many replicas as answered last time, so a dead one costs one timeout.
 WorkMeter::Reading WorkMeter::read() {
   using namespace std::chrono_literals;
   const auto deadline = std::chrono::steady_clock::now() + 5s;
@@ -102,7 +102,7 @@ bench::Work WorkMeter::stop() {
     work.own_us += used_us;
     work.busiest_us = std::max(work.busiest_us, used_us);
   }
-  // Replicas that others have started may be among the other processes.
+  // The time of other programs is known only if we started the replicas. Otherwise it would include them.
   if (!processes_.empty()) work.others_us = work.machine_us - work.idle_us - work.stolen_us - work.own_us;
   return work;
 }

@@ -1,4 +1,4 @@
-// Reads what a running group has worked: the replicas' own counts, and the processor time that the kernel has counted.
+// Measures the work that a running group does: the replicas' own counters, and the kernel's count of processor time.
 #pragma once
 
 #include "bench/live/status_sampler.hpp"
@@ -17,9 +17,9 @@ class WorkMeter {
   // Call these two while nothing is in flight. stop() returns the work since start(), without `bookings`.
   void start(Processes processes);
   bench::Work stop();
-  // Between the last start() and stop().
+  // The group's health between the last start() and stop().
   bench::GroupHealth health() const;
-  // From the last of these calls.
+  // The status reports from the latest start() or stop().
   const StatusSampler::Reports& reports() const { return sampler_.latest(); }
 
  private:

@@ -1,4 +1,4 @@
-// Frames between replicas: what one message costs to encode and to decode.
+// Microbenchmarks of PBFT's wire format: what one message costs to encode and to decode.
 #include <benchmark/benchmark.h>
 
 #include "breakwater/booking.hpp"

@@ -1,4 +1,4 @@
-// What applying a command and saving a checkpoint cost: the Merkle tree, the session table, the booking machine.
+// Microbenchmarks of applying a command and saving a checkpoint: Merkle tree, session table, booking machine.
 #include <benchmark/benchmark.h>
 
 #include "booking/booking_machine.hpp"

@@ -61,7 +61,7 @@ class Callers {
   }
 
  private:
-  // One thread would get too little processor time beside the threads of many clients.
+  // Offers the load from several threads: a single one would get too little processor time beside the clients' threads.
   void run_open_loop(Clock::time_point begun) {
     const std::size_t count = (clients_.size() + 3) / 4;
     std::vector<std::jthread> threads;

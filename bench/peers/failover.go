@@ -1,3 +1,4 @@
+// Measures how long bookings wait when etcd loses its leader.
 package main
 
 import (
@@ -39,8 +40,8 @@ func longestWait(endpoints string, rate int) (longest float64) {
 	return
 }
 
-// A proposal that a follower forwards to a dead leader is lost, so an attempt is short. If the suite is taken, an
-// earlier attempt has taken it.
+// Tries one booking with a short timeout, because a proposal that a follower forwards to a dead leader is lost. If the
+// suite is taken, an earlier attempt of ours has taken it.
 func tryToBook(client *clientv3.Client, suite string) bool {
 	limited, cancel := context.WithTimeout(context.Background(), 100*time.Millisecond)
 	defer cancel()

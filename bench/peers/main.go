@@ -1,5 +1,5 @@
-// The load of scripts/dev/bench-peers. Each caller books a suite, waits for the answer, and books the next.
-// It prints the bookings a second, and the median and the 99th percentile of their latencies in milliseconds.
+// A load generator that compares Breakwater with etcd and PostgreSQL, for scripts/dev/bench-peers. Each caller books a
+// suite, waits for the answer, and books the next. It prints the bookings a second, and the p50 and p99 latency in ms.
 package main
 
 import (
@@ -24,7 +24,7 @@ var (
 	window  = flag.Duration("window", time.Second, "the time that is measured")
 )
 
-// Separate calls come from so many clients, each with its own connection, as in `breakwater bench`.
+// The number of clients, each with its own connection, when calls are not joined. `breakwater bench` uses the same.
 const separateClients = 64
 
 // Makes the bookings with these numbers in one transaction. It ends the program if one is refused.

@@ -1,4 +1,4 @@
-// What a booking is in each system.
+// Makes one booking in each of the systems that the load generator compares: etcd, PostgreSQL, and an HTTP gateway.
 package main
 
 import (
@@ -18,7 +18,7 @@ import (
 	"go.etcd.io/etcd/clientv3"
 )
 
-// A follower would forward each request to the leader.
+// Connects to etcd's leader only, because a follower would forward each request to it.
 func connectToLeader(endpoints []string) *clientv3.Client {
 	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); time.Sleep(100 * time.Millisecond) {
 		for _, endpoint := range endpoints {
@@ -95,7 +95,7 @@ func overHTTP(url string) book {
 	}
 }
 
-// Stands in for a gateway in front of a peer. Returns its URL.
+// Puts an HTTP server in front of etcd or PostgreSQL, as Breakwater has its gateway. Returns its URL.
 func serveHTTP(client book) string {
 	listener := must(net.Listen("tcp", "127.0.0.1:0"))
 	go http.Serve(listener, http.HandlerFunc(func(response http.ResponseWriter, request *http.Request) {

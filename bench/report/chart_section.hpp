@@ -1,4 +1,4 @@
-// The chart of a report. `result` is the document of `bench --json`.
+// Picks and draws the chart of a benchmark's report. `result` is the document of `bench --json`.
 #pragma once
 
 #include <optional>

@@ -15,8 +15,7 @@ using Anchor = Svg::Anchor;
 
 constexpr double kTextLine = 18;
 
-// An axis with ticks at round numbers. Few samples give a very long error bar. It ends at the edge of the plot, so that
-// it does not squeeze the points.
+// An axis with ticks at round numbers. It cuts off very long error bars, so that they do not squeeze the points.
 class Scale {
  public:
   Scale(const Plot& plot, Range CurvePoint::* coordinate, const std::vector<Span>& spans, bool is_logarithmic)
@@ -33,16 +32,16 @@ class Scale {
     }
     for (const Span& span : spans) include({span.to});
     if (is_logarithmic) add_logarithmic_ticks(std::min(low, high), high);
-    else add_linear_ticks(0.99 * high);  // a timeline ends a moment after a round number
+    else add_linear_ticks(0.99 * high);  // ignore a tiny overshoot, as at the end of a timeline
   }
 
-  // From 0 to 1.
+  // Returns the position of `value` along the axis, from 0 to 1.
   double at(double value) const {
     const double first = ticks_.front(), last = ticks_.back(), inside = std::clamp(value, first, last);
     return is_logarithmic_ ? std::log(inside / first) / std::log(last / first) : inside / last;
   }
   const std::vector<double>& ticks() const { return ticks_; }
-  // Where many ticks leave no room, only the powers of ten have a label, or every other tick.
+  // Whether a tick gets no label. If there are many, only the powers of ten have one, or every other tick.
   bool is_minor(double tick) const {
     if (ticks_.size() <= 7) return false;
     return is_logarithmic_ ? !label_of(tick).contains('1') : std::llround(tick / ticks_[1]) % 2 == 1;
@@ -66,7 +65,7 @@ class Scale {
     const double unit = std::pow(10, std::floor(std::log10(high / kMaxSteps)));
     double step = 10 * unit;
     for (const double times : {5, 2, 1}) step = high <= kMaxSteps * times * unit ? times * unit : step;
-    if (high > 1.5) step = std::max(step, 1.0);  // there is no half of a fault
+    if (high > 1.5) step = std::max(step, 1.0);  // whole steps, for counts such as f
     for (int i = 0; i < 2 || ticks_.back() < high; ++i) ticks_.push_back(i * step);
   }
 

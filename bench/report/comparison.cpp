@@ -41,7 +41,7 @@ std::vector<ComparedFigure> figures_of(const Json& result) {
   return figures;
 }
 
-// What weakens one result alone. `which` is "old" or "new".
+// Adds warnings about one result by itself, such as a busy machine. `which` is "old" or "new".
 void add_warnings(std::vector<std::string>& warnings, const Json& result, const std::vector<ComparedFigure>& others,
                   std::string_view which) {
   constexpr double kMaxOthersShare = 0.1;
@@ -70,7 +70,7 @@ void add_warnings(std::vector<std::string>& warnings, const Json& result, const 
   if (const std::string why = text_at(result, "ended_early"); !why.empty()) warn("ended early: " + why);
 }
 
-// What describes the measured system, apart from the names of the cases.
+// Returns the machine, group, loss and regions of a result, so that differences between two results can be shown.
 std::vector<std::pair<const char*, std::string>> setting_of(const Json& result) {
   const Json& cases = field_at(result, "cases");
   const Json& last = cases.empty() ? cases : cases.back();

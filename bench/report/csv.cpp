@@ -1,10 +1,11 @@
+// Writes a benchmark's result as CSV, with one row for each case.
 #include "bench/report/report.hpp"
 
 namespace breakwater::bench {
 
 namespace {
 
-// Where a column's value is, in the result or in a case. Without a path, it has the column's name.
+// A column of the CSV file. `path` locates its value in the JSON of the result or case, and defaults to `name`.
 struct CsvColumn {
   const char* name;
   const char* path = nullptr;

@@ -11,13 +11,13 @@ std::string figure(double value);
 // whole() prints a figure as "31,616". ms() prints microseconds as milliseconds.
 std::string whole(double value);
 std::string ms(double us);
-// "59 %".
+// Prints a share from 0 to 1 like "59 %".
 std::string percent(double share);
-// "7.36". It first rounds as the JSON does, so that a saved result shows the same digits.
+// Prints a ratio like "7.36". It first rounds as the JSON does, so that a saved result shows the same digits.
 std::string factor(double value);
-// "1.31 to 1.76". If the ends are more than a factor of 100 apart, it is "too wide to tell".
+// Prints an interval like "1.31 to 1.76", or "too wide to tell" if its ends are more than a factor of 100 apart.
 std::string interval_text(double low, double high, std::string (*print)(double));
-// With its first letter in upper case.
+// Returns `text` with its first letter in upper case.
 std::string capitalized(std::string text);
 // Breaks `text` at spaces, into lines of at most `bytes`, unless a word is longer.
 std::vector<std::string> wrapped(std::string_view text, std::size_t bytes);

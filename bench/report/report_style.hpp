@@ -1,4 +1,4 @@
-// The look of a report, light and dark. c0 to c7 are the colours of bars and curves.
+// The style sheet of a benchmark's report, light and dark. c0 to c7 are the colours of bars and curves.
 #pragma once
 
 namespace breakwater::bench {

@@ -14,8 +14,7 @@ using Json = nlohmann::ordered_json;
 const Json& field_at(const Json& json, std::string_view path);
 // Zero if the field is not a number.
 double number_at(const Json& json, std::string_view path);
-// A number or a Boolean as JSON writes it, a string without control characters, and a list with commas. Otherwise
-// empty.
+// Returns a field as text: a number or Boolean as in JSON, a string without control characters, a list with commas.
 std::string text_at(const Json& json, std::string_view path);
 
 // "breakwater 1.0.0 (commit 1a2b3c4d), 2030-01-31T12:00:00Z", and "AMD EPYC 7B13, 2 cores, Linux 6.1".

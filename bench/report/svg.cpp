@@ -65,7 +65,7 @@ std::string Svg::element() const {
                      right_margin_, left_margin_, height_, escaped(title_), shapes_);
 }
 
-// The page around an image may have another theme than the reader's system, so the image brings its background.
+// Draws its own background, because the page around the image may have another theme than the reader's system.
 std::string Svg::document(const std::vector<std::string>& caption) const {
   constexpr int kPageWidth = 720, kPadding = 16, kHeading = 44, kCaptionLine = 19;
   std::string lines;

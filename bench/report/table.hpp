@@ -11,7 +11,7 @@ using Cells = std::vector<std::string>;  // plain text; the first is a name, and
 
 inline const Cells kTableHead = {"group",  "bookings/s", "95 % interval", "p50 ms", "p99 ms", "floor ms",
                                  "signed", "verified",   "messages",      "bytes",  "syncs",  "CPU µs"};
-// Explains those of the columns and rows that this result has.
+// Returns the text that explains the columns and rows which this result has.
 std::string table_legend(const Json& result);
 
 // The part of the table for one point. It refers to the result.
@@ -24,7 +24,7 @@ struct TablePoint {
 };
 std::vector<TablePoint> table_of(const Json& result);
 
-// Of an entry of "costs": "÷ 2.06" or "× 3.10"; "throughput" or "latency"; "1.90 to 2.23".
+// These format an entry of "costs": its factor ("÷ 2.06"), its figure ("throughput") and its interval ("1.90 to 2.23").
 std::string factor_of(const Json& cost);
 std::string figure_name_of(const Json& cost);
 std::string interval_of(const Json& cost);

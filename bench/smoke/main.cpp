@@ -1,4 +1,4 @@
-// The normal case in one process, without faults, sockets or real signatures. Every run is the same, so
+// Runs the normal case in one process, without faults, sockets or real signatures. Every run is the same, so
 // scripts/dev/bench-smoke can count its instructions.
 #include <iostream>
 

@@ -25,7 +25,7 @@ BenchProgress progress_on_stderr() {
 // engine must tolerate fails the command.
 int exit_code_of(const bench::Measurement& measured) {
   if (!measured.attack || !measured.attack->audit) return measured.failure ? kUnknown : kDone;
-  const bench::Kind& kind = measured.bench_case.kind;
+  const bench::GroupKind& kind = measured.bench_case.kind;
   const bool must_be_safe = kind.engine->signs ? measured.attack->struck.size() <= kind.quorums().f
                                                : measured.bench_case.fault->strategy == bench::Fault::kCrash;
   return must_be_safe && measured.attack->audit->verdict == "violated" ? kRefused : kDone;

@@ -18,38 +18,38 @@ namespace breakwater::cli {
 
 namespace {
 
-using bench::Choice;
+using bench::ParameterGrid;
 
 constexpr std::uint32_t kMaxOutstanding = 4096, kMaxRate = 1'000'000, kMaxRoundTripMs = 1000;
 
 // For each quantity that --vary can vary: its limits and its default points. The table is in the order of bench::Axis.
 struct AxisOption {
-  Choice::Values Choice::* values;
+  ParameterGrid::Values ParameterGrid::* values;
   std::string_view same_as;  // the option that sets those values too
   std::uint32_t low, high;
-  Choice::Values defaults;
+  ParameterGrid::Values defaults;
 };
 const AxisOption kAxisOptions[] = {
-    {&Choice::rates,
+    {&ParameterGrid::rates,
      "--open-loop",
      1,
      kMaxRate,
      {500, 1500, 3000, 6000, 10'000, 14'000, 20'000, 28'000, 40'000, 56'000, 80'000, 120'000, 180'000, 270'000, 400'000,
       600'000}},
-    {&Choice::replicas, "--replicas", 1, kMaxReplicas, {1, 2, 3, 4}},
-    {&Choice::round_trips_ms, "--round-trip-ms", 0, kMaxRoundTripMs, {0, 10, 20, 50, 100}},
-    {&Choice::payloads,
+    {&ParameterGrid::replicas, "--replicas", 1, kMaxReplicas, {1, 2, 3, 4}},
+    {&ParameterGrid::round_trips_ms, "--round-trip-ms", 0, kMaxRoundTripMs, {0, 10, 20, 50, 100}},
+    {&ParameterGrid::payloads,
      "--payload",
      bench::Workload::kMinPayload,
      bench::Workload::kMaxPayload,
      {16, 64, 256, 1024, 3000}}};
 
-const EngineDescriptor& subject_of(const Choice& choice) {
-  return *(choice.engine ? choice.engine : bench::kProduct.engine);
+const EngineDescriptor& subject_of(const ParameterGrid& grid) {
+  return *(grid.engine ? grid.engine : bench::kProduct.engine);
 }
 
 // Reads the value of --vary, such as "f" or "f=1,2,4".
-void add_axis(Choice& choice, const std::string& text) {
+void add_axis(ParameterGrid& grid, const std::string& text) {
   const std::string name = text.substr(0, text.find('='));
   const auto axis = std::ranges::find(bench::kAxisNames, name);
   const auto wrong = [&](const std::string& fix) { return user_error("--vary {}: {}", printable(text), fix); };
@@ -57,7 +57,7 @@ void add_axis(Choice& choice, const std::string& text) {
     throw wrong(fmt::format("choose from {}; you may add the values to measure, as in f=1,2,4",
                             fmt::join(bench::kAxisNames, ", ")));
   const AxisOption& option = kAxisOptions[axis - bench::kAxisNames.begin()];
-  Choice::Values& values = choice.*option.values;
+  ParameterGrid::Values& values = grid.*option.values;
   if (!values.empty()) throw wrong(fmt::format("{} sets that too; leave one of them out", option.same_as));
 
   if (name == text) values = option.defaults;
@@ -69,13 +69,13 @@ void add_axis(Choice& choice, const std::string& text) {
     values.push_back(static_cast<std::uint32_t>(*value));
   }
   if (std::set(values.begin(), values.end()).size() < 2) throw wrong("a curve needs at least two points");
-  if (!choice.axis()) throw wrong("a curve has one axis; give each other option one value");
+  if (!grid.axis()) throw wrong("a curve has one axis; give each other option one value");
 
-  if (option.values != &Choice::replicas) return;
-  for (std::uint32_t& value : values) value = bench::replicas_for(subject_of(choice), value);
+  if (option.values != &ParameterGrid::replicas) return;
+  for (std::uint32_t& value : values) value = bench::replicas_for(subject_of(grid), value);
   if (std::ranges::max(values) > kMaxReplicas)
     throw wrong(fmt::format("a group has at most {} replicas; give f up to {}", kMaxReplicas,
-                            subject_of(choice).quorums(kMaxReplicas).f));
+                            subject_of(grid).quorums(kMaxReplicas).f));
 }
 
 bench::Fault parse_fault(const std::string& text, const EngineDescriptor& engine) {
@@ -91,7 +91,7 @@ bench::Fault parse_fault(const std::string& text, const EngineDescriptor& engine
 
 // Returns the names of the options that the user gave and that choose what is measured.
 std::set<std::string_view> given_options(const BenchOptions& a, const GlobalOptions& options) {
-  const Choice& c = a.choice;
+  const ParameterGrid& c = a.grid;
   std::set<std::string_view> given;
   for (const auto& [name, is_given] :
        std::initializer_list<std::pair<std::string_view, bool>>{{"--dir", !options.dir.empty()},
@@ -164,68 +164,67 @@ void check(const bench::BenchCase& c) {
 
 // An engine with a smaller group than the default engine's uses the first regions of --place. So the same --place works
 // with either --engine.
-void add_regions(Choice& choice, const RegionOptions& regions) {
-  choice.matrix = bench::read_region_matrix(regions.file);
-  const std::uint32_t needed = choice.running            ? choice.running->replicas
-                               : choice.replicas.empty() ? subject_of(choice).min_replicas
-                                                         : choice.replicas.front();
-  const bool has_spare = !choice.running && choice.replicas.empty() && needed < bench::kProduct.replicas &&
+void add_regions(ParameterGrid& grid, const RegionOptions& regions) {
+  grid.matrix = bench::read_region_matrix(regions.file);
+  const std::uint32_t needed = grid.running            ? grid.running->replicas
+                               : grid.replicas.empty() ? subject_of(grid).min_replicas
+                                                       : grid.replicas.front();
+  const bool has_spare = !grid.running && grid.replicas.empty() && needed < bench::kProduct.replicas &&
                          regions.by_replica.size() == bench::kProduct.replicas;
   const std::string why =
-      fmt::format("{} has {} replicas", choice.running ? "the group" : subject_of(choice).title, needed);
-  choice.placement = regions.placement(*choice.matrix, has_spare ? bench::kProduct.replicas : needed, why);
-  if (choice.outstanding.empty() && choice.rates.empty()) choice.outstanding = {1};
+      fmt::format("{} has {} replicas", grid.running ? "the group" : subject_of(grid).title, needed);
+  grid.placement = regions.placement(*grid.matrix, has_spare ? bench::kProduct.replicas : needed, why);
+  if (grid.outstanding.empty() && grid.rates.empty()) grid.outstanding = {1};
 }
 
 // Applies --dir. If the user names no load, the running group is measured with 1, 16, 64 and 256 calls in flight.
-void add_running_group(Choice& choice, const ClusterConfig& config, bool has_regions) {
-  if (!choice.replicas.empty() || !choice.round_trips_ms.empty() || !choice.payloads.empty())
+void add_running_group(ParameterGrid& grid, const ClusterConfig& config, bool has_regions) {
+  if (!grid.replicas.empty() || !grid.round_trips_ms.empty() || !grid.payloads.empty())
     throw UserError("--vary: with --dir, only the load can vary; give --vary load, or leave out --dir");
-  if (choice.bundles.size() > 1) throw UserError("--dir measures one group: give --bundle one value");
+  if (grid.bundles.size() > 1) throw UserError("--dir measures one group: give --bundle one value");
   const bench::BenchCase group = case_of_group(config);
-  choice.running = group.kind;
-  choice.in_memory = !group.durable;
-  if (has_regions || !choice.outstanding.empty() || !choice.rates.empty()) return;
+  grid.running = group.kind;
+  grid.in_memory = !group.durable;
+  if (has_regions || !grid.outstanding.empty() || !grid.rates.empty()) return;
   for (const std::uint32_t calls : {1, 16, 64, 256})
-    choice.outstanding.push_back(
-        std::min(calls * (choice.bundles.empty() ? 1 : choice.bundles.front()), kMaxOutstanding));
+    grid.outstanding.push_back(std::min(calls * (grid.bundles.empty() ? 1 : grid.bundles.front()), kMaxOutstanding));
 }
 
-Choice choice_of(const BenchOptions& a, const std::optional<ClusterDir>& running) {
-  Choice choice = a.choice;
-  choice.engine = a.engine ? find_engine(*a.engine) : nullptr;
-  const EngineDescriptor& engine = subject_of(choice);
-  for (const std::uint32_t replicas : choice.replicas) {
+ParameterGrid grid_of(const BenchOptions& a, const std::optional<ClusterDir>& running) {
+  ParameterGrid grid = a.grid;
+  grid.engine = a.engine ? find_engine(*a.engine) : nullptr;
+  const EngineDescriptor& engine = subject_of(grid);
+  for (const std::uint32_t replicas : grid.replicas) {
     if (replicas >= engine.min_replicas && replicas <= kMaxReplicas) continue;
     throw user_error("--replicas {}: a {} group has {} to {} replicas{}", replicas, engine.name, engine.min_replicas,
                      kMaxReplicas, a.engine ? "" : "; --engine chooses another engine");
   }
-  if (!choice.terms_ms.empty() && !bench::Kind{&engine}.has_primary_terms())
+  if (!grid.terms_ms.empty() && !bench::GroupKind{&engine}.has_primary_terms())
     throw user_error("--term-ms is for {}; leave out --engine or --term-ms", bench::kProduct.engine->title);
 
-  if (a.loss) choice.loss_ppm = parse_loss(*a.loss);
-  if (a.vary) add_axis(choice, *a.vary);
-  if (a.fault) choice.fault = parse_fault(*a.fault, engine);
-  if (running) add_running_group(choice, running->config, a.regions.are_given());
-  if (a.regions.are_given()) add_regions(choice, a.regions);
+  if (a.loss) grid.loss_ppm = parse_loss(*a.loss);
+  if (a.vary) add_axis(grid, *a.vary);
+  if (a.fault) grid.fault = parse_fault(*a.fault, engine);
+  if (running) add_running_group(grid, running->config, a.regions.are_given());
+  if (a.regions.are_given()) add_regions(grid, a.regions);
 
-  if (!choice.rates.empty() && !choice.outstanding.empty())
+  if (!grid.rates.empty() && !grid.outstanding.empty())
     throw UserError(
         "an open loop does not limit the commands in flight; leave out --outstanding, or --open-loop or --vary");
-  if (a.timeline_ms && !choice.fault) throw UserError("--timeline-ms needs a fault; add --fault, or leave it out");
-  if (a.p99_ms && choice.rates.size() < 2) throw UserError("--p99-ms needs a curve; add --vary load, or leave it out");
-  for (const auto& [name, values] : {std::pair("--replicas", choice.replicas),
-                                     {"--outstanding", choice.outstanding},
-                                     {"--open-loop", choice.rates},
-                                     {"--bundle", choice.bundles},
-                                     {"--payload", choice.payloads},
-                                     {"--round-trip-ms", choice.round_trips_ms},
-                                     {"--term-ms", choice.terms_ms},
-                                     {"--preload", choice.preload}}) {
-    if (values.size() > 1 && (choice.fault || choice.matrix))
-      throw user_error("with {}, give {} one value", choice.fault ? "--fault" : "--regions", name);
+  if (a.timeline_ms && !grid.fault) throw UserError("--timeline-ms needs a fault; add --fault, or leave it out");
+  if (a.p99_ms && grid.rates.size() < 2) throw UserError("--p99-ms needs a curve; add --vary load, or leave it out");
+  for (const auto& [name, values] : {std::pair("--replicas", grid.replicas),
+                                     {"--outstanding", grid.outstanding},
+                                     {"--open-loop", grid.rates},
+                                     {"--bundle", grid.bundles},
+                                     {"--payload", grid.payloads},
+                                     {"--round-trip-ms", grid.round_trips_ms},
+                                     {"--term-ms", grid.terms_ms},
+                                     {"--preload", grid.preload}}) {
+    if (values.size() > 1 && (grid.fault || grid.matrix))
+      throw user_error("with {}, give {} one value", grid.fault ? "--fault" : "--regions", name);
   }
-  return choice;
+  return grid;
 }
 
 // The points of a run share 140 seconds, but each gets at least 8.
@@ -255,10 +254,10 @@ BenchRun BenchOptions::checked_run(const GlobalOptions& options) const {
   if (!options.dir.empty()) run.running = open_cluster(options.cluster());
 
   // If --only is the only option, it chooses among the cases of --full.
-  const Choice chosen = choice_of(*this, run.running);
+  const ParameterGrid chosen = grid_of(*this, run.running);
   const bool is_full = full || given == std::set<std::string_view>{"--only"};
-  std::vector<Choice> runs = is_full ? bench::full_runs() : suite ? bench::suite_runs() : std::vector{chosen};
-  for (Choice& each : runs) each.engine = chosen.engine;
+  std::vector<ParameterGrid> runs = is_full ? bench::full_runs() : suite ? bench::suite_runs() : std::vector{chosen};
+  for (ParameterGrid& each : runs) each.engine = chosen.engine;
   run.plan = bench::plan_of(runs, only.value_or(""));
   if (run.plan.points.empty()) {
     const bench::Plan all = bench::plan_of(runs);
@@ -281,8 +280,8 @@ double BenchOptions::p99_bound_ms(const BenchRun& run) const {
 }
 
 void add_bench_options(Subcommand command, BenchOptions& a) {
-  Choice& choice = a.choice;
-  const auto add_list = [&](const char* name, Choice::Values& values, const char* help) {
+  ParameterGrid& grid = a.grid;
+  const auto add_list = [&](const char* name, ParameterGrid::Values& values, const char* help) {
     return command.add_option(name, values, help).comma_separated();
   };
 
@@ -304,27 +303,27 @@ void add_bench_options(Subcommand command, BenchOptions& a) {
   for (const EngineDescriptor* engine : engines()) names.emplace_back(engine->name);
   command.add_option("--engine", a.engine, "measure only this engine; if it signs, also without its signatures")
       .one_of(names);
-  command.add_flag("--control", choice.has_control,
+  command.add_flag("--control", grid.has_control,
                    "compare two identical groups, to see whether the confidence intervals hold on this machine");
 
-  add_list("--replicas", choice.replicas,
+  add_list("--replicas", grid.replicas,
            "the group sizes to measure; without --engine, the other engine's group tolerates as many faults");
-  add_list("--outstanding", choice.outstanding, "how many commands are in flight at once, from all clients together")
+  add_list("--outstanding", grid.outstanding, "how many commands are in flight at once, from all clients together")
       .range(1, kMaxOutstanding);
-  add_list("--open-loop", choice.rates, "send this many commands a second, without waiting for answers")
+  add_list("--open-loop", grid.rates, "send this many commands a second, without waiting for answers")
       .range(1, kMaxRate);
-  add_list("--bundle", choice.bundles, "how many commands a client sends in one call")
+  add_list("--bundle", grid.bundles, "how many commands a client sends in one call")
       .range(1u, kMaxCommandsPerRequest - 1);
-  add_list("--payload", choice.payloads, "how many bytes of names and ids each command carries")
+  add_list("--payload", grid.payloads, "how many bytes of names and ids each command carries")
       .range(bench::Workload::kMinPayload, bench::Workload::kMaxPayload);
-  add_list("--round-trip-ms", choice.round_trips_ms, "the round-trip time of every link").range(0, kMaxRoundTripMs);
+  add_list("--round-trip-ms", grid.round_trips_ms, "the round-trip time of every link").range(0, kMaxRoundTripMs);
   command.add_option("--loss", a.loss, "the share of messages that every link loses, such as 1%");
-  add_list("--term-ms", choice.terms_ms,
+  add_list("--term-ms", grid.terms_ms,
            "how long a primary leads before it hands over to the next; 0 turns this rotation off")
       .range(0, 600000);
-  add_list("--preload", choice.preload, "make this many bookings before measuring, to start from a large state")
+  add_list("--preload", grid.preload, "make this many bookings before measuring, to start from a large state")
       .range(0, 100'000'000);
-  command.add_flag("--in-memory", choice.in_memory, "keep stores in memory and sync nothing");
+  command.add_flag("--in-memory", grid.in_memory, "keep stores in memory and sync nothing");
   add_region_options(command, a.regions, "measure the latency with the leader in each region in turn");
 
   command.add_option("--windows", a.windows, "the number of rounds; each measures every case for one window")

@@ -9,7 +9,7 @@
 namespace breakwater::cli {
 
 struct BenchOptions {
-  bench::Choice choice;  // the options that the parser can store directly
+  bench::ParameterGrid grid;  // the options that the parser can store directly
   std::optional<std::string> engine, only, vary, fault, loss;
   bool suite = false, full = false;
   RegionOptions regions;

@@ -13,17 +13,17 @@ namespace breakwater::bench::bench_floor_test {
 namespace {
 
 constexpr double kNoCheckpoints = 1e18;
-constexpr Kind kVotesAlone{&pbft::kDescriptor, 4, true, false};
-constexpr Kind kRequestsAlone{&pbft::kDescriptor, 4, false, true};
-constexpr Kind kNothing{&pbft::kDescriptor, 4, false, false};
-constexpr Kind kRaft{&raft::kDescriptor, 3, false, false};
-constexpr Kind kRaftSigned{&raft::kDescriptor, 3, false, true};
+constexpr GroupKind kVotesAlone{&pbft::kDescriptor, 4, true, false};
+constexpr GroupKind kRequestsAlone{&pbft::kDescriptor, 4, false, true};
+constexpr GroupKind kNothing{&pbft::kDescriptor, 4, false, false};
+constexpr GroupKind kRaft{&raft::kDescriptor, 3, false, false};
+constexpr GroupKind kRaftSigned{&raft::kDescriptor, 3, false, true};
 
-Kind product_of(std::uint32_t n) { return {&pbft::kDescriptor, n, true, true}; }
+GroupKind product_of(std::uint32_t n) { return {&pbft::kDescriptor, n, true, true}; }
 
 struct Slot {
   const char* what;
-  Kind kind;
+  GroupKind kind;
   double requests;
   double signs, verifies;
 };

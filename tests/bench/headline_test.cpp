@@ -14,8 +14,8 @@ namespace {
 
 // In each round, the machine has the speed in `speeds`. Each group has half the throughput of the one before it, and
 // twice the latency. The first can book 6,400 a second.
-Result result_of(const Choice& choice, const std::vector<double>& speeds) {
-  const Plan plan = plan_of({choice});
+Result result_of(const ParameterGrid& grid, const std::vector<double>& speeds) {
+  const Plan plan = plan_of({grid});
   Result result;
   result.axis = plan.axis;
   result.calibration.cores = 64;
@@ -78,8 +78,8 @@ BOOST_AUTO_TEST_CASE(intervals_hold_the_truth_under_slow_drift) {
 BOOST_AUTO_TEST_CASE(what_slows_all_groups_cancels_out) {
   const Result result = result_of({}, {1, 4, 2, 1, 2});
   BOOST_TEST(headline_in(result).sentence ==
-             "Byzantine tolerance divides throughput by 4.00 (95 % interval: 4.00 to 4.00) for a few busy clients, and "
-             "by 4.00 (95 % interval: 4.00 to 4.00) for many independent clients.");
+             "Raft books 4.00 times as much as PBFT (95 % interval: 4.00 to 4.00) for a few busy clients, and "
+             "4.00 times as much as PBFT (95 % interval: 4.00 to 4.00) for many independent clients.");
   BOOST_TEST(headline_in(result).notes.empty());
 
   for (const MeasuredPoint& point : result.points) {
@@ -99,7 +99,7 @@ BOOST_AUTO_TEST_CASE(the_steps_of_a_point_have_different_names) {
 
 BOOST_AUTO_TEST_CASE(a_named_engine_gets_its_own_sentence) {
   BOOST_TEST(headline_in(result_of({.engine = &pbft::kDescriptor, .outstanding = {1}}, kSteady)).sentence ==
-             "Signatures multiply latency by 2.00 (95 % interval: 2.00 to 2.00) for one call at a time.");
+             "PBFT takes 2.00 times as long as unsigned PBFT (95 % interval: 2.00 to 2.00) for one call at a time.");
   BOOST_TEST(headline_in(result_of({.engine = &raft::kDescriptor, .outstanding = {8}}, kSteady)).sentence ==
              "Raft books 6,400 a second (95 % interval: 6,400 to 6,400) with 8 in flight.");
 }
@@ -108,7 +108,7 @@ BOOST_AUTO_TEST_CASE(a_sustained_rate_keeps_up_and_stays_within_the_bound) {
   const Result result = result_of({.rates = {1000, 3000, 6000, 9000}}, kSteady);
   BOOST_TEST(headline_in(result).sentence ==
              "The highest rate with p99 under 100 ms is 6,000 a second for Raft, 3,000 a second for unsigned PBFT and "
-             "1,000 a second for PBFT; Byzantine tolerance divides throughput by 4.00 (95 % interval: 4.00 to 4.00) at "
+             "1,000 a second for PBFT; Raft books 4.00 times as much as PBFT (95 % interval: 4.00 to 4.00) at "
              "9,000 offered a second.");
   BOOST_TEST(headline_in(result, 0.5).sustained.back().per_s == 0);
 }
@@ -138,7 +138,7 @@ BOOST_AUTO_TEST_CASE(the_sentence_of_an_invalid_case_says_so) {
 BOOST_AUTO_TEST_CASE(the_sentence_names_all_harm_and_compares_only_groups_that_met_the_fault) {
   Result result = result_of({.fault = Fault{"leave-out"}}, kSteady);
   result.points.front().cases.front().attack.emplace();
-  Attack& attack = result.points.front().cases.back().attack.emplace();
+  AttackOutcome& attack = result.points.front().cases.back().attack.emplace();
   attack.struck = {ReplicaId(0)};
   attack.outage_ms = 40;
   attack.unanswered = 8;

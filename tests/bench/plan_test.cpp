@@ -8,15 +8,16 @@
 #include "bench/headline.hpp"
 #include "bench/workload.hpp"
 #include "booking/booking_machine.hpp"
+#include "replica/reconfig/configuration.hpp"
 #include "tests/support/assertions.hpp"
 
 namespace breakwater::bench::plan_test {
 namespace {
 
 // "title: kind kind; title: kind"
-std::string outline_of(const Choice& choice, std::string_view pattern = "") {
+std::string outline_of(const ParameterGrid& grid, std::string_view pattern = "") {
   std::string text;
-  for (const Point& point : plan_of({choice}, pattern).points) {
+  for (const Point& point : plan_of({grid}, pattern).points) {
     text += (text.empty() ? "" : "; ") + point.title + ":";
     for (const BenchCase& bench_case : point.cases) text += " " + bench_case.kind.name();
   }
@@ -60,9 +61,9 @@ BOOST_AUTO_TEST_CASE(the_groups_of_a_point) {
 }
 
 BOOST_AUTO_TEST_CASE(only_one_list_makes_a_curve) {
-  BOOST_TEST((Choice{.outstanding = {8}, .round_trips_ms = {0, 40}}.axis()) == Axis::distance);
-  BOOST_TEST(!Choice({.outstanding = {1, 8}, .round_trips_ms = {0, 40}}).axis().has_value());
-  BOOST_TEST(!Choice({.outstanding = {8, 8}}).axis().has_value());
+  BOOST_TEST((ParameterGrid{.outstanding = {8}, .round_trips_ms = {0, 40}}.axis()) == Axis::distance);
+  BOOST_TEST(!ParameterGrid({.outstanding = {1, 8}, .round_trips_ms = {0, 40}}).axis().has_value());
+  BOOST_TEST(!ParameterGrid({.outstanding = {8, 8}}).axis().has_value());
 }
 
 BOOST_AUTO_TEST_CASE(names_are_unique_and_the_full_list_has_the_suite) {

@@ -109,7 +109,7 @@ class Archive(SharedClusterTest):
     def test_the_demo_shows_the_three_uses_on_two_screens_and_leads_to_the_dashboard(self):
         lines = self.shell("demo").splitlines()
         self.assertLessEqual(sum(max(1, -(-len(line) // 80)) for line in lines), 48, lines)
-        for result in ("suite_taken", "convicted: replica 0", "convicts replica 0", "divides throughput"):
+        for result in ("suite_taken", "convicted: replica 0", "convicts replica 0", "times as much as PBFT"):
             self.assertIn(result, "\n".join(lines))
 
         dashboard = lines[1].strip()

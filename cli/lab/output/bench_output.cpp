@@ -154,7 +154,7 @@ Json processor_json(const Measurement& measured, const Calibration& calibration)
 }
 
 // In the timeline, "at_ms" is the time at which the step ends.
-Json attack_json(const bench::Attack& attack, const bench::Fault& fault) {
+Json attack_json(const bench::AttackOutcome& attack, const bench::Fault& fault) {
   const std::optional<bench::AuditFindings>& audit = attack.audit;
   Json timeline = Json::array();
   double at_ms = 0;
