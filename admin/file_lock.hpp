@@ -1,4 +1,4 @@
-// A lock for commands that would undo each other's work if they ran at the same time.
+// A file lock that keeps two administrative commands from changing the same files at the same time.
 #pragma once
 
 #include <filesystem>

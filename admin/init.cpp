@@ -37,7 +37,7 @@ void write_keys(const std::filesystem::path& directory, const SecretKeys& keys) 
   or_throw(write_secret_keys(directory / "key", keys));
 }
 
-// The replicas of one host take one pair of ports after the other. The ports are 0 if the arguments give none.
+// Returns replica `id`'s address. Replicas on one host get consecutive port pairs; the ports are 0 if none were given.
 Member address_in(const InitArguments& a, std::uint32_t id, const std::vector<std::uint16_t>& free = {}) {
   const auto given = [&](std::uint32_t i) {
     return parse_address(ReplicaId(i), a.hosts.empty() ? "127.0.0.1" : a.hosts[i % a.hosts.size()], "--hosts");
@@ -85,7 +85,7 @@ ClusterConfig make_config(const InitArguments& a, const std::filesystem::path& d
   for (std::uint32_t id = 0; id <= a.desks.value_or(kDefaultDesks); ++id) {
     const SecretKeys keys = SecretKeys::random();
     const std::string name = id == 0 ? "operator" : fmt::format("desk-{}", id);
-    // `book` uses the first desk by default, so that desk may also lead background jobs.
+    // Client 0 is the operator. Client 1, the default desk of `book`, is a coordinator, so it may also lead jobs.
     const ClientRole role = id == 0   ? ClientRole::operator_role
                             : id == 1 ? ClientRole::coordinator
                                       : ClientRole::writer;
@@ -107,10 +107,10 @@ void check(const InitArguments& a, const EngineDescriptor& engine) {
   }
 }
 
-// It lists the directories that init moves up, one on each line. It is written before the first of them moves.
+// A file that lists the directories which init moves into the cluster directory. It is written before the first move.
 constexpr const char* kMovedList = "moved";
 
-// A group exists once its cluster.toml has moved up. Until then, nobody can have used the directories.
+// Removes what an interrupted init left. Its cluster.toml moves last, so until then nobody has used the directories.
 void undo_unfinished_init(const std::filesystem::path& fresh) {
   const std::filesystem::path dir = fresh.parent_path();
   if (exists(fresh / "cluster.toml")) {
@@ -173,8 +173,8 @@ ClusterConfig create_cluster_in(const std::filesystem::path& dir, const InitArgu
 }  // namespace
 
 // Prefers ports outside the kernel's range for outgoing connections: any connection could take one of those while its
-// replica is down. The ports of a stopped cluster look free too. So it takes random blocks, not random ports: two small
-// clusters then share a port once in 2,600 times, instead of once in 330.
+// replica is down. The ports of a stopped cluster look free too. Taking random blocks of ports, not single ones, lowers
+// the chance that two small clusters collide from 1/330 to 1/2,600.
 std::vector<std::uint16_t> free_ports(std::size_t count) {
   constexpr std::uint32_t kFirst = 16384, kBlock = 8;
   std::uint32_t low = 32768, high = 60999;
@@ -199,7 +199,7 @@ std::vector<std::uint16_t> free_ports(std::size_t count) {
   throw UserError("no free ports on this machine; choose them with --base-port");
 }
 
-// The key comes last, so a key always has its store.
+// Writes the key after the store, so that a crash never leaves a key without its store.
 void make_founder_dir(const ClusterDir& cluster, ReplicaId id, const SecretKeys& keys) {
   const std::filesystem::path data_dir = cluster.replica_dir(id);
   if (create_directories_durably(data_dir)) std::filesystem::permissions(data_dir, std::filesystem::perms::owner_all);

@@ -1,4 +1,4 @@
-// Creates a cluster directory.
+// Creates the directory of a new cluster: keys, empty stores and cluster.toml (`breakwater init`).
 #pragma once
 
 #include "sdk/config/cluster_dir.hpp"
@@ -19,7 +19,7 @@ struct InitArguments {
   std::map<ReplicaId, Member> members = {};
 };
 
-// Makes the directory of a first member: its keys, which must be new, and its blank store. Throws UserError.
+// Makes the directory of a member of the first configuration: its new keys and its blank store. Throws UserError.
 void make_founder_dir(const ClusterDir& cluster, ReplicaId id, const SecretKeys& keys);
 
 // Returns ports that are free on this machine now. Throws UserError.
@@ -27,8 +27,7 @@ std::vector<std::uint16_t> free_ports(std::size_t count);
 
 // Returns the options that contradict the existing cluster, such as "--desks, --hosts".
 std::string conflicting_options(const InitArguments& arguments, const ClusterConfig& made);
-// Creates the keys, the stores and last of all cluster.toml, and returns the configuration. Refuses to overwrite a
-// cluster. Throws UserError.
+// Creates the keys, the stores and last of all cluster.toml. Never overwrites a cluster. Throws UserError.
 ClusterConfig init_cluster(const std::filesystem::path& dir, InitArguments arguments);
 
 }  // namespace breakwater

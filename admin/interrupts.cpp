@@ -21,7 +21,7 @@
 namespace breakwater {
 
 namespace {
-std::atomic<int> interrupted = 0;  // free of locks, so a handler may set it, and any thread may read it
+std::atomic<int> interrupted = 0;  // lock-free, so a signal handler may set it, and any thread may read it
 std::atomic<bool> are_interrupts_caught = false;
 }  // namespace
 

@@ -12,11 +12,11 @@ namespace breakwater {
 // does not end the process; run() reports it through the exit code.
 void catch_interrupts();
 bool was_interrupted();
-// Whether the cause of this error may end while the process waits.
+// Whether the error is temporary, so that waiting and trying again may help.
 bool may_pass(const std::exception& error);
 // Runs a command that serves until it is stopped, and returns its exit code. Incidental signals are ignored, and
-// std::cerr never blocks. If `work` throws an error that may pass, it is reported, and `work` begins again. Until
-// `work` calls catch_interrupts(), a stop signal ends the process at once, with exit code 0.
+// std::cerr never blocks. If `work` throws a temporary error, that is reported, and `work` runs again. Until `work`
+// calls catch_interrupts(), a stop signal ends the process at once, with exit code 0.
 int run_as_daemon(const std::function<int()>& work);
 // From now on, SIGINT, SIGTERM or SIGQUIT ends the process at once, with exit code 128 + the signal's number.
 void exit_on_next_interrupt();

@@ -22,7 +22,7 @@ void act_as_owner_of(const std::filesystem::path& model) {
   if (::geteuid() != 0) return;
   if (struct stat owner{}; ::stat(model.c_str(), &owner) == 0) {
     if (owner.st_uid == 0) return;
-    // The directory's group may be root's.
+    // Take the group from the user's entry, because the directory's group may be root's.
     const passwd* const user = ::getpwuid(owner.st_uid);
     const gid_t group = user != nullptr ? user->pw_gid : owner.st_gid;
     const int grouped = user != nullptr ? ::initgroups(user->pw_name, group) : ::setgroups(0, nullptr);

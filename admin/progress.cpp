@@ -41,7 +41,7 @@ void ProgressLine::show(std::uint64_t done, const std::string& more) {
   winsize window{};
   if (::ioctl(STDERR_FILENO, TIOCGWINSZ, &window) != 0) return;  // no terminal
   const std::string text = progress_text(done, total_, unit_, now - started_) + (more.empty() ? "" : "; " + more);
-  // A line that wraps could not be drawn over.
+  // Cut the line to the terminal's width: a wrapped line could not be overwritten.
   std::cerr << "\r\033[K" << text.substr(0, window.ws_col == 0 ? text.size() : window.ws_col - 1u) << std::flush;
   is_drawn_ = true;
 }

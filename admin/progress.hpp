@@ -8,11 +8,11 @@
 
 namespace breakwater {
 
-// "1200 of 5000 commands, 400 a second, 10 s left". Without `total`, the remaining time is omitted.
+// Returns text like "1200 of 5000 commands, 400 a second, 10 s left". Without `total`, it omits the remaining time.
 std::string progress_text(std::uint64_t done, std::optional<std::uint64_t> total, const std::string& unit,
                           std::chrono::duration<double> elapsed);
 
-// One line on stderr, if that is a terminal. It is erased when this object ends. One thread.
+// A progress line on stderr, shown only on a terminal. The destructor erases it. Use it from one thread.
 class ProgressLine {
  public:
   ProgressLine(std::string unit, std::optional<std::uint64_t> total) : unit_(std::move(unit)), total_(total) {}
@@ -20,7 +20,7 @@ class ProgressLine {
   ProgressLine(const ProgressLine&) = delete;
   ProgressLine& operator=(const ProgressLine&) = delete;
 
-  // Cheap to call often: it draws a few times a second. `more` follows the figures.
+  // Cheap to call often: it redraws only a few times a second. `more` is appended to the line.
   void show(std::uint64_t done, const std::string& more = "");
 
  private:

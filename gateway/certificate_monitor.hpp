@@ -1,4 +1,4 @@
-// Keeps a gateway's TLS certificate up to date, and tells the log and `doctor` when it ends.
+// Reloads a gateway's TLS certificate when its files change, and tells the log and `doctor` when it expires.
 #pragma once
 
 #include <fmt/chrono.h>

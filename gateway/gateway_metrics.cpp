@@ -49,7 +49,7 @@ void GatewayMetrics::add_answers(PrometheusWriter& out) const {
   }
   out.begin("problems_total", "counter", "Error answers and failed TLS handshakes.");
   for (const auto& [reason, count] : problems_) out.put(fmt::format(R"(reason="{}")", reason), count);
-  out.begin("answer_seconds", "histogram", "From the end of a request to the header of its answer.");
+  out.begin("answer_seconds", "histogram", "Time from the end of a request to the header of its answer.");
   for (const RouteCounts& route : routes_) {
     if (!route.by_status.empty()) out.put_histogram(labels(route), route.durations.report());
   }
@@ -66,7 +66,7 @@ void GatewayMetrics::add_bookings(PrometheusWriter& out, bool is_forked, std::ui
 
   constexpr std::array kOutcomes = {"executed", "rejected", "not_sent", "unknown"};
   const WriteMonitor::State state = booking_api_->write_state();
-  out.begin("writes_total", "counter", "Writes, by what the gateway knows of them.");
+  out.begin("writes_total", "counter", "Writes, by their outcome as the gateway knows it.");
   for (std::size_t i = 0; i < kOutcomes.size(); ++i) out.put(label("outcome", kOutcomes[i]), state.writes[i]);
 
   const feed::EmbeddedLearner::Progress& progress = read_replica->progress();
@@ -77,7 +77,7 @@ void GatewayMetrics::add_bookings(PrometheusWriter& out, bool is_forked, std::ui
       .put("", progress.call_table_usage);
   out.begin("discarded_histories", "gauge", "Files with the events of a copy that the group contradicted.")
       .put("", discarded_events_in(read_replica->learner().journal_file().parent_path()).size());
-  out.begin("state_age_seconds", "gauge", "Since the state was last known to be up to date.")
+  out.begin("state_age_seconds", "gauge", "Time since the state was last known to be up to date.")
       .put("", std::chrono::duration<double>(read_replica->learner().state_age()).count());
 }
 

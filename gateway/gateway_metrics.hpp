@@ -6,7 +6,7 @@
 
 namespace breakwater::gateway {
 
-// Callers choose no label, so the number of series is bounded. For the server's thread.
+// HTTP callers cannot choose a label, so the number of series is bounded. For the server's thread.
 class GatewayMetrics {
  public:
   // An answer counts for the first of `routes` that fits, or else as "other". `booking_api` may be null.

@@ -24,7 +24,7 @@ HealthCheck GroupMonitor::check(const ClusterDir& cluster, GroupStatus group) {
   const std::lock_guard lock(checker_mutex_);
   if (const auto slot = group.reached(cluster.config.quorums(), &StatusReport::executed).value) executed_ = slot;
   HealthCheck health_check = checker_.check(cluster, std::move(group), timeout_ / 2);
-  // A fork lasts until its configuration ends, also while its witnesses do not answer.
+  // Remember a fork until its configuration ends, even while the replicas that showed it do not answer.
   if (diagnose(health_check).verdict == Diagnosis::Verdict::forked) forked_in_ = cluster.config.number;
   is_forked_ = forked_in_ == cluster.config.number;
   return health_check;

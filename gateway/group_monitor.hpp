@@ -1,4 +1,4 @@
-// The group's verdict, for /metrics, /readyz and the dashboard.
+// Polls the replicas and keeps the group's health verdict, for /metrics, /readyz and the dashboard.
 #pragma once
 
 #include <atomic>
@@ -19,7 +19,7 @@ class GroupMonitor {
   std::string metrics();
   // Polls the group, unless it has done so within the last second. It does not wait long for a minority.
   void refresh();
-  // Checks the reports of a poll. Another caller's poll does not replace refresh(), because its key may be revoked.
+  // Judges the reports of another caller's poll. That does not replace refresh(), as that caller's key may be revoked.
   HealthCheck check(const ClusterDir& cluster, GroupStatus group);
   // True if a poll has seen a fork in the latest configuration.
   bool is_forked() const { return is_forked_; }
@@ -33,7 +33,7 @@ class GroupMonitor {
   std::atomic<std::uint64_t> executed_ = 0;
   std::mutex checker_mutex_;  // for the next two
   HealthChecker checker_;
-  std::optional<std::uint32_t> forked_in_;  // a configuration
+  std::optional<std::uint32_t> forked_in_;  // the number of the configuration that forked
   std::mutex refresh_mutex_;                // so that callers share one poll
   std::chrono::steady_clock::time_point fresh_until_;
 };

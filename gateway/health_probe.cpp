@@ -19,7 +19,7 @@ void HealthProbe::ask(HttpServer::Respond respond) {
 HttpResponse HealthProbe::measure() const {
   try {
     return measure_();
-  } catch (const std::runtime_error& error) {  // UserError, or a file; callers must not learn the paths
+  } catch (const std::runtime_error& error) {  // callers must not see the error's paths
     log_to_stderr(error.what());
     return unavailable("cluster", "the gateway cannot use its cluster directory; its log says why");
   }

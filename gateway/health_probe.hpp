@@ -1,4 +1,4 @@
-// Asks the group on a thread of its own, so that the server never waits for a replica.
+// Runs a slow health check on a thread of its own, so that the HTTP server never waits for a replica.
 #pragma once
 
 #include <condition_variable>
@@ -13,8 +13,8 @@ namespace breakwater::gateway {
 // The answer of /readyz when all is well.
 HttpResponse ready_response(std::optional<std::uint64_t> slot = {});
 
-// Each answer is measured after its question came. All who wait share one measurement, and the health probe rests
-// between two of them. So no number of callers loads the group more than a few do. Any thread may ask.
+// Each caller gets the result of a check that began after it asked. All waiting callers share one check, and there is a
+// pause between two checks, so many callers load the group no more than a few do. Any thread may ask.
 class HealthProbe {
  public:
   static constexpr std::chrono::milliseconds kMinInterval{100};
@@ -32,7 +32,7 @@ class HealthProbe {
   std::mutex mutex_;  // for `waiting_`
   std::vector<HttpServer::Respond> waiting_;
   std::condition_variable_any wakeup_;
-  std::jthread thread_;  // when it ends, it tells those that still wait that the gateway stops
+  std::jthread thread_;  // when it ends, waiting callers are told that the gateway stops
 };
 
 }  // namespace breakwater::gateway

@@ -23,9 +23,9 @@ class MetricsWriter : PrometheusWriter {
     add_progress();
     add_peers();
     add_faults();
-    begin("commit_seconds", "histogram", "From the proposal of a slot until the replica has executed it.");
+    begin("commit_seconds", "histogram", "Time from the proposal of a slot until the replica has executed it.");
     for (const auto& [id, report] : group_.reports) put_histogram(of(id), report.commits);
-    begin("store_sync_seconds", "histogram", "One durable write of the store.");
+    begin("store_sync_seconds", "histogram", "Duration of one durable write of the store.");
     for (const auto& [id, report] : group_.reports) put_histogram(of(id), report.syncs);
     of_replicas("slots_total", "counter", "Slots that the replica has executed.", &StatusReport::slots);
     of_replicas("requests_total", "counter", "Requests that the replica has executed.", &StatusReport::requests);
@@ -72,7 +72,7 @@ class MetricsWriter : PrometheusWriter {
     put("", diagnosis_.faults_left ? std::to_string(*diagnosis_.faults_left) : "-1");
     begin("liars_left", "gauge", "How many more replicas may lie. -1 if no working quorum is seen, or after a fork.");
     put("", diagnosis_.liars_left ? std::to_string(*diagnosis_.liars_left) : "-1");
-    begin("faults_tolerated", "gauge", "How many replicas of a whole group may crash.");
+    begin("faults_tolerated", "gauge", "How many replicas of a healthy group may crash.");
     put("", quorums_.n - quorums_.live_quorum());
     begin("configuration", "gauge", "The number of the group's latest configuration.");
     put(label("engine", configuration_.engine), configuration_.number);

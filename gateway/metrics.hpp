@@ -1,11 +1,11 @@
-// The replicas' reports in the text format of Prometheus. docs/operations/monitoring.md lists the metrics.
+// Writes the replicas' status reports as Prometheus metrics. docs/operations/monitoring.md lists them.
 #pragma once
 
 #include "admin/health/diagnosis.hpp"
 
 namespace breakwater::gateway {
 
-// A liar chooses the values of its own series. It cannot add a metric, break the format, or add many series.
+// A Byzantine replica chooses its own series' values. It cannot add a metric, break the format, or add many series.
 std::string metrics_text(const HealthCheck& health_check);
 
 }  // namespace breakwater::gateway

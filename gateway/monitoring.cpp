@@ -36,7 +36,7 @@ std::vector<Route> Monitoring::all_routes() {
   return routes;
 }
 
-// A scrape sends no command while all is well. After a failure it does, or an idle gateway would never recover.
+// A scrape sends a test command only after a failure. Without that, an idle gateway would never become ready again.
 void Monitoring::get_metrics(const RouteCall& call) {
   if (booking_api_ != nullptr && (!was_ready_ || booking_api_->write_state().has_failed))
     readiness_.ask([](const HttpResponse&) {});
@@ -57,12 +57,12 @@ void Monitoring::get_readiness(const RouteCall& call) {
   if (booking_api_ == nullptr) return call.respond(unavailable("no_key", "this gateway keeps no copy of the bookings"));
   const ReadReplica* const read_replica = booking_api_->read_replica();
   if (read_replica == nullptr) return call.respond(booking_api_->refusal());
-  fork_check_.ask([](const HttpResponse&) {});  // for the next caller: reads never wait for the group
+  fork_check_.ask([](const HttpResponse&) {});  // refresh for the next caller; this one does not wait
   if (group_.is_forked()) return call.respond(forked_response());
   call.respond(read_replica->can_read() ? read_replica->with_age(ready_response()) : read_replica->stale_response());
 }
 
-// Every reason not to be ready for writes belongs here. The metric follows the last answer.
+// Every reason not to be ready for writes belongs here. The metric `ready` shows the last result.
 HttpResponse Monitoring::measure_write_readiness() {
   group_.refresh();
   if (group_.is_forked()) return forked_response();

@@ -9,13 +9,13 @@
 
 namespace breakwater::gateway {
 
-// It counts the server's answers. The server must not run after it has ended. For the server's thread.
+// It also counts the server's responses, so the server must not run after it is destroyed. For the server's thread.
 class Monitoring {
  public:
   // `booking_api` is null for another service than bookings. `timeout` is for each step that waits for replicas.
   Monitoring(HttpServer& server, ClusterDir cluster, BookingApi* booking_api, std::chrono::milliseconds timeout);
 
-  // Its own, and those of the booking API.
+  // The monitoring routes, and those of the booking API.
   const std::vector<Route>& routes() const { return routes_; }
   GroupMonitor& group() { return group_; }
 

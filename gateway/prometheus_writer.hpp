@@ -38,7 +38,7 @@ class PrometheusWriter {
     if constexpr (std::is_same_v<Value, bool>) put(labels, value ? 1 : 0, ending);
     else text_ += fmt::format("{}{}{} {}\n", name_, ending, braced, value);
   }
-  // `labels` must not be empty. It ignores the buckets that a Histogram does not have, because a liar may report any.
+  // `labels` must not be empty. Buckets that a Histogram lacks are ignored: a Byzantine replica may report any.
   void put_histogram(const std::string& labels, const Durations& durations) {
     std::uint64_t count = 0;
     const auto put_bucket = [&](std::uint64_t us, const std::string& bound) {

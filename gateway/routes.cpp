@@ -17,12 +17,12 @@ std::string name_in(const std::string& host) {
   return host.starts_with('[') ? host.substr(1, host.find(']') - 1) : host.substr(0, host.find(':'));
 }
 
-// A foreign page in the user's browser can reach loopback, too, under a name that its owner points here (DNS
-// rebinding). So a request that such a page could send must name an address, "localhost" or one of our names.
+// Guards against DNS rebinding: a foreign page in the user's browser can reach loopback under a name that its owner
+// points here. So a request that such a page could send must name an address, "localhost" or one of our names.
 bool may_be_dns_rebinding(const HttpRequest& request, const HttpServer& server, const std::set<std::string>& names,
                           const std::string& token) {
   if (request.path == "/healthz" || request.path == "/readyz" || request.method == "OPTIONS")
-    return false;  // no secret
+    return false;  // these responses hold no secret
   const std::string name = name_in(request.host);
   // No browser speaks HTTP/1.0. Health checks do, and so does nginx, which gives the name of its upstream group.
   if (request.is_http_1_0 && !name.contains('.')) return false;
@@ -34,7 +34,7 @@ bool may_be_dns_rebinding(const HttpRequest& request, const HttpServer& server, 
          !carries_token(request, token);
 }
 
-// A foreign page that loads an image sends no Origin. It may only link to the two pages.
+// Whether a page of another origin sent this; it may only link to our two pages. An image request has no Origin.
 bool is_foreign(const HttpRequest& request) {
   if (request.path != "/" && request.path != "/receipt" &&
       request.header("sec-fetch-site").value_or("").ends_with("-site"))
@@ -50,8 +50,8 @@ HttpResponse page_of(const RouteContext& site, bool has_token) {
   return page_response(site.plugin->page(std::move(settings)));
 }
 
-// Some proxies do not say that they forward. So the page has the token only where the user has declared, with
-// --no-auth, that direct callers may do anything. A name or HTTP/1.0 means a proxy all the same.
+// Serves the dashboard's page. It embeds the token only with --no-auth, because some proxies do not say that they
+// forward. Even then, --name or HTTP/1.0 is taken as a sign of a proxy.
 Route page_route(const RouteContext& site) {
   return {"GET", "/",
           [for_all = page_of(site, false),

@@ -1,4 +1,4 @@
-// Decides who may call the gateway, and what each path does.
+// The gateway's top-level routing: decides who may call it, and what each path does.
 #pragma once
 
 #include <set>
@@ -25,7 +25,7 @@ HttpServer::Handler make_routes(const HttpServer& server, const RouteContext& si
 HttpServer::Handler guarded_routes(const HttpServer& server, std::vector<Route> routes, std::set<std::string> names,
                                    std::string token);
 
-// A foreign page must not show ours in a frame, and trick the viewer into a click.
+// A response with an HTML page. It forbids frames, in which a foreign page could trick the viewer into a click.
 HttpResponse page_response(std::string html);
 
 }  // namespace breakwater::gateway

@@ -1,5 +1,5 @@
-// What the lab knows about an engine beyond its EngineDescriptor: its messages, its lies and its oracles. Each engine
-// defines this in its own subfolder of lab/.
+// What the lab knows about an engine beyond its EngineDescriptor: its messages, its Byzantine strategies and its
+// invariants (oracles). Each engine defines this in its own subfolder of lab/.
 #pragma once
 
 #include <functional>
@@ -26,34 +26,34 @@ using VoteKey = std::tuple<MessageKind, std::uint64_t, std::uint64_t, Digest>;
 using HashSink = std::function<void(std::uint64_t)>;
 inline std::size_t batch_bytes(const BatchPtr& batch) { return batch == nullptr ? 0 : batch->encoded.size(); }
 
-// How to look into an engine's messages. Each function also gets foreign messages, and then acts like its default.
+// Functions that inspect and alter an engine's messages. For a message of another engine, each acts like its default.
 struct MessageModel {
   // Every kind of message between replicas, the proposal of a batch first. If it is empty, a rule may give any name.
   std::vector<adversary::MessageType> types = {};
-  // Returns a changed copy, or the message itself if it has no fields. It may offer more fields than a rule can name.
-  // The replica of `author` signs the copy, which makes it a lie. If that is null, the old signatures stay.
+  // Returns a mutated copy, or the message itself if it has no fields. It may offer more fields than a rule can name.
+  // If `author` is set, that replica signs the copy, which makes it a lie. Otherwise the old signatures stay.
   MessagePtr (*mutate)(const MessagePtr&, adversary::Mutation&, const EngineFactory* author) = nullptr;
-  // The bytes of its batches and lists on the wire, roughly. They decide how long it takes on a thin link.
+  // Roughly the bytes of the message's batches and lists on the wire, which decide its delay on a thin link.
   std::size_t (*variable_bytes)(const Message&) = [](const Message&) { return std::size_t{0}; };
-  // Adds its content to the hash that tells two simulated runs apart.
+  // Adds the message's content to the hash that tells two simulated runs apart.
   void (*add_to_hash)(const Message&, const HashSink&) = [](const Message&, const HashSink&) {};
   // For the scheduler that delays quorums: what the message votes for, if it is a vote.
   std::optional<VoteKey> (*vote)(const Message&) = [](const Message&) { return std::optional<VoteKey>(); };
-  // The batch that it proposes, or null. Profile::reconfig needs it, and then holds back that slot's commits.
+  // The batch that the message proposes, or null. Profile::reconfig uses it to hold back that slot's commits.
   BatchPtr (*proposed_batch)(const Message&) = nullptr;
 
   // Returns null if `types` lacks the kind.
   const adversary::MessageType* find(MessageKind kind) const;
 };
 
-// It lives as long as the program. Only `engine` is required: the lab leaves out what needs a null function. Every
-// EngineFactory that a function gets is one of this engine.
+// An engine's support for the lab. It lives as long as the program. Only `engine` is required: the lab skips a feature
+// whose function is null. Every EngineFactory that a function gets is one of this engine.
 struct LabDescriptor {
   std::string_view engine;  // EngineDescriptor::name
   MessageModel messages = {};
 
-  // An engine that has a model (docs/spec/README.md) sets both of these. They return the fields of a JSON object, or an
-  // empty string if the record or the message promises nothing.
+  // An engine that has a formal model (docs/spec/README.md) sets both of these. They describe a record or a message as
+  // the fields of a JSON object, or return an empty string if it promises nothing.
   std::string (*write_step)(const Record&) = nullptr;
   std::string (*send_step)(const Message&) = nullptr;
 
@@ -65,7 +65,7 @@ struct LabDescriptor {
   // Gets the replica elected, for lies that only a leader can tell. With `deposes`, it also unseats other leaders until
   // it has led once.
   std::unique_ptr<Engine> (*make_campaigner)(adversary::AdversaryParts&, bool deposes) = nullptr;
-  // These keep a correct primary from resigning: after its process has restarted, and at the end of its term.
+  // These two keep a primary from resigning, as a correct one does after a restart and at the end of its term.
   void (*skip_resignation)(Engine&) = [](Engine&) {};
   void (*set_overstays)(Engine&, bool) = [](Engine&, bool) {};
   // Encodes a record of Table::archive with any certificate, valid or not.
@@ -77,11 +77,11 @@ struct LabDescriptor {
   std::unique_ptr<EngineFactory> (*make_factory)(const sim::ClusterOptions&, const EngineContext&) = nullptr;
   std::unique_ptr<ProofChecker> (*make_checker)(const sim::ClusterOptions&, const SignatureChecker&,
                                                 const Digest& group, const ChainEntry&) = nullptr;
-  // Adds the engine's invariants to those of sim::Oracles, for one configuration. The world outlives the result.
+  // Adds the engine's invariants to those of sim::Oracles, for one configuration. The cluster outlives the result.
   std::unique_ptr<sim::Oracles> (*make_oracles)(const sim::Cluster&, const ChainEntry&) = nullptr;
   std::uint64_t min_window_intervals = 2;  // the shortest log window, in checkpoint intervals
 
-  // --- what plans may do
+  // --- which faults the simulator's random plans may use
 
   std::vector<std::uint32_t> group_sizes = {3, 4, 5, 7};  // sizes below the engine's minimum are raised to it
   bool survives_lost_stores = false;                      // any f replicas may lose their stores, and stay down
@@ -105,7 +105,6 @@ struct LabDescriptor {
   const adversary::StrategyEntry* find_strategy(std::string_view name) const;
 };
 
-// The registered descriptors.
 std::span<const LabDescriptor* const> labs();
 // An engine that has registered none gets the defaults: the common oracles, crashes, and the network's faults.
 const LabDescriptor& lab_of(std::string_view engine);

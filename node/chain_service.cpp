@@ -56,7 +56,7 @@ void ChainService::take(const FromClient& from, const ChainMessage::Body& body) 
   parts_.host.message_sender().send_frame(from.route, encode_chain_frame(answer));
 }
 
-// The log shows every client's bookings, and learners share the budget of peers. So writers may not follow it.
+// Passes on a learner's request. Writers may not follow the log: it shows all bookings, and uses the peers' budget.
 void ChainService::take_from_learner(const FromClient& from, const std::function<MessagePtr(ReplicaId as)>& message) {
   if (!is_learner_only(from.client) && !parts_.host.has_role(from.client, ClientRole::reader) &&
       !parts_.host.has_role(from.client, ClientRole::operator_role))
@@ -68,18 +68,17 @@ void ChainService::take_from_learner(const FromClient& from, const std::function
   replica.step(ChannelAuthenticator().authenticate(*admitted, as));
 }
 
-// A newcomer learns its address from the plan, at the end of the log. Until then only its donors can tell that it
-// works.
+// Counts a newcomer's catch-up requests. It opens no port until it has caught up, so only these show its progress.
 void ChainService::count_newcomer_request(ClientId learner) {
   if (learner >= kFirstNewcomer && learner < kFirstNewcomer.plus(Quorums::kIdLimit))
     ++catch_up_requests_[ReplicaId(learner.value - kFirstNewcomer.value)];
 }
 
-// An operator asks many times for one change.
+// Logs why this replica offers no next keys, once for each reason, because an operator asks many times for one change.
 void ChainService::note_refused_keys(const GroupReport& report) {
   const std::string why = report.next_keys ? "" : report.why_not_ready;
   if (std::exchange(why_no_keys_, why) != why && !why.empty())
-    parts_.log.warn("it gives no keys for the next configuration: {}", why);
+    parts_.log.warn("this replica gives no keys for the next configuration: {}", why);
 }
 
 void ChainService::refuse(RejectReason reason) { parts_.reconfigurator.replica().count_rejected(reason); }
@@ -98,7 +97,7 @@ void ChainService::run_discovery(Clock::time_point now) {
   Reconfigurator& reconfigurator = parts_.reconfigurator;
   const std::size_t reached =
       parts_.host.transport().open_links() + (reconfigurator.member_role() == MemberRole::votes ? 1 : 0);
-  // A liar may have given its end vote to only one member, which has used it to reconfigure.
+  // Keep asking at a reconfiguration: a Byzantine member may have sent its end vote to just one, which has moved on.
   const bool waits_at_reconfiguration =
       reconfigurator.member_role() == MemberRole::votes && reconfigurator.replica().group().end();
   if (reached >= parts_.host.latest().quorums().live_quorum() && !waits_at_reconfiguration) reset_discovery();

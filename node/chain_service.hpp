@@ -13,7 +13,7 @@ class ChainService {
   explicit ChainService(const NodeParts& parts) : parts_(parts) {}
 
   // Handles a frame from the client port if it is about the chain, or from a learner or an anonymous peer. Otherwise it
-  // returns false. A replica that has left takes every frame, and answers it with the reconfigurations.
+  // returns false. A replica that has left the group takes every frame, and answers it with the reconfigurations.
   bool take(const FromClient& from, ByteView frame);
   void tick();
   // Call it when the member's role changes.
@@ -22,7 +22,7 @@ class ChainService {
     member_discovery_.reset();
     reached_quorum_at_ = parts_.clocks.steady();
   }
-  // Writes what cluster.toml lacks. A failure is logged.
+  // Writes the reconfigurations and clients that cluster.toml lacks. A failure is only logged.
   void save();
 
  private:
@@ -40,7 +40,7 @@ class ChainService {
   std::string why_no_keys_;                               // as last logged
   std::optional<Discovery> any_discovery_, member_discovery_;
   Clock::time_point reached_quorum_at_ = parts_.clocks.steady(), next_save_;
-  std::pair<std::size_t, std::uint64_t> saved_{};  // the reconfigurations, and the changes of the state
+  std::pair<std::size_t, std::uint64_t> saved_{};  // the counts of reconfigurations and state changes at the last save
 };
 
 }  // namespace breakwater

@@ -33,7 +33,7 @@ void HostWaiter::pause(const std::string& cause, HealthListener& health) {
   }
 }
 
-// It reports itself ready, because what it waits for may be started only after it.
+// Logs the cause, and reports the service as ready, because systemd may start what it waits for only after that.
 void HostWaiter::announce(const std::string& cause) {
   if (std::exchange(announced_, cause) == cause) return;
   log_.warn("waiting, and trying again: {}", cause);

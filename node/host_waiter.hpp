@@ -1,5 +1,4 @@
-// Waits until a condition of the host has passed: a missing address, a port in use, a full disk, a limit of the
-// process.
+// Lets a starting replica wait out a problem of its host: a missing address, a port in use, a full disk, a ulimit.
 #pragma once
 
 #include <spdlog/logger.h>
@@ -15,10 +14,10 @@ class HostWaiter {
  public:
   explicit HostWaiter(spdlog::logger& log) : log_(log) {}
 
-  // Waits for a process that is exiting or hangs. Returns false if a replica keeps answering from that directory.
+  // Takes the directory's lock, waiting for a holder that is exiting or hangs. False if a live replica holds it.
   bool take(ReplicaLock& lock, const std::filesystem::path& data_dir, const Clocks& clocks);
 
-  // Pauses before the next attempt. Meanwhile the log, systemd and `health` give `cause`, one line with its fix.
+  // Pauses before the next attempt. Meanwhile the log, systemd and `health` show `cause`, one line with its fix.
   void pause(const std::string& cause, HealthListener& health);
 
  private:
@@ -28,8 +27,8 @@ class HostWaiter {
   std::string announced_;
 };
 
-// Throws std::system_error unless this process can start so many more threads, and open a few files. Without them,
-// ZeroMQ would abort, and a key would seem to be missing.
+// Throws std::system_error unless this process can start `threads` more threads, and open a few files. Without them,
+// ZeroMQ would abort, and a key file would seem to be missing.
 void expect_resources(std::size_t threads);
 
 }  // namespace breakwater

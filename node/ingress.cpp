@@ -1,4 +1,4 @@
-// The node's gate: what happens to each frame, from its arrival to the replica.
+// How a Node handles each incoming frame: it queues, decodes and authenticates it, and gives it to the replica.
 #include <algorithm>
 
 #include "breakwater/version.hpp"
@@ -11,19 +11,19 @@ namespace breakwater {
 
 namespace {
 
-// What a worker's verification counts as, in the fair order and as waste.
+// The time that a sender is charged for one signature check on a worker thread.
 std::chrono::nanoseconds verification_time() { return std::chrono::nanoseconds(InputWork{.signatures = 1}.price()); }
 
 InputWork work_for_hint(const Hint& hint, std::size_t bytes) {
-  constexpr std::size_t kBytesPerMac = 1000;  // receiving so many takes as long as checking or storing a MAC
+  constexpr std::size_t kBytesPerMac = 1000;  // receiving this many bytes costs as much as one MAC
   if (const auto* auths = std::get_if<RelayedAuths>(&hint)) return {.bytes = bytes + kBytesPerMac * auths->size()};
   return {.bytes = bytes, .answer_bytes = std::holds_alternative<Echo>(hint) ? bytes : 0};
 }
 
 }  // namespace
 
-// Hints skip the fair queue. An echo must not measure a queue, and a request authenticator must arrive before its
-// proposal is checked.
+// Hints (echoes and request authenticators) skip the fair queue. An echo must not measure a queue, and a request
+// authenticator must arrive before its proposal is checked.
 void Node::on_hint(ReplicaId peer, const Hint& hint) {
   if (const auto* echo = std::get_if<Echo>(&hint)) return on_echo(peer, *echo);
   const auto* auths = std::get_if<RelayedAuths>(&hint);
@@ -42,7 +42,7 @@ void Node::on_echo(ReplicaId peer, const Echo& echo) {
 }
 
 void Node::on_hint(const FromClient& from, const Hint& hint) {
-  // The transport admits only the connections of the key that the host knows.
+  // The frame came under the client's current key, because the transport admits no other.
   const auto client = parts_.host.clients().find(from.client);
   if (client == parts_.host.clients().end()) return;
   const KeyVersion version = client->second.version;
@@ -58,7 +58,7 @@ void Node::on_hint(const FromClient& from, const Hint& hint) {
   }
 }
 
-// Called before the proposal is sent, so that the authenticators arrive first.
+// Sends each backup its request authenticators. Called before the proposal is sent, so that they arrive first.
 void Node::relay_auths(const Batch& proposed) {
   for (const auto& [backup, auths] : auth_relay_.take(proposed.keys)) {
     if (quorums_.has(backup) && backup != parts_.self)
@@ -88,7 +88,7 @@ void Node::enqueue(const Principal& principal, ByteView frame, ClientRoute route
     else on_hint(FromClient{ClientId(principal.id), std::move(route)}, *hint);
     return admission_queue_.drain(principal, work_for_hint(*hint, frame.size()), now);
   }
-  // The others cannot know that this member has not reached the reconfiguration yet.
+  // Drop votes that this member cannot use yet, without a charge: the others cannot know that it has not reconfigured.
   const bool expects_votes = votes() || parts_.reconfigurator.learner()->subscribes();
   if (principal.is_replica && !expects_votes && !is_chain_frame(frame) && !is_transfer_frame(frame)) return;
   admission_queue_.push(principal, {Bytes(frame.begin(), frame.end()), std::move(route)}, frame.size(), now);
@@ -122,7 +122,7 @@ Node::Handled Node::on_replica_frame(ReplicaId from, ByteView frame) {
   const std::expected<MessagePtr, RejectReason> message = parts_.host.engine().decode(frame, from);
   if (!message) return reject(message.error());
   if (handle_chain_frame(from, **message)) return {};
-  parts_.metrics.note_vote(from, **message);  // the engine admits no vote that comes after the decision
+  parts_.metrics.note_vote(from, **message);  // before the engine, which drops votes after a decision
   const std::expected<MessagePtr, RejectReason> admitted = replica_.admit(*message, from);
   if (!admitted) return reject(admitted.error());
   if ((*message)->sender() == from) parts_.metrics.note_proposal(**message);
@@ -162,7 +162,7 @@ Node::Handled Node::on_client_frame(const FromClient& from, ByteView frame) {
   return on_request(std::move(*request));
 }
 
-// The client pays for the verification before a worker begins it, so the pool gives no client more than its budget.
+// Charges the client for the verification before a worker begins it, so that no client gets more than its budget.
 Node::Handled Node::on_request(RequestPtr request) {
   const bool uses_workers = pool_.threads() > 0 && is_leading(replica_.status().role);
   if (!uses_workers && pool_.empty()) return {1, submit({std::move(request), std::nullopt})};
@@ -170,7 +170,7 @@ Node::Handled Node::on_request(RequestPtr request) {
   admission_queue_.charge(Principal::of(request->client), verification_time().count());
   const std::optional<SignatureCheck> check = parts_.host.engine().check_for(*request);
   pool_.push({std::move(request), check});
-  return {.signatures = 1, .was_useful = true};  // submit_verified() counts the waste
+  return {.signatures = 1, .was_useful = true};  // submit_verified() charges for a failure
 }
 
 // Returns whether the replica took the request.
@@ -180,7 +180,7 @@ bool Node::submit(VerificationPool::Entry entry) {
   return checked && replica_.request(std::move(*checked));
 }
 
-// The replica may have changed while a request was in the pool, so it must admit the request again.
+// Submits requests that the workers have verified. Each is admitted again, as the replica may have changed meanwhile.
 void Node::submit_verified() {
   for (auto entries = pool_.take(); !entries.empty(); entries = pool_.take()) {
     for (VerificationPool::Entry& entry : entries) {
@@ -231,7 +231,7 @@ void Node::on_status_query(const FromClient& from, const StatusQuery& query) {
   parts_.host.message_sender().send_frame(from.route, encode_frame(report));
 }
 
-// A digest hashes all changed leaves. Clients other than operators get at most 5 % of a replica's time for it.
+// Caches the report with a state digest, which is costly: non-operators get at most 5 % of the replica's time for it.
 StatusReport& Node::recent_report_with_digest() {
   const Clock::time_point begun = parts_.clocks.steady();
   if (begun < next_digest_) return digest_report_;

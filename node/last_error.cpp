@@ -18,7 +18,7 @@ void save_last_error(const std::filesystem::path& data_dir, const std::string& l
 
 void clear_last_error(const std::filesystem::path& data_dir) { ::unlink((data_dir / kLastErrorFile).c_str()); }
 
-// The replica's user could make the file a link to a secret, or a pipe.
+// Follows no link and never blocks, because the replica's user could make the file a link to a secret, or a pipe.
 std::optional<std::string> last_error_of(const std::filesystem::path& data_dir) {
   const FileDescriptor file(
       ::open((data_dir / kLastErrorFile).c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));

@@ -1,4 +1,4 @@
-// Keeps the line with which a replica has stopped in replica-N/last-error, because its log may be anywhere.
+// Saves the error with which a replica stopped in replica-N/last-error, where tools can find it without the log.
 #pragma once
 
 #include <filesystem>

@@ -1,3 +1,4 @@
+// The event loop of a replica process: reads input in rounds, performs its effects, ticks, and stops in order.
 #include "node/node.hpp"
 
 #include <fmt/format.h>
@@ -21,16 +22,16 @@ constexpr int kPauseTicks = 20;
 constexpr std::uint32_t kMaxDrainRounds = 64;
 
 constexpr std::size_t kMaxFramesAtOnce = 128;  // read from each socket before any is served
-// A round ends with a synced transaction, so a busy replica needs long rounds. But a flood must not make every vote
-// wait that long.
+// The longest round, and the most time that useless input may take in one. A round ends with a synced transaction, so a
+// busy replica needs long rounds. But a flood must not make every vote wait that long.
 constexpr auto kMaxRoundTime = std::chrono::milliseconds(20), kMaxWastedTime = std::chrono::milliseconds(1);
 
-// Replicas of a PBFT group say something every second.
+// When a peer counts as silent. Replicas of a PBFT group send a message at least every second.
 constexpr auto kSilenceTimeout = std::chrono::seconds(3);
-// Under any engine and settings, members send each other echoes in turn.
+// When a replica that hears no member counts as isolated. Under every engine, members send each other echoes in turn.
 constexpr auto kIsolationTimeout = std::chrono::seconds(5);
 
-// A leader that is told to stop leads on for a moment. If the whole group is stopping, it then needs no successor.
+// A leader that is told to stop waits a moment before it hands over: if the whole group is stopping, it need not.
 constexpr auto kHandOverDelay = std::chrono::milliseconds(50), kHandOverTimeout = std::chrono::milliseconds(450);
 constexpr int kRoundTripsOfHandOver = 4;
 
@@ -46,7 +47,7 @@ Node::Node(NodeParts parts)
       trace_buffer_(parts_.self, parts_.clocks, parts_.machine,
                     parts_.cluster.fault_injection ? parts_.data_dir() / TraceBuffer::kFileName : "") {
   parts_.host.on_reconfigure = [this] {
-    // An id may belong to other keys now.
+    // Forget the replicas' budgets, because an id may belong to another machine in the new configuration.
     for (ReplicaId id; id.value < kMaxReplicas; id = id.next()) admission_queue_.forget(Principal::of(id));
     enter_configuration();
   };
@@ -63,7 +64,7 @@ Node::Node(NodeParts parts)
   enter_configuration();
   replica_.add_observer(*this);
   replica_.add_observer(trace_buffer_.tracer());
-  // Damaged evidence gives no event. The check of the store has reported it.
+  // Damaged evidence is skipped here; the check of the store has reported it.
   std::ignore = parts_.store.scan(Table::evidence, {}, [this](ByteView, ByteView evidence) {
     trace_buffer_.tracer().convicted(evidence);
     return true;
@@ -113,7 +114,7 @@ void Node::on_execute(const Committed& slot, const Answers& answers) {
 void Node::on_read(const Request& read, const Application::Done& done) { admission_queue_.executed(read, done.work); }
 
 void Node::on_deferred_verification_failed(const Message& proposal) {
-  parts_.log.warn("replica {} proposed a request with a bad signature in slot {}, and its client vouched for it",
+  parts_.log.warn("replica {} proposed a request with a bad signature in slot {}, which its client had authenticated",
                   proposal.sender().value, proposal.phase()->slot.value);
 }
 
@@ -124,7 +125,7 @@ void Node::answer_queries() {
 }
 
 std::expected<int, ConfigError> Node::run() {
-  report_to_systemd("READY=1");  // not only when the group works: its hosts start one after the other
+  report_to_systemd("READY=1");  // now, not when the group works: hosts start one by one
   const auto code = run_until_stopped();
   report_to_systemd("STOPPING=1");
   chain_service_.save();
@@ -160,7 +161,7 @@ std::expected<int, ConfigError> Node::run_until_stopped() {
   }
 }
 
-// Call it in each round after a stop signal. A leader stays until another replica leads, if the others are a quorum.
+// Called in each round after a stop signal. A leader stays until another replica leads, if the others are a quorum.
 bool Node::is_ready_to_stop() {
   if (!votes() || replica_.is_paused() || transport().open_links() < quorums_.live_quorum()) return true;
   const EngineStatus status = replica_.status();
@@ -234,7 +235,7 @@ void Node::charge(const Principal& principal, bool was_useful) {
   if (!was_useful) wasted_ += took;
 }
 
-// A client gets its tokens back when its request executes.
+// Charges the sender for its input. A client gets its tokens back when its request executes.
 void Node::account(const Principal& principal, const InputWork& work, bool was_useful) {
   charge(principal, was_useful);
   if (!was_useful || !principal.is_replica)
@@ -312,12 +313,12 @@ void Node::report_health() {
   if (now < next_health_) return;
   next_health_ = now + kHealthCheckInterval;
   StatusReport report = make_brief_report(parts_);
-  // Without broadcasts, only a leader hears everybody. A new one has not heard the others for a long time.
+  // If votes are not broadcast, only the leader hears everybody, and a new leader has not heard them for a long time.
   if (parts_.host.latest().descriptor().broadcasts_votes) report.silent_peers = silent_peers();
   states_.report(report);
   report.chosen = std::max(report.chosen, states_.reached_by(quorums_.weak));
   const bool hears_nobody = last_heard_.empty() || now - member_heard_at_ > kIsolationTimeout;
-  if (votes() && hears_nobody && report.cause <= WaitCause::clock)  // with the later causes, it is not ready anyway
+  if (votes() && hears_nobody && report.cause <= WaitCause::clock)  // later causes mean not ready anyway
     std::tie(report.cause, report.waiting_for) = std::pair(WaitCause::members, "a message from another member");
   events_.observe_silence(report.silent_peers);
   events_.observe_host(report.has_host_problem() ? report.waiting_for : "");
@@ -375,9 +376,9 @@ std::optional<ConfigError> Node::check_peer_versions() {
   return std::nullopt;
 }
 
-// With other settings, the same slots would give different results, and a suite could be sold twice. So replicas with
-// other settings do not hear each other, and learners do not hear them. This one stops if more peers differ than liars
-// alone could explain.
+// Stops this replica if more peers have other settings than Byzantine ones could explain. With other settings, the same
+// slots would give different results and a suite could be sold twice, so such replicas and their learners ignore each
+// other.
 std::optional<ConfigError> Node::check_peer_settings() {
   const std::set<ReplicaId> others = members_among(transport().with_other_settings());
   const bool is_reported = std::ranges::includes(with_other_settings_, others);

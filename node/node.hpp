@@ -1,5 +1,4 @@
-// node/ runs one replica (replica/) as a process, with sockets, clocks and a configuration. This file: its event
-// loop.
+// The event loop of a replica process. node/ runs one replica (replica/) with real sockets, clocks and a configuration.
 #pragma once
 
 #include <chrono>
@@ -27,7 +26,7 @@ namespace breakwater {
 class Node final : private ReplicaObserver {
  public:
   using Clock = std::chrono::steady_clock;
-  static constexpr int kOpenStoreAgain = 75;  // as EX_TEMPFAIL in sysexits(3)
+  static constexpr int kOpenStoreAgain = 75;  // an exit code, as EX_TEMPFAIL in sysexits(3)
 
   explicit Node(NodeParts parts);
   ~Node() override {
@@ -38,8 +37,8 @@ class Node final : private ReplicaObserver {
 
   // Runs until SIGTERM or SIGINT, or until the replica has left its group, then returns 0. A durability failure is an
   // error; nothing that depended on the failed write was sent. A store that turns out to be an old copy is an error
-  // too. It returns kOpenStoreAgain if a write failed for a cause that may pass.
-  // After a signal, a leader first hands over, for at most half a second and four round trips.
+  // too. It returns kOpenStoreAgain if a write failed for a temporary cause. After a signal, a leader first hands over,
+  // for at most half a second and four round trips.
   std::expected<int, ConfigError> run();
 
   // The rest is for a NodePlugin.
@@ -64,7 +63,7 @@ class Node final : private ReplicaObserver {
     bool was_useful = false;
   };
 
-  // The gate (ingress.cpp).
+  // The handling of incoming frames, in ingress.cpp.
   void on_hint(ReplicaId peer, const Hint& hint);
   void on_hint(const FromClient& from, const Hint& hint);
   void on_echo(ReplicaId peer, const Echo& echo);

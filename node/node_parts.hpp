@@ -1,4 +1,4 @@
-// What a node and its services work with.
+// The references that a Node and its services share: the store, the host, the reconfigurator, the log and the clocks.
 #pragma once
 
 #include "node/host/process_host.hpp"

@@ -43,8 +43,8 @@ bool mark_lost_store(const std::filesystem::path& data_dir, std::optional<std::u
          write_mark(lost_store_mark(data_dir), transactions ? Writer().u64(*transactions).take() : Bytes());
 }
 
-// A replica sends nothing before its transaction is synced and found in place. So a store with that many transactions
-// holds all that the replica has said. A mark that is incomplete or unreadable refuses every store.
+// The mark holds the lost store's count of transactions. A replica sends nothing before its transaction is synced, so a
+// store with that many holds all that the replica has said. An incomplete or unreadable mark refuses every store.
 std::expected<void, std::string> refuse_replaced_store(const std::filesystem::path& data_dir, const Store& store) {
   if (!std::filesystem::exists(lost_store_mark(data_dir))) return {};
   std::ifstream file(lost_store_mark(data_dir), std::ios::binary);

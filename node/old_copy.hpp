@@ -1,4 +1,4 @@
-// Remembers that a store lacks what its replica has promised.
+// Marker files that keep a replica from voting on an old copy of its store, which lacks votes that it has already sent.
 #pragma once
 
 #include <expected>
@@ -10,11 +10,11 @@
 
 namespace breakwater {
 
-// Makes refuse_old_copy() refuse this store from now on. The other replicas forget that it is an old copy when the
-// whole group restarts.
+// Makes refuse_old_copy() refuse this store from now on. The mark is needed because the other replicas, which detected
+// the old copy, forget that when the whole group restarts.
 void mark_old_copy(const std::filesystem::path& store_directory);
 
-// The error is one line that includes the fix.
+// Fails if the store is marked as an old copy. The error is one line that includes the fix.
 std::expected<void, std::string> refuse_old_copy(const std::filesystem::path& store_directory, const Store& store);
 
 // Whether mark_old_copy() has marked the store, or mark_lost_store() the directory above it.
@@ -23,13 +23,13 @@ bool is_marked_as_old_copy(const std::filesystem::path& store_directory);
 // Call this when the store is gone or put aside, so that its refusal does not apply to the next store.
 void clear_old_copy_mark(const std::filesystem::path& store_directory);
 
-// The next three keep a mark in replica-N/, next to the keys, so it holds whatever is put into store/.
+// The next three keep a mark in replica-N/, next to the keys, so that it applies to whatever is put into store/.
 //
 // From now on, refuse_replaced_store() refuses a store with fewer than `transactions`; without a number, every store.
-// An earlier mark stays as it is. Returns false if there is no mark.
+// An earlier mark stays as it is. Returns false if the mark could not be written.
 bool mark_lost_store(const std::filesystem::path& data_dir, std::optional<std::uint64_t> transactions);
 
-// Removes the mark if `store` is the lost one. The error is one line that includes the fix.
+// Fails unless `store` is the lost one, and then removes the mark. The error is one line that includes the fix.
 std::expected<void, std::string> refuse_replaced_store(const std::filesystem::path& data_dir, const Store& store);
 
 // Call this only after the replica's keys are erased.

@@ -1,11 +1,10 @@
-// The program `breakwater` itself.
+// Describes the standard program `breakwater`, whose state machine is the booking service.
 #pragma once
 
 #include "breakwater/server.hpp"
 
 namespace breakwater {
 
-// Returns the program with the booking service.
 Program this_program();
 
 }  // namespace breakwater

@@ -1,3 +1,4 @@
+// Starts a replica process: checks its keys and store, builds its parts, and runs its Node until it stops.
 #include "node/replica_process.hpp"
 
 #include <fmt/format.h>
@@ -32,7 +33,7 @@ namespace {
 struct RunFailure {
   std::string message;
   bool is_transient;
-  bool has_run = false;  // so the line belongs in the log
+  bool has_run = false;  // the replica had started, so log the failure
 };
 using RunResult = std::expected<int, RunFailure>;
 
@@ -49,11 +50,11 @@ struct Inputs {
   ClusterConfig cluster;
   std::filesystem::path data_dir;  // replica-N/
 
-  // The cluster directory is opened once, as the working directory. So the replica keeps its files if that is moved.
+  // The cluster directory is the working directory, so this relative path stays valid if that directory is moved.
   std::filesystem::path lasting_data_dir() const { return data_dir.filename(); }
 };
 
-// What lasts from one attempt to the next.
+// The parts that stay when the replica must open its store and start again.
 struct HostParts {
   spdlog::logger& log;
   HostWaiter& waiter;
@@ -136,7 +137,7 @@ RunResult run_with_store(const Inputs& in, const HostParts& parts, Store& store,
   return code ? RunResult(*code) : std::unexpected(RunFailure{code.error().message, false, true});
 }
 
-// Checking a large store takes many seconds.
+// Tells the log and systemd that the store is being checked, which takes many seconds for a large one.
 void announce_check(spdlog::logger& log, const std::filesystem::path& store) {
   constexpr std::uintmax_t kMinLoggedMib = 64;
   std::error_code is_missing;
@@ -147,7 +148,7 @@ void announce_check(spdlog::logger& log, const std::filesystem::path& store) {
   if (mib >= kMinLoggedMib) log.info("{}", line);
 }
 
-// A store is made with the replica's key. Only a learner, which never votes, makes its own.
+// The error for a missing store. A member's store is made together with its key; only a learner may make one later.
 std::unexpected<RunFailure> lost_store(const Inputs& in) {
   const std::filesystem::path store = in.data_dir / "store";
   return fault(
@@ -176,8 +177,8 @@ RunResult run_on_disk(const Inputs& in, const HostParts& parts) {
   if (options.reader)
     return !noted_stop_signal() && std::filesystem::exists(in.data_dir) ? Node::kOpenStoreAgain : code;
   if (!mark_lost_store(in.lasting_data_dir(), opened->store.head().transactions))
-    log.error("{} takes no mark of the lost store; never start this replica on a copy of it", in.data_dir.string());
-  // If only the log is lost, the disk saves its content when it closes.
+    log.error("cannot mark the store in {} as lost; never start this replica on a copy of it", in.data_dir.string());
+  // If only the write-ahead log is lost, the disk saves its content when it closes.
   const char* const unless = opened->disk->lmdb().check_in_place() ? "; start it again, and if it refuses, run: "
                                                                    : "; unless you can put that very file back, run: ";
   if (!code && !code.error().is_transient)
@@ -199,7 +200,7 @@ RunResult run_in_memory(const Inputs& in, const HostParts& parts) {
 }
 
 RunResult attempt(const Inputs& in, const HostParts& parts) try {
-  expect_resources(4);  // ZeroMQ has three, and one looks up names
+  expect_resources(4);  // threads: three of ZeroMQ, and one that looks up names
   if (const auto lack = check_keys(in.options, in.cluster, in.data_dir)) return fault(lack->message);
   return in.cluster.bench.in_memory ? run_in_memory(in, parts) : run_on_disk(in, parts);
 } catch (const std::system_error& error) {
@@ -250,7 +251,7 @@ int run_replica(const ReplicaOptions& options) {
   auto code = run_locked(in, *log);
   if (code) return *code;
   if (settings.format != "json") throw UserError(code.error().message);
-  log->critical("{}", code.error().message);  // the caller's line would not be JSON
+  log->critical("{}", code.error().message);  // the caller's error line would not be JSON
   return 2;
 }
 

@@ -25,10 +25,10 @@ struct ReplicaOptions {
   NodePluginMaker make_plugin = nullptr;  // only for a group with fault injection
 };
 
-// Runs until SIGTERM or SIGINT; logs to stderr. Returns the exit code: 0 after a clean stop. It waits for as long as a
-// condition of the host lasts. Errors that need a person (configuration, keys, a foreign store) throw UserError;
-// a durability failure while running stops it with a clear last log line and exit code 2. It makes the cluster
-// directory the working directory, and takes over the signals and std::cerr. The caller has called crypto_init().
+// Runs until SIGTERM or SIGINT; logs to stderr. Returns the exit code: 0 after a clean stop. It waits out problems of
+// the host, such as a full disk. Errors that need a person (configuration, keys, a foreign store) throw UserError; a
+// durability failure while running stops it with a clear last log line and exit code 2. It makes the cluster directory
+// the working directory, and takes over the signals and std::cerr. The caller has called crypto_init().
 int run_replica(const ReplicaOptions& options);
 
 }  // namespace breakwater

@@ -1,5 +1,5 @@
-// Remembers in a cluster directory that a restore has replaced its group. The file restored-as-<new id> has one line:
-// the old group's id, and `applied_at`.
+// Marks a cluster directory whose group a restore has replaced, so that the old group is not started again. The file
+// restored-as-<new id> has one line: the old group's id, and `applied_at`.
 #pragma once
 
 #include "sdk/config/cluster_dir.hpp"

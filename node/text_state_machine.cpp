@@ -1,4 +1,4 @@
-// TextStateMachine is not in core/, because it writes to the log of the process.
+// Runs a user's state machine with text commands. It is not in core/, because it writes to the log of the process.
 #include <atomic>
 #include <bit>
 #include <iostream>
@@ -33,7 +33,7 @@ Applied TextStateMachine::fail(ByteView command, const char* why) {
     if (value) values_.put(key, as_bytes(*value));
     else values_.erase(key);
   }
-  // A client must not be able to fill the disk with these lines.
+  // Log only the first failures, and then ever fewer, so that a client cannot fill the disk with these lines.
   constexpr std::size_t kAlwaysReported = 16;
   static std::atomic<std::size_t> failures = 0;
   if (const std::size_t count = ++failures; count <= kAlwaysReported || std::has_single_bit(count)) {

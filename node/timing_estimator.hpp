@@ -1,4 +1,4 @@
-// Estimates the round trip from a replica's echoes.
+// Estimates the round trip to a replica's peers, by sending them echoes (pings) in turn.
 #pragma once
 
 #include <chrono>

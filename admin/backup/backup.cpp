@@ -25,7 +25,7 @@ namespace {
 using audit::ExportFile;
 using audit::Uncertified;
 
-// The new store remembers none of the promises that were made under the member's key.
+// Refuses a replica that holds a member's key: a new store has none of the votes that the key has signed.
 void expect_no_member_key(const ClusterDir& cluster, ReplicaId id, const Configuration& latest) {
   const Member* const member = latest.member(id);
   const auto keys = load_secret_keys(cluster.replica_dir(id) / "key");
@@ -49,7 +49,7 @@ ExportFile read_unverified(const std::string& path) {
   return std::move(*file);
 }
 
-// Nobody signs the settings of the first configuration, so each copy of cluster.toml may have its own.
+// The first configuration's settings are not signed, so two copies of cluster.toml may disagree on them.
 void expect_same_settings(const std::string& path, const ExportFile& file, const ClusterConfig& config) {
   const bool needs_first_settings = file.reconfigurations.empty() || file.sequence < file.reconfigurations.front().slot;
   if (!needs_first_settings) return;
@@ -105,7 +105,7 @@ void fill_store(const ClusterDir& cluster, ReplicaId id, const ExportFile& file,
   const std::filesystem::path data_dir = cluster.replica_dir(id), directory = data_dir / "store";
   const std::filesystem::path former_dir = path_for_former_store(data_dir);
   const std::string remedy = fmt::format("; put it aside: mv {} {}", directory.string(), former_dir.string());
-  // The old store was put aside. An empty directory or a link may be a disk that is not mounted, so their mark stays.
+  // Forget the old store's write failure, unless the directory or a link exists: it may be a disk that is not mounted.
   if (!std::filesystem::exists(std::filesystem::symlink_status(directory))) clear_write_failure(directory);
   const auto opened = or_throw(open_checked(directory, remedy));
   auto store = or_throw(Store::open(*opened.disk, store_identity(cluster.config, id)));
@@ -116,7 +116,7 @@ void fill_store(const ClusterDir& cluster, ReplicaId id, const ExportFile& file,
 
 ExportFile import_checkpoint(const std::filesystem::path& dir, std::uint32_t replica, const std::string& path,
                              std::ostream& advice) {
-  ExportFile file = read_unverified(path);  // perhaps only root may read it
+  ExportFile file = read_unverified(path);  // before root is dropped, which may be needed to read it
   const bool was_root = ::geteuid() == 0;
   act_as_owner_of(dir);
   if (was_root && ::geteuid() != 0)
@@ -126,7 +126,7 @@ ExportFile import_checkpoint(const std::filesystem::path& dir, std::uint32_t rep
     throw UserError("another command is changing the keys of this cluster; run this again when it has ended");
   }
   const ClusterDir cluster = open_cluster(dir);
-  // A newcomer may have no directory yet.
+  // Accept any valid id, because a joining replica may have no directory yet.
   const ReplicaId id = replica < kMaxReplicas ? ReplicaId(replica) : known_replica(cluster, replica);
   expect_stopped(cluster, id);
   expect_secure(cluster.config);

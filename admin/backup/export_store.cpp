@@ -1,3 +1,4 @@
+// Exports a store to a portable file (`store export`), and saves what it can from a damaged one.
 #include "admin/backup/export_store.hpp"
 
 #include <fcntl.h>
@@ -38,7 +39,7 @@ constexpr std::chrono::milliseconds kExportPause(2);
 struct ExportedStore {
   ReplicaId owner;
   std::filesystem::path directory;
-  bool is_in_place = false;  // it is the present store of a replica in the cluster directory
+  bool is_in_place = false;  // it is a replica's current store in the cluster directory
   bool runs = false;
   std::optional<std::string> damage = {};
   std::vector<std::filesystem::path> unreadable = {};  // see WrittenExport
@@ -78,7 +79,7 @@ ExportedStore locate_source(const ClusterDir& cluster, const ExportSource& sourc
   return {ReplicaId(source.replica.value_or(follower_id().value)), given};
 }
 
-// Unless the operator has named a replica, the identity in the store says whose it is.
+// Returns the replica that owns the store: the one that the operator named, or else the one in the store's identity.
 ReplicaId owner_by_identity(const ClusterDir& cluster, const ExportedStore& store, const StoreIdentity& found) {
   if (found.cluster == cluster.config.cluster) return store.owner == follower_id() ? found.replica : store.owner;
   throw UserError(
@@ -109,7 +110,7 @@ audit::Origin stored_origin(const ClusterDir& cluster, const Store& store) {
   return origin;
 }
 
-// Returns only a file that others will accept.
+// Makes an export and verifies it as an import would. Returns the reason if either step fails.
 std::expected<ExportFile, std::string> try_export(Store& store, const Chain& chain, Uncertified uncertified) {
   auto file = audit::make_export(store, chain, uncertified);
   if (!file) return std::unexpected(file.error().message);
@@ -147,7 +148,7 @@ ExportFile export_sound(const ClusterDir& cluster, const ExportedStore& source, 
   }
 }
 
-// After a lost transaction, only records that stand alone count: decided slots, evidence, and votes with a certificate.
+// For a store that lost a transaction: copies only self-contained records (decided slots, evidence, certified votes).
 void copy_intact_records(const std::filesystem::path& directory, LmdbTree tree, const Chain& chain, MemoryDisk& to) {
   or_throw(to.commit(intact_records(directory / kDataFile, tree)));
   if (tree == LmdbTree::older) {  // the slots of LMDB's last transaction are in neither that tree nor the log
@@ -231,16 +232,16 @@ std::optional<Digest> last_root_of(ExportFile& file, const ClusterDir& cluster, 
   return ::read(from.get(), root.bytes.data(), Digest::kSize) == Digest::kSize ? std::optional(root) : std::nullopt;
 }
 
-// Without the key of a present member, the file stays unsigned.
+// Signs the export with its replica's key. If this machine has no such key of a current member, it stays unsigned.
 void sign_as_member(ExportFile& file, const ClusterDir& cluster) {
   const Configuration latest = audit::chain_with(file, cluster.config.chain()).latest().configuration;
   const Member* const member = latest.member(file.replica);
   if (member == nullptr) return;
   const std::filesystem::path data_dir = cluster.replica_dir(file.replica);
-  file.origin.is_marked_as_liar = cluster.config.fault_injection && is_marked_as_liar(data_dir, latest.number);
+  file.origin.is_marked_as_liar = cluster.config.fault_injection && is_marked_as_byzantine(data_dir, latest.number);
 
   const KeyFiles files(data_dir);
-  std::vector<SecretKeys> held = files.spares();  // a crash may come before the new keys are the current ones
+  std::vector<SecretKeys> held = files.spares();  // after a crash, the new keys may still be among the spares
   if (const std::optional<SecretKeys> current = files.current()) held.push_back(*current);
   for (const SecretKeys& keys : held) {
     if (keys.public_keys() == member->keys()) audit::sign_export(file, keys);

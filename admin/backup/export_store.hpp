@@ -1,4 +1,4 @@
-// Writes a store as a portable file: that of a replica, a gateway or a feed, running or not, sound or damaged.
+// Exports the store of a replica, gateway or feed to a portable file. The store may be in use, or damaged.
 #pragma once
 
 #include <chrono>
@@ -9,16 +9,16 @@
 
 namespace breakwater {
 
-// Without either, the store is that of the gateway or feed in the cluster directory that has come furthest.
+// Which store to export. If neither field is set: the local gateway's or feed's store that has the latest slot.
 struct ExportSource {
-  std::optional<std::uint32_t> replica;  // whose store it is; `directory` does not need it
+  std::optional<std::uint32_t> replica;  // the store's owner; optional if `directory` is set
   std::optional<std::string> directory;  // where it is, if not in its usual place
 };
 
 struct WrittenExport {
   audit::ExportFile file;
-  std::filesystem::path store;                    // from which it was read
-  std::vector<std::filesystem::path> unreadable;  // copies that were not chosen, but may have come further
+  std::filesystem::path store;                    // the store that was exported
+  std::vector<std::filesystem::path> unreadable;  // unreadable stores, which may have later slots
 };
 
 // `path` must be new. If the replica runs, this waits up to half of `timeout` for the certificate of its checkpoint.

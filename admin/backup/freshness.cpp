@@ -28,7 +28,7 @@ bool reports_no_quorum(const StatusReport& report, const Configuration& configur
          report.cause == WaitCause::leader || report.cause == WaitCause::members;
 }
 
-// A replica that has just started needs a moment to hear the others.
+// Asks a local replica for its health, and waits a moment if it has just started and has not heard its peers yet.
 std::optional<StatusReport> ask_settled_health(const std::filesystem::path& data_dir,
                                                const Configuration& configuration) {
   const auto deadline = std::chrono::steady_clock::now() + kFreshnessTimeout;

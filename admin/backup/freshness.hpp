@@ -5,14 +5,14 @@
 
 namespace breakwater {
 
-// See audit::Origin.
+// What the group's replicas said at the time of an export. audit::Origin explains the fields.
 struct Freshness {
   SequenceNumber group_slot;
   bool is_live = false, is_cut_off = false;
 };
 
-// Asks the group, and the store's owner if that `runs`. It waits a few seconds at most. Call it before the store is
-// read, or a busy group would always seem to be ahead. Without a client's key on this machine, it learns less.
+// Asks the group for its progress, and also the store's owner if `runs`. Waits a few seconds at most. Call it before
+// reading the store, or a busy group would always seem to be ahead. It learns less without a local client key.
 Freshness ask_freshness(const ClusterDir& cluster, ReplicaId owner, bool runs);
 
 // Whether any replica answers, or a quorum if this machine has no client's key. It waits a few seconds at most.

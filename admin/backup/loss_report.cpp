@@ -17,7 +17,7 @@ namespace {
 
 using Sentences = std::vector<std::string>;
 
-// The options with which 'store export' reads each of them.
+// Local stores that the plan may have missed, each as the options that make 'store export' read it.
 struct StoresToExport {
   std::vector<std::string> ahead, unreadable;
 };
@@ -48,7 +48,7 @@ void name_unreadable_stores(const std::vector<std::string>& options, const Clust
                   plural(options.size(), "store"), old.dir.string(), fmt::join(options, ", then with ")));
 }
 
-// A store with later slots is no reason to refuse: after a fork, the operators choose one history.
+// Warns of local stores with later slots, but does not refuse: after a fork, the operators must choose one history.
 void warn_of_stores_ahead(const std::vector<std::string>& options, const ClusterDir& old, Sentences& out) {
   if (options.empty()) return;
   out.push_back(
@@ -69,7 +69,7 @@ void warn_of_earlier_restores(const ClusterDir& old, const Digest& own_id, Sente
 void warn_of_short_history(const audit::LongestHistory& history, Sentences& out) {
   const std::uint64_t last = history.last.value;
   if (history.available > history.last) {
-    out.push_back(fmt::format("WARNING: --until leaves out {} after slot {}. All calls in what is left out are lost.",
+    out.push_back(fmt::format("WARNING: --until leaves out {} after slot {}. The calls in that part are lost.",
                               plural(history.available.value - last, "slot"), last));
   }
   if (history.ends_configuration) {
@@ -104,7 +104,7 @@ void warn_of_weak_survivors(const MergedExports& merged, Sentences& out) {
                     survivors.needed));
   } else if (survivors.last_known < history.reached) {
     out.push_back(
-        fmt::format("No survivor knows slot {}, which the group has decided{}. Their stores are then old copies, and "
+        fmt::format("No survivor knows slot {}, which the group has decided{}. So their stores are old copies, and "
                     "later slots may be lost.",
                     history.reached.value, history.claimant.empty() ? "" : " according to " + history.claimant));
   }
@@ -118,7 +118,7 @@ void explain_undecided(const audit::LongestHistory& history, bool is_nothing_los
   if (history.last == history.decided) return;
   const std::uint64_t decided = history.decided.value;
   out.push_back(
-      fmt::format("The exports show votes, but no decision, for slots after {}. Those count, because callers may have "
+      fmt::format("The exports show votes, but no decision, for slots after {}. They count, because callers may have "
                   "their results.",
                   decided));
   if (is_nothing_lost) return;
@@ -128,7 +128,7 @@ void explain_undecided(const audit::LongestHistory& history, bool is_nothing_los
                   decided));
 }
 
-void name_liars(const MergedExports& merged, Sentences& out) {
+void name_byzantine(const MergedExports& merged, Sentences& out) {
   for (const auto& [id, member] : merged.known.replicas) {
     if (!merged.survivors.liars.contains(id)) continue;
     if (!merged.survivors.convicted.contains(id)) {
@@ -137,12 +137,12 @@ void name_liars(const MergedExports& merged, Sentences& out) {
     }
     out.push_back(
         fmt::format("WARNING: the old replica {} at {}:{} is convicted of lying. The new group begins without "
-                    "convictions, so give that host no member unless you have removed the cause.",
+                    "convictions, so run no replica on that host until you have removed the cause.",
                     id.value, member.host, member.replica_port));
   }
 }
 
-// Lost slots may have changed a client. A later cluster.toml would bring that change into the new group.
+// Warns that cluster.toml may be out of date: the lost slots may have replaced or revoked a client's key.
 void warn_of_old_clients(const Clients& clients, const ClusterDir& old, Sentences& out) {
   out.emplace_back(
       "Use the latest cluster.toml. With an older one, client keys that were replaced or revoked after these exports "
@@ -181,11 +181,11 @@ LossReport report_loss(const MergedExports& merged, const ClusterDir& old, const
   }
 
   for (const auto& [name, why] : merged.survivors.others)
-    out.push_back(fmt::format("{} adds its slots, but does not count as a survivor: {}.", name, why));
+    out.push_back(fmt::format("{} contributes its slots, but does not count as a survivor: {}.", name, why));
   name_unreadable_stores(stores.unreadable, old, out);
   if (!is_nothing_lost) warn_of_old_clients(merged.known.clients, old, out);
   explain_undecided(merged.history, is_nothing_lost, out);
-  name_liars(merged, out);
+  name_byzantine(merged, out);
   const Chain chain = merged.known.chain();
   if (const EngineDescriptor& engine = chain.of_slot(merged.history.last).configuration.descriptor(); !engine.signs)
     out.push_back(fmt::format("{} signs nothing, so take exports only from hosts that you trust.", engine.title));

@@ -1,4 +1,4 @@
-// Says what a restore loses, or may lose. Only this file claims that nothing is lost.
+// Tells the operator what a restore loses, or may lose. No other file may claim that nothing is lost.
 #pragma once
 
 #include "audit/export/survivors.hpp"
@@ -6,9 +6,9 @@
 
 namespace breakwater {
 
-// What the exports of the old group lead to.
+// The history and configuration of the old group, merged from all its exports.
 struct MergedExports {
-  ClusterConfig known;  // they may know later configurations and clients than cluster.toml
+  ClusterConfig known;  // cluster.toml, plus later configurations and clients from the exports
   audit::LongestHistory history;
   audit::Survivors survivors;
   bool group_answers = false;  // the old group was asked, and still runs
@@ -16,10 +16,10 @@ struct MergedExports {
 
 struct LossReport {
   bool is_nothing_lost = false;        // the exports prove that the restore keeps every answered command
-  std::vector<std::string> sentences;  // the first one says why
+  std::vector<std::string> sentences;  // the first one explains `is_nothing_lost`
 };
 
-// It also looks for later slots and for earlier restores in `old`. `own_id` is the new group's, if it has one yet.
+// Also searches `old` for stores with later slots, and for earlier restores. `own_id` is the new group's id, if known.
 LossReport report_loss(const MergedExports& merged, const ClusterDir& old, const Digest& own_id = {});
 
 }  // namespace breakwater

@@ -10,7 +10,7 @@
 namespace breakwater {
 
 namespace {
-// Leaves `value` as it is unless the next word has its length.
+// Reads one word of hex digits into `value`. A word of the wrong length leaves `value` unchanged.
 void read_hex_word(std::istream& in, auto& value) {
   std::string word;
   in >> word;
@@ -22,7 +22,7 @@ Digest Manifest::id() const {
   return hash("restored group", as_bytes(Manifest{replaces, last_state, {}, toml, has_until, fences_all}.text()));
 }
 
-// Members sign the same statement when a configuration ends. The signer's role tells the two apart.
+// What an operator signs. Members sign the same statement to end a configuration; only the signer's role differs.
 Statement Manifest::statement(ClientId signer) const {
   return {StatementKind::end_vote, replaces, {SignerRole::client, signer.value}, ViewNumber(0), last_state.slot, id()};
 }
@@ -54,7 +54,7 @@ std::string Manifest::text() const {
   return out + "\n" + toml;
 }
 
-// It reads without checks, and then accepts the file only if text() would write the same bytes.
+// Parses leniently, and then accepts the file only if text() would write exactly the same bytes.
 Manifest read_manifest(const std::string& file) {
   const auto bytes = read_proof_file(file, kMaxClusterFileBytes);
   if (!bytes) throw UserError(fmt::format("{}: {}", file, bytes.error()));

@@ -1,4 +1,4 @@
-// The manifest of a restore: the new group, and the operators of the old group who have signed it.
+// The manifest of a restore: a file that describes the new group, with the signatures of the old group's operators.
 #pragma once
 
 #include "sdk/config/cluster_dir.hpp"
@@ -19,13 +19,13 @@ struct Manifest {
   FirstState last_state;  // of the old group; the file calls it "snapshot"
   Signatures signatures;
   std::string toml;
-  bool has_until = false;   // the plan leaves out what the exports have after `last_state`
+  bool has_until = false;   // the plan drops the exported slots after `last_state`
   bool fences_all = false;  // slots may be lost, so the first state ends all leases and epochs
 
   // The new group's id is a digest of everything but the signatures.
   Digest id() const;
   Statement statement(ClientId signer) const;
-  // Returns the operators of `old` whose signatures hold.
+  // Returns the names of the operators of `old` whose signatures are valid.
   std::vector<std::string> signers(const ClusterConfig& old) const;
   // Returns the new cluster.toml, with its id. Throws UserError, which names `file`.
   ClusterConfig group(const std::string& file) const;

@@ -1,3 +1,4 @@
+// The steps of `group restore` (plan, sign, apply), which build a new group from the exports of a lost one.
 #include "admin/backup/restore.hpp"
 
 #include <fmt/format.h>
@@ -13,6 +14,7 @@
 #include "admin/ownership.hpp"
 #include "admin/reconfig/data_dirs.hpp"
 #include "admin/reconfig/key_request.hpp"
+#include "admin/reconfig/operator_session.hpp"
 #include "admin/stores/proof_file.hpp"
 #include "admin/stores/store_files.hpp"
 #include "admin/stores/supported_lmdb.hpp"
@@ -41,11 +43,11 @@ MergedExports merge_exports(const ClusterDir& old, const RestoreInput& input, st
   if (!history->unproven.empty() && !input.trusts_state) {
     throw refused(
         fmt::format("nothing proves the state in {}, which claims the latest slots; add the exports of other "
-                    "stores, or leave that file out, or give --trust-state if its replica does not lie",
+                    "stores, or leave that file out, or give --trust-state if you trust its replica",
                     history->unproven));
   }
   audit::Survivors survivors =
-      audit::survivors_among(exports, group, *history, planned_at, marked_liars(old, chain.latest().configuration));
+      audit::survivors_among(exports, group, *history, planned_at, marked_byzantine(old, chain.latest().configuration));
   MergedExports merged{old.config, std::move(*history), std::move(survivors)};
   merged.known.move_to(chain);
   merge(merged.known.clients, merged.history.clients);
@@ -56,24 +58,24 @@ RestorePlan plan_of(Manifest manifest, const MergedExports& merged, LossReport l
   return {std::move(manifest), merged.history.decided, merged.history.time, std::move(loss)};
 }
 
-// A bare slot number names no group. So the new group's slots begin at the time of the plan, in microseconds since
-// 1970. No group decides a slot each microsecond, so neither the old group nor an earlier restore has come that far.
+// Returns the time in microseconds since 1970, as a slot number. A restored group's slots begin there, so that they
+// never repeat those of the old group or of an earlier restore: no group decides a slot every microsecond.
 SequenceNumber slot_of_now() { return SequenceNumber(kSystemClocks.wall_time().value); }
 
 constexpr std::uint64_t kMaxSlotJump = 1'000'000'000'000;
 
-// If this clock or that of an earlier plan is wrong, a random jump makes it unlikely that two restores share slots.
+// Picks the new group's first slot. If the clock is behind `last`, a random jump keeps two restores from sharing slots.
 SequenceNumber first_slot_after(SequenceNumber last, SequenceNumber planned_at, std::uint64_t checkpoint_interval) {
-  // Members serve the first state until their next checkpoint, and all gateways fetch it at once.
+  // Round down to a checkpoint, so that the first state is served for a whole interval while the gateways fetch it.
   const SequenceNumber now(planned_at.value / checkpoint_interval * checkpoint_interval);
   return now > last ? now : last.plus(kMaxSlotJump - random_u64() % (kMaxSlotJump / 2));
 }
 
-// Tokens and epochs grow more slowly than the clock too, so the first slot is above all that were ever granted.
+// Raises fencing tokens and epochs to `slot`. They grow more slowly than the clock, so that is above all earlier ones.
 void raise_tokens_and_epochs(audit::Leaves& leaves, SequenceNumber slot, bool fences_all) {
   booking::ControlPlane control;
   for (const auto& [key, value] : leaves) {
-    if (booking::ControlPlane::owns(key)) control.load_leaf(key, value);  // the history has loaded them before
+    if (booking::ControlPlane::owns(key)) control.load_leaf(key, value);  // cannot fail: they were loaded before
   }
   control.raise_floor(slot.value);
   if (fences_all) control.fence_all();
@@ -91,8 +93,8 @@ audit::Leaves first_leaves(audit::Leaves leaves, const ClusterConfig& next, cons
   return leaves;
 }
 
-// A plan chooses the members, the settings, the first slot, an earlier end of the history, and whether leases end. The
-// rest follows from the old group and the exports. This takes the leaves out of `merged`: they may fill gigabytes.
+// Builds the new group's configuration. The plan chooses members, settings, the first slot, the last old slot and
+// whether leases end; the rest comes from the exports. Moves the leaves out of `merged`, as they may fill gigabytes.
 ClusterConfig successor_of(MergedExports& merged, const Manifest& manifest, const Configuration& chosen,
                            SequenceNumber slot) {
   ClusterConfig known = merged.known;
@@ -127,7 +129,7 @@ void expect_old_group_stopped(const ClusterDir& old) {
       "replicas of the old group still answer, and two groups would sell the same suites; stop them all first");
 }
 
-// Asking takes seconds, so this asks the old group only before it would claim that nothing is lost.
+// Asking takes seconds, so this asks whether the old group runs only if the report would say that nothing is lost.
 LossReport report_loss_after_asking(MergedExports& merged, const ClusterDir& old, const Digest& own_id = {}) {
   const LossReport loss = report_loss(merged, old, own_id);
   merged.group_answers = loss.is_nothing_lost && group_still_answers(old);
@@ -170,7 +172,7 @@ void expect_manifest_for(const Manifest& manifest, const ClusterDir& old, const 
 MergedExports merge_exports_for(const Manifest& manifest, const ClusterDir& old, const RestoreInput& input) {
   expect_manifest_for(manifest, old, input);
   const auto until = manifest.has_until ? std::optional(manifest.last_state.slot) : std::nullopt;
-  // The exports do not age after the plan, or a slow restore could not be finished.
+  // Judge the age of the exports at the time of the plan. Otherwise a slow restore could never be finished.
   const SequenceNumber planned_at = std::min(manifest.group(input.manifest).first_state.slot, slot_of_now());
   MergedExports merged = merge_exports(old, input, until, AgreedTime(planned_at.value));
   if (FirstState{merged.history.last, merged.history.root} == manifest.last_state) return merged;
@@ -258,10 +260,10 @@ RestorePlan sign_restore(const ClusterDir& old, const RestoreInput& input, const
   const SequenceNumber first = next.first_state.slot, last = merged.history.last;
   if (first <= last || first > std::max(last_used_slot(merged, old), slot_of_now()).plus(kMaxSlotJump))
     throw refused(input.manifest +
-                  " has a first slot that does not fit the time; check the clocks, and make a new plan");
+                  " has a first slot that does not match the current time; check the clocks, and make a new plan");
   if (to_toml(successor_of(merged, manifest, next, first)) != manifest.toml) {
     throw refused(
-        fmt::format("{} has other clients or settings than {} leads to, so nothing was signed; plan and sign with "
+        fmt::format("{} has other clients or settings than follow from {}, so nothing was signed; plan and sign with "
                     "the latest cluster.toml",
                     input.manifest, old.cluster_file().string()));
   }
@@ -279,7 +281,7 @@ RestorePlan sign_restore(const ClusterDir& old, const RestoreInput& input, const
   return plan_of(std::move(manifest), merged, loss);
 }
 
-// Only cluster.toml says who may sign: if slots are unsigned, anybody can make an export with other operators.
+// Takes the operators who may sign from cluster.toml only: where slots are unsigned, an export can name any operator.
 ClusterDir apply_restore(const ClusterDir& old, const RestoreInput& input) {
   expect_supported_lmdb();
   const Manifest manifest = read_manifest(input.manifest);
@@ -287,7 +289,7 @@ ClusterDir apply_restore(const ClusterDir& old, const RestoreInput& input) {
   const std::uint32_t needed = std::max(old.config.protocol.operators_needed, merged.known.protocol.operators_needed);
   if (const std::size_t count = manifest.signers(old.config).size(); count < needed) {
     throw refused(fmt::format(
-        "{} of the operators in {} signed {}, and {} must; run 'breakwater group restore sign', or take the old "
+        "{} of the operators in {} signed {}, and {} must sign; run 'breakwater group restore sign', or take the old "
         "group's latest cluster.toml",
         count, old.cluster_file().string(), input.manifest, needed));
   }

@@ -1,4 +1,4 @@
-// Restores a group after a disaster: its operators found a new group that begins from the exports of survivors
+// Restores a group after a disaster: its operators create a new group that begins from the exports of survivors
 // (docs/protocol.md, "Restoring a group"). `old` is the cluster directory of the group that is given up. Each step
 // checks everything before it writes, and throws UserError or GroupCommandError.
 #pragma once
@@ -25,9 +25,9 @@ struct RestorePlan {
   LossReport loss;
 };
 
-// Writes the manifest, without signatures. The new members are those of `options.requests`. Without requests, they have
-// the addresses that the other options leave, and this makes their keys and blank stores in `input.into`. It leaves
-// out the slots after `until`, and the manifest tells the other steps so.
+// Writes the manifest, without signatures. The new members come from `options.requests`. Without requests, they get the
+// old addresses as changed by the other options, and their keys and blank stores are made in `input.into`. Slots after
+// `until` are dropped, which the manifest records for the later steps.
 RestorePlan plan_restore(const ClusterDir& old, const RestoreInput& input, const ChangeOptions& options,
                          std::optional<SequenceNumber> until);
 
@@ -38,7 +38,7 @@ RestorePlan sign_restore(const ClusterDir& old, const RestoreInput& input, const
 
 // Fills the blank stores in `input.into`, copies the clients' directories and the gateway's token from `old`, and
 // writes cluster.toml last. Returns the new cluster. Running it again finishes an interrupted run, and never touches a
-// store that was filled. A process of root belongs to the owner of `input.into` afterwards.
+// store that was filled. A root process continues as the owner of `input.into`.
 ClusterDir apply_restore(const ClusterDir& old, const RestoreInput& input);
 
 }  // namespace breakwater

@@ -30,7 +30,7 @@ CertificatesBySlot fetch_certificates(ClusterClient& client, const audit::Period
       const auto body = decode_chain_frame(frame);
       const auto* const answer = body ? std::get_if<CatchUpResponse>(&*body) : nullptr;
       if (answer == nullptr) return;
-      if (!answer->slots) return ask(from, asked[from]);  // beyond the quota of this tick
+      if (!answer->slots) return ask(from, asked[from]);  // the replica was over its quota, so ask again
       SequenceNumber slot = asked.extract(from).mapped();
       for (const Bytes& record : *answer->slots) {
         slot = slot.next();
@@ -44,7 +44,7 @@ CertificatesBySlot fetch_certificates(ClusterClient& client, const audit::Period
   return certificates;
 }
 
-// Certificates of different views convict nobody by themselves. An audit also reads the view changes between them.
+// Finds two valid certificates for one slot with different batches. If their views differ, only an audit can convict.
 std::optional<ProvenConflict> conflict_in(CertificatesBySlot certificates, const ProofChecker& signatures) {
   std::optional<ProvenConflict> conflict;
   for (auto& [slot, held] : certificates) {
@@ -68,7 +68,7 @@ std::optional<ProvenConflict> conflict_in(CertificatesBySlot certificates, const
 
 }  // namespace
 
-// Each disputed slot gets a search of its own, because a liar may name one that is far from the fork.
+// Searches near each disputed slot separately, because a Byzantine replica may name a slot far from the fork.
 std::optional<ProvenConflict> find_conflict(const ClusterDir& cluster, const Disputes& disputes,
                                             std::chrono::milliseconds timeout) {
   if (disputes.states.empty()) return std::nullopt;

@@ -1,14 +1,14 @@
-// If one replica's state differs from the others', either it is faulty, or more than f others have deceived it.
-// The reports look the same in both cases. Two commit certificates for one slot prove the second.
+// Searches the replicas for proof of a fork: two commit certificates for one slot. Status reports cannot show a fork,
+// because a faulty replica and one that more than f others have deceived both just report a different state.
 #pragma once
 
 #include "admin/health/disputes.hpp"
 
 namespace breakwater {
 
-// If states differ, it reads the log window before the first difference from the replicas' archives, as a learner does,
-// and checks the signatures where they differ. It gives up after `timeout`, and finds nothing without a reader's or an
-// operator's key. So only an audit can show that no conflict exists. Throws UserError.
+// If the replicas' states differ, reads the log window before the first difference from the replicas' archives, as a
+// learner does, and checks the signatures where they differ. It gives up after `timeout`, and finds nothing without a
+// reader's or an operator's key. So only an audit can show that no conflict exists. Throws UserError.
 std::optional<ProvenConflict> find_conflict(const ClusterDir& cluster, const Disputes& disputes,
                                             std::chrono::milliseconds timeout);
 

@@ -1,3 +1,4 @@
+// The checks behind `doctor`: each adds findings with a remedy, and judge() turns them into the group's verdict.
 #include "admin/health/diagnosis.hpp"
 
 #include <fmt/format.h>
@@ -19,7 +20,7 @@ namespace {
 
 std::string named(ReplicaId id) { return fmt::format("replica {}", id.value); }
 
-// A replica's own words must not look like the doctor's, or like a command.
+// Quotes text from a replica, without punctuation that could make it look like doctor's own advice or a shell command.
 std::string quoted_claim(std::string text) {
   std::ranges::replace_if(text, [](char c) { return c == ':' || c == ';'; }, ',');
   std::erase_if(text, [](unsigned char c) {
@@ -62,7 +63,7 @@ class Diagnoser {
  private:
   using Verdict = Diagnosis::Verdict;
 
-  // The only place that chooses a verdict. `slow` replicas vote, but too late to count as spare.
+  // The only place that chooses a verdict. `slow` counts the replicas that vote too late to stand in for a failed one.
   Diagnosis judge(std::uint32_t slow, bool is_other_group) {
     if (is_forked_) return conclude(Verdict::forked, describe_fork());
 
@@ -74,7 +75,7 @@ class Diagnoser {
     const bool signs = cluster_.config.descriptor().signs && !cluster_.config.bench.insecure_unsigned_votes &&
                        !cluster_.config.bench.insecure_unsigned_requests;
     const std::uint32_t prompt_spare = std::max(spare.value_or(0), slow) - slow;
-    const FaultMargin margin = fault_margin(quorums_, signs, disputes_.fewest_liars(liars_), prompt_spare);
+    const FaultMargin margin = fault_margin(quorums_, signs, disputes_.fewest_byzantine(byzantine_), prompt_spare);
 
     if (margin.is_compromised) {
       const std::string summary = "more replicas count as liars than the group tolerates, but no fork was found";
@@ -110,10 +111,10 @@ class Diagnoser {
             .open = verdict == Verdict::stuck ? open_slot() : std::nullopt,
             .findings = findings_,
             .distrusted = distrusted_,
-            .liars = liars_};
+            .liars = byzantine_};
   }
-  void count_as_liar(ReplicaId id, std::string why) {
-    liars_.insert(id);
+  void count_as_byzantine(ReplicaId id, std::string why) {
+    byzantine_.insert(id);
     distrusted_[id] = std::move(why);
   }
   void find(std::string cause, std::optional<ReplicaId> id, std::string what, std::string fix) {
@@ -141,7 +142,7 @@ class Diagnoser {
     return fmt::format("on {}: breakwater {}", member.host, lost_store_request(member.id));
   }
 
-  // An audit needs all stores in one directory.
+  // Returns the commands for an audit, which needs the stores of all replicas in one directory.
   std::string audit_advice() const {
     if (std::ranges::all_of(cluster_.config.replicas, [&](const auto& member) { return is_here(member.second); }))
       return command_for(cluster_.dir, "audit");
@@ -155,17 +156,17 @@ class Diagnoser {
     return "agreement is broken: the replicas have different states or logs";
   }
 
-  // After a fork, the minority may be the correct replicas. So no replica is blamed for its state then.
+  // Reports replicas whose states differ. After a fork it blames none of them, because the minority may be correct.
   void check_states() {
     const auto stop_and_audit = "take no more bookings, and find out if a suite was sold twice; " + audit_advice();
     for (const ReplicaId id : quorums_.ids()) {
       std::set<ReplicaId> others = disputes_.differing_from(id);
       if (!is_forked_ && disputes_.is_outvoted(id)) {
-        count_as_liar(id, "its state has differed from the others'");
+        count_as_byzantine(id, "its state has differed from the others'");
         find("state_differs", id,
              fmt::format("the state of {} has differed from the others': it is faulty, or they have deceived it",
                          named(id)),
-             audit_advice() + "; if that says safe, stop the replica, then " +
+             audit_advice() + "; if the audit says safe, stop the replica, then " +
                  replacement_of(cluster_.config.replicas.at(id)));
         continue;
       }
@@ -177,8 +178,7 @@ class Diagnoser {
                        named_replicas(others), disputes_.states.at({id, *others.begin()}).value),
            is_forked_ ? stop_and_audit : audit_advice());
     }
-    if (is_forked_ && findings_.empty())
-      find("fork", {}, "clients may have been told different things", stop_and_audit);
+    if (is_forked_ && findings_.empty()) find("fork", {}, "clients may have got conflicting answers", stop_and_audit);
   }
 
   void check_this_machine() {
@@ -188,7 +188,7 @@ class Diagnoser {
           return health_check_.processes.at(id) == ReplicaProcess::elsewhere && !health_check_.hanging.contains(id);
         });
     if (health_check_.probe == ProbeResult::key_refused) {
-      find("key", {}, "the group no longer takes the key of " + health_check_.client,
+      find("key", {}, "the group no longer accepts the key of " + health_check_.client,
            fix + "; see 'breakwater client list'");
     } else if (has_open_ports) {
       find("old_cluster_file", {},
@@ -198,8 +198,8 @@ class Diagnoser {
     }
   }
 
-  // The group's value is the one that most reports have. Returns true if the file differs so much that this machine
-  // cannot talk to the group, or judge it.
+  // Compares this machine's cluster.toml with the settings that most replicas report. Returns true if it differs so
+  // much that this machine cannot talk to the group, or judge it.
   bool check_cluster_file() {
     bool is_other_group = false;
     for (const auto& [name, own] : shared_settings(cluster_.config, cluster_.config)) {
@@ -256,7 +256,7 @@ class Diagnoser {
            fmt::format("kill -CONT $(cat {})", shell_word((cluster_.replica_dir(id) / "pid").string())));
     } else if (health_check_.waits.contains(id)) {
       find("host", id, fmt::format("{} waits for {}", named(id), health_check_.waits.at(id)),
-           "remove that cause; the replica then goes on by itself");
+           "fix that on its host; the replica then goes on by itself");
     } else if (health_check_.unresolved.contains(id)) {
       find("name", id, fmt::format("the name {} of {} has no address on this machine", member.host, named(id)),
            "check its spelling, the name server and /etc/hosts: getent ahosts " + shell_word(member.host));
@@ -270,7 +270,7 @@ class Diagnoser {
            fmt::format("check that port {} is open; {}", member.client_port, log_of(member)));
     } else if (is_missed(id)) {
       find("down", id, named(id) + " does not answer, and the others do not hear it",
-           fmt::format("{}; admit a request in it, or: systemctl start breakwater-replica@{}", log_of(member),
+           fmt::format("{}; admit any key request there, or: systemctl start breakwater-replica@{}", log_of(member),
                        id.value));
     } else {
       find("no_answer", id, named(id) + " does not answer this machine",
@@ -306,7 +306,7 @@ class Diagnoser {
       find("wrong_state", id, fmt::format("the state of {} is wrong{}", named(id), waits),
            "if that lasts, " + replacement_of(member));
     } else if (report.fetches_state()) {
-      find("fetches_state", id, fmt::format("{} fetches the others' state{}", named(id), waits),
+      find("fetches_state", id, fmt::format("{} is fetching the state from its peers{}", named(id), waits),
            command_for(cluster_.dir, "status --wait"));
     } else if (!votes(report) && report.role != ReplicaRole::candidate) {  // an election is not a fault
       find("not_voting", id, fmt::format("{} does not vote ({}){}", named(id), name_of(report.role), waits),
@@ -317,8 +317,8 @@ class Diagnoser {
       find("not_voting", id,
            fmt::format("{} does not vote, because it waits in view {}, far ahead of the others", named(id),
                        report.view.value),
-           "a new configuration begins in view 0: " + command_for(cluster_.dir, change));
-    } else if (group_.behind.contains(id) && !is_missed(id)) {  // a broken link is the cause, and is named below
+           "change the configuration, which resets all replicas to view 0: " + command_for(cluster_.dir, change));
+    } else if (group_.behind.contains(id) && !is_missed(id)) {  // a broken link gets its own finding
       find("behind", id,
            fmt::format("{} has fallen behind the others by {}{}", named(id),
                        plural(group_.lag_of(report, quorums_), "slot"), waits),
@@ -336,7 +336,7 @@ class Diagnoser {
     }
   }
 
-  // All clocks of the group may agree, and still be wrong.
+  // Checks agreed time, and this machine's clock, against the replicas' clocks, which may all agree and still be wrong.
   void check_clocks() {
     const std::uint64_t skew_ms = cluster_.config.protocol.max_clock_skew_ms;
     GroupStatus in_sync = group_;
@@ -358,7 +358,7 @@ class Diagnoser {
     const ReplicaId id = member.id;
     const std::size_t accusers = count([&](const StatusReport& report) { return report.suspects.contains(id); });
     if (group_.convicted(cluster_.config).contains(id)) {
-      count_as_liar(id, "it is convicted of lying");
+      count_as_byzantine(id, "it is convicted of lying");
       find("liar", id, named(id) + " is convicted of lying",
            cluster_.config.fault_injection && !is_forked_
                ? "to end the experiment, and pardon the convicted: " + command_for(cluster_.dir, "fault reset")
@@ -374,7 +374,7 @@ class Diagnoser {
     }
   }
 
-  // A replica that is known to lie counts as a liar, whether or not anybody can prove it.
+  // A replica that was told to lie, or runs a mutant, counts as Byzantine even if no evidence convicts it.
   void check_injected_behavior(ReplicaId id) {
     const StatusReport none;
     const StatusReport& report = group_.reports.contains(id) ? group_.reports.at(id) : none;
@@ -387,11 +387,11 @@ class Diagnoser {
     const auto add = [&](const char* cause, const std::string& what, bool lies) {
       find(cause, id, fmt::format("{} {}", named(id), what), fix);
       distrusted_.emplace(id, "it " + what);
-      if (lies) liars_.insert(id);
+      if (lies) byzantine_.insert(id);
     };
 
     if (!faults.mutant.empty()) add("mutant", "runs the mutant " + quoted_claim(faults.mutant), true);
-    if (liars_.contains(id)) return;  // it has a graver finding
+    if (byzantine_.contains(id)) return;  // it already has a more serious finding
     if (!report.byzantine.empty()) {
       const std::string strategy = report.byzantine.substr(0, report.byzantine.find(':'));
       add("injected_fault", "was told to play " + quoted_claim(strategy), is_marked || is_lying_strategy(strategy));
@@ -408,7 +408,7 @@ class Diagnoser {
     for (const auto& [id, report] : group_.reports) {
       const Member& member = cluster_.config.replicas.at(id);
       if (has_other_settings(id) || report.role == ReplicaRole::paused || report.role == ReplicaRole::learner)
-        continue;  // found above
+        continue;  // another finding covers this replica
       if (is_missed(id)) {
         const bool leads = report.role == cluster_.config.descriptor().leading_role;
         find("silent", id,
@@ -423,7 +423,7 @@ class Diagnoser {
         const Member& to = cluster_.config.replicas.at(other);
         find(is_mutual ? "link" : "one_way_link", is_mutual ? std::nullopt : std::optional(other),
              is_mutual ? fmt::format("{} and {} hear nothing from each other", named(id), named(other))
-                       : fmt::format("{} says that it hears nothing from {}, which hears it", named(other), named(id)),
+                       : fmt::format("{} says that it hears nothing from {} (one way only)", named(other), named(id)),
              fmt::format("check that {} can reach {} port {}{}", member.host, to.host, to.replica_port,
                          is_mutual ? ", and the way back" : ""));
       }
@@ -434,7 +434,7 @@ class Diagnoser {
     return std::ranges::any_of(findings_, [&](const Finding& finding) { return finding.replica == id; });
   }
 
-  // A fault counts only if both ends of the link report it.
+  // Reports links that fault injection has cut or slowed. A link counts only if the replicas at both ends report it.
   void check_injected_faults(std::set<ReplicaId> StatusReport::* peers, const std::string& cause,
                              const std::string& action) {
     std::set<ReplicaId> ends;
@@ -448,7 +448,7 @@ class Diagnoser {
          command_for(cluster_.dir, "links"));
   }
 
-  // Returns how many there are. The group would be as slow as they are, if it needed them.
+  // Reports the replicas that learn of decisions late, and counts them. A quorum that needed them would be as slow.
   std::uint32_t check_laggards() {
     std::uint32_t count = 0;
     for (const ReplicaId id : health_check_.laggards) {
@@ -462,7 +462,7 @@ class Diagnoser {
     return count;
   }
 
-  // The group is stuck, although a quorum shows no fault.
+  // For a stuck group in which a quorum of replicas has no finding: blames the network between them.
   void check_agreement() {
     const auto sound = count([&](const StatusReport& report) { return !has_finding(report.replica); });
     if (sound < quorums_.live_quorum()) return;
@@ -484,7 +484,7 @@ class Diagnoser {
     return cluster_.config.descriptor().elects_leader && count(takes_part) >= quorums_.quorum && count(may_win) > 0;
   }
 
-  // Silence alone proves nothing: this machine may be the one that is cut off.
+  // Whether the group has stopped deciding. Silence alone does not show that, because this machine may be cut off.
   bool is_stuck() const {
     if (health_check_.probe == ProbeResult::key_refused || health_check_.has_progressed) return false;
     std::uint32_t lost = 0;
@@ -497,11 +497,11 @@ class Diagnoser {
       return !group_.voting().contains(r.replica) || group_.stalled.contains(r.replica);
     }));
     if (lost > quorums_.n - quorums_.quorum) return true;
-    // A command that was never sent may wait for another process of this client.
+    // A probe that was never sent proves nothing: it may have waited for another process with the same client key.
     return are_all_known && (health_check_.probe == ProbeResult::unanswered || !group_.can_decide);
   }
 
-  // A member is missing if a weak quorum of those that wait in this phase report it as missing.
+  // Returns the oldest open slot that a weak quorum reports, and the members whose votes a weak quorum of those lacks.
   std::optional<OpenSlot> open_slot() const {
     std::optional<OpenSlot> oldest;
     for (const auto& [id, report] : group_.reports) {
@@ -529,7 +529,7 @@ class Diagnoser {
   const bool is_forked_;
   std::vector<Finding> findings_;
   std::map<ReplicaId, std::string> distrusted_;
-  std::set<ReplicaId> liars_;
+  std::set<ReplicaId> byzantine_;
 };
 
 }  // namespace
@@ -552,7 +552,7 @@ std::optional<std::string> problem_of(const StatusReport& report, const Diagnosi
                                                               : std::nullopt;
   }
   if (report.cause != WaitCause::none) return "it waits for " + report.waiting_for;
-  return is_isolated ? "it hears less than a quorum" : "it takes no part in decisions";
+  return is_isolated ? "it hears fewer replicas than a quorum" : "it takes no part in decisions";
 }
 
 }  // namespace breakwater

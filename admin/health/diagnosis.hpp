@@ -9,24 +9,24 @@
 namespace breakwater {
 
 struct Diagnosis {
-  // `forked`: a contradiction was found. `compromised`: none was, but more replicas count as liars than the group
-  // tolerates. In both cases it may still answer.
+  // `forked`: the replicas contradict each other. `compromised`: no fork was found, but more replicas count as
+  // Byzantine than the group tolerates. In both cases the group may still answer.
   enum class Verdict { healthy, degraded, stuck, cannot_tell, forked, compromised } verdict;
   std::string summary;  // one sentence, without the verdict
   // How many more replicas may fail, and how many of those may lie. Set if the group works, and has not forked.
   std::optional<std::uint32_t> faults_left, liars_left;
-  std::optional<OpenSlot> open;  // of a stuck group, if a weak quorum names the same one
+  std::optional<OpenSlot> open;  // the slot at which the group is stuck, if a weak quorum names the same one
   std::vector<Finding> findings;
-  std::map<ReplicaId, std::string> distrusted;  // why the group cannot rely on it
-  std::set<ReplicaId> liars;                    // those of them that are convicted, outvoted, told to lie, or mutants
+  std::map<ReplicaId, std::string> distrusted;  // replicas that the group cannot rely on, and why
+  std::set<ReplicaId> liars;                    // the distrusted that are convicted, outvoted, told to lie, or mutants
 };
 inline constexpr std::array<std::string_view, 6> kVerdictNames = {"healthy",     "degraded", "stuck",
                                                                   "cannot_tell", "forked",   "compromised"};
 inline std::string_view name_of(Diagnosis::Verdict verdict) { return kVerdictNames[static_cast<std::size_t>(verdict)]; }
 
-// It believes what a replica says about itself, and what a weak quorum says about another. Any other claim is shown as
-// one replica's word. So f liars can make a working group look degraded, but never forked. If a probe was sent, they
-// can neither make it look stuck, nor make a stuck group look healthy.
+// Believes what a replica says about itself, and what a weak quorum says about another; other claims are only quoted.
+// So f Byzantine replicas can make a working group look degraded, but never forked. If a probe was sent, they can
+// neither make a working group look stuck, nor a stuck group healthy.
 Diagnosis diagnose(const HealthCheck& health_check);
 
 // The verdict on one replica, which may be a learner. Returns why it is unhealthy, or nothing.

@@ -1,5 +1,5 @@
-// A gateway or feed keeps the events of a history that the group contradicts. They may be the only record of bookings
-// that the group has lost, so `doctor` and an alert report them until an operator moves them away.
+// Finds the files in which a gateway or feed has saved events that the group's history contradicts. They may be the
+// only record of lost bookings, so `doctor` and an alert report them until an operator moves them away.
 #pragma once
 
 #include <filesystem>

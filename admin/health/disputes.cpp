@@ -8,7 +8,7 @@ namespace breakwater {
 
 namespace {
 
-// True if `size` replicas can include one of each pair: a vertex cover, by a search of depth `size`.
+// Whether some set of `size` replicas contains at least one replica of each pair (a vertex cover).
 bool has_cover(const std::set<Disputes::Pair>& pairs, std::uint32_t size) {
   if (pairs.empty() || size == 0) return pairs.empty();
   return std::ranges::any_of(std::set{pairs.begin()->first, pairs.begin()->second}, [&](ReplicaId id) {
@@ -44,7 +44,7 @@ Disputes::Disputes(const GroupStatus& group, const Configuration& configuration)
   }
 }
 
-std::uint32_t Disputes::fewest_liars(const std::set<ReplicaId>& known) const {
+std::uint32_t Disputes::fewest_byzantine(const std::set<ReplicaId>& known) const {
   std::set<Pair> all = accusations;
   for (const auto& [pair, slot] : states) all.insert(pair);
   for (const ReplicaId id : known) all.emplace(id, id);
@@ -63,7 +63,7 @@ bool Disputes::show_fork() const {
     return !accusations.contains({pair.first, pair.first}) && !accusations.contains({pair.second, pair.second});
   };
   return !has_cover(differing, tolerated) ||
-         (fewest_liars() > tolerated && std::ranges::any_of(differing, is_between_unconvicted));
+         (fewest_byzantine() > tolerated && std::ranges::any_of(differing, is_between_unconvicted));
 }
 
 std::set<ReplicaId> Disputes::differing_from(ReplicaId id) const {

@@ -1,4 +1,4 @@
-// One thing that is wrong, and how to fix it.
+// One problem that `doctor` has found, and how to fix it.
 #pragma once
 
 #include <optional>
@@ -11,7 +11,7 @@ namespace breakwater {
 struct Finding {
   std::string cause;  // one word for scripts; docs/operations.md, "When something is wrong", lists them
   std::optional<ReplicaId> replica;
-  std::string what;  // the dashboard shows it to any viewer, so paths belong in the fix
+  std::string what;  // the problem; the dashboard shows it to any viewer, so put paths only in `fix`
   std::string fix;
 };
 

@@ -1,3 +1,4 @@
+// Asks the replicas for their status reports, and works out from them who votes and whether the group can decide.
 #include "admin/health/group_status.hpp"
 
 #include <fmt/format.h>
@@ -33,7 +34,7 @@ const StatusReport* in_latest_term(const GroupStatus& group, ReplicaRole role) {
   return nullptr;
 }
 
-// Returns the replicas that could vote if their links allowed it. One that only this machine cannot reach counts too.
+// Returns the replicas that could vote if their links worked, including those that only this machine cannot reach.
 std::set<ReplicaId> able_to_vote(const GroupStatus& group, const Quorums& quorums) {
   std::set<ReplicaId> ids;
   for (const auto& [id, report] : group.reports) {
@@ -49,9 +50,9 @@ std::set<ReplicaId> able_to_vote(const GroupStatus& group, const Quorums& quorum
   return ids;
 }
 
-// `collectors` hear a quorum, and `deciding` are the replicas that they hear. A primary can go on through a collector,
-// but only a collector can begin a view. Only collectors give up on a view that does not begin, and it takes a weak
-// quorum of them to move the others along.
+// Whether the group can keep or get a primary. `collectors` hear a quorum, and `deciding` are the replicas that they
+// hear. A sitting primary need only be heard by a collector, but a new primary must be one. Skipping a view that never
+// begins takes a weak quorum of collectors.
 bool can_have_primary(const GroupStatus& group, const Quorums& quorums, const std::set<ReplicaId>& collectors,
                       const std::set<ReplicaId>& deciding) {
   if (collectors.size() >= quorums.weak) return true;
@@ -95,7 +96,7 @@ std::set<ReplicaId> deciding_replicas(const Configuration& configuration, const 
   return deciding;
 }
 
-// A liar must not write lines of its own into a table, not even by making the terminal wrap a line.
+// Shortens a replica's text, so that a Byzantine one cannot fake rows of a table by making the terminal wrap a line.
 std::string on_one_line(std::string text) {
   constexpr std::size_t kLongest = 160;
   const auto repeats = std::ranges::unique(text, [](char a, char b) { return a == ' ' && b == ' '; });
@@ -145,7 +146,7 @@ bool is_listening(const Member& replica) {
                              [&](const std::string& address) { return can_connect(address, replica.client_port); });
 }
 
-// We cannot tell whether a replica runs if it lives in another directory.
+// Returns the state of a replica's process, which this machine can tell only if the replica runs from this directory.
 ReplicaProcess process_of(const ClusterDir& cluster, const Member& replica) {
   if (!std::filesystem::exists(cluster.replica_dir(replica.id))) return ReplicaProcess::elsewhere;
   if (is_running(cluster, replica.id)) {
@@ -250,7 +251,7 @@ std::set<ReplicaId> GroupStatus::largest_connected_subset(const std::set<Replica
   return ids;
 }
 
-// A replica that is only a few views ahead counts: the group gets there with a few view changes if it needs that vote.
+// Finds replicas that wait in a far later view. One that is only a few views ahead still counts: view changes reach it.
 void GroupStatus::find_far_ahead(const Quorums& quorums) {
   if (reports.size() < quorums.quorum) return;  // the group's view is not known
   const ViewNumber groups_view = reached(quorums, &StatusReport::view);
@@ -307,7 +308,7 @@ std::map<ReplicaId, StatusReport> poll_reports(ClusterClient& client, std::chron
 GroupStatus ask_group(const ClusterDir& cluster, std::chrono::milliseconds timeout, bool with_state_digest,
                       std::chrono::milliseconds grace) {
   ClusterClient client(cluster, asking_client(cluster));
-  // This connection asks for no replies: the client's other processes need the answers to their requests.
+  // Do not register for replies on this connection: other processes with the same client key need them.
   const Bytes question = encode_frame(StatusQuery{with_state_digest});
   GroupStatus group;
   for (const auto& [id, replica] : cluster.config.replicas) {

@@ -1,4 +1,4 @@
-// Collects the status reports of a cluster's replicas, and what this machine knows about the silent ones.
+// Collects the status reports of a group's replicas, and what this machine knows about replicas that do not answer.
 #pragma once
 
 #include <chrono>
@@ -51,14 +51,14 @@ struct ProvenConflict {
   std::vector<EvidenceSummary> evidence;  // against each replica that signed both in one view
 };
 
-// What was observed. admin/health/diagnosis.hpp turns it into a verdict.
+// The replicas' reports, and what follows from them. admin/health/diagnosis.hpp turns this into a verdict.
 struct GroupStatus {
-  std::optional<Chain> later;  // set if the group has moved on; all else is then about its latest configuration
+  std::optional<Chain> later;  // set if the group was reconfigured; all fields then describe its latest configuration
   std::map<ReplicaId, StatusReport> reports;  // from the replicas that answered
   std::set<ReplicaId> late;                   // may be running, but did not answer in time
   std::set<ReplicaId> stalled;                // they have waited for five timeouts without executing a slot
   bool can_decide = false;                    // docs/operations.md, "When a group is stuck"
-  bool is_steady = false;                     // also, a quorum has answered and is not replacing its leader
+  bool is_steady = false;                     // it can decide, a quorum has answered, and no leader change is under way
   // `silent_peers`: replicas that answered and vote, but that more than f others, or the leader, have not heard for
   // some seconds. `not_receiving`: replicas that report that they have not heard more than f of those.
   // `disconnected_peers`: pairs in which each replica reports that it does not hear the other. A liar cannot put a
@@ -70,9 +70,9 @@ struct GroupStatus {
   std::map<ReplicaId, std::chrono::milliseconds> clocks_ahead;
   std::map<ReplicaId, std::chrono::milliseconds> skewed_clocks;  // how far ahead of most other clocks
   bool follows_any_clock = false;                                // a skewed replica votes, but does not lead
-  // They lack a slot that they or a weak quorum knew to be decided some seconds ago, so they cannot take the next one.
+  // Replicas that still lack a slot that they, or a weak quorum, knew to be decided some seconds ago.
   std::set<ReplicaId> behind;
-  // They wait in a view that is more than a rotation ahead of the group. Only more than f liars can cause that.
+  // Replicas that wait in a view more than one rotation of primaries ahead. That takes more than f Byzantine replicas.
   std::set<ReplicaId> far_ahead;
   std::optional<ProvenConflict> conflict;
 
@@ -84,7 +84,6 @@ struct GroupStatus {
   // Fills `skewed_clocks` from `clocks_ahead`. Two clocks may differ by up to `max_skew`.
   void find_skewed_clocks(const Quorums& quorums, std::chrono::milliseconds max_skew);
 
-  // Fills `far_ahead`.
   void find_far_ahead(const Quorums& quorums);
 
   // Fills `silent_peers`, `not_receiving` and `disconnected_peers`.
@@ -95,7 +94,7 @@ struct GroupStatus {
   // Returns the replicas that answered and vote. This excludes those that are quarantined, silent, cut off,
   // not receiving, behind, far ahead or out of disk space, and those with a skewed clock.
   std::set<ReplicaId> voting() const;
-  // How many of the group do not vote.
+  // How many members do not vote.
   std::uint32_t absent(const Quorums& quorums) const { return quorums.n - static_cast<std::uint32_t>(voting().size()); }
   // Returns the members that the configuration or `conflict` convicts, or that a weak quorum has evidence against.
   std::set<ReplicaId> convicted(const Configuration& configuration) const;
@@ -117,7 +116,7 @@ struct GroupStatus {
 
 // Returns the name of a client whose key is on this machine. Throws UserError.
 std::string asking_client(const ClusterDir& cluster);
-// The same for a reader, or else an operator. Only these may read the log and the events.
+// Like asking_client(), but returns a reader, or else an operator. Only these roles may read the log and the events.
 std::optional<std::string> log_reading_client(const ClusterDir& cluster);
 // Returns the names of the clients that may book and whose keys are on this machine.
 std::vector<std::string> local_desks(const ClusterDir& cluster);
@@ -130,7 +129,7 @@ std::map<ReplicaId, StatusReport> poll_reports(ClusterClient& client, std::chron
 GroupStatus ask_group(const ClusterDir& cluster, std::chrono::milliseconds timeout, bool with_state_digest,
                       std::chrono::milliseconds grace = std::chrono::hours(1));
 
-// The same, and moves `cluster` to the group's latest configuration.
+// Like ask_group(), but also updates `cluster` to the group's latest configuration.
 GroupStatus ask_and_follow_group(ClusterDir& cluster, std::chrono::milliseconds timeout, bool with_state_digest);
 
 }  // namespace breakwater

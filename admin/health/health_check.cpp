@@ -48,7 +48,7 @@ static std::set<ReplicaId> laggards_after(GroupStatus& group, SequenceNumber slo
   }
 }
 
-// Tells a blocked event loop from a closed port or a refused key. All three look like silence to a client.
+// Returns the silent replicas that accept a connection but never read it, which shows a blocked event loop.
 static std::set<ReplicaId> hanging_replicas(const ClusterDir& cluster, const std::set<ReplicaId>& silent) {
   constexpr std::chrono::seconds kTimeout{2};
   std::multimap<ReplicaId, std::future<bool>> checks;
@@ -65,10 +65,10 @@ static std::set<ReplicaId> hanging_replicas(const ClusterDir& cluster, const std
   return hanging;
 }
 
-std::set<ReplicaId> marked_liars(const ClusterDir& cluster, const Configuration& configuration) {
+std::set<ReplicaId> marked_byzantine(const ClusterDir& cluster, const Configuration& configuration) {
   std::set<ReplicaId> ids;
   for (const auto& [id, member] : configuration.replicas) {
-    if (cluster.config.fault_injection && is_marked_as_liar(cluster.replica_dir(id), configuration.number))
+    if (cluster.config.fault_injection && is_marked_as_byzantine(cluster.replica_dir(id), configuration.number))
       ids.insert(id);
   }
   return ids;
@@ -97,7 +97,7 @@ HealthCheck HealthChecker::check(const ClusterDir& cluster, GroupStatus group, s
     if (is_known_to_be_local(member.host) && is_listening(member)) health_check.listening.insert(id);
   }
 
-  health_check.marked = marked_liars(cluster, cluster.config);
+  health_check.marked = marked_byzantine(cluster, cluster.config);
   add_certificate_findings(cluster.dir, health_check.local_findings);
   add_discarded_events_findings(cluster.dir, health_check.local_findings);
   return health_check;

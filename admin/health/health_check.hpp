@@ -1,4 +1,4 @@
-// Examines a running group: collects what its replicas say, and may send it a harmless command.
+// Gathers the facts for a diagnosis: the replicas' status reports, and optionally the outcome of a test command.
 #pragma once
 
 #include "admin/health/finding.hpp"
@@ -6,9 +6,8 @@
 
 namespace breakwater {
 
-// The outcome of the probe, a command that the group always refuses: it releases a lease that nobody can hold. It needs
-// a slot and the disks like a booking. A read may skip both.
-// With `not_tried`, the reports alone say whether the group works.
+// The outcome of the probe: a harmless command that releases a lease which nobody can hold. Unlike a read, it needs a
+// slot and disk writes, as a booking does. With `not_tried`, only the reports say whether the group works.
 enum class ProbeResult { answered, unanswered, not_sent, key_refused, not_tried };
 
 Bytes probe_command();
@@ -17,35 +16,34 @@ ProbeResult send_probe(const ClusterDir& cluster, std::chrono::milliseconds time
 
 struct HealthCheck {
   ClusterDir cluster;                   // in the latest configuration
-  std::uint32_t configuration_on_file;  // what cluster.toml said before
+  std::uint32_t configuration_on_file;  // the configuration number in cluster.toml before the check
   std::string client;
   ProbeResult probe;
   bool has_progressed = false;                    // a weak quorum executed more slots during the probe
-  GroupStatus group;                              // after the probe, which may still wait in the replicas
-  std::map<ReplicaId, ReplicaProcess> processes;  // of those that did not answer
-  std::set<ReplicaId> listening;                  // those of them whose port is known to be open
-  std::set<ReplicaId> laggards = {};              // more than a second after the probe, they still lacked its slot
+  GroupStatus group;                              // collected after the probe, which may still be pending
+  std::map<ReplicaId, ReplicaProcess> processes;  // of the replicas that did not answer
+  std::set<ReplicaId> listening;                  // silent replicas whose port is known to be open
+  std::set<ReplicaId> laggards = {};              // replicas that lacked the probe's slot for over a second
   std::map<ReplicaId, std::string> waits = {};    // what silent replicas of this machine wait for on their host
   std::map<ReplicaId, std::string> errors = {};   // why replicas of this machine have stopped
   std::set<ReplicaId> unresolved = {};            // silent replicas whose host name has no address here
   std::set<ReplicaId> hanging = {};               // silent replicas that do not read their port; only with a probe
-  std::set<ReplicaId> marked = {};                // see marked_liars()
-  std::vector<Finding> local_findings = {};       // about what else runs from this cluster directory
+  std::set<ReplicaId> marked = {};                // see marked_byzantine()
+  std::vector<Finding> local_findings = {};       // about gateways and feeds in this cluster directory
 };
 
-// The members whose data directories on this machine say that they were told to lie in `configuration`, or ran a
-// mutant.
-std::set<ReplicaId> marked_liars(const ClusterDir& cluster, const Configuration& configuration);
+// The members whose data directories here say that they were told to lie in `configuration`, or ran a mutant.
+std::set<ReplicaId> marked_byzantine(const ClusterDir& cluster, const Configuration& configuration);
 
-// Turns the replicas' reports into a check without a probe. If states differ, it also searches for proof of a fork. It
-// keeps that proof, and spends at most a twentieth of its time on searches that find none. One thread.
+// Makes health checks from status reports, without a probe. If states differ, it searches for proof of a fork, and
+// remembers it. Searches that find nothing take at most a twentieth of the time. Use it from one thread.
 class HealthChecker {
  public:
   // `cluster` is in the configuration that `group` is about. `timeout` limits the search. Throws UserError.
   HealthCheck check(const ClusterDir& cluster, GroupStatus group, std::chrono::milliseconds timeout);
 
  private:
-  std::uint32_t configuration_ = 0;  // of the next two
+  std::uint32_t configuration_ = 0;  // the configuration that the next two fields are about
   std::optional<ProvenConflict> conflict_;
   std::chrono::steady_clock::time_point next_search_;
 };

@@ -1,4 +1,4 @@
-// How `doctor` learns when the TLS certificate of a gateway ends.
+// Lets `doctor` find out when the TLS certificate of a running gateway expires.
 #pragma once
 
 #include <ctime>
@@ -21,9 +21,9 @@ class ServedCertificate {
   std::optional<FileLock> lock_;
 };
 
-// Returns a finding if the certificate has expired, or ends within 14 days.
+// Returns a finding if the certificate has expired, or expires within 14 days.
 std::optional<Finding> certificate_finding(const std::filesystem::path& chain_file, std::time_t end);
-// Adds those of the gateways that run from this directory.
+// Adds such a finding for each gateway that runs from this cluster directory.
 void add_certificate_findings(const std::filesystem::path& cluster_dir, std::vector<Finding>& findings);
 
 }  // namespace breakwater

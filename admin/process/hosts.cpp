@@ -50,7 +50,7 @@ bool has_found(const std::shared_future<Locality>& lookup, Locality locality) {
   return lookup.wait_for(std::chrono::seconds(0)) == std::future_status::ready && lookup.get() == locality;
 }
 
-// The call that begins a name's first lookup waits a moment for the answer. Nobody waits for the thread.
+// Resolves `host` in a detached thread, and caches the result. Only the call that starts a lookup waits briefly.
 std::shared_future<Locality> lookup_of(const std::string& host) {
   using Clock = std::chrono::steady_clock;
   static std::map<std::string, std::pair<std::shared_future<Locality>, Clock::time_point>> lookups;

@@ -1,4 +1,4 @@
-// A cluster of real processes that a command creates, breaks and inspects.
+// Runs a temporary cluster of replica processes for an experiment, such as a benchmark or a demo.
 #pragma once
 
 #include "admin/health/group_status.hpp"
@@ -11,14 +11,13 @@ struct ExperimentFailed : std::runtime_error {
   using std::runtime_error::runtime_error;
 };
 
-// The cluster of an experiment. Throws UserError, ExperimentFailed.
+// Creates and opens a cluster directory for an experiment. Throws UserError, ExperimentFailed.
 ClusterDir make_cluster(const std::filesystem::path& dir, const InitArguments& init);
 
-// Owns the processes: none outlives it, or the thread that made it. One thread.
+// Owns the replica processes: none outlives this object, or the thread that made it. Use it from one thread.
 class LiveGroup {
  public:
-  // Starts all replicas of a fresh cluster, and waits until each has joined and a quorum works. Throws UserError,
-  // ExperimentFailed.
+  // Starts a fresh cluster's replicas, and waits until all have joined and a quorum works. Throws as make_cluster().
   explicit LiveGroup(const ClusterDir& cluster, const std::map<ReplicaId, std::string>& byzantine = {});
   ~LiveGroup();
   LiveGroup(const LiveGroup&) = delete;
@@ -27,7 +26,7 @@ class LiveGroup {
   const ClusterDir& cluster() const { return cluster_; }
   const std::map<ReplicaId, pid_t>& processes() const { return pids_; }
 
-  // kill -9; returns when the process is gone.
+  // Sends SIGKILL to the replica, and returns when its process is gone.
   void kill(ReplicaId id);
 
  private:

@@ -55,13 +55,13 @@ std::string own_executable() {
   if (const char* const launcher = std::getenv("BREAKWATER_LAUNCHER"); launcher != nullptr && *launcher != '\0')
     return launcher;
 
-  constexpr std::string_view kReplaced = " (deleted)";  // by an upgrade, while this process runs
+  constexpr std::string_view kReplaced = " (deleted)";  // /proc appends this after an upgrade replaced the file
   std::string program = std::filesystem::read_symlink("/proc/self/exe").string();
   if (program.ends_with(kReplaced)) program.resize(program.size() - kReplaced.size());
   return program;
 }
 
-// Returns the letter that proc(5) gives for its state, or 'X' if the process is gone.
+// Returns the process's state letter from proc(5), or 'X' if the process is gone.
 char state_of_process(pid_t pid) {
   std::ifstream status(fmt::format("/proc/{}/status", pid));
   for (std::string line; std::getline(status, line);) {
@@ -73,7 +73,7 @@ char state_of_process(pid_t pid) {
 // Waits for a process to exit. It need not be our child, nor be reaped. Returns false if it still runs.
 bool wait_for_end(pid_t pid, std::chrono::milliseconds timeout) {
   const int fd = static_cast<int>(::syscall(SYS_pidfd_open, pid, 0));
-  if (fd < 0) {  // it is gone, or a sandbox forbids that call
+  if (fd < 0) {  // the process is gone, or a sandbox forbids pidfd_open
     const auto deadline = std::chrono::steady_clock::now() + timeout;
     while (!std::string_view("XZ").contains(state_of_process(pid))) {
       if (std::chrono::steady_clock::now() >= deadline) return false;
@@ -91,7 +91,7 @@ bool wait_for_end(pid_t pid, std::chrono::milliseconds timeout) {
 
 bool is_running(const ClusterDir& cluster, ReplicaId id) { return is_locked(cluster.replica_dir(id)); }
 
-// The pid file may be deleted, or its directory read-only.
+// Asks the lock or the health socket for the pid, because the pid file may be deleted, or could not be written.
 std::optional<pid_t> replica_pid(const ClusterDir& cluster, ReplicaId id) {
   if (!is_running(cluster, id)) return std::nullopt;
   const std::optional<pid_t> holder = lock_holder(cluster.replica_dir(id));

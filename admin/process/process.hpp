@@ -1,4 +1,4 @@
-// Replica processes of a cluster: starting, watching and stopping them.
+// Starts, watches and stops the processes of a cluster's replicas.
 #pragma once
 
 #include <sys/types.h>
@@ -19,11 +19,11 @@ pid_t spawn_program(std::vector<std::string> words, const std::filesystem::path&
 
 // Whether a process holds the lock of that replica's directory, in whichever container, and however it was started.
 bool is_running(const ClusterDir& cluster, ReplicaId id);
-// Returns that process, if it can be signaled from here.
+// Returns the process that holds the replica's lock, if it can be signaled from here.
 std::optional<pid_t> replica_pid(const ClusterDir& cluster, ReplicaId id);
 // Whether a signal or a debugger has stopped the process.
 bool is_suspended(pid_t pid);
-// Returns what a replica of this machine says that it waits for, if that is a condition of its host.
+// Returns the host resource, such as a port or disk space, that a local replica reports it is waiting for.
 std::optional<std::string> host_problem_of(const ClusterDir& cluster, ReplicaId id);
 
 // Runs `replica --dir D --id N ...`, logging to replica-N/log. Returns when is_running() sees it, or it has ended.
@@ -37,7 +37,7 @@ bool has_ended(pid_t pid);
 // Sends SIGTERM, then SIGKILL to the processes that still run after `timeout`. Returns those that it had to kill.
 std::vector<pid_t> stop_processes(std::vector<pid_t> pids, std::chrono::milliseconds timeout);
 
-// The last line of a replica's log; empty without one.
+// Returns the last line of a replica's log, or an empty string if there is no log.
 std::string last_log_line(const ClusterDir& cluster, ReplicaId id);
 
 }  // namespace breakwater

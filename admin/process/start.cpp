@@ -21,7 +21,7 @@ namespace {
 
 constexpr std::chrono::seconds kRemainingReplicasTimeout{3};  // once a quorum answers
 
-// A leaver erases its keys once the next configuration has begun. One that died before still has them.
+// Returns stopped replicas that the last reconfiguration removed, but that died before they could erase their keys.
 std::set<ReplicaId> stopped_leavers(const ClusterDir& cluster) {
   const Chain chain = cluster.config.chain();
   std::set<ReplicaId> ids;
@@ -152,7 +152,7 @@ std::string StartedReplicas::advice() const {
   return "see " + (cluster_.replica_dir(id) / "log").string();
 }
 
-// Each poll connects again, which takes four round trips. So the wait grows until it suits distant replicas.
+// Polls the group with a growing timeout: each poll reconnects, which takes four round trips to a distant replica.
 static GroupStatus poll_starting_group(const ClusterDir& cluster, StartedReplicas& started,
                                        ClientProxy::Clock::time_point begun, std::vector<std::string>& exit_messages) {
   using namespace std::chrono_literals;

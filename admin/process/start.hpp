@@ -9,23 +9,23 @@ namespace breakwater {
 
 class StartedReplicas {
  public:
-  // Starts the members in `only`, or else all local ones. All includes the members that left at the last
-  // reconfiguration and still have their keys: they may be the only ones that hold its slot. The caller guarantees that
+  // Starts the members in `only`, or else all local ones. The latter includes members that the last reconfiguration
+  // removed and that still have their keys, because only they may hold that change's slot. The caller guarantees that
   // `only` and `byzantine` name local members. Throws UserError when no replica lives on this machine.
   StartedReplicas(const ClusterDir& cluster, const std::set<ReplicaId>& only,
                   const std::map<ReplicaId, std::string>& byzantine);
-  // Call it while the replicas start. One that was already running may have been about to exit, and is then started,
-  // but only once. One that keeps waiting for its host, as for a port, is stopped, because a person waits for it.
+  // Call it repeatedly while the replicas start. If a replica that was found running exits, this starts it, once. It
+  // stops a replica that keeps waiting for a host resource such as a port, so that the user is not kept waiting.
   void supervise_start(const GroupStatus& group);
   // The replicas that ended since the last call.
   std::vector<ReplicaId> reap_exited();
-  bool has_failure() const { return !failed_.empty(); }  // a child was killed or ended with an error, and is not back
+  bool has_failure() const { return !failed_.empty(); }  // a child was killed or failed, and has not been restarted
   // Takes over the replicas that another command, such as `group change`, has started.
   void adopt_restarted();
   void stop();
   std::string describe_exit(ReplicaId id) const;
   std::size_t count() const { return pids_.size() + leavers_.size(); }
-  // What to do when the group does not come up.
+  // Returns advice for the operator, for when the group does not come up.
   std::string advice() const;
   const std::set<ReplicaId>& only() const { return only_; }
   const std::set<ReplicaId>& found_running() const { return found_running_; }
@@ -36,9 +36,9 @@ class StartedReplicas {
   const ClusterDir& cluster_;
   std::set<ReplicaId> only_, local_, found_running_, failed_;
   std::map<ReplicaId, pid_t> pids_;
-  std::map<ReplicaId, pid_t> leavers_;  // they end by themselves, which is not a failure
+  std::map<ReplicaId, pid_t> leavers_;  // removed members; they exit by themselves, which is no failure
   std::map<ReplicaId, std::chrono::steady_clock::time_point> waits_since_;
-  std::map<ReplicaId, std::string> given_up_;  // what each was waiting for
+  std::map<ReplicaId, std::string> given_up_;  // replicas that were stopped, and what each was waiting for
 };
 
 // Waits until each running replica takes part or has exited, and until there is a leader if the engine needs one. A
@@ -53,7 +53,7 @@ std::set<ReplicaId> wait_for_remaining_replicas(const ClusterDir& cluster, Start
 bool wait_for_answers(const ClusterDir& cluster, StartedReplicas& started, std::chrono::milliseconds timeout,
                       std::vector<std::string>& exit_messages);
 
-// A replica reads its whole store before it works. All do so at once, perhaps from one slow disk.
+// Estimates how long the local replicas need to start: each reads its whole store, perhaps all from one slow disk.
 std::uint32_t seconds_to_read_stores(const ClusterDir& cluster);
 
 }  // namespace breakwater

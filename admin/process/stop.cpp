@@ -49,8 +49,8 @@ StoppedReplicas stop_replicas(const ClusterDir& cluster, const std::set<ReplicaI
                  result);
   };
   stop_all();
-  // A running `start` may start more replicas, until it gives up because the stopped ones are missing.
-  if (::access(cluster.dir.c_str(), W_OK) != 0) return result;  // then no `start` works here
+  // A `start` command that still runs may start more replicas, so keep stopping them until it gives up.
+  if (::access(cluster.dir.c_str(), W_OK) != 0) return result;  // no `start` can run in a read-only directory
   FileLock start(cluster.dir / "start.lock");
   const auto deadline = std::chrono::steady_clock::now() + timeout.value_or(std::chrono::seconds(30));
   while (!start.take()) {

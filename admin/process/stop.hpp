@@ -11,14 +11,14 @@ namespace breakwater {
 
 struct StoppedReplicas {
   std::set<ReplicaId> stopped;
-  std::size_t killed = 0;      // those among them that did not stop in time
+  std::size_t killed = 0;      // how many of them did not stop in time
   std::set<ReplicaId> hidden;  // they run, but cannot be signaled from here
 };
 
 // Stops one replica, if it runs. Throws UserError if it cannot.
 void stop_replica(const ClusterDir& cluster, ReplicaId id);
 
-// Returns one line on replicas that are `hidden`.
+// Returns one line that tells the operator how to stop replicas that cannot be signaled from here.
 std::string describe_hidden(const std::set<ReplicaId>& ids);
 
 // Stops the replicas in `only`, or else all. It kills a replica that has not stopped after `timeout` (default: 10 s).

@@ -30,10 +30,10 @@ class DraftBuilder {
 
   ConfigDraft build(const ChangeOptions& options) {
     if (next_.replicas.size() < next_.descriptor().min_replicas)
-      throw UserError("this group of the lab is too small to be changed; make one with 'breakwater init'");
+      throw UserError("this lab group is too small to be changed; make one with 'breakwater init'");
 
     for (const std::uint32_t id : options.remove) next_.replicas.erase(member_named_once("--remove", id));
-    for (const std::uint32_t id : options.rotate) member_named_once("--rotate", id);  // all get new keys anyway
+    for (const std::uint32_t id : options.rotate) member_named_once("--rotate", id);  // a check: all get new keys
     for (const std::string& file : options.requests) take_request(file);
     for (const std::string& text : options.move) move(text);
     for (const std::uint32_t id : options.replace) replace(member("--replace", id));
@@ -44,7 +44,7 @@ class DraftBuilder {
     for (const std::string& text : options.set) set(text);
     for (const std::uint32_t id : options.absent) {
       if (!next_.replicas.contains(ReplicaId(id)))
-        throw UserError(fmt::format("--absent {}: it will not be a member", id));
+        throw UserError(fmt::format("--absent {}: that replica will not be a member", id));
     }
     if (options.lead) next_.first = member("lead", *options.lead);
     else if (!next_.replicas.empty()) next_.first = next_.replicas.begin()->first;
@@ -90,7 +90,7 @@ class DraftBuilder {
     if (next_.replicas.at(id).is_vacant()) draft_.fresh.insert(id);  // otherwise its request brought the keys
   }
 
-  // A replica that stays on its machine keeps its store.
+  // Applies --move ID=HOST[:PORT]. A replica that stays on its machine keeps its store.
   void move(const std::string& text) {
     const std::size_t equals = text.find('=');
     const auto number = equals == std::string::npos ? std::nullopt : whole_number(text.substr(0, equals));
@@ -114,7 +114,7 @@ class DraftBuilder {
     return address_of(with_next, id, text, option);
   }
 
-  // It prefers an id that no replica has had, so that an id in an old log means one machine.
+  // Picks an id for a new replica. Prefers one that was never used, so that an id in an old log means one machine.
   ReplicaId unused_id() const {
     const Chain chain = cluster_.config.chain();
     std::optional<ReplicaId> used_before;
@@ -172,7 +172,7 @@ Digest ChangeOptions::digest() const {
     out.u64(texts->size());
     for (const std::string& text : *texts) out.text(text);
   }
-  // By content: a host's next request may come under the same name, and another operator may keep it under another.
+  // Hash the requests' content, not their file names: a name may be reused, and another operator may use another name.
   out.u64(requests.size());
   for (const std::string& file : requests)
     out.fixed(hash("request", read_proof_file(file, kLongestRequestFile).value_or(Bytes())));

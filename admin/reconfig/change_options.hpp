@@ -1,4 +1,4 @@
-// Turns what an operator asks for into a draft of the next configuration. It changes nothing.
+// Turns the options of `group change` into a draft of the next configuration, without changing anything.
 #pragma once
 
 #include "sdk/config/cluster_dir.hpp"
@@ -13,7 +13,7 @@ struct ChangeOptions {
   std::optional<std::uint32_t> lead;
 
   bool operator==(const ChangeOptions&) const = default;
-  // Equal for the same command. It leaves out `absent`, which an operator may add to go on.
+  // Identifies the command, so that it can be resumed. Leaves out `absent`, which an operator may add when resuming.
   Digest digest() const;
 };
 
@@ -34,7 +34,7 @@ bool was_ever_member(const Chain& chain, ReplicaId id);
 // Whether this machine holds the directory that the member runs from.
 bool has_local_data_dir(const ClusterDir& cluster, const Member& member);
 
-// Whether its directory on this machine lacks what it needs to vote.
+// Whether the member's directory on this machine lacks the keys or the store that it needs to vote.
 bool has_lost_keys_or_store(const ClusterDir& cluster, const Member& member);
 
 // Reads HOST[:PORT] without a cluster. The ports are 0 if the text has none. Throws UserError, which names `option`.

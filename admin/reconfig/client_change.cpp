@@ -25,7 +25,7 @@ const Clients::value_type& known_client(const ClusterDir& cluster, const std::st
   return *client;
 }
 
-// A spare stays a spare until its client next runs on this machine, though the group may have taken it long ago.
+// Returns spare keys that the group has never had. Admitted keys stay among the spares until the client runs here.
 std::optional<SecretKeys> unused_spare(const ClusterDir& cluster, const std::string& name) {
   const auto* const known = cluster.config.client_named(name);
   for (const SecretKeys& spare : KeyFiles(cluster.client_dir(name)).spares()) {
@@ -72,7 +72,7 @@ PublicKeys unused_client_keys(const ClusterDir& cluster, const std::string& name
   return spare ? spare->public_keys() : new_keys_in(cluster, cluster.client_dir(name));
 }
 
-// An operator that changed itself can ask nothing afterwards. So only the id of a new client is asked for.
+// Asks the group only for a new client's id: an operator who changed its own keys cannot ask anything afterwards.
 Clients::value_type approve_for_client(OperatorSession& session, const Proposal& proposal) {
   const ClusterDir& cluster = session.cluster();
   session.approve(proposal);
@@ -84,7 +84,7 @@ Clients::value_type approve_for_client(OperatorSession& session, const Proposal&
       session.agreed_report(session.timeout());
     if (cluster.config.client_named(name) == nullptr) {
       throw GroupCommandError(GroupCommandError::Reason::no_quorum,
-                              name + " was added, but too few replicas tell its id; run 'breakwater client list'");
+                              name + " was added, but too few replicas report its id; run 'breakwater client list'");
     }
     session.save();
   } else if (const auto* rotate = std::get_if<RotateClient>(&proposal)) {
@@ -137,7 +137,7 @@ bool finish_own_rotation(const ClusterDir& cluster, const std::string& name, std
   const auto* const known = cluster.config.client_named(name);
   const std::optional<SecretKeys> spare = unused_spare(cluster, name);
   if (known == nullptr || !spare) return false;
-  // A client's constructor makes a spare current. So the trial runs on a copy of the keys.
+  // Try the spare keys from a copy, because constructing a client would make them the current ones.
   const TemporaryDirectory scratch(cluster.dir / ("trial-" + to_hex(random_bytes(4))));
   ClusterDir assumed{scratch.path(), cluster.config};
   create_directories_durably(assumed.client_dir(name));

@@ -7,10 +7,10 @@ namespace breakwater {
 
 void expect_client_name(const std::string& name);
 
-// Returns keys that the client has never had, as far as cluster.toml knows. Makes them as spares, unless it has some.
+// Returns keys that, by cluster.toml, the client has never had. Reuses its spare keys, or else makes new spares.
 PublicKeys unused_client_keys(const ClusterDir& cluster, const std::string& name);
 
-// Without `request`, this machine makes the keys, in clients/NAME. These return the client as it is afterwards.
+// Without `request`, this machine makes the keys, in clients/NAME. Each function returns the client's new entry.
 Clients::value_type add_client(OperatorSession& session, const std::string& name, ClientRole role,
                                const std::string& request);
 Clients::value_type rotate_client(OperatorSession& session, const std::string& name, const std::string& request);

@@ -30,14 +30,13 @@
 namespace breakwater {
 
 namespace {
-// A command may have waited long for its group. Meanwhile the cluster directory may have been replaced by another.
+// Opens a directory's key files, after checking that the cluster directory was not replaced while the command waited.
 KeyFiles keys_to_change(const ClusterDir& cluster, const std::filesystem::path& directory) {
   open_again(cluster);
   return KeyFiles(directory);
 }
 
-// Gives the store's files second, synced names in `former_dir`. The store's directory may be a volume or a link to one,
-// so it stays.
+// Links or copies the store's files into `former_dir`, and syncs. The store's directory stays: it may be a volume.
 void keep_store_in(const std::filesystem::path& former_dir, const std::filesystem::path& store) {
   std::error_code error;
   const auto keep = [&](const char* name) {
@@ -66,7 +65,7 @@ PublicKeys new_keys_in(const ClusterDir& cluster, const std::filesystem::path& d
   return or_throw(keys_to_change(cluster, directory).make_spare()).public_keys();
 }
 
-// The store says that it has not voted in the first configuration. So a first member's key is refused next to it.
+// The new store records that it has not voted in the first configuration, so a founder's key cannot run on it.
 PublicKeys newcomer_keys(const ClusterDir& cluster, ReplicaId id) {
   const std::filesystem::path data_dir = cluster.replica_dir(id), store = data_dir / "store";
   if (!has_store_file(store)) {
@@ -92,12 +91,12 @@ bool has_blank_store(const ClusterDir& cluster, ReplicaId id) {
 void expect_blank_store(const ClusterDir& cluster, ReplicaId id) {
   if (has_blank_store(cluster, id)) return;
   throw UserError(
-      fmt::format("{} has lost its store, or has been in a group; move it away, and make a new request with "
+      fmt::format("{} has lost its store, or was a member before; move it away, and make a new request with "
                   "'breakwater group request --new'",
                   cluster.replica_dir(id).string()));
 }
 
-// The keys go first: a store without them cannot vote, but spare keys without their store might vote twice.
+// Erases the keys before the store: a store without keys cannot vote, but keys without their store might vote twice.
 std::optional<std::filesystem::path> clear_data_dir(const ClusterDir& cluster, ReplicaId id) {
   const std::filesystem::path data_dir = cluster.replica_dir(id);
   KeyFiles keys = keys_to_change(cluster, data_dir);
@@ -142,7 +141,7 @@ Member prepare_request(const ClusterDir& cluster, ReplicaId id, const std::strin
       if (present != nullptr && present->keys() == spare.public_keys()) continue;
       or_throw(files.erase(spare));
     }
-    or_throw(files.erase_current());  // of an ended configuration
+    or_throw(files.erase_current());  // its configuration has ended
   }
   member.set_keys(newcomer_keys(cluster, id));
   return member;

@@ -1,4 +1,4 @@
-// Prepares a replica's directory for a later configuration. All functions throw UserError.
+// Prepares a replica's directory, keys and store for joining a later configuration. All functions throw UserError.
 #pragma once
 
 #include "admin/file_lock.hpp"
@@ -6,7 +6,7 @@
 
 namespace breakwater {
 
-// Returns keys that no configuration has used. Makes them as spares in the directory, unless it has some.
+// Returns keys that no configuration has used. Reuses the directory's spare keys, or else makes new spares.
 PublicKeys next_keys_in(const ClusterDir& cluster, const std::filesystem::path& directory);
 // Makes new spare keys, even if the directory has unused ones.
 PublicKeys new_keys_in(const ClusterDir& cluster, const std::filesystem::path& directory);
@@ -22,15 +22,15 @@ std::optional<std::filesystem::path> clear_data_dir(const ClusterDir& cluster, R
 bool has_blank_store(const ClusterDir& cluster, ReplicaId id);
 void expect_blank_store(const ClusterDir& cluster, ReplicaId id);
 
-// On a host: makes the keys that a request names. `address` is HOST[:PORT], or empty for the replica's present one.
+// Runs on the replica's host: makes the keys for its request to join. An empty `address` keeps the present HOST:PORT.
 Member prepare_request(const ClusterDir& cluster, ReplicaId id, const std::string& address, bool is_lost);
 
-// The same for a group that does not exist yet; `dir` will be the cluster directory. It keeps the keys of an earlier
-// call. A process of root belongs to the owner of `dir` afterwards.
+// Like prepare_request(), for a group that does not exist yet; `dir` will be the cluster directory. It keeps the keys
+// of an earlier call. A root process continues as the owner of `dir`.
 Member prepare_founding_request(const std::filesystem::path& dir, ReplicaId id, const std::string& address);
 
-// Keeps other commands from changing this cluster's keys meanwhile. A process of root belongs to the cluster's owner
-// afterwards. Throws GroupCommandError if another command has the lock.
+// Keeps other commands from changing this cluster's keys while it exists. A root process continues as the cluster's
+// owner. Throws GroupCommandError if another command has the lock.
 class ClusterLock {
  public:
   explicit ClusterLock(const std::filesystem::path& dir);

@@ -17,7 +17,7 @@ bool answers_anonymous_query(const ClusterDir& cluster, std::chrono::millisecond
   for (const auto deadline = Discovery::Clock::now() + timeout; Discovery::Clock::now() < deadline;) {
     discovery.poll(Discovery::Clock::now(), std::chrono::milliseconds(20),
                    [&](ReplicaId from, const ChainResponse& answer) {
-                     std::ignore = chain.follow(answer.reconfigurations);  // a false reconfiguration changes nothing
+                     std::ignore = chain.follow(answer.reconfigurations);  // an invalid reconfiguration is ignored
                      if (answer.votes_in != 0) voting.insert(from);
                    });
     if (chain.latest().configuration.number != cluster.config.number) {
@@ -38,7 +38,7 @@ std::optional<std::string> explain_no_answer(OperatorSession& session) {
   const std::string fact = "the group runs, but does not answer " + name;
   const bool is_operator = cluster.config.client_named(name)->second.role == ClientRole::operator_role;
   if (is_operator && !KeyFiles(cluster.client_dir(name)).spares().empty()) {
-    return fmt::format("{}; if its new keys were approved, finish that: {}", fact,
+    return fmt::format("{}; if its new keys were approved, finish the rotation: {}", fact,
                        command_for(cluster.dir, fmt::format("client rotate {} --as {}", name, name)));
   }
   return fact + ", which may have been revoked or given new keys; take the latest cluster.toml from an operator";

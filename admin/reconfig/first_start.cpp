@@ -42,7 +42,7 @@ bool needs_new_keys(DirectoryState state) {
   return false;
 }
 
-// It does not lock the replica's directory, so that `group request --lost` and a restore work while it waits.
+// The steps of a first start. It does not lock the replica's directory, so `group request --lost` can run meanwhile.
 struct FirstStart {
   const FirstStartOptions& options;
   const ReplicaId id;
@@ -64,7 +64,7 @@ struct FirstStart {
       log.warn("{}", *unused);
   }
 
-  // Whether the group in cluster.toml has not admitted this replica, and nothing else in the directory needs that file.
+  // Whether the group in cluster.toml never admitted this replica, and no client or other replica here uses that file.
   bool has_only_asked_to_join() const {
     const auto is_neighbour = [&](ReplicaId other) { return other != id && exists(cluster.replica_dir(other)); };
     if (exists(cluster.dir / "clients") || std::ranges::any_of(cluster.data_dir_ids(), is_neighbour)) return false;
@@ -76,7 +76,7 @@ struct FirstStart {
     return keys.spares().empty() ? !has_store_file(store) : std::ranges::none_of(keys.spares(), is_admitted);
   }
 
-  // Erases nothing, and the keys move with their store. After a crash in between, the next start moves the file.
+  // Moves the old group's files aside, the keys with their store. After a crash, the next start finishes the move.
   void leave_group(spdlog::logger& log) {
     const std::filesystem::path aside = cluster.dir / ("other-group-" + to_hex(random_bytes(4)));
     create_directory(aside);
@@ -89,11 +89,11 @@ struct FirstStart {
           fmt::format("{} is of another group than --cluster-file, and cannot be moved aside; start with a new --dir",
                       old.string()));
     }
-    log.warn("--cluster-file {} is of another group than the one that it had asked to join; its old files are in {}",
+    log.warn("--cluster-file {} is of another group than this replica had asked to join; its old files are in {}",
              options.cluster_file, aside.string());
   }
 
-  // Only the group can change a member's address. It may have done that, so an old --host must not stop the replica.
+  // Warns if --host differs from the member's address. That is no error, because the group may have moved the member.
   void report_unused_host(spdlog::logger& log) const {
     const Member* const member = cluster.config.member(id);
     if (options.host.empty() || member == nullptr) return;
@@ -118,7 +118,7 @@ struct FirstStart {
     const bool has_group = std::filesystem::exists(file);
     const auto config = has_group ? load_cluster_config(file) : ClusterConfig();
     if (!config && !has_blank_store(cluster, id)) throw UserError(config.error().message);
-    if (!config) return config.error().message;  // somebody may be copying it just now
+    if (!config) return config.error().message;  // the file may be only half copied
     cluster.config = *config;
 
     if (auto cause = prepare_directory(file, has_group)) return cause;
@@ -136,10 +136,10 @@ struct FirstStart {
         has_lacked_store = true;  // the operator may now run `group request --lost`
         return lost_store_advice();
       case DirectoryState::founder_not_in_group:
-        // A file that was left here by mistake must not cost a founder its key.
+        // Erase a founder's key only if the group really runs without it: this cluster.toml may be here by mistake.
         if (answers_anonymous_query(cluster, std::chrono::milliseconds(500))) break;
         return group_file +
-               " does not admit this replica, and its group is silent; start the group, or replace the file";
+               " does not admit this replica, and its group does not answer; start the group, or replace the file";
       case DirectoryState::unused:
       case DirectoryState::former_member: break;
       case DirectoryState::member_without_key:
@@ -176,16 +176,16 @@ struct FirstStart {
     return store.string() + " is missing or empty, so its key must not vote again; mount its disk, or " + fix;
   }
 
-  // A key that cannot be read counts too.
+  // Whether the directory has a current or spare key file, readable or not.
   bool has_key_file() const {
     const auto is_spare = [](const auto& entry) { return entry.path().filename().string().starts_with("key.next-"); };
     return exists(symlink_status(data_dir / "key")) ||
            std::ranges::any_of(std::filesystem::directory_iterator(data_dir), is_spare);
   }
 
-  // Erases the current key, if there is one. The caller holds the lock of the keys.
+  // Makes new keys and a store, and erases the current key, if there is one. The caller holds the lock of the keys.
   void make_keys(bool has_group) {
-    address();  // without one, the keys would get no request
+    address();  // throws before any key is made if the address is missing
     if (!has_group) return make_founder_dir(cluster, id, SecretKeys::random());
     if (!exists(own_file)) or_throw(save_cluster_config(own_file, cluster.config));
     or_throw(keys.erase_current());
@@ -222,7 +222,7 @@ void prepare_first_start(const ReplicaOptions& replica, const FirstStartOptions&
   if (replica.id.value >= kMaxReplicas) throw UserError(fmt::format("--id must be below {}", kMaxReplicas));
   FirstStart start{options, replica.id, {replica.cluster, {}}};
   start.cluster.config = load_cluster_config(start.cluster.cluster_file()).value_or(ClusterConfig());
-  if (!exists(start.data_dir) && options.cluster_file.empty()) start.address();  // so that a mistake leaves no files
+  if (!exists(start.data_dir) && options.cluster_file.empty()) start.address();  // throws before any file is made
   create_directories_durably(replica.cluster);
   act_as_owner_of(replica.cluster);
   const auto log = make_log(replica.id, {replica.logs_json ? "json" : start.cluster.config.log.format, "info"});

@@ -1,5 +1,5 @@
-// What `replica --first-start` does before the replica runs. docs/protocol.md, "Restarts and lost stores", says why it
-// is safe to repeat or interrupt.
+// Prepares an empty or new directory for `replica --first-start`: keys, store, and a request to join. docs/protocol.md,
+// "Restarts and lost stores", says why it is safe to repeat or interrupt.
 #pragma once
 
 #include "node/replica_process.hpp"

@@ -1,5 +1,4 @@
-// The first half of a change: from an operator's options to an approved plan.
-// admin/reconfig/reconfiguration_driver.cpp has the second half.
+// The first half of `group change`: from options to an approved plan. reconfiguration_driver.cpp has the second half.
 #include "admin/reconfig/group_change.hpp"
 
 #include <fmt/format.h>
@@ -70,14 +69,14 @@ bool is_undone(const ConfigDraft& draft, const Chain& chain) {
   return drafted.engine != before.engine && drafted.engine != now.engine;
 }
 
-// The resume file outlives a change that another operator finished, or whose command was killed at the very end. Later,
-// the same options may mean a new need: the disk is lost again, or the keys are stolen again.
+// Whether the options of a finished change now ask for a new one, because a disk was lost or keys were stolen again.
+// The old resume file may still exist, if another operator finished the change or the command was killed at its end.
 bool is_needed_again(const OperatorSession& session, const ChangeOptions& options, const ResumeFile& resume_file,
                      const GroupReports& reports) {
   const ConfigDraft draft = read_draft(resume_file).value();
   if (is_undone(draft, session.chain())) return true;
   const ClusterDir& cluster = session.cluster();
-  // Silence shows nothing: a replica may be slow, and must not lose its keys for that.
+  // Count a replica as lost only if its local directory shows it. One that is merely silent must not lose its keys.
   const auto is_lost = [&](std::uint32_t number) {
     const Member* const member = cluster.config.member(ReplicaId(number));
     if (member == nullptr || !is_local(member->host) || is_listening(*member)) return false;
@@ -120,7 +119,7 @@ class Planner {
     const std::uint32_t f = plan_.next.quorums().f;
     if (plan_.absent.size() > f) {
       throw refused(
-          fmt::format("the next configuration would lack {}, and it may lack {}; start them, or name them with "
+          fmt::format("the next configuration would lack {}, but may lack at most {}; start them, or name them with "
                       "--replace or --remove. Nothing was changed",
                       named_replicas(plan_.absent), f));
     }
@@ -138,18 +137,18 @@ class Planner {
   }
 
  private:
-  // It brings its own keys for the next configuration, over its present connection.
+  // Whether the member keeps running, and so offers its own next keys over its present connection.
   bool stays(ReplicaId id) const { return !draft_.fresh.contains(id) && draft_.next.member(id)->is_vacant(); }
 
-  // Only it can make its next keys, and it may be well. That holds on this machine too, if it has another directory.
+  // Whether the member runs from a directory that this command cannot reach, so that only the member can make its keys.
   bool is_out_of_reach(const Member& member) const {
     if (member.is_vacant() || has_local_data_dir(cluster_, member)) return false;
     const auto is_here = [&](const auto& other) { return has_local_data_dir(cluster_, other.second); };
     return !is_local(member.host) || is_listening(member) || std::ranges::none_of(cluster_.config.replicas, is_here);
   }
 
-  // One silent member on another host stops the change. Two lost packets delay a new connection by three seconds, so a
-  // member gets longer than that.
+  // Asks the members for their next keys. One silent remote member stops the change, so wait longer than the three
+  // seconds by which two lost packets delay a new connection.
   void ask_members() {
     const auto deadline = OperatorSession::Clock::now() +
                           std::min<std::chrono::milliseconds>(session_.timeout(), std::chrono::seconds(8));
@@ -168,8 +167,8 @@ class Planner {
     }
   }
 
-  // A replica of this machine that is replaced has to stop before the change. If it was not faulty already, it would be
-  // one more fault, and one silent liar could then stop the group for good.
+  // Refuses to replace a healthy local replica. It would have to stop before the change, which is one more fault, and
+  // one silent Byzantine replica could then stop the group for good.
   void expect_no_healthy_one_to_stop(const GroupStatus& status) const {
     for (const ReplicaId id : draft_.fresh) {
       const Member* const present = cluster_.config.member(id);
@@ -190,7 +189,7 @@ class Planner {
     }
   }
 
-  // Nobody can ask the old process of a moved id for the last slot.
+  // Refuses to move more than f members at once, because nobody can ask a moved member's old process for the last slot.
   void expect_few_moves() const {
     if (moved_members(cluster_.config.present(), plan_.next).size() > cluster_.quorums().f) {
       throw refused(
@@ -198,7 +197,7 @@ class Planner {
     }
   }
 
-  // The group would refuse that too, but only after a replaced member's keys are erased.
+  // Checks operators_needed early. The group checks it too, but only after a replaced member's keys have been erased.
   void expect_enough_operators() {
     const std::uint32_t needed = plan_.next.protocol.operators_needed;
     if (needed <= cluster_.config.protocol.operators_needed || !session_.agreed_report(session_.timeout())) return;
@@ -222,8 +221,7 @@ class Planner {
                                         quorums.quorum, named_replicas(missing)));
   }
 
-  // A liar may offer keys that it has used before, or shares with another liar. The group would refuse the whole plan
-  // for that.
+  // Drops offered keys that are or were in use, with which a Byzantine member could get the whole plan refused.
   void forget_taken_keys() {
     for (auto& [id, report] : reports_) {
       if (draft_.next.member(id) == nullptr || !stays(id) || plan_.absent.contains(id)) report.next_keys.reset();
@@ -268,8 +266,8 @@ class Planner {
     member.set_keys(*keys);
   }
 
-  // With these, it can follow when it is back. They are new for the reasons in Reconfigurator::keys_to_offer, and
-  // because the replica erases its own earlier offers when it catches up.
+  // Makes next keys for an absent local member, so that it can rejoin later. They must be new: see
+  // Reconfigurator::keys_to_offer; also, the replica erases its earlier offers when it catches up.
   PublicKeys keys_for_absent(ReplicaId id) {
     const std::filesystem::path data_dir = cluster_.replica_dir(id);
     const KeyFiles files(data_dir);
@@ -283,7 +281,7 @@ class Planner {
     return new_keys_in(cluster_, data_dir);
   }
 
-  // The highest version that all but f can run. A liar can neither raise that nor lower it.
+  // Picks the highest protocol version that all but f members can run, so Byzantine members cannot force the choice.
   void choose_protocol_version() {
     std::vector<std::uint32_t> known;
     for (const auto& [id, member] : plan_.next.replicas) {
@@ -302,7 +300,7 @@ class Planner {
       const std::string fix = plan_.absent.empty() ? "; if there is a newer program, upgrade "
                                                    : "; if there is a newer program, start or upgrade ";
       throw refused(fmt::format(
-          "the group runs protocol version {}, and too few programs know later ones{}. Nothing was changed",
+          "the group runs protocol version {}, and too few replicas support a later one{}. Nothing was changed",
           plan_.next.protocol_version, behind.empty() ? "" : fmt::format("{}{} first", fix, named_replicas(behind))));
     }
     plan_.next.protocol_version = version;
@@ -342,7 +340,7 @@ void prepare_data_dirs(OperatorSession& session, ConfigDraft& draft) {
     const bool has_keys = KeyFiles(cluster.replica_dir(id)).has_spare(member.keys()) && cluster.has_store(id);
     if (has_keys || (!member.is_vacant() && !is_local(member.host))) continue;
     const bool was_used = was_ever_member(session.chain(), id);
-    // A liar may say that it votes. Erase nothing before the group has shown that it decides.
+    // Erase nothing until the group has really decided a slot: a Byzantine member may only claim that it votes.
     if (was_used) session.request(ReadinessCheck{});
     if (session.chain().latest().name != draft.ends) throw refused(kSupersededMessage);
     if (const auto former_dir = was_used ? clear_data_dir(cluster, id) : std::nullopt) {
@@ -403,7 +401,7 @@ std::optional<ChangeResult> change_group(OperatorSession& session, const ChangeO
                       resume_file, on_plan);
       if (!changed) return std::nullopt;
     } catch (const GroupCommandError& error) {
-      // The change that came first may be this one: the request of an earlier run took effect meanwhile.
+      // The change that came first may be this same one, if the request of an earlier run took effect meanwhile.
       saved = read_draft(resume_file);
       const bool is_this = saved && saved->ends == present && has_happened(*saved, options, session.chain());
       if (error.reason != GroupCommandError::Reason::refused || !is_this) throw;

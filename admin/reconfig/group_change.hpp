@@ -9,7 +9,7 @@ namespace breakwater {
 struct ChangeResult {
   ChainEntry chain_entry;      // the configuration that has begun
   std::set<ReplicaId> voting;  // its members that report that they vote
-  std::vector<Member> left;    // their hosts may be switched off
+  std::vector<Member> left;    // removed members, whose hosts may be switched off
   // From the request to the first decision of the new configuration; 0 if an earlier run sent the request.
   std::chrono::milliseconds took;
 };
@@ -20,14 +20,14 @@ struct ChangeResult {
 std::optional<ChangeResult> change_group(OperatorSession& session, const ChangeOptions& options,
                                          const std::function<bool(const PlannedChange&)>& on_plan);
 
-// After this, the same options mean a new change.
+// Removes the resume file, so that the same options start a new change.
 void forget_change(const ClusterDir& cluster);
 
-// What only the maker of a plan knows about it.
+// What the operator who made a plan knows about it, and an operator who only approves it does not.
 struct PlanContext {
   // The members that begin with a new process. If unknown: those that do not answer at their next address.
   std::optional<std::set<ReplicaId>> newcomers;
-  bool names_leader = false;  // so the plan's first member must not be left out
+  bool names_leader = false;  // the operator chose the first leader, so it must not be marked absent
 };
 
 // The second half of a change: it approves a plan, and carries out the reconfiguration.

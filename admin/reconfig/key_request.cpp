@@ -22,7 +22,7 @@ void write_lines(const std::filesystem::path& file, const std::string& cluster, 
     throw UserError(file.string() + " cannot be written; check the directory's permissions and free space");
 }
 
-// The file comes from a host that may lie. So it must be exactly what write_lines() makes.
+// Parses a request file strictly, because its host may be Byzantine: the text must be exactly what write_lines() makes.
 class RequestLines {
  public:
   RequestLines(const std::filesystem::path& file, const std::string& cluster, std::string maker)

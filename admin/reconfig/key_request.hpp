@@ -19,7 +19,7 @@ Member read_member_request(const std::filesystem::path& file, const std::string&
 std::map<ReplicaId, Member> read_founding_requests(const std::vector<std::string>& files);
 PublicKeys read_client_request(const std::filesystem::path& file, const std::string& cluster, const std::string& name);
 
-// A few digits that the host's owner and the operator can compare over the telephone.
+// A short digest of the keys, which the host's owner and the operator can compare over the telephone.
 std::string fingerprint(const PublicKeys& keys);
 
 }  // namespace breakwater

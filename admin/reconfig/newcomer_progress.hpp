@@ -1,4 +1,4 @@
-// Whether the newcomers of a change are catching up, as the present members tell it.
+// Tracks whether the new members of a change are catching up, from the reports of the present members (donors).
 #pragma once
 
 #include <map>
@@ -8,8 +8,8 @@
 
 namespace breakwater {
 
-// A newcomer counts as catching up when a weak quorum of donors has got new requests from it. Liars alone are too few
-// for that. Members that stay never count, because a lying one could ask for data without end. One thread.
+// A newcomer counts as catching up when a weak quorum of donors has got new requests from it, so Byzantine donors
+// cannot fake that. Members that stay never count, because a Byzantine one could ask for data forever. One thread.
 class NewcomerProgress {
  public:
   using Counts = std::map<ReplicaId, std::uint64_t>;  // see GroupReport::catch_up_requests
@@ -17,7 +17,7 @@ class NewcomerProgress {
   // `weak` is the size of a weak quorum of the present configuration.
   NewcomerProgress(std::set<ReplicaId> newcomers, std::size_t weak) : newcomers_(std::move(newcomers)), weak_(weak) {}
 
-  // A donor's first report only says where its counts begin.
+  // Notes how many requests a donor has got from each newcomer. A donor's first report is only the baseline.
   void record(ReplicaId donor, const Counts& counts) {
     const auto [before, is_first] = counts_.try_emplace(donor);
     for (const auto& [id, count] : counts) {

@@ -26,8 +26,8 @@ std::string reason_text(GroupReason reason) {
   }
 }
 
-// A question is repeated until it is answered. So on a slow link, further answers to it arrive during the next
-// question, and lack what that one asks for. A member also offers no keys while it saves a reconfiguration.
+// Whether `report` answers this question, and not an earlier one: questions are repeated, so on a slow link old answers
+// arrive late. A member also offers no keys while it saves a reconfiguration.
 bool answers(const GroupReport& report, const GroupQuery& question) {
   const bool is_about_keys = report.next_keys ? report.possession.has_value() == question.challenge.has_value()
                                               : !report.why_not_ready.empty();
@@ -69,7 +69,7 @@ OperatorSession::Ordered OperatorSession::request(const GroupCommand& command) {
   std::optional<RequestOutcome> outcome;
   client_.submit({encode(command)}, timeout_, [&](const RequestOutcome& answer) { outcome = answer; });
   while (!outcome) wait(std::chrono::milliseconds(2));
-  if (outcome->status == ReplyStatus::key_refused) throw refused("the group no longer takes the key of " + name());
+  if (outcome->status == ReplyStatus::key_refused) throw refused("the group no longer accepts the key of " + name());
   const bool has_run = outcome->status == ReplyStatus::executed && outcome->results.size() == 1;
   const std::optional<GroupResult> result = has_run ? decode_group_result(outcome->results[0]) : std::nullopt;
   if (result) return {*result, outcome->sequence};
@@ -131,7 +131,7 @@ GroupReports OperatorSession::ask(const GroupQuery& question, std::chrono::milli
   return reports;
 }
 
-// Correct members may differ for a moment, so it asks again. The report that is furthest wins.
+// Asks repeatedly, because correct members may differ for a moment. Prefers the agreed report with the latest slot.
 std::optional<GroupReport> OperatorSession::agreed_report(std::chrono::milliseconds timeout, GroupReports* all) {
   for (const auto deadline = Clock::now() + timeout; Clock::now() < deadline; wait(std::chrono::milliseconds(50))) {
     const GroupReports reports = ask({.with_clients = true}, timeout);

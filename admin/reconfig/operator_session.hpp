@@ -7,7 +7,7 @@
 
 namespace breakwater {
 
-// Why a command about the group did not get done, as one line.
+// A command that changes the group has failed. The message is one line for the operator.
 struct GroupCommandError : std::runtime_error {
   enum class Reason : std::uint8_t { refused, waits_for_operators, no_quorum };
   GroupCommandError(Reason cause, const std::string& line) : std::runtime_error(line), reason(cause) {}
@@ -27,7 +27,7 @@ class OperatorSession {
   OperatorSession(ClusterDir cluster, const std::string& client, std::chrono::milliseconds timeout,
                   std::ostream& progress);
 
-  // Its configuration is the latest one that the session has heard of.
+  // The cluster, in the latest configuration that the session has heard of.
   const ClusterDir& cluster() const { return cluster_; }
   const Chain& chain() const { return client_.chain(); }
   const std::string& name() const { return client_.name(); }
@@ -41,16 +41,15 @@ class OperatorSession {
   Ordered request(const GroupCommand& command);
   // Returns once the proposal is in effect.
   void approve(const Proposal& proposal);
-  // The same, but returns false if the configuration ends before that.
+  // Like approve(), but returns false if the configuration ends first.
   bool approve_unless_ended(const Proposal& proposal);
 
   // Asks the members of the latest configuration. Returns when all that may be running have answered, or shortly after
   // a quorum has, or after `timeout`. Only an operator gets an answer about next keys.
   GroupReports ask(const GroupQuery& question, std::chrono::milliseconds timeout);
-  // Returns the clients and the pending changes that a weak quorum reports, and keeps the clients. Nothing if none
-  // agree.
+  // Returns the clients and pending changes on which a weak quorum agrees, or nothing. It remembers the clients.
   std::optional<GroupReport> agreed_report(std::chrono::milliseconds timeout, GroupReports* all = nullptr);
-  // The same within timeout(), but it throws if none agree.
+  // Like agreed_report() with timeout(), but throws if no weak quorum agrees.
   GroupReport expect_agreed_report();
   // Like ask(), but it does not wait. The answers come to `on_report` during wait().
   void send(ReplicaId to, const GroupQuery& question);
@@ -67,8 +66,8 @@ class OperatorSession {
   std::ostream& progress_;
 };
 
-// The first digits of a proposal's digest, which `group approve` takes. They are 128 bits, so that nobody can cheaply
-// make two proposals of one name, and swap them after another operator has read the first.
+// The first digits of a proposal's digest, which `group approve` takes. They are 128 bits, so that an attacker cannot
+// cheaply make two proposals with one name, and swap them after another operator has read the first.
 std::string short_name(const Proposal& proposal);
 // The keys that the proposal gives a client, if it does.
 std::optional<PublicKeys> client_keys_in(const Proposal& proposal);

@@ -11,7 +11,7 @@ namespace breakwater {
 
 namespace {
 
-// `how` says how to use the published file's group.
+// Returns the warning that --cluster-file belongs to another group. `how` says how to switch to that group.
 std::string other_group_advice(const std::filesystem::path& own, const std::filesystem::path& published,
                                std::string_view how) {
   return fmt::format(
@@ -20,7 +20,7 @@ std::string other_group_advice(const std::filesystem::path& own, const std::file
 }
 constexpr std::string_view kHowForGateway = "copy the first file over the second, and start again";
 
-// Compares what no change of the group covers.
+// Compares the settings that belong to a host, which no reconfiguration changes.
 bool has_same_host_settings(const ClusterConfig& own, const ClusterConfig& published) {
   ClusterConfig mixed = own;
   mixed.fault_injection = published.fault_injection;
@@ -70,7 +70,7 @@ void prepare_from_published_file(const std::filesystem::path& own, const std::fi
   const bool has_own = exists(own);
   if (!has_own && !exists(published)) throw UserError(published.string() + " is missing").passing_if(true);
 
-  // follow_published_file() reports what this cannot take.
+  // Ignore errors here: follow_published_file() reports them.
   if (has_own) take_published_file(own, published, TakenFromFile::configurations_and_clients);
   const ClusterConfig config = or_throw(load_cluster_config(has_own ? own : published));
   if (is_of_other_group(own, published)) throw UserError(other_group_advice(own, published, kHowForGateway));

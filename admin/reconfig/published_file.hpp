@@ -1,4 +1,4 @@
-// The option --cluster-file: a cluster.toml that an operator publishes for hosts that keep a copy of their own.
+// Keeps a host's own cluster.toml up to date from the one that an operator publishes (the option --cluster-file).
 #pragma once
 
 #include <stop_token>
@@ -13,8 +13,8 @@ enum class TakenFromFile { configurations, configurations_and_clients };
 // Whether both files can be read, and name different groups.
 bool is_of_other_group(const std::filesystem::path& own, const std::filesystem::path& published);
 
-// Adds to the cluster.toml `own` what `published` has that is newer. Returns one line if it leaves a difference unused,
-// or if a file cannot be read or written. An older file of the same group is no such difference.
+// Copies the newer parts of `published` into the cluster.toml `own`. Returns a one-line warning if some other
+// difference remains, or a file cannot be read or written. A `published` that is merely older gives no warning.
 std::optional<std::string> take_published_file(const std::filesystem::path& own, const std::filesystem::path& published,
                                                TakenFromFile taken);
 
@@ -23,8 +23,7 @@ std::optional<std::string> take_published_file(const std::filesystem::path& own,
 void prepare_from_published_file(const std::filesystem::path& own, const std::filesystem::path& published,
                                  const std::vector<std::string>& clients);
 
-// For a thread of a gateway: takes each new version of `published`, with its clients. Logs to stderr what it cannot
-// take.
+// For a gateway's thread: takes each new version of `published`, with its clients. Logs to stderr what it cannot take.
 void follow_published_file(const std::stop_token& stop, const std::filesystem::path& own,
                            const std::filesystem::path& published);
 

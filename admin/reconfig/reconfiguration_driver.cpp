@@ -24,7 +24,7 @@ bool is_local_newcomer(const ClusterDir& cluster, const Member& member) {
   return is_local(member.host) && !files.current() && files.has_spare(member.keys());
 }
 
-// A process of the present configuration that answers at its next address is not a newcomer, whatever keys it names.
+// Returns the members that start with a new process. One that already answers at its next address is not among them.
 std::set<ReplicaId> newcomers_of(OperatorSession& session, const PlannedChange& plan) {
   const GroupReports reports = session.ask({.with_next_keys = true}, session.timeout());
   const std::set<ReplicaId> moved = moved_members(session.cluster().config.present(), plan.next);
@@ -51,15 +51,15 @@ class ReconfigurationDriver {
     }
     const TransportKeyPair keys = keys_of_client(cluster, session.name()).channel();
     TransportLimits limits = cluster.config.limits;
-    limits.reconnect_ms = 5;  // a newcomer listens only once it has caught up, and then it should not have to wait
+    limits.reconnect_ms = 5;  // retry often: a newcomer opens its port only after catching up
     to_newcomers_ = or_throw(ClientTransport::open({nullptr, keys, std::move(servers), limits}));
   }
 
-  // Returns when the request was sent, or nothing if another operator sent it.
+  // Drives the change. Returns the time at which it requested the reconfiguration, or nothing if another operator did.
   std::optional<Clock::time_point> run() {
     deadline_ = Clock::now() + session_.timeout();
     for (milliseconds timeout{200}; !has_ended(); timeout = std::min(2 * timeout, milliseconds(2000))) {
-      // A member that answers a readiness check quickly is near the end of the log. That keeps the pause short.
+      // Wait only briefly at first: members that answer quickly are near the end of the log, so the pause is short.
       poll_until(Clock::now() + timeout,
                  [&] { return std::ranges::all_of(newcomers_, [&](ReplicaId id) { return reports_.contains(id); }); });
       const SequenceNumber check_slot = session_.request(ReadinessCheck{}).slot;
@@ -88,7 +88,7 @@ class ReconfigurationDriver {
   const PlannedChange& plan() const { return plan_; }
 
  private:
-  // The other operator's plan may have the same newcomers.
+  // Gives up because another operator's plan came first. Stops only the newcomers that this other plan does not use.
   [[noreturn]] void abort_superseded() {
     const std::optional<GroupReport> group = session_.agreed_report(session_.timeout());
     PlannedChange unused = plan_;
@@ -143,7 +143,7 @@ class ReconfigurationDriver {
     if (verify_ed25519(member->key, statement.encode(), report.ready->signature)) ready_[from] = *report.ready;
   }
 
-  // The root that most members hold.
+  // Returns the state root that most members report for `check_slot`.
   std::optional<Digest> root_at(SequenceNumber check_slot) const {
     std::map<Digest, int> holders;
     for (const auto& [id, ready] : ready_) {
@@ -153,7 +153,7 @@ class ReconfigurationDriver {
     return std::ranges::max_element(holders, {}, [](const auto& entry) { return entry.second; })->first;
   }
 
-  // With the reason for each.
+  // Returns the members that are not ready at `check_slot`, each with the reason.
   std::map<ReplicaId, std::string> unready(SequenceNumber check_slot) const {
     const std::optional<Digest> root = root_at(check_slot);
     std::map<ReplicaId, std::string> missing;
@@ -177,7 +177,7 @@ class ReconfigurationDriver {
   }
 
   void handle_unready(const std::map<ReplicaId, std::string>& missing) {
-    // A request without readiness changes nothing, but its refusal says whether the plan still stands.
+    // A Reconfigure without readiness proofs is always refused, and the reason shows whether the plan is still pending.
     const GroupReason reason = session_.request(Reconfigure{plan_.digest(), {}, {}, {}}).result.reason;
     if (reason == GroupReason::configuration_ended || has_ended()) return;
     if (reason == GroupReason::superseded) abort_superseded();
@@ -200,8 +200,8 @@ class ReconfigurationDriver {
                     who));
   }
 
-  // A member that stays may lie, and must not hold up the change. It keeps its place, and comes when it can. But one
-  // that would lose its address is waited for.
+  // Marks unready members as absent, so that a Byzantine one cannot hold up the change; they may rejoin later. A member
+  // whose address would change is never marked.
   bool mark_absent(const std::map<ReplicaId, std::string>& missing) {
     PlannedChange without = plan_;
     for (const auto& [id, why] : missing) {
@@ -225,12 +225,12 @@ class ReconfigurationDriver {
 
   OperatorSession& session_;
   PlannedChange plan_;
-  std::set<ReplicaId> newcomers_;  // they have no connection of the present configuration
+  std::set<ReplicaId> newcomers_;  // members that the present configuration has no connection to
   const bool names_leader_;
   std::map<ReplicaId, pid_t> started_;
   std::unique_ptr<ClientTransport> to_newcomers_;
   GroupReports reports_;
-  std::map<ReplicaId, Readiness> ready_;  // checked
+  std::map<ReplicaId, Readiness> ready_;  // with verified signatures
   NewcomerProgress progress_{newcomers_, session_.cluster().config.quorums().weak};
   Clock::time_point deadline_, next_progress_at_ = Clock::now() + std::chrono::seconds(1);
 };
@@ -240,7 +240,7 @@ class ReconfigurationDriver {
 ChangeResult execute_plan(OperatorSession& session, PlannedChange plan, const PlanContext& context) {
   const auto has_ended = [&] { return session.chain().latest().name != plan.ends; };
   std::optional<Clock::time_point> requested_at;
-  // If the configuration has ended, only the next one can tell whether it was by this plan.
+  // If the configuration has ended already, only the next one shows whether this plan or another ended it.
   if (!has_ended() && session.approve_unless_ended(plan) && !has_ended()) {
     ReconfigurationDriver driver(session, plan, context.newcomers ? *context.newcomers : newcomers_of(session, plan),
                                  context.names_leader);
@@ -284,7 +284,7 @@ ChangeResult wait_until_begun(OperatorSession& session, const Digest& ended,
     const Member* const next = session.chain().latest().configuration.member(id);
     if (next != nullptr && (next->host == member.host || (is_local(next->host) && is_local(member.host)))) continue;
     changed.left.push_back(member);
-    // It ends by itself. A script may want its ports or its store next.
+    // A removed member exits by itself. Wait for that, because a script may want its ports or its store next.
     const Clock::time_point end = Clock::now() + std::chrono::seconds(3);
     while (next == nullptr && is_running(session.cluster(), id) && Clock::now() < end)
       std::this_thread::sleep_for(milliseconds(20));

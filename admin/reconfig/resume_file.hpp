@@ -1,5 +1,5 @@
-// What a command has decided so far. With it, the same command goes on after an interruption: with the same ids, ports
-// and keys, and never a second time.
+// A file that records a command's choices (ids, ports, keys). If the command is interrupted and run again, it resumes
+// with the same choices, instead of making the change a second time.
 #pragma once
 
 #include <filesystem>

@@ -10,10 +10,10 @@ namespace breakwater {
 
 namespace {
 
-// An election or a view change is several writes and messages in a row.
+// A timeout must allow this many steps (one write and one round trip), because a view change takes several.
 constexpr std::uint64_t kStepsInATimeout = 3;
 
-// What the best quorum needs. So a liar can block a change only if the group depends on it anyway.
+// Returns the largest value in the fastest quorum, so that one Byzantine replica's huge value cannot block a change.
 std::uint64_t quorum_value(std::vector<std::uint64_t> values, std::size_t quorum) {
   std::ranges::sort(values);
   return values.empty() ? 0 : values[std::min(quorum, values.size()) - 1];
@@ -33,7 +33,7 @@ void expect_timeouts_to_fit(const Configuration& present, const Configuration& n
       trips_us.push_back(figure_of(report.round_trips_us, peer));
       apart_ms.push_back(std::chrono::abs(status.clocks_ahead.at(peer) - status.clocks_ahead.at(id)).count());
     }
-    // TCP sees only the way to the next proxy. An echo goes all the way.
+    // TCP's round trip ends at the nearest proxy, so also use the replica's own end-to-end measurement.
     const std::uint64_t trip_us = std::max(quorum_value(trips_us, quorum), report.quorum_round_trip_us);
     steps_ms.push_back(report.syncs.recent_us / 1000 + trip_us / 1000);
     skews_ms.push_back(quorum_value(apart_ms, quorum));

@@ -23,13 +23,16 @@ namespace {
 struct StoreLocation {
   ReplicaId replica;
   std::filesystem::path directory;
-  bool is_former = false;  // put aside; once the chain is known, also the store of a replica that is not a member
-  // What we found there. With neither a file nor a problem, there is no store or its replica has not begun yet.
+  bool is_put_aside = false;
+  bool is_of_member = true;  // of the latest configuration; set once the chain is known
+  // The rest is what inspection found. With neither a file nor a problem, there is no store or it is still unused.
   bool can_be_read = false;
   bool has_other_settings = false;  // its settings differ from cluster.toml
   std::vector<std::string> problems = {};
   std::string unread = {};  // why this process cannot read the store, which may hold anything
   std::unique_ptr<StoreFile> file = nullptr;
+
+  bool is_former() const { return is_put_aside || !is_of_member; }
 };
 
 std::vector<StoreLocation> store_locations(const ClusterDir& cluster, audit::UnreadableData& unread) {
@@ -53,7 +56,7 @@ void inspect_store(const ClusterDir& cluster, StoreLocation& location) {
     location.unread = fmt::format("{} cannot be read: {}; run this as its owner", directory.string(), why.message());
     return;
   }
-  if (!location.is_former && is_running(cluster, location.replica)) {
+  if (!location.is_put_aside && is_running(cluster, location.replica)) {
     const auto read = try_reading(directory);
     location.can_be_read = read.has_value();
     if (!read) location.problems.push_back(read.error().message);
@@ -85,12 +88,11 @@ void open_store(const ClusterDir& cluster, StoreLocation& location) {
   }
 }
 
-// A store records the shared settings, including the clients' keys, and does not open under others. In that case
-// either the store or cluster.toml is wrong. A wrong cluster.toml would convict innocent replicas, so f+1 members must
-// vouch for it.
+// Decides whether the stores or cluster.toml are wrong, if their shared settings (which include the clients' keys)
+// differ. A wrong cluster.toml would convict innocent replicas, so the stores of f+1 members must confirm it.
 void resolve_settings_mismatch(const ClusterDir& cluster, std::vector<StoreLocation>& locations) {
   const bool is_disputed =
-      std::ranges::any_of(locations, [](const StoreLocation& p) { return p.has_other_settings && !p.is_former; });
+      std::ranges::any_of(locations, [](const StoreLocation& p) { return p.has_other_settings && !p.is_former(); });
   std::set<ReplicaId> confirming;
   for (const StoreLocation& location : locations) {
     if (location.file != nullptr && !location.file->store().identity().settings.empty())
@@ -117,9 +119,8 @@ Chain latest_chain(Chain chain, const std::vector<StoreLocation>& locations) {
   return chain;
 }
 
-// Audits the stores by `chain` and by the reconfigurations that they add to it. Returns nothing if they show another
-// reconfiguration afterwards: the group has changed meanwhile, so its newest slots looked like damage. `chain` has
-// grown then.
+// Audits the stores, and extends `chain` by the reconfigurations that they prove. Returns nothing if the group was
+// reconfigured during the audit, because its newest slots then looked like damage; the caller tries again.
 std::optional<audit::Report> audit_once(const ClusterDir& cluster, Chain& chain, const audit::OnProgress& progress,
                                         const Program& program) {
   audit::UnreadableData unread;
@@ -128,7 +129,7 @@ std::optional<audit::Report> audit_once(const ClusterDir& cluster, Chain& chain,
     for (StoreLocation& location : locations) {
       try {
         step(cluster, location);
-      } catch (const std::filesystem::filesystem_error& error) {  // a liar's directory may hold anything
+      } catch (const std::filesystem::filesystem_error& error) {  // a Byzantine host may store anything
         location.unread = fmt::format("{} cannot be read: {}", location.directory.string(), error.code().message());
       }
     }
@@ -136,14 +137,14 @@ std::optional<audit::Report> audit_once(const ClusterDir& cluster, Chain& chain,
   chain = latest_chain(std::move(chain), locations);
   const audit::AuditedGroup group = audit_group(chain, cluster.config.clients, program);
   const std::set<ReplicaId> members = group.members();
-  for (StoreLocation& location : locations) location.is_former |= !members.contains(location.replica);
+  for (StoreLocation& location : locations) location.is_of_member = members.contains(location.replica);
   resolve_settings_mismatch(cluster, locations);
 
   std::map<ReplicaId, audit::AuditedStore> present;
   std::vector<audit::FormerStore> former;
   for (StoreLocation& location : locations) {
     const Store* store = location.file == nullptr ? nullptr : &location.file->store();
-    if (!location.is_former) {
+    if (!location.is_former()) {
       if (!location.unread.empty()) location.problems.push_back(location.unread);
       if (store != nullptr || !location.problems.empty()) present[location.replica] = {store, location.problems};
     } else {
@@ -159,13 +160,12 @@ std::optional<audit::Report> audit_once(const ClusterDir& cluster, Chain& chain,
   chain = latest_chain(std::move(chain), locations);
   if (chain.latest().name != group.latest().name()) return std::nullopt;
   for (const StoreLocation& location : locations) {
-    if (location.is_former) std::ranges::copy(location.problems, std::back_inserter(report.former_damage));
+    if (location.is_former()) std::ranges::copy(location.problems, std::back_inserter(report.former_damage));
   }
   return report;
 }
 
-// A client has its answer before the last replica has the slot. So just after a group's first command, its stores may
-// have nothing to compare.
+// Whether the audit came too early: just after a group's first command, the slowest store may have no slot to compare.
 bool is_premature(const audit::Report& report, const ClusterDir& cluster) {
   const auto may_catch_up = [&](const audit::LaggingStore& store) { return is_running(cluster, store.replica); };
   return report.verdict == audit::Verdict::indeterminate && report.to < report.from &&

@@ -1,4 +1,4 @@
-// The audit of all stores of a cluster that are on this machine.
+// Runs the audit on all stores of a cluster that are on this machine, and writes the evidence that it finds.
 #pragma once
 
 #include "audit/audit.hpp"

@@ -30,7 +30,7 @@ std::expected<Bytes, std::string> read_proof_file(const std::filesystem::path& f
     bytes.insert(bytes.end(), block, block + in.gcount());
   }
   // If reading stopped before the end, the file is missing, is a directory, or is on a broken disk.
-  if (bytes.size() > max) return std::unexpected("the file is longer than any such proof");
+  if (bytes.size() > max) return std::unexpected("the file is too long to be a proof");
   if (!in.eof() || in.bad()) return std::unexpected("the file cannot be read");
   return bytes;
 }

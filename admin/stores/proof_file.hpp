@@ -10,8 +10,7 @@
 
 namespace breakwater {
 
-// The error says briefly why the file cannot be read, or that it is longer than `max` bytes. Reading stops at that
-// limit.
+// Reads at most `max` bytes. The error says briefly why the file cannot be read, or that it is longer than that.
 std::expected<Bytes, std::string> read_proof_file(const std::filesystem::path& file, std::size_t max);
 
 // Checks in advance, as far as possible, that the file can be created. The error is one line that includes the fix.

@@ -21,10 +21,10 @@ bool is_plain_file(const std::filesystem::path& file) {
   return std::filesystem::is_regular_file(std::filesystem::symlink_status(file));
 }
 
-// What the replica did during a copy.
+// What the running replica did to its store while it was being copied.
 enum class Meanwhile { nothing, flushed, reused_pages };
 
-// Copies a store whose replica may run. LMDB's snapshot begins directly after the log is in memory, because the two
+// Copies a store whose replica may run. Takes LMDB's snapshot right after reading the write-ahead log, because the two
 // do not match if the replica flushes in between.
 Meanwhile copy_live_files(const std::filesystem::path& from, const std::filesystem::path& to) {
   const auto disk = or_throw(LmdbDisk::open(from, OpenMode::read_only));
@@ -41,7 +41,7 @@ Meanwhile copy_live_files(const std::filesystem::path& from, const std::filesyst
   if (!read) throw failure(from, read.error());
   if (!or_throw(disk->copy_to(to))) return Meanwhile::reused_pages;
   if (read->bytes > 0) {
-    // The copy must hold no vote that a power loss could still take back, or it might convict an honest replica.
+    // Sync the log first: a copy of a vote that a power loss later undoes could convict an honest replica.
     if (::fdatasync(log.get()) != 0 && errno == EIO) throw failure(from, errno);
     const auto written = write_durably(to / kWalFile, ByteView(content).first(read->bytes));
     if (!written) throw failure(to, written.error());
@@ -72,7 +72,7 @@ void copy_former_store(const std::filesystem::path& from, const std::filesystem:
   sync_tree(to);
 }
 
-// Damage is copied too, so that the audit sees it.
+// Copies a store, and tries again if it changed meanwhile. Damage is copied too, so that the audit sees it.
 void copy_live_store(const std::filesystem::path& from, const std::filesystem::path& to) {
   if (!prepare_copy(from, to)) return;
   for (int attempt = 1; attempt <= kCopyAttempts; ++attempt) {
@@ -82,7 +82,7 @@ void copy_live_store(const std::filesystem::path& from, const std::filesystem::p
         meanwhile == Meanwhile::reused_pages ? "its pages were reused" : or_throw(check_in_child(to)).check.fault;
     if (!fault) return;
     if (meanwhile != Meanwhile::nothing && attempt == kCopyAttempts) {
-      throw UserError(fmt::format("{} kept changing, and gave no sound copy: {}; try again, or stop its replica first",
+      throw UserError(fmt::format("{} kept changing, and gave no intact copy: {}; try again, or stop its replica first",
                                   from.string(), *fault));
     }
   }
@@ -106,7 +106,7 @@ void copy_stores(const ClusterDir& cluster, ReplicaId id, const std::filesystem:
     copy_live_store(from / "store", target / "store");
     for (const std::filesystem::path& store : former.found) copy_former_store(store, target / store.filename());
     copy_durably(cluster.cluster_file(), copy.cluster_file());
-  } catch (const std::runtime_error&) {   // UserError, or a file
+  } catch (const std::runtime_error&) {   // UserError or filesystem_error
     std::filesystem::remove_all(target);  // an audit would call half a copy damaged
     throw;
   }

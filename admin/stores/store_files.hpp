@@ -30,7 +30,7 @@ struct SettingsMismatch : UserError {
   using UserError::UserError;
 };
 
-// A store, and the disk that it refers to.
+// A replica's store, opened for reading, together with the disk object that it needs.
 class StoreFile {
  public:
   // Returns null if replica `id` has no store on this machine, or an unclaimed one. Throws UnreadableStore or
@@ -50,7 +50,7 @@ class StoreFile {
 // Returns a group whose slots `program` replays. Throws UserError if it lacks the group's protocol version.
 audit::AuditedGroup audit_group(Chain chain, const Clients& clients, const Program& program);
 
-// Says how to read and audit `store`. The store may know later configurations than `config`.
+// Returns the group against which to audit `store`, including later configurations that only the store knows.
 audit::AuditedGroup audit_group(const ClusterConfig& config, const Store& store,
                                 const Program& program = this_program());
 

@@ -333,7 +333,7 @@ CommandResult audit_cluster(const GlobalOptions& options) {
     if (now.slots_read % 64 == 0) line->show(now.slots_read, fmt::format("in the store of replica {}", id.value));
   };
   audit::Report report = audit_stores(cluster, progress, options.program);
-  audit::add_known_liars(report, marked_liars(cluster, latest_of(report)));
+  audit::add_known_liars(report, marked_byzantine(cluster, latest_of(report)));
   line.reset();
 
   std::vector<EvidenceFile> evidence;

@@ -40,7 +40,7 @@
             dest: /var/cache/breakwater.deb
             mode: "0644"
 
-        # Two builds may have one version, so this compares the programs. A running replica keeps its old program.
+        # Compares the programs, because two builds may have the same version. A running replica keeps its old program.
         - name: Install the package, unless its program is there
           ansible.builtin.shell: |
             set -e

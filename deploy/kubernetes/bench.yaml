@@ -12,7 +12,7 @@ spec:
       enableServiceLinks: false
       securityContext: {runAsNonRoot: true, fsGroup: 10001, seccompProfile: {type: RuntimeDefault}}
       affinity:
-        podAffinity:  # it opens voyages, so it needs the operator's volume, which only one node can mount
+        podAffinity:  # the Job needs the operator's key, whose volume only one node can mount
           requiredDuringSchedulingIgnoredDuringExecution:
             - {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: PREFIX-operator}}}
       containers:

@@ -1,3 +1,4 @@
+# The HTTP gateways that a booking site calls: a Deployment and its Service.
 apiVersion: v1
 kind: Service
 metadata: {name: gateway}

@@ -1,5 +1,5 @@
-# The script "group" makes these two, so Kustomize neither applies nor deletes them.
-# They are listed here so that a namePrefix also reaches the volumes that name them.
+# The script "group" makes this ConfigMap and this Secret, so Kustomize neither applies nor deletes them. They are
+# listed here so that a namePrefix also reaches the volumes that name them.
 apiVersion: v1
 kind: ConfigMap
 metadata:

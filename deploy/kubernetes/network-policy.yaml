@@ -1,7 +1,8 @@
+# Network policies: who may connect to the replicas and to the gateways.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata: {name: breakwater}
-spec:  # our pods call only the replicas and DNS, and accept only what the next two policies allow
+spec:  # our pods connect only to the replicas and DNS, and accept only what the next two policies allow
   podSelector:
     matchExpressions: [{key: app, operator: In, values: [replica, gateway, operator]}]
   policyTypes: [Ingress, Egress]

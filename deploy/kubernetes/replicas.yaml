@@ -1,9 +1,10 @@
+# The replicas: a StatefulSet with a volume for each, its Service, and a disruption budget.
 apiVersion: v1
 kind: Service
 metadata: {name: replica}
 spec:
   clusterIP: None
-  publishNotReadyAddresses: true  # a replica needs its peers to become ready
+  publishNotReadyAddresses: true  # a replica must reach its peers before it is ready
   selector: {app: replica}
   ports:
     - {name: replicas, port: 7400}

@@ -17,20 +17,20 @@ namespace breakwater::gateway {
 
 namespace {
 
-// All gateways of a site must be the same client, because a booking belongs to the client that made it.
+// Picks the first local desk. All gateways of a site must pick the same: a booking belongs to the client that made it.
 std::string default_writer(const ClusterDir& cluster) {
   if (const std::vector<std::string> desks = local_desks(cluster); !desks.empty()) return desks.front();
   throw UserError("no desk has its key here; see 'breakwater client add NAME --role desk'");
 }
 
-// The page trusts the configurations that this cluster knows. It checks later ones itself.
+// Serves the page that checks receipts. It trusts the configurations that this cluster knows, and verifies later ones.
 HttpResponse receipt_response(const ClusterDir& known) {
   try {
     return {200,
             "text/html; charset=utf-8",
             receipt_page(open_again(known).config),
             {{"Content-Security-Policy", "frame-ancestors 'none'"}}};
-  } catch (const std::runtime_error&) {  // UserError, or a file
+  } catch (const std::runtime_error&) {  // UserError or filesystem_error
     return unavailable("cluster", "the gateway cannot read its cluster directory");
   }
 }
@@ -40,7 +40,7 @@ HttpResponse receipt_response(const ClusterDir& known) {
 BookingApi::BookingApi(HttpServer& server, const Options& options)
     : probe_timeout_(options.probe_timeout),
       probed_stamp_(stamp_of(options.cluster.cluster_file())),
-      refusal_(unavailable("no_key", "this gateway lacks a key for that; its log says which")) {
+      refusal_(unavailable("no_key", "this gateway lacks a key for this route; its log says which")) {
   try {
     read_replica_.emplace(server,
                           std::make_unique<feed::EmbeddedLearner>(
@@ -48,7 +48,7 @@ BookingApi::BookingApi(HttpServer& server, const Options& options)
                           options.timeout);
     routes_ = read_routes(*read_replica_);
     std::ranges::move(feed_routes(*read_replica_), std::back_inserter(routes_));
-  } catch (const std::runtime_error& error) {  // UserError, or a file
+  } catch (const std::runtime_error& error) {  // UserError or filesystem_error
     if (!options.reader.empty() || may_pass(error)) throw;
     read_replica_.reset();
     routes_.clear();
@@ -100,7 +100,7 @@ void BookingApi::open_clients(HttpServer& server, const Options& options) {
                     std::back_inserter(routes_));
 }
 
-// A learner that counts votes knows an outcome one message delay before the replies arrive.
+// Tells the clients of their executed requests: the learner knows outcomes one message delay before the replies come.
 void BookingApi::on_execute(const OwnExecution& execution) {
   if (writer_) report_execution(*writer_, execution);
   if (operator_client_) report_execution(*operator_client_, execution);
@@ -127,8 +127,8 @@ HttpResponse BookingApi::readiness() {
   }
 }
 
-// The learner asks all members ten times a second anyway. A new cluster.toml may revoke the desk's key. A probe
-// costs a slot, and /readyz needs no token. So a learner that lacks the last probe's slot causes no further probe.
+// Whether /readyz must send a test command early: cluster.toml has changed, which may revoke the key, or no quorum is
+// heard. A probe costs a slot and /readyz needs no token, so the latter waits for the last probe's slot.
 bool BookingApi::needs_probe() {
   const FileStamp stamp = read_replica_->learner().cluster_file_stamp();
   const feed::EmbeddedLearner::Progress now = read_replica_->learner().progress();
@@ -137,7 +137,7 @@ bool BookingApi::needs_probe() {
          std::chrono::steady_clock::now() >= monitor_.state().proven_until;
 }
 
-// Without an idempotency key, the group spends no memory on it.
+// Sends the test command. It has no idempotency key, so the group spends no memory on it.
 Client::Answer BookingApi::probe() {
   const auto answer = std::make_shared<std::promise<Client::Answer>>();
   std::future<Client::Answer> later = answer->get_future();

@@ -1,4 +1,4 @@
-// All that a booking site gets from the gateway: the routes under /v1, their description, and the page for receipts.
+// The gateway's HTTP API for a booking site: the routes under /v1, their OpenAPI file, and the page for receipts.
 #pragma once
 
 #include "gateway/api/writes.hpp"
@@ -12,8 +12,8 @@ class BookingApi {
  public:
   struct Options {
     ClusterDir cluster;
-    std::string writer, reader;   // clients; empty: one whose key is here
-    std::string operator_client;  // an operator; empty: it may not open or close
+    std::string writer, reader;   // client names; empty: a client whose key is here
+    std::string operator_client;  // if empty, voyages cannot be opened or closed
     WriteAuth auth;
     std::chrono::milliseconds timeout, probe_timeout;
   };
@@ -21,16 +21,16 @@ class BookingApi {
   BookingApi(HttpServer& server, const Options& options);
 
   const std::vector<Route>& routes() const { return routes_; }
-  // Null if it cannot follow the log.
+  // Null if the gateway cannot follow the log.
   const ReadReplica* read_replica() const { return read_replica_ ? &*read_replica_ : nullptr; }
-  // The answer of the routes that it has closed.
+  // The 503 response of the routes that are disabled.
   const HttpResponse& refusal() const { return refusal_; }
   bool takes_writes() const { return writer_.has_value(); }
   WriteMonitor::State write_state() const { return monitor_.state(); }
-  // 200 if a request of its desk has just executed, and its state shows that. It sends a probe unless a recent request
-  // proves the same. It blocks, so one other thread calls it.
+  // Returns 200 if a request of the gateway's desk has just executed, and the gateway's state includes it. Sends a
+  // probe unless a recent request proves the same. It blocks, so one thread other than the server's calls it.
   HttpResponse readiness();
-  // True unless it knows of a reason why a write would fail. It sends nothing.
+  // True unless the gateway knows a reason why a write would fail. It sends nothing.
   bool expects_to_write() const;
   void tick() {
     if (read_replica_) read_replica_->tick();

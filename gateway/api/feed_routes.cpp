@@ -21,12 +21,12 @@ struct Feed {
   std::string last_error = {};  // the last one logged
 };
 
-// A stream calls it after it has read its next text, which may be of another history than the text before.
+// Aborts a stream if the learner has switched to another history, because its next text would not follow the last one.
 void expect_history(const Feed& feed, const feed::EventIds& ids) {
   if (feed.read_replica.learner().progress().ids != ids) throw StreamAborted();
 }
 
-// The learner has reported events after `position`. Returns nothing if the journal cannot be read, or lacks them.
+// Reads the events after `position`, which the learner has reported. Nothing if the journal cannot supply them.
 std::optional<feed::Journal::Page> page_after(Feed& feed, feed::EventId position) {
   try {
     return feed.journal.read(position, kFeedPageBytes);
@@ -45,7 +45,7 @@ class EventStream {
         follows_(follows),
         end_(follows ? UINT64_MAX : progress().span.last) {}
 
-  // When it is cut off, the caller asks again with its last id, and learns why.
+  // Returns the stream's next text. If the stream is cut off, the caller asks again with its last id, and learns why.
   std::optional<std::string> operator()() {
     if (is_over_) return std::nullopt;
     std::string text = has_sent_all() ? heartbeat() : next_page();
@@ -102,7 +102,7 @@ HttpResponse gone(Feed& feed, const std::string& reason, const std::string& why)
               Json::object({{"checkpoint", {{"url", "/v1/checkpoint"}, {"slot", slot}}}})));
 }
 
-// A browser sends Last-Event-ID when it connects again, with the address that it first used.
+// Last-Event-ID overrides `after`, because a browser that reconnects sends that header with the original URL.
 void get_changes(const std::shared_ptr<Feed>& feed, const RouteCall& call) {
   const std::string resumed = call.request.header("last-event-id").value_or("");
   const auto after = feed::EventId::parse(resumed.empty() ? call.parameter("after").value_or("0") : resumed);
@@ -134,7 +134,7 @@ void get_changes(const std::shared_ptr<Feed>& feed, const RouteCall& call) {
   });
 }
 
-// Its last line is a heartbeat.
+// Streams the whole state as events. The last line is a heartbeat, from which the caller can follow the feed.
 HttpResponse checkpoint_of(const std::shared_ptr<Feed>& feed) {
   const auto entry = recent_snapshot(*feed);
   const auto more = [feed, entry, ids = feed->snapshot_ids, events = booking::StateEvents(entry->snapshot->machine),

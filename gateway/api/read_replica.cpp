@@ -17,7 +17,7 @@ bool ReadReplica::has(std::uint64_t slot) const {
 
 bool ReadReplica::can_read() const { return has(0) && learner_->booking_state().slot() >= progress_.span.last; }
 
-// Callers that ask for slots in the far future must not take the places of the others.
+// If too many wait, drops the one for the highest slot, so that far future slots cannot crowd out the others.
 void ReadReplica::await(std::uint64_t slot, std::function<void(bool)> then) {
   if (has(slot)) return then(true);
   waiters_.emplace(slot, Waiter{Clock::now() + timeout_, std::move(then)});
@@ -67,7 +67,7 @@ HttpResponse ReadReplica::stale_response() const {
   }
   if (now.is_isolated)
     return unavailable("disconnected", "no replica answers the gateway's reader; run 'breakwater doctor' on its host");
-  return unavailable("behind", "the gateway's state is not that new yet; try again, and if this lasts, read its log");
+  return unavailable("behind", "the gateway's state is not up to date yet; try again, and if this lasts, read its log");
 }
 
 }  // namespace breakwater::gateway

@@ -1,4 +1,4 @@
-// The embedded learner, as the server's thread sees it.
+// The gateway's local copy of the bookings, which an embedded learner keeps up to date. Reads are answered from it.
 #pragma once
 
 #include <map>
@@ -21,7 +21,7 @@ class ReadReplica {
 
   const feed::EmbeddedLearner& learner() const { return *learner_; }
   const feed::EmbeddedLearner::Progress& progress() const { return progress_; }
-  // A learner that has just started is far behind. Its old state counts only if the members cannot give a newer one.
+  // Whether the state includes `slot`. After a start, the old state counts only if the members cannot give a newer one.
   bool has(std::uint64_t slot) const;
   // Whether a read without a slot would be answered now.
   bool can_read() const;
@@ -32,7 +32,7 @@ class ReadReplica {
 
   // 503, with the reason why the state is missing or too old. Any thread.
   HttpResponse stale_response() const;
-  // Adds the header Age, unless the state was up to date a moment ago. Every answer from the state passes here.
+  // Adds the header Age, unless the state was up to date a moment ago. Every response from the state goes through this.
   HttpResponse with_age(HttpResponse response) const;
 
  private:

@@ -29,7 +29,7 @@ void query_when_fresh(ReadReplica& read_replica, const RouteCall& call, Query qu
   });
 }
 
-// A list takes long to make, so it is made once for each slot.
+// Caches the JSON of voyages until the next slot, because a long list is slow to make.
 class VoyageListCache {
  public:
   // An empty name stands for the list of all voyages.
@@ -63,7 +63,7 @@ class VoyageListCache {
 
   feed::EventId cached_for_;  // unlike a slot, it also tells histories apart
   std::map<std::string, std::shared_ptr<SharedBodies::Text>> cache_;
-  SharedBodies texts_;  // also of earlier slots, while callers read them
+  SharedBodies texts_;  // keeps earlier slots' texts while callers still read them
 };
 
 void get_booking(ReadReplica& read_replica, const RouteCall& call) {

@@ -1,4 +1,4 @@
-// The routes that need no message to the group: bookings, voyages and the change feed.
+// The API's routes that the gateway answers from its local copy: bookings, voyages and the change feed.
 #pragma once
 
 #include "gateway/api/read_replica.hpp"

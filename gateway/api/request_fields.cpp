@@ -26,7 +26,7 @@ std::optional<std::string> parse_idempotency_key(std::string_view text) {
   return key;
 }
 
-// In `shape`, 9 stands for any digit, and a capital also for its small letter.
+// Matches `text` against a pattern in which 9 stands for any digit, and a capital letter matches either case.
 bool has_shape(std::string_view text, std::string_view shape) {
   return std::ranges::equal(text, shape, [](char c, char wanted) {
     return wanted == '9' ? c >= '0' && c <= '9' : c == wanted || (wanted >= 'A' && c == wanted - 'A' + 'a');
@@ -72,7 +72,7 @@ void check_query(std::string_view query, const std::vector<std::string>& paramet
   }
 }
 
-// No answer has an entity tag or a date of modification. So only "*" matches, and conditions on dates do not apply.
+// Evaluates If-Match and If-None-Match. No response has an ETag or a date, so only "*" matches, and dates do not apply.
 HttpServer::Respond with_preconditions(const HttpRequest& request, const HttpServer::Respond& respond) {
   const bool fails = request.header("if-match").value_or("*") != "*";
   if (!fails && request.header("if-none-match") != "*") return respond;

@@ -1,4 +1,4 @@
-// The header fields and the query of a request to /v1. The gateway honours or refuses each that asks for something.
+// Checks the headers and query of a request to /v1. One that asks for something is honoured or refused, never ignored.
 #pragma once
 
 #include "breakwater/client.hpp"

@@ -38,12 +38,12 @@ std::pair<unsigned, const char*> meaning_of(booking::Reason reason) {
     case capacity_reached: return {409, "the group has max_suites suites, or a million voyages; close old voyages"};
     case too_many_tombstones:
       return {409, "this client has cancelled too many bookings recently; make a new call later"};
-    case too_much_at_once: return {503, "the group had no time for it, and did nothing; try again later"};
-    default: return {409, "the group refused it"};
+    case too_much_at_once: return {503, "too much work for one slot, so nothing was done; try again later"};
+    default: return {409, "the group refused the request"};
   }
 }
 
-// The gateway has checked the request's form, so the group can only object to what its settings or its state forbid.
+// Names the limit that a refused command exceeds. The gateway has checked its form, so only a limit can be at fault.
 const char* exceeded_limit(const booking::Command& command) {
   if (std::holds_alternative<booking::Open>(command) || std::holds_alternative<booking::Extend>(command))
     return "a suite's name is taken or longer than 64 bytes, or the class or the voyage would have too many suites";
@@ -59,14 +59,14 @@ HttpResponse refusal_response(const booking::Command& command, bool has_key, con
   Json members = Json::object({{"slot", slot}});
   if (const auto* has = std::get_if<booking::ClassesView>(&result.view)) members["classes"] = has->classes;
   add_split_stay(members, result);
-  // Under a key, every refusal is the call's final outcome.
+  // With an idempotency key, every refusal is the call's final outcome, so a retry needs a new key.
   HttpResponse response = status == 503 ? problem(409, reason, fmt::format("{}, with a new key", detail), members)
                                         : problem(status, reason, detail, members);
   response.slot = slot;
   return response;
 }
 
-// A booking that waits has no suite, but a `place`.
+// The JSON of one booking. One that is on a waitlist has no suite, but a `place`.
 std::string booking_json(const booking::BookingView& view, std::string_view state, std::string_view owner,
                          std::uint32_t place = 0) {
   feed::JsonObject out;
@@ -178,7 +178,7 @@ HttpResponse failure_response(const Client::Answer& answer) {
                    "the group no longer knows whether this call executed, and it will not execute now; read the "
                    "booking or the change feed to find out");
   if (answer.status != Client::Status::not_sent)
-    return problem(504, "unknown", "it may have happened, or may still happen; repeat it with the same headers");
+    return problem(504, "unknown", "the write may have executed, or still may; repeat it with the same headers");
   const auto not_now = [&](const char* why) {
     return unavailable(reason, fmt::format("{}, so this attempt did nothing; try again", why));
   };

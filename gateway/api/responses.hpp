@@ -1,4 +1,4 @@
-// The bodies of the booking API. gateway/api/openapi.json describes them.
+// Builds the HTTP responses of the booking API. gateway/api/openapi.json describes them.
 #pragma once
 
 #include "booking/booking_machine.hpp"
@@ -12,7 +12,7 @@ void add_split_stay(Json& object, const booking::Result& result);
 // The client that owns the bookings in `result`, if it has any.
 std::optional<ClientId> owner_in(const booking::Result& result);
 
-// With `suites`, it lists them all.
+// The JSON of a voyage. With `suites`, it lists them all.
 std::string voyage_json(const booking::Voyage& voyage, const booking::VoyageView* suites = nullptr);
 // Adds the member "slot" to a JSON object.
 HttpResponse object_response(std::string object, std::uint64_t slot);

@@ -1,4 +1,4 @@
-// What the answers to a gateway's requests say about the next one.
+// Tracks the outcomes of a gateway's writes, for its metrics and to tell whether the next write is likely to work.
 #pragma once
 
 #include <array>
@@ -8,8 +8,8 @@
 
 namespace breakwater::gateway {
 
-// For so long, a request that has executed proves that the next one would. Nothing else shows a fault such as a revoked
-// key, so this is also how long /readyz may miss one.
+// For this long, a request that has executed counts as proof that the next one would. Nothing else shows a fault such
+// as a revoked key, so this is also how long /readyz may miss one.
 inline constexpr std::chrono::seconds kWriteProbeInterval{5};
 
 // A write may take several calls. Its outcome is that of the last one.
@@ -28,7 +28,7 @@ class WriteMonitor {
   struct State {
     std::array<std::uint64_t, 4> writes = {};  // by WriteOutcome
     bool has_failed = false;                   // the desk's last request failed, and its caller was not at fault
-    std::uint64_t slot = 0;                    // the latest in which one has executed
+    std::uint64_t slot = 0;                    // the latest slot in which a request of the desk executed
     std::chrono::steady_clock::time_point proven_until = {};
   };
   State state() const;

@@ -1,3 +1,4 @@
+// Turns the API's write requests into booking commands, sends them to the group, and answers with their results.
 #include "gateway/api/writes.hpp"
 
 #include <fmt/format.h>
@@ -22,7 +23,7 @@ std::vector<std::string> voyages_in(const Body& body) {
   return voyages;
 }
 
-// Without a key, a PUT may be a late attempt of a call whose booking was cancelled since.
+// Without an idempotency key, a PUT may be a late retry whose booking was cancelled since, so it must not revive that.
 booking::Guard guard_of_new_booking(const RouteCall& call) {
   return {.unless_cancelled = !call.request.header("idempotency-key")};
 }
@@ -39,7 +40,7 @@ booking::Command put_booking(const RouteCall& call) {
   if (!target.is_valid()) throw BadRequest("give either a suite or a class");
   if (body.flag("wait")) {
     if (ttl || target.suite || target.voyages.size() > 1)
-      throw BadRequest("wait goes with one voyage and a class, and without hold_s");
+      throw BadRequest("wait needs exactly one voyage and a class, and no hold_s");
     return booking::Wait{target.voyages[0], *target.suite_class, id, guard};
   }
   if (ttl) return booking::Hold{std::move(target), id, *ttl, guard};
@@ -110,8 +111,8 @@ HttpResponse overloaded_response() { return failure_response({Client::Status::no
 // Who may carry out a route's command.
 enum class Sender { desk, desk_or_operator, operator_only };
 
-// Each further call of a write needs a key of its own. These are not ASCII, so no caller can choose them. They depend
-// on the desk, because several desks may share an operator.
+// Derives the idempotency key for a write's next call. Such keys are not ASCII, so no caller can choose them. They
+// depend on the desk, because several desks may share an operator.
 Call next_call(Call call, ClientId desk) {
   if (!call.idempotency_key.empty()) {
     const Digest next = hash("next call", Writer().u32(desk.value).bytes(), as_bytes(call.idempotency_key));
@@ -120,16 +121,16 @@ Call next_call(Call call, ClientId desk) {
   return call;
 }
 
-// For the server's thread.
+// Sends the command of a write to the group, and answers the HTTP request. For the server's thread.
 class WriteHandler {
  public:
   explicit WriteHandler(WriteContext context) : context_(std::move(context)) {}
 
-  // Every write goes as the desk first. So the desk's keys cover all routes, and one key cannot serve two requests.
+  // Sends every write as the desk first, so that the group detects a reused idempotency key across all routes.
   void begin(const RouteCall& call, booking::Command (*command_of)(const RouteCall&), Sender sender) const {
     if (sender == Sender::operator_only && context_.operator_client == nullptr) {
       return call.respond(
-          problem(403, "not_permitted", "only a gateway that was started with --operator NAME may open and close"));
+          problem(403, "not_permitted", "only a gateway with --operator NAME may open and close voyages and suites"));
     }
     Write write{command_of(call), identity_of(call.request), &context_.writer, sender != Sender::desk, call.respond};
     if (context_.server.reserve_connection()) return send(std::move(write));
@@ -137,8 +138,8 @@ class WriteHandler {
     finish(write, overloaded_response());
   }
 
-  // A receipt shows a whole request. So it comes from a request of its own, which says nothing of other customers.
-  // That costs a slot, like a write.
+  // Fetches a receipt with a request of its own, because a receipt shows its whole request, and must not show other
+  // customers' commands. That costs a slot, like a write.
   void get_receipt(const RouteCall& call) const {
     if (!context_.auth.admits(call)) return;
     const auto fetch = [this, id = checked_id(call.words[0]), respond = call.respond] {
@@ -160,9 +161,9 @@ class WriteHandler {
     booking::Command command;
     Call identity;
     Client* sender;
-    bool may_escalate;  // to the operator, if the desk is not permitted
+    bool may_escalate;  // may retry as the operator, if the desk is not permitted
     HttpServer::Respond respond;
-    HttpResponse refusal = {};  // of the desk, once it has escalated
+    HttpResponse refusal = {};  // the desk's refusal, once the write has escalated
     WriteOutcome outcome = {};  // of its latest call
   };
 
@@ -191,8 +192,8 @@ class WriteHandler {
     write.respond(std::move(response));
   }
 
-  // The gateways of a desk may have different operators, or none. So a call that changes nothing first records this
-  // gateway's operator under the key. Any other then finds the key reused, and neither acts nor reports a refusal.
+  // Retries a write as the operator. A desk's gateways may have different operators, or none, so a no-op call first
+  // records this gateway's operator under the key. Other gateways then find the key reused, and neither act nor refuse.
   void escalate(Write write, HttpResponse refusal) const {
     write.may_escalate = false;
     write.refusal = std::move(refusal);
@@ -233,7 +234,7 @@ class WriteHandler {
     answer_with(std::move(write), *result, answer.slot.value, answer.is_repeat);
   }
 
-  // An operator may change the booking of a client that is newer than the read replica's state.
+  // The answer names the booking's owner. If that client is newer than the local state, this waits for the state.
   void answer_with(Write write, const booking::Result& result, std::uint64_t slot, bool is_repeat) const {
     if (const std::optional<std::string> owner = owner_name(result))
       return finish(write, mark_repeat(response_to(write, result, *owner, slot), is_repeat));

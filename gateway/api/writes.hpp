@@ -1,4 +1,4 @@
-// The routes that send commands to the group.
+// The API's routes that send commands to the group: bookings, changes, cancellations, and the operator's commands.
 #pragma once
 
 #include "breakwater/client.hpp"

@@ -23,7 +23,7 @@ void AuditRunner::poll(const ClusterDir& cluster, SequenceNumber executed) {
     audit_.reset();
     audited_.reset();
   }
-  // The length of the first audit is unknown, so it waits for a quiet moment.
+  // Audit a busy group only rarely, and only once an earlier audit has shown how long one takes.
   const bool is_due = is_quiet
                           ? now - audit_ended_ >= std::max<Clock::duration>(kQuietPauseFactor * audit_took_, kMinPause)
                           : audit_took_ > Clock::duration() && now - audit_ended_ >= kBusyPauseFactor * audit_took_;
@@ -52,7 +52,7 @@ void AuditRunner::emit_audit(const Job::End& end) {
     return event_buffer_.add(event);
   }
   const auto to = report.at("to").get<std::uint64_t>();
-  // A slot reaches the archive a moment after it was executed.
+  // Repeat an audit that ended before the wanted slot: a slot reaches the archive a moment after it executes.
   repeats_ = to < audited_->value ? repeats_ + 1 : 0;
   if (repeats_ > 0 && repeats_ <= kMaxRepeats) audited_.reset();
   event.fields = {{"verdict", report.at("verdict").get<std::string>()},

@@ -10,7 +10,7 @@ namespace breakwater::gateway {
 // One thread. `event_buffer` must outlive it.
 class AuditRunner {
  public:
-  // An audit reads the whole log. While the group is busy, audits take at most one part in this many of the time.
+  // An audit reads the whole log. While the group is busy, the pause after an audit is this many times its duration.
   static constexpr int kBusyPauseFactor = 200;
   static constexpr std::uint64_t kBusySlotsPerPoll = 20;
 
@@ -29,7 +29,7 @@ class AuditRunner {
   std::optional<Job> audit_;
   SequenceNumber seen_;
   std::optional<SequenceNumber> audited_;  // what the group had executed when the last audit began
-  int repeats_ = 0;                        // of audits that did not reach that slot
+  int repeats_ = 0;                        // audits in a row that did not reach that slot
   bool needs_quiet_ = false;               // the running audit ends if the group gets busy
   Clock::time_point audit_ended_, busy_at_;
   Clock::duration audit_took_{};

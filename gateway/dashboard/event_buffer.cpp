@@ -10,7 +10,7 @@ namespace breakwater::gateway {
 
 namespace {
 constexpr std::chrono::seconds kWatchedFor{10};
-constexpr std::size_t kMaxRecordedBytes = std::size_t{128} << 20;  // a browser holds all of it
+constexpr std::size_t kMaxRecordedBytes = std::size_t{128} << 20;  // a browser must hold all of it in memory
 constexpr const char* kRecordingHint = "; 'sim --seed N --trace FILE' writes such a file";
 }  // namespace
 

@@ -12,7 +12,7 @@ namespace breakwater::gateway {
 
 inline std::uint64_t wall_ms() { return kSystemClocks.wall_ms(); }
 
-// Each replica has a ring of its own, so a liar pushes out only its own events. Any thread.
+// Each replica has a ring buffer of its own, so a Byzantine one pushes out only its own events. Any thread may call it.
 class EventBuffer {
  public:
   static constexpr std::size_t kMaxInAnswer = 2000, kMaxBytesInAnswer = 256 * 1024;
@@ -24,12 +24,12 @@ class EventBuffer {
   void add(const events::Event& event);
   void note(const std::string& text) { add({"note", wall_ms(), std::nullopt, {{"text", text.substr(0, 1000)}}}); }
 
-  // The next lines, for a viewer. It stops after `limit` lines, or when it has `bytes`.
+  // Returns the lines after number `n`, for a viewer. It stops after `limit` lines, or when it has `bytes`.
   std::string after(std::uint64_t n, std::size_t limit = kMaxInAnswer, std::size_t bytes = kMaxBytesInAnswer);
   std::string all() { return after(0, SIZE_MAX, SIZE_MAX); }
   // True for some seconds after a viewer has asked.
   bool is_watched() const;
-  // Differs with each start of a gateway. Events of two runs must not be mixed.
+  // An id that differs with each start of a gateway, so that a page does not mix the events of two runs.
   const std::string& run() const { return run_; }
 
  private:

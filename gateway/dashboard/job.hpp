@@ -1,4 +1,4 @@
-// One command of this program, run as a child process. So the dashboard does exactly what a user could type.
+// Runs one command of this program as a child process, so that the dashboard does exactly what a user could type.
 #pragma once
 
 #include <sys/types.h>
@@ -11,8 +11,7 @@
 
 namespace breakwater::gateway {
 
-// The destructor interrupts a command that still runs, and waits for it. The command also ends if the gateway is
-// killed.
+// The destructor interrupts a running command, and waits for it. The command also ends if the gateway is killed.
 class Job {
  public:
   // Throws UserError.

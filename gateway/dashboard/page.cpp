@@ -22,7 +22,7 @@ std::string as_data_url(std::string_view module) {
   return address;
 }
 
-// In JSON, '<' occurs only inside strings. It must not end the script element.
+// Escapes JSON for a <script> element, which a '<' could end. In JSON, '<' occurs only inside strings.
 std::string for_script(std::string_view json) {
   std::string safe;
   for (const char c : json) safe += c == '<' ? "\\u003c" : std::string_view(&c, 1);

@@ -13,7 +13,7 @@ bool ReportReader::is_new(const events::NumberedEvent& read) {
 }
 
 void ReportReader::take(const StatusReport& report, std::uint64_t now_ms, std::vector<events::Event>& out) {
-  if (std::exchange(first_, report.first_event) != report.first_event) last_ = 0;  // it has restarted
+  if (std::exchange(first_, report.first_event) != report.first_event) last_ = 0;  // the replica has restarted
   credit_ = std::min(kMaxEventBytes, credit_ + kBytesPerReport);
   std::istringstream lines(report.events);
   std::string line;

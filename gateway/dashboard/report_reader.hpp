@@ -1,4 +1,4 @@
-// Turns one replica's status reports into events. The replica may lie.
+// Turns one replica's status reports into events for the dashboard. The replica may be Byzantine.
 #pragma once
 
 #include "net/codec/client.hpp"
@@ -8,13 +8,14 @@ namespace breakwater::gateway {
 
 class ReportReader {
  public:
-  // On average. A page must be able to read faster than all liars together can talk.
+  // The bytes of events that one status report may carry, on average. The limit keeps Byzantine replicas from sending
+  // more events than a page can read.
   static constexpr std::size_t kBytesPerReport = 32 * 1024;
 
   explicit ReportReader(ReplicaId replica) : replica_(replica) {}
 
   EventQuery question(bool with_suites) const { return {last_, with_suites}; }
-  // Appends the replica's new events, in our own time, and then its status. Takes only what it may say about itself.
+  // Appends the replica's new events, in our own time, and then its status. Takes only its claims about itself.
   void take(const StatusReport& report, std::uint64_t now_ms, std::vector<events::Event>& out);
 
  private:

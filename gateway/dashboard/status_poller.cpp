@@ -25,7 +25,7 @@ class StatusPoller {
         if (event_buffer_.is_watched()) poll();
         else idle();
         last_error_.clear();
-      } catch (const std::runtime_error& error) {  // UserError, or a file; viewers must not learn the paths
+      } catch (const std::runtime_error& error) {  // viewers must not see the error's paths
         if (std::exchange(last_error_, error.what()) != error.what()) {
           log_to_stderr(error.what());
           event_buffer_.note("The gateway cannot use its cluster directory; its log says why.");
@@ -54,8 +54,7 @@ class StatusPoller {
   // It reads cluster.toml each time, because the keys may have changed.
   void connect() {
     cluster_ = open_again(cluster_);
-    // The file may be older than the configurations that were emitted. The liars of an ended configuration must not be
-    // asked again.
+    // Keep the later configuration if the file is older, so that Byzantine members of an ended one are not asked again.
     if (known_ && known_->named(cluster_.config.chain().latest().name) != nullptr) cluster_.config.move_to(*known_);
     const std::optional<std::string> name = log_reading_client(cluster_);
     if (!std::exchange(is_writer_, !name) && is_writer_)
@@ -93,7 +92,7 @@ class StatusPoller {
         if (awaited.erase(id) > 0) take(std::move(report));
       }
       client_->drive(Clock::now());
-      // Each configuration has its own liars. So its reports come after its "group" event, and before the next one.
+      // Each configuration has its own Byzantine replicas, so emit its reports between its "group" event and the next.
       if (client_->chain().latest().configuration.number != cluster_.config.number) return flush_events();
       if (awaited.empty()) flush_events();
     }
@@ -102,7 +101,7 @@ class StatusPoller {
     emit_verdict();
     audit_runner_.poll(cluster_, group_.reached(cluster_.quorums(), &StatusReport::executed));
     if (plugin_ != nullptr) plugin_->observe(group_);
-    // Our key may have been rotated or revoked. A replica that has missed this, or lies, still answers.
+    // Reconnect if few answer: our key may have been replaced, which lagging or Byzantine replicas would ignore.
     const std::size_t answers = replicas_.size() - awaited.size();
     const bool should_reconnect =
         answers == 0 || (answers < cluster_.quorums().quorum && stamp_of(cluster_.cluster_file()) != stamp_);
@@ -110,7 +109,7 @@ class StatusPoller {
   }
 
   std::set<ReplicaId> ask() {
-    // This drops the questions that still wait for a replica that is down.
+    // Renewing the connections drops the queries that are queued for a replica that is down.
     if (const auto error = client_->transport().renew(servers_of(cluster_.config))) throw UserError(error->message);
     std::set<ReplicaId> asked;
     const std::optional<ReplicaId> for_suites = most_trusted();
@@ -121,7 +120,7 @@ class StatusPoller {
     return asked;
   }
 
-  // A replica that is up to date, and that the fewest suspect.
+  // Returns a replica that is up to date, and that the fewest others suspect.
   std::optional<ReplicaId> most_trusted() const {
     std::set<std::tuple<std::size_t, bool, ReplicaId>> ranked;
     const SequenceNumber reached = group_.reached(cluster_.quorums(), &StatusReport::executed);
@@ -136,7 +135,7 @@ class StatusPoller {
 
   void take(StatusReport report) {
     PolledReplica& polled = replicas_.at(report.replica);
-    if (!cluster_.config.fault_injection) report.cut_off = report.slowed = {};  // only a liar would name any
+    if (!cluster_.config.fault_injection) report.cut_off = report.slowed = {};  // only a Byzantine replica names any
     if (report.configuration != cluster_.config.number) report.suspects.clear();
     polled.report_reader.take(report, wall_ms(), pending_events_);
     report.events.clear();
@@ -155,7 +154,7 @@ class StatusPoller {
     pending_events_.push_back({"down", wall_ms(), id});
   }
 
-  // In the order in which things happened, as far as the clocks can tell.
+  // Emits the pending events in the order in which they happened, as far as the clocks can tell.
   void flush_events() {
     std::multimap<std::uint64_t, const events::Event*> by_time;
     for (const events::Event& event : pending_events_) by_time.emplace(event.ms, &event);
@@ -182,7 +181,7 @@ class StatusPoller {
     const std::set<ReplicaId> convicted = health_check.group.convicted(cluster_.config);
     events::Texts findings;
     for (const Finding& finding : diagnosis.findings) {
-      // The summary describes a fork. A fix may name paths.
+      // Skip the finding of a fork, which the summary describes. Show no fixes, because they may name paths.
       if (finding.cause != "fork" && findings.size() < kMaxFindingsShown) findings.push_back(finding.what);
     }
     const std::map<std::string, events::Value> fields = {{"verdict", std::string(name_of(diagnosis.verdict))},
@@ -196,7 +195,7 @@ class StatusPoller {
     event_buffer_.add({"verdict", wall_ms(), std::nullopt, fields});
   }
 
-  // The browser checks these signatures itself, so it does not matter which replica seems to report them.
+  // Emits the proof of a fork. The browser checks its signatures, so any replica may be named as its source.
   void emit_evidence(const ProvenConflict& conflict, const std::set<ReplicaId>& convicted) {
     const auto reporter = std::ranges::find_if(replicas_, [&](const auto& r) { return !convicted.contains(r.first); });
     if (reporter == replicas_.end() ||
@@ -222,7 +221,7 @@ class StatusPoller {
   GroupStatus group_;                             // the latest reports of the replicas that are not down
   std::map<std::string, events::Value> verdict_;  // the last one emitted
   Clock::time_point repeat_verdict_at_;
-  std::uint32_t evidence_emitted_in_ = 0;  // a configuration
+  std::uint32_t evidence_emitted_in_ = 0;  // the number of a configuration
   std::vector<events::Event> pending_events_;
   std::string last_error_;  // the last one logged
 };

@@ -14,7 +14,7 @@ namespace breakwater::gateway {
 
 namespace {
 
-// Beyond it, the caller's JSON library may have rounded the number (RFC 7493, §2.2).
+// The largest integer that JSON carries exactly. Above it, the caller's library may have rounded (RFC 7493, §2.2).
 constexpr std::uint64_t kMaxExactInteger = (std::uint64_t{1} << 53) - 1;
 
 // `max` is at most kMaxExactInteger.

@@ -1,4 +1,4 @@
-// The JSON body of a request that writes.
+// Parses and validates the JSON body of a request to the booking API.
 #pragma once
 
 #include <cstdint>

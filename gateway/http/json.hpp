@@ -1,4 +1,4 @@
-// The JSON type of all answers outside the hot read path. To build a value, include <nlohmann/json.hpp>.
+// The JSON type of the gateway's responses, outside the hot read path. To build a value, include <nlohmann/json.hpp>.
 #pragma once
 
 #include <nlohmann/json_fwd.hpp>

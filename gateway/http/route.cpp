@@ -61,7 +61,7 @@ bool accepts(const HttpRequest& request, std::string_view type) {
   });
 }
 
-// Digests are compared, so that the time of the comparison tells nothing about the token.
+// Compares digests, so that the time of the comparison tells an attacker nothing about the token.
 bool carries_token(const HttpRequest& request, const std::string& token) {
   const std::string field = request.header("authorization").value_or("");
   const std::size_t space = field.find(' '), start = field.find_first_not_of(' ', space);

@@ -1,4 +1,4 @@
-// One call of a route.
+// HTTP routing for the gateway: matches a request to a route, and checks its token.
 #pragma once
 
 #include <vector>
@@ -29,7 +29,7 @@ bool accepts(const HttpRequest& request, std::string_view type);
 
 // Whether the request has that bearer token. No request has the empty one.
 bool carries_token(const HttpRequest& request, const std::string& token);
-// The same, but otherwise it answers 401, with `advice`.
+// Like carries_token(), but answers 401 with `advice` if the token is missing or wrong.
 bool require_token(const RouteCall& call, const std::string& token, const std::string& advice);
 
 // Whether the request has a field that proxies add, such as Forwarded, X-Forwarded-For or Via.

@@ -1,3 +1,4 @@
+// The gateway's HTTP server on Boost.Asio: accepts connections, limits and evicts them, and writes responses.
 #include "gateway/http/server.hpp"
 
 #include <fmt/chrono.h>
@@ -38,18 +39,18 @@ namespace {
 constexpr int kKernelBufferOfStream = 8 * 1024, kBacklog = HttpServer::kMaxConnections / 2;
 // When the server stops, a request may be on its way on a connection that looks idle.
 constexpr std::chrono::milliseconds kIdleTimeoutWhenStopping{500};
-// A caller has so long to send its request, before a newcomer may take its place.
+// A caller has this long to send its request, before a new connection may evict it.
 constexpr std::chrono::milliseconds kEvictionGrace{500};
 
-// For so many connections that are kept alive, one more may be open, so that newcomers get an answer.
+// One spare connection may be open for this many kept-alive ones, so that new callers get an answer.
 constexpr std::size_t kKeptAlivePerSpare = 8;
 constexpr std::size_t with_spares(std::size_t kept_alive) { return kept_alive + kept_alive / kKeptAlivePerSpare; }
 constexpr std::size_t without_spares(std::size_t all) { return all * kKeptAlivePerSpare / (kKeptAlivePerSpare + 1); }
 
-// Streams get at least the other third of the callers' files.
+// Connections get two thirds of the descriptors for callers, so that streams get at least the other third.
 constexpr std::size_t files_of_connections(std::size_t files) { return files * 2 / 3; }
 
-// The rest of the process needs descriptors too, so callers never get all of them.
+// How many file descriptors callers may use. The rest of the process needs some too.
 std::size_t files_of_callers(std::size_t own_files) {
   rlimit files{};
   const std::size_t all = ::getrlimit(RLIMIT_NOFILE, &files) == 0 ? std::min<rlim_t>(files.rlim_cur, 1 << 20) : 4;
@@ -94,7 +95,7 @@ struct HttpServer::Inner {
         max_kept_alive(without_spares(max_connections)),
         max_streams(std::min(kMaxStreams, files - max_connections)) {}
 
-  // Connections live in the handlers that `io` holds. So what they refer to comes before it.
+  // Connections live in the handlers that `io` holds. So the members that they refer to are declared before `io`.
   const std::size_t max_connections, max_kept_alive, max_streams;
   std::uint64_t slot = 0;
   std::string date;
@@ -114,7 +115,7 @@ struct HttpServer::Inner {
   Observer observer;
   asio::io_context io{1};
   std::list<Tcp::acceptor> acceptors;    // one for each address of the host
-  std::vector<Tcp::endpoint> endpoints;  // theirs; a stopping server has closed them, and cannot ask
+  std::vector<Tcp::endpoint> endpoints;  // the acceptors' addresses, kept for after they close
 
   void accept(Tcp::acceptor& acceptor);
   void accept_later(Tcp::acceptor& acceptor);
@@ -128,13 +129,13 @@ struct HttpServer::Inner {
   void close_overdue();
 };
 
-// It lives as long as a read, a write or a response is under way.
+// One caller's connection. It lives as long as a read, a write or a response is under way.
 class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
  public:
   Connection(Inner& server, Tcp::socket socket) : server_(server), socket_(std::move(socket)) {
     entry_.move_to(server_.open, this);
     wait_in(server_.waiting);
-    Failure ignored;  // the first read fails as well
+    Failure ignored;  // if this fails, so does the first read
     static_cast<void>(socket_.non_blocking(true, ignored));
     static_cast<void>(socket_.set_option(Tcp::no_delay(true), ignored));
   }
@@ -145,7 +146,7 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
     if (in_.size() == 0) return receive();
     asio::post(server_.io, [self = shared_from_this()] { self->parse(); });  // other callers get their turn in between
   }
-  // Without a reset, the kernel would keep what the caller has not read.
+  // Closes with a TCP reset if the caller has left bytes unread, because the kernel would otherwise keep them.
   void close() {
     release();
     Failure ignored;
@@ -154,7 +155,7 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
     static_cast<void>(socket_.close(ignored));
   }
   SteadyClock::time_point waiting_since() const { return waiting_since_; }
-  // No request has begun, and the caller has all responses.
+  // Whether no request has begun, and the caller has received all responses.
   bool is_at_rest() { return (is_draining_ || (reader_ && !has_begun_request())) && !kernel_holds_output(); }
 
   bool reserve() {
@@ -164,12 +165,12 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
     return true;
   }
   bool has_unsent_bytes() const { return !out_.empty(); }
-  // A reserved response is not made yet, or may not have reached the caller.
+  // Whether a reserved response is still to be made, or may not have reached the caller.
   bool owes_response(SteadyClock::time_point now) {
     return is_reserved_ || (now < reserved_until_ + kTimeout && (has_unsent_bytes() || kernel_holds_output()));
   }
-  // A new connection gets time for its first response, and one that stays open after a reserved response gets time for
-  // its next request. Other responses earn no time, or callers without a token could keep all connections.
+  // Whether it may be closed to make room. A new connection gets time for its first response, and one with a reserved
+  // response for its next request. Others get no time, or callers without a token could hold all connections.
   bool may_be_evicted(SteadyClock::time_point now) {
     if (now < reserved_until_ + kEvictionGrace && !is_draining_) return false;
     const bool is_new = now < accepted_at_ + kEvictionGrace;
@@ -218,7 +219,7 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
     out_.swap(bytes);
     server_.unsent_bytes += out_.size() - bytes.size();
   }
-  // The same connections stay open, because it would cost much of the capacity if all callers had to connect again.
+  // Whether this connection may stay open. A fixed set may, because making all callers reconnect costs much capacity.
   bool keep_alive() {
     if (server_.kept_alive.size() < server_.max_kept_alive) kept_.move_to(server_.kept_alive, this);
     return kept_.is_in(server_.kept_alive);
@@ -240,7 +241,7 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
     Failure ignored;
     static_cast<void>(socket_.set_option(Tcp::socket::linger(true, 0), ignored));
   }
-  // After a reset, which is how HAProxy ends a health check, the kernel still counts the bytes that it has dropped.
+  // Whether the kernel holds unsent bytes. After a reset, as in HAProxy's health checks, it still counts dropped ones.
   bool kernel_holds_output() {
     Failure unconnected;
     static_cast<void>(socket_.remote_endpoint(unconnected));
@@ -286,10 +287,10 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
     if (server_.observer) server_.observer({}, problem(400, "bad_tls", ""), {});
     reader_.reset();
     framing_.keeps_alive = false;
-    send({});  // the alert
+    send({});  // sends the TLS alert
   }
 
-  // The caller sends no more. Its connection counts until it has taken its responses, or until close().
+  // The caller has stopped sending. The connection counts until the caller has read its responses, or until close().
   void linger() {
     if (!kernel_holds_output()) return;
     lingering_.expires_after(std::chrono::milliseconds(100));
@@ -313,7 +314,7 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
     if (!progress || lacks_tls) framing_.keeps_alive = false;
     if (!progress) return write(progress.error());
     if (lacks_tls) return write(problem(400, "https_required", "this port speaks HTTPS; begin the URL with https://"));
-    // The last owner must let go on the server's thread.
+    // The connection must be destroyed on the server's thread, even if another thread responds.
     const auto owner = std::make_shared<std::shared_ptr<Connection>>(shared_from_this());
     server_.in_handler = this;
     server_.handler(*request, [owner, &io = server_.io](HttpResponse response) {
@@ -352,7 +353,7 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
     });
   }
 
-  // The caller misses the last chunk. Without chunks, only a reset tells it that the answer is not whole.
+  // Ends a stream so that the caller sees it as incomplete: without the last chunk, or without chunks by a TCP reset.
   void abort_stream() {
     more_ = nullptr;
     if (framing_.is_chunked) return send({});
@@ -389,7 +390,7 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
       wait_in(in_.size() == 0 ? server_.idle : server_.waiting);
       return read_request();
     }
-    // To close with unread bytes would reset the connection, and the caller might lose the response.
+    // Drain the input first: closing with unread bytes resets the connection, and the caller might lose the response.
     Failure ignored;
     static_cast<void>(socket_.shutdown(Tcp::socket::shutdown_send, ignored));
     is_draining_ = true;
@@ -417,7 +418,7 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
 };
 
 void HttpServer::Inner::accept(Tcp::acceptor& acceptor) {
-  constexpr int kAtOnce = 64;  // with one in each turn of the loop, a backlog would drain too slowly under load
+  constexpr int kAtOnce = 64;  // accepting one per turn would drain a backlog too slowly under load
   if (!acceptor.is_open()) return;
   accept_backlog(acceptor, kAtOnce);
   if (open.size() >= max_connections && !evict()) return accept_later(acceptor);
@@ -435,7 +436,7 @@ void HttpServer::Inner::accept(Tcp::acceptor& acceptor) {
   });
 }
 
-// Newcomers wait in the kernel's backlog meanwhile.
+// Tries to accept again after a pause. New connections wait in the kernel's backlog meanwhile.
 void HttpServer::Inner::accept_later(Tcp::acceptor& acceptor) {
   const auto pause = std::make_shared<asio::steady_timer>(io, std::chrono::milliseconds(2));
   pause->async_wait([this, &acceptor, pause](const Failure&) { accept(acceptor); });
@@ -454,7 +455,7 @@ void HttpServer::Inner::admit(Tcp::socket socket) {
   std::make_shared<Connection>(*this, std::move(socket))->read_request();
 }
 
-// Closes the first that may be closed. Returns false if there is none.
+// Closes the first of `connections` that may be evicted. Returns false if there is none.
 bool HttpServer::Inner::evict_from(const Connections& connections) {
   const SteadyClock::time_point now = SteadyClock::now();
   const auto found = std::ranges::find_if(connections, [&](Connection* one) { return one->may_be_evicted(now); });
@@ -474,7 +475,7 @@ void HttpServer::Inner::limit_unsent_bytes() {
   }
 }
 
-// The kernel has already accepted the connections in the backlog, and their callers may have sent requests.
+// Takes the connections in the kernel's backlog before it closes the listeners, because they may hold requests already.
 void HttpServer::Inner::stop_accepting() {
   stopping_since = SteadyClock::now();
   for (Tcp::acceptor& acceptor : acceptors) {
@@ -497,7 +498,7 @@ void HttpServer::Inner::close_overdue() {
   }
 }
 
-// Other callers get their turn in between.
+// Asks a few streams for more text at a time, so that other callers get their turn in between.
 void HttpServer::Inner::poll_streams() {
   constexpr int kAtOnce = 16;
   for (int i = 0; i < kAtOnce && streams_to_poll > 0; ++i, --streams_to_poll) {
@@ -551,10 +552,10 @@ HttpServer::HttpServer(const std::string& listen, std::size_t own_files)
       Tcp::acceptor& acceptor = inner_->acceptors.back();
       port = inner_->endpoints.emplace_back(acceptor.local_endpoint()).port();
       acceptor.non_blocking(true);
-      // Connections inherit these.
+      // Accepted connections inherit these options.
       acceptor.set_option(Tcp::socket::send_buffer_size(kKernelBufferBytes));
       acceptor.set_option(Tcp::socket::receive_buffer_size(kKernelBufferBytes));
-      acceptor.listen(kBacklog);  // those that wait here have such buffers too
+      acceptor.listen(kBacklog);  // connections in the backlog have such buffers too
     }
   } catch (const boost::system::system_error& refusal) {
     const int cause = refusal.code().value();
@@ -581,7 +582,7 @@ bool HttpServer::is_on_loopback() const {
 void HttpServer::run(Handler handler, const std::function<bool()>& should_stop,
                      std::chrono::milliseconds handler_timeout) {
   Inner& inner = *inner_;
-  const auto work = asio::make_work_guard(inner.io);  // all that is left may be a response from another thread
+  const auto work = asio::make_work_guard(inner.io);  // keep running while another thread owes a response
   inner.handler = std::move(handler);
   for (Tcp::acceptor& acceptor : inner.acceptors) inner.accept(acceptor);
   const auto has_stopped = [&, limit = kTimeout + handler_timeout + std::chrono::seconds(2)] {

@@ -1,4 +1,4 @@
-// A server for HTTP/1.1 and HTTP/1.0. Boost takes a minute to compile, so this header hides it.
+// The gateway's server for HTTP/1.1 and HTTP/1.0. This header hides Boost, which takes a minute to compile.
 #pragma once
 
 #include <chrono>
@@ -31,14 +31,13 @@ struct HttpResponse {
   unsigned status = 200;
   std::string type, body;
   std::map<std::string, std::string> headers = {};
-  std::optional<std::uint64_t> slot = {};  // the slot that it reflects; by default, the server's
-  // Makes it a stream. The server calls it on its own thread, whenever the caller has taken all earlier text. It
-  // returns the next text, which is empty if there is none yet, or nothing at the end.
-  // It throws StreamAborted if it cannot reach its end, and the caller then sees a broken answer.
+  std::optional<std::uint64_t> slot = {};  // the slot of the state that it shows; by default, the server's
+  // If set, the response is a stream. The server calls `more` on its own thread, whenever the caller has taken all
+  // earlier text. It returns the next text, an empty one if there is none yet, or nothing at the end. It throws
+  // StreamAborted if it cannot reach its end, and the caller then sees a broken response.
   std::function<std::optional<std::string>()> more = {};
   std::string reason = {};  // of a problem
-  // A stream that never ends by itself, and whose caller resumes it. The server ends it between two texts when it
-  // stops.
+  // True for a stream that never ends, and that its caller can resume. A stopping server ends it between two texts.
   bool is_endless = false;
 };
 struct StreamAborted : std::exception {};
@@ -56,18 +55,18 @@ HttpResponse unavailable(const std::string& reason, const std::string& detail);
 // It serves on the thread that calls run(). A connection has one request at a time.
 class HttpServer {
  public:
-  // Beyond so many connections, idle ones are closed, and new ones after their response. An eighth more may be open,
-  // so that newcomers get an answer. Then the oldest is closed, but see reserve_connection(). All together get at most
-  // two thirds of the callers' files.
+  // Beyond this many connections, idle ones are closed, and new ones after their response. An eighth more may be open,
+  // so that new callers get an answer. Then the oldest is closed, but see reserve_connection(). All together get at
+  // most two thirds of the file descriptors for callers.
   static constexpr std::size_t kMaxConnections = 1024;
-  // Streams do not count there. They get the rest of those files. One more gets 503.
+  // Streams do not count as connections, and get the rest of those descriptors. A stream beyond the limit gets 503.
   static constexpr std::size_t kMaxStreams = 16384;
   static constexpr int kKernelBufferBytes = 32 * 1024;  // of each connection and direction; Linux doubles it
   static constexpr std::size_t kMaxUnsentBytes = std::size_t{32} << 20;  // of all responses
   static constexpr std::uint32_t kMaxHeaderBytes = 8 * 1024, kMaxFields = 128, kMaxBodyBytes = 64 * 1024;
   static constexpr std::chrono::seconds kTimeout{10};  // for a whole request, and for taking a response
-  // Between two requests. A request fails if we close its connection just as it is sent. So this is longer than the
-  // time for which pools and load balancers keep an idle connection, which is commonly 60 to 600 seconds.
+  // The longest wait between two requests. A request fails if we close its connection just as it is sent, so this is
+  // longer than the time for which pools and load balancers keep an idle connection, commonly 60 to 600 seconds.
   static constexpr std::chrono::seconds kIdleTimeout{620};
 
   // Call it once, from any thread, while the server exists.
@@ -77,8 +76,8 @@ class HttpServer {
   // request that it cannot parse, the method and the path may be empty. HEAD appears as GET.
   using Observer = std::function<void(const HttpRequest&, const HttpResponse&, std::chrono::microseconds)>;
 
-  // `listen` is HOST:PORT; port 0 takes a free one. The callers leave `own_files` to the rest of the process,
-  // and at least a quarter of all. Throws UserError.
+  // `listen` is HOST:PORT; port 0 takes a free one. The server leaves `own_files` descriptors, and at least a quarter
+  // of all, to the rest of the process. Throws UserError.
   explicit HttpServer(const std::string& listen, std::size_t own_files = 0);
   ~HttpServer();
 
@@ -94,10 +93,10 @@ class HttpServer {
   // For any thread: runs `work` on the server's thread.
   void post(std::function<void()> work);
 
-  // The rest is for the server's thread.
-  // Only inside the handler: keeps the request's connection open until the caller has the response, or has left it
-  // unread for kTimeout. Returns false if too many are reserved; then refuse the request. The last places are for
-  // writes. Check the caller's token first, or anybody could take all places.
+  // The rest is for the server's thread. Call this only inside the handler. It protects the request's connection from
+  // eviction until the caller has the response, or has left it unread for kTimeout. Returns false if too many are
+  // reserved; then refuse the request. The last places are for writes. Check the token first, or anybody could take all
+  // places.
   bool reserve_connection();
   void set_slot(std::uint64_t slot);
   // Asks all streams for more. They are also asked once a second.

@@ -1,4 +1,4 @@
-// Answers that are too long to copy for each caller. All callers share one text, and take it in pages.
+// Response bodies that are too long to copy for each caller. All callers share one text, and read it in pages.
 #pragma once
 
 #include <vector>
@@ -17,8 +17,8 @@ class SharedBodies {
     std::shared_ptr<const bool> reading = std::make_shared<const bool>();  // each reader holds a copy
   };
 
-  // While all texts are longer than `max_bytes`, it empties one: first those without a reader, then the one whose
-  // readers have taken no page for the longest time. The new text and one other always stay.
+  // While the texts together exceed `max_bytes`, it evicts one: first those without a reader, then the one whose
+  // readers have been idle the longest. The new text and one other always stay.
   std::shared_ptr<Text> add(std::string bytes, std::size_t max_bytes = kMaxBytes);
   static HttpResponse response(const std::string& type, const std::shared_ptr<Text>& text, std::uint64_t slot);
 

@@ -98,7 +98,7 @@ std::optional<std::string> TlsSession::decrypt(std::string_view received) {
   for (std::size_t size = 0; SSL_read_ex(ssl_.get(), part.data(), part.size(), &size) == 1;)
     text.append(part.data(), size);
   const int state = SSL_get_error(ssl_.get(), 0);
-  if (state == SSL_ERROR_ZERO_RETURN) BIO_reset(SSL_get_rbio(ssl_.get()));  // nothing counts after close_notify
+  if (state == SSL_ERROR_ZERO_RETURN) BIO_reset(SSL_get_rbio(ssl_.get()));  // ignore input after close_notify
   else if (state != SSL_ERROR_WANT_READ) return std::nullopt;
   return text;
 }

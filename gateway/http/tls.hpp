@@ -41,7 +41,7 @@ class TlsCertificate {
   std::filesystem::path chain_file_, key_file_;
   std::array<FileStamp, 2> stamps_;
   std::shared_ptr<ssl_ctx_st> context_;
-  std::shared_ptr<ssl_ctx_st> pending_;  // from the present files, while it is not valid
+  std::shared_ptr<ssl_ctx_st> pending_;  // a new certificate that is not valid yet
 };
 
 // The server's side of one connection.

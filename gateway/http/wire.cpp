@@ -103,7 +103,7 @@ std::expected<RequestReader::Progress, HttpResponse> RequestReader::read(beast::
   return progress;
 }
 
-// This happens before the body is read, so a trailer never counts as a header field.
+// Copies and checks the header fields. This runs before the body is read, so a trailer never counts as a header field.
 std::optional<HttpResponse> RequestReader::take_fields() {
   const auto& message = parser_.get();
   framing_ = {.is_head = message.method() == http::verb::head, .is_chunked = message.version() > 10};
@@ -118,12 +118,12 @@ std::optional<HttpResponse> RequestReader::take_fields() {
   }
   const std::optional<std::string> host = request_.header("host");
   request_.host = to_lower(host.value_or(""));
-  const bool has_one_host = host ? is_authority(request_.host) : request_.is_http_1_0;  // two are joined by a space
+  const bool has_one_host = host ? is_authority(request_.host) : request_.is_http_1_0;  // two are joined, and so fail
   if (!take_target({message.target().data(), message.target().size()}, request_))
     return malformed_request("ask for a path, or for an http or https URL");
   if (!has_one_host) return malformed_request("send one Host, with a host name or an address");
 
-  // A proxy in front might find another end in a request whose length is unclear (RFC 9112, §6.1 and §6.3).
+  // Refuse a request of unclear length, because a proxy in front might split it differently (RFC 9112, §6.1 and §6.3).
   const std::optional<std::string> coding = request_.header("transfer-encoding");
   if (message.count(http::field::content_length) + (coding ? 1 : 0) > 1 ||
       (coding && (request_.is_http_1_0 || !to_lower(*coding).ends_with("chunked"))))
@@ -159,7 +159,7 @@ std::string_view title_of(unsigned status) {
   return {title.data(), title.size()};
 }
 
-// Beast's serializer would need as many lines, and allocates memory for each field.
+// Written by hand: Beast's serializer would need as many lines, and allocates memory for each field.
 std::string response_bytes(const HttpResponse& response, const Framing& framing, std::uint64_t slot,
                            const std::string& date) {
   constexpr std::size_t kUsualHeaderBytes = 256;

@@ -21,7 +21,6 @@ struct Framing {
   bool is_chunked = false;  // a stream goes in chunks, which HTTP/1.0 does not know
 };
 
-// Reads one request.
 class RequestReader {
  public:
   enum class Progress { needs_more, needs_continue, whole };  // the caller answers `needs_continue` with status 100
@@ -49,7 +48,7 @@ std::string_view title_of(unsigned status);
 std::string response_bytes(const HttpResponse& response, const Framing& framing, std::uint64_t slot,
                            const std::string& date);
 inline constexpr const char* kContinueBytes = "HTTP/1.1 100 Continue\r\n\r\n";
-// The next text of a stream, which must not be empty; or with nothing, its end.
+// Frames the next text of a stream, which must not be empty. Without a text, it frames the end of the stream.
 std::string stream_bytes(std::optional<std::string> text, const Framing& framing);
 
 }  // namespace breakwater::gateway

@@ -1,5 +1,5 @@
-// Gives the requests, replies and answers of one diagram the form of the replicas' events. A client's name stands where
-// a replica's id would.
+// Turns the clients' requests, replies and answers into events like the replicas', so that a message diagram can draw
+// them. A client's name stands where a replica's id would.
 
 const isOfSlot = (event, slot) => event.type === "reply" && event.slot === slot;
 const requestKeyOf = ({ client, digest }) => `${client} ${digest}`;
@@ -30,7 +30,7 @@ function sendAndEnd(event) {
   ];
 }
 
-// A request has no slot. It belongs to the slot of its replies, and to the whole run if it came in time.
+// A request has no slot. It is drawn in the slot of its replies, and in the whole run if it falls in that time.
 export function clientEventsOf({ clientEvents, answers }, topic) {
   const belongs = topic.parts
     ? (event) => event.type === "request" && topic.from <= event.t && event.t <= topic.last

@@ -84,12 +84,12 @@ const REASONS = {
 };
 
 const ruler = document.createElement("canvas").getContext("2d");
-// A saved file may be shown in a wider font.
+// Measures a text, with a margin, because a saved file may be shown in a wider font.
 function widthOf(text, size = 12, isStrong = false) {
   ruler.font = `${isStrong ? 700 : 400} ${size}px system-ui, sans-serif`;
   return 1.04 * ruler.measureText(text).width;
 }
-// A liar may have written the text, and XML has no place for control characters.
+// Shortens a text, and replaces control characters: a Byzantine replica may have written it, and XML forbids them.
 const clean = (text) => shortened(String(text), 400).replace(/[\p{Cc}\p{Cf}\p{Cs}\p{Cn}]/gu, "\ufffd");
 const text = (x, y, words, looks = "", size = 12) =>
   svg("text", { x, y, class: looks, ...(size !== 12 && { "font-size": size }) }, clean(words));
@@ -119,7 +119,7 @@ const ENDS = {
   unseen: (x, y, way) => text(x - 12 * way, y + 4, "?", "strong middle"),
 };
 
-// It draws from the top down. `y` is where the next thing begins.
+// Draws one diagram from the top down. `y` is where the next element begins.
 class Drawing {
   constructor(topic, diagram, context, width) {
     const clients = diagram.clients.slice(0, MAX_CLIENTS),
@@ -161,7 +161,7 @@ class Drawing {
   letter(digest) {
     return this.batches.get(digest)?.letter ?? "";
   }
-  // A client that asks for one booking here has the booking's name.
+  // Names a lane. A client that asks for exactly one booking in this diagram is named after that booking.
   nameOf(id) {
     if (!isClient(id)) return `replica ${id}`;
     const isHere = ({ slot }) => this.topic.parts || slot === this.topic.slot;
@@ -218,7 +218,7 @@ class Drawing {
     const setting = `${this.engine.title} with ${members.length} replicas. A ${this.engine.quorumWord} is ${quorum}.`;
     const mutant = this.run?.mutant ? ` Here ${this.run.mutant.summary}.` : "";
     this.add(this.lines(`${setting}${mutant} Time runs down.`, "soft"));
-    const captions = new Map(); // the letter of the first batch with each
+    const captions = new Map(); // for each caption, the letter of the first batch with it
     for (const { digest, letter, asked, executed, executors, falseVoters } of [...this.batches.values()].slice(0, 8)) {
       const told = ({ what, commands }, joint) =>
         what.map(uncapital).join(joint) +
@@ -456,7 +456,7 @@ class Drawing {
       ),
     );
   }
-  // The two lines of a mark.
+  // Returns the two lines of text in a mark on a replica's lifeline.
   wordsOf({ type, kind, digest, voters, accused, answer }) {
     if (type === "convicted") return ["has proof", `against ${accused}`];
     if (type === "answered") return answer === "accepted" ? [answer, ""] : answer.replaceAll("_", " ").split(": ");
@@ -469,7 +469,7 @@ class Drawing {
     };
     const name = `${Object.hasOwn(names, kind) ? names[kind] : "?"} ${this.letter(digest)}`.trim();
     if (voters.length > 0) return [name, `by ${voters.join(voters.length > 4 ? " " : ", ")}`];
-    return [name, this.engine.broadcastsVotes ? "" : `${this.engine.leaderWord} says so`];
+    return [name, this.engine.broadcastsVotes ? "" : `told by ${this.engine.leaderWord}`];
   }
   markRow({ marks }) {
     for (const mark of marks.filter(({ replica }) => this.ids.includes(replica))) {
@@ -508,11 +508,11 @@ class Drawing {
     this.y += 2;
   }
 
-  // A whole run and the lab count from the start of the scenario, as its file does.
+  // A row's time: from the scenario's start in a whole run or the lab, as in its file; otherwise from the first row.
   timeOf({ t }) {
     return this.countsFromStart ? `${number(t - this.run.began)} ms` : elapsed(t - this.rows[0].t);
   }
-  // It notes the `top` and `bottom` of each row.
+  // Draws the rows, and notes the `top` and `bottom` of each.
   body() {
     const below = this.parts.length,
       lifelines = this.ids.map(() => "");

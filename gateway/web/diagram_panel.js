@@ -6,9 +6,9 @@ import { engineOf } from "dashboard/engines.js";
 const SAVED_WIDTH = 960,
   SAVED_LANE = 140;
 
-// Returns a rank and a few words. The first topic of the highest rank opens.
+// Ranks how interesting a topic (a slot or view change) is, and says why. The first topic of the highest rank opens.
 function interestOf(topic, facts, { log, group, isBroken, differences }) {
-  const { viewWord, electsLeader } = engineOf(group); // the first election is no news
+  const { viewWord, electsLeader } = engineOf(group); // the first election is not interesting
   if (differences?.has(topic.key)) return [7, "the runs first differ"];
   if (facts.hasConflict && isBroken) return [6, "decided twice"];
   if (facts.hasLie) return [5, "a lie"];

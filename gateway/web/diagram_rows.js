@@ -1,4 +1,4 @@
-// Turns the events of one topic into the rows of its message diagram. diagram.js draws them.
+// Turns the events of one topic (a slot or a view change) into the rows of its message diagram. diagram.js draws them.
 import { clientEventsOf } from "dashboard/client_events.js";
 import { primaryOf } from "dashboard/dom.js";
 import { engineOf } from "dashboard/engines.js";
@@ -9,10 +9,10 @@ const LATE_MS = 100,
   MAX_CARRIED = 16,
   MAX_CHANGES = 8;
 const IS_DOWN = "the receiver is down";
-// These refusals only say that the receiver had enough already.
+// These refusals are harmless: the receiver just did not need the message any more.
 const UNNEEDED = ["already_prepared", "already_decided", "duplicate", "known_evidence", "superseded"];
 const VOTES = ["pre-prepare", "prepare", "commit", "append-entries", "append-entries-result"];
-// These prepare a lie, but tell the receiver nothing false.
+// These acts of a Byzantine replica prepare a lie, but tell the receiver nothing false.
 export const PREPARATIONS = new Map([
   ["early commit", "It commits without waiting for a quorum."],
   ["collusion", "The primary hands its other proposal to its accomplice."],
@@ -91,7 +91,7 @@ function inCausalOrder(events) {
   return merged.map((event, at) => ({ ...event, at }));
 }
 
-// One copy for each message and receiver: its send, its end, and its status. A repetition counts only if it is news.
+// Returns one entry for each message and receiver: its send, its end, and its status. Most repetitions are left out.
 function copiesOf(events, log) {
   const copies = [],
     byKey = new Map();
@@ -138,7 +138,7 @@ function copiesOf(events, log) {
   return copies;
 }
 
-// It was repeated or passed on in vain, or it belongs to a slot's second view and came too late.
+// Whether to hide a message that was repeated or forwarded in vain, or came too late in a slot's second view.
 function isNoise({ status, why, isRepeated, from, message, lie, fault }, firstView) {
   if (isRepeated && status === "unseen" && !lie) return true;
   if (message.author !== from && (status === "lost" || why === "stale_view" || why === "from_self")) return true;
@@ -208,7 +208,7 @@ function arrowsOf(copies) {
   );
 }
 
-// Whose messages the replica had when its engine acted. The engine's act places the mark, and not this count.
+// Returns whose votes the replica held at a mark. The mark comes from what the engine did, and not from this count.
 function votersOf(mark, copies, group) {
   const { replica, view, slot, digest } = mark;
   const received = copies
@@ -332,8 +332,7 @@ function batchesOf(events, arrows, marks, slots) {
   );
 }
 
-// For each batch that was decided: the quorum behind it, and who decided it.
-// `conflict` is the audit's, if there is one.
+// For each decided batch: the quorum behind it, and who decided it. `conflict` is the audit's, if there is one.
 function sidesOf(marks, copies, group, conflict, slot) {
   const commits = marks.filter((mark) => isMark(mark, "committed") && mark.slot === slot);
   return unique([...Object.keys(conflict?.stores ?? {}), ...commits.map((mark) => mark.digest)]).map((digest) => {

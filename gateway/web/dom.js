@@ -1,4 +1,4 @@
-// Small helpers. Text from events reaches the page only as text nodes, because a liar may have written it.
+// Helpers for the DOM and for wording. Event text enters the page only as text nodes: a Byzantine replica may write it.
 
 export const byId = (id) => document.getElementById(id);
 
@@ -45,8 +45,9 @@ export const counted = (count, thing) => `${number(count)} ${thing}${count === 1
 export const listed = (items) => new Intl.ListFormat("en-GB").format(items.map(String));
 export const replicas = (ids) => `replica${ids.length === 1 ? "" : "s"} ${listed([...ids].sort((a, b) => a - b))}`;
 export const capital = (text) => text.charAt(0).toUpperCase() + text.slice(1);
-export const uncapital = (text) => text.charAt(0).toLowerCase() + text.slice(1);
+// Lets a sentence about a command continue another one. A name such as "Ada" keeps its capital.
+export const uncapital = (text) => text.replace(/^(Booking|A|An|The) /, (word) => word.toLowerCase());
 export const sentence = (text) => capital(text.trim().replace(/(?<![.…])$/, "."));
-// Bounds a text that a liar may have written. It cuts between two words, if there are any.
+// Shortens a text that a Byzantine replica may have written. It cuts between two words, if there are any.
 export const shortened = (text, max) => (text.length <= max ? text : `${text.slice(0, max).replace(/\s+\S*$/, "")} …`);
 export const clock = (ms) => new Date(ms).toLocaleTimeString("en-GB");

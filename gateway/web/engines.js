@@ -1,4 +1,4 @@
-// What the engines' descriptors say. engines_json() in gateway/dashboard/page.cpp writes it into the page.
+// Looks up the consensus engines' descriptors, which engines_json() in gateway/dashboard/page.cpp writes into the page.
 import { byId } from "dashboard/dom.js";
 
 export const ENGINES = JSON.parse(byId("engines").textContent);

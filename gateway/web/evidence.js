@@ -1,4 +1,4 @@
-// The lie: what a convicted replica signed, and what the group made of it.
+// The dashboard's evidence panel: shows what a convicted replica signed, and how the group dealt with it.
 import { diagramOf } from "dashboard/diagram_rows.js";
 import { byId, capital, clock, counted, html, replicas, sentence, shortened, show, uncapital } from "dashboard/dom.js";
 import { ENGINES } from "dashboard/engines.js";
@@ -17,7 +17,7 @@ const CHECKED = {
 };
 const paragraph = (...parts) => html("p", {}, ...parts);
 
-// A signature covers only the digest. Its content comes from the reports of the replicas that received it.
+// Finds the batch behind a signed digest, in the reports of the replicas that received it.
 function heardOf(model, lie, statement) {
   const isIt = (heard) => heard.digest === statement.digest.slice(0, 12);
   const receivers = [...model.reporters.values()].filter(
@@ -89,7 +89,7 @@ function drawLie(model, lie) {
     ),
     !areInConflict &&
       paragraph(
-        `That is the word of ${replicas(lie.matchingReports.map((report) => report.replica))}. ` +
+        `This is reported by ${replicas(lie.matchingReports.map((report) => report.replica))}. ` +
           `“breakwater audit” writes the whole proof.`,
       ),
     decided.length === 1 &&

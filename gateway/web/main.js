@@ -1,4 +1,4 @@
-// The dashboard replays events (docs/dashboard.md). They flow from the gateway into the timeline, from there into a
+// The dashboard's entry point (docs/dashboard.md). Events flow from the gateway into the timeline, from there into a
 // model, and from there onto the page.
 import { drawCharts } from "dashboard/charts.js";
 import { makeDiagramPanel } from "dashboard/diagram_panel.js";
@@ -119,7 +119,7 @@ async function ask() {
   const answer = await fetch(`dashboard/events?after=${timeline.last}`, {
     signal: AbortSignal.timeout(TIMEOUT_MS),
   }).catch(() => null);
-  // Another run of the gateway may describe another group, or begin in an earlier configuration.
+  // A restarted gateway may describe another group, or begin in an earlier configuration.
   const isOtherRun = answer?.ok && (answer.headers.get("Breakwater-Run") ?? settings.run) !== settings.run;
   if (isOtherRun) return new Promise(() => setTimeout(() => location.reload(), 500));
   const lines = answer?.ok ? await answer.text().catch(() => null) : null;

@@ -1,4 +1,4 @@
-// The events about messages, sorted by topic. A topic is what one diagram shows: a slot, or the change to a view.
+// Keeps the events about messages, by topic. A topic is what one diagram shows: a slot, or the change to a view.
 
 const MAX_LIVE_TOPICS = 150,
   MAX_LIVE_EVENTS = 500,
@@ -35,7 +35,7 @@ export const VIEW_CHANGE_REASONS = new Map([
 export const isProposal = (event) => event.kind === "pre-prepare" || event.kind === "append-entries";
 export const keyOf = (slot, view) => (slot > 0 ? `slot-${slot}` : `view-${view}`);
 
-// Each replica's events are kept apart, so a liar pushes out only its own.
+// Each replica's events are kept apart, so a Byzantine replica that floods pushes out only its own.
 export class MessageLog {
   constructor(isLive) {
     Object.assign(this, { isLive, topics: new Map(), keysOf: new Map(), outages: [], notes: [], version: 0 });

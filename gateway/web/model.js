@@ -1,4 +1,5 @@
-// What the events say up to one moment. Each replica's words are kept apart, so a liar can spoil only its own.
+// The dashboard's model of the group: what the events say up to one moment. Each replica's reports are kept apart, so a
+// Byzantine replica can spoil only its own.
 import { primaryOf, replicas, sentence, shortened } from "dashboard/dom.js";
 import { engineOf } from "dashboard/engines.js";
 import { keyOf, MessageLog, VIEW_CHANGE_REASONS } from "dashboard/message_log.js";
@@ -65,7 +66,7 @@ export class Model {
   get up() {
     return this.members.filter((member) => member.status && !member.isDown);
   }
-  // How many must say a thing, so that one of them is honest.
+  // How many replicas must report the same thing, so that at least one of them is correct.
   get witnesses() {
     return this.engine.signs ? this.group.faults + 1 : 1;
   }
@@ -134,7 +135,7 @@ export class Model {
     const topic = group === this.group && this.log.topics.get(keyOf(event.slot, event.view));
     return topic && this.log.factsOf(topic.key).reporters > 0 ? topic : null;
   }
-  // A liar can report that it decided something else. So it takes a verdict to show that agreement broke.
+  // A Byzantine replica can claim that it decided something else, so only a verdict shows that agreement broke.
   get diagramContext() {
     const guilty = this.convicted;
     return {
@@ -162,7 +163,7 @@ export class Model {
     this.newsView = 0;
     for (const { status, id } of this.reporters.values())
       if (status) this.reporter(id).status = { ...status, view: 0, suspects: [] };
-    // Other replicas may lie from now on.
+    // Forget unproven accusations: a new configuration may have other Byzantine replicas.
     for (const [key, lie] of this.lies) if (!lie.isBelieved) this.lies.delete(key);
   }
   on_status(event, reporter) {
@@ -241,8 +242,8 @@ export class Model {
     reporter.heard.push(event);
     keepLast(reporter.heard, MAX_HEARD);
   }
-  // One replica's word convicts nobody. It takes a proof that this browser has checked, or enough witnesses. A liar
-  // does not get to choose the evidence against itself.
+  // One replica's report convicts nobody: it takes a proof that this browser has checked, or enough witnesses. The
+  // accused does not get to choose the evidence against itself.
   on_convicted(event, reporter) {
     const group = this.groups.get(event.proof?.statements[0].group),
       key = `${group?.name} ${event.accused}`;

@@ -1,4 +1,4 @@
-// The replicas as a network. A slot takes milliseconds, so its recorded messages are replayed slowly, phase by phase.
+// Draws the replicas as a network. A slot takes milliseconds, so its messages are replayed slowly, phase by phase.
 import { diagramOf, isFalse } from "dashboard/diagram_rows.js";
 import { byId, capital, counted, html, number, replicas, shortened, show, svg } from "dashboard/dom.js";
 
@@ -65,7 +65,7 @@ function link(a, b, positions) {
   return svg("line", { x1, y1, x2, y2, class: a.isDown || b.isDown || has("cut") ? "cut" : has("slow") ? "slow" : "" });
 }
 
-// A phase is a list of the messages of one kind and view. Of a flood, it has only the first on each link.
+// Groups a topic's messages into phases, each of one kind and view. Of a flood, it keeps only the first on each link.
 function phasesOf({ log, group }, topic) {
   if (!log.topics.has(topic?.key)) return [];
   const { rows, batches, sides } = diagramOf(log, topic, group),
@@ -84,7 +84,7 @@ function phasesOf({ log, group }, topic) {
   return [...phases.values()].sort(([a], [b]) => a.view - b.view || rank(a) - rank(b)).slice(0, MAX_PHASES);
 }
 
-// Only a false message is marked. A liar's honest votes look like everybody's.
+// Draws a moving message. Only a false one is marked; a Byzantine replica's true votes look like everybody's.
 function messageDot({ from, to, batch, lie, status }, positions) {
   const at = (share) => positions.get(from).map((start, axis) => start + share * (positions.get(to)[axis] - start));
   const offset = ([x, y]) => `calc(${x}cqw - 50%) calc(${y}cqh - 50%)`,
@@ -145,7 +145,7 @@ export class Network {
     this.timer = clearTimeout(this.timer);
   }
 
-  // More happens than can be shown. So a proven lie comes first, then the newest view change, then the newest slot.
+  // More happens than can be shown, so this picks a proven lie, else the newest view change, else the newest slot.
   playNext() {
     const { model } = this,
       { log, witnesses } = model.diagramContext,

@@ -24,7 +24,7 @@ function read(hex) {
   };
 }
 
-// The rule of pbft/evidence/evidence.cpp, for the kinds that need no more than the two statements.
+// Whether two signed statements contradict each other, by the rule of pbft/evidence/evidence.cpp.
 function contradict(a, b) {
   if (!b || a.view !== b.view) return false;
   if (a.kind === b.kind && (a.kind === "view change" || a.kind === "new view"))
@@ -33,7 +33,7 @@ function contradict(a, b) {
   return (a.kind === b.kind || leadsTo(a, b) || leadsTo(b, a)) && a.slot === b.slot && a.digest !== b.digest;
 }
 
-// The other kinds need a body that the page does not get. It can only check that the statements are of the right kinds.
+// The other kinds of evidence need a message body that the page does not get, so it checks only the statements' kinds.
 const WITH_BODY = new Map([
   ["hidden_prepared", "commit vote,view change"],
   ["forged_request", "proposal"],
@@ -53,7 +53,7 @@ async function verify(statement, key, signature) {
   }
 }
 
-// Returns null if the evidence is false. Otherwise `isProof` says whether it convicts without anybody's word.
+// Returns null if the evidence is false. Otherwise `isProof` says whether the signatures alone convict.
 export async function check(event, groups) {
   const statements = event.statements.slice(0, 2).map(read),
     [first] = statements;

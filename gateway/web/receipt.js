@@ -171,7 +171,7 @@ function readConfiguration(input) {
   return config;
 }
 
-// The servers of each configuration sign who follows them.
+// Verifies one reconfiguration: the members of each configuration sign the next one.
 async function followReconfiguration(input, config, known) {
   const from = input.at,
     previous = hex(input.raw(32)),

@@ -1,4 +1,4 @@
-// A table of what each member reports, and the findings behind the verdict.
+// The dashboard's table of what each replica reports, and the findings behind the group's verdict.
 import { byId, counted, html, number, replicas, sentence, shortened, show } from "dashboard/dom.js";
 
 function notesOf(model, { status, isDown }) {

@@ -1,4 +1,4 @@
-// The suites of the voyage that was booked last.
+// The dashboard's panel with the suites of the voyage that was booked last.
 import { byId, counted, html, number, show } from "dashboard/dom.js";
 
 const MAX_SUITES = 240;

@@ -1,4 +1,4 @@
-// The sentences on top. Each says only what the events show.
+// The summary sentences at the top of the dashboard. Each says only what the events show.
 import { byId, capital, counted, number, primaryOf, replicas, sentence, show } from "dashboard/dom.js";
 
 const LOOKS = { healthy: "good", safe: "good", degraded: "warn", cannot_tell: "warn" };
@@ -24,7 +24,7 @@ function aboutUnprovenLiars(model) {
   return `${capital(replicas(unproven))} ${unproven.length === 1 ? "counts as a liar" : "count as liars"}.`;
 }
 
-// It says who is absent. Whether the group still decides is for the verdict to say.
+// Says which replicas are absent. Whether the group still decides comes from the verdict.
 function aboutFaults(model) {
   const {
       members,

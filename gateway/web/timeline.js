@@ -1,9 +1,9 @@
-// The events that the page has, and the moment that it shows.
+// The dashboard's timeline: the events that the page has, and the moment that it shows.
 
 import { Model } from "dashboard/model.js";
 import { check } from "dashboard/proof.js";
 
-// What a live page keeps of each reporter, in bytes. So a liar pushes out only its own events.
+// How many bytes of events a live page keeps for each replica, so that a Byzantine one pushes out only its own.
 const MAX_USUAL = 2 << 20,
   MAX_NOTABLE = 1 << 19,
   TRIM_AFTER_BYTES = 4 << 20;
@@ -77,7 +77,7 @@ export class Timeline {
     this.goTo(this.events.slice(0, this.shown).findLastIndex((event) => STEPS.includes(event.type)));
   }
 
-  // So that a recording plays about one slot a second.
+  // The playback speed at which a recording shows about one slot a second.
   get stepsPerSlot() {
     const slots = new Set(this.events.filter((event) => event.type === "executed").map((event) => event.slot));
     return Math.min(30, this.events.filter((event) => STEPS.includes(event.type)).length / Math.max(1, slots.size));

@@ -1,5 +1,5 @@
-// A replica that orders honestly but sends a wrong state during state transfer (hazard 17), and wrong slots to
-// learners.
+// The strategy `bad-transfer`: a replica that orders correctly, but serves a wrong state during state transfer (hazard
+// 17), and wrong slots to learners.
 #include "core/engine/transfer_messages.hpp"
 #include "crypto/batch.hpp"
 #include "lab/adversary/byzantine_engine.hpp"
@@ -9,7 +9,7 @@ namespace breakwater::adversary {
 
 namespace {
 
-// Tells the truth about inner nodes, so that the fetcher asks for more. Then it uses these lies in turn: a missing or
+// Serves inner Merkle nodes correctly, so that the fetcher asks for more. Then it uses these lies in turn: a missing or
 // forged leaf, an empty answer, one part twice, an old part, a denial, and silence. Its own requests are honest.
 class BadDonorSender final : public ByzantineSender {
  public:
@@ -29,7 +29,7 @@ class BadDonorSender final : public ByzantineSender {
       case 1: falsified->given.clear(); break;
       case 2:
         if (!falsified->given.empty()) falsified->given.push_back(falsified->given.front());
-        falsified->given.push_back({0xF000'0000, {}, {}});  // nobody asked for it, and no tree has it
+        falsified->given.push_back({0xF000'0000, {}, {}});  // a part that was not requested and does not exist
         break;
       case 3: std::swap(falsified->given, last_[falsified->part == StatePart::leaves ? 1 : 0]); break;
       case 4: falsified->held = false; break;
@@ -39,8 +39,8 @@ class BadDonorSender final : public ByzantineSender {
   }
 
  private:
-  // Dates each slot a day later. Every second certificate names the new batch, so that only its signatures are wrong.
-  // Unsigned slots stay as they are: nobody could notice. Some answers also claim another history.
+  // Forges slots by dating them a day later. Every second certificate names the forged batch, so only its signatures
+  // are wrong. Unsigned slots stay as they are, as nobody could notice. Some answers also claim another history.
   CatchUpResponse with_forged_slots(CatchUpResponse answer) {
     constexpr std::uint64_t kDayUs = 86'400'000'000;
     if (answer.history_digest && answer.number % 3 == 0) answer.history_digest->history.bytes[0] ^= 1;

@@ -1,4 +1,4 @@
-// Altered batches for a lying leader, in either protocol.
+// Makes altered copies of a batch, which a Byzantine primary or leader proposes in place of the real one.
 #pragma once
 
 #include "crypto/batch.hpp"

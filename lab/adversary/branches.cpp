@@ -31,7 +31,7 @@ std::size_t accepted_commands(const Request& request, const Results& results) {
 
 }  // namespace
 
-// Its roster is not the replica's, which must not learn keys from another branch.
+// Each branch has its own roster, so that the replica's real one never learns keys from another branch.
 Branches::State::State(const BranchParts& parts)
     : application(machine, initial_roster(parts.roster.group(), parts.roster.clients()),
                   parts.chain_entry.configuration.execution_settings()) {
@@ -114,7 +114,7 @@ std::optional<Reply> Branches::better_reply(const Reply& honest) const {
   return reply;
 }
 
-// Signs what a correct replica in that branch signs, so that their signatures form one receipt.
+// Signs the reply as a correct replica in that branch would, so that their signatures combine into one receipt.
 void Branches::sign(Reply& reply, const Outcome& outcome) const {
   std::vector<Digest> leaves;
   leaves.reserve(outcome.slot->size());

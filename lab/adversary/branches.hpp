@@ -1,4 +1,4 @@
-// The branches of the log that a liar has made by equivocating, and its answers from them.
+// Tracks the branches of the log that a Byzantine replica has made by equivocating, so that it can answer from each.
 #pragma once
 
 #include <array>
@@ -9,18 +9,18 @@
 
 namespace breakwater::adversary {
 
-// A liar's correct engine executes one version of each slot. This class executes the other versions, each on a state
-// of its own, so that the liar can tell every buyer what that buyer wants to hear. It knows only the booking service.
-// One thread.
+// The replica's wrapped correct engine executes one version of each slot. This class executes the other versions, each
+// on a state of its own, so that the replica can tell each of two competing buyers that it got the suite. It knows only
+// the booking service. One thread.
 class Branches {
  public:
-  // Null is a slot without requests.
+  // The two batches that were proposed for one slot. Null is a slot without requests.
   using Versions = std::array<BatchPtr, 2>;
 
   // `factory` made the replica's engine, and must outlive this object.
   Branches(BranchParts parts, const EngineFactory& factory) : parts_(std::move(parts)), factory_(factory) {}
 
-  // The liars have proposed both versions for this slot. It has no effect once the slot has executed.
+  // Records that the Byzantine replicas have proposed both versions for slot `n`. No effect if it has executed already.
   void fork(SequenceNumber n, Versions versions) { forks_[n] = std::move(versions); }
   // Call it for each slot, just before the replica executes it.
   void execute(const Committed& slot);
@@ -40,8 +40,8 @@ class Branches {
   // A request's best outcome in any branch.
   struct Outcome {
     std::shared_ptr<const Answers> slot;  // the requests that the slot executed in that branch
-    std::size_t index = 0;                // among them
-    std::size_t accepted = 0;             // commands
+    std::size_t index = 0;                // this request's position in `slot`
+    std::size_t accepted = 0;             // how many of its commands were accepted
   };
 
   std::unique_ptr<State> state_before(SequenceNumber n) const;

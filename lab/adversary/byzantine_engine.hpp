@@ -1,5 +1,5 @@
-// The base of all lying engines, in any protocol. It forwards all input to a correct engine and rewrites the
-// messages that the correct engine sends.
+// The base classes of all Byzantine engines, in any protocol. Such an engine forwards all input to a correct engine,
+// and rewrites the messages that the correct engine sends.
 #pragma once
 
 #include <utility>
@@ -8,7 +8,7 @@
 
 namespace breakwater::adversary {
 
-// Passes every call on. One thread.
+// A decorator that forwards every call to the engine that it wraps. One thread.
 class ForwardingEngine : public Engine {
  public:
   explicit ForwardingEngine(std::unique_ptr<Engine> correct) : correct_(std::move(correct)) {}
@@ -43,7 +43,7 @@ class ForwardingEngine : public Engine {
   std::unique_ptr<Engine> correct_;
 };
 
-// Persists and executes exactly what the correct engine does. One thread.
+// Changes only outgoing messages: it persists and executes exactly what the correct engine does. One thread.
 class ByzantineEngine : public ForwardingEngine {
  public:
   explicit ByzantineEngine(AdversaryParts& parts)
@@ -62,7 +62,7 @@ class ByzantineEngine : public ForwardingEngine {
     observe(*message);
     return correct_->step(std::move(message));
   }
-  bool step_read(Verified<MessagePtr> relayed) final { return step(std::move(relayed)); }  // so a liar sees it too
+  bool step_read(Verified<MessagePtr> relayed) final { return step(std::move(relayed)); }  // so observe() sees it
   void tick(AgreedTime wall_clock) override {
     ++ticks_;
     on_tick();
@@ -77,12 +77,12 @@ class ByzantineEngine : public ForwardingEngine {
   }
 
  protected:
-  // Puts the messages that replace `outbound` into `out`. Each new message waits for the same token as the honest one.
+  // Puts the messages that replace `outbound` into `out`. Each must wait for the same durability token as the original.
   virtual void rewrite(Outbound outbound, std::vector<Outbound>& out) { out.push_back(std::move(outbound)); }
-  // Adds messages that the liar sends on its own initiative. A second call without new input must add nothing, or the
-  // loop never ends. An added message has no token, or the token of a message that the correct engine sent.
+  // Adds messages that the replica sends on its own initiative. A second call without new input must add nothing, or
+  // the loop never ends. An added message has no token, or the token of a message that the correct engine sent.
   virtual void add_unsolicited(std::vector<Outbound>&) {}
-  // Whether to keep this request from the correct engine, also if a peer relays it.
+  // Whether to hide this request from the correct engine, even if a peer relays it.
   virtual bool ignores(const Request&) const { return false; }
   // Called with each incoming message before the correct engine gets it.
   virtual void observe(const MessagePtr&) {}
@@ -92,7 +92,7 @@ class ByzantineEngine : public ForwardingEngine {
   bool take_tick() { return std::exchange(taken_tick_, ticks_) != ticks_; }
 
   bool is_active_at(SequenceNumber n) const { return n >= from_; }
-  // For lies that are not tied to a slot. True once the group has reached the slot of the option `from`.
+  // True once the group has reached the slot of the option `from`. Lies that are not tied to a slot begin then.
   bool is_active() const { return is_active_; }
 
   // Returns the message if it has type M and is this replica's own. Returns null for a forwarded message.
@@ -121,7 +121,7 @@ class ByzantineEngine : public ForwardingEngine {
   std::uint64_t taken_tick_ = 0;
 };
 
-// The base of all lying senders. `honest` must outlive it, and the owner flushes `honest` itself.
+// The base of all Byzantine senders. `honest` must outlive it, and the owner flushes `honest` itself.
 class ByzantineSender : public MessageSender {
  public:
   ByzantineSender(MessageSender& honest, const Strategy& strategy) : honest_(honest), strategy_(strategy) {}

@@ -1,5 +1,5 @@
-// A replica that flips a bit in every third message. Under PBFT it does so after signing. Under Raft the channel
-// protects against third parties, not against the sender.
+// The strategy `corrupt`: a replica that flips a bit in every third message that it sends. Under PBFT it does so after
+// signing. Under Raft the receiver cannot notice: the channel protects against third parties, not against the sender.
 #include "lab/adversary/byzantine_engine.hpp"
 #include "lab/adversary/mutation.hpp"
 

@@ -1,4 +1,4 @@
-// A replica that orders honestly and lies in its answers (hazard 36).
+// A Byzantine replica that orders requests correctly, but sends false replies to clients (hazard 36).
 #include "lab/adversary/byzantine_engine.hpp"
 
 namespace breakwater::adversary {

@@ -1,5 +1,4 @@
-// Changes one field of a message. The action `mutate` of a rule does this, and so do the strategies `random` and
-// `corrupt`.
+// Changes one field of a message, for a rule's action `mutate` and the strategies `random` and `corrupt`.
 #pragma once
 
 #include <algorithm>
@@ -9,7 +8,7 @@
 
 namespace breakwater::adversary {
 
-// Offer it each field of a message under its name. It changes the one that is called `field`, which must outlive it.
+// A visitor: call apply() for each field of a message. It changes only the one named `field`, which must outlive it.
 class Mutation {
  public:
   struct Change {
@@ -29,7 +28,7 @@ class Mutation {
   void apply(std::string_view name, bool& flag) {
     if (offer(name)) set(flag, change_.value ? *change_.value != 0 : !flag);
   }
-  // The first eight bytes count as a number. A value replaces the whole digest.
+  // Treats the digest's first eight bytes as a number. A `value` replaces the whole digest.
   void apply(std::string_view name, Digest& digest) {
     if (!offer(name)) return;
     Digest other = change_.value ? kNullDigest : digest;
@@ -41,7 +40,7 @@ class Mutation {
   void apply(std::string_view name, Signature& signature) {
     if (offer(name)) set(signature.bytes[0], static_cast<std::uint8_t>(signature.bytes[0] ^ 1));
   }
-  // A list loses items at its end, or repeats its last item once.
+  // Shortens a list, or repeats its last item once.
   template <class T>
   void apply(std::string_view name, std::vector<T>& list) {
     if (list.empty() || !offer(name)) return;
@@ -50,7 +49,7 @@ class Mutation {
     has_changed_ |= wanted != list.size();
     list.resize(std::min<std::uint64_t>(wanted, list.size() + 1), T(list.back()));
   }
-  // The fields "time" and "requests". No message can carry an empty batch, so one without requests becomes null.
+  // Changes a batch's "time" or "requests". No message can carry an empty batch, so one without requests becomes null.
   void apply(BatchPtr& batch) {
     if (batch == nullptr) return;
     AgreedTime time = batch->time;

@@ -1,4 +1,4 @@
-// The options that several strategies or engines share.
+// Reads the options that several Byzantine strategies share, with their defaults.
 #pragma once
 
 #include <algorithm>

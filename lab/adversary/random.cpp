@@ -53,7 +53,7 @@ class RandomAdversary final : public ByzantineEngine {
   }
 
  private:
-  // Another replica's statement keeps its signature.
+  // Mutates a message, and signs it again only if it is this replica's own.
   MessagePtr mutated(const MessagePtr& message) {
     return mutated_at_random(messages_, message, random_, message->sender() == self_ ? &factory_ : nullptr);
   }
@@ -68,7 +68,7 @@ class RandomAdversary final : public ByzantineEngine {
   Random random_;
 };
 
-// Handles archived slots, which are sent without passing through the engine.
+// Mutates the archived slots that the replica serves, which do not pass through the engine.
 class RandomSender final : public ByzantineSender {
  public:
   using ByzantineSender::ByzantineSender;

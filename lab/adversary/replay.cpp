@@ -10,7 +10,7 @@ class Replayer final : public ByzantineEngine {
   using ByzantineEngine::ByzantineEngine;
 
  protected:
-  // Anyone may forward a signed statement. An unsigned message is accepted only from its author.
+  // Keeps only signed messages of others for replay, because an unsigned one is accepted only from its author.
   void observe(const MessagePtr& message) override {
     const MessageType* const type = messages_.find(message->kind());
     if (type != nullptr && type->is_signed) keep({std::nullopt, message, std::nullopt});
@@ -19,7 +19,7 @@ class Replayer final : public ByzantineEngine {
   // Broadcasts one old message with each new one, cycling through the kept messages.
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override {
     if (is_active() && !kept_.empty()) out.push_back(kept_[next_++ % kept_.size()]);
-    keep({std::nullopt, outbound.message, outbound.after});  // the token also applies to every replay
+    keep({std::nullopt, outbound.message, outbound.after});  // a replay also waits for the original's write
     out.push_back(std::move(outbound));
   }
 

@@ -1,3 +1,4 @@
+// Wraps one replica's engine and sender, so that it follows a Byzantine strategy or the rules of a scenario.
 #include "lab/adversary/replica_faults.hpp"
 
 #include <algorithm>
@@ -11,7 +12,7 @@
 
 namespace breakwater::adversary {
 
-// Notes what the correct engine sends, so that a trace can mark all else as a lie.
+// Records what the correct engine sends, so that a trace can mark every other message as a lie.
 class ReplicaFaults::HonestOutput final : public ForwardingEngine {
  public:
   HonestOutput(std::unique_ptr<Engine> correct, ReplicaFaults& faults)
@@ -27,7 +28,7 @@ class ReplicaFaults::HonestOutput final : public ForwardingEngine {
   ReplicaFaults& faults_;
 };
 
-// Wraps the correct engine anew whenever strategy or rules have changed. Without either, it only forwards.
+// Rebuilds the Byzantine wrappers around the correct engine whenever the strategy or the rules change.
 class ReplicaFaults::SwitchingEngine final : public ForwardingEngine {
  public:
   // The second argument says whether the strategy was set while this engine ran.
@@ -62,7 +63,7 @@ class ReplicaFaults::SwitchingEngine final : public ForwardingEngine {
   }
 
  private:
-  // What decides the wrappers. The last two also change when a rule's window of time opens.
+  // Everything that decides which wrappers are needed. The two flags also change when a rule's window of time opens.
   struct Setup {
     std::uint64_t strategy_changes, rule_changes;
     bool has_lies, must_lead;
@@ -167,10 +168,10 @@ Subject ReplicaFaults::with_context(Subject subject) const {
   return subject;
 }
 
-// A rule must change nothing before its window of time opens, so the replica does not prepare for it either.
+// Whether the rule's window of time has opened. Until then the replica must not even prepare for the rule.
 bool ReplicaFaults::has_begun(const Rule& rule) const { return !rule.time_ms || time_ms() >= rule.time_ms->first; }
 
-// A Byzantine replica without a rule of its own still keeps quiet about its accomplices.
+// Whether this replica is Byzantine and any rule lies. Without a rule of its own, it still covers for accomplices.
 bool ReplicaFaults::has_lies() const {
   return byzantine_.contains(self_) &&
          std::ranges::any_of(rules_, [this](const Rule& rule) { return rule.is_lie() && has_begun(rule); });
@@ -189,7 +190,7 @@ bool ReplicaFaults::must_lead() const {
   });
 }
 
-// A liar that comes too late for an election must depose the leader. After a restart it leaves the leader alone.
+// A replica that turns Byzantine while it runs may have to depose the leader. After a restart it does not.
 std::unique_ptr<Engine> ReplicaFaults::decorate(std::unique_ptr<Engine> correct, const Configuration& configuration,
                                                 const EngineFactory& factory, std::optional<BranchParts> branch_parts) {
   lab_ = &lab_of(configuration.engine);
@@ -219,7 +220,7 @@ std::unique_ptr<MessageSender> ReplicaFaults::decorate(MessageSender& honest) {
   return std::make_unique<SwitchingSender>(honest, *this);
 }
 
-// A lie may have another view or slot. Then the first rule for its kind is named.
+// Names the cause of a lie, for the trace. If the lie changed the view or slot, it names the first rule for that kind.
 std::string ReplicaFaults::cause_of_lie(ReplicaId to, const Message& message) const {
   for (const auto& [labelled, label] : labels_) {
     if (labelled.get() == &message) return label;

@@ -11,9 +11,9 @@ struct Delivery {
   std::uint32_t copies = 1;  // 0: it is dropped
   std::uint64_t delay_ms = 0;
   // For traces.
-  std::size_t rule = 0;  // the rule that drops it, or else the last one that applies, counted from 1; 0: none
-  // "rule 2", "strategy forge", "early commit", "collusion" or "false reply", if the correct engine did not send it, or
-  // not so late.
+  std::size_t rule = 0;  // from 1: the rule that drops it, or else the last that applies; 0: none
+  // Why the message is a lie: "rule 2", "strategy forge", "early commit", "collusion" or "false reply". Empty if the
+  // correct engine sent this message at this time.
   std::string lie = {};
 };
 
@@ -23,13 +23,13 @@ std::vector<std::uint64_t> read_counts(const RuleCounts& counts, std::size_t rul
 
 // What a replica knows about who leads.
 struct Leadership {
-  ViewNumber view;                    // its own
+  ViewNumber view;                    // the replica's own view
   std::optional<ReplicaId> elected;   // the leader of that view, if leaders are elected
-  const Quorums* rotation = nullptr;  // or else these lead in turn
+  const Quorums* rotation = nullptr;  // otherwise, the members that lead in turn
 };
 
-// What a liar needs of its own replica to execute another branch of the log (lab/adversary/branches.hpp).
-// The references must outlive the replica's engine.
+// The parts of its own replica that a Byzantine engine needs to execute another branch of the log
+// (lab/adversary/branches.hpp). The references must outlive the replica's engine.
 struct BranchParts {
   const Store& store;
   const Roster& roster;
@@ -37,31 +37,31 @@ struct BranchParts {
   Signer* signer;  // null if replies are unsigned
 };
 
-// Strategy and rules may change between any two rounds. It must outlive what decorate() returns. One thread.
+// The strategy and the rules may change between any two rounds. It must outlive what decorate() returns. One thread.
 class ReplicaFaults {
  public:
   explicit ReplicaFaults(ReplicaId self) : self_(self) {}
 
-  // No value makes the replica follow the protocol again.
+  // With std::nullopt, the replica follows the protocol again.
   void set_strategy(std::optional<Strategy> strategy);
   const std::optional<Strategy>& strategy() const { return strategy_; }
-  // Replaces the rules. Lies apply only if `byzantine` has this replica. Without `counts`, it counts alone, from zero.
-  // `seed` decides which messages a rule with `percent` takes.
+  // Replaces the rules. Rules that lie apply only if `byzantine` has this replica. Without shared `counts`, it counts
+  // by itself, from zero. `seed` decides on which messages a rule with `percent` fires.
   void set_rules(std::vector<Rule> rules, std::set<ReplicaId> byzantine, RuleCounts counts = nullptr,
                  std::uint64_t seed = 0);
   bool has_rules() const { return !rules_.empty(); }
   // No rule fires any more. The counts stay.
   void end_rules() { rules_.clear(); }
   std::vector<std::uint64_t> fired() const { return read_counts(counts_, counted_rules_); }
-  // Whether the replica has had a strategy, or a rule has made it lie. Until then it is as good as a correct one.
+  // Whether the replica has ever had a strategy, or a rule has made it lie. Until then it counts as correct.
   bool has_lied() const { return has_lied_; }
-  // The owner sets these two. The time counts from the start of the scenario.
+  // The owner sets these two callbacks. The time counts from the start of the scenario.
   std::function<Leadership()> leadership = [] { return Leadership{}; };
   std::function<std::uint64_t()> time_ms = [] { return std::uint64_t{0}; };
 
-  // These wrap a correct engine or sender, which then lies as strategy and rules say at that moment. `honest`, and
-  // the factory that made the engine, must outlive the result. Without `branch_parts`, a replica that equivocates
-  // answers clients from its own log only.
+  // These wrap a correct engine or sender, which then follows the current strategy and rules. `honest`, and the factory
+  // that made the engine, must outlive the result. Without `branch_parts`, a replica that equivocates answers clients
+  // from its own log only.
   std::unique_ptr<Engine> decorate(std::unique_ptr<Engine> correct, const Configuration& configuration,
                                    const EngineFactory& factory, std::optional<BranchParts> branch_parts = {});
   std::unique_ptr<MessageSender> decorate(MessageSender& honest);
@@ -71,10 +71,10 @@ class ReplicaFaults {
   Delivery delivery(const Reply& reply);
   Delivery delivery_of_request(ClientId from);  // when it has arrived
 
-  // These three are for RuleEngine. `rule` is an index.
-  // Adds the time, and the primary if a rule asks for it. A message without a view belongs to this replica's view.
+  // These three are for RuleEngine; `rule` is an index into the rules. with_context() adds the time, and the primary if
+  // a rule asks for it. A message without a view belongs to this replica's view.
   Subject with_context(Subject subject) const;
-  // Decides by `percent` and `count` whether the rule takes a message that it matches, and counts it if so.
+  // Decides by `percent` and `count` whether the rule fires on a message that it matches, and counts it if so.
   bool try_fire(std::size_t rule);
   bool has_ended(std::size_t rule) const;
 
@@ -103,7 +103,7 @@ class ReplicaFaults {
   const Reply* honest_reply_ = nullptr;                    // set while it, or a false one in its place, is being sent
   std::vector<MessagePtr> lies_;                           // the other messages of the latest round
   std::map<MessagePtr, std::string> labels_;               // of that round; see Lies::label
-  std::uint64_t strategy_changes_ = 0, rule_changes_ = 0;  // the wrappers compare them with what they have seen
+  std::uint64_t strategy_changes_ = 0, rule_changes_ = 0;  // counters that tell the wrappers to rebuild
 };
 
 }  // namespace breakwater::adversary

@@ -8,7 +8,7 @@
 
 namespace breakwater::adversary {
 
-// Views, slots or milliseconds. Both ends are included.
+// A range of views, slots or milliseconds. Both ends are included.
 struct Range {
   std::uint64_t first = 0, last = std::numeric_limits<std::uint64_t>::max();
   bool contains(std::uint64_t n) const { return first <= n && n <= last; }
@@ -28,7 +28,7 @@ struct Subject {
 };
 Subject subject_of(const Message& message);
 
-// What `from` or `to` names besides ids.
+// The senders or receivers that a rule's `from` or `to` names by role, and not by id.
 struct Roles {
   bool primary = false, clients = false;
   std::set<ClientId> only_clients = {};  // with `clients`; if it is empty, all clients are meant
@@ -39,8 +39,8 @@ struct Roles {
 enum class ClientMessage : std::uint8_t { request, reply };
 
 // An empty set or an absent range matches everything. A range never matches a message that has no view or no slot.
-// To equivocate is to tell replicas different things, so without `to` only the later half of the correct replicas gets
-// the other message. A rule matches requests and replies only if it names them, or the clients.
+// Without `to`, `equivocate` sends the other version only to the later half of the correct replicas. A rule matches
+// requests and replies only if it names those messages, or the clients.
 struct Rule {
   std::set<ReplicaId> from = {}, to = {};
   std::set<MessageKind> messages = {};
@@ -53,7 +53,7 @@ struct Rule {
   Roles from_roles = {}, to_roles = {};
   std::set<ClientMessage> client_messages = {};
   std::uint32_t percent = 100;                              // the chance that it fires on a message that matches
-  std::optional<std::uint64_t> count = {};                  // it fires at most so often, in the whole group
+  std::optional<std::uint64_t> count = {};                  // the most times that it fires, in the whole group
   std::set<std::string, std::less<>> custom_messages = {};  // by name, if name_of() does not know their kinds
   std::optional<Range> time_ms = {};                        // when the message is sent, or the request arrives
 

@@ -28,7 +28,7 @@ RuleEngine::RuleEngine(AdversaryParts& parts, Lies lies, std::uint64_t timeout_t
   later_half_.insert(victims.begin() + std::ssize(victims) / 2, victims.end());
 }
 
-// A voter in an election equivocates by granting its vote to every candidate, so that lie has no halves.
+// Whether `to` gets the lie. A voter equivocates by granting its vote to every candidate, so all get that lie.
 bool RuleEngine::is_for(const Rule& rule, ReplicaId to, MessageKind message, const Subject& subject) const {
   if (rule.has_to()) return rule.is_to(to, subject);
   return rule.action != Action::equivocate || message == MessageKind::request_vote_result || later_half_.contains(to);
@@ -99,9 +99,9 @@ void RuleEngine::rewrite(Outbound outbound, std::vector<Outbound>& out) {
   else out.insert(out.end(), told.begin(), told.end());
 }
 
-// Two requests in one batch have two orders, and so a suite has two buyers. The first of two racing requests could take
-// the slot before the lie alone, so a strategy begins to wait there. A scenario arranges its races itself: it sends no
-// partner in that slot, and none for the operator.
+// Whether the leader holds a request back until a second one comes: two requests in one batch have two orders, which
+// sell a suite twice. A strategy begins to wait one slot before its lie, or the first request could take that slot
+// alone. A scenario arranges its own races, so it waits neither there nor for the operator's requests.
 bool RuleEngine::waits_for_partner(const Request& request) const {
   const bool is_scenario = lies_.scenario != nullptr;
   if (!lies_.waits || (is_scenario && request.client == kOperator)) return false;
@@ -115,7 +115,7 @@ bool RuleEngine::waits_for_partner(const Request& request) const {
 void RuleEngine::pair_up(RequestPtr request, std::function<void()> pass_on) {
   if (waiting_ && waiting_->request->client == request->client && waiting_->request->number == request->number) return;
 
-  // Backups relay requests, and clients repeat them. Such a copy gets no slot, so its partner would be proposed alone.
+  // Never wait with a relayed or repeated request: it gets no slot, so its partner would be proposed alone.
   constexpr std::size_t kRequestsKept = 256;
   const std::pair key(request->client, request->number);
   if (std::ranges::find(seen_, key) != seen_.end()) return pass_on();

@@ -1,4 +1,4 @@
-// The decorator that lies as rules say: it equivocates and mutates. Each protocol derives its own.
+// A Byzantine engine that equivocates and mutates messages as rules say. Each protocol derives its own from it.
 #pragma once
 
 #include <deque>
@@ -9,20 +9,20 @@
 
 namespace breakwater::adversary {
 
-// What the Byzantine replicas have agreed on. Each of them has the same.
+// The plan of the colluding Byzantine replicas. Each of them has the same copy.
 struct Lies {
-  std::vector<Rule> rules;             // the network's rules among them are ignored
+  std::vector<Rule> rules;             // rules that only drop, delay or duplicate are ignored
   std::set<ReplicaId> byzantine;       // this replica and its accomplices
-  ReplicaFaults* scenario = nullptr;   // set if these are its rules; it must outlive the engine
+  ReplicaFaults* scenario = nullptr;   // set if the rules are its scenario's; must outlive the engine
   bool waits = true;                   // a leader waits briefly for a second request
   bool only_in_races = false;          // equivocate only in slots that hold several requests
   bool postpones_for_operator = true;  // see RuleEngine::postpones_lie()
-  // Gets each message that no rule has changed, but that the engine adds or holds back, with its Delivery::lie.
+  // Called for each message that the engine adds or holds back without a rule, with the text for Delivery::lie.
   std::function<void(const MessagePtr&, std::string)> label = [](const MessagePtr&, const std::string&) {};
 };
 
-// The lies of a strategy that equivocates in these messages, from its first slot on. The rule names that slot, so
-// this function resets it in `parts`.
+// Returns the Lies of a strategy that equivocates in these messages, from the strategy's first slot on. The returned
+// rule holds that slot, so this function clears it in `parts`.
 Lies equivocation_in(std::set<MessageKind> messages, AdversaryParts& parts);
 
 // Changes only this replica's own messages. It equivocates first, and then applies each mutation in the order of the
@@ -48,13 +48,13 @@ class RuleEngine : public ByzantineEngine {
   // Whether the leader tells the truth about this batch and lies in the next slot instead. It does so for a single
   // request of the operator, because a suite cannot be sold twice unless its voyage is open.
   bool postpones_lie(ReplicaId leader, const Batch& batch, ViewNumber view, SequenceNumber n) const;
-  // The liars propose both batches for slot `n`. From now on, this replica answers each buyer from the branch in which
-  // that buyer wins.
+  // Records that both batches are proposed for slot `n`. From then on, this replica answers each buyer from the branch
+  // in which that buyer gets the suite.
   void answer_from_both(SequenceNumber n, BatchPtr one, BatchPtr other) const;
   bool is_colluder(ReplicaId id) const { return lies_.byzantine.contains(id); }
 
   const Lies lies_;
-  const std::uint64_t max_wait_ticks_;  // short enough that nobody suspects the liar for it
+  const std::uint64_t max_wait_ticks_;  // short enough that no timer suspects this replica
 
  private:
   struct WaitingRequest {
@@ -74,7 +74,7 @@ class RuleEngine : public ByzantineEngine {
 
   Branches* const branches_;                          // may be null
   const MessageKind proposal_;                        // the message that proposes a batch
-  std::set<ReplicaId> later_half_;                    // of the correct replicas
+  std::set<ReplicaId> later_half_;                    // of the correct replicas; they get the other version
   std::pair<std::uint64_t, std::uint64_t> proposed_;  // the view and slot of the latest proposal
   std::optional<WaitingRequest> waiting_;
   std::deque<std::pair<ClientId, RequestNumber>> seen_;  // the latest requests, oldest first

@@ -1,4 +1,4 @@
-// A replica that receives everything, and sends nothing to peers or clients (hazard 3).
+// The strategy `silent`: a replica that receives everything, and sends nothing to peers or clients (hazard 3).
 #include "lab/adversary/byzantine_engine.hpp"
 
 namespace breakwater::adversary {

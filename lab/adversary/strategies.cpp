@@ -15,7 +15,7 @@ namespace breakwater::adversary {
 namespace {
 
 constexpr std::string_view kClient = "client";
-constexpr std::string_view kWith = "with";  // replicas, as "1" or "1+4": a bit per id
+constexpr std::string_view kWith = "with";  // its value lists replicas, such as "1" or "1+4"
 
 // Parses a list of replica ids below 64. The result has one bit per id.
 std::optional<std::uint64_t> parse_replicas(std::string_view text) {

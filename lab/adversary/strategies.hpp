@@ -1,4 +1,4 @@
-// The ready-made Byzantine strategies, by name. ReplicaFaults (lab/adversary/replica_faults.hpp) plays them.
+// Names and parses the ready-made Byzantine strategies. ReplicaFaults (lab/adversary/replica_faults.hpp) runs them.
 #pragma once
 
 #include <expected>
@@ -21,7 +21,7 @@ namespace breakwater::adversary {
 
 class Branches;
 
-// "NAME[:key=value,...]", as --byzantine takes it.
+// A parsed strategy. Its text is "NAME[:key=value,...]", as --byzantine takes it.
 struct Strategy {
   std::string name;
   std::map<std::string, std::string> options;  // as given; each is one that the strategy knows
@@ -32,20 +32,20 @@ struct Strategy {
   const LabDescriptor* lab = nullptr;          // of the engine for which it was parsed
 };
 
-// What a lying engine is made of. The new engine takes `correct` out of it.
+// What a Byzantine engine is built from. The new engine takes ownership of `correct`.
 struct AdversaryParts {
   std::unique_ptr<Engine> correct;
   const LabDescriptor& lab;
-  const EngineFactory& factory;  // it made the correct engine, and outlives the lying one
+  const EngineFactory& factory;  // it made the correct engine, and outlives the Byzantine one
   ReplicaId self;
   Quorums quorums;
   Strategy strategy = {};
-  Branches* branches = nullptr;  // if set, it outlives the lying engine, which tells it of each fork
+  Branches* branches = nullptr;  // if set, it outlives the Byzantine engine, which tells it of each fork
 };
 
-// A lying engine changes only outgoing messages, and persists what the correct engine persists. It is deterministic.
+// Makes a Byzantine engine: a deterministic one that changes only outgoing messages, and nothing that is persisted.
 using EngineMaker = std::unique_ptr<Engine>(AdversaryParts&);
-// A lying sender changes what no engine sends: answers to clients, archived slots and state. `honest` must outlive it.
+// Makes a Byzantine sender, which alters what bypasses the engine: replies, old slots, state. `honest` outlives it.
 using SenderMaker = std::unique_ptr<MessageSender>(MessageSender& honest, const Strategy&);
 
 // A row of an engine's table of strategies. A name means the same in every engine, so only the first registered engine
@@ -65,7 +65,7 @@ struct StrategyEntry {
 // These work for any engine. Each is in the file of its strategy. `random` and `corrupt` need MessageModel::mutate.
 EngineMaker make_silent, make_replayer, make_false_requester, make_random;
 SenderMaker make_false_reply_sender, make_silent_sender, make_random_sender, make_bad_donor_sender;
-// The rows take turns. A bit flips in the row's first field that the message has. Without one, it stays unchanged.
+// The fields that `corrupt` damages: it uses the rows in turn, and takes the row's first field that the message has.
 using FieldsInTurn = std::vector<std::vector<std::string_view>>;
 std::unique_ptr<Engine> make_corrupter(AdversaryParts& parts, FieldsInTurn fields);
 using ViewClaim = std::function<MessagePtr(ViewNumber)>;  // makes a message that asks for this view

@@ -1,4 +1,4 @@
-// A replica that claims ever higher views, many in each tick (hazard 12).
+// A Byzantine replica that floods its peers with requests for ever higher views, many in each tick (hazard 12).
 #include <algorithm>
 
 #include "lab/adversary/byzantine_engine.hpp"

@@ -10,13 +10,13 @@ namespace {
 
 constexpr std::size_t kMaxEarlyFrames = 16;
 
-// Returns null for any other frame.
+// Returns the client's request in `frame`, or null if it is any other frame.
 RequestPtr request_in(ByteView frame) {
   const auto decoded = decode_client_frame(frame);
   return decoded && std::holds_alternative<RequestPtr>(*decoded) ? std::get<RequestPtr>(*decoded) : nullptr;
 }
 
-// Link faults spare the operator's queries. Otherwise a cut could not be healed.
+// Whether link faults apply to this frame. They spare the operator's queries, or a cut link could not be healed.
 bool meets_link_faults(ByteView frame) {
   if (is_transfer_frame(frame) || decode_hint_frame(frame)) return true;
   if (const auto body = decode_chain_frame(frame)) return std::holds_alternative<CatchUpRequest>(*body);
@@ -37,7 +37,7 @@ void FaultyIngress::receive(ReplicaId from, ByteView frame, const ReplicaHandler
     if (!decode_hint_frame(frame)) replica_.count_rejected(RejectReason::partitioned);
     return;
   }
-  // A liar's own lies come back to it. They are not in its store, but that does not make the store an old copy.
+  // Drop a Byzantine replica's own lies when they return. Its store lacks them, and would look like an old copy.
   if (plugin_.was_byzantine() && parts_.reconfigurator.member_role() == MemberRole::votes) {
     const auto message = parts_.host.engine().decode(frame, from);
     if (message && (*message)->sender() == parts_.self) return replica_.count_rejected(RejectReason::from_self);

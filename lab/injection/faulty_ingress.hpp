@@ -30,7 +30,7 @@ class FaultyIngress {
   const NodeParts& parts_;
   Replica& replica_ = parts_.reconfigurator.replica();
   LinkFaults& links_ = plugin_.links();
-  std::vector<Bytes> early_frames_;  // of the first member's campaign, which begins before the rules come here
+  std::vector<Bytes> early_frames_;  // the first member's campaign, if it comes before the rules
 };
 
 }  // namespace breakwater

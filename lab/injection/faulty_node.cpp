@@ -19,7 +19,7 @@ namespace breakwater {
 
 namespace {
 
-// As in the simulator, the election timer of a new group's first member ends at once. So a scenario knows who leads.
+// Makes a new group's first member campaign at once, as in the simulator, so that a scenario knows who will lead.
 void campaign_if_first(const NodeParts& parts) {
   const Configuration& first = parts.host.latest();
   if (!first.descriptor().elects_leader || parts.self != first.first) return;
@@ -226,7 +226,7 @@ void FaultyNode::apply_rules(const scenario::Scenario& rules) {
                         is_byzantine ? ", and this replica is Byzantine" : ""));
 }
 
-// Returns whether the mark applies to this configuration.
+// Writes the marker file `name` if `applies_now`. Returns whether the replica is so marked in this configuration.
 bool FaultyNode::update_mark(std::string_view name, bool applies_now) {
   const std::filesystem::path file = host_.options().data_dir / name;
   const std::uint32_t configuration = host_.latest().number;

@@ -13,8 +13,8 @@
 
 namespace breakwater {
 
-// A cut works in both directions. Between replicas, delay and loss hit what this replica sends. For clients they hit
-// both directions. As on TCP, frames keep their order. A restart forgets all of it. One thread.
+// A cut works in both directions. Between replicas, delay and loss apply to what this replica sends; for clients, to
+// both directions. As on TCP, frames keep their order. A restart heals all links. One thread.
 class LinkFaults {
  public:
   using Clock = std::chrono::steady_clock;
@@ -57,7 +57,7 @@ class LinkFaults {
     std::erase_if(peers_, [&](const auto& peer) { return !members.has(peer.first); });
   }
   std::map<ReplicaId, std::uint16_t> twins;  // as in SetFaults
-  // The two processes of a peer cannot be told apart. So this replica hears them unless both links are cut.
+  // Whether nothing from `peer` arrives. A peer and its twin cannot be told apart, so both links must be cut.
   bool is_cut(ReplicaId peer) const {
     const bool reaches_twin = twins.contains(peer) && !is_cut(kFirstTwin.plus(peer.value));
     return peers_.contains(peer) && peers_.at(peer).fault.is_cut() && !reaches_twin;
@@ -66,7 +66,7 @@ class LinkFaults {
   bool is_faulty(Direction direction) const { return clients_[std::to_underlying(direction)].is_faulty(); }
   std::set<ReplicaId> peers(bool cut) const;  // those that are cut off, or else those whose link is slow or lossy
 
-  // These take a frame for a faulty link. Unless it is lost, release() hands it out.
+  // These queue a frame on a faulty link. Unless the link loses it, release() returns it when it is due.
   void hold(ReplicaId to, ByteView frame, Clock::time_point now) { hold(peers_[to], {}, frame, now); }
   void hold(Direction direction, const FromClient& client, ByteView frame, Clock::time_point now) {
     hold(clients_[std::to_underlying(direction)], client, frame, now);

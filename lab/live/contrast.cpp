@@ -17,7 +17,7 @@ namespace breakwater {
 
 namespace {
 
-// One of the embedded files. Its first comment explains the result.
+// One of the embedded scenario files of lab/scenario/fault_models/. Its first comment explains the result.
 struct FaultModelFile {
   FaultModelFile(const std::string& engine, const std::string& model) {
     std::string name = fmt::format("{}_{}.toml", engine, model);
@@ -56,7 +56,7 @@ ContrastResult play_file(const FaultModelFile& file, const std::filesystem::path
   result.safe = verdict.audit.verdict == audit::Verdict::safe && !has_unlogged_answer(verdict);
   result.live = verdict.live;
   std::vector<std::string> deviations = scenario::differences(file.scenario, verdict);
-  // A file that expects no liveness ends with one fault too many, after its load.
+  // A scenario that expects no liveness injects one fault too many after its load, so judge the two parts separately.
   if (file.scenario.expect.live == false) {
     result.over_f = {result.safe, verdict.live};
     result.live = verdict.executed.value >= file.scenario.slots;
@@ -96,8 +96,8 @@ class ChangingTestbed final : public scenario::LiveTestbed {
     raft_wait = clients().take_longest_wait();
     submit(ClientId(0), booking::Open{"V2", "S", kSuites, {}});
     std::ignore = check_liveness([] {});
-    // A newcomer to a Raft group believes any member. So the follower that was lied to stays down during the change.
-    // That is one fault, so the liar pauses until the follower is back.
+    // A newcomer to a Raft group believes any member, so keep the deceived follower down during the change. That uses
+    // up the group's one fault, so the Byzantine replica stops lying until the follower is back.
     settle();
     group().set_strategy(kByzantine, "");
     group().kill(kVictim);
@@ -211,7 +211,7 @@ ContrastRow contrast_fault_model(const std::filesystem::path& parent_dir, const 
   return play_both({"raft", name}, {"pbft", name}, parent_dir, name);
 }
 
-// Under Raft, any result is what the fault model predicts.
+// Runs one strategy under both engines. Raft promises nothing against it, so any result of Raft is as expected.
 ContrastRow contrast_strategy(const std::filesystem::path& parent_dir, const std::string& strategy) {
   FaultModelFile raft("raft", "byzantine"), pbft("pbft", "byzantine");
   for (FaultModelFile* file : {&raft, &pbft}) {

@@ -1,4 +1,4 @@
-// The fault models of `contrast`: scenario files (lab/scenario/fault_models/) on real processes, under both engines.
+// Runs `contrast`: plays one fault model (lab/scenario/fault_models/) on real processes, under Raft and under PBFT.
 #pragma once
 
 #include <chrono>
@@ -8,12 +8,11 @@
 
 namespace breakwater {
 
-// The result of one fault under one engine. Safety and accusations come from the audit of the stores. Liveness comes
-// from the clients.
+// The result of one fault under one engine. Safety and accusations come from the audit, and liveness from the clients.
 struct ContrastResult {
   std::string engine;
   Quorums quorums{};
-  bool safe = false;  // the audit objects to nothing, and a log has each answer that a client accepted
+  bool safe = false;  // the audit finds no violation, and each accepted answer is in a log
   bool live = false;  // writes were answered after the fault
   struct BeyondFaultBound {
     bool safe, live;
@@ -22,7 +21,7 @@ struct ContrastResult {
   std::vector<audit::DoubleSale> double_sold;
   std::optional<std::chrono::milliseconds> recovery;  // the longest that a write waited for its answer
   std::set<ReplicaId> accused;
-  std::set<std::string> proofs;  // kinds of evidence against them
+  std::set<std::string> proofs;  // the kinds of evidence against the accused
   struct Slots {
     SequenceNumber from, to;
   };

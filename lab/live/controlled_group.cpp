@@ -1,3 +1,4 @@
+// Starts the real replica processes of a live scenario, and sends them their rules, strategies and link faults.
 #include "lab/live/controlled_group.hpp"
 
 #include <fmt/format.h>
@@ -19,7 +20,7 @@ namespace breakwater::scenario {
 
 namespace {
 
-constexpr std::uint32_t kPollingDesk = 17;  // the scenario has the desks before it
+constexpr std::uint32_t kPollingDesk = 17;  // the scenario's desks have lower numbers
 constexpr std::chrono::milliseconds kStatusInterval{20};
 constexpr std::chrono::seconds kProcessTimeout{60};  // for what a process does at once, unless the machine is busy
 constexpr std::chrono::seconds kLinksTimeout{5};
@@ -66,7 +67,7 @@ std::string rules_as_toml(const Scenario& scenario) {
   return to_toml(rules);
 }
 
-// This puts a blank store next to a key that may have voted, as only a Byzantine replica may.
+// Replaces the store by a blank one, and keeps the key that may have voted. Only a Byzantine replica may do that.
 void forget_store(const std::filesystem::path& data_dir, ReplicaId id) {
   std::filesystem::remove_all(data_dir / "store");
   clear_lost_store_mark(data_dir);
@@ -102,7 +103,7 @@ void ControlledGroup::make_twins_dir() {
   if (progress_.is_mapped())
     std::filesystem::create_hard_link(cluster().dir / kScenarioProgressFile, twins.dir / kScenarioProgressFile);
   std::filesystem::copy(cluster().dir / "clients", twins.dir / "clients", std::filesystem::copy_options::recursive);
-  // The ports of the cluster still look free.
+  // Ask for extra ports, because the cluster's own are not in use yet, and so may be among them.
   std::vector<std::uint16_t> ports = free_ports(2 * (twinned_.size() + scenario_.options.replicas));
   for (const auto& [id, member] : cluster().config.replicas) {
     std::erase(ports, member.replica_port);
@@ -222,7 +223,7 @@ void ControlledGroup::start(const std::set<ProcessId>& process_ids) {
   waiting_.insert(process_ids.begin(), process_ids.end());
 }
 
-// Replica 0 speaks first, so it comes last. But a campaign must begin before the others' election timers run.
+// Starts the waiting processes by sending their rules. Replica 0 speaks first, so it goes last, unless it campaigns.
 void ControlledGroup::release() {
   const auto rules_for = [this](ProcessId process_id) {
     return encode_frame(SetFaults{strategies_[process_id.replica], rules_});
@@ -233,7 +234,7 @@ void ControlledGroup::release() {
   for (const auto& process_ids : {earlier, later}) send_and_confirm(process_ids, rules_for);
 }
 
-// A message is lost if its link is not open yet. The protocol would repair that, but the scenario did not ask for it.
+// Waits for all links. A message on an unopened link is lost, which would be a fault that the scenario did not ask for.
 void ControlledGroup::wait_for_links() {
   const auto deadline = std::chrono::steady_clock::now() + kLinksTimeout;
   const auto is_connected = [this](const auto& process) {

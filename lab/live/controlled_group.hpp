@@ -1,4 +1,4 @@
-// The real processes of a scenario, and the faults that it injects into them.
+// Starts the real replica processes of a live scenario, and injects the scenario's faults into them.
 #pragma once
 
 #include <mutex>
@@ -10,7 +10,7 @@
 
 namespace breakwater::scenario {
 
-// A child process inherits the lock of a store that is open. So a thread holds this while it forks or opens a store.
+// Hold this lock while forking or opening a store, because a child process would inherit an open store's lock.
 std::unique_lock<std::mutex> lock_forks();
 
 // A process does nothing until it has its rules, strategy and links, so these hold from its first message, also after a
@@ -29,7 +29,7 @@ class ControlledGroup {
   const ClusterDir& cluster() const { return directories_.front().cluster; }
   const std::filesystem::path& twins_dir() const { return directories_.back().cluster.dir; }
 
-  // A process that a step starts waits for release(). So steps that are due together take effect together.
+  // A process that a step starts does nothing until release(), so steps that are due together take effect together.
   void start_stopped();
   void kill(ReplicaId id);
   void restart(const Restart& step);
@@ -51,7 +51,7 @@ class ControlledGroup {
   void follow_change();
   void stop();
 
-  // Asks for the status now and then, and takes the answers. It waits only to end a clog.
+  // Asks the replicas for their status now and then, and reads the answers. It blocks only to unclog a link.
   void poll();
   // The latest reports of the correct replicas that run. If no replica is correct, those of the Byzantine ones.
   std::vector<const StatusReport*> reports() const;
@@ -85,7 +85,7 @@ class ControlledGroup {
 
   const Scenario& scenario_;
   const bool traces_;
-  std::set<ReplicaId> twinned_;         // at some step of the scenario
+  std::set<ReplicaId> twinned_;         // replicas that get a twin at some step
   std::vector<Directory> directories_;  // the cluster, and then that of the twins
   std::map<ProcessId, Process> processes_;
   std::set<ProcessId> waiting_;  // for release()

@@ -17,7 +17,7 @@ std::set<ReplicaId> set_links(const ClusterDir& cluster, const std::set<ReplicaI
                               const std::set<ReplicaId>& other, LinkFault fault, std::chrono::milliseconds timeout);
 // The same for all links, those of clients included.
 std::set<ReplicaId> set_links(const ClusterDir& cluster, LinkFault fault, std::chrono::milliseconds timeout);
-// The same with faults of each replica's own, so that the two directions of a link may differ.
+// Like set_links(), but each replica gets its own faults, so that the two directions of a link may differ.
 std::set<ReplicaId> send_link_faults(const ClusterDir& cluster, const std::map<ReplicaId, SetLinkFaults>& requests,
                                      std::chrono::milliseconds timeout);
 

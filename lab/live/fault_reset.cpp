@@ -19,7 +19,7 @@ namespace breakwater {
 
 namespace {
 
-// It has lost its keys or its store, perhaps in an interrupted change.
+// Whether the member has lost its keys or its store, perhaps in an interrupted change.
 bool must_be_replaced(const ClusterDir& cluster, const Member& member) {
   return member.is_vacant() || (has_local_data_dir(cluster, member) && has_lost_keys_or_store(cluster, member));
 }
@@ -30,7 +30,7 @@ void resume_replicas(const ClusterDir& cluster) {
   }
 }
 
-// Only a restart ends a mutant.
+// Stops the local replicas that run a mutant, because only a restart removes one.
 void stop_mutants(OperatorSession& session) {
   const ClusterDir& cluster = session.cluster();
   std::vector<pid_t> pids;
@@ -53,12 +53,12 @@ void start_stopped_replicas(OperatorSession& session) {
   session.progress() << "starting " << named_replicas(stopped) << std::endl;
   StartedReplicas started(cluster, stopped, {});
   std::vector<std::string> exit_messages;
-  // One that has missed a change of the group cannot answer before the links are healed.
+  // Wait only briefly: a replica that missed a reconfiguration cannot answer until the links are healed.
   wait_for_answers(cluster, started, std::chrono::seconds(3), exit_messages);
   if (!exit_messages.empty()) throw UserError(exit_messages.front());
 }
 
-// Returns the replicas that did not confirm it.
+// Heals all links and ends all strategies. Returns the replicas that did not confirm that.
 std::set<ReplicaId> end_faults(const ClusterDir& cluster) {
   constexpr std::chrono::seconds kTimeout{3};
   const std::vector<ReplicaId> ids = cluster.quorums().ids();
@@ -74,7 +74,7 @@ GroupCommandError fork_error(const ClusterDir& cluster) {
       command_for(cluster.dir, "audit")));
 }
 
-// The replicas forget a fork when their configuration ends. Their stores do not.
+// Audits the stores for a fork, because the replicas' reports forget one when its configuration ends.
 void expect_no_fork_in_stores(OperatorSession& session, const Program& program) {
   const ClusterDir& cluster = session.cluster();
   if (std::ranges::none_of(cluster.quorums().ids(), [&](ReplicaId id) { return cluster.has_store(id); })) return;
@@ -101,7 +101,7 @@ GroupCommandError unfinished_reset(const ClusterDir& cluster) {
                                        command_for(cluster.dir, "doctor")));
 }
 
-// A quarantine for a conflicting decision does not end by itself.
+// Whether the member must be replaced, as after a quarantine for a conflicting decision, which never ends by itself.
 bool needs_new_store(const HealthCheck& check, const Member& member) {
   const auto report = check.group.reports.find(member.id);
   const bool is_quarantined = report != check.group.reports.end() && report->second.role == ReplicaRole::quarantined;
@@ -117,7 +117,7 @@ std::set<ReplicaId> stranded_members(const HealthCheck& check) {
   return ids;
 }
 
-// Waits until the group decides, and all members vote that can do so before a change. Returns the last check.
+// Waits until the group decides, and every member votes that can in this configuration. Returns the last check.
 HealthCheck wait_for_all_votes(OperatorSession& session, std::string_view what) {
   std::optional<HealthCheck> check;
   const auto do_all_vote = [&] {

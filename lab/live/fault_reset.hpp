@@ -7,7 +7,7 @@
 namespace breakwater {
 
 // Starts the stopped replicas of this machine, restarts its mutants, ends all lies, and heals all links. Then it begins
-// a new configuration, which replaces quarantined members, pardons the others, and is led by the first of those.
+// a new configuration, which replaces quarantined members, pardons the others, and is led by the first pardoned member.
 // Returns the members that were convicted.
 //
 // The caller holds the ClusterLock, and has no store open. Throws UserError or GroupCommandError. It refuses a group

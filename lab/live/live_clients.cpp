@@ -48,7 +48,7 @@ void LiveClients::receive(std::chrono::milliseconds timeout) {
       if (!sent.answer) send(received.submission, received.dir);
       continue;
     }
-    const std::vector<Bytes>& results = received.answer.results;  // a repeat lacks results that were very long
+    const std::vector<Bytes>& results = received.answer.results;  // a repeated answer omits very long results
     const Answer answer{sent.client, sent.command, received.answer.slot, results.empty() ? Bytes() : results.front()};
     if (!results.empty()) answers_.push_back(answer);
     if (!sent.answer) {

@@ -22,7 +22,7 @@ class LiveClients {
   // From now on, each command also goes to the replicas that this cluster directory names. All its attempts have one
   // idempotency key, and the first answer counts.
   void add_dir(const std::filesystem::path& dir);
-  // Repeats the command until it has an answer. Returns its number.
+  // Sends the command, and repeats it until it has an answer. Returns the command's number.
   std::size_t submit(ClientId client, const booking::Command& command);
   const std::optional<Answer>& answer_to(std::size_t submission) const { return submissions_.at(submission).answer; }
   const Bytes& receipt_of(std::size_t submission) const { return submissions_.at(submission).receipt; }
@@ -36,7 +36,7 @@ class LiveClients {
   std::vector<Wait> waits(Clock::time_point start) const;
   // The longest that a command has waited for its answer, since the last call.
   std::chrono::milliseconds take_longest_wait();
-  // See LoggedResults. It leaves out the stores in which the audit found damage, because they may not open.
+  // Describes an accepted answer that no log has (see LoggedResults). Skips damaged stores, which may not open.
   std::optional<std::string> answer_without_log(const ClusterDir& cluster, const audit::Report& report) const;
 
  private:
@@ -66,7 +66,7 @@ class LiveClients {
   std::mutex mutex_;  // guards inbox_
   std::condition_variable has_answers_;
   std::vector<Received> inbox_;
-  std::map<std::pair<std::size_t, ClientId>, Client> clients_;  // the last member: they answer while they end
+  std::map<std::pair<std::size_t, ClientId>, Client> clients_;  // last, since their destructors deliver answers
 };
 
 }  // namespace breakwater::scenario

@@ -37,7 +37,7 @@ LinkFault LiveNetwork::fault_of(ProcessId from, ProcessId to) const {
   for (const sim::FaultEvent& fault : lasting_) {
     if (fault.kind == sim::FaultKind::isolate && (fault.host == a || fault.host == b)) return kCut;
     if (fault.kind == sim::FaultKind::split && (fault.value >> a & 1) != (fault.value >> b & 1)) return kCut;
-    // kAllLost would cut the other direction too.
+    // Lose all but one frame in a million, because kAllLost would cut the other direction too.
     if (fault.kind == sim::FaultKind::one_way && fault.host == a && fault.other == b)
       link.loss_ppm = LinkFault::kAllLost - 1;
     if (fault.kind == sim::FaultKind::thin_link && fault.host == b) {

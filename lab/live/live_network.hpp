@@ -15,7 +15,7 @@ struct ProcessId {
   auto operator<=>(const ProcessId&) const = default;
 };
 
-// It only keeps the state, as sim::Network does. ControlledGroup tells the processes. One thread.
+// Only records the faults, as sim::Network does; ControlledGroup sends them to the processes. One thread.
 class LiveNetwork {
  public:
   explicit LiveNetwork(const sim::ClusterOptions& options) : replicas_(options.replicas), random_(options.seed) {}
@@ -24,7 +24,7 @@ class LiveNetwork {
   void apply(Heal);
   // The caller guarantees a fault that parse() accepts for Target::live.
   void apply(const sim::FaultEvent& fault);
-  // Ends the clogs whose time is over. Returns whether there were any.
+  // Reopens the clogged links whose time is over. Returns whether there were any.
   bool expire();
 
   LinkFault fault_of(ProcessId from, ProcessId to) const;

@@ -20,13 +20,13 @@ namespace breakwater::scenario {
 namespace {
 
 constexpr std::uint64_t kAdvanceMs = 5;
-constexpr std::uint64_t kAnswerMs = 15'000;    // beyond the timeout of a view change
+constexpr std::uint64_t kAnswerMs = 15'000;    // the wait for an answer; longer than a view change
 constexpr std::uint64_t kNoQuorumMs = 1500;    // how long a group without a quorum gets to answer
 constexpr std::uint64_t kPassProofsMs = 2000;  // as in the simulator
 constexpr std::uint64_t kCatchUpMs = 10'000;
 constexpr std::uint64_t kWaitLineMs = 3000;
 
-// A decided slot reaches the archive a tick or two later, and the audit reads only the archive.
+// Whether the replica has archived all decided slots. That takes a tick or two, and the audit reads only the archive.
 bool has_archived_all(const ClusterDir& cluster, const StatusReport& report) {
   const auto lock = lock_forks();
   const auto file = StoreFile::open(cluster, report.replica);
@@ -51,7 +51,7 @@ std::uint64_t LiveTestbed::now_ms() const {
   return std::chrono::floor<std::chrono::milliseconds>(std::chrono::steady_clock::now() - start_).count();
 }
 
-// An answer shows a slot sooner than a status report does.
+// Takes progress from the clients' answers too, because they show a slot sooner than a status report does.
 bool LiveTestbed::advance(std::uint64_t until_ms) {
   if (was_interrupted()) throw ExperimentFailed("interrupted");
   group_.release();
@@ -100,7 +100,7 @@ void LiveTestbed::apply(const Step& step) {
   std::visit(carry_out, step.action);
 }
 
-// Each replica in turn may get a view to fail in, and the timeout doubles with each.
+// Waits for all answers. It allows one failed view for each replica, and the view-change timeout doubles with each.
 std::optional<std::string> LiveTestbed::check_liveness(const std::function<void()>& observe) {
   const ProtocolSettings& protocol = group_.cluster().config.protocol;
   const std::uint64_t start = now_ms(), last_view = view_.value + scenario_.options.replicas;

@@ -1,4 +1,4 @@
-// Plays a scenario on real processes.
+// The Testbed that plays a scenario on real replica processes, instead of in the simulator.
 #pragma once
 
 #include <filesystem>
@@ -39,9 +39,9 @@ class LiveTestbed : public Testbed {
 
   ControlledGroup& group() { return group_; }
   LiveClients& clients() { return clients_; }
-  // Whether the correct replicas that ran were in one view, and had executed the same slots, when audit() stopped them.
+  // Whether the running correct replicas were in one view, and had executed the same slots, when audit() stopped them.
   bool has_converged() const { return has_converged_; }
-  std::function<void(ReplicaId)> on_crash;          // after a step has killed it
+  std::function<void(ReplicaId)> on_crash;          // called after a step has killed the replica
   std::function<void(const std::string&)> on_wait;  // gets a line every few seconds: what the run waits for
 
  protected:

@@ -92,14 +92,14 @@ class ActionRunner {
 
   bool is_changing() const { return change_.has_value(); }
 
-  // Lets an equivocating replica lead two other groups, one of each engine. Only the first call acts.
+  // Runs `contrast`: an equivocating leader in a new group of each engine. Only the first call acts.
   void start_contrast() {
     if (std::exchange(has_contrasted_, true)) return;
     event_buffer_.add(contrast_event("running"));
     contrast_.emplace(Words{"contrast", "--json", "--byzantine", "0=equivocate"});
   }
 
-  // Takes some milliseconds.
+  // Checks the background jobs, and reports those that have ended. Takes some milliseconds.
   void step() {
     if (const auto end = change_ ? change_->end() : std::nullopt) {
       change_.reset();
@@ -117,7 +117,7 @@ class ActionRunner {
     std::this_thread::sleep_for(20ms);
   }
 
-  // The gateway stops. A change should not stay half made.
+  // Called when the gateway stops: waits up to 20 s for a change of the group, so that it does not stay half made.
   void finish() {
     for (const auto end = std::chrono::steady_clock::now() + 20s; change_; std::this_thread::sleep_for(20ms)) {
       if (change_->end()) return;
@@ -162,7 +162,7 @@ class ActionRunner {
     perform({"start", "--id", id, "--detach"}, fmt::format("Replica {} runs again, and follows the protocol.", id));
   }
 
-  // A change that waits for a stuck group must not hold up the reset.
+  // Interrupts the background jobs first, because a change that waits for a stuck group must not hold up the reset.
   void reset() {
     change_.reset();
     load_.reset();
@@ -171,8 +171,8 @@ class ActionRunner {
 
   void start_steady_load() { start(load_, {"load", "--rate", "5", "--seconds", "300"}); }
 
-  // An equivocating primary lies about the next requests that it gets. So the load pauses, and two desks ask for one
-  // suite. A group that is stuck gets the strategy all the same.
+  // Sets a strategy. An equivocating primary lies about the next requests that it gets, so the load pauses, and two
+  // desks ask for one suite. If the group is stuck, the strategy is set all the same.
   void start_lie(const ClusterDir& cluster, const FaultRequest& request) {
     const auto strategy = adversary::parse_strategy(request.strategy, cluster.config);
     if (!strategy) throw UserError(strategy.error());
@@ -228,7 +228,7 @@ class ActionRunner {
   bool has_contrasted_ = false;
 };
 
-// Reads a hostile body. The error is one line.
+// Parses an untrusted request body. The error is one line.
 std::expected<FaultRequest, std::string> parse_fault_request(const std::string& body) {
   constexpr std::size_t kMaxBytes = 512;
   const auto json = nlohmann::json::parse(body.size() <= kMaxBytes ? body : "", nullptr, false);
@@ -283,7 +283,7 @@ class FaultButtons final : public DashboardPlugin {
     if (!request) call.respond(problem(400, "malformed", request.error()));
     else if (!enqueue(std::move(*request)))
       call.respond(problem(429, "overloaded", "earlier requests still wait; try again"));
-    else call.respond({202, "text/plain", "the events will say what happened\n"});
+    else call.respond({202, "text/plain", "accepted; an event will report the outcome\n"});
   }
 
   // Returns false if too many requests wait. A reset cancels those that wait.
@@ -312,7 +312,7 @@ class FaultButtons final : public DashboardPlugin {
         if (has_seen_equivocation_) runner.start_contrast();
         if (const std::optional<FaultRequest> request = next(runner.is_changing())) runner.run(*request);
         runner.step();
-      } catch (const std::runtime_error& error) {  // UserError, or a file
+      } catch (const std::runtime_error& error) {  // UserError or filesystem_error
         event_buffer.note(failure_note(error.what()));
       }
     }

@@ -21,9 +21,9 @@ namespace {
 
 using gateway::HttpResponse, gateway::Json, gateway::RouteCall;
 
-constexpr rlim_t kMaxProcessorSeconds = 5;  // for a run and its control
+constexpr rlim_t kMaxProcessorSeconds = 5;  // for a run and its control run together
 
-// A move makes the file's expectations false, so the page gets it without them.
+// Returns the scenario's text without [expect], because the user's edits on the page would make the expectations false.
 std::string file_for_page(Scenario scenario) {
   scenario.expect = {};
   return to_toml(scenario);
@@ -90,7 +90,7 @@ std::string lab_settings(const Scenario& opening, const std::string& token) {
                              {"mutants", removable_rules_json()}});
 }
 
-// Once an attack has done harm, the same moves meet the whole protocol.
+// Simulates the page's scenario. If it ends unsafe, also runs the attack against the protocol that should survive it.
 std::string play_for_page(const Scenario& scenario) {
   std::vector<RecordedRun> runs{record_simulation(scenario, {.with_events = true}).run};
   const std::optional<Scenario> control = runs[0].verdict.safe ? std::nullopt : control_of(scenario);

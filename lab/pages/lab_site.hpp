@@ -1,4 +1,4 @@
-// What `breakwater lab` serves: its page, and a simulated run of each file that the page sends (docs/lab.md).
+// The HTTP handler of `breakwater lab`: serves the lab's page, and simulates each scenario that it sends (docs/lab.md).
 #pragma once
 
 #include "gateway/http/server.hpp"
@@ -6,8 +6,8 @@
 
 namespace breakwater::scenario {
 
-// The page opens with `opening`, unless its address says otherwise. If that is a lesson, the page shows its start. Each
-// run takes place in a child process, and blocks the server. So the caller must not have started a thread.
+// The page opens with the scenario `opening`, unless its URL names another; for a lesson, it shows the starting point.
+// Each run takes place in a forked child, and blocks the server. So the caller must not have started a thread.
 gateway::HttpServer::Handler make_lab_site(const gateway::HttpServer& server, const Scenario& opening);
 
 }  // namespace breakwater::scenario

@@ -16,7 +16,7 @@ namespace {
 
 using ReportJson = nlohmann::ordered_json;
 
-constexpr std::size_t kMaxReportedEventBytes = std::size_t{32} << 20;  // a browser holds all of it
+constexpr std::size_t kMaxReportedEventBytes = std::size_t{32} << 20;  // a browser must hold all of it in memory
 
 std::string event_lines(const std::vector<events::Event>& events, bool& is_cut) {
   static const std::set<std::string, std::less<>> kNotDrawn = {"voted", "decided", "booked", "suites", "group"};
@@ -94,7 +94,7 @@ ReportJson timeline_json(const Verdict& verdict) {
   return json;
 }
 
-// Leaves out the command that only tests liveness.
+// The run's commands as JSON, without the last one that only tests liveness.
 ReportJson commands_json(const Verdict& verdict) {
   ReportJson all = ReportJson::array();
   for (const SubmittedCommand& sent : std::span(verdict.commands).first(verdict.timeline.waits.size())) {
@@ -177,7 +177,7 @@ void begin_trace(const std::filesystem::path& data_dir) {
   const std::ofstream empty(data_dir / TraceBuffer::kFileName);
 }
 
-// A line is incomplete if the disk was full.
+// Skips lines that do not parse: one may be incomplete if the disk was full.
 void read_trace(const std::filesystem::path& data_dir, std::vector<events::Event>& events) {
   std::ifstream in(data_dir / TraceBuffer::kFileName);
   for (std::string line; std::getline(in, line);) {

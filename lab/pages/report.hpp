@@ -10,13 +10,13 @@
 
 namespace breakwater::scenario {
 
-// {"stalled","duration_ms","latency_ms":{"p50","max"},"views":[{"at_ms","view","leader"}]}, as in docs/scenarios.md.
+// Returns {"stalled","duration_ms","latency_ms":{"p50","max"},"views":[{"at_ms","view","leader"}]} (docs/scenarios.md).
 nlohmann::ordered_json times_json(const Verdict& verdict);
 
 struct RecordedRun {
   Scenario scenario;
   Target target = Target::simulator;
-  std::uint64_t began_ms = 0;  // when the scenario began, in the time of the events
+  std::uint64_t began_ms = 0;  // when the scenario began, on the events' clock
   Verdict verdict = {};
   // From a SimTracer (lab/trace/sim_tracer.hpp) or from read_trace(). Each replica's events must be in their order;
   // the replicas may follow each other in any order.
@@ -29,8 +29,7 @@ struct ReportData {
 };
 // `runs` has the run of a scenario, and perhaps that of its control (lab/scenario/lesson.hpp).
 ReportData report_data(const std::vector<RecordedRun>& runs);
-// The page has the verdict, the timeline, the rules, the steps, and the message diagrams. It shows a control beside the
-// first run.
+// The page has the verdict, timeline, rules, steps and message diagrams. It shows a control beside the first run.
 std::string html_report(const std::vector<RecordedRun>& runs);
 
 // A real replica in a cluster with fault injection traces every slot, if its data directory (replica-N) has a trace

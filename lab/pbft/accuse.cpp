@@ -1,5 +1,5 @@
-// A backup that suspects every primary and sends its signed messages to all replicas except the primary. To the others,
-// only the primary's vote seems to be missing. But the primary cannot vote if another backup is slow.
+// The strategy `accuse`: a backup that suspects every primary, and sends its signed messages to all replicas except the
+// primary. If another backup is slow, the primary then lacks the votes to commit, and looks faulty to the others.
 #include "lab/pbft/adversary.hpp"
 
 namespace breakwater::adversary {

@@ -1,4 +1,4 @@
-// The base of PBFT's lying engines. It builds PBFT messages and signs them as this replica.
+// The base class of PBFT's Byzantine engines. It builds PBFT messages, and signs them as this replica.
 #pragma once
 
 #include "lab/adversary/byzantine_engine.hpp"

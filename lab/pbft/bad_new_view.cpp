@@ -1,4 +1,4 @@
-// A new primary that sends two different new-views, or one that does not follow from its view-changes (hazard 13).
+// A Byzantine primary that sends two new-views, or one that does not follow from its view-changes (hazard 13).
 #include <algorithm>
 #include <utility>
 
@@ -10,7 +10,7 @@ namespace breakwater::adversary {
 
 namespace {
 
-// The view selects the lie. A convicted replica leads no more, so it could not try them in turn.
+// The view number selects one defect. They cannot be tried in turn, because a convicted replica never leads again.
 enum class NewViewDefect { omits_batch, too_few_view_changes, edits_batch, two_new_views };
 constexpr std::uint64_t kNewViewDefects = 4;
 

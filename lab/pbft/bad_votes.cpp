@@ -1,5 +1,5 @@
-// A replica that sends votes and proofs with invalid signatures. The receiver needs a full verification to reject each
-// of them.
+// The strategy `bad-votes`: a replica that floods its peers with votes and proofs whose signatures are invalid. The
+// receiver needs a full verification to reject each of them.
 #include "crypto/hash/digest.hpp"
 #include "lab/pbft/adversary.hpp"
 
@@ -12,7 +12,7 @@ class BadVoter final : public PbftAdversary {
   explicit BadVoter(AdversaryParts& parts)
       : PbftAdversary(parts), kb_per_s_(std::min(parts.strategy.own_option.value_or(kDefaultKbPerS), kMaxKbPerS)) {}
 
-  // The rate follows the clock, because a busy machine skips ticks.
+  // Computes the bytes to send from the wall clock, not from the number of ticks, because a busy machine skips ticks.
   void tick(AgreedTime wall_clock) override {
     constexpr std::uint64_t kMaxUs = 100'000;
     if (wall_clock > last_tick_) due_bytes_ += kb_per_s_ * std::min(wall_clock.value - last_tick_.value, kMaxUs) / 1000;
@@ -26,7 +26,7 @@ class BadVoter final : public PbftAdversary {
   }
 
  private:
-  // The rate to each peer, which equals bytes per millisecond. The default is low enough for a simulated group.
+  // The rate to each peer in kB/s, which equals bytes per millisecond. The default is low enough for a simulated group.
   static constexpr std::uint64_t kDefaultKbPerS = 400, kMaxKbPerS = 1'000'000;
   static constexpr std::uint64_t kVoteBytes = 256;  // the approximate size of a frame
   static constexpr std::uint64_t kSlots = 64;       // future slots, in which nobody has voted yet

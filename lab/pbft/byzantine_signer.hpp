@@ -1,4 +1,4 @@
-// Lets a lying replica write any statement, but sign it only with its own key.
+// Lets a Byzantine replica build any PBFT message, but sign it only with its own key.
 #pragma once
 
 #include "pbft/factory.hpp"
@@ -35,7 +35,7 @@ class ByzantineSigner {
     const SignedStatement header = sign(StatementKind::new_view, view, min_s, pbft::new_view_body_digest(encoded));
     return std::make_shared<pbft::NewView>(header, std::move(body), std::move(encoded));
   }
-  // A placeholder for a signature that the liar cannot make. It is invalid under every key.
+  // A placeholder for another replica's signature, which this one cannot make. It is invalid under every key.
   static Signature invalid_signature() {
     Signature signature;
     signature.bytes.fill(0x5a);

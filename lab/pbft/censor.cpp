@@ -1,5 +1,4 @@
-// A primary that never proposes the requests of one client, or skips some requests of every client. It serves all other
-// requests (hazard 5).
+// A Byzantine primary that never proposes one client's requests, or skips some requests of every client (hazard 5).
 #include <algorithm>
 
 #include "crypto/batch.hpp"

@@ -1,9 +1,9 @@
 // How PBFT replicas equivocate, alone or together (hazards 1, 10, 16 and 20).
 //
-// A lying primary signs one other batch for a slot: the same requests in reverse, or a single request a microsecond
+// A Byzantine primary signs one other batch for a slot: the same requests in reverse, or a single request a microsecond
 // later. It sends each accomplice the header of that proposal too, because a prepare must carry the primary's
-// signature. Every equivocating vote in that slot is then for the other batch. The liars have no other channel, so an
-// accomplice derives the other batch itself, to answer the buyer who wins there.
+// signature. Every equivocating vote in that slot is then for the other batch. An accomplice gets no body, so it
+// derives the other batch itself, to answer the buyer who wins in that batch.
 #include <algorithm>
 #include <deque>
 #include <utility>
@@ -27,7 +27,7 @@ class PbftRuleEngine final : public RuleEngine {
   }
   using RuleEngine::admit;
 
-  // The correct engine sees only one branch of a fork. It never gets its own lies back, or a proof against a liar.
+  // Shows the correct engine only one branch of a fork: it never gets its own lies, or proof against an accomplice.
   bool step(Verified<MessagePtr> message) override {
     if ((*message)->sender() == self_ || reveals_fork(**message)) return true;
     const pbft::StatementMessage* const m = in_normal_case(**message);
@@ -60,7 +60,7 @@ class PbftRuleEngine final : public RuleEngine {
     if (fork == nullptr) return RuleEngine::rewrite(std::move(outbound), out);
     if (const auto* proposal = dynamic_cast<const pbft::PrePrepare*>(m)) propose_twice(*proposal, *fork, outbound, out);
     else RuleEngine::rewrite(outbound, out);
-    // The correct engine may never be prepared. So a liar commits at once, and each side gets all that it needs.
+    // The correct engine may never become prepared, so send the commits at once: each side of the fork needs them.
     if (fork->other != nullptr && m->kind() != pbft::MessageKind::commit && pbft::has_prepare_phase() &&
         pbft::has_commit_phase() && equivocates(self_, MessageKind::commit, m->view(), m->sequence())) {
       const auto commit = std::make_shared<pbft::Commit>(sign(StatementKind::commit, *m, m->digest()));
@@ -96,13 +96,13 @@ class PbftRuleEngine final : public RuleEngine {
   struct Fork {
     std::uint64_t due_tick = 0;                          // until then, an accomplice waits for both proposals
     std::optional<Digest> followed = {};                 // the batch that the correct engine votes for
-    BatchPtr batch = {};                                 // its body, at an accomplice
-    std::shared_ptr<const pbft::PrePrepare> other = {};  // only the primary has its body
+    BatchPtr batch = {};                                 // that batch's body, at an accomplice
+    std::shared_ptr<const pbft::PrePrepare> other = {};  // the second proposal; only the primary has its body
     std::vector<Verified<MessagePtr>> held = {};
-    bool is_skipped = false;  // the liars leave this batch alone after all
+    bool is_skipped = false;  // the primary did not equivocate after all
   };
   static constexpr std::size_t kForksKept = 1024;  // the latest slots; as many as a log window may have
-  // Shorter than the time after which a backup asks others for a proposal that it knows from a vote.
+  // The accomplices' head start. It is shorter than a backup's wait before it asks for a proposal known from a vote.
   static constexpr std::uint64_t kHeadStartTicks = pbft::kProposalTicks - 2;
 
   static const pbft::StatementMessage* in_normal_case(const Message& message) {
@@ -157,8 +157,8 @@ class PbftRuleEngine final : public RuleEngine {
     });
   }
 
-  // Accomplices that vote for both batches get a head start, so that their votes are there when a correct replica gets
-  // its proposal. It then decides at once, and usually before it hears of the other batch.
+  // Sends both proposals. Accomplices get them first, so that their votes are there when a correct replica gets its
+  // proposal. That replica then decides at once, and usually before it hears of the other batch.
   void propose_twice(const pbft::PrePrepare& m, Fork& fork, const Outbound& outbound, std::vector<Outbound>& out) {
     fork.is_skipped = !can_fork(m);
     if (fork.is_skipped) return RuleEngine::rewrite(outbound, out);
@@ -180,9 +180,9 @@ class PbftRuleEngine final : public RuleEngine {
     }
   }
 
-  // The primary has signed no other batch, so the liar makes digests up. A prepare for one is refused. Of commits and
-  // checkpoints the receiver gets two, which conflict and so convict the liar. The true vote would not always do that,
-  // because a replica ignores it once the slot is decided. Each liar has its own digests, so that they form no quorum.
+  // Equivocates when the primary has signed no second batch, by inventing digests. A prepare for one is refused. For a
+  // commit or checkpoint the receiver gets two invented ones, which convict this replica; the true vote might be
+  // ignored once the slot is decided. Each Byzantine replica invents its own digests, so that they form no quorum.
   std::vector<MessagePtr> without_other_batch(const MessagePtr& message, const pbft::StatementMessage& m) const {
     const Digest made_up = hash("made up", Writer().fixed(m.digest()).u32(self_.value).take());
     const auto vote = [&](const Digest& digest) { return sign(m.header.statement.kind, m, digest); };

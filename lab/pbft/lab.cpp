@@ -1,4 +1,4 @@
-// PBFT in the lab: its strategies, and what the simulator does with it.
+// PBFT's LabDescriptor: the table of its Byzantine strategies, and its hooks for the simulator.
 #include "lab/adversary/rule_engine.hpp"
 #include "lab/pbft/byzantine_signer.hpp"
 #include "lab/pbft/oracles.hpp"
@@ -50,7 +50,7 @@ std::unique_ptr<Engine> make_pbft_flooder(AdversaryParts& parts) {
 // Seeds pick strategies by their position in this table.
 // clang-format off
 constexpr StrategyEntry kPbftStrategies[] = {
-    {.name = "equivocate", .summary = "proposes two orders of the buyers, and says yes to each; as a backup, votes twice",
+    {.name = "equivocate", .summary = "orders two buyers both ways, and accepts each; as a backup, votes twice",
      .make = make_equivocator<MessageKind::pre_prepare, MessageKind::prepare, MessageKind::commit>},
     {.name = "silent", .summary = "sends nothing", .make = make_silent, .sender = make_silent_sender},
     {.name = "slow", .summary = "delays each proposal", .option = "delay_ms=MILLISECONDS",
@@ -67,8 +67,8 @@ constexpr StrategyEntry kPbftStrategies[] = {
      .make = make_equivocator<MessageKind::prepare, MessageKind::commit>},
     {.name = "bad-checkpoint", .summary = "signs false state roots for some replicas",
      .make = make_equivocator<MessageKind::checkpoint>},
-    {.name = "bad-view-change", .summary = "lies about its log when it leaves a view", .make = make_bad_view_changer},
-    {.name = "bad-new-view", .summary = "begins a view that it has no right to, or omits a batch from it",
+    {.name = "bad-view-change", .summary = "lies about its log in a view change", .make = make_bad_view_changer},
+    {.name = "bad-new-view", .summary = "begins a new view without valid proof, or omits a batch from it",
      .make = make_bad_new_viewer},
     {.name = "view-flood", .summary = "asks for views far ahead", .make = make_pbft_flooder},
     {.name = "replay", .summary = "sends old messages again", .make = make_replayer},
@@ -76,7 +76,7 @@ constexpr StrategyEntry kPbftStrategies[] = {
     {.name = "bad-transfer", .summary = "serves wrong state, or none, to a replica that catches up",
      .sender = make_bad_donor_sender},
     {.name = "corrupt", .summary = "flips bits in its messages", .make = make_pbft_corrupter},
-    {.name = "collude", .summary = "equivocates with the named replicas when two buyers race, and says yes to each",
+    {.name = "collude", .summary = "equivocates with the named replicas when two buyers race, and accepts each",
      .option = "with=ID+ID+...",
      .make = make_equivocator<MessageKind::pre_prepare, MessageKind::prepare, MessageKind::commit>},
     {.name = "bad-votes", .summary = "floods the other replicas with bad signatures", .option = "kb_per_s=KILOBYTES",
@@ -91,7 +91,7 @@ constexpr StrategyEntry kPbftStrategies[] = {
 };
 // clang-format on
 
-// A test may decorate a fake engine.
+// Does nothing for another engine, because a test may decorate a fake one.
 void skip_resignation(Engine& engine) {
   if (auto* const real = dynamic_cast<pbft::PbftEngine*>(&engine)) real->skip_resignation();
 }
@@ -165,7 +165,7 @@ MessagePtr prepare_as_commit(const Message& message) {
   return std::make_shared<pbft::Commit>(claimed);
 }
 
-// An invalid view-change, signed by the client that has the replica's number.
+// Forges evidence against `accused`: an invalid view-change, signed by the client that has the same number.
 Record forge_evidence(const sim::Cluster& world, ReplicaId accused) {
   const Bytes body = pbft::encode_body(pbft::ViewChange::Body{});
   const Signatory client{SignerRole::client, accused.value};

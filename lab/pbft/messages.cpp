@@ -9,7 +9,7 @@ namespace breakwater::adversary {
 
 namespace {
 
-// Offers the fields of one message.
+// Offers each field of one PBFT message to a Mutation, and signs the result if there is an author.
 class PbftFields {
  public:
   PbftFields(Mutation& mutation, const EngineFactory* author) : mutation_(mutation), author_(author) {}
@@ -40,7 +40,7 @@ class PbftFields {
     else mutation_.apply("signature", header.signature);
   }
 
-  // A vote, or the header of a view-change. A liar cannot forge the primary's signature, so a prepare keeps that one.
+  // For a vote, or the header of a view-change. A prepare keeps the primary's signature, which cannot be forged.
   void offer(pbft::StatementMessage& m) {
     offer(m.header.statement);
     sign(m.header, m.digest());
@@ -60,7 +60,7 @@ class PbftFields {
     m.encoded_body = pbft::encode_body(m.body);
     sign(m.header, pbft::view_change_body_digest(m.encoded_body));
   }
-  // "digest" is that of the last batch in the O set.
+  // The field "digest" is that of the last batch that the new-view proposes again (the paper's set O).
   void offer(pbft::NewView& m) {
     mutation_.apply("view", m.header.statement.view.value);
     mutation_.apply("checkpoint", m.header.statement.sequence.value);
@@ -150,7 +150,7 @@ std::size_t pbft_bytes(const Message& message) {
 }
 
 void hash_pbft(const Message& message, const HashSink& add) {
-  if (message.kind() == MessageKind::status) return;  // most messages; the cast is slow when it fails
+  if (message.kind() == MessageKind::status) return;  // skip the slow cast for the commonest message
   const auto* s = dynamic_cast<const pbft::StatementMessage*>(&message);
   if (s == nullptr) return;
   add(s->view().value);

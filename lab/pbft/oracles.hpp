@@ -9,7 +9,7 @@ namespace breakwater::sim {
 // `world` must outlive it. One thread.
 class PbftOracles final : public Oracles {
  public:
-  // The quorum is computed here, from the paper's definition.
+  // The quorum is computed here from the paper's definition, and not taken from the code under test.
   PbftOracles(const Cluster& world, const ChainEntry& chain_entry);
 
   void reads_clock(AgreedTime wall_clock) override { latest_clock_ = std::max(latest_clock_, wall_clock); }
@@ -32,7 +32,7 @@ class PbftOracles final : public Oracles {
   std::map<std::tuple<Signatory, StatementKind, ViewNumber, SequenceNumber>, Digest> signed_digests_;
   std::map<Signatory, ViewNumber> asked_for_;  // each signer's highest requested view; it must not vote below that
   std::map<SequenceNumber, Digest> checkpoints_;
-  AgreedTime latest_clock_;  // that any correct replica has read
+  AgreedTime latest_clock_;  // the latest time on any correct replica's clock
 };
 
 }  // namespace breakwater::sim

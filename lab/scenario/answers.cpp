@@ -12,7 +12,7 @@ namespace breakwater::scenario {
 
 namespace {
 
-// An answer has given a suite to a booking.
+// An answer that gave a suite to a booking.
 struct Promise {
   ToldTwice::Buyer buyer;
   std::optional<std::uint64_t> ttl_seconds;  // of a hold
@@ -48,7 +48,7 @@ bool is_for_booking(const booking::Command& command, const booking::BookingId& i
   return of_kind != nullptr && of_kind->booking == id;
 }
 
-// Whether the promise may have ended before `other` got its answer.
+// Whether the booking may have given up its suite, by a command or by expiry, before `other` got its answer.
 bool may_have_ended(const Promise& promise, const audit::SuiteId& suite, const SubmittedCommand& other,
                     const std::vector<SubmittedCommand>& commands) {
   const SubmittedCommand& own = commands[promise.buyer.command];
@@ -90,7 +90,7 @@ std::vector<ToldTwice> told_twice(const std::vector<SubmittedCommand>& commands)
 
   for (std::size_t i = 0; i < commands.size(); ++i) {
     for (const booking::BookingView& view : sales_in(commands[i])) {
-      // A hold that has moved to another suite ends at a time that this command does not tell.
+      // A hold's lifetime is 0 if this command does not give it, as when the hold has only moved to another suite.
       const auto ttl_seconds =
           view.hold_expires_us ? std::optional(ttl_seconds_of(commands[i].command).value_or(0)) : std::nullopt;
       for (const std::string& voyage : view.voyages) add({voyage, view.suite}, {{view.booking, i}, ttl_seconds});
@@ -111,7 +111,7 @@ std::string result_in_words(ByteView bytes) {
 
 void LoggedResults::add(const Store& store, const audit::AuditedGroup& group) {
   audit::Signatures signatures;
-  audit::Findings findings;  // the audit reports them
+  audit::Findings findings;  // ignored here, since the audit reports them
   audit::walk_history(store, group, signatures, findings, [&](const audit::HistorySlot& slot) {
     if (!slot.answers) return true;
     auto& results = results_[slot.slot.sequence];

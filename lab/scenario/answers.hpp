@@ -1,4 +1,4 @@
-// What the clients of a scenario were told, and whether the logs back it.
+// Records the answers that a scenario's clients accepted, and checks them against each other and against the logs.
 #pragma once
 
 #include <array>
@@ -38,20 +38,19 @@ struct ToldTwice {
   std::array<Buyer, 2> buyers;  // in the order of their commands
 };
 
-// Judges by the answers alone, and names each suite once. A booking does not count if it may have given up its suite
-// before the other buyer got an answer: by a command that was not refused, or because its hold ran out.
+// Finds suites that were promised to two buyers, from the answers alone; each suite is listed once. A booking does not
+// count if it may have given up its suite before the other buyer's answer, by a command or because its hold expired.
 std::vector<ToldTwice> told_twice(const std::vector<SubmittedCommand>& commands);
 
-// Such as "accepted", "refused: unknown_suite" or "no answer".
+// Describes a result, such as "accepted", "refused: unknown_suite" or "no answer".
 std::string result_in_words(ByteView bytes);
 std::string answer_in_words(const std::optional<Answer>& answer);
 
-// The results that the slots of some stores gave to each client.
+// The results that each client should have got, found by replaying the slots of some stores.
 class LoggedResults {
  public:
   void add(const Store& store, const audit::AuditedGroup& group);
-  // Describes an answer that no store has in the slot that the answer names. Reads, and slots that no store can replay,
-  // are not checked.
+  // Describes an answer that no store has in the slot that it names. Skips reads, and slots that no store can replay.
   std::optional<std::string> answer_without_log(const std::vector<Answer>& answers) const;
 
  private:

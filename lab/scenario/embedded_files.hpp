@@ -1,4 +1,4 @@
-// The scenario files that are part of the program.
+// The scenario files that the build embeds in the program.
 #pragma once
 
 #include <map>
@@ -6,7 +6,7 @@
 
 namespace breakwater {
 
-// Their contents, by file name.
+// Each function returns the contents of one folder's files, by file name.
 std::map<std::string_view, std::string_view> fault_model_files();  // lab/scenario/fault_models/
 std::map<std::string_view, std::string_view> attack_files();       // lab/scenario/attacks/
 std::map<std::string_view, std::string_view> lesson_files();       // lab/scenario/lessons/

@@ -1,4 +1,4 @@
-// The top level of a scenario file, and its expectations.
+// Reads and writes the top level of a scenario file and its table [expect]. The other tables are in file/.
 #include "lab/scenario/file.hpp"
 
 #include <fmt/ranges.h>

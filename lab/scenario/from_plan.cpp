@@ -1,4 +1,4 @@
-// Turns the plan of a seed into a scenario, and a scenario into a few lines of text.
+// Turns the random plan of a simulator's seed into a scenario, and summarizes a scenario in a few lines of text.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -12,7 +12,7 @@ namespace breakwater::scenario {
 
 namespace {
 
-// Writes a fault as a step that real processes know too, wherever that step does exactly the same.
+// Turns a plan's faults into steps. It prefers a step that real processes can play too, if that has the same effect.
 class PlanTranslator {
  public:
   explicit PlanTranslator(const sim::Plan& plan) : has_fixed_members_(!plan.options.may_change) {
@@ -37,7 +37,7 @@ class PlanTranslator {
  private:
   void add(auto action) { scenario_.steps.push_back({{Trigger::Kind::at_ms, now_ms_}, std::move(action)}); }
 
-  // A spare host that lies stays among the options.
+  // Turns the members' Byzantine strategies into steps. Those of spare hosts stay among the options.
   void move_byzantine_to_steps() {
     sim::ClusterOptions& options = scenario_.options;
     for (std::uint32_t id = 0; id < options.replicas; ++id) {
@@ -82,7 +82,7 @@ class PlanTranslator {
     }
   }
 
-  // A split adds to the splits before it, but a partition replaces them.
+  // Adds a partition that combines all splits so far: a plan's splits add up, but a partition replaces the last.
   void add_partition(std::uint64_t apart) {
     std::map<std::pair<std::size_t, bool>, std::size_t> groups;
     Partition partition;

@@ -1,17 +1,16 @@
-// The lessons of the lab's course (docs/lab.md). A lesson's file is the scenario of its solution, with a table
-// [lesson].
+// The lessons of the lab's course (docs/lab.md). A lesson's file is its solution's scenario, with a table [lesson].
 #pragma once
 
 #include "lab/scenario/scenario.hpp"
 
 namespace breakwater::scenario {
 
-// What a student begins with: the `book` steps and the given rules, and no liar. The scenario must have a lesson.
+// Returns what a student begins with: the lesson's `book` steps and given rules, and no Byzantine replica.
 Scenario start_of(Scenario lesson);
 
-// The same moves against the protocol that should survive them. That is the scenario's own without its mutant. If the
-// scenario has no mutant but too many liars, it is PBFT with enough replicas for them. Returns nothing if the scenario
-// has neither, or if PBFT cannot play its steps.
+// Returns the control run: the same attack against the protocol that should survive it. That is the scenario's own
+// protocol without its mutant, or else PBFT with enough replicas for the Byzantine ones. Returns nothing if the
+// scenario has neither a mutant nor too many Byzantine replicas, or if PBFT cannot play its steps.
 std::optional<Scenario> control_of(const Scenario& scenario);
 
 }  // namespace breakwater::scenario

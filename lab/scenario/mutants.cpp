@@ -23,7 +23,7 @@ constexpr MutantRow kMutantRows[] = {
 #undef BREAKWATER_X
 };
 
-// tests/mutants/protocol_rules_test.py checks that each of these works until it is attacked.
+// The mutants that change a protocol rule. tests/mutants/protocol_rules_test.py checks that each works until attacked.
 constexpr Mutant kProtocolRules[] = {Mutant::no_prepare,
                                      Mutant::no_commit,
                                      Mutant::commit_at_2f,

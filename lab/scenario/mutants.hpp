@@ -1,4 +1,4 @@
-// The mutants of core/mutant_list.hpp, by the names that users write.
+// Finds and activates mutants, the deliberate bugs of core/mutant_list.hpp, by the names that users write.
 #pragma once
 
 #include <expected>
@@ -13,7 +13,7 @@ struct MutantDescription {
   std::string name;          // such as "drop-p"
   std::string_view summary;  // the bug, as a clause without a full stop; it lives as long as the program
   // If true, the mutant is a protocol of its own: replicas, clients, evidence and the audit all follow the changed
-  // rule. If false, it is a bug in one place, which only tests our tests.
+  // rule. If false, it is a bug in one place, which exists to show that our tests catch it.
   bool is_protocol_rule = false;
 };
 std::vector<MutantDescription> mutants();

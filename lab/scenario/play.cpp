@@ -1,3 +1,4 @@
+// Plays a scenario on a Testbed: sends the load, applies the steps, and then judges safety and liveness.
 #include "lab/scenario/play.hpp"
 
 #include <fmt/format.h>
@@ -17,7 +18,7 @@ constexpr std::uint64_t kTimeoutsInStall = 5, kScenarioTickMs = 10;
 constexpr std::uint64_t kMinStallTimeoutMs = 10'000;  // the rules last at least this long while nothing moves
 // Each Raft election decides an empty slot. Such slots must not keep the rules in force forever.
 constexpr std::uint64_t kMaxSlotsWithoutAnswer = 32;
-constexpr std::uint64_t kTimelineResolution = 1000;  // a rule's pause below 1/1000 of the time so far is not recorded
+constexpr std::uint64_t kTimelineResolution = 1000;  // ignore a rule's pauses below 1/1000 of the time so far
 // A correct replica may execute a slot a little after its answer. The load waits for that, to know the next slot.
 constexpr std::uint64_t kExecutionLagMs = 200;
 
@@ -40,7 +41,7 @@ std::uint64_t last_window_edge_ms(const std::vector<adversary::Rule>& rules) {
   return last;
 }
 
-// Opens the voyage, and then lets two desks race for one suite in each round.
+// The default load of a scenario: opens the voyage, and then lets two desks race for one suite in each round.
 class RaceLoad {
  public:
   using Submit = std::function<void(ClientId, const booking::Command&)>;
@@ -78,7 +79,7 @@ class RaceLoad {
   }
 
  private:
-  // A rule must change nothing before its window of time opens.
+  // Plans races for the slots of each equivocating rule, but only once its window of time has opened.
   void plan_races(std::uint64_t now_ms) {
     for (; !unplanned_.empty() && unplanned_.begin()->first <= now_ms; unplanned_.erase(unplanned_.begin())) {
       const adversary::Range slots = unplanned_.begin()->second;
@@ -94,8 +95,8 @@ class RaceLoad {
     submit_(ClientId(0), open);
   }
 
-  // Two requests may take two slots. So one desk goes alone where a round must end with this slot. A leader that
-  // equivocates puts both into one slot.
+  // Sends one round. Two requests may take two slots, so only one desk sends if the round must end with this slot,
+  // unless the leader equivocates there and so puts both into one slot.
   void send_round(std::uint64_t slot) {
     const bool is_equivocated =
         std::ranges::any_of(equivocated_, [&](const adversary::Range& slots) { return slots.contains(slot); });
@@ -111,7 +112,7 @@ class RaceLoad {
   std::set<std::uint64_t> round_ends_;
   std::multimap<std::uint64_t, adversary::Range> unplanned_;  // the slots of rules that equivocate, by their start
   std::vector<adversary::Range> equivocated_;
-  std::optional<SequenceNumber> began_after_;  // of the latest round
+  std::optional<SequenceNumber> began_after_;  // the executed slot when the latest round began
   std::uint64_t waited_until_ms_ = 0, rounds_ = 0, buyers_ = 0;
   bool has_raced_ = false;
 };
@@ -168,8 +169,8 @@ class Player {
       verdict_.answers[step] = answer_in_words(verdict_.commands[command].answer);
   }
 
-  // In a safe run, one log backs all answers. A suite with two buyers then became free in between, in a way that the
-  // answers need not show: a liar or a fault may move the agreed time.
+  // Looks for suites that were promised twice, but only in an unsafe run. In a safe one, one log has all answers, so
+  // the suite became free in between; the answers need not show how, because a fault may move the agreed time.
   void judge_answers() {
     verdict_.cluster_file = testbed_.cluster_file();
     if (verdict_.safe) return;
@@ -197,7 +198,7 @@ class Player {
     verdict_.why_not_live = why_not.value_or("");
   }
 
-  // The audit cannot know whose store should be intact, but the scenario does.
+  // Reports damage in a correct replica's store. The scenario knows which stores should be intact; the audit does not.
   std::optional<Testbed::Violation> unexplained_damage() const {
     const sim::ClusterOptions& options = scenario_.options;
     for (const auto& [id, what] : verdict_.audit.damage) {
@@ -223,7 +224,7 @@ class Player {
       while (next_step() != nullptr && is_due(next_step()->when, executed)) take_step();
       load_.advance(testbed_, executed);
       begin_wait();
-      // The commands of the last round or step must still meet the rules.
+      // Keep the rules on until the commands of the last round or step are answered.
       const bool is_idle = load_.is_done(executed) && (scenario_.rules.empty() || testbed_.unanswered() == 0);
       if (is_idle && next_step() == nullptr) return;
       const std::optional<std::uint64_t> due = next_step() != nullptr ? due_ms(next_step()->when) : std::nullopt;
@@ -248,7 +249,7 @@ class Player {
     return fmt::format("{}, {} unless the group moves on", what, left);
   }
 
-  // A new view is progress too, but only until each replica has had its turn.
+  // Resets the stall timer on progress. A new view counts too, but only until each replica has had its turn.
   void note_progress() {
     const auto [executed, view] = std::pair(verdict_.executed, verdict_.view);
     record_progress();
@@ -333,12 +334,12 @@ class Player {
   Timeline& timeline_ = verdict_.timeline;
   const std::uint64_t stall_ms_ = stall_ms_of(scenario_.options);
   std::optional<std::uint64_t> waiting_since_ms_;
-  std::size_t unanswered_ = 0;                            // before the group last ran
+  std::size_t unanswered_ = 0;                            // the count before the last advance()
   SequenceNumber answered_at_;                            // the executed slot at the latest answer
   std::vector<std::size_t> submissions_;                  // the testbed's number for each of the verdict's commands
   std::map<std::size_t, std::size_t> commands_of_steps_;  // indexes into those commands, by step
   std::uint64_t moved_ms_ = 0, last_step_ms_ = 0;
-  std::uint32_t idle_views_ = 0;  // since the last executed slot
+  std::uint32_t idle_views_ = 0;  // view changes since the last executed slot
 };
 
 std::string_view advice_on(const adversary::Rule& rule, const Timeline& timeline) {

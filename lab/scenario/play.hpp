@@ -1,4 +1,4 @@
-// Plays a scenario. The same code drives the simulator and real processes.
+// Plays a scenario on a Testbed, which is the simulator or a group of real processes, and judges the outcome.
 #pragma once
 
 #include "audit/audit.hpp"
@@ -12,13 +12,11 @@ namespace breakwater::scenario {
 // rule equivocates on. If the scenario has `book` steps, the load leaves the suites below S25 to them.
 inline constexpr std::string_view kLoadVoyage = "V1", kLoadClass = "S";
 
-inline constexpr std::string_view kAnswerWithoutLog = "answer_without_log";  // the property of a Violation
+inline constexpr std::string_view kAnswerWithoutLog = "answer_without_log";  // a value of Violation::property
 inline constexpr std::string_view kEndedAtViolation = "the run ended after the violation";
 
-// A running group that has the scenario's rules, and has executed no request yet. It has the checkpoint interval and
-// the log window of the scenario's options. One thread.
-//
-// Replica 0 leads first, also under Raft, unless a rule prevents it. Its first election timer ends at once.
+// A running group that has the scenario's rules, checkpoint interval and log window, and has executed no request yet.
+// One thread. Replica 0 leads first, also under Raft, where its election timer ends at once, unless a rule prevents it.
 class Testbed {
  public:
   virtual ~Testbed() = default;
@@ -28,7 +26,7 @@ class Testbed {
   virtual bool advance(std::uint64_t until_ms) = 0;
   // `what` describes what the run waits for. A testbed of real processes prints that every few seconds.
   virtual void show_wait(const std::function<std::string()>& /*what*/) {}
-  // The highest that a correct replica has reached.
+  // The highest slot and view that any correct replica has reached.
   virtual SequenceNumber executed() = 0;
   virtual ViewNumber view() = 0;
   virtual Leader leader() = 0;  // as of the latest call of view()
@@ -36,7 +34,7 @@ class Testbed {
   // The client repeats the command until it has an answer. Clients 0 to 16 exist. Returns a number for answer_to().
   virtual std::size_t submit(ClientId client, const booking::Command& command) = 0;
   virtual std::optional<Answer> answer_to(std::size_t submission) = 0;
-  // Empty if the command has no answer, or too few replicas have signed it, or the testbed does not ask for receipts.
+  // Returns a command's receipt. Empty if it has no answer or too few signatures, or the testbed asks for no receipts.
   virtual Bytes receipt_of(std::size_t submission) = 0;
   // The cluster.toml that checks the group's receipts and evidence. Empty if the signatures are simulated.
   virtual std::string cluster_file() = 0;
@@ -48,20 +46,20 @@ class Testbed {
   virtual std::vector<std::uint64_t> fired() = 0;
   virtual std::vector<std::uint64_t> end_rules() = 0;
 
-  // Runs until all commands are answered. Returns nothing then, or says why not after a time in which a correct group
-  // would have answered, or kEndedAtViolation. After a success it is called once more, for a new command.
-  // It calls `observe` whenever a moment has passed.
+  // Runs until all commands are answered, and then returns nothing. If a correct group would have answered by now, it
+  // returns the reason, or kEndedAtViolation. After a success it is called once more, for a new command. It calls
+  // `observe` whenever time has passed.
   virtual std::optional<std::string> check_liveness(const std::function<void()>& observe) = 0;
   // Stops the group, and audits its stores. The audit is not told who is Byzantine.
   virtual audit::Report audit() = 0;
-  // What went wrong apart from the audit's findings, such as an answer that no log backs. It does not matter whether
-  // the protocol promises anything with so many liars.
+  // What went wrong apart from the audit's findings, such as an answer that no log has. It is reported even if there
+  // are more Byzantine replicas than the protocol tolerates.
   struct Violation {
     std::string property, detail;
     bool is_unsafe = true;  // false if it concerns liveness
   };
   virtual std::optional<Violation> violation(const audit::Report& report) = 0;
-  // One sentence for each thing that no file can expect, such as a correct replica that ended by itself.
+  // One sentence for each failure that no scenario may expect, such as a correct replica that exited by itself.
   virtual std::vector<std::string> failures() = 0;
 };
 
@@ -88,11 +86,11 @@ struct Verdict {
   Timeline timeline;
 
   bool stalled() const { return !timeline.stalls.empty(); }
-  // If so, liveness was not judged, and `live` is false.
+  // Whether the run was cut short by a violation. Liveness was then not judged, and `live` is false.
   bool ended_at_violation() const { return why_not_live == kEndedAtViolation; }
 };
 
-// A number for which [expect] can give a range.
+// A measured number of a run, for which a scenario's [expect] table can give a range.
 struct Measurement {
   std::string_view key;
   std::optional<adversary::Range> Expectation::* expected;
@@ -108,8 +106,8 @@ inline constexpr std::string_view kBeforeMeasurement = ": it was ";
 // `progress` gets a line for each step, and for each phase of the run. Throws what the testbed throws.
 Verdict play(const Scenario& scenario, Testbed& testbed, const std::function<void(const std::string&)>& progress = {});
 
-// One sentence for each failure, each expectation that failed, each rule that never fired, and the first step that
-// never happened.
+// Compares a run with its scenario. Returns one sentence for each failure, each unmet expectation, each rule that never
+// fired, and the first step that never happened.
 std::vector<std::string> differences(const Scenario& scenario, const Verdict& verdict);
 
 }  // namespace breakwater::scenario

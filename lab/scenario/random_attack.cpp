@@ -8,7 +8,7 @@ namespace {
 
 using adversary::Action, adversary::MessageType, adversary::Range, adversary::Rule;
 
-// Each statement draws at most once outside braces, because compilers evaluate arguments in different orders.
+// Draws one attack. No expression draws twice outside braces, because compilers evaluate arguments in different orders.
 class AttackDraw {
  public:
   AttackDraw(Scenario start, std::uint64_t seed) : attack_(std::move(start)), random_(Random(seed).next()) {
@@ -70,8 +70,8 @@ class AttackDraw {
     attack_.steps.push_back({{Trigger::Kind::after_ms, after_ms}, std::move(action)});
   }
 
-  // In each view, the commits reach only one replica, and an earlier phase may reach only a few. That replica is often
-  // cut off from the next view, so that the others must go on without what it knows.
+  // Adds rules for each view: the commits reach only one replica, and an earlier phase may reach only a few. That
+  // replica is often cut off from the next view, so that the others must go on without what it knows.
   void schedule_views(std::uint64_t views) {
     using enum MessageKind;
     const Range slots = random_.percent(25) ? Range{kSlot, kSlot} : Range{kSlot};
@@ -93,7 +93,7 @@ class AttackDraw {
     }
   }
 
-  // The two sides cannot compare what they were told.
+  // Drops messages between two sides, so that they cannot compare what the primary told them.
   void separate(const Replicas& side, const Replicas& other) {
     Rule rule{.from = side, .to = other, .slot = Range{kSlot}};
     if (random_.percent(40)) rule.messages = {MessageKind::prepare, MessageKind::proof};
@@ -115,7 +115,7 @@ class AttackDraw {
     add(rule);
   }
 
-  // The first six messages are the core of the protocol, and are drawn more often.
+  // Draws a message type that fits. It prefers the first six, which are the core of the protocol.
   MessageType any_type(const std::function<bool(const MessageType&)>& fits) {
     for (const std::span types(messages_.types);;) {
       const MessageType type = pick(types.first(random_.percent(70) ? std::min(6UZ, types.size()) : types.size()));
@@ -123,7 +123,7 @@ class AttackDraw {
     }
   }
 
-  // A lie does the most harm if a primary tells it.
+  // Makes one replica Byzantine: usually a primary, whose lies do the most harm.
   void add_byzantine(std::uint64_t views) {
     const ReplicaId byzantine = random_.percent(70) ? ReplicaId(static_cast<std::uint32_t>(views)) : any_replica();
     attack_.byzantine = {byzantine};
@@ -164,7 +164,7 @@ class AttackDraw {
     add(rule);
   }
 
-  // Within a phase, a slot, a client's retry, or a view change.
+  // Draws a pause on the scale of a phase, a slot, a client's retry, or a view change.
   std::uint64_t any_pause() { return random_.below(pick({10, 30, 300, 1000})); }
 
   void add_fault() {

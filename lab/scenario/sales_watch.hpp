@@ -1,4 +1,4 @@
-// Notes to whom the correct replicas of a simulated world sell each suite.
+// Records to which bookings the correct replicas of a simulated cluster sell each suite, to find double sales.
 #pragma once
 
 #include "audit/models/sales.hpp"
@@ -6,8 +6,8 @@
 
 namespace breakwater::scenario {
 
-// It tells a search whether an attack is worth an audit, which costs much more. This class sees each execution. It
-// stops at the first accepted command that might free a suite.
+// A cheap test of whether an attack is worth an audit, which costs much more. It sees each execution, and stops
+// watching at the first accepted command that might free a suite.
 class SalesWatch final : private ReplicaObserver {
  public:
   // Call it before time begins, after others have set `on_start`. This object must outlive the world.

@@ -1,4 +1,4 @@
-// lab/scenario/ reads, writes, plays and shrinks scenario files (docs/scenarios.md). This file: their content.
+// The content of a scenario file (docs/scenarios.md): a group, rules for messages, steps, and the expected outcome.
 #pragma once
 
 #include <algorithm>
@@ -33,7 +33,7 @@ struct Restart {
   bool amnesia = false;
 };
 // Replicas hear only their own group; one that is in no group is alone. Clients reach all. If a replica with a twin is
-// named twice, the second is the twin; if once, both are there. It replaces an earlier partition.
+// named twice, the second mention is the twin; if once, both are in that group. It replaces an earlier partition.
 struct Partition {
   std::vector<std::vector<ReplicaId>> groups;
 
@@ -78,7 +78,7 @@ inline bool is_book(const Step& step) { return std::holds_alternative<Book>(step
 // If a scenario has more `book` steps than this, its description only counts them.
 inline constexpr std::ptrdiff_t kListedBooks = 20;
 
-// What is absent is not checked.
+// The expected outcome of a run. A field without a value is not checked.
 struct Expectation {
   std::optional<bool> safe, live;
   std::optional<std::set<ReplicaId>> convicted;
@@ -93,7 +93,7 @@ struct Lesson {
   std::string question, goal, why;
   std::vector<std::string> hints = {};
   std::string rule = {}, place = {};  // the rule of PBFT that it is about, and "FILE, FUNCTION" in our source
-  std::size_t given_rules = 0;        // the student begins with so many of the scenario's first rules
+  std::size_t given_rules = 0;        // how many of the first rules the student is given
 };
 
 struct Scenario {
@@ -103,7 +103,7 @@ struct Scenario {
   // `engine`, `replicas` and `seed` are keys of the file's top level. All others are in the table [simulator].
   sim::ClusterOptions options;
   std::set<ReplicaId> byzantine;  // only these may lie; there may be more than f
-  std::uint64_t slots = 20;       // the load runs until so many are decided; 0: only `book` steps send commands
+  std::uint64_t slots = 20;       // the load runs until this many are decided; 0: only `book` steps send commands
   std::vector<adversary::Rule> rules;
   std::vector<Step> steps;
   Expectation expect;

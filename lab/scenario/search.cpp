@@ -18,8 +18,8 @@ constexpr std::uint64_t kCandidatesPerRound = 64;
 constexpr std::uint64_t kCandidatesForWorseHarm = 1024;
 constexpr std::uint64_t kPreviewMs = 2500;  // enough for three view changes of a random attack
 
-// Returns the harm if it exceeds `known`. The candidate then loses the rules that never fire without the mutant. If it
-// does harm without the mutant, it loses the mutant instead.
+// Plays a candidate, and returns its harm if that exceeds `known`. It then removes the candidate's rules that never
+// fire without the mutant, or removes the mutant if the candidate does harm even without it.
 Harm try_candidate(Scenario& candidate, Harm known) {
   if (harm_of(preview(candidate, kPreviewMs)) <= known || harm_of(simulate(candidate).verdict) <= known)
     return Harm::none;
@@ -73,7 +73,7 @@ std::expected<Search, std::string> search(std::string_view engine, const std::st
         ++best.aborted;
         continue;
       }
-      Scenario candidate = draw(failed.seed);  // a worker has survived it, so this process will too
+      Scenario candidate = draw(failed.seed);  // safe to run here: a worker has survived it
       const Harm harm = try_candidate(candidate, best.harm);
       if (harm == Harm::none) continue;
       best.attack = std::move(candidate);

@@ -5,12 +5,12 @@
 
 namespace breakwater::scenario {
 
-// From the mildest to the worst.
+// The harm that an attack does, from the mildest to the worst.
 enum class Harm : std::uint8_t { none, not_live, property_violated, sold_twice };
 Harm harm_of(const Verdict& verdict);
 
 struct Search {
-  Scenario attack;  // the one that has done the worst harm, unless that is none; it names the mutant
+  Scenario attack;  // the most harmful one, if any did harm; it names the mutant
   Harm harm = Harm::none;
   std::uint64_t candidates = 0;  // how many were played
   std::uint64_t aborted = 0;     // how many of them failed an assertion or hung; these do not count as attacks

@@ -21,7 +21,7 @@ std::optional<Scenario> ShippedFile::parsed() const {
   return scenario ? std::optional(std::move(*scenario)) : std::nullopt;
 }
 
-// The file of a lesson begins with its number.
+// A lesson's file name begins with its number, which is not part of the lesson's name.
 std::vector<ShippedFile> shipped_files() {
   std::vector<ShippedFile> all;
   for (const auto& [file, text] : lesson_files())

@@ -13,7 +13,7 @@ struct ShippedFile {
   std::string_view text;  // it lives as long as the program
   bool is_lesson = false;
 
-  // Returns nothing if it needs a mutant, and this program was built without them.
+  // Returns nothing if the scenario needs a mutant, and this program was built without mutants.
   std::optional<Scenario> parsed() const;
 };
 

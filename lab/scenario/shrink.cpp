@@ -1,3 +1,4 @@
+// Shrinks a failing scenario by delta debugging: removes parts for as long as it still fails in the same way.
 #include "lab/scenario/shrink.hpp"
 
 #include <sys/resource.h>
@@ -16,7 +17,7 @@ namespace {
 
 constexpr std::string_view kAborts = "the simulator aborts", kNotLive = "it is not live";
 
-// Empty if the scenario does not fail.
+// Simulates the scenario, and says in a few words how it fails. Empty if it does not fail.
 std::string failure_of(const Scenario& scenario) {
   const Verdict verdict = simulate(scenario).verdict;
   if (!verdict.audit.double_sold.empty()) return "a suite is sold twice";
@@ -27,7 +28,7 @@ std::string failure_of(const Scenario& scenario) {
   return unmet.empty() ? "" : unmet.front().substr(0, unmet.front().find(kBeforeMeasurement));
 }
 
-// A program with a bug may fail an assertion in any run. That must not end the search.
+// Like failure_of(), but in a child process, so that a failed assertion in one run does not end the search.
 std::string failure_in_child(const Scenario& scenario) {
   const auto ran = sim::run_in_child([&] {
     silence_aborts();
@@ -40,7 +41,7 @@ std::string failure_in_child(const Scenario& scenario) {
   return ran->value_or(std::string(kAborts));
 }
 
-// What no later step repairs: a crashed replica as its id, and anything else that Heal or Recover would end.
+// Returns the faults that no later step repairs: the ids of crashed replicas, and codes for a partition and no Recover.
 std::set<std::int64_t> lasting_faults(const Scenario& scenario) {
   constexpr std::int64_t kPartition = -1, kNoRecovery = -2;
   std::set<std::int64_t> faults = {kNoRecovery};
@@ -87,7 +88,7 @@ class Shrinker {
     if (best_.runs >= max_runs_) return false;
     Scenario smaller = best_.scenario;
     change(smaller);
-    // Any group can be stopped by leaving out a repair.
+    // Reject a candidate that stalls only because a repair was removed: that would stop any group.
     if (best_.failure.starts_with(kNotLive) &&
         !std::ranges::includes(lasting_faults(best_.scenario), lasting_faults(smaller)))
       return false;
@@ -101,8 +102,8 @@ class Shrinker {
     return fails;
   }
 
-  // Removes all items, then halves, down to single ones. It begins at the end, because that leaves the run before it
-  // as it was.
+  // Tries to remove all items, then halves, down to single ones. It begins at the end, because removing a late item
+  // leaves the earlier part of the run unchanged.
   template <class Item>
   void remove_chunks(std::vector<Item> Scenario::* items, std::uint64_t add_to_seed = 0) {
     for (std::ptrdiff_t chunk = std::ssize(best_.scenario.*items); chunk > 0; chunk /= 2) {
@@ -130,7 +131,7 @@ class Shrinker {
     }
   }
 
-  // Some failures need many slots, but no particular command.
+  // Tries the default load in place of the `book` steps: some failures need many slots, but no particular command.
   void replace_books_by_load() {
     const auto books = static_cast<std::uint64_t>(std::ranges::count_if(best_.scenario.steps, is_book));
     if (books < 3 || best_.scenario.slots > 0) return;
@@ -172,7 +173,7 @@ class Shrinker {
           &Options::archive_retention, &Options::reconfiguration_schedule);
   }
 
-  // Real processes can only play a file with the usual timeouts. These change all delays, so it may need another seed.
+  // Tries the default timeouts, which real processes need. That changes all delays, so it may take another seed.
   void reset_timeouts() {
     const sim::ClusterOptions usual;
     if (best_.scenario.options.view_change_timeout_ticks == usual.view_change_timeout_ticks) return;

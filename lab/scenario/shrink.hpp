@@ -13,12 +13,12 @@ struct Shrunk {
   std::size_t runs = 0;
 };
 
-// Removes rules, steps, load, network noise and liars while the scenario still fails in the same way. That is the
-// first of these that applies: the program aborts, a suite is sold twice, a property is violated, the run is not safe,
-// it is not live, it differs from what is expected, or too many liars break a property. Expectations that only the
-// removed parts met are removed too. Delta debugging (Zeller and Hildebrandt, 2002): unless `max_runs` ends the search,
-// no single part of the result can go. A long scenario may get another seed. If it fails only under its mutant, that
-// stays so.
+// Removes rules, steps, load, network noise and Byzantine replicas while the scenario still fails in the same way. That
+// is the first of these that applies: the program aborts, a suite is sold twice, a property is violated, the run is not
+// safe, it is not live, it differs from what is expected, or too many liars break a property. Expectations that only
+// the removed parts met are removed too. Delta debugging (Zeller and Hildebrandt, 2002): unless `max_runs` ends the
+// search, no single part of the result can go. A long scenario may get another seed. If it fails only under its mutant,
+// so does the result.
 //
 // Returns nothing if the scenario does not fail. `progress` is called after each run. Each run is a child process, so
 // the caller must have no other thread. Throws std::system_error if it cannot start one.

@@ -1,3 +1,4 @@
+// The Testbed that plays a scenario in the simulator.
 #include "lab/scenario/simulate.hpp"
 
 #include <algorithm>
@@ -13,7 +14,7 @@ namespace {
 
 constexpr std::uint64_t kEvidenceMs = 2000;  // before the audit, replicas get this long to catch up and pass on proofs
 
-// Strategies and twins that come before everything else are there from the start.
+// Returns the cluster's options, including the strategies and twins of steps that come before everything else.
 sim::ClusterOptions world_options(const Scenario& scenario) {
   sim::ClusterOptions options = scenario.options;
   for (const ReplicaId id : scenario.byzantine) options.byzantine.try_emplace(id.value);
@@ -27,7 +28,7 @@ sim::ClusterOptions world_options(const Scenario& scenario) {
   return options;
 }
 
-// The oracles know only the whole protocol, so they would object to a replica that follows the changed one.
+// Whether the mutant removes a rule of the protocol. The oracles check all rules, so they would raise false alarms.
 bool has_removed_rule(const Scenario& scenario) { return find_mutant(scenario.mutant).value().is_protocol_rule; }
 
 class SimulatedTestbed : public Testbed {
@@ -134,7 +135,7 @@ class SimulatedTestbed : public Testbed {
     return std::nullopt;
   }
 
-  // Even too many liars must not mislead the audit.
+  // Reports a wrong audit as a failure, because the audit must be right even with too many Byzantine replicas.
   std::vector<std::string> failures() override {
     if (!is_judged_at_end_ || !run_.violation() || run_.violation()->property != "proofs") return {};
     return {"the audit is wrong: " + run_.violation()->detail};
@@ -147,12 +148,12 @@ class SimulatedTestbed : public Testbed {
   }
 
  protected:
-  // No liar can cause a false alarm of this oracle, because it compares only correct replicas.
+  // Whether agreement was violated. This oracle compares only correct replicas, so it has no false alarms.
   bool has_forked() const { return run_.oracles().violated_properties().contains("agreement"); }
   bool has_ended() const { return run_.violation() || has_forked(); }
 
  private:
-  // After a violation, a broken group may race through thousands of views. Each replica gets one more turn.
+  // After a violation, runs on only for one more view for each replica: a broken group may race through thousands.
   bool run_until(std::uint64_t ms) {
     if (run_.advance(ms)) return true;
     if (!outlasts_violation_) return false;
@@ -182,8 +183,8 @@ class SimulatedTestbed : public Testbed {
       world_.faults().campaign(host);
   }
 
-  // A Byzantine replica shows the group's progress only until its first lie, unless no replica is correct. So naming
-  // it Byzantine does not change the run before that lie.
+  // Whether this host's status counts as the group's progress. A Byzantine replica's does until its first lie, or if no
+  // replica is correct. So declaring a replica Byzantine does not change the run before that lie.
   bool is_trusted(std::uint32_t host) const {
     const sim::ClusterOptions& options = world_.options();
     if (host >= options.hosts()) return false;
@@ -249,7 +250,7 @@ class PreviewTestbed final : public SimulatedTestbed {
 
  private:
   const std::uint64_t limit_ms_;
-  ViewNumber seen_;  // at the latest tick, because asking each millisecond is expensive
+  ViewNumber seen_;  // cached at each tick, because asking each millisecond is expensive
 };
 
 }  // namespace

@@ -14,12 +14,12 @@ struct Simulation {
 // One scenario gives the same run on every machine. `prepare` is called before time begins, so that it can attach a
 // trace; the cluster lives until this function returns. The caller guarantees that parse() accepts the scenario.
 //
-// The simulator's oracles watch the run, and it ends at their first violation. With too many liars, or without a rule
-// of the protocol, they raise false alarms. The run is then judged at its end: by the audit, by what correct replicas
-// have decided, and by whether the logs back the answers. If the last fault is followed by Recover, a group with all
-// rules must also do all that sim::run() asks of a healed group.
+// The simulator's oracles watch the run, and it ends at their first violation. With too many Byzantine replicas, or
+// without a rule of the protocol, they would raise false alarms. The run is then judged at its end: by the audit, by
+// what correct replicas have decided, and by whether the logs back the answers. If the last fault is followed by
+// Recover, a group with all rules must also do all that sim::run() asks of a healed group.
 //
-// The scenario's mutant becomes that of the process. Under a mutant that only tests our tests, the run goes on after a
+// The scenario's mutant becomes that of the process. Under a mutant that is a plain bug, the run goes on after a
 // violation until the rules end or a few views have passed, to show the harm that follows, unless
 // `always_checks_properties` is set.
 Simulation simulate(const Scenario& scenario, const std::function<void(sim::Cluster&)>& prepare = {},
@@ -29,7 +29,7 @@ Simulation simulate(const Scenario& scenario, const std::function<void(sim::Clus
 // audited. So it can miss a violation, and can take a slow group for one that is not live.
 Verdict preview(const Scenario& scenario, std::uint64_t ms);
 
-// More than f, or any under Raft. Spare hosts do not count: the simulator lets them join only within the budget.
+// Whether more than f members are Byzantine, or any under Raft. Spare hosts do not count: they join only within f.
 bool exceeds_fault_bound(const sim::ClusterOptions& options);
 
 // The scenario that simulate() runs exactly as sim::run() runs the plan. It expects what sim::run() checks.

@@ -27,7 +27,7 @@ std::string simulated_cluster_file(const sim::Group& group) {
   ClusterConfig config;
   static_cast<Configuration&>(config) = group.history().entries().front().configuration;
   config.cluster = group.id();
-  config.fault_injection = true;  // it is a group of the lab, which may be smaller than a real one
+  config.fault_injection = true;  // allows a group that is smaller than a real one
   for (auto& [id, member] : config.replicas) member.key = group.crypto().public_key_of({SignerRole::replica, id.value});
 
   // Simulated clients have no channel keys, but the file needs some.

@@ -19,7 +19,7 @@ struct Wait : Period {
   bool is_answered = false;
 };
 
-// Of the running replicas that act as the primary or leader, the one in the highest view.
+// The running replica that acts as the primary or leader. If several do, it is the one in the highest view.
 struct Leader {
   ViewNumber view;
   std::optional<ReplicaId> replica;  // if none leads, `view` is the highest that a correct replica has reached
@@ -27,7 +27,7 @@ struct Leader {
 };
 
 struct Timeline {
-  // Each value holds from its time until the next.
+  // The executed slot over time. Each value holds from its time until that of the next.
   std::vector<std::pair<std::uint64_t, SequenceNumber>> decisions;
   std::vector<std::pair<std::uint64_t, Leader>> leaders;
   std::vector<Wait> waits;     // the command that tests liveness is among them only if there is no other

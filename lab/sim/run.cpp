@@ -13,7 +13,7 @@ namespace breakwater::sim {
 namespace {
 
 constexpr std::uint64_t kTransferMs = 5000;  // time to catch up, in addition to the view changes
-constexpr std::uint64_t kAuditedEvery = 4;   // one world in this many is audited
+constexpr std::uint64_t kAuditedEvery = 4;   // one run in this many is audited
 constexpr std::uint64_t kElections = 10;     // how many elections a healed group may need
 constexpr std::uint32_t kLastAttempts = 4;
 
@@ -48,7 +48,7 @@ RunResult Run::outcome() const {
 
 audit::Report Run::audit() { return AuditOracle(world_, is_beyond_budget_, oracles_->decided_twice()).report(); }
 
-// How long the healed world may take to answer every request.
+// How long the healed cluster may take to answer every request.
 std::uint64_t Run::liveness_timeout_ms() const {
   const ClusterOptions& o = world_.options();
   const std::uint32_t f = o.may_change ? Quorums::byzantine(o.hosts()).f : world_.group().quorums().f;
@@ -82,13 +82,13 @@ void Run::check_recovery() {
     check_stores();
   }
   if (!found_ && o.lies_end) check_former_byzantine();
-  // An audit takes a tenth of a world's run time. Worlds in which liars can do harm are always audited, unless the
-  // engine signs nothing, so that their stores prove nothing.
+  // An audit takes a tenth of a run's time, so only some seeds get one. A run with more than f Byzantine replicas
+  // always does, unless the engine signs nothing, so that the stores prove nothing.
   const bool is_audited = is_beyond_budget_ ? o.descriptor().signs : o.seed % kAuditedEvery == 0;
   if (!found_ && is_audited) found_ = AuditOracle(world_, is_beyond_budget_, oracles_->decided_twice()).run();
 }
 
-// While f replicas are down, the group needs every other one, for more slots than its log window has.
+// Checks that replicas work after they stop lying: with f replicas down, all others must vote for over a log window.
 void Run::check_former_byzantine() {
   const ClusterOptions& o = world_.options();
   std::optional<std::string> missing = await_answers();
@@ -104,7 +104,7 @@ void Run::check_former_byzantine() {
   world_.faults().end();
 }
 
-// No change may leave the group in a dead end.
+// Checks that the healed group can still be reconfigured, so that no change has left it in a dead end.
 void Run::change_once_more() {
   const Operator& active_operator = world_.group_changes().start({.attempts = kLastAttempts});
   check_liveness();
@@ -152,7 +152,7 @@ bool Run::converged() {
   return states.size() <= 1 && (!world_.options().may_change || is_change_over());
 }
 
-// An ordered change has begun, and those who left are released.
+// Whether the last ordered reconfiguration has begun, and the members that left have been released.
 bool Run::is_change_over() {
   for (std::uint32_t id = 0; id < world_.options().hosts(); ++id) {
     if (!world_.host(id).is_up() || world_.options().is_byzantine(id)) continue;

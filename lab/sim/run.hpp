@@ -1,4 +1,4 @@
-// Runs a plan. Checks safety during the faults, and then the liveness of the remaining replicas.
+// Runs a plan in the simulator. Checks safety during the faults, and then the liveness of the remaining replicas.
 #pragma once
 
 #include "audit/audit.hpp"
@@ -18,16 +18,16 @@ struct RunResult {
   std::uint64_t trace_hash = 0;
 };
 
-// A world and its oracles. Plans and scenarios both run on it. Time stops at the first violation. One thread.
+// A simulated cluster with its oracles, for plans and scenarios. Time stops at the first violation. One thread.
 class Run {
  public:
   // `prepare` is called before time begins, so that it can attach a trace. See Plan for `is_beyond_budget`.
   Run(const ClusterOptions& options, bool is_beyond_budget, const std::function<void(Cluster&)>& prepare);
 
   Cluster& world() { return world_; }
-  // Returns true while nothing is wrong.
+  // Lets time pass until `until_ms`. Returns false once a violation is found.
   bool advance(std::uint64_t until_ms);
-  // Checks the stores, and then heals the world.
+  // Checks the stores, and then ends all faults.
   void end_faults();
   // After end_faults(): every request gets its answer, all correct replicas reach one state, and the audit is right.
   void check_recovery();
@@ -36,7 +36,7 @@ class Run {
   std::optional<std::string> await_answers();
 
   const std::optional<Violation>& violation() const { return found_; }
-  // Beyond the budget, what the oracles see does not count as a violation of the run.
+  // With more than f Byzantine replicas, what the oracles see does not count as a violation of the run.
   const Oracles& oracles() const { return *oracles_; }
   audit::Report audit();
   RunResult outcome() const;

@@ -45,9 +45,9 @@ struct Child {
   int fd = -1;  // the end of the pipe from which the parent reads
 };
 
-// An exception must not unwind into the child's copy of the parent's callers.
+// Runs `body` in a forked child, and exits. An exception must not unwind into the child's copy of the parent's callers.
 [[noreturn]] void run_and_exit(const std::function<void(int out)>& body, int out) noexcept {
-  ::signal(SIGPIPE, SIG_DFL);  // without a reader there is nothing to do
+  ::signal(SIGPIPE, SIG_DFL);  // exit when the parent is gone
   body(out);
   ::_exit(0);
 }
@@ -94,7 +94,7 @@ int reap_child(const Child& child) {
   return status;
 }
 
-// That is not the fault of the child's work, as far as we know.
+// Whether the child got SIGKILL, as from the out-of-memory killer. That does not count as a failure of its work.
 bool was_killed(int status) { return WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL; }
 
 // A process that runs a range of seeds and writes one report per seed.
@@ -137,7 +137,7 @@ class Seeds {
 
   void start(std::uint64_t first, std::uint64_t seeds) {
     const auto child = start_child([&](int out) {
-      // Or the other workers would not notice when this command exits.
+      // Close the other workers' pipes in this child, or those workers would not notice when the parent exits.
       for (const Worker& other : workers_) ::close(other.child.fd);
       for (std::uint64_t i = 0; i < seeds; ++i) send_to_parent(out, report_of(run_seed_(first + i)));
     });

@@ -1,5 +1,4 @@
-// Runs many seeds in worker processes on all processors. An outcome depends on its seed, never on the number of
-// workers.
+// Runs many simulator seeds in worker processes. An outcome depends on its seed, never on the number of workers.
 #pragma once
 
 #include <expected>

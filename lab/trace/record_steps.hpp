@@ -1,4 +1,4 @@
-// Lets the correct replicas of a run record their steps in one file (lab/trace/step_recorder.hpp).
+// Makes a run's correct replicas record their protocol steps in one file, for the check against the formal model.
 #pragma once
 
 #include <filesystem>

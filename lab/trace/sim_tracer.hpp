@@ -1,4 +1,4 @@
-// Emits the events of a simulated cluster.
+// Records the events of a simulated cluster, in the form that real replicas emit, for reports and the lab's page.
 #pragma once
 
 #include <filesystem>

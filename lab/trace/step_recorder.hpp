@@ -1,5 +1,5 @@
-// Records the steps of a replica, so that they can be checked against its engine's model. docs/spec/README.md has the
-// format. Of an engine without a model, it records only the start.
+// Records a replica's protocol steps in a file, so that they can be checked against its engine's formal model.
+// docs/spec/README.md has the format. For an engine without a model, it records only the start.
 #pragma once
 
 #include <filesystem>

@@ -1,5 +1,5 @@
-// node/events/ records what replicas do, in one format for live groups and the simulator
-// (docs/dashboard.md). Nothing in the protocol depends on it. This file: one event, and its line of JSON.
+// One trace event, and its line of JSON. node/events/ records what replicas do, in one format for live groups and the
+// simulator (docs/dashboard.md). Nothing in the protocol depends on it.
 #pragma once
 
 #include <expected>
@@ -30,9 +30,9 @@ struct Event {
   const std::string& text(const std::string& name) const { return std::get<std::string>(fields.at(name)); }
 };
 
-// True if a replica may emit such an event about itself. Only a watcher emits the other types.
+// True if a replica may emit such an event about itself. The other types come from a gateway or the simulator.
 bool is_emitted_by_replica(const Event& event);
-// True if the event still matters when many others have come after it.
+// True for rare, important events, which a buffer keeps even when many ordinary ones follow.
 bool is_notable(const Event& event);
 
 // One line of ASCII, without the newline. `n` is the event's place in its stream.
@@ -42,7 +42,7 @@ struct NumberedEvent {
   std::uint64_t n;
   Event event;
 };
-// Reads a hostile line. The event has exactly the fields of its type. The error is a few words.
+// Parses a line from an untrusted source. The event has exactly the fields of its type. The error is a few words.
 std::expected<NumberedEvent, std::string> read_event(std::string_view line);
 
 template <class Ids>

@@ -12,14 +12,21 @@ namespace {
 
 constexpr std::size_t kMaxCommandsShown = 4;
 
-// Generated ids are long, and differ at their end. The dashboard's suites show them in the same way.
+// Shortens a long id to its end, where generated ids differ. The dashboard's suites show ids in the same way.
 std::string shortened(const booking::BookingId& id) { return id.size() > 20 ? "…" + id.substr(id.size() - 5) : id; }
 
+// A booking as the subject of a sentence: "Ada" if its id reads like a name, and otherwise "Booking b-17".
+std::string booking_in_words(const booking::BookingId& id) {
+  const bool is_name = id.size() > 1 && id[0] >= 'A' && id[0] <= 'Z' &&
+                       std::all_of(id.begin() + 1, id.end(), [](char c) { return c >= 'a' && c <= 'z'; });
+  return (is_name ? "" : "Booking ") + shortened(id);
+}
+
 std::string describe_request(const booking::Target& target, const booking::BookingId& booking) {
-  const std::string id = shortened(booking);
+  const std::string who = booking_in_words(booking);
   const std::string where = target.voyages.size() > 1 ? fmt::format(" on {} voyages", target.voyages.size()) : "";
-  if (target.suite) return fmt::format("Booking {} asks for suite {}{}", id, *target.suite, where);
-  return fmt::format("Booking {} asks for a suite of class {}{}", id, target.suite_class.value_or(""), where);
+  if (target.suite) return fmt::format("{} asks for suite {}{}", who, *target.suite, where);
+  return fmt::format("{} asks for a suite of class {}{}", who, target.suite_class.value_or(""), where);
 }
 
 std::string command_name(const booking::Command& command) {
@@ -80,7 +87,7 @@ std::string describe_outcome(const BookingOutcome& outcome) {
   const std::string_view kind = booking::kind_of(outcome.command);
   const bool takes_suite = kind == "reserve" || kind == "hold";
   const std::string subject =
-      takes_suite ? "Booking " + shortened(*booking_of(outcome.command)) : "The " + command_name(outcome.command);
+      takes_suite ? booking_in_words(*booking_of(outcome.command)) : "The " + command_name(outcome.command);
   const auto in_words = [](std::string_view name) {
     std::string reason(name);
     std::ranges::replace(reason, '_', ' ');

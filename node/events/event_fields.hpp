@@ -1,4 +1,4 @@
-// Turns batches, results and configurations into the fields of events.
+// Turns batches, results and configurations into the fields of trace events.
 #pragma once
 
 #include <span>
@@ -16,7 +16,7 @@ inline constexpr std::size_t kMaxSuitesShown = 120;
 // Returns nothing if the command names no booking.
 std::optional<booking::BookingId> booking_of(const booking::Command& command);
 
-// The number of commands, and the first few in words. The header of a call is not a command. `batch` may be null.
+// The event fields of a batch, which may be null: its number of commands (without call headers), and the first few.
 std::map<std::string, Value> fields_of(const BatchPtr& batch);
 
 // A booking command of a new request, and what happened to it in this slot.
@@ -25,18 +25,18 @@ struct BookingOutcome {
   CallStatus status;
   std::optional<booking::Result> result;  // only if the command has just run
 };
-// Calls `visit` with each of them, until it returns false.
+// Calls `visit` with the outcome of each booking command in `answers`, until it returns false.
 void for_each_outcome(std::span<const Application::Answer> answers,
                       const std::function<bool(const BookingOutcome&)>& visit);
 // One sentence, without its full stop.
 std::string describe_outcome(const BookingOutcome& outcome);
 
-// The fields of `suites`, for the first suites of a voyage. An unknown name stands for the voyage that was opened last.
-// Returns nothing if there is no voyage.
+// Returns the fields of a `suites` event, for the first suites of a voyage. An unknown name stands for the voyage that
+// was opened last. Returns nothing if there is no voyage.
 std::optional<std::map<std::string, Value>> suites_of(const booking::BookingMachine& machine, const std::string& voyage,
                                                       AgreedTime now);
 
-// Without `has_real_keys`, the event has no keys, and nobody can check the signatures.
+// Returns the event that describes a configuration. Without `has_real_keys`, it has no keys to check signatures with.
 Event group_event(const ChainEntry& chain_entry, std::uint64_t ms, bool has_real_keys = true);
 
 }  // namespace breakwater::events

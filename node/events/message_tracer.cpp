@@ -36,7 +36,7 @@ void MessageTracer::trace(Topic topic) {
   traced_order_.pop_front();
 }
 
-// If the engine trusts its members, a liar can make a replica begin any number of views.
+// Starts to trace a topic, but only a few each second: under Raft, a Byzantine member can start any number of terms.
 void MessageTracer::trace_unsampled(Topic topic) {
   if (traced_.contains(topic)) return;
   if (const std::uint64_t second = clock_() / 1000; std::exchange(second_, second) != second) traced_in_second_ = 0;
@@ -65,7 +65,7 @@ void MessageTracer::arrived(ReplicaId from, const Message& message, std::optiona
 }
 
 void MessageTracer::refused(const Message& message, RejectReason reason) {
-  if (message.sender().value >= Quorums::kIdLimit) return;  // it is only a claim
+  if (message.sender().value >= Quorums::kIdLimit) return;  // the sender is not verified yet
   add({.type = Type::refused, .peer = message.sender(), .why = name_of(reason)}, message);
 }
 
@@ -78,7 +78,7 @@ void MessageTracer::executed(const Committed& slot) {
        .digest = slot.batch ? slot.batch->digest : kNullDigest});
 }
 
-// These marks follow from what the engine sends. So they show what it did, and not what the paper says.
+// Marks that this replica has a quorum. That is inferred from what it sends, so it shows what the engine really did.
 void MessageTracer::add_quorum(std::string_view kind, const Record& cause) {
   if (kind.empty() || cause.type != Type::sent || cause.author != self_ || cause.is_lie()) return;
   add({.type = Type::quorum,
@@ -140,7 +140,7 @@ void MessageTracer::add(Record record) {
   if (untraced_.size() > kMaxUntracedRecords) untraced_.pop_front();
 }
 
-// Whether to emit the record. A refusal during processing is emitted only if the arrival of its message was. The next
+// Whether to emit the record. A refusal during processing is emitted only if the message's arrival was. The next
 // arrival of that message is then emitted too, because it may succeed.
 bool MessageTracer::is_news(const Record& r, const Extra& extra, EmittedOfPeer& emitted) const {
   std::string message = fmt::format("{} {} {} {}{} ", r.kind, r.author.value, r.view, r.detail, extra.signers);

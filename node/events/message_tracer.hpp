@@ -1,4 +1,4 @@
-// Emits what happens to the messages of one replica, for the slots and view changes that are traced.
+// Emits trace events for the messages of one replica, in the slots and view changes that are traced.
 #pragma once
 
 #include <deque>
@@ -11,14 +11,14 @@
 
 namespace breakwater::events {
 
-// What one message diagram shows.
+// The slot or the view change that one message diagram shows.
 struct Topic {
   enum class Kind : std::uint8_t { slot, view_change } kind;
   std::uint64_t number;  // of the slot, or of the view that is to begin
   auto operator<=>(const Topic&) const = default;
 };
 
-// Where a lie is shown. Of two statements in conflict, pass the second.
+// Returns the diagram in which a lie is shown. Of two conflicting statements, pass the second.
 Topic topic_of(const Statement& lie);
 
 // Equal events are emitted once, so retransmissions add none. Messages without a slot or view change, such as
@@ -31,7 +31,7 @@ class MessageTracer {
   MessageTracer(ReplicaId self, bool traces_all, Clock clock, Sink emit)
       : self_(self), traces_all_(traces_all), clock_(std::move(clock)), emit_(std::move(emit)) {}
 
-  // Also emits the latest events of this topic that came before the call.
+  // Starts to trace this topic, and also emits its latest events from before the call.
   void trace(Topic topic);
   void clear();
   // Called when a topic begins to be traced, whatever the cause. It may be empty.
@@ -43,7 +43,7 @@ class MessageTracer {
   void sent_with_fault(ReplicaId to, const Message& message, const std::string& lie, const std::string& fault);
   // Call it after one of the two functions above.
   void lost(ReplicaId to, const Message& message, const std::string& why);
-  // `refusal` is the verdict of the cheap checks.
+  // A message has arrived. `refusal` is set if the checks before its signatures have rejected it.
   void arrived(ReplicaId from, const Message& message, std::optional<RejectReason> refusal);
   // The authenticator or the engine has rejected a message that had arrived.
   void refused(const Message& message, RejectReason reason);
@@ -51,7 +51,7 @@ class MessageTracer {
 
  private:
   enum class Type : std::uint8_t { sent, lost, arrived, not_admitted, refused, quorum };
-  // What only faults and view changes have.
+  // The fields of a record that only faults and view changes need.
   struct Extra {
     std::string lie = {}, fault = {}, signers = {};
     std::vector<std::pair<SequenceNumber, Digest>> carried = {};
@@ -90,7 +90,7 @@ class MessageTracer {
   Sink emit_;
   std::map<Topic, Emitted> traced_;
   std::deque<Topic> traced_order_;
-  std::deque<Record> untraced_;  // the latest
+  std::deque<Record> untraced_;  // the latest records, in case their topic is traced later
   std::optional<std::uint64_t> led_view_, lie_traced_at_;
   std::uint64_t second_ = 0, traced_in_second_ = 0;  // limits trace_unsampled()
 };

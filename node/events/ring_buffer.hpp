@@ -1,4 +1,4 @@
-// The latest events of one source.
+// A bounded buffer of the latest trace events of one source.
 #pragma once
 
 #include <deque>
@@ -7,13 +7,13 @@
 
 namespace breakwater::events {
 
-// It never waits for a reader: it drops the oldest event. Usual events do not push out notable ones. A reader counts
-// what it has missed by the gaps in the numbers. One thread.
+// When full, it drops the oldest event, and never waits for a reader. Ordinary and notable events have separate queues,
+// so that the former do not push out the latter. Gaps in the numbers tell a reader what it missed. One thread.
 class RingBuffer {
  public:
   struct Capacity {
     std::size_t usual, notable;
-    std::size_t bytes;  // for each of the two
+    std::size_t bytes;  // for each of the two queues
   };
   using Line = std::pair<std::uint64_t, std::string>;  // with its number
 
@@ -21,8 +21,8 @@ class RingBuffer {
 
   // The caller guarantees that the numbers increase.
   void add(const Event& event, std::uint64_t n);
-  // Appends the lines with higher numbers than `n`: the first `limit` usual and the first `limit` notable ones.
-  // They are valid until the next add().
+  // Appends the lines with higher numbers than `n`: the first `limit` ordinary and the first `limit` notable ones. They
+  // are valid until the next add().
   void collect(std::uint64_t n, std::size_t limit, std::vector<const Line*>& out) const;
 
  private:
@@ -34,8 +34,7 @@ class RingBuffer {
   Queue usual_, notable_;
 };
 
-// Joins the lines in the order of their numbers, each with a newline. Stops after `limit` lines, or when it has
-// `bytes`.
+// Joins the lines in the order of their numbers, each with a newline. Stops after `limit` lines, or at `bytes`.
 std::string joined(std::vector<const RingBuffer::Line*> lines, std::size_t limit = SIZE_MAX,
                    std::size_t bytes = SIZE_MAX);
 

@@ -11,9 +11,9 @@ namespace breakwater::events {
 namespace {
 
 constexpr std::size_t kMaxTracedSlots = 256, kMaxEventsPerSlot = 16, kMaxReceivedProposals = 64, kMaxDeferred = 64;
-constexpr std::size_t kMaxOutcomes = 4;  // of a live slot
+constexpr std::size_t kMaxOutcomes = 4;  // the most outcomes shown for a slot of a live replica
 constexpr std::size_t kMaxKeptResultBytes = 16 * 1024;
-constexpr std::uint64_t kMinBetweenMs = 50;  // between two live slots, whatever times a primary proposes
+constexpr std::uint64_t kMinBetweenMs = 50;  // between two sampled slots, whatever times a primary proposes
 
 }  // namespace
 
@@ -70,7 +70,7 @@ void Tracer::trace_slot(SequenceNumber slot) {
   traced_.erase(traced_.begin()->first <= executed_ ? traced_.begin() : std::prev(traced_.end()));
 }
 
-// A lie may come to light after its slot was proposed, or even executed.
+// Emits now if the slot is traced, or else keeps the event: a lie that comes to light later makes its slot traced.
 void Tracer::when_traced(SequenceNumber slot, std::function<void()> emit_event) {
   if (traced_.contains(slot)) return emit_event();
   deferred_.emplace_back(slot, std::move(emit_event));
@@ -83,7 +83,7 @@ bool Tracer::mark_emitted(SequenceNumber slot, std::string what) {
   return found->second.insert(std::move(what)).second;
 }
 
-// Takes a message that this replica has written, or that has come from its author.
+// Notes the slots of a proposal that this replica has made, or has received from its author.
 void Tracer::note_proposals(const Message& message, bool is_own) {
   const std::optional<SlotPhase> phase = message.phase();
   if (!phase || phase->kind != SlotPhase::Kind::proposal) return;
@@ -143,7 +143,7 @@ void Tracer::on_execute(const Committed& slot, const Answers& answers) {
   executed_ = slot.sequence;
   messages_.executed(slot);
   if (traced_.contains(slot.sequence)) return emit_execution(slot, answers, true);
-  // Most slots are never traced. So it keeps only what it needs to describe the first outcomes later.
+  // Most slots are never traced, so keep only the answers that are needed to describe the first outcomes later.
   std::vector<Application::Answer> first;
   for (const Application::Answer& answer : std::span(answers).first(std::min(answers.size(), kMaxOutcomes))) {
     if (answer.results.encoded().size() <= kMaxKeptResultBytes) first.push_back(answer);
@@ -151,7 +151,7 @@ void Tracer::on_execute(const Committed& slot, const Answers& answers) {
   when_traced(slot.sequence, [this, slot, first = std::move(first)] { emit_execution(slot, first, false); });
 }
 
-// Bookings that come late would undo newer ones in a viewer, so they are left out then.
+// Emits a slot's execution. A late one comes without its bookings, which would undo newer ones in a viewer.
 void Tracer::emit_execution(const Committed& slot, std::span<const Application::Answer> answers, bool with_bookings) {
   Texts outcomes;
   for_each_outcome(answers, [&](const BookingOutcome& outcome) {

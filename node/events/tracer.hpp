@@ -1,4 +1,4 @@
-// Emits the events of one replica. A replica reports only on itself, so a liar cannot invent the votes of others.
+// Emits the trace events of one replica. Each reports only on itself, so a Byzantine one cannot invent others' votes.
 #pragma once
 
 #include <deque>
@@ -14,8 +14,8 @@ namespace breakwater::events {
 // Its memory is bounded. One thread.
 class Tracer final : public ReplicaObserver {
  public:
-  // A live replica traces the first slot of each second of agreed time. So all replicas choose the same slots without
-  // a message, and the cost does not grow with the load. It also traces view changes, and slots with a lie.
+  // Which slots are traced. A live replica traces the first slot of each second of agreed time, so all replicas choose
+  // the same slots, and the cost does not grow with the load. It also traces view changes, and slots with a lie.
   enum class Slots : std::uint8_t { one_a_second, all };
   using Clock = MessageTracer::Clock;
   using Sink = MessageTracer::Sink;
@@ -29,13 +29,13 @@ class Tracer final : public ReplicaObserver {
   void on_evidence(const EvidenceFound& found) override { convicted(found.bytes); }
   void on_execute(const Committed& slot, const Answers& answers) override;
 
-  // Views count from 0 again, and a slot after the reconfiguration may be proposed anew.
+  // Resets the tracer: views count from 0 again, and a slot after the reconfiguration may be proposed anew.
   void begin_configuration(SequenceNumber executed);
   void sent(const Message& message);
   // Call sent() first, and then tell this what happens to each copy.
   MessageTracer& messages() { return messages_; }
   void observe(const EngineStatus& status);
-  // Emits the evidence and the proposals in it that this replica received, once for each configuration, liar and kind.
+  // Emits the evidence, and its proposals that this replica received, once for each configuration, accused and kind.
   void convicted(ByteView evidence);
   // The voyage of the last booking that it emitted; empty if there was none.
   const std::string& voyage() const { return voyage_; }
@@ -66,13 +66,13 @@ class Tracer final : public ReplicaObserver {
   MessageTracer messages_;
   std::map<SequenceNumber, std::set<std::string>> traced_;  // with their events, so that none is emitted twice
   std::deque<std::pair<SequenceNumber, std::function<void()>>> deferred_;  // the latest events of other slots
-  std::pair<ViewNumber, SequenceNumber> newest_;                           // proposal
+  std::pair<ViewNumber, SequenceNumber> newest_;                           // the view and slot of the newest proposal
   SequenceNumber executed_;
   std::uint64_t second_ = 0, chosen_at_ = 0;
   std::deque<ReceivedProposal> received_;  // the latest
-  bool sees_batches_ = true;               // in proposals; if not, it samples a slot when it executes it
+  bool sees_batches_ = true;               // false if proposals hide their batches; it then samples at execution
   std::optional<ViewNumber> view_;
-  std::set<std::tuple<Digest, ReplicaId, std::string_view>> convictions_;  // configuration, liar, kind
+  std::set<std::tuple<Digest, ReplicaId, std::string_view>> convictions_;  // configuration, accused, kind
   std::string voyage_;
 };
 

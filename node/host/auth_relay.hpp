@@ -1,4 +1,5 @@
-// Request authenticators on their way from a client through the primary to a backup (docs/protocol.md, "A crowd").
+// Relays request authenticators (MACs that spare a backup the signature check) from a client through the primary to
+// each backup (docs/protocol.md, "A crowd").
 #pragma once
 
 #include <map>
@@ -8,8 +9,8 @@
 
 namespace breakwater {
 
-// Memory is bounded for each client. At the bound it forgets what it has of that client, which costs only signature
-// checks. One thread.
+// Memory is bounded for each client. At the bound it forgets that client's authenticators, which only costs the backups
+// some signature checks. One thread.
 class AuthRelay {
  public:
   static constexpr std::size_t kMaxHeld = 4096;  // authenticators of one client

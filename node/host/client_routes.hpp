@@ -1,4 +1,4 @@
-// Which connections a client's answers go to.
+// Remembers over which connections (routes) a replica sends each client its replies.
 #pragma once
 
 #include <map>
@@ -22,7 +22,7 @@ class ClientRoutes {
   void heard(ClientId client, const ClientRoute& route, SessionId session = kSharedSession);
   // Records that `route` sent request `number`. The answer goes to the last route that sent it.
   void asked(ClientId client, RequestNumber number, const ClientRoute& route);
-  // The client wants no answer to request `number`, unless it has sent or will send that request to this replica.
+  // The client wants no reply to request `number` from this replica, unless it sends that request here itself.
   void waive(ClientId client, RequestNumber number);
 
   // Returns the route that sent request `number`. A replica also answers requests that the client did not send to it.

@@ -43,7 +43,7 @@ std::optional<SignatureCheck> HostedEngine::check_for(const Request& request) co
   return SignatureCheck(*key, carried.signed_statement);
 }
 
-// A valid check only fills the checker's cache. The authenticator still decides, with the keys that it knows now.
+// A worker's successful check only fills the signature cache. The authenticator still decides, with the current keys.
 std::expected<Verified<RequestPtr>, RejectReason> HostedEngine::authenticate(
     RequestPtr request, const std::optional<SignatureCheck>& check) {
   const bool has_run = check && check->result() != SignatureCheck::Result::not_run;
@@ -70,7 +70,7 @@ std::expected<MessagePtr, RejectReason> HostedEngine::decode(ByteView frame, Rep
   }
   std::expected<MessagePtr, RejectReason> message =
       is_transfer_frame(frame) ? decode_transfer_frame(frame) : descriptor_.decode(frame, configuration_);
-  // A frame may hold bytes that no field refers to. Refuse it, or a liar could pad useful messages for free.
+  // Refuse a frame with many bytes that no field refers to, or a Byzantine peer could pad useful messages at no cost.
   constexpr std::size_t kMinPaddedBytes = 2048;
   const bool is_padded = message && frame.size() > kMinPaddedBytes && frame.size() > 2 * encode(**message).size();
   if (is_padded) return std::unexpected(RejectReason::oversized);

@@ -7,8 +7,7 @@
 
 namespace breakwater {
 
-// It signs and checks what the engine's descriptor asks for, unless the cluster's BenchSettings say otherwise. One
-// thread.
+// It signs and checks what the engine's descriptor asks for, unless the BenchSettings say otherwise. One thread.
 class HostedEngine {
  public:
   // `roster` must outlive it. For `trusts_store`, see EngineContext.
@@ -32,8 +31,8 @@ class HostedEngine {
   std::expected<Verified<RequestPtr>, RejectReason> authenticate(RequestPtr request,
                                                                  const std::optional<SignatureCheck>& check);
 
-  // Frames between replicas. The caller guarantees that `message` is one of this engine's, of state transfer, or about
-  // the chain. `from` is the channel's sender.
+  // These encode and decode frames between replicas. `message` must be one of this engine's, of state transfer, or
+  // about the chain. `from` is the channel's sender.
   Bytes encode(const Message& message) const;
   std::expected<MessagePtr, RejectReason> decode(ByteView frame, ReplicaId from = {}) const;
 

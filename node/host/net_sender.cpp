@@ -58,7 +58,7 @@ void NetSender::send_frame(const ClientRoute& route, ByteView frame) {
   transport_->reply(route, frame);
 }
 
-// A reply can take milliseconds to build, so skip it for a client that does not read its replies.
+// Whether a reply could be sent now. Building one can take milliseconds, so skip a client that does not read.
 bool NetSender::reaches(ClientId client, RequestNumber number, std::size_t bytes) const {
   return std::ranges::any_of(routes_.routes_of(client, number),
                              [&](const ClientRoute& route) { return transport_->takes(route, bytes); });

@@ -15,11 +15,11 @@ namespace breakwater {
 class NetSender final : public MessageSender {
  public:
   explicit NetSender(const ClientRoutes& routes) : routes_(routes) {}
-  std::function<void(const Message&)> on_send;                    // these two leave out what goes to learners
+  std::function<void(const Message&)> on_send;                    // neither hook sees messages to learners
   std::function<void(ReplicaId to, const Message&)> on_transmit;  // for each receiver
   // Call it before any other function, and for each new engine. `peers`: every other replica of the group.
   void connect(ReplicaTransport& transport, const HostedEngine& engine, std::vector<ReplicaId> peers);
-  // Returns an id that no member has. A message to it goes to this connection at the clients' listener.
+  // Returns a stand-in replica id for a learner on the client port. Messages to that id go to its connection.
   ReplicaId learner_at(const FromClient& from);
 
   // The caller guarantees that `message` belongs to that engine.

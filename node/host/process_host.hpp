@@ -10,7 +10,7 @@
 
 namespace breakwater {
 
-// The transport knows learners that are not clients by these ids, plus the id of their replica.
+// To the transport, a learner that is not a client has one of these client ids, plus its replica id.
 inline constexpr ClientId kFirstLateMember{0xFFFF'0000}, kFirstNewcomer{kFirstLateMember.value + 256};
 inline bool is_learner_only(ClientId id) { return id >= kFirstLateMember && id != kAnonymousClient; }
 
@@ -32,20 +32,20 @@ class ProcessHost final : public ReplicaHost {
   std::uint32_t latest_protocol_version() const override { return options_.latest_protocol_version; }
   std::string refusal_to_host(const Member& self, const Configuration& next) const override;
 
-  // Admits the clients and newcomers that the state names. A newcomer learns its own address here. Cheap if nothing
-  // has changed. The error is one line.
+  // Lets the clients and newcomers that the replicated state names connect. A newcomer learns its own address here.
+  // Cheap if nothing has changed. The error is one line.
   std::expected<void, std::string> admit(const GroupState& group);
-  // Set if the connections could not be made, for a cause that may pass. A running replica goes on meanwhile, and
-  // calls retry_connecting() now and then.
+  // Set if the connections could not be made, for a temporary cause. A running replica goes on meanwhile, and calls
+  // retry_connecting() now and then.
   const std::optional<TransportError>& transport_error() const { return transport_error_; }
   void retry_connecting() {
     if (transport_error_) static_cast<void>(connect({}));
   }
-  // As the state and cluster.toml know them together.
+  // The clients that the replicated state or cluster.toml knows.
   const Clients& clients() const { return clients_; }
   bool has_role(ClientId id, ClientRole role) const;
 
-  // These are valid after the first make_parts(). The engine and the settings change with each one.
+  // These are valid after the first make_parts(). Each call of make_parts() replaces the engine and the settings.
   HostedEngine& engine() { return *engine_; }
   const Configuration& latest() const { return latest_.configuration; }
   ReplicaTransport& transport() { return *transport_; }
@@ -73,7 +73,7 @@ class ProcessHost final : public ReplicaHost {
   spdlog::logger& log_;
   const Roster group_;  // all rosters of this process share its later keys
   Clients clients_;
-  std::optional<std::uint64_t> changes_;  // of the state, when it was last admitted
+  std::optional<std::uint64_t> changes_;  // the state's count of changes at the last admit()
   std::map<ReplicaId, Member> newcomers_;
 
   ChainEntry latest_;

@@ -60,7 +60,7 @@ void EventLog::observe_silence(const std::set<ReplicaId>& silent_peers) {
   }
   for (const ReplicaId id : silent_peers_) {
     if (silent_peers.contains(id)) continue;
-    log_event(log_, spdlog::level::info, "peer_back", fmt::format("replica {} is no longer missed", id.value),
+    log_event(log_, spdlog::level::info, "peer_back", fmt::format("replica {} is no longer silent", id.value),
               {{"peer", id.value}});
   }
   silent_peers_ = silent_peers;

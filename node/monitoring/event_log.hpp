@@ -14,7 +14,7 @@ namespace breakwater {
 class EventLog {
  public:
   using Clock = std::chrono::steady_clock;
-  // A sender controls the rate of rejections, so log only one line with their counts per interval.
+  // Rejections are logged as one line of counts per interval, because a hostile sender controls their rate.
   static constexpr std::chrono::seconds kSummaryInterval{10};
 
   explicit EventLog(spdlog::logger& log) : log_(log) {}
@@ -22,11 +22,11 @@ class EventLog {
   // Call this regularly, for example once a tick.
   void observe(const EngineStatus& status, const ReplicaCounters& counters, Clock::time_point now);
   void evidence(const EvidenceFound& found);
-  // Takes the peers that have been silent for some seconds.
+  // Logs changes in the set of peers that have been silent for some seconds.
   void observe_silence(const std::set<ReplicaId>& silent_peers);
-  // Takes what the replica waits for on its host, or "".
+  // Logs changes in what the replica waits for on its host; "" means nothing.
   void observe_host(const std::string& waiting_for);
-  // Only at the level `debug`. A request is named by its client and its number, which are the same on all replicas.
+  // Logs each request at level `debug`, by its client and its number, which are the same on all replicas.
   void executed(SequenceNumber slot, const std::vector<Application::Answer>& answers, const Clients& clients);
 
  private:

@@ -20,13 +20,13 @@ struct stat status_of(const std::filesystem::path& path) {
   return found;
 }
 
-// The name does not depend on the path by which a process reaches the directory.
+// Names the abstract socket by the directory's device and inode, so that every path to the directory gives one name.
 UnixAddress health_address(const std::filesystem::path& data_dir) {
   const struct stat directory = status_of(data_dir);
   return UnixAddress(fmt::format("@breakwater-health-{}-{}", directory.st_dev, directory.st_ino));
 }
 
-// Anybody can take an abstract name, so this checks who listens there.
+// Connects to the health socket, and checks which user listens there, because anybody can take an abstract name.
 std::optional<ucred> connect_to_replica(const FileDescriptor& socket, const std::filesystem::path& data_dir) {
   const UnixAddress address = health_address(data_dir);
   ucred peer{};
@@ -57,7 +57,7 @@ HealthListener::HealthListener(const std::filesystem::path& data_dir)
   listen();
 }
 
-// A predecessor may have the name for a moment longer than the lock.
+// Binds the socket unless that is done. It may take several tries: the old process may still hold the name.
 void HealthListener::listen() {
   if (!listener_.is_open()) return;
   is_listening_ = is_listening_ || (::bind(listener_.get(), address_.get(), address_.size()) == 0 &&

@@ -1,4 +1,4 @@
-// What a replica says about itself on its own host: to `breakwater health`, which needs no key, and to systemd.
+// A replica's local health socket, which `breakwater health` asks without a key, and its status line for systemd.
 #pragma once
 
 #include <sys/types.h>
@@ -16,7 +16,7 @@ namespace breakwater {
 std::string describe_replica(const StatusReport& report);
 
 // Any user of the host may ask, so the report holds no events and no figures of the load. The event loop answers, so a
-// replica that hangs is silent. One thread. Only the holder of the directory's lock may have one.
+// replica that hangs is silent. One thread. Only the process that holds the directory's lock may create a listener.
 class HealthListener {
  public:
   explicit HealthListener(const std::filesystem::path& data_dir);

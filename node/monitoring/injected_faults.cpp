@@ -19,13 +19,13 @@ bool marks_configuration(const std::filesystem::path& mark, std::uint32_t config
   return std::filesystem::is_regular_file(mark, unknown) && std::ifstream(mark) >> marked && marked == configuration;
 }
 
-bool is_marked_as_liar(const std::filesystem::path& data_dir, std::uint32_t configuration) {
+bool is_marked_as_byzantine(const std::filesystem::path& data_dir, std::uint32_t configuration) {
   return marks_configuration(data_dir / kByzantineMark, configuration) ||
          marks_configuration(data_dir / kMutantMark, configuration);
 }
 
 InjectedFaults InjectedFaults::of(const StatusReport& report) {
-  constexpr std::size_t kLongestName = 40;  // a liar may send any text
+  constexpr std::size_t kLongestName = 40;  // a Byzantine replica may send any text
   const auto name = report.settings.find(kMutantSetting);
   return {.mutant = name == report.settings.end() ? "" : name->second.substr(0, kLongestName),
           .is_marked = report.settings.contains(kMarkSetting)};

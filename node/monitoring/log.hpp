@@ -1,4 +1,4 @@
-// A replica's log: one line an event, to stderr.
+// Creates a replica's log, which writes one line for each event to stderr, as text or JSON.
 #pragma once
 
 #include <spdlog/logger.h>
@@ -13,7 +13,7 @@ namespace breakwater {
 struct LogSettings;
 
 // Text lines have the form "2026-01-31T12:00:00.123Z [replica 2] info: ...". A JSON line is one object with "time",
-// "level", "replica", "message" and the event's fields. If stderr is systemd's journal, each line tells it its level.
+// "level", "replica", "message" and the event's fields. If stderr is systemd's journal, each line carries its level.
 // Any thread may log. The caller owns it: there is no global logger, so that two replicas of one process never mix.
 std::shared_ptr<spdlog::logger> make_log(ReplicaId self, const LogSettings& settings);
 

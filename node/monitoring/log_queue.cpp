@@ -17,7 +17,7 @@ namespace breakwater {
 
 namespace {
 
-// It is never destroyed, because its thread may be stuck in a write when the process exits.
+// The queue is never destroyed, because its thread may be stuck in a write when the process exits.
 class LogQueue final : public std::streambuf {
  public:
   LogQueue(std::ostream& stream, int fd) : fd_(fd) {

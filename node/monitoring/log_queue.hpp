@@ -1,4 +1,4 @@
-// Keeps a process that runs for long from waiting for whatever takes its log: a pipe, a socket, a terminal or a file.
+// Makes logging non-blocking, so that a server never waits for a slow pipe, socket, terminal or file.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +11,7 @@ namespace breakwater {
 // if the queue is full or the write fails. At exit, the process waits at most a second for the queue. Call this before
 // other threads use the stream. Throws std::system_error if no thread can be started.
 //
-// When writing works again, the first line is `notice` of the number of dropped lines. A later call only replaces it.
+// When writing works again, the first line is `notice(dropped)`. A later call only replaces `notice`.
 void queue_stderr(std::function<std::string(std::uint64_t dropped)> notice = nullptr);
 
 // The same for std::cout, in a process whose output is a log too.

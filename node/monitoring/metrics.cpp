@@ -45,7 +45,7 @@ void Metrics::note_vote(ReplicaId from, const Message& message) {
     peer->second.voted = std::max(peer->second.voted, phase->slot);
 }
 
-// One proposal may name several slots; the last of them stands for all.
+// Records a slot's latency. A proposal that names several slots is timed once, by its last slot.
 void Metrics::executed(SequenceNumber slot) {
   executed_ = slot;
   stalled_since_.reset();
@@ -57,7 +57,7 @@ void Metrics::executed(SequenceNumber slot) {
 void Metrics::observe(const EngineStatus& status) {
   if (view_ && status.view > *view_) ++view_changes_[status.view_change_reason];
   view_ = status.view;
-  // A replica that catches up has not seen the votes on those slots.
+  // A replica that is catching up has not seen the votes on those slots, so it must not count them as missed.
   if (!status.answers || status.withholds_replies || status.fetches_state) counted_ = due_ = status.chosen;
   const Clock::time_point now = clocks_.steady();
   const bool waits = status.cause == WaitCause::requests || status.cause == WaitCause::decided_slot ||

@@ -12,10 +12,10 @@
 
 namespace breakwater {
 
-// Counts durations by their size.
+// A histogram of durations, with fixed buckets.
 class Histogram {
  public:
-  // A failed primary delays a request by one or more view-change timeouts, so the bounds are close there.
+  // The buckets' upper bounds: dense around the view-change timeouts, by which a failed primary delays a request.
   static constexpr auto kBoundsUs = std::to_array<std::uint64_t>(
       {250,     500,       1'000,     2'500,     5'000,     10'000,    25'000,    50'000,    100'000,   250'000,
        500'000, 1'000'000, 1'500'000, 2'000'000, 2'500'000, 3'000'000, 4'000'000, 5'000'000, 7'500'000, 10'000'000});
@@ -29,8 +29,8 @@ class Histogram {
   std::uint64_t sum_us_ = 0, count_ = 0;
 };
 
-// The figures are for people and alarms. Nothing in the protocol depends on them, and a liar can falsify only what is
-// said about itself. Its memory is bounded. One thread.
+// The figures are only for monitoring: nothing in the protocol depends on them. A Byzantine peer can distort only the
+// figures about itself. Memory is bounded. One thread.
 class Metrics {
  public:
   // A vote that has not come this long after its slot was executed is missed.
@@ -40,9 +40,9 @@ class Metrics {
   explicit Metrics(Clocks clocks) : clocks_(clocks) {}
 
   void begin_configuration(std::vector<ReplicaId> peers, SequenceNumber executed);
-  // Takes a message that this replica sent, or that its engine admitted.
+  // Starts a slot's timer if `message`, which this replica sent or its engine admitted, is a proposal.
   void note_proposal(const Message& message);
-  // Takes any message that came over the channel of `from`.
+  // Records the vote in `message`, if it is one. It may be any message that came over the channel of `from`.
   void note_vote(ReplicaId from, const Message& message);
   void executed(SequenceNumber slot);
   void synced(std::chrono::nanoseconds duration) {
@@ -72,7 +72,7 @@ class Metrics {
   SequenceNumber executed_;
   SequenceNumber counted_, due_;  // the votes on the slots in (counted_, due_] are counted at next_count_
   Clock::time_point next_count_;
-  std::array<SequenceNumber, 4> recently_chosen_{};  // at each of the last counts, oldest first
+  std::array<SequenceNumber, 4> recently_chosen_{};  // the decided slot at the last four counts, oldest first
   std::optional<ViewNumber> view_;
   std::map<ViewChangeReason, std::uint64_t> view_changes_;
   std::optional<Clock::time_point> stalled_since_;

@@ -71,7 +71,7 @@ void StateComparison::keep_root(SequenceNumber slot) {
 
 void StateComparison::heard(ReplicaId peer, const StateRoot& theirs, SequenceNumber executed) {
   compare(peer, theirs);
-  // A replica that is always behind would never reach the peer's latest root, so it waits for an earlier one.
+  // Keep waiting for the peer's earlier root, because a replica that is always behind would never reach its latest one.
   if (StateRoot& awaited = awaited_[peer]; awaited.slot <= executed) awaited = theirs;
 }
 

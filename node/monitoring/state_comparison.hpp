@@ -1,8 +1,8 @@
-// Notices that this replica's state differs from a peer's. Only monitoring uses it: the protocol never does.
+// Detects that this replica's state differs from a peer's. Only monitoring uses it: the protocol never does.
 //
-// Under load, two replicas are rarely at the same slot. So each keeps the roots of some recent states, and its echoes
-// carry the latest. All choose the same slots: checkpoints, the first slot of a second that had no checkpoint before
-// it, and the slot at which they rest.
+// Under load, two replicas are rarely at the same slot. So each keeps the roots of some recent states, and sends the
+// latest with its echoes (periodic pings). All choose the same slots: checkpoints, the first slot of a second that had
+// no checkpoint before it, and the slot at which they go idle.
 //
 // Two different batches can lead to the same state. So only the first half of such a root comes from the state. The
 // second half is a digest of the batches since the last checkpoint, or zero if this process has not executed them all.
@@ -19,8 +19,8 @@
 
 namespace breakwater {
 
-// A mismatch stays until the configuration ends, because a state transfer repairs the state, but not what clients were
-// told. A liar can cause only one, which names that liar. Its memory is bounded. One thread.
+// A mismatch stays until the configuration ends: a state transfer repairs the state, but not what clients were told. A
+// Byzantine peer can cause only one mismatch, which names that peer. Memory is bounded. One thread.
 class StateComparison {
  public:
   // `root` computes the root of the replica's present state.
@@ -33,7 +33,7 @@ class StateComparison {
   std::optional<StateRoot> next_root(SequenceNumber executed);
   std::optional<StateRoot> latest_root() const;
   void heard(ReplicaId peer, const StateRoot& theirs, SequenceNumber executed);
-  // The highest slot that at least so many peers say they have executed. They may be further by now.
+  // The highest slot that at least `peers` peers say they have executed. They may be further by now.
   SequenceNumber reached_by(std::size_t peers) const;
   void add_mismatch(ReplicaId with, SequenceNumber slot);
 
@@ -48,9 +48,9 @@ class StateComparison {
   std::function<Digest()> root_;
   Digest configuration_;
   SequenceNumber start_, last_;  // the last checkpoint or the configuration's base, and the last executed slot
-  Digest log_;                   // of the batches up to `last_`; zero if some are unknown
+  Digest log_;                   // a digest of the batches up to `last_`; zero if some are unknown
   std::map<SequenceNumber, Digest> roots_;
-  std::map<ReplicaId, StateRoot> awaited_;  // of peers that are ahead
+  std::map<ReplicaId, StateRoot> awaited_;  // roots of peers that are ahead of this replica
   std::map<ReplicaId, SequenceNumber> mismatches_;
   bool is_saved_ = true;
   std::uint64_t second_ = 0, checkpoint_second_ = 0;  // of agreed time

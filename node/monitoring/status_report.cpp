@@ -15,7 +15,7 @@ namespace breakwater {
 
 namespace {
 
-// Returns 0 if the system does not report it.
+// Returns this process's resident memory in bytes, or 0 if the system does not report it.
 std::uint64_t resident_bytes() {
   std::ifstream statm("/proc/self/statm");
   std::uint64_t total_pages = 0, resident_pages = 0;

@@ -1,11 +1,11 @@
-// What a replica answers to a status query.
+// Builds the report with which a replica answers a status query.
 #pragma once
 
 #include "node/node_parts.hpp"
 
 namespace breakwater {
 
-// Only the replica's role, its progress, its suspects and what it waits for. It is cheap.
+// A cheap report with only the replica's role, its progress, its suspects and what it waits for.
 StatusReport make_brief_report(const NodeParts& parts);
 
 // The state digest costs a Merkle update, and is zero unless requested. Call this on the replica's thread.

@@ -19,7 +19,7 @@ void notify_systemd(const std::string& lines) {
   ::sendto(socket.get(), lines.data(), lines.size(), MSG_DONTWAIT | MSG_NOSIGNAL, address.get(), address.size());
 }
 
-// Children inherit the variable, also where their stderr goes elsewhere.
+// Compares JOURNAL_STREAM with stderr itself, because a child inherits the variable even if its stderr goes elsewhere.
 bool is_stderr_journal() {
   const char* const journal = std::getenv("JOURNAL_STREAM");
   struct stat own{};

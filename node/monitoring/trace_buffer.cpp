@@ -13,13 +13,13 @@ TraceBuffer::TraceBuffer(ReplicaId self, Clocks clocks, const StateMachine& mach
           self, file_.is_open() ? events::Tracer::Slots::all : events::Tracer::Slots::one_a_second,
           [this] { return clocks_.wall_ms(); }, [this](const events::Event& event) { add(event); }) {}
 
-// Each line is written at once, because a scenario kills the process.
+// Flushes each line at once, because a scenario may kill the process.
 void TraceBuffer::add(const events::Event& event) {
   ring_.add(event, ++last_);
   if (file_.is_open()) file_ << events::line_of(event, last_) << std::endl;
 }
 
-// The suites are not in the ring, and have the number 0.
+// The event with the suites is not from the ring buffer, and has the number 0.
 std::string TraceBuffer::read(const EventQuery& question, SequenceNumber executed) const {
   std::vector<const events::RingBuffer::Line*> lines;
   ring_.collect(question.after, SIZE_MAX, lines);

@@ -1,4 +1,4 @@
-// The latest events of a live replica, for a gateway that asks for them with the status.
+// Keeps the latest trace events of a live replica, for a gateway that asks for them in its status queries.
 #pragma once
 
 #include <filesystem>

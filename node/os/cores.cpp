@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::uint32_t kNoQuota = UINT32_MAX;
 
-// Without a quota, version 2 says "max" and version 1 says -1.
+// Reads one cgroup's CPU quota, in cores. Without a quota, cgroup version 2 says "max" and version 1 says -1.
 std::uint32_t quota_of_cgroup(const std::filesystem::path& dir) {
   std::int64_t quota_us = 0, period_us = 0;
   if (std::ifstream both(dir / "cpu.max"); both) {

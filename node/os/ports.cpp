@@ -23,7 +23,7 @@ bool try_socket(const auto& call, const std::string& host, std::uint16_t port) {
   ::inet_pton(AF_INET, host.c_str(), &v4.sin_addr);
   const FileDescriptor socket(::socket(is_v6 ? AF_INET6 : AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
   if (!socket.is_open()) return false;
-  const int reuses = host.empty() ? 0 : 1;  // as a replica does
+  const int reuses = host.empty() ? 0 : 1;  // SO_REUSEADDR, as a replica sets it
   ::setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &reuses, sizeof reuses);
   return is_v6 ? call(socket.get(), reinterpret_cast<sockaddr*>(&v6), sizeof v6) == 0
                : call(socket.get(), reinterpret_cast<sockaddr*>(&v4), sizeof v4) == 0;

@@ -1,4 +1,4 @@
-// Which ports of this machine are free.
+// Probes TCP ports: whether one is free, whether somebody listens, and whether a listener hangs.
 #pragma once
 
 #include <chrono>

@@ -26,8 +26,8 @@ ReplicaLock::ReplicaLock(const std::filesystem::path& data_dir) : directory_(ope
   throw std::filesystem::filesystem_error("cannot open", data_dir, std::error_code(errno, std::generic_category()));
 }
 
-// Unlike flock(2), a lock of fcntl(2) names its holder. But it ends when the process closes any descriptor of its file,
-// so it cannot serve for the directory.
+// Locks the directory with flock(2), and the pid file with fcntl(2), which can name its holder. An fcntl lock ends when
+// the process closes any descriptor of its file, so it is not fit for the directory.
 bool ReplicaLock::take() {
   if (::flock(directory_.get(), LOCK_EX | LOCK_NB) != 0) return false;
   ::unlinkat(directory_.get(), "pid", 0);

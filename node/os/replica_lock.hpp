@@ -1,4 +1,4 @@
-// Who runs here: a replica runs exactly while a process holds the lock on its directory (ADR 24).
+// The lock that tells whether a replica runs: it does exactly while a process holds the lock on its directory (ADR 24).
 #pragma once
 
 #include <sys/types.h>
@@ -18,7 +18,7 @@ class ReplicaLock {
   explicit ReplicaLock(const std::filesystem::path& data_dir);
   ~ReplicaLock() { remove_pid_file(); }
 
-  // Returns false while another process holds the lock, or just looks at it.
+  // Returns false while another process holds the lock, even briefly in is_locked().
   bool take();
   bool has_pid_file() const { return pid_file_ && pid_file_->is_open(); }
   // A signal handler may call this.
@@ -29,7 +29,7 @@ class ReplicaLock {
   std::optional<FileDescriptor> pid_file_;  // set once the lock is held
 };
 
-// False also if this user may not read the directory.
+// Whether a process holds the lock. Also false if this user may not read the directory.
 bool is_locked(const std::filesystem::path& data_dir);
 
 // Returns the holder of the lock, as this process's namespace numbers it. Returns nothing if the holder is not visible

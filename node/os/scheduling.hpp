@@ -1,4 +1,4 @@
-// How the kernel schedules this process.
+// Tunes the kernel's scheduling class and the open-file limit of this process.
 #pragma once
 
 namespace breakwater {

@@ -11,7 +11,7 @@ namespace breakwater {
 
 namespace {
 
-// These are free of locks, so a handler may use them.
+// These are lock-free, so a signal handler may use them.
 std::atomic<int> noted_signal = 0;
 std::atomic<bool> exits_on_signal = false;
 std::atomic<const ReplicaLock*> lock_to_leave = nullptr;
@@ -32,7 +32,7 @@ void ignore_incidental_signals() {
 ExitOnStopSignal::ExitOnStopSignal(const ReplicaLock* lock) {
   lock_to_leave = lock;
   exits_on_signal = true;
-  sigset_t blocked;  // perhaps by the parent
+  sigset_t blocked;  // the parent may have blocked these signals
   sigemptyset(&blocked);
   for (const int number : {SIGTERM, SIGINT}) {
     std::signal(number, on_stop_signal);

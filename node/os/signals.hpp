@@ -1,4 +1,4 @@
-// How a process that runs for long treats signals. Each function sets the handling for the whole process.
+// Signal handling for a long-running process. Each function sets the handling for the whole process.
 #pragma once
 
 #include <optional>
@@ -11,7 +11,7 @@ class ReplicaLock;
 void ignore_incidental_signals();
 
 // While this object exists, SIGTERM and SIGINT end the process at once with exit code 0, and remove the pid file of
-// `lock`. That is as safe as a crash, and no slow step of a start can delay it. Afterwards, they are only noted.
+// `lock`. That is as safe as a crash, and a slow start cannot delay it. Afterwards, they only set noted_stop_signal().
 class ExitOnStopSignal {
  public:
   explicit ExitOnStopSignal(const ReplicaLock* lock = nullptr);

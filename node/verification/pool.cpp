@@ -14,13 +14,13 @@
 namespace breakwater {
 
 std::uint32_t verification_threads(std::uint32_t setting, std::uint32_t cores) {
-  constexpr std::uint32_t kMaxAutomatic = 4;  // they verify more requests than the event loop can order
+  constexpr std::uint32_t kMaxAutomatic = 4;  // that many verify more than the event loop can order
   constexpr std::uint32_t kMaxForced = 16;    // well below TasksMax of the systemd unit
   if (setting > 0) return std::min(setting, kMaxForced);
   return cores > 1 ? std::min(cores, kMaxAutomatic) : 0;
 }
 
-// We attach the threads ourselves, to name them, and to go on with as many as the system allows.
+// The worker threads. They are attached by hand, to name them, and to go on with as many as the system allows.
 class VerificationPool::Workers {
  public:
   explicit Workers(std::size_t threads) {

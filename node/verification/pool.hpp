@@ -13,8 +13,8 @@
 
 namespace breakwater {
 
-// Returns the `setting` verify_threads, up to 16. If that is 0, returns one thread for each core, up to 4, and none for
-// a single core. It leaves no core to backups on the same host, because they are idle while the primary verifies.
+// Returns the number of worker threads: the `setting` verify_threads, up to 16. If that is 0, one for each core, up to
+// 4, and none for a single core. It spares no core for backups on the same host: they idle while the primary verifies.
 std::uint32_t verification_threads(std::uint32_t setting, std::uint32_t cores);
 
 // A bounded queue of requests. Worker threads run their checks, and the requests leave in the order in which they
@@ -22,7 +22,7 @@ std::uint32_t verification_threads(std::uint32_t setting, std::uint32_t cores);
 class VerificationPool {
  public:
   static constexpr std::size_t kMaxRequestsPerTask = 16;    // about a millisecond, which bounds wait()
-  static constexpr std::size_t kMaxRequestsPerThread = 64;  // enough work for the time of a sync
+  static constexpr std::size_t kMaxRequestsPerThread = 64;  // enough to stay busy during a sync
   static constexpr std::size_t kMaxBytes = std::size_t{4} << 20;
 
   struct Entry {

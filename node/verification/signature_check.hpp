@@ -1,12 +1,12 @@
-// The costly part of authenticating a request.
+// One signature verification, the costly part of authenticating a request, packaged to run on a worker thread.
 #pragma once
 
 #include "crypto/keys.hpp"
 
 namespace breakwater {
 
-// One Ed25519 verification. It owns copies of its inputs, so it can move to another thread, and no change of a roster
-// affects it. It does not say whether the key is the signer's; only an authenticator decides that.
+// It owns copies of its inputs, so it can move to another thread, and no change of a roster affects it. It does not say
+// whether the key is the signer's; only an authenticator decides that.
 class SignatureCheck {
  public:
   enum class Result : std::uint8_t { not_run, valid, invalid };

@@ -191,7 +191,7 @@ def upgrade(site):
     site.operator.install()
     site.counter.install()
     said = site.change("--protocol-version", "latest", expect=(0, 1))
-    assert "has begun" in said or "too few programs know later ones" in said, said
+    assert "has begun" in said or "too few replicas support a later one" in said, said
 
 
 def compaction(site):

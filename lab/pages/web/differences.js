@@ -1,4 +1,4 @@
-// Finds where two simulated runs of the same moves first differ.
+// Finds where two simulated runs of the same attack first differ, so that their diagrams can mark that row.
 import { carriedDigest, diagramOf, isClient } from "dashboard/diagram_rows.js";
 import { isProposal } from "dashboard/message_log.js";
 

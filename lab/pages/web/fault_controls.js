@@ -1,8 +1,8 @@
-// The buttons that act on the real group. They exist only if the cluster allows fault injection.
+// The dashboard's buttons that inject faults into the real group. They exist only with fault injection.
 import { byId, capital, counted, html, replicas, sentence, show } from "dashboard/dom.js";
 import { nextEngineOf } from "dashboard/engines.js";
 
-const REPORTED_AFTER_MS = 2000; // so long after an action, the replicas' status shows its effect
+const REPORTED_AFTER_MS = 2000; // the time until the replicas' status shows an action's effect
 const HARMFUL = ["lie", "stop", "cut", "replace"],
   UNDONE_BY = { stop: "restart", cut: "heal" };
 
@@ -50,7 +50,7 @@ export function makeFaultControls({ strategies, token }, say) {
     underWay = [],
     busyAt = 0,
     unconfirmed = null;
-  let isChosen = false; // until then the target follows the leader, which changes under load
+  let isChosen = false; // until the user chooses, the target follows the leader
 
   const send = async (request) => {
     if (request.action === "reset") [underWay, isChosen] = [[], false];

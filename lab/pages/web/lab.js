@@ -128,7 +128,7 @@ async function play(file, earlier = files, next = exercise) {
 
     drawDiagram(isNew);
     drawSidebar();
-    const isKnown = answer.file === exercise.start && exercise.name !== "file"; // to every lab
+    const isKnown = answer.file === exercise.start && exercise.name !== "file"; // every lab has it
     const address = { exercise: exercise.name, ...(!isKnown && { file: answer.file }) };
     history.replaceState(null, "", `#${new URLSearchParams(address)}`);
   }

@@ -1,9 +1,9 @@
-// The lab's diagram. Buttons lie over its rows and replicas, and a line marks the moment whose votes the table shows.
+// The lab's interactive message diagram. Its rows and replicas are buttons, and a red line marks the selected moment.
 import { drawInParts } from "dashboard/diagram.js";
 import { button, byId, html, number, show } from "dashboard/dom.js";
 import { votesTable } from "dashboard/lab_votes.js";
 
-// A step happens so long after the row above it, if there is time. Real processes then have finished that row too.
+// A new step happens this long after the row above it, if there is time, so that real processes have finished that row.
 const STEP_MARGIN_MS = 100;
 
 const place = (element, box) => {
@@ -20,7 +20,7 @@ export class LabDiagram {
     addEventListener("pointerdown", (event) => this.menu.contains(event.target) || this.closeMenu());
   }
 
-  // The moment stays at its row, and that row stays where it is on the screen, unless `isNew`.
+  // Redraws the diagram. Unless `isNew`, the selected moment keeps its row, and that row keeps its place on the screen.
   draw(topic, context, isNew) {
     const offset = this.line?.getBoundingClientRect().top,
       hadFocus = this.figure.contains(document.activeElement) || this.menu.contains(document.activeElement);

@@ -17,7 +17,7 @@ const LONE_REQUEST =
 
 const heading = (words) => html("h3", {}, words);
 const remark = (words) => html("p", {}, words);
-// The lab ends the rules when all is answered, or when nothing moves. A later move would make them last longer.
+// Whether a move at `ms` comes after the rules ended (all answered, or nothing moved), and so would prolong them.
 const isTooLate = (run, ms) => run.rules.length > 0 && ms > run.timeline.rules_end_ms;
 const TOO_LATE =
   "The attack has ended by now, and the lab only checks that the group recovers. Choose an earlier moment.";

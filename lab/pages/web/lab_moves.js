@@ -30,7 +30,7 @@ export function withKey(file, key, value) {
   return fileOf([[...lines, `${key} = ${tomlOf(value)}`].join("\n"), ...rest]);
 }
 
-// A replica that becomes correct takes its lies with it.
+// Makes a replica correct again, and removes the rules in which it lies.
 export function withoutLiar(file, liars, replica) {
   const others = liars.filter((id) => id !== replica);
   const isItsLie = (rule) =>
@@ -50,7 +50,7 @@ export function withStep(file, run, keys) {
   return withTables(file, "step", tablesNamed(file, "step").toSpliced(index, 0, tableOf("step", keys)));
 }
 
-// After a false proposal, the votes of all liars must fit it.
+// Returns the keys of a rule that falsifies this message. After a false proposal, all Byzantine votes must match it.
 function lieAbout({ kind }) {
   if (kind === "new-view") return { action: "mutate", field: "digest", value: 0 };
   return kind === "pre-prepare"
@@ -83,8 +83,8 @@ export function withRule(file, { run, log }, copies, type, move) {
     ms: move.action === "delay" ? move.ms : undefined,
   };
 
-  // The past must stay as it was. Real processes keep other times, so the rule names a time only where that needs one:
-  // if it would match an earlier message, or if the load would prepare a race for it.
+  // A new rule must not change the past. Real processes keep other times, so it names a time only if it must: if it
+  // would match an earlier message, or if the load would prepare a race for it.
   const sentAt = Math.min(...copies.map((copy) => copy.message.t));
   const isPreparedFor = rule.action === "equivocate" && run.has_load;
   if (isPreparedFor || allSends(log).some((event) => event.t < sentAt && matches(rule, event)))

@@ -1,11 +1,11 @@
-// What stands beside the lab's diagram: the lesson, the outcome of the run, and the moves.
+// The sidebar of the lab's page: the lesson, the outcome of the run, and the user's moves.
 import { button, capital, html, listed, sentence } from "dashboard/dom.js";
 import { engineOf } from "dashboard/engines.js";
 import { tablesNamed, without, withoutLiar } from "dashboard/lab_moves.js";
 import { headlineOf, protocolOf } from "dashboard/runs.js";
 
 const DECIDED_SLOT =
-  " With that message, our replicas pass on a slot that they have decided, and they do not vote on it again.";
+  " With that message, a replica sends a decided slot to peers that lack it. It does not vote on that slot again.";
 
 const paragraph = (name, ...words) => html("p", {}, html("b", {}, `${name} `), ...words);
 
@@ -14,7 +14,7 @@ export const isWon = ({ lesson }, { verdict, byzantine }) =>
   byzantine.length <= lesson.liars &&
   (lesson.is_won_by_stall ? !verdict.live : verdict.told_twice.length > 0);
 
-export const nameOfControl = (run) => `whole ${protocolOf(run)}`;
+export const nameOfControl = (run) => `${protocolOf(run)} and all its rules`;
 
 // Each hint has the next one inside, and the last has the solution.
 function hintsOf({ hints, solution }, play) {

@@ -1,4 +1,4 @@
-// Sets a run beside its control: the same attack on the whole protocol. Its styles are in report.css.
+// Shows a run beside its control: the same attack on the protocol with all its rules. Its styles are in report.css.
 import { drawDiagram } from "dashboard/diagram.js";
 import { choicesOf } from "dashboard/diagram_panel.js";
 import { byId, capital, html, show } from "dashboard/dom.js";
@@ -14,7 +14,7 @@ export function makeComparison(run, context) {
       id: "control-diagram",
       tabindex: 0,
       role: "group",
-      "aria-label": "Message diagram of the whole protocol",
+      "aria-label": "Message diagram of the unchanged protocol",
     });
   const titles = run.mutant
     ? [`With the mutant ${run.mutant.name}`, "With the unchanged protocol"]

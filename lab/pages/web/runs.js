@@ -1,4 +1,4 @@
-// Reads the runs of a scenario, as report_data() in lab/pages/report.cpp writes them, and words their verdicts.
+// Reads the runs of a scenario, as report_data() in lab/pages/report.cpp writes them, and puts their verdicts in words.
 import { counted, html, replicas } from "dashboard/dom.js";
 import { engineOf } from "dashboard/engines.js";
 import { MessageLog } from "dashboard/message_log.js";
@@ -60,7 +60,7 @@ export function contextsOf(runs, eventLines) {
 
 export const protocolOf = ({ group }) => `${engineOf(group).title} with ${group.members.length} replicas`;
 
-// Nothing about a stalled run is green.
+// Colours a verdict. A good one is not green if the run stalled.
 export const judged = ({ timeline }, isGood, good, bad) =>
   html("span", { class: !isGood ? "bad" : timeline.stalled ? "" : "good" }, isGood ? good : bad);
 

@@ -1,5 +1,5 @@
-// A `book` step of a scenario file. Its command has the words of `breakwater book`. They follow from fields() in
-// breakwater/booking.hpp, so a new command needs no change here.
+// Reads, writes and describes a `book` step of a scenario file. Its command is written as for `breakwater book`. The
+// flags follow from fields() in breakwater/booking.hpp, so a new command needs no change here.
 #include <fmt/ranges.h>
 
 #include <algorithm>
@@ -30,7 +30,7 @@ void for_each_flag(C& command, const auto& visit) {
   }
 }
 
-// These return false if the text does not fit the member.
+// Each overload parses a flag's value into `member`, and returns false if the text is not valid for its type.
 bool from_word(const std::string& text, std::string& member) {
   member = text;
   return !text.empty();
@@ -71,7 +71,7 @@ std::string to_word(const std::optional<T>& member) {
   return to_word(member.value_or(T{}));
 }
 
-// Quotes keep spaces, as in a shell.
+// Splits a command into words. Spaces inside quotes do not split, as in a shell.
 std::vector<std::string> split_words(const FileValue& value) {
   std::vector<std::string> words(1);
   char quote = 0;

@@ -1,4 +1,4 @@
-// The table [lesson] of a scenario file.
+// Reads and writes the table [lesson] of a scenario file.
 #include "lab/scenario/file/parts.hpp"
 
 namespace breakwater::scenario {

@@ -1,5 +1,5 @@
-// The parts of a scenario file. Each part has one source file that reads it, writes it and puts it in words. The
-// readers throw FileError. They get the scenario with all that comes before their part.
+// Declares the parts of a scenario file. Each part has one source file that reads, writes and describes it. The readers
+// throw FileError. Each gets the scenario as far as it has been read.
 #pragma once
 
 #include "lab/scenario/file.hpp"
@@ -37,7 +37,7 @@ void require_byzantine(const FileValue& value, ReplicaId id, const Scenario& sce
 std::string as_paragraph(std::string_view text);
 std::string toml_string(std::string_view text);
 std::string toml_number(std::uint64_t number);
-// "a, b and c", with `last` in the place of "and".
+// Joins the words like "a, b and c", with `last` in the place of "and".
 std::string listed(const std::vector<std::string>& words, std::string_view last = "and");
 
 std::vector<std::string> id_texts(const auto& ids) {

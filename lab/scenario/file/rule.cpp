@@ -1,4 +1,4 @@
-// A [[rule]] of a scenario file.
+// Reads, checks, writes and describes a [[rule]] of a scenario file.
 #include <algorithm>
 
 #include "core/text/named_replicas.hpp"
@@ -28,7 +28,7 @@ std::string period_in_words(const Range& ms) {
   return fmt::format("between {} and {} ms", ms.first, ms.last);
 }
 
-// The run lasts until a window has closed, so a window has the limit of a step's time.
+// Reads a rule's `time_ms`. The run lasts until that window has closed, so it has the same limit as a step's time.
 Range read_window(const FileValue& value) {
   const Range ms = read_range(value);
   if (ms.first > kMaxScenarioMs || (ms.last > kMaxScenarioMs && ms.last != Range().last))
@@ -84,7 +84,7 @@ std::string parties_in_words(const std::set<ReplicaId>& ids, const Roles& roles,
   return listed(words, "or");
 }
 
-// Such as "every commit", or "the first 5 commit messages". `one` is what the rule calls one message.
+// Says which messages a rule fires on: "every commit", or "the first 5 commit messages". `one` names one such message.
 std::string share_in_words(const Rule& rule, const std::string& one) {
   const std::string many = rule.has_message() ? one + " messages" : "messages";
   if (rule.percent < 100)
@@ -94,7 +94,7 @@ std::string share_in_words(const Rule& rule, const std::string& one) {
   return rule.count == 1u ? "the first " + one : fmt::format("the first {} {}", *rule.count, many);
 }
 
-// Clients send only requests, and get only replies.
+// Refuses a rule that cannot match because clients send only requests, and get only replies.
 void check_clients(const TableReader& table, const Rule& rule) {
   const auto check = [&](const std::set<ReplicaId>& ids, const Roles& roles, ClientMessage kind, const char* mistake) {
     const bool are_alone = ids.empty() && !roles.primary;
@@ -131,7 +131,7 @@ void read_mutation(TableReader& table, Rule& rule) {
   if (by && rule.by == 0) by->fail("by = 0 changes nothing; use another number, such as 1 or -1");
 }
 
-// A rule must be able to match each kind of message that it names.
+// Refuses a rule that could never match, or never act on, a kind of message that it names.
 void check_message(const FileValue& message, const MessageType& type, const Rule& rule) {
   const auto lacks = [&](std::string_view key) {
     message.fail(fmt::format("'{0}' has no {1}, so this rule cannot match it; remove '{1}', or name another message",
@@ -171,7 +171,7 @@ std::vector<MessageType> read_messages(const std::optional<FileValue>& value, co
   return types;
 }
 
-// Each message that the rule names must have the field. If it names none, one message is enough.
+// Reads the field to mutate. Each message that the rule names must have it; if it names none, any one message must.
 std::string read_field(const FileValue& value, const std::vector<MessageType>& types, bool are_named) {
   std::string word = value.text();
   bool is_found = false;

@@ -1,4 +1,4 @@
-// The table [simulator] of a scenario file, and the steps with the simulator's faults.
+// Reads and writes a scenario file's table [simulator], and the steps that inject the simulator's own faults.
 #include <algorithm>
 
 #include "lab/scenario/file/parts.hpp"
@@ -72,7 +72,7 @@ std::vector<std::string> option_lines(const sim::ClusterOptions& options) {
   return lines;
 }
 
-// The text is "ID=STRATEGY".
+// Reads "ID=STRATEGY", which makes a spare host Byzantine.
 void read_byzantine_spare(const FileValue& value, Scenario& scenario) {
   sim::ClusterOptions& options = scenario.options;
   const std::string text = value.text();
@@ -109,7 +109,7 @@ struct FaultForm {
   std::string_view action, host, other, value;
 };
 constexpr FaultForm kFaultForms[] = {
-    // The first two are the same as the steps of these names.
+    // The first two have the same meaning as the ordinary steps "crash" and "heal".
     {FaultKind::crash, "crash", "replica", "", ""},
     {FaultKind::heal, "heal", "", "", ""},
     {FaultKind::restart, "restart-all", "", "", ""},
@@ -206,7 +206,7 @@ void read_simulator_table(TableReader table, Scenario& scenario, Target target) 
   for_each_option(options, flag, number);
   for (const ServiceSetting& setting : kServiceKeys) {
     const Setting& limits = *std::ranges::find(all_settings(), setting.name, &Setting::name);
-    // A reconfiguration accepts only valid settings. Other groups may have a table that a few calls fill.
+    // A group that may be reconfigured needs valid settings. Others may have tiny limits that a few calls reach.
     if (const auto value = find(std::string(setting.name)))
       options.service.set(setting, value->number(options.may_change ? limits.low : 1, limits.high));
   }
@@ -249,7 +249,7 @@ std::vector<sim::FaultEvent> read_simulator_faults(TableReader& table, std::stri
   if ((form.other == "operator" || form.kind == FaultKind::leak_keys) && !scenario.options.may_change)
     table.fail(fmt::format("\"{}\" needs a group that changes; add may_change = true to [simulator]", action));
 
-  // Lists may overlap, but a replica has no link to itself. A saved run may name such a link alone.
+  // Skip a replica's link to itself if the lists merely overlap. A saved run may name such a link on purpose.
   const bool has_lists = hosts.size() > 1 || receivers.size() > 1;
   std::vector<sim::FaultEvent> faults;
   for (const ReplicaId host : hosts) {

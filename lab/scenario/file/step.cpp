@@ -1,4 +1,4 @@
-// A [[step]] of a scenario file.
+// Reads, checks, writes and describes a [[step]] of a scenario file.
 #include <algorithm>
 #include <map>
 
@@ -35,7 +35,7 @@ class StepReader {
     table.finish();
   }
 
-  // Steps that all have the same kind of trigger may come in any order.
+  // Checks and returns the steps. If all have the same kind of trigger, the file may list them in any order.
   std::vector<Step> finish() {
     for (const auto& [id, value] : named_twice_) {
       if (!twins_.contains(id))

@@ -1,4 +1,4 @@
-// Reads the tables of a scenario file strictly. Only the sources of file.hpp use it.
+// Reads the TOML tables of a scenario file, and rejects unknown keys and wrong types. Only the scenario parser uses it.
 #pragma once
 
 #include <fmt/format.h>
@@ -18,7 +18,7 @@ namespace breakwater::scenario {
 inline constexpr std::uint64_t kMaxTomlInteger = std::numeric_limits<std::int64_t>::max();
 inline constexpr std::uint64_t kMaxScenarioMs = 3'600'000;
 
-// Its text is "problem; fix".
+// An error at a place in the file. Its text has the form "problem; fix".
 struct FileError : std::runtime_error {
   FileError(const toml::source_region& where, const std::string& text)
       : std::runtime_error(text), line(std::max<std::size_t>(1, where.begin.line)) {}
@@ -64,7 +64,7 @@ class TableReader {
   std::vector<std::string> keys_;
 };
 
-// "did you mean 'X'?" if one of `known` is close to `word`, otherwise "use one of A, B, C".
+// Returns "did you mean 'X'?" if one of `known` is close to `word`, otherwise "use one of A, B, C".
 std::string suggestion(const std::string& word, const std::vector<std::string>& known);
 
 }  // namespace breakwater::scenario

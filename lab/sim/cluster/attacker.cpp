@@ -7,14 +7,14 @@ namespace breakwater::sim {
 void Attacker::replay_old(std::uint64_t how_many) {
   for (std::size_t i = 0; i < std::min<std::size_t>(how_many, network_.old_packets().size()); ++i) {
     Packet packet = network_.old_packets()[i];
-    // A liar replays on its new channel.
+    // A Byzantine replica replays the old message over its current connection.
     if (context_.options.is_byzantine(packet.from)) packet.channel = hosts_[packet.from].endpoint().channel;
     network_.schedule(packet, context_.now_ms() + 1 + i % 5);
     context_.took_effect(FaultKind::replay_old);
   }
 }
 
-// The two lying desks share no key with a correct client. Whatever they try, they can harm only themselves.
+// Sends a hostile request. The two Byzantine desks share no key with a correct client, so they harm only themselves.
 void Attacker::act_as_byzantine_client(std::uint64_t how) {
   const auto client = static_cast<std::uint32_t>(kDesks + 1 + byzantine_requests_ % 2);
   const std::uint64_t number = 1 + byzantine_requests_++ / 2;
@@ -62,7 +62,7 @@ void Attacker::act_as_byzantine_client(std::uint64_t how) {
   context_.took_effect(FaultKind::byzantine_client);
 }
 
-// Any replica may forward what another replica signed. Here a liar forwards forgeries.
+// Lets a Byzantine replica forward forged messages of another replica, since any replica may forward signed messages.
 void Attacker::impersonate(std::uint64_t how) {
   const LabDescriptor& lab = lab_of(context_.options.engine);
   if (context_.options.byzantine.empty() || lab.forge_messages == nullptr) return;
@@ -89,8 +89,8 @@ void Attacker::impersonate(std::uint64_t how) {
   }
 }
 
-// The thief has every key that a liar ever had, and breaks into every host that runs and knows that a configuration has
-// ended.
+// Forges reconfigurations with stolen keys. The thief has every key that a Byzantine host ever had, and breaks into
+// every running host that knows that a configuration has ended.
 void Attacker::leak_keys() {
   for (const Reconfiguration& genuine : group_.history().reconfigurations()) {
     std::vector<SecretKeys> stolen_keys;

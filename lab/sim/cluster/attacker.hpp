@@ -1,4 +1,4 @@
-// The attacks that do not come from a replica's strategy: lying clients, forgeries, replays and stolen keys.
+// The simulator's attacks that are no replica's strategy: Byzantine clients, forgeries, replays and stolen keys.
 #pragma once
 
 #include "lab/sim/cluster/clients.hpp"

@@ -56,7 +56,7 @@ std::vector<Bytes> Caller::make_attempt() const {
   return {encode(header), booking::encode(call_.command)};
 }
 
-// A client may use half of the table. Under the lowest setting, that holds about 220 such calls.
+// Fills this client's half of the idempotency table. Under the lowest setting, that holds about 220 such calls.
 void Caller::fill_table() {
   for (int request = 0; request < 2; ++request) {
     std::vector<Bytes> commands;

@@ -1,4 +1,4 @@
-// A caller who gives up on an attempt and calls again, while the first attempt is still on its way.
+// Simulates a caller who gives up on an attempt and calls again, while the first attempt is still on its way.
 #pragma once
 
 #include "lab/sim/cluster/clients.hpp"
@@ -12,7 +12,7 @@ struct LateCall {
     proxy,              // before the gateway, so it gets its request number only when it goes on
     network,            // signed, on its way to all replicas
     paused_replica,     // in the socket of `replica`, which stands still meanwhile
-    byzantine_replica,  // with the liars, who propose or relay it later; without liars, in the network
+    byzantine_replica,  // at the Byzantine replicas, which send it on later; if none, in the network
   };
   std::uint32_t client = 1;
   booking::Command command;
@@ -21,9 +21,9 @@ struct LateCall {
   std::uint32_t replica = 0;
   std::uint64_t held_ms = 0;
   std::uint64_t retry_ms = 0;
-  std::uint64_t timeout_ms = 0;               // each attempt's deadline is so long after its start; 0: no deadline
+  std::uint64_t timeout_ms = 0;               // from an attempt's start to its deadline; 0: no deadline
   std::optional<booking::Command> next = {};  // what the caller does once the second attempt is answered
-  bool fills_table = false;                   // the client first makes so many calls that the smallest table is full
+  bool fills_table = false;                   // the client first fills the idempotency table
 };
 // Derives a call from the seed in a fault of the kind late_attempt.
 LateCall draw_late_call(const FaultEvent& fault);
@@ -34,7 +34,7 @@ class Caller {
   Caller(Context& context, Clients& clients, LateCall call);
   void act();  // at each tick
   bool is_done() const { return is_done_; }
-  // The attempts, for Clients::submission(). They exist once is_done(), and the first at once unless a proxy holds it.
+  // The attempts' indexes for Clients::submission(). Valid once is_done(); the first at once, unless a proxy holds it.
   std::size_t first() const { return *first_; }
   std::size_t second() const { return *second_; }
 

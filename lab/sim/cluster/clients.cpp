@@ -1,3 +1,4 @@
+// The simulator's clients: they sign and send requests, retransmit them, and collect matching replies.
 #include "lab/sim/cluster/clients.hpp"
 
 #include <fmt/format.h>
@@ -28,11 +29,11 @@ void Clients::give_next_key(std::uint32_t client, const PublicKey& proposed) {
 void Clients::use_key(std::uint32_t client, KeyVersion version) {
   KeyVersion& key = client_of(ClientId(client)).key;
   key = std::max(key, version);
-  named_key_of(client);  // while a replica that knows it is up
+  named_key_of(client);  // cache it while a replica that knows it is up
 }
 
-// Operators may have proposed several keys for one version. The client holds the one that was approved.
-// Just after all replicas have restarted, none of them can tell which that is.
+// Returns the client's key that the group approved, out of several that operators may have proposed for one version.
+// Just after all replicas have restarted, none of them can tell which one that is.
 ClientKey Clients::named_key_of(std::uint32_t client) {
   Client& proxy = client_of(ClientId(client));
   if (proxy.key == KeyVersion(0)) return {};
@@ -63,7 +64,7 @@ std::optional<GroupReport> Clients::ask(std::uint32_t client, std::uint32_t host
 void Clients::on_announcement(const ChannelEnd& from, const std::function<ChainResponse()>& announcement) {
   for (const auto& [id, client] : clients_) {
     if (!connects(id, from) || links_.draw_loss()) continue;
-    // This draws random numbers, as the delay does. Compilers evaluate the arguments of one call in different orders.
+    // A separate statement, because this and the delay both draw random numbers, and argument order varies by compiler.
     const ChainResponse answer = announcement();
     context_.scheduler.after(links_.draw_usual_delay_ms(), [this, to = id, answer] { follow(to, answer); });
   }
@@ -73,11 +74,11 @@ void Clients::show_to_all(const ChainResponse& answer) {
   for (const auto& [id, client] : clients_) follow(id, answer);
 }
 
-// Replies of an earlier configuration no longer count.
+// Extends the client's chain of configurations. Replies from an earlier configuration then no longer count.
 void Clients::follow(ClientId id, const ChainResponse& answer) {
   Chain& chain = client_of(id).chain;
   const std::size_t before = chain.reconfigurations().size();
-  (void)chain.follow(answer.reconfigurations);  // the reconfigurations before a false one stay
+  (void)chain.follow(answer.reconfigurations);  // keeps those before the first invalid one
   if (chain.reconfigurations().size() == before) return;
   if (context_.observer != nullptr) context_.observer->client_follows(id, chain);
   for (const auto& [key, submission] : open_submissions_) {
@@ -128,7 +129,7 @@ std::size_t Clients::hold_back(std::uint32_t client, const std::vector<Bytes>& c
   Submission& submission = submissions_.emplace_back();
   submission.client = ClientId(client);
   submission.number = take_number(submission.client);
-  // Results are short here. So clients with several sessions acknowledge those too, and faults meet dropped results.
+  // With several sessions, acknowledge even short results, so that replicas drop them and faults meet dropped results.
   const RequestNumber previous(submission.number.value - context_.options.sessions);
   Bytes acknowledged;
   if (context_.options.sessions > 1 && !open_submissions_.contains({submission.client, previous}))
@@ -252,7 +253,7 @@ void Clients::close(Submission& submission) {
   open_submissions_.erase({submission.client, submission.number});
 }
 
-// The submission has not run under its number and key, and never will.
+// Sends a submission again under `number` and the current key. The old request has not run, and never will.
 void Clients::ask_again(Submission& submission, RequestNumber number) {
   open_submissions_.erase({submission.client, submission.number});
   const auto views = decode_commands(submission.request->body);

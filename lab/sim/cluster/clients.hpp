@@ -1,4 +1,4 @@
-// The clients of a simulated world. Each holds a chain of its own, and talks to the latest configuration in it.
+// The clients of a simulated cluster. Each has its own chain of configurations, and talks to the latest one in it.
 #pragma once
 
 #include "breakwater/booking.hpp"
@@ -22,7 +22,7 @@ struct Submission {
   std::map<ReplicaId, Reply> replies;
   std::uint64_t submitted_ms = 0, last_sent_ms = 0, closed_ms = 0;
   std::uint64_t held_until_ms = 0;  // see hold_back()
-  std::size_t asked_after = 0;      // how many answers all clients had when this submission was submitted
+  std::size_t asked_after = 0;      // how many answers all clients had when it was submitted
   bool broadcast = false;
 };
 

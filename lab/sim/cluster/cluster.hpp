@@ -5,8 +5,8 @@
 
 namespace breakwater::sim {
 
-// One simulated world. It owns the parts, and lets time pass for them. Everything that happens follows from the options
-// and the calls. The cluster and all its parts belong to one thread.
+// One simulated cluster. It owns the hosts, clients and network, and advances their time. A run is deterministic: it
+// follows from the options and the calls. The cluster and all its parts belong to one thread.
 class Cluster {
  public:
   explicit Cluster(ClusterOptions options);

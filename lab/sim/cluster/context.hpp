@@ -1,4 +1,4 @@
-// What all parts of a simulated world share: its options, its time, its randomness, and where they report.
+// What all parts of a simulated cluster share: its options, its time, its randomness, and where they report.
 #pragma once
 
 #include "core/random.hpp"
@@ -12,17 +12,17 @@ namespace breakwater::sim {
 // Each hook is optional. Hosts are named by their indexes.
 struct Hooks {
   std::function<void(const std::string&)> trace;  // one line for each fault, and for each message that is sent
-  // The trace for programs: called once per recipient when a message is sent.
+  // Like `trace`, but for programs: called once per recipient when a message is sent.
   std::function<void(std::uint64_t now_ms, std::uint32_t from, std::uint32_t to, const Message&)> on_send;
-  // For message diagrams: what the rules do to each message, and why one is lost otherwise.
+  // For message diagrams: what the rules do to each message, and why a message is lost for another reason.
   std::function<void(std::uint32_t from, std::uint32_t to, const Message&, const adversary::Delivery&)> on_transmit;
   std::function<void(std::uint32_t from, std::uint32_t to, const Message&, const char* why)> on_loss;
   // The same for a request that has reached a host, and for a reply that leaves it.
   std::function<void(std::uint32_t to, const Request&, const adversary::Delivery&)> on_request;
   std::function<void(std::uint32_t from, const Reply&, const adversary::Delivery&)> on_reply;
-  // Called when the replica on this host starts, also a liar, after observe(). It may add an observer to it.
+  // Called when any replica starts, correct or Byzantine, after observe(). The hook may add an observer to the replica.
   std::function<void(std::uint32_t index, Replica&)> on_start;
-  std::function<void()> on_tick;  // after all replicas have had theirs
+  std::function<void()> on_tick;  // after all replicas have ticked
   // Called with each durable transaction, in the form that the disk received.
   std::function<void(std::uint32_t index, std::span<const Record> sealed)> on_commit;
   // Tests only. After a pause, a replica takes its waiting inputs in the order of these numbers, not in arrival order.

@@ -10,7 +10,7 @@ namespace {
 std::uint32_t operator_of(const FaultEvent& fault) { return fault.other % 2 == 0 ? 0 : kSecondOperator; }
 }  // namespace
 
-// A case returns early if the fault has no effect, or is counted elsewhere.
+// Applies one fault and counts it. A case returns early if the fault has no effect, or is counted elsewhere.
 void Faults::apply(const FaultEvent& fault) {
   if (fault.host >= hosts_.size()) return;  // a twin that has not started
   Host& host = hosts_[fault.host];
@@ -45,7 +45,7 @@ void Faults::apply(const FaultEvent& fault) {
       if (!changes_.may_lose(host)) return;
       if (host.is_up()) host.crash();
       host.disk().wipe();
-      condition.is_lost = true;  // it would find that the group has a history, and refuse to start
+      condition.is_lost = true;  // it stays down: with an empty store it would refuse to start
       break;
     case FaultKind::kill_all:
       for (Host& each : hosts_) {
@@ -197,7 +197,7 @@ void Faults::flip_bit(Host& host, std::uint64_t which) {
     context_.violation = fmt::format("replica {} runs on a damaged store", host.index());
 }
 
-// This happens only if no promise depends on what the replica forgets. Whether the leader notices is left to chance.
+// Resets a replica's disk to an older copy, but only if no promise of the replica depends on what it forgets.
 void Faults::roll_back(Host& host, const MemoryDisk& old) {
   const GroupEngine& engine = *host.endpoint().engine;
   if (context_.options.may_change || !context_.options.byzantine.empty() || !host.is_up()) return;
@@ -209,7 +209,7 @@ void Faults::roll_back(Host& host, const MemoryDisk& old) {
     return &other == &host || (other.is_up() && other.replica().executed() >= last);
   };
   if (!std::ranges::all_of(hosts_, has_all)) return;
-  // The oracles judge its writes before they are undone.
+  // Let the oracles check the replica's writes before they are undone.
   if (context_.observer != nullptr) context_.observer->ticked(host.id(), host.replica());
   host.crash();
   host.disk() = old;

@@ -1,4 +1,4 @@
-// Applies the faults of a plan or of a scenario to the other parts of a simulated world.
+// Applies the faults of a plan or of a scenario to the other parts of a simulated cluster.
 #pragma once
 
 #include "lab/sim/cluster/attacker.hpp"
@@ -18,7 +18,7 @@ class Faults {
   void end();
   const FaultCounts& counts() const { return context_.counts; }
 
-  // Gives each host a side, and replaces the sides from before. Only FaultKind::heal and end() end it.
+  // Partitions the network: each host gets a side. It replaces earlier sides, and lasts until FaultKind::heal or end().
   void set_sides(const std::vector<std::uint32_t>& sides);
   // Restarts a replica that is down with an empty store and its old key, as if nothing had happened.
   void restart_with_amnesia(std::uint32_t replica);

@@ -1,4 +1,4 @@
-// What is true of a simulated group, whatever its hosts and clients believe: its name, signatures and configurations.
+// The true id, signatures and configurations of a simulated group, whatever its hosts and clients believe.
 #pragma once
 
 #include "lab/lab_descriptor.hpp"
@@ -28,9 +28,9 @@ class Group {
   // The longest chain that a correct replica has had.
   const Chain& history() const { return history_; }
   void extend_history(const Chain& chain) { (void)history_.follow(chain.reconfigurations()); }  // oracles report forks
-  // Makes the entry at its first use. From then on, the signatures of that configuration are valid.
+  // Returns the engine of a configuration, made at first use. From then on, that configuration's signatures are valid.
   const GroupEngine& engine_of(const ChainEntry& chain_entry);
-  // Returns the entry of the first configuration if none has this name.
+  // Returns the engine of the configuration with this name, or that of the first configuration if there is none.
   const GroupEngine& engine_named(const Digest& name) const;
   // `signer` must outlive the result.
   std::unique_ptr<EngineFactory> make_factory(const ChainEntry& chain_entry, ReplicaId self, Signer& signer) const;

@@ -1,4 +1,4 @@
-// The operators who change a simulated group, and the fault budget of the configurations that they plan.
+// Starts the operators who reconfigure a simulated group, and keeps each planned configuration within its f faults.
 #pragma once
 
 #include "lab/sim/cluster/operator.hpp"

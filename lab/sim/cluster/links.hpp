@@ -1,4 +1,4 @@
-// Links that lose, delay, repeat, reorder, cut, clog and throttle.
+// The links of the simulated network, which can lose, delay, repeat and reorder messages, or be cut or throttled.
 #pragma once
 
 #include "lab/sim/cluster/context.hpp"
@@ -29,7 +29,7 @@ class Links {
   void cut(Link link) { cut_.insert(link); }
   // Cuts all links between hosts on different sides. It replaces the sides from before; other cuts stay.
   void set_sides(std::vector<std::uint32_t> sides) { sides_ = std::move(sides); }
-  // The new host is on the side of `like`.
+  // Adds a host, on the same side of a partition as the host `like`.
   void add_host(std::uint32_t like) {
     if (!sides_.empty()) sides_.push_back(sides_[like]);
   }

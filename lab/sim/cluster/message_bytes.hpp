@@ -1,4 +1,4 @@
-// The approximate size of a message on the wire. It decides how long the message takes on a thin link.
+// Estimates a message's size on the wire, which decides how long it takes on a simulated link of low bandwidth.
 #pragma once
 
 #include "core/engine/message.hpp"

@@ -42,13 +42,13 @@ void Network::record(const Packet& packet) {
   add(static_cast<std::uint8_t>(packet.message->kind()));
   endpoints_[packet.from]->engine->lab.messages.add_to_hash(*packet.message, add);
   if (sent_++ % 8 == 0) {
-    // Half of the old messages are kept forever, so that they grow old.
+    // Keep a sample of messages for replay attacks. Half of them are never replaced, so that they grow old.
     if (old_.size() < kOldMessages) old_.push_back(packet);
     else old_[kOldMessages / 2 + sent_ / 8 % (kOldMessages / 2)] = packet;
   }
 }
 
-// A message is not lost if it can reach the receiver's twin.
+// Tells the hooks that a message is lost, unless it can reach the receiver's twin.
 void Network::report_loss(const Packet& packet, const char* why) {
   const auto is_reached_twin = [&](const HostEndpoint* other) {
     return other->index != packet.to && other->id == endpoints_[packet.to]->id && other->is_up &&
@@ -95,7 +95,7 @@ void Network::isolate(std::uint32_t replica) {
       [replica](ReplicaId from, ReplicaId to, const Message&) { return from.value != replica && to.value != replica; });
 }
 
-// What waits for a thin link arrives at once. It would otherwise trickle in for minutes, after newer messages.
+// Delivers the backlog of throttled links at once. It would otherwise trickle in for minutes, after newer messages.
 void Network::heal_links() {
   links_.heal();
   for (const auto& [order, packet] : std::exchange(backlog_, {})) schedule(packet, context_.now_ms());

@@ -1,4 +1,4 @@
-// Carries messages between the hosts of a simulated world.
+// Carries messages between the hosts of a simulated cluster.
 #pragma once
 
 #include "lab/adversary/replica_faults.hpp"
@@ -11,7 +11,7 @@ namespace breakwater::sim {
 struct ChannelEnd {
   Digest latest;  // the name of its latest configuration
   TransportPublicKey key;
-  bool is_member = false;  // the key is one of that configuration
+  bool is_member = false;  // its key is that of a member of that configuration
   bool leaves = false;
 };
 
@@ -44,7 +44,7 @@ class Network {
 
   // Sends a message between two hosts, through the filter, the sender's rules and the link.
   void transmit(std::uint32_t from, std::uint32_t to, const MessagePtr& message);
-  // These two bypass all of that. inject() uses the authenticated channel of `from`.
+  // These two bypass the filter, the rules and the link. inject() uses the authenticated channel of `from`.
   void schedule(const Packet& packet, std::uint64_t when_ms);
   void inject(ReplicaId from, ReplicaId to, MessagePtr message, std::uint64_t delay_ms = 1);
 

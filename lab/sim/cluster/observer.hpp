@@ -1,4 +1,4 @@
-// The events that a simulated world reports while it runs.
+// The events that a simulated cluster reports while it runs.
 #pragma once
 
 #include "replica/proof_format.hpp"
@@ -10,7 +10,7 @@ namespace breakwater::sim {
 class Observer {
  public:
   virtual ~Observer() = default;
-  // The replica starts or moves. It can sign with `keys`. At a start, this comes before replayed() and started().
+  // The replica starts or changes configuration, and can sign with `keys`. This comes before replayed() and started().
   virtual void entered_configuration(ReplicaId, const Assignment&, const std::vector<PublicKey>& /*keys*/) {}
   virtual void client_follows(ClientId, const Chain&) {}  // the chain of a client has grown
   virtual void started(ReplicaId id, SequenceNumber executed) = 0;
@@ -28,8 +28,8 @@ class Observer {
   virtual void ticked(ReplicaId id, const Replica& replica) = 0;
   // A client, correct or lying, signed this request.
   virtual void submitted(const Request& request) = 0;
-  // A replica answered a read from its current state, without a slot. This is also called for liars: they read the true
-  // state, even if they then lie about it.
+  // A replica answered a read from its current state, without a slot. This is also called for Byzantine replicas: they
+  // read the true state, even if they then lie about it.
   virtual void has_read(ReplicaId, SequenceNumber, const Request&, const std::vector<Bytes>&) {}
   // f+1 replicas gave a correct client the same answer (under crash faults, one replica is enough). `asked_after` is
   // the number of answers that all clients had received when this client asked.

@@ -9,10 +9,10 @@ namespace breakwater::sim {
 namespace {
 
 constexpr std::uint64_t kPollTicks = 5;
-constexpr std::uint64_t kAnswerMs = 1500;      // until it stops waiting for keys or readiness
-constexpr std::uint32_t kReadinessChecks = 3;  // until it names those that are not ready as absent
-constexpr std::uint64_t kBusyTicks = 12;       // for so long, a client whose key changes sends a request at each tick
-constexpr std::uint32_t kLastRotated = 12;     // the desks after it may be revoked instead
+constexpr std::uint64_t kAnswerMs = 1500;      // how long the operator waits for keys or readiness
+constexpr std::uint32_t kReadinessChecks = 3;  // failed checks before unready members become absent
+constexpr std::uint64_t kBusyTicks = 12;       // how long a client with a changing key sends at each tick
+constexpr std::uint32_t kLastRotated = 12;     // desks after this one are revoked, and not rotated
 
 // The caller guarantees a name from client_name().
 std::uint32_t client_id_of(const std::string& name) {
@@ -87,7 +87,7 @@ std::optional<GroupResult> Operator::result_of(const GroupCommand& command, std:
   return clients_.submission(*call_).group_result;
 }
 
-// A newcomer has the keys of its request. A member makes keys for each challenge.
+// The query for a member's next keys. A newcomer has those of its request; a member makes new ones for each challenge.
 GroupQuery Operator::question_for_keys(const ChainEntry& chain_entry, ReplicaId id) const {
   const Member* const member = chain_entry.configuration.member(id);
   const std::optional<SecretKeys> keys = hosts_[id.value].key_ring().current();
@@ -207,7 +207,7 @@ void Operator::collect_readiness() {
   fail("not all members are ready");
 }
 
-// Takes the root that most members have.
+// Uses the readiness signatures for the state root that most members report.
 Reconfigure Operator::reconfigure() const {
   std::map<Digest, Signatures> by_root;
   for (const auto& [id, ready] : ready_) by_root[ready.root][id.value] = ready.signature;
@@ -220,7 +220,7 @@ Reconfigure Operator::reconfigure() const {
   return command;
 }
 
-// --- drawing
+// --- drawing changes at random
 
 Change draw_change(const ClusterOptions& options, const Chain& history, std::uint32_t client, std::uint64_t seed) {
   Random random(seed);
@@ -236,7 +236,7 @@ Change draw_change(const ClusterOptions& options, const Chain& history, std::uin
     }
   };
   Change change{.by = client};
-  // The other engine may promise nothing if a member lies.
+  // Change the engine only without Byzantine members, because the other engine may not tolerate them.
   const auto is_other = [&](const LabDescriptor* lab) { return lab->changes_members && lab->engine != now.engine; };
   if (options.byzantine.empty() && random.percent(35))
     change.engine = (*std::ranges::find_if(labs(), is_other))->engine;

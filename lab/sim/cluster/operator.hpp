@@ -1,4 +1,4 @@
-// An operator in a simulated world that makes one change of the group or of its clients.
+// A simulated operator that makes one change of the group's configuration or of its clients.
 #pragma once
 
 #include "lab/sim/cluster/clients.hpp"
@@ -19,20 +19,20 @@ enum class ChangePhase : std::uint8_t {
 struct Change {
   std::uint32_t by = 0;  // the operator's client
   std::set<std::uint32_t> add = {}, remove = {};
-  std::set<std::uint32_t> absent = {};  // also those that turn out not to answer, if the budget allows it
+  std::set<std::uint32_t> absent = {};  // members that do not answer are added, within the fault bound
   bool replaces_lost = true;            // otherwise a member without its store becomes vacant
   std::optional<std::string> engine = {};
   std::optional<std::uint32_t> first = {}, protocol_version = {}, operators_needed = {};
   std::optional<std::uint64_t> checkpoint_interval = {}, log_window = {};
-  ChangePhase stops_before = ChangePhase::over;  // it is interrupted there
+  ChangePhase stops_before = ChangePhase::over;  // the phase at which the operator is interrupted
   std::uint32_t attempts = 2;
 };
 
-// It sees only what a real operator sees, except that it knows the liars and keeps each plan within its fault budget.
-// If two approvals are needed, the other operator gives the second.
+// The operator sees only what a real one sees, except that it knows the Byzantine hosts, and keeps each plan within its
+// fault bound. If two approvals are needed, the other operator gives the second.
 class Operator {
  public:
-  // Returns false if the plan would exceed its fault budget. Otherwise no later fault makes it do so.
+  // Reserves the plan's fault budget, so that no later fault exceeds it. Returns false if the plan exceeds it already.
   using ReserveBudget = std::function<bool(const PlannedChange&)>;
   Operator(Context& context, Hosts& hosts, Clients& clients, ReserveBudget reserve_budget, Change change,
            std::optional<Proposal> proposal);

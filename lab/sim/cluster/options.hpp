@@ -1,4 +1,4 @@
-// What a simulated world is made of.
+// The options of a simulated cluster: its engine, its network, its settings and its Byzantine replicas.
 #pragma once
 
 #include <cstdint>
@@ -31,7 +31,7 @@ struct ClusterOptions {
   std::uint64_t tail_ms = 0;
   std::uint32_t drop_percent = 0, duplicate_percent = 0;
   std::uint64_t checkpoint_interval = 8, log_window = 32;
-  std::uint16_t sessions = 1;                      // each client uses this many in turn
+  std::uint16_t sessions = 1;                      // each client uses this many sessions in turn
   std::optional<std::uint64_t> archive_retention;  // in slots; if unset, no world runs long enough to drop a slot
   std::uint32_t max_batch_requests = 16;
   // If true, a replica takes all input of one millisecond before it performs any effect, as the production loop does
@@ -39,7 +39,7 @@ struct ClusterOptions {
   bool whole_rounds = false;
   bool real_crypto = false;                        // Ed25519 instead of fake signatures
   bool checks_all_invariants = true;               // off for benchmarks, as in the real program
-  std::map<std::uint32_t, std::string> byzantine;  // replica to strategy; it may be empty
+  std::map<std::uint32_t, std::string> byzantine;  // the strategy of each; the text may be empty
   std::set<std::uint32_t> twins;                   // replicas that run twice, with one key and a store each
   ServiceSettings service;
   OwnService own_service;
@@ -51,14 +51,14 @@ struct ClusterOptions {
   std::uint64_t election_timeout_ticks = 50, snapshot_lag = 256;  // of Raft
   bool any_first_leader = false;          // if false, replica 0 is the first leader of a scenario's Raft group
   bool always_checks_properties = false;  // a scenario ends at the oracles' first violation, also with too many liars
-  // The lies end with the other faults. Unless the log has forked, the group must then decide, and survive f crashes.
+  // If true, strategies end with the other faults. Unless it forked, the group must then decide, and survive f crashes.
   bool lies_end = false;
-  // If false, the group keeps its first configuration, and nobody asks what follows it. Not with twins.
+  // If false, the group keeps its first configuration, and nobody asks for later ones. It must be false with twins.
   bool may_change = false;
   std::uint32_t spare_hosts = 0;  // for newcomers; their ids follow those of the founders
   std::uint32_t operators_needed = 1;
   std::uint64_t max_lag = 512;   // see Learner::Parts
-  bool falsifies_chain = false;  // the liars also lie about reconfigurations, and to learners
+  bool falsifies_chain = false;  // Byzantine hosts also lie about reconfigurations, and to learners
   // Replaces replica 1 by host 4 at once, under the schedule with this number (lab/sim/plan/plan_changes.hpp). It
   // needs four PBFT replicas, may_change and a spare host.
   std::optional<std::uint32_t> reconfiguration_schedule;
@@ -75,7 +75,7 @@ struct ClusterOptions {
   }
   std::uint32_t hosts() const { return replicas + spare_hosts; }
   const EngineDescriptor& descriptor() const { return *find_engine(engine); }
-  // How many liars the first configuration survives. An engine that signs nothing survives none.
+  // How many Byzantine replicas the first configuration survives. An engine that signs nothing survives none.
   std::uint32_t max_byzantine() const { return descriptor().signs ? descriptor().quorums(replicas).f : 0; }
 };
 

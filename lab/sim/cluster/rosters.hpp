@@ -1,4 +1,4 @@
-// The members of a simulated group.
+// The clients, host keys and first configuration of a simulated group.
 #pragma once
 
 #include "crypto/keys.hpp"
@@ -10,15 +10,15 @@ namespace breakwater::sim {
 inline constexpr std::uint32_t kDesks = 16;            // the correct desks
 inline constexpr std::uint32_t kByzantineClients = 2;  // they come after the desks
 inline constexpr std::uint32_t kCoordinators = 4;
-inline constexpr std::uint32_t kSecondOperator = 19;  // the last founder in a world that may change
+inline constexpr std::uint32_t kSecondOperator = 19;  // a client id; it exists only if the group may change
 ClientRole role_of(ClientId client);
 std::string client_name(ClientId client);
 
-// The keys that a host makes, by their number. End votes and readiness are signed with them, with real Ed25519.
+// Derives a host's key pair number `number`. These keys sign end votes and readiness, with real Ed25519.
 SecretKeys keys_of_host(const Digest& cluster, std::uint32_t host, std::uint64_t number);
 Member member_at(ReplicaId id, const PublicKeys& keys);
 bool names_channel(const Configuration& configuration, ReplicaId id, const TransportPublicKey& key);
-// Its members have no keys yet. Its settings need not be valid, because tests use extreme ones.
+// Returns a configuration whose members have no keys yet. Its settings may be invalid, because tests use extreme ones.
 Configuration first_configuration(const ClusterOptions& options);
 
 }  // namespace breakwater::sim

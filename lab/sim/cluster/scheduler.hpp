@@ -1,4 +1,4 @@
-// The virtual time of a simulated world.
+// The virtual time of a simulated cluster.
 #pragma once
 
 #include <functional>

@@ -1,4 +1,4 @@
-// The signatures of a simulated world: real Ed25519, or a fast fake that cannot be forged inside the simulation.
+// The signatures of a simulated cluster: real Ed25519, or a fast fake that cannot be forged inside the simulation.
 #pragma once
 
 #include <map>
@@ -11,7 +11,7 @@
 
 namespace breakwater::sim {
 
-// Signs and checks for everyone. Fake signatures are digests. Only sign() creates them, and an adversary's signer
+// Signs and verifies for all parties. Fake signatures are digests. Only sign() creates them, and an adversary's signer
 // signs only in its own name. One thread.
 class FakeCrypto final : public SignatureChecker {
  public:

@@ -1,12 +1,12 @@
-// The signatures that one simulated replica accepts in one configuration.
+// Checks signatures for one simulated replica in one configuration.
 #pragma once
 
 #include "crypto/roster.hpp"
 
 namespace breakwater::sim {
 
-// Simulated signatures depend only on their signer's name. This adds what real keys would: a statement must belong to
-// the roster's configuration, and a client's later key must be known. Its arguments must outlive it. One thread.
+// Simulated signatures depend only on their signer's name. This class adds the checks that real keys imply: a statement
+// must belong to the roster's configuration, and a client's new key must be known. Its arguments must outlive it.
 class MemberChecker final : public SignatureChecker {
  public:
   MemberChecker(const SignatureChecker& crypto, const Roster& roster) : crypto_(crypto), roster_(roster) {}

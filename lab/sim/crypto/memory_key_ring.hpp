@@ -1,4 +1,4 @@
-// The secret keys of a simulated host. They outlast its crashes.
+// The secret keys of a simulated host, in memory. They survive the crashes of its process.
 #pragma once
 
 #include <algorithm>
@@ -12,7 +12,7 @@ namespace breakwater::sim {
 // One thread.
 class MemoryKeyRing final : public KeyRing {
  public:
-  // A founder begins with a current key. `survives` is asked before each change; if not, the process dies there.
+  // A founder begins with a current key. `survives` is called before each change; on false, the process dies there.
   MemoryKeyRing(const Digest& cluster, std::uint32_t host, bool is_founder, std::function<bool()> survives)
       : cluster_(cluster), host_(host), survives_(std::move(survives)) {
     if (is_founder) current_ = make();
@@ -38,15 +38,15 @@ class MemoryKeyRing final : public KeyRing {
   }
   std::string where() const override { return "the keys of replica " + std::to_string(host_); }
 
-  // Another machine takes the host's place. It has one spare, and none of the earlier keys.
+  // Simulates a new machine in the host's place: it has one spare key, and none of the earlier keys.
   void replace_host() {
     made_.clear();
     current_.reset();
     spares_ = {make()};
   }
-  // Also those that were erased since. A liar keeps them all.
+  // All keys that the host has ever made, including erased ones, which a Byzantine host would keep.
   const std::map<PublicKey, SecretKeys>& made() const { return made_; }
-  // Those that it can still sign with.
+  // The keys that the host can still sign with.
   std::vector<PublicKey> signing_keys() const {
     std::vector<PublicKey> held;
     for (const auto& [key, secret] : made_) {

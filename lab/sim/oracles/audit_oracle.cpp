@@ -36,7 +36,7 @@ audit::Report AuditOracle::report() const {
 std::optional<Violation> AuditOracle::run() {
   if (world_.options().may_change) return run_across_reconfigurations();
   Disks disks = copy_disks();
-  // Liars that broke agreement would destroy their stores. The victims' stores must be enough to prove the violation.
+  // Byzantine replicas that broke agreement would destroy their stores, so the others' stores must prove the violation.
   if (is_beyond_budget_) std::erase_if(disks, [&](const auto& d) { return world_.options().is_byzantine(d.first); });
   if (disks.size() < 2) return std::nullopt;
   std::string problem = find_error(run_audit(disks), std::nullopt);
@@ -48,7 +48,7 @@ std::optional<Violation> AuditOracle::run() {
   return std::nullopt;
 }
 
-// The hosts that are not members of the latest configuration give former stores.
+// Audits a group that has changed. The stores of hosts that are no longer members count as former stores.
 audit::Report AuditOracle::audit_across_reconfigurations() const {
   const Chain& chain = world_.group().history();
   std::deque<Store> stores;
@@ -68,7 +68,7 @@ audit::Report AuditOracle::audit_across_reconfigurations() const {
   return report;
 }
 
-// Audits the stores only as they are.
+// For a group that has changed, checks only the audit of the unaltered stores.
 std::optional<Violation> AuditOracle::run_across_reconfigurations() const {
   audit::Report report = audit_across_reconfigurations();
   std::string problem = find_error(report, std::nullopt);
@@ -81,7 +81,7 @@ std::optional<Violation> AuditOracle::run_across_reconfigurations() const {
     problem = "the audit finds a decided request without a valid signature";
   if (problem.empty() && !report.former_damage.empty())
     problem = "the audit reports damage: " + report.former_damage.front();
-  // A liar may stay behind for ever. Its store then has no slot in common with those that began from a checkpoint.
+  // A Byzantine replica may lag forever. Its store then has no slot in common with those that began from a checkpoint.
   const bool byzantine_is_behind = std::ranges::any_of(report.lagging_stores, [&](const audit::LaggingStore& store) {
     return world_.options().is_byzantine(store.replica.value) && store.end < report.from;
   });
@@ -173,9 +173,9 @@ std::string AuditOracle::alter(MemoryDisk& disk, std::uint32_t id, const Disks& 
   return "ends before slot " + name;
 }
 
-// Builds a store that is intact but false. It begins with an invented sale, under signatures that do not hold. The
-// genuine slots follow, so a replay that accepts the invention sells differently and misses every certified state. It
-// also holds false evidence against every replica.
+// Builds a store that is intact but false. It begins with an invented sale, under invalid signatures. The genuine slots
+// follow, so a replay that accepts the invention sells differently and misses every certified state. It also holds
+// false evidence against every replica.
 MemoryDisk AuditOracle::forged_store(MemoryDisk& genuine, std::uint32_t id) const {
   const Roster& roster = world_.group().roster();
   const GroupEngine& engine = world_.group().engine();

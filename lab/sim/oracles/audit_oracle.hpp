@@ -1,4 +1,4 @@
-// Audits a world after its run, and checks that the audit's findings are true.
+// Audits a simulated cluster after its run, and checks the audit's findings against what really happened.
 #pragma once
 
 #include <map>
@@ -28,7 +28,6 @@ class AuditOracle {
         decided_twice_(decided_twice) {}
 
   std::optional<Violation> run();
-  // The audit of all stores as they are.
   audit::Report report() const;
 
  private:

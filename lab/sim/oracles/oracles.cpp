@@ -64,7 +64,7 @@ void Oracles::executed(ReplicaId id, const Committed& slot, const std::vector<Ap
   note_execution(id, slot, answers);
 }
 
-// The slot's transaction was complete, although the process died during it. Clients may get answers from this slot.
+// A replayed slot counts as executed: its write completed although the process died, so clients may get its answers.
 void Oracles::replayed(ReplicaId id, const Committed& slot, const std::vector<Application::Answer>& answers) {
   note_execution(id, slot, answers);
 }

@@ -1,5 +1,5 @@
-// Independent checkers for the invariants of correct replicas and of the answers to clients. They share no rule with
-// the engine that they watch.
+// Oracles: the simulator's checkers for the invariants of correct replicas and of the answers to clients. They share no
+// rule with the engine that they watch.
 #pragma once
 
 #include <map>
@@ -21,7 +21,7 @@ struct Violation {
   std::string detail;
 };
 
-// For details of violations.
+// These name a slot or a replica in the text of a violation.
 inline std::string text_of(SequenceNumber n) { return "slot " + std::to_string(n.value); }
 inline std::string text_of(ReplicaId id) { return "replica " + std::to_string(id.value); }
 
@@ -74,13 +74,13 @@ class Oracles : public Observer {
   void kept(SequenceNumber sequence, const Digest& digest);
   // Whether some correct replica has executed the slot.
   bool is_executed(SequenceNumber sequence) const;
-  struct LogPosition {  // in the agreed order
+  struct LogPosition {  // a request's place in the agreed order
     SequenceNumber sequence;
     std::size_t index = 0;
     auto operator<=>(const LogPosition&) const = default;
   };
-  // Returns the position of a true answer in the agreed order. The caller guarantees is_executed(sequence), unless no
-  // replica ever executes the slot.
+  // Checks an answer, and returns its position in the agreed order. The caller guarantees is_executed(sequence), unless
+  // no replica ever executes the slot.
   LogPosition check_answer(const Request& request, SequenceNumber sequence, const Results& results,
                            std::size_t asked_after);
   // Records that the request at `position` was answered.
@@ -116,7 +116,7 @@ class Oracles : public Observer {
   audit::CallModel calls_;
   ServiceSettings service_;
   AgreedTime now_;
-  std::vector<LogPosition> latest_answered_;  // by number of answers: the latest position among those answers
+  std::vector<LogPosition> latest_answered_;  // at index n: the latest position among answers 0 to n
 };
 
 }  // namespace breakwater::sim

@@ -40,7 +40,7 @@ void ReconfigOracles::notify_engine_oracles(ReplicaId id, const Event& event) {
   if (engine.violation()) violated(engine.violation()->property, engine.violation()->detail);
 }
 
-// A configuration has one successor: the one that the reconfigure command names, at the slot of that command.
+// Checks that each configuration has one successor: the one that the reconfigure command names, at that command's slot.
 void ReconfigOracles::check_chain(const std::string& who, const Chain& chain) {
   for (const Reconfiguration& reconfiguration : chain.reconfigurations()) {
     ConfigurationState& state = state_of(*chain.named(reconfiguration.previous));
@@ -93,7 +93,7 @@ void ReconfigOracles::has_signed(ReplicaId id, const Statement& statement) {
   notify_engine_oracles(id, [&](Oracles& engine) { engine.has_signed(id, statement); });
 }
 
-// A learner may write the slot of a checkpoint of a later configuration. Cluster::violation() reads its archive.
+// Skips a learner's writes, which may belong to a later configuration. Cluster::violation() checks its archive instead.
 void ReconfigOracles::wrote(ReplicaId id, const Record& record) {
   if (!positions_.contains(id)) return;  // a newcomer claims its store
   if (record.table == Table::archive && record.value && positions_.at(id).votes)

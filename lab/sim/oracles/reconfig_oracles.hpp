@@ -1,4 +1,4 @@
-// The invariants of a group that changes.
+// The simulator's checkers for the invariants of a group that is reconfigured.
 #pragma once
 
 #include <memory>
@@ -31,7 +31,7 @@ class ReconfigOracles final : public Oracles {
   void ticked(ReplicaId id, const Replica& replica) override;
 
  private:
-  struct ConfigurationState {  // of one configuration
+  struct ConfigurationState {  // what is known about one configuration
     std::uint32_t operators_needed = 1;
     std::unique_ptr<Oracles> engine;
     std::optional<SequenceNumber> end;
@@ -45,7 +45,7 @@ class ReconfigOracles final : public Oracles {
   };
 
   ConfigurationState& state_of(const ChainEntry& chain_entry);
-  // Tells the oracles of the configuration in which the replica votes, if it does.
+  // Passes an event to the oracles of the configuration in which the replica votes, if it votes in any.
   template <class Event>
   void notify_engine_oracles(ReplicaId id, const Event& event);
   void check_chain(const std::string& who, const Chain& chain);
@@ -58,7 +58,7 @@ class ReconfigOracles final : public Oracles {
   std::map<Digest, ConfigurationState> states_;
   std::map<ReplicaId, Position> positions_;
   AgreedTime latest_clock_;
-  SequenceNumber noted_;  // the group commands up to here are recorded
+  SequenceNumber noted_;  // the last slot whose group commands are recorded
   std::map<Digest, PlannedChange> plans_;
   std::map<Digest, std::set<ClientId>> approvers_;
   std::set<Digest> carried_out_;

@@ -1,4 +1,4 @@
-// The faults of a simulated world: what can go wrong, when, and how often it took effect.
+// The kinds of fault that the simulator can inject. Below, "it" is the replica on the event's `host`.
 #pragma once
 
 #include <array>
@@ -31,17 +31,17 @@ enum class FaultKind : std::uint8_t {
   skew_clock,        // its wall clock is off by `value` us (two's complement) from now
   freeze_clock,      // its wall clock stands still
   byzantine_client,  // a client reuses or skips numbers, signs wrongly, or sends false request authenticators
-  impersonate,       // a liar sends messages in the names of others, without their signatures
+  impersonate,       // a Byzantine replica sends messages in others' names, without their signatures
   slow_disk,         // each of its syncs takes `value` ms from now
   thin_link,         // all that other replicas send to it shares `value` kbit/s, until heal
   roll_back,         // Raft: `value` ms later it restarts with the store that it has now, if no promise depends on that
   // This kind is not drawn at random. It follows disk_full.
   disk_freed,  // its disk has free space again
-  // Only in worlds that may change. `other` chooses one of two operators, and `value` seeds what it wants.
+  // Only for a group that may change. `other` chooses one of two operators, and `value` is the seed of its change.
   change_group,   // an operator begins to change the configuration
   change_client,  // an operator adds, rotates or revokes a client that has requests in flight
   leak_keys,      // a thief forges reconfigurations with the keys of ended configurations, and shows them to everybody
-  // Only in worlds with callers. `value` seeds the call, and `host` may be the replica that holds its first attempt.
+  // Only in plans with callers. `value` seeds the call, and `host` may be the replica that holds its first attempt.
   late_attempt,  // a caller gives up on an attempt and calls again; the first attempt arrives later
 };
 inline constexpr std::size_t kDrawnFaultKinds = 25;
@@ -62,7 +62,7 @@ struct FaultEvent {
   std::uint64_t value = 0;
   bool operator==(const FaultEvent&) const = default;
 };
-// One plain sentence without the time, such as "replica 2 pauses for 300 ms". The world has that many `hosts`.
+// Returns one plain sentence without the time, such as "replica 2 pauses for 300 ms". `hosts` is the number of hosts.
 std::string describe(const FaultEvent& event, std::uint32_t hosts = 64);
 
 // Faults by name, counted when they took effect: a message that was dropped, a process that died.

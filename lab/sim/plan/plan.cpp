@@ -1,3 +1,4 @@
+// Draws the plan of one simulated run from a seed: its options, Byzantine replicas, faults and client commands.
 #include "lab/sim/plan/plan.hpp"
 
 #include <fmt/format.h>
@@ -22,7 +23,7 @@ constexpr std::uint64_t kColludersEvery = 16;  // one mixed seed in this many ha
 constexpr std::uint64_t kChangesEvery = 8, kRetriesEvery = 5, kIntermittentEvery = 16;
 constexpr std::uint64_t kTwinPartitions = 8;  // ways to divide three other replicas between the two copies
 constexpr std::uint64_t kTwinViews = 4;
-constexpr std::size_t kJobs = 2;  // few, so that their candidates compete
+constexpr std::size_t kJobs = 2;  // few, so that candidates compete for each job
 constexpr std::uint64_t kLongestHoldSeconds = 5;
 constexpr std::uint64_t kTwinViewMs = 900;  // longer than the view-change timeout
 
@@ -98,7 +99,7 @@ class Planner {
   }
   std::string_view any_strategy() { return strategies_[random_.below(strategies_.size())]; }
 
-  // As in a rolling upgrade. A random crash seldom meets the leader.
+  // Restarts each replica in turn, as in a rolling upgrade. Random crashes seldom hit the leader.
   void restart_in_turn() {
     constexpr std::uint64_t kFirstMs = 1500, kDownMs = 200;
     for (std::uint32_t id = 0; id < plan_.options.replicas; ++id) {
@@ -143,7 +144,7 @@ class Planner {
     budget_ -= static_cast<std::uint32_t>(plan_.options.byzantine.size());
   }
 
-  // Each liar has its share of the time. In half of the worlds, it may go on while the next ones lie.
+  // Gives each Byzantine replica its own period of lying. In half of the plans, one may go on while the next ones lie.
   void draw_intermittent_byzantine() {
     ClusterOptions& o = plan_.options;
     const std::string_view favorite = any_strategy();
@@ -158,7 +159,7 @@ class Planner {
     }
     o.lies_end = true;
     plan_.is_beyond_budget = o.byzantine.size() > o.max_byzantine();
-    budget_ = 0;  // the crashes at the end need it
+    budget_ = 0;  // the f crashes at the end use up the fault budget
   }
 
   std::string options_of(std::string_view strategy) {
@@ -171,7 +172,7 @@ class Planner {
     return {};
   }
 
-  // Swarm testing: each seed has its own choice of kinds, so that some worlds are calm and some brutal.
+  // Swarm testing: each seed draws its own subset of fault kinds, so that some runs are calm and some have many faults.
   void add_faults() {
     std::vector<FaultKind> kinds;
     for (std::size_t k = 0; k < kDrawnFaultKinds; ++k) {
@@ -201,7 +202,7 @@ class Planner {
       case FaultKind::disk_full: fault.value = random_.below(10); return with(fault, FaultKind::disk_freed, 500, 5000);
       case FaultKind::flip_bit:
       case FaultKind::wipe_disk:
-        // A replica without its store counts among the f, as a liar does.
+        // A replica without its store counts among the f faulty ones, as a Byzantine one does.
         if (budget_ == 0 || plan_.options.byzantine.contains(fault.host)) return;
         --budget_;
         fault.value = random_.next();
@@ -222,7 +223,7 @@ class Planner {
         fault.value = std::uint64_t{32} << random_.below(6);
         return with(fault, FaultKind::heal, 1000, 8000);
       case FaultKind::roll_back:
-        // It may be refused, and then counts among the f.
+        // A rolled-back replica may be refused by the others, and then counts among the f faulty ones.
         if (lab_.rollback_barrier == nullptr || budget_ == 0) return;
         --budget_;
         fault.value = random_.between(100, 3000);
@@ -246,8 +247,8 @@ class Planner {
     plan_.faults.push_back({fault.at_ms + random_.between(soonest_ms, latest_ms), end, fault.host, 0, 0});
   }
 
-  // Now and then the correct replicas are partitioned, so that each half sees only its own branch. When the partition
-  // ends, a replica on the wrong side takes over the state of the right side.
+  // Plans f+1 colluding replicas. Now and then the correct replicas are partitioned, so that each half sees only its
+  // own branch. When the partition ends, a replica on the wrong side takes over the state of the right side.
   void draw_colluders() {
     ClusterOptions& o = plan_.options;
     plan_.is_beyond_budget = true;
@@ -351,8 +352,7 @@ class Planner {
     }
   }
 
-  // Also predicts the job's lease, assuming that nothing interferes. Later commands can then use both valid and stale
-  // tokens.
+  // Also predicts the job's lease if nothing interferes, so that later commands can use both valid and stale tokens.
   booking::Command acquire(std::size_t job) {
     const std::uint64_t seconds = random_.between(1, 5);
     if (!runs(job)) leases_[job] = {leases_[job].token + 1, at_ms_ + seconds * 1000};

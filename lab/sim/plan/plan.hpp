@@ -1,4 +1,4 @@
-// The plan of one simulated world. It is fixed before the run, so that the run can be repeated and saved.
+// The plan of one simulated run: options, faults and commands. It is fixed first, so that it can be repeated and saved.
 #pragma once
 
 #include <array>
@@ -30,7 +30,7 @@ struct Plan {
   std::vector<PlannedCommand> commands;  // in order of time
   std::vector<PlannedStrategy> strategies;
   std::uint64_t faults_end_ms = 0;  // then everything heals, and liveness is checked
-  // More than f replicas lie. The only remaining promise is that the proofs are true, so only the proofs are checked.
+  // More than f replicas are Byzantine. Only the truth of the evidence is then promised, so only that is checked.
   bool is_beyond_budget = false;
 };
 
@@ -65,8 +65,7 @@ struct PlanOptions {
   OwnService own_service = {};
 };
 
-// A seed gives the same plan on every machine. At most f replicas lie or lose their disk, unless the plan has
-// is_beyond_budget set.
+// A seed gives the same plan on every machine. At most f replicas lie or lose their disk, unless is_beyond_budget.
 Plan make_plan(std::uint64_t seed, const PlanOptions& options);
 
 }  // namespace breakwater::sim

@@ -13,7 +13,7 @@ constexpr std::uint64_t kCrashSteps = 5;                 // prepare, commit, the
 constexpr std::uint32_t kLeaver = 1, kNewcomer = 4;
 constexpr std::uint64_t kSchedules = 16'384;
 
-// A change takes some round trips. These faults come at about the time of its reconfiguration.
+// Adds faults at about the time at which a change reconfigures the group, which is some round trips after it begins.
 void aim_at_change(Plan& plan, Random& random, std::uint64_t change_ms) {
   constexpr FaultKind kKinds[] = {FaultKind::crash_at_commit, FaultKind::crash_at_send, FaultKind::sync_error,
                                   FaultKind::disk_full,       FaultKind::isolate,       FaultKind::split,
@@ -37,7 +37,7 @@ void plan_changes(Plan& plan, std::uint64_t phase_ms) {
   o.may_change = o.falsifies_chain = true;
   o.spare_hosts = kSpareHosts;
   if (random.percent(40)) o.max_lag = 8;
-  // Then a newcomer cannot get the first slots. An audit would miss them too, so these seeds are not audited ones.
+  // With a short archive, a newcomer cannot get the first slots. Nor could an audit, so pick seeds without one.
   if (o.seed % 4 == 2) o.archive_retention = kShortRetention;
   const auto spare = [&] { return o.replicas + static_cast<std::uint32_t>(random.below(kSpareHosts)); };
   const auto founder = [&] { return static_cast<std::uint32_t>(random.below(o.replicas)); };
@@ -87,7 +87,7 @@ void plan_reconfiguration(Plan& plan) {
   o.may_change = true;
   o.spare_hosts = 1;
   o.real_crypto = false;
-  o.byzantine[schedule.byzantine_id] = "silent:from=1000000000";  // it lies only by what the schedule holds back
+  o.byzantine[schedule.byzantine_id] = "silent:from=1000000000";  // it misbehaves only by what the schedule holds back
   plan.faults.push_back({kReconfigurationPhaseMs / 2, FaultKind::restart, 0, 0, 0});
   plan.faults.push_back({kReconfigurationPhaseMs / 2, FaultKind::leak_keys, 0, 0, 0});
   plan.faults_end_ms = kReconfigurationPhaseMs;

@@ -59,7 +59,7 @@ void plan_site(Plan& plan) {
 void plan_late_attempts(Plan& plan, std::uint64_t phase_ms) {
   Random random(plan.options.seed * 1299709 + 5);
   if (random.percent(40)) plan.options.service.set(kIdempotencyWindow, random.between(1, 6));
-  // A reconfiguration accepts only valid settings. Other worlds have a table that a few calls fill.
+  // A group that may be reconfigured needs valid settings. Any other gets an idempotency table that a few calls fill.
   const std::uint64_t small_table = plan.options.may_change ? 65536 : random.between(300, 3000);
   if (random.percent(40)) plan.options.service.set(kIdempotencyTableBytes, small_table);
   for (std::uint64_t left = random.between(6, 16); left > 0; --left) {

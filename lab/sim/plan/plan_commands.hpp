@@ -1,4 +1,4 @@
-// Gives a planned world other commands and calls. The rest of its plan stays as it is.
+// Replaces or extends the client commands of a simulator's plan. The rest of the plan stays as it is.
 #pragma once
 
 #include "lab/sim/plan/plan.hpp"
@@ -9,7 +9,7 @@ inline constexpr std::uint64_t kSitesEvery = 3;  // one mixed seed in this many 
 
 // Plans the commands of a booking site. The suites are few, so that waitlists form.
 void plan_site(Plan& plan);
-// Adds callers whose first attempt comes late. Some worlds forget calls soon, or have room for few.
+// Adds callers whose first attempt comes late. In some plans the group forgets calls soon, or has room for few.
 void plan_late_attempts(Plan& plan, std::uint64_t phase_ms);
 void plan_own_service(Plan& plan, const OwnService& service);
 

@@ -54,7 +54,7 @@ def win_new_view_check(page):
     page.move(message("new-view", 1), "all", "falsify")
 
 
-# The clicks that win each lesson, and the first row of whole PBFT that the student's run lacks.
+# The clicks that win each lesson, and the first row of the control run that the student's run lacks.
 COURSE = {
     "normal-slot": (win_normal_slot, None),
     "liar-under-raft": (lambda page: falsify_proposal(page, "append-entries", [0], 1), ": prepare "),
@@ -92,7 +92,7 @@ class LabPage(unittest.TestCase):
                 if first_difference is None:
                     continue
 
-                self.assertRegex(self.browser.text("#result"), r"against whole PBFT with [47] replicas.*Safe\. Live")
+                self.assertRegex(self.browser.text("#result"), r"against PBFT with [47] replicas and all.*Safe\. Live")
                 self.assertNotIn("Stalled", self.browser.text("#result"))
                 self.assertIn(LESSONS[name]["lesson"]["place"], self.browser.text("#result"))
                 self.assertEqual(len(self.browser.texts("#diagram .difference")), 1)
@@ -178,7 +178,7 @@ class LabPage(unittest.TestCase):
 
         self.page.choose("prepared-alone")
         self.page.click("#mutant option[value='no-commit']")
-        self.assertRegex(self.browser.text("#outcome") + self.browser.text("#result"), "Not safe.*whole PBFT.*Safe")
+        self.assertRegex(self.browser.text("#outcome") + self.browser.text("#result"), "Not safe.*all its rules.*Safe")
 
     def test_the_keyboard_shows_the_votes_and_makes_a_move(self):
         while self.focused() != "The start":

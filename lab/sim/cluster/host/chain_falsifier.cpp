@@ -7,7 +7,7 @@ namespace breakwater::sim {
 
 namespace {
 
-// A slot with a sale that no client asked for. Its certificate holds only if `crypto` signs it.
+// Forges a slot with a sale that no client asked for. Its certificate is valid only if `crypto` is given.
 Bytes invented_slot(const ChainEntry& chain_entry, SequenceNumber n, const FakeCrypto* crypto) {
   const Bytes sale = booking::encode(booking::Reserve{{{"V"}, std::nullopt, "A"}, "960000"});
   const Request request = make_request(ClientId(kDesks + 1), RequestNumber(n.value), encode_commands({sale}), {});
@@ -33,7 +33,7 @@ MessagePtr ChainFalsifier::falsify(const MessagePtr& message, const Reconfigurat
   if (const auto* answer = chain_body<CatchUpResponse>(*message)) return falsify(*answer, *sender);
   const auto* const vote = chain_body<EndVote>(*message);
   if (vote == nullptr) return message;
-  // Its choice lasts for the whole reconfiguration, or a later copy of the vote would undo it.
+  // Choose the same way throughout one reconfiguration, or a later copy of the vote would undo the choice.
   Random choice(context_.options.seed + vote->slot.value * 131 + host_.index);
   const std::uint64_t how = choice.below(4);
   if (how == 0) return nullptr;
@@ -56,7 +56,7 @@ MessagePtr ChainFalsifier::falsify(CatchUpResponse answer, const Reconfigurator&
   const std::optional<SequenceNumber> end =
       reconfiguration != nullptr ? reconfiguration->slot : sender.replica().group().end();
   if (answer.slots && end && answer.after <= *end && answer.after.plus(answer.slots->size()) >= *end) {
-    // The pipeline may have certified slots after the last one. The liar gets one for free.
+    // Pipelining may have certified slots after the configuration's last one, so offer one with a valid certificate.
     answer.slots->resize(end->value - answer.after.value);
     answer.slots->push_back(invented_slot(chain_entry, end->next(), &group_.crypto()));
     ++context_.counts["void-slot-offered"];
@@ -72,7 +72,7 @@ MessagePtr ChainFalsifier::falsify(CatchUpResponse answer, const Reconfigurator&
 
 ChainResponse ChainFalsifier::falsify(ChainResponse answer) {
   if (!lies()) return answer;
-  if ((context_.options.seed + host_.index) % 3 == 0) return {};  // this liar never reports a reconfiguration
+  if ((context_.options.seed + host_.index) % 3 == 0) return {};  // this host hides all reconfigurations
   if (context_.random.percent(40)) return answer;
   ++context_.counts["false-chain"];
   answer.votes_in = group_.history().latest().configuration.number;

@@ -1,4 +1,4 @@
-// Lies about reconfigurations, and lies to learners.
+// Makes a simulated Byzantine host lie about reconfigurations, and lie to learners.
 #pragma once
 
 #include "lab/sim/cluster/group.hpp"

@@ -1,4 +1,4 @@
-// What is wrong with a simulated host, and a disk that fails accordingly.
+// The injected faults of a simulated host, and a disk that fails according to them.
 #pragma once
 
 #include <fmt/format.h>
@@ -12,7 +12,7 @@ namespace breakwater::sim {
 struct HostCondition {
   // The process dies before its k-th send from now (0: the next), after that send's transaction.
   void crash_before_send(std::uint64_t k) { sends_left = k; }
-  // Its k-th transaction from now meets this fault. By default the process dies, and the transaction is lost.
+  // The host's k-th transaction from now meets this fault. By default the process dies, and the transaction is lost.
   void fail_commit(std::uint64_t k, FaultKind fault = FaultKind::crash_at_commit) {
     commits_left = k;
     commit_fault = fault;

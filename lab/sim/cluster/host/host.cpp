@@ -1,3 +1,4 @@
+// A simulated host: starts, pauses and crashes the process that runs one production replica.
 #include "lab/sim/cluster/host/host.hpp"
 
 #include <fmt/format.h>
@@ -205,7 +206,7 @@ void Host::crash() {
   is_stopping_ = false;
 }
 
-// On a slow network, the crash comes in the middle of the hand-over.
+// Lets a leader begin to hand over, and crashes it a moment later: on a slow network, in the middle of the hand-over.
 void Host::hand_over_and_crash() {
   constexpr std::uint64_t kHandOverMs = 80;
   if (!is_leading(status().role)) return crash();
@@ -254,7 +255,7 @@ void Host::pause(std::uint64_t ms) {
   context_.scheduler.at(paused_until_ms_, [this] { resume(); });
 }
 
-// The buffered inputs come first, in order. The missed ticks are merged into one.
+// Ends a pause. The buffered inputs run first, in order. The missed ticks are merged into one.
 void Host::resume() {
   paused_until_ms_ = 0;
   const auto& rank_of = context_.hooks.order_after_pause;
@@ -296,7 +297,7 @@ void Host::tick() {
   if (is_up() && context_.observer_of(id()) != nullptr) context_.observer->ticked(id(), replica());
 }
 
-// Ends the process if it dies during its effects.
+// Runs the replica's pending effects (writes and sends), and ends the process if a fault kills it meanwhile.
 void Host::run_effects() {
   has_input_ = false;
   if (!is_up()) return;
@@ -318,7 +319,7 @@ void Host::run_effects() {
     context_.scheduler.at((replica().wake_time_us() + 999) / 1000, [] {});  // end_round() then wakes it
 }
 
-// Of two twins, one is enough to keep the link open.
+// Returns the peers whose connections are closed. A peer's link stays open while it or its twin can be reached.
 ReplicaSet Host::closed_links() const {
   ReplicaSet open;
   for (const HostEndpoint* peer : network_.endpoints()) {
@@ -328,8 +329,8 @@ ReplicaSet Host::closed_links() const {
   return ~open;
 }
 
-// The process stands still for the syncs of its last round. The simulator has no echoes, so the detector reads what
-// each peer would report: the truth, or as a liar a disk that takes no time.
+// Pauses the process for the syncs of its last round. The simulator has no echo messages, so it tells the slow-disk
+// detector what each peer would report: the truth, or for a Byzantine peer a disk that takes no time.
 void Host::wait_for_syncs(std::uint64_t syncs) {
   if (syncs == 0 || (endpoint_.sync_ms == 0 && !disk_detector_)) return;
   const Quorums& quorums = endpoint_.engine->quorums;
@@ -346,7 +347,7 @@ void Host::wait_for_syncs(std::uint64_t syncs) {
   context_.scheduler.at(paused_until_ms_, [this] {
     if (paused_until_ms_ != context_.now_ms()) return;
     resume();
-    if (is_up()) tick();  // it may be waiting for its disk at each regular tick
+    if (is_up()) tick();  // the regular ticks may all fall into a pause
   });
 }
 

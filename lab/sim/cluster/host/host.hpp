@@ -1,4 +1,4 @@
-// One machine of a simulated world: a disk, keys, a clock, and a process that runs the production replica.
+// One machine of a simulated cluster: a disk, keys, a clock, and a process that runs the production replica.
 #pragma once
 
 #include <deque>
@@ -11,7 +11,7 @@
 
 namespace breakwater::sim {
 
-// Takes what hosts send to clients.
+// Receives what hosts send to clients.
 class ClientInbox {
  public:
   virtual ~ClientInbox() = default;
@@ -26,18 +26,18 @@ class Host final : private MessageSender, private ReplicaHost {
   Host(ReplicaId id, Context& context, Group& group, Network& network, ClientInbox& clients);
 
   // --- the process
-  bool start();   // false: it does not trust its store
-  void revive();  // starts it if it is down, unless the host is free
+  bool start();   // returns false if the replica does not trust its store
+  void revive();  // starts it if it is down, unless is_free()
   void crash();
   void hand_over_and_crash();  // a leader runs on for a moment. The caller guarantees that the process is up.
   bool try_restart();          // like start(), with a line in the trace. The caller guarantees that it is down.
   void restart() { BW_ASSERT(try_restart()); }
   void pause(std::uint64_t ms);
-  // Starts a free host as a newcomer: with an empty store, new keys, and this chain.
+  // Starts an unused host as a new member: with an empty store, new keys, and this chain.
   void join(const Chain& chain);
   // Cancels pending crashes, repairs the clock and the disk, and lets the process run if it can.
   void end_faults();
-  // These connect the replica, if it is up, to the observers that the context has got since its start.
+  // These attach the context's observers to a running replica, if they were added after it started.
   void attach_observer();
   void attach_step_observer();
 
@@ -93,7 +93,7 @@ class Host final : private MessageSender, private ReplicaHost {
   void run_effects();
   ReplicaSet closed_links() const;
   void wait_for_syncs(std::uint64_t syncs);
-  // transport.cpp
+  // Defined in transport.cpp.
   void send(std::optional<ReplicaId> to, const MessagePtr& message) override;
   void reply(const Reply& reply) override;
   void announce_reconfiguration(const Chain& chain);
@@ -107,7 +107,7 @@ class Host final : private MessageSender, private ReplicaHost {
   Network& network_;
   ClientInbox& clients_;
 
-  // These outlast a crash.
+  // These fields survive a crash.
   HostEndpoint endpoint_;
   HostCondition condition_;
   bool is_off_;  // it was never started, or has left
@@ -121,7 +121,7 @@ class Host final : private MessageSender, private ReplicaHost {
   std::uint32_t questions_ = 0;     // that it asked as an anonymous peer
   std::string refusal_;             // why it last did not start
 
-  // These belong to one process.
+  // These fields are lost when the process ends.
   std::unique_ptr<StateMachine> machine_;
   std::unique_ptr<MessageSender> adversary_sender_;
   std::unique_ptr<Store> store_;

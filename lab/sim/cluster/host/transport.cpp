@@ -1,4 +1,4 @@
-// What a simulated host sends and accepts, as the real transport would.
+// The messages that a simulated host sends and accepts, by the same rules as the real transport.
 #include <fmt/format.h>
 
 #include "core/engine/transfer_messages.hpp"
@@ -23,7 +23,7 @@ bool is_answer_to_learner(const Message& m) {
 
 }  // namespace
 
-// A crash here falls between persisting and sending.
+// An injected crash here falls after the replica has persisted its state, and before it sends the message.
 void Host::send(std::optional<ReplicaId> to, const MessagePtr& message) {
   ++condition_.sends;
   if (condition_.sends_left && (*condition_.sends_left)-- == 0) {
@@ -64,8 +64,8 @@ void Host::announce_reconfiguration(const Chain& chain) {
   clients_.on_announcement(endpoint_.channel, [&] { return falsifier_.falsify(announcement); });
 }
 
-// Reaching a quorum is not enough at a reconfiguration. A liar may give its end vote to one member only, whose
-// announcement is lost.
+// Asks peers for later configurations. Hearing a quorum is not enough to learn of one: a Byzantine replica may give its
+// end vote to only one member, whose announcement is then lost.
 void Host::poll_for_chain() {
   if (context_.now_ms() % kChainPollMs != 0) return;
   const auto reached = std::ranges::count_if(network_.endpoints(), [&](const HostEndpoint* peer) {
@@ -78,7 +78,7 @@ void Host::poll_for_chain() {
   if (host != index()) network_.transmit(index(), host, question);
 }
 
-// Members talk to members. Members and those who leave also serve learners. All need the same latest configuration.
+// Members talk to members. They, and leaving members, also serve learners. All need the same latest configuration.
 bool Host::accepts(const Packet& packet, ReplicaId sender) const {
   const ChannelEnd &from = packet.channel, &to = endpoint_.channel;
   const Message& message = *packet.message;
@@ -103,9 +103,9 @@ void Host::deliver(const Packet& packet) {
   took_input();
 }
 
-// Returns false if the message is for the replica.
+// Returns false if the message is not the reconfigurator's, and so must go to the replica.
 bool Host::deliver_to_reconfigurator(const Packet& packet, ReplicaId from) {
-  if (packet.message->kind() == MessageKind::status) return false;  // most messages; the cast is slow when it fails
+  if (packet.message->kind() == MessageKind::status) return false;  // skip the slow cast for the commonest message
   const auto* const message = dynamic_cast<const ChainMessage*>(packet.message.get());
   if (message == nullptr) return false;
   if (const auto* vote = std::get_if<EndVote>(&message->body)) {
@@ -125,7 +125,7 @@ void Host::take_request(const RequestPtr& request, ClientId from) {
   if (from != request->client) return replica().count_rejected(RejectReason::sender_mismatch);
   if (const auto reason = replica().admit(*request)) return replica().count_rejected(*reason);
   auto verified = authenticator_->authenticate(request);
-  // The request would stay in the queue of a replica that has stopped lying.
+  // A Byzantine replica takes a Byzantine client's bad signature, unless it will stop lying with that in its queue.
   const bool is_colluder =
       from.value > kDesks && context_.options.byzantine.contains(index()) && !context_.options.lies_end;
   if (!verified && is_colluder) verified = ChannelAuthenticator().authenticate(request);
