@@ -1,5 +1,5 @@
 // The only source of randomness: a seeded generator, for simulations and for replicas that lie at random. An
-// engine uses it only as a hash, seeded from its state each time (raft/election.cpp), and so stays deterministic.
+// engine uses it only as a hash, seeded from its state each time (raft/election_timer.cpp), so it stays deterministic.
 #pragma once
 
 #include <cstdint>

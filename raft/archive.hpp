@@ -1,4 +1,4 @@
-// What the engine knows of Table::archive, which holds the committed slots.
+// Writes committed slots to the store's archive (Table::archive), and tracks which of them are on the disk.
 #pragma once
 
 #include <vector>

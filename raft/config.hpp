@@ -17,14 +17,15 @@ struct Config {
   std::uint64_t archive_retention = 1000000;  // committed slots kept on disk
   std::uint64_t snapshot_lag = 16384;         // a follower this many slots behind gets a snapshot, not the slots
   std::uint32_t max_batch_requests = 64;
-  std::uint32_t pipeline = 8;  // entries of a leader that are not committed yet
+  std::uint32_t pipeline = 8;  // how many uncommitted entries a leader may have on a local network
+  std::uint64_t tick_us = 10'000;
   // A follower that hears no leader for one to two timeouts asks for votes. A leader that hears no majority for one
   // timeout steps down.
-  std::uint64_t tick_us = 10'000;
   std::uint64_t election_timeout_ticks = 100;
   std::uint64_t heartbeat_ticks = 10;
   std::uint64_t max_clock_skew_us = 5'000'000;  // between a leader's clock and those of a majority: clocks.hpp
-  bool detects_rollback = true;  // off only in simulations with liars or twins, which look like old copies
+  // A follower stops if its store lacks an entry that it has acknowledged. Off in simulations where replicas lie.
+  bool detects_rollback = true;
   bool checks_all_invariants = kIsDebugBuild;  // if false, only the cheap ones
 
   bool is_member(ReplicaId id) const { return quorums.has(id); }

@@ -51,7 +51,7 @@ std::optional<StoredSlot> decode_slot(ByteView record) {
   return StoredSlot{slot->sequence, slot->entry.term, digest_of(slot->entry), slot->entry.batch};
 }
 
-// raft/recovery.cpp lists the keys.
+// Returns the index of a journal's entry, or 0 for any other key (raft/journal_records.hpp).
 SequenceNumber slot_of_key(ByteView key) {
   Reader in(key);
   return SequenceNumber(in.u8() == 'e' ? in.ordered_u64() : 0);

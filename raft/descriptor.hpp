@@ -1,4 +1,4 @@
-// Raft, as the rest of the program sees it.
+// Raft's descriptor: its name, settings, codec and factory. Shared code knows the engine only through these.
 #pragma once
 
 #include "replica/engine_descriptor.hpp"
@@ -7,9 +7,9 @@ namespace breakwater::raft {
 
 extern const EngineDescriptor kDescriptor;
 
-// A client does not sign its requests and needs one answer. It learns the leader from redirections and status reports.
-// Until then, it guesses that the replica that answers is the leader. It asks all replicas while it has not heard from
-// the leader itself, and from a timeout until the leader's next reply.
+// Decides to which replicas a client sends its requests. A client does not sign them, and needs one answer. It learns
+// the leader from redirections and status reports. Until then, it guesses that the replica that answers is the leader.
+// It asks all replicas while it has not heard from the leader itself, and from a timeout until the leader's next reply.
 std::unique_ptr<RoutingPolicy> make_routing_policy(const Quorums& quorums);
 
 }  // namespace breakwater::raft

@@ -1,4 +1,4 @@
-// Makes Raft engines and reads their archive.
+// Makes Raft engines, and decodes the committed slots that they have archived.
 #pragma once
 
 #include "core/engine/engine.hpp"

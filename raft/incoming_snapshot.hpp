@@ -1,4 +1,4 @@
-// The snapshot that a follower is taking over (dissertation, chapter 5).
+// The snapshot that a follower fetches from its peers, and then installs (dissertation, chapter 5).
 #pragma once
 
 #include "core/assert.hpp"

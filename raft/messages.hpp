@@ -10,7 +10,7 @@
 namespace breakwater::raft {
 
 inline constexpr std::size_t kMaxEntriesPerAppend = 64;
-inline constexpr std::size_t kMaxAppendBytes = 2 * 1024 * 1024;  // one batch always fits
+inline constexpr std::size_t kMaxAppendBytes = 2 * 1024 * 1024;  // of the batches in one append; the largest batch fits
 
 using breakwater::MessageKind;
 
@@ -117,7 +117,7 @@ class InstallSnapshot final : public RaftMessage {
   MessageKind kind() const override { return MessageKind::install_snapshot; }
 };
 
-// The sender has everything up to `sequence`.
+// Answers InstallSnapshot: the sender has every committed entry up to `sequence`.
 class InstallSnapshotResult final : public RaftMessage {
  public:
   InstallSnapshotResult(ReplicaId from, ViewNumber t, SequenceNumber s) : RaftMessage(from, t), sequence(s) {}

@@ -11,8 +11,8 @@
 namespace breakwater::raft {
 
 inline constexpr std::size_t kMaxWaitingReads = 4096;
-// Clients do not take turns for reads. So a client's reads beyond this limit go through the log, where they do.
-// The limit applies to each replica that the client asks.
+// Reads wait in the order of arrival, so one client could crowd out the others. Its reads beyond this limit go through
+// the log, where clients take turns. The limit applies to each replica that the client asks.
 inline constexpr std::size_t kMaxReadsOfClient = 8;
 
 // A read is new until the leader begins a round of heartbeats for it. Then it waits until a majority has answered that

@@ -1,18 +1,17 @@
-// Log replication and commitment.
-#include <algorithm>
+#include "raft/replication.hpp"
 
-#include "core/assert.hpp"
 #include "core/engine/pull.hpp"
 #include "core/mutant.hpp"
-#include "raft/engine.hpp"
 
 namespace breakwater::raft {
 
 namespace {
-// Of entries for one follower: under way, and in one append. Short appends also serve as heartbeats on a thin link.
-constexpr std::size_t kAppendWindowBytes = std::size_t{4} * kMaxWindowBytes, kUsualAppendBytes = 32 * 1024;
+
+constexpr std::size_t kAppendWindowBytes = std::size_t{4} * kMaxWindowBytes;  // of entries under way to one follower
+constexpr std::size_t kUsualAppendBytes = 32 * 1024;  // short appends also serve as heartbeats on a thin link
 
 bool asks_before_offering_snapshot() { return !mutant(Mutant::raft_needless_snapshot); }
+bool leader_needs_agreeing_clocks() { return !mutant(Mutant::raft_any_clock_leads); }
 std::size_t copies_needed(const Quorums& quorums) {
   return quorums.quorum - (mutant(Mutant::raft_commits_in_minority) ? 1 : 0);
 }
@@ -22,297 +21,249 @@ bool may_commit_by_counting(std::optional<ViewNumber> entry_term, ViewNumber cur
 
 }  // namespace
 
-// --- a follower
-
-void RaftEngine::on_append_entries(const AppendEntries& m) {
-  // Two leaders in one term means that one of them lies, and this replica knows that it is not the liar.
-  if (role_ == Role::leader) return reject(RejectReason::unexpected_message, m);
-  follow(m.sender());
-  clocks_.note_reading(m.sender(), m.clock);
-  // The acknowledged entries were durable before this message left, and only a leader of a later term could remove
-  // them. So no delay or repetition of messages explains their absence.
-  const bool differs =
-      m.previous_index > commit_ && log_.term_at(m.previous_index).value_or(m.previous_term) != m.previous_term;
-  const bool has_lost = log_.last() < m.acknowledged || (differs && m.previous_index <= m.acknowledged);
-  if (has_lost && config_.detects_rollback) {
-    lost_entry_ = m.acknowledged;
-    return reject(RejectReason::quarantined, m);
+Replication::Replication(const Config& config, ViewNumber term, std::uint64_t& round, const TickClock& clock,
+                         WallClocks& clocks, ReplicatedLog& log, Outbox& outbox)
+    : config_(config), clock_(clock), clocks_(clocks), log_(log), outbox_(outbox), term_(term), round_(round) {
+  for (const ReplicaId id : config.quorums.ids()) {
+    if (id == config.self) continue;
+    progress_[id].next = first_index_;
+    progress_[id].heard_tick = clock.now();
   }
-  if (const std::optional<RejectReason> refusal = append_all(m)) {
-    reject(*refusal, m);
-    return send_append_result(m.sender(), false, conflict_hint(m.previous_index), m.previous_index, m.round);
-  }
-  const SequenceNumber matched = m.previous_index.plus(m.entries.size());
-  commit_up_to(std::min(m.leader_commit, matched));
-  send_append_result(m.sender(), true, matched, m.previous_index, m.round);
+  append(nullptr);  // the entries of earlier terms are committed with this one (dissertation 3.6.2)
 }
 
-void RaftEngine::send_append_result(ReplicaId to, bool success, SequenceNumber index, SequenceNumber previous,
-                                    std::uint64_t round) {
-  auto result = std::make_shared<AppendEntriesResult>(config_.self, term_, success, index, commit_, previous, round,
-                                                      clocks_.now());
-  result->is_fetching = incoming_.is_fetching();
-  outbox_.send_after_persist(std::move(result), to);
+// --- appends
+
+void Replication::append(BatchPtr batch) {
+  log_.put(log_.last().next(), {term_, std::move(batch)});
+  has_new_entries_ = true;
 }
 
-std::optional<RejectReason> RaftEngine::append_all(const AppendEntries& m) {
-  ViewNumber before = m.previous_term;
-  for (const Entry& entry : m.entries) {
-    if (entry.term < before || entry.term > m.term) return RejectReason::bad_structure;
-    before = entry.term;
-  }
-  if (m.previous_index > log_.last()) return RejectReason::log_mismatch;
-  // Entries before the base are committed, so they are equal on all replicas.
-  const std::optional<ViewNumber> own = log_.term_at(m.previous_index);
-  if (own && *own != m.previous_term) {
-    return m.previous_index <= commit_ ? RejectReason::conflicts_with_committed : RejectReason::log_mismatch;
-  }
-  SequenceNumber n = m.previous_index;
-  for (const Entry& entry : m.entries) {
-    n = n.next();
-    if (n <= log_.base()) continue;
-    const std::optional<ViewNumber> held = log_.term_at(n);
-    if (held == entry.term) continue;
-    if (n <= commit_) return RejectReason::conflicts_with_committed;
-    if (n.value - commit_.value > max_uncommitted_entries(term_)) return RejectReason::outside_watermarks;
-    if (held) truncate(n);
-    log_.append(entry);
-    journal_entry(n);
-  }
-  return std::nullopt;
-}
-
-void RaftEngine::truncate(SequenceNumber n) {
-  for (SequenceNumber gone = n; gone <= log_.last(); gone = gone.next()) forget_entry(gone);
-  log_.truncate(n);
-}
-
-// Returns the index just before the conflicting term begins, so that the leader need not try each entry of that term.
-SequenceNumber RaftEngine::conflict_hint(SequenceNumber previous) const {
-  if (previous > log_.last()) return log_.last();
-  const std::optional<ViewNumber> term = log_.term_at(previous);
-  SequenceNumber n = previous;
-  while (n > commit_ && n > log_.base() && log_.term_at(n) == term) n = SequenceNumber(n.value - 1);
-  return n;
-}
-
-void RaftEngine::on_committed_slot(const CommittedSlot& m) {
-  const auto& [sequence, entry] = m.archived;
-  // On a thin link, one slot may take longer than the election timeout.
-  if (last_leader_ != std::pair(term_, m.sender()) || sequence != delivered_.next() || commit_ != delivered_) {
-    return reject(RejectReason::unwanted_slot, m);
-  }
-  if (entry.term > term_ || entry.term < log_.term_at(delivered_).value_or(ViewNumber(0))) {
-    return reject(RejectReason::bad_structure, m);
-  }
-  follow(m.sender());
-  if (log_.term_at(sequence) != entry.term) {
-    if (log_.holds(sequence)) truncate(sequence);
-    log_.append(entry);
-    journal_entry(sequence);
-  }
-  commit_up_to(sequence);
-  catch_up_answer_is_due_ = true;
-}
-
-// --- the leader
-
-void RaftEngine::propose_batches() {
-  if (clocks_.now().value == 0 || last_) return;  // no tick has supplied the time yet, or the configuration has ended
-  for (;;) {
-    const std::uint64_t open = log_.last().value - commit_.value;
-    if (open >= max_uncommitted_entries(ViewNumber(0)) / 2) return;  // whatever the settings and the distance
-    std::vector<RequestPtr> requests = batcher_.next_requests(requests_, open, timing_);
-    if (requests.empty()) return;
-    append_own({term_, make_batch(clocks_.now(), std::move(requests))});
-  }
-}
-
-void RaftEngine::append_own(Entry entry) {
-  log_.append(std::move(entry));
-  journal_entry(log_.last());
-  append_is_due_ = true;
-}
-
-void RaftEngine::replicate() {
-  append_is_due_ = false;
-  for (auto& [peer, progress] : progress_) send_entries(peer, progress);
+void Replication::send_new_entries() {
+  if (!std::exchange(has_new_entries_, false)) return;
+  for (auto& [follower, progress] : progress_) send_entries(follower, progress);
 }
 
 // The leader sends entries before it has synced them itself. That is safe: they promise nothing, and its own log counts
-// only once it is durable (dissertation 10.2.1).
-void RaftEngine::send_entries(ReplicaId to, Progress& progress) {
-  if (progress.state != Progress::State::replicate) {
-    if (ticks_ >= progress.next_probe_tick) send_probe(to, progress);
+// only once it is durable (dissertation 10.2.1). It does not wait for answers, up to a window (10.2.2).
+void Replication::send_entries(ReplicaId to, Progress& progress) {
+  if (progress.state != State::replicate) {
+    if (clock_.now() >= progress.next_probe_tick) send_probe(to, progress);
     return;
   }
   if (progress.match < log_.base()) return catch_up(to, progress);
   if (progress.next > log_.last()) return;
+
+  const Log& log = log_.entries();
   std::size_t under_way = 0;
-  for (SequenceNumber n = progress.match.next(); n < progress.next; n = n.next())
-    under_way += Log::bytes_of(log_.at(n));
-  while (progress.next <= log_.last() && under_way < kAppendWindowBytes) {
+  for (SequenceNumber n = progress.match.next(); n < progress.next; n = n.next()) under_way += Log::bytes_of(log.at(n));
+
+  while (progress.next <= log.last() && under_way < kAppendWindowBytes) {
     std::vector<Entry> entries;
     const std::size_t end = under_way + kUsualAppendBytes;
-    for (SequenceNumber n = progress.next; n <= log_.last() && entries.size() < kMaxEntriesPerAppend && under_way < end;
-         n = n.next()) {
-      under_way += Log::bytes_of(entries.emplace_back(log_.at(n)));
-    }
-    const std::size_t count = entries.size();
+    SequenceNumber n = progress.next;
+    for (; n <= log.last() && entries.size() < kMaxEntriesPerAppend && under_way < end; n = n.next())
+      under_way += Log::bytes_of(entries.emplace_back(log.at(n)));
     send_append(to, progress, std::move(entries));
-    progress.next = progress.next.plus(count);
-  }
-}
-
-// An append to a follower that is far behind names index 0, where all logs are equal, so it is never refused. For any
-// other follower, the caller guarantees that the term of next-1 is known.
-void RaftEngine::send_append(ReplicaId to, const Progress& progress, std::vector<Entry> entries) {
-  const bool is_bare = progress.is_far_behind();
-  const SequenceNumber previous(is_bare ? 0 : progress.next.value - 1);
-  auto append =
-      std::make_shared<AppendEntries>(config_.self, term_, previous, is_bare ? ViewNumber(0) : *log_.term_at(previous),
-                                      commit_, round_, clocks_.now(), std::move(entries));
-  append->acknowledged = progress.match;
-  outbox_.send_now(std::move(append), to);
-}
-
-void RaftEngine::tick_replication() {
-  for (auto& [peer, progress] : progress_) {
-    if (progress.is_far_behind()) catch_up(peer, progress);
-  }
-  // If no append has announced the new commit index yet, announce it now.
-  if (ticks_ >= next_heartbeat_tick_ || sent_commit_ < commit_) send_heartbeats();
-}
-
-// Sends each follower a heartbeat. It shows that there is a leader, carries the commit index, and reveals lost appends.
-void RaftEngine::send_heartbeats() {
-  clocks_.note_round(++round_);
-  next_heartbeat_tick_ = ticks_ + config_.heartbeat_ticks;
-  sent_commit_ = commit_;
-  for (auto& [peer, progress] : progress_) {
-    const bool is_due = ticks_ + config_.heartbeat_ticks / 2 >= progress.next_probe_tick;
-    if (progress.state == Progress::State::replicate || is_due) send_probe(peer, progress);
+    progress.next = n;
   }
 }
 
 // Sends an append without batches, because it is repeated until the follower answers. The answer shows whether the logs
 // match.
-void RaftEngine::send_probe(ReplicaId to, Progress& progress) {
-  progress.next_probe_tick = ticks_ + config_.heartbeat_ticks;
+void Replication::send_probe(ReplicaId to, Progress& progress) {
+  progress.next_probe_tick = clock_.now() + config_.heartbeat_ticks;
   if (!progress.is_far_behind() && !log_.term_at(SequenceNumber(progress.next.value - 1)))
     return catch_up(to, progress);
-  const bool begins_term = progress.state == Progress::State::probe && progress.next == term_start_index_;
-  send_append(to, progress, begins_term ? std::vector{log_.at(progress.next)} : std::vector<Entry>{});
+  const bool begins_term = progress.state == State::probe && progress.next == first_index_;
+  send_append(to, progress, begins_term ? std::vector{log_.entries().at(first_index_)} : std::vector<Entry>{});
 }
 
-void RaftEngine::on_append_entries_result(const AppendEntriesResult& m) {
-  const auto found = progress_.find(m.sender());
-  if (role_ != Role::leader || found == progress_.end()) return reject(RejectReason::not_leader, m);
-  if (m.index > log_.last() || m.committed > log_.last()) return reject(RejectReason::bad_structure, m);
-  Progress& progress = found->second;
+// An append to a follower that is far behind names index 0, where all logs are equal, so it is never refused. For any
+// other follower, the caller guarantees that the term of next-1 is known.
+void Replication::send_append(ReplicaId to, const Progress& progress, std::vector<Entry> entries) {
+  const SequenceNumber previous(progress.is_far_behind() ? 0 : progress.next.value - 1);
+  const ViewNumber previous_term = progress.is_far_behind() ? ViewNumber(0) : *log_.term_at(previous);
+  auto message = std::make_shared<AppendEntries>(config_.self, term_, previous, previous_term, log_.committed(), round_,
+                                                 clocks_.now(), std::move(entries));
+  message->acknowledged = progress.match;
+  outbox_.send_now(std::move(message), to);
+}
+
+// Dissertation, figure 3.1: on success the match index rises. On failure the leader tries an earlier entry.
+void Replication::on_append_entries_result(const AppendEntriesResult& m) {
+  Progress& progress = progress_.at(m.sender());
   // A false vote can elect a leader that lacks a committed entry. Followers that have it never match this log, so they
   // must not keep the leader in office.
-  const bool has_committed_another = !m.success && m.previous_index <= m.committed && m.previous_index > commit_;
-  if (!has_committed_another) progress.heard_tick = ticks_;
-  if (m.round > progress.round && m.round <= round_) {
-    progress.round = m.round;
-    clocks_.note_answer(m.sender(), m.round, m.clock);
-    confirm_reads();
-  }
+  const bool has_committed_another =
+      !m.success && m.previous_index <= m.committed && m.previous_index > log_.committed();
+  if (!has_committed_another) progress.heard_tick = clock_.now();
   progress.committed = m.committed;  // a restart may have set it back
   progress.is_fetching = m.is_fetching;
   progress.match = std::max({progress.match, m.committed, m.success ? m.index : SequenceNumber(0)});
-  if (progress.is_far_behind() && (progress.round < progress.awaited_round || !log_.term_at(progress.match))) return;
+
+  // A follower stays far behind until nothing is under way to it, and the entries in memory continue its log.
+  if (progress.is_far_behind() && (!m.success || progress.owes_answer() || !log_.term_at(progress.match))) return;
+
   if (m.success) {
-    const bool was_replicating =
-        std::exchange(progress.state, Progress::State::replicate) == Progress::State::replicate;
+    const bool was_replicating = std::exchange(progress.state, State::replicate) == State::replicate;
     progress.next = std::max(was_replicating ? progress.next : SequenceNumber(0), progress.match.next());
     advance_commit();
     return send_entries(m.sender(), progress);
   }
-  if (progress.is_far_behind()) return;
+
   // Ignore an outdated answer to an append that was sent before the follower's log was known.
-  const bool probing = progress.state == Progress::State::probe;
-  if (m.previous_index <= progress.match || (probing && m.previous_index.next() != progress.next)) {
-    return reject(RejectReason::superseded, m);
-  }
-  progress.state = Progress::State::probe;
+  const bool is_of_earlier_probe = progress.state == State::probe && m.previous_index.next() != progress.next;
+  if (m.previous_index <= progress.match || is_of_earlier_probe) return outbox_.reject(RejectReason::superseded, m);
+  progress.state = State::probe;
   progress.next = std::max(progress.match.next(), std::min(m.index.next(), m.previous_index));
   send_probe(m.sender(), progress);
 }
 
-// Sends a heartbeat behind all that is under way to a follower that is far behind. The follower gets more only when it
-// has answered this heartbeat or a later one. Its commit index then shows what it lacks.
-void RaftEngine::await_answer(ReplicaId to, Progress& progress) {
+// --- commitment
+
+// Returns the highest value of `field` that so many replicas have reached. The leader counts with `own`.
+template <class T>
+T Replication::reached_by(std::size_t replicas, T own, T Progress::* field) const {
+  std::vector<T> values = {own};
+  for (const auto& [follower, progress] : progress_) values.push_back(progress.*field);
+  std::ranges::sort(values, std::greater{});
+  return values[replicas - 1];
+}
+
+// Dissertation 3.6.2: a later leader may still replace an entry of an earlier term, even if a majority holds it.
+void Replication::advance_commit() {
+  const SequenceNumber n = reached_by(copies_needed(config_.quorums), log_.durable(), &Progress::match);
+  if (n <= log_.committed() || !may_commit_by_counting(log_.term_at(n), term_)) return;
+  log_.commit_up_to(n);
+
+  // Clients wait at a follower that relays. So it learns of the commit at once, and the others at the next tick.
+  for (auto& [follower, progress] : progress_) {
+    if (clock_.now() < progress.relays_until_tick && progress.state == State::replicate) send_probe(follower, progress);
+  }
+}
+
+void Replication::note_relayed_request(ReplicaId from) {
+  progress_.at(from).relays_until_tick = clock_.now() + clock_.election_timeout();
+}
+
+std::set<ReplicaId> Replication::followers_without(SequenceNumber n) const {
+  std::set<ReplicaId> followers;
+  for (const auto& [follower, progress] : progress_) {
+    if (progress.match < n) followers.insert(follower);
+  }
+  return followers;
+}
+
+// --- heartbeats
+
+void Replication::tick() {
+  for (auto& [follower, progress] : progress_) {
+    if (progress.is_far_behind()) catch_up(follower, progress);
+  }
+  if (clock_.now() >= next_heartbeat_tick_ || sent_commit_ < log_.committed()) send_heartbeats();
+}
+
+// A heartbeat shows that there is a leader, carries the commit index, and reveals lost appends.
+std::uint64_t Replication::send_heartbeats() {
+  clocks_.note_round(++round_);
+  next_heartbeat_tick_ = clock_.now() + config_.heartbeat_ticks;
+  sent_commit_ = log_.committed();
+
+  for (auto& [follower, progress] : progress_) {
+    const bool is_due = clock_.now() + config_.heartbeat_ticks / 2 >= progress.next_probe_tick;
+    if (progress.state == State::replicate || is_due) send_probe(follower, progress);
+  }
+  return round_;
+}
+
+bool Replication::note_round(const AppendEntriesResult& m) {
+  Progress& progress = progress_.at(m.sender());
+  if (m.round <= progress.round || m.round > round_) return false;
+  progress.round = m.round;
+  clocks_.note_answer(m.sender(), m.round, m.clock);
+  return true;
+}
+
+std::uint64_t Replication::confirmed_round() const {
+  return reached_by(config_.quorums.quorum, round_, &Progress::round);
+}
+
+// Check-quorum (dissertation 6.2). Deviation: a follower counts only if its wall clock agrees (raft/clocks.hpp).
+bool Replication::hears_majority() const {
+  std::size_t heard = 1;
+  for (const auto& [follower, progress] : progress_) {
+    if (is_heard(progress) && (clocks_.agrees_with(follower) || !leader_needs_agreeing_clocks())) ++heard;
+  }
+  return heard >= config_.quorums.quorum;
+}
+
+std::vector<ReplicaId> Replication::possible_successors() const {
+  std::vector<ReplicaId> followers;
+  for (const auto& [follower, progress] : progress_) {
+    const bool is_alive = is_heard(progress) && !clock_.timing().closed_links[follower.value];
+    if (is_alive && progress.match == log_.last()) followers.push_back(follower);
+  }
+  return followers;
+}
+
+// --- a follower that needs entries which are no longer in memory
+
+// Sends committed slots from the archive, or loads a snapshot if the archive lacks them or would take too long. A
+// snapshot replaces the follower's own archive, so the leader first asks how far the follower is.
+void Replication::catch_up(ReplicaId to, Progress& progress) {
+  if (!progress.is_far_behind()) {
+    progress.state = State::archive;
+    if (progress.committed || asks_before_offering_snapshot()) return await_answer(to, progress);
+  }
+  if (progress.owes_answer()) return;
+
+  // The follower may hold later entries, but it cannot know that they are committed.
+  const SequenceNumber from = progress.committed.value_or(SequenceNumber(0)).next();
+  if (log_.archive().reaches_back_to(from) && log_.last() < from.plus(config_.snapshot_lag)) {
+    progress.state = State::archive;
+    outbox_.ready().serve.push_back({to, from, log_.archive().last_written(), kMaxWindowBytes});
+    return await_answer(to, progress);
+  }
+
+  progress.state = State::snapshot;
+  outbox_.ready().load_snapshot |= !progress.is_fetching;
+}
+
+// Sends a heartbeat behind all that is under way. The follower gets more only when it has answered this heartbeat or a
+// later one. Its commit index then shows what it lacks.
+void Replication::await_answer(ReplicaId to, Progress& progress) {
   progress.awaited_round = ++round_;
   clocks_.note_round(round_);
   send_probe(to, progress);
 }
 
-// The follower needs entries that are no longer in memory. Sends committed slots from the archive, or offers a snapshot
-// if the archive lacks them or would take too long. A snapshot replaces the follower's own archive, so the leader never
-// offers one on a guess.
-void RaftEngine::catch_up(ReplicaId to, Progress& progress) {
-  using State = Progress::State;
-  if (!progress.is_far_behind()) {
-    progress.state = State::archive;
-    if (progress.committed || asks_before_offering_snapshot()) return await_answer(to, progress);
+// Offers the snapshot to each follower that needs one, unless it has an offer or one is under way.
+void Replication::offer_snapshot(const Snapshot& snapshot) {
+  for (auto& [follower, progress] : progress_) {
+    if (progress.state != State::snapshot || progress.is_fetching || progress.owes_answer()) continue;
+    outbox_.send_now(
+        std::make_shared<InstallSnapshot>(config_.self, term_, snapshot.sequence, snapshot.slot, snapshot.root),
+        follower);
+    await_answer(follower, progress);
   }
-  if (progress.round < progress.awaited_round) return;
-  // The follower may hold later entries, but it cannot know that they are committed.
-  const SequenceNumber from = progress.committed.value_or(SequenceNumber(0)).next();
-  if (archive_.reaches_back_to(from) && log_.last() < from.plus(config_.snapshot_lag)) {
-    progress.state = State::archive;
-    outbox_.ready().serve.push_back({to, from, archive_.last_written(), kMaxWindowBytes});
-    return await_answer(to, progress);
-  }
-  progress.state = State::snapshot;
-  outbox_.ready().load_snapshot |= !progress.is_fetching;
 }
 
-void RaftEngine::advance_commit() {
-  std::vector<SequenceNumber> durable = {durable_};
-  for (const auto& [peer, progress] : progress_) durable.push_back(progress.match);
-  std::ranges::sort(durable, std::greater{});
-  const SequenceNumber n = durable[copies_needed(config_.quorums) - 1];
-  if (n <= commit_) return;
-  if (!may_commit_by_counting(log_.term_at(n), term_)) return;
-  commit_up_to(n);
-  announce_commit();
-}
+void Replication::on_install_snapshot_result(const InstallSnapshotResult& m) {
+  Progress& progress = progress_.at(m.sender());
+  progress.heard_tick = clock_.now();
+  if (progress.state != State::snapshot || m.sequence > log_.committed())
+    return outbox_.reject(RejectReason::superseded, m);
 
-// --- both
+  // A snapshot holds only committed entries, so the logs are equal up to there.
+  progress.match = std::max(progress.match, m.sequence);
+  progress.committed = std::max(progress.committed.value_or(m.sequence), m.sequence);
+  progress.next = progress.match.next();
+  progress.state = State::probe;
+  progress.is_fetching = false;
 
-void RaftEngine::submit(Verified<RequestPtr> request, bool is_read) {
-  if (is_read && take_read(*request, config_.self)) return;
-  if (admit(**request)) return;  // the state may have changed since the first admit()
-  enqueue(*request);
-  if (role_ != Role::leader) outbox_.send_now(std::make_shared<RelayedRequest>(config_.self, term_, *request), leader_);
-}
-
-void RaftEngine::enqueue(RequestPtr request) {
-  const std::size_t displaced = requests_.add(std::move(request));
-  outbox_.ready().rejected.insert(outbox_.ready().rejected.end(), displaced, {RejectReason::overloaded});
-}
-
-void RaftEngine::commit_up_to(SequenceNumber n) {
-  if (n <= commit_) return;
-  commit_ = n;
-  // Slots are arriving, so no snapshot is needed. If they are not enough, the next offer restarts the fetch.
-  if (incoming_.is_fetching()) incoming_.end_fetch();
-  deliver();
-}
-
-void RaftEngine::deliver() {
-  if (incoming_.is_installing()) return;  // the next slot would execute on the installed state
-  while (delivered_ < commit_ && executed_ >= may_end_ && !last_) {
-    delivered_ = delivered_.next();
-    BW_ASSERT(log_.holds(delivered_));
-    const Entry& entry = log_.at(delivered_);
-    if (may_end_configuration(entry.batch)) may_end_ = delivered_;
-    outbox_.ready().execute.push_back({delivered_, entry.term, entry.batch, config_.is_checkpoint(delivered_)});
-    archive_.add(delivered_, entry);
-  }
+  advance_commit();
+  send_probe(m.sender(), progress);
 }
 
 }  // namespace breakwater::raft

@@ -1,3 +1,4 @@
+// How a client of a Raft group finds the leader. raft/descriptor.hpp states the rules.
 #include "raft/descriptor.hpp"
 
 namespace breakwater::raft {

@@ -1,4 +1,4 @@
-// The base of Raft's lying engines.
+// The base class of the Byzantine Raft replicas. Each wraps a correct engine, and changes what it hears or sends.
 #pragma once
 
 #include "lab/adversary/byzantine_engine.hpp"

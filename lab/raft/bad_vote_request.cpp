@@ -1,4 +1,4 @@
-// A candidate that claims a longer and newer log than it has (hazard 11).
+// A candidate that claims a longer and newer log than it has (hazard 11 in docs/testing.md).
 #include <deque>
 
 #include "lab/raft/adversary.hpp"
@@ -35,7 +35,7 @@ class BadCandidate final : public RaftAdversary {
   }
 
  private:
-  static constexpr std::uint64_t kLateTicks = 20;     // shorter than a leader may stay silent
+  static constexpr std::uint64_t kLateTicks = 20;     // the delay, which is below the election timeout
   static constexpr std::size_t kLateMessages = 4096;  // further messages are dropped
   static constexpr std::uint64_t kClaimed = 1000;     // entries that it does not have
 

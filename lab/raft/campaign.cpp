@@ -20,13 +20,14 @@ class Campaigner final : public RaftAdversary {
       is_due_ = true;
       attempt_ends_ = ticks_ + 2 * config_.election_timeout_ticks;
     }
-    // After it has deposed a leader, it needs one timeout to learn the new term, and a second one to stand.
+    // After it has deposed a leader, it needs one timeout to learn the new term, and a second one to campaign.
     const int ticks = deposes_ && ticks_ < attempt_ends_ ? 2 * kTicksPerTick : status().redirect ? 1 : kTicksPerTick;
     for (int i = 0; i < ticks; ++i) correct_->tick(wall_clock);
   }
 
  protected:
-  // A replica that sees a higher term forgets its leader (dissertation, figure 3.1).
+  // Deposes the leader with a message of the next term. A replica that sees a higher term forgets its leader
+  // (dissertation, figure 3.1).
   void add_unsolicited(std::vector<Outbound>& out) override {
     if (!std::exchange(is_due_, false)) return;
     const auto claim = std::make_shared<raft::InstallSnapshotResult>(self_, status().view.next(), SequenceNumber(0));

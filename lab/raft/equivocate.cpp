@@ -1,5 +1,5 @@
 // How a Raft replica equivocates. A leader sends followers different entries for one index and term (hazard 1). A voter
-// grants its vote to every candidate (hazard 10).
+// grants its vote to every candidate (hazard 10 in docs/testing.md).
 #include <map>
 
 #include "lab/adversary/batch_variants.hpp"
@@ -20,8 +20,8 @@ class RaftRuleEngine final : public RuleEngine {
     if (const auto* m = dynamic_cast<const raft::RequestVote*>(message.get())) asked_[m->sender()] = m->term;
   }
 
-  // The other batches exist as soon as any follower gets the entries. The leader may have to answer the buyers before
-  // the follower that it lies to is ready for them.
+  // Invents the false batches as soon as any follower gets the true ones. The leader may have to answer their clients
+  // before it sends anything to the follower that it lies to.
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override {
     if (const auto append = own<raft::AppendEntries>(outbound); append != nullptr && is_active())
       with_other_batches(*append, std::nullopt);
@@ -39,10 +39,10 @@ class RaftRuleEngine final : public RuleEngine {
   }
 
  private:
-  // An engine sends entries from memory, and keeps fewer than this number there.
+  // How many false batches it remembers. An engine has fewer entries in memory, and appends only those.
   static constexpr std::size_t kEntriesKept = 8192;
 
-  // Returns null if the rules change no entry for `to`, or for anybody.
+  // Returns the append with the false batches for `to`, or without `to` for any follower. Null if none differs.
   MessagePtr with_other_batches(const raft::AppendEntries& append, std::optional<ReplicaId> to) {
     const auto other = std::make_shared<raft::AppendEntries>(append);
     bool differs = false;

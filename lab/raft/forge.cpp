@@ -1,4 +1,4 @@
-// A leader that edits or invents a client's command in the entries that it sends (hazard 6).
+// A leader that edits or invents a client's command in the entries that it sends (hazard 6 in docs/testing.md).
 #include "lab/adversary/batch_variants.hpp"
 #include "lab/raft/adversary.hpp"
 

@@ -1,4 +1,4 @@
-// Raft in the lab: its strategies, and what the simulator does with it.
+// Registers Raft with the lab: its Byzantine strategies, and how the simulator configures and checks it.
 #include "lab/adversary/rule_engine.hpp"
 #include "lab/raft/oracles.hpp"
 #include "raft/descriptor.hpp"
@@ -16,7 +16,7 @@ namespace {
 
 std::unique_ptr<Engine> make_raft_equivocator(AdversaryParts& parts) {
   Lies lies = equivocation_in({MessageKind::append_entries}, parts);
-  lies.waits = false;  // nobody replaces this leader, so every later request would wait too
+  lies.waits = false;  // nobody replaces this leader, so one postponed request would block all later ones
   return make_raft_rule_engine(parts, std::move(lies));
 }
 
@@ -32,8 +32,8 @@ std::unique_ptr<Engine> make_raft_corrupter(AdversaryParts& parts) {
   return make_corrupter(parts, fields);
 }
 
-// Alternates between two messages. An answer to an append makes any leader step down. A replica that hears a leader
-// refuses a vote request, and keeps its term.
+// Sends ever higher terms, in two kinds of message by turns. An answer to an append makes any leader step down. A vote
+// request does not: a replica that hears a leader refuses it, and keeps its term.
 std::unique_ptr<Engine> make_raft_term_flooder(AdversaryParts& parts) {
   return make_view_flooder(parts, [self = parts.self, asks = false](ViewNumber term) mutable -> MessagePtr {
     const SequenceNumber none(0);
@@ -98,8 +98,8 @@ void draw_raft_options(sim::ClusterOptions& options, Random& random) {
   options.snapshot_lag = random.percent(50) ? 8 : 256;
 }
 
-// Raft is not safe if a replica forgets a promise unnoticed. So it may go back only if it has not voted since, and all
-// others have executed every entry that it holds.
+// Says when the simulator may replace a replica's disk by an old copy. Raft is not safe if a replica forgets a promise.
+// So the replica must not have voted since, and all others must have executed the returned index, its last entry.
 std::optional<SequenceNumber> rollback_barrier(const Disk& old, const Disk& now) {
   const auto vote_in = [](const Disk& disk) { return disk.get(Table::journal, as_bytes("v")).value_or(std::nullopt); };
   if (vote_in(old) != vote_in(now)) return std::nullopt;

@@ -11,7 +11,7 @@ namespace breakwater::sim {
 void RaftOracles::sent_message(ReplicaId id, std::optional<ReplicaId> to, const Message& message) {
   const auto* m = dynamic_cast<const raft::RaftMessage*>(&message);
   if (m == nullptr || m->sender() != id) return;
-  // Pre-votes name a term that nobody is in.
+  // A message of an election may name a term that its sender has not entered.
   const bool is_vote = m->kind() == MessageKind::pre_vote || m->kind() == MessageKind::request_vote ||
                        m->kind() == raft::MessageKind::request_vote_result;
   if (!is_vote) terms_[id] = std::max(terms_[id], m->term);

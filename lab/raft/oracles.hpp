@@ -1,4 +1,4 @@
-// The additional invariants of Raft: the properties in figure 3.2 of the dissertation.
+// The simulator's checks of Raft's safety properties (Ongaro's dissertation, figure 3.2).
 #pragma once
 
 #include "lab/sim/oracles/oracles.hpp"

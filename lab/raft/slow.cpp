@@ -1,5 +1,6 @@
-// A leader that delays its entries, but sends heartbeats on time to stay the leader (hazard 4). A rule cannot say
-// that: the followers would refuse the heartbeats that overtake the entries, and the leader would lose its term.
+// A leader that delays its entries, but sends heartbeats on time to stay the leader (hazard 4 in docs/testing.md). A
+// scenario's rule cannot do that: the followers would refuse the heartbeats that overtake the entries, and the leader
+// would lose its term.
 #include <algorithm>
 #include <deque>
 
@@ -56,7 +57,7 @@ class RaftSlow final : public RaftAdversary {
   }
 
   const std::uint64_t delay_ticks_;
-  std::deque<Waiting> held_;  // for each follower at most what a leader leaves uncommitted
+  std::deque<Waiting> held_;  // the delayed appends; the leader's pipeline bounds them
 };
 
 }  // namespace

@@ -1,4 +1,4 @@
-// Raft's messages as frames. Pure functions; any thread.
+// Encodes Raft's messages as frames for the network, and decodes them. Any thread may call these functions.
 #pragma once
 
 #include <expected>
@@ -8,8 +8,8 @@
 
 namespace breakwater {
 
-// Refusals: `malformed`, `oversized`, `unexpected_message` (another protocol number, an unknown message).
 Bytes encode_frame(const raft::RaftMessage& message);
+// The error is `malformed`, `oversized`, or `unexpected_message` for another wire version or an unknown message.
 std::expected<raft::RaftMessagePtr, RejectReason> decode_raft_frame(ByteView frame);
 
 }  // namespace breakwater

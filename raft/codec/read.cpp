@@ -10,7 +10,7 @@ namespace {
 
 using Decoded = std::expected<raft::RaftMessagePtr, RejectReason>;
 
-// The envelope, the message, and the elements of the longest list.
+// The most FlatBuffers tables in a frame: the envelope, the message, and the entries of an append.
 constexpr std::uint32_t kMaxTables = 8 + raft::kMaxEntriesPerAppend;
 constexpr std::size_t kMaxEntryBytes = 8 + kMaxBatchBytes;
 constexpr std::size_t kMaxArchivedBytes = 8 + kMaxEntryBytes;
@@ -28,7 +28,7 @@ Decoded read(const wire::raft::RequestVoteResult& in) {
                                                    in.granted(), AgreedTime(in.clock()));
 }
 
-// Offsets may share a target, so the bytes are counted once per reference.
+// In a small frame, many entries may point to the same bytes. So the limit counts those bytes once for each entry.
 Decoded read(const wire::raft::AppendEntries& in) {
   const std::size_t count = wire::size_of(in.entries());
   if (count > raft::kMaxEntriesPerAppend) return std::unexpected(RejectReason::oversized);

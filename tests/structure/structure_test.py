@@ -106,10 +106,11 @@ class Documents(unittest.TestCase):
         self.assertEqual([name for name in names if f" {name}(" not in code], [])
 
     def test_the_guide_to_the_paper_names_functions_that_exist(self):
-        code = "".join(file.read_text(encoding="utf-8") for file in ROOT.glob("pbft/**/*.cpp"))
-        names = re.findall(r"`([\w:]+)\(\)`", (ROOT / "pbft/README.md").read_text(encoding="utf-8"))
-        self.assertIn("NormalCase::on_pre_prepare", names)
-        self.assertEqual([name for name in names if f" {name}(" not in code], [])
+        for engine, example in [("pbft", "NormalCase::on_pre_prepare"), ("raft", "Election::on_request_vote")]:
+            code = "".join(file.read_text(encoding="utf-8") for file in ROOT.glob(f"{engine}/**/*.cpp"))
+            names = re.findall(r"`([\w:]+)\(\)`", (ROOT / engine / "README.md").read_text(encoding="utf-8"))
+            self.assertIn(example, names)
+            self.assertEqual([name for name in names if f" {name}(" not in code], [])
 
     def test_it_objects(self):
         for text in [
@@ -206,6 +207,18 @@ class Sources(unittest.TestCase):
         self.assertEqual(
             files_with(r"std::cout|\b(printf|puts|fmt::print)\("),
             {"printer.hpp", "printer.cpp", "command_line.cpp", "app.cpp"},
+        )
+
+    def test_one_function_of_raft_changes_the_role_and_no_part_knows_the_engine(self):
+        code = {str(f.relative_to(ROOT / "raft")): f.read_text(encoding="utf-8") for f in ROOT.glob("raft/**/*.[ch]pp")}
+        functions = re.findall(r"^\S.*? Election::(\w+)\(((?s:.*?))^}", code["election.cpp"], re.MULTILINE)
+        self.assertEqual(
+            [name for name, body in functions if re.search(r"\b(term|role|leader)_( = |\.reset)", body)],
+            ["change_role"],
+        )
+        self.assertEqual(
+            sorted(name for name, text in code.items() if "RaftEngine" in text),
+            ["engine.cpp", "engine.hpp", "factory.cpp"],
         )
 
     def test_no_todo_without_a_reference(self):
