@@ -40,7 +40,7 @@ JsonObject& JsonObject::texts(std::string_view key, std::span<const std::string>
   return raw(key, array += ']');
 }
 
-// All events of a slot have one time, so it keeps the last result.
+// All events of a slot have the same time, so this function caches its last result.
 std::string iso_time(std::uint64_t us) {
   thread_local std::pair<std::optional<std::uint64_t>, std::string> last;
   if (std::exchange(last.first, us) == us) return last.second;

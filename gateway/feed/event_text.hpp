@@ -1,4 +1,4 @@
-// Booking events as lines of JSON.
+// Formats booking events as lines of JSON, and defines the ids by which a reader of the feed names its position.
 #pragma once
 
 #include <chrono>
@@ -73,8 +73,8 @@ struct EventIds {
   bool operator==(const EventIds&) const = default;
 };
 
-// A restored group's slots begin at the time of its plan, in microseconds. So such a slot, far ahead of this group's
-// last one, comes from a restore that was planned later.
+// A restored group's slots begin at the time of its plan, in microseconds. So a slot number that looks like such a
+// time, and is far ahead of this group's last slot, comes from a later restore.
 inline bool is_of_later_restore(EventId given, std::uint64_t group_slot) {
   constexpr std::uint64_t kYear2001 = 1'000'000'000'000'000, kFarAhead = 10'000;
   return given.index == EventId::kEnd && given.slot > std::max(kYear2001, group_slot + kFarAhead);
@@ -84,7 +84,7 @@ using ClientNames = std::map<ClientId, std::string>;
 
 // Returns one line, without the newline. An event of a checkpoint has no id.
 std::string event_json(const booking::Event& event, EventId id, AgreedTime time, const ClientNames& names);
-// Says that all events up to `end` have been sent. If that is within a slot, it names the slot before.
+// Says that all events up to `end` have been sent. If `end` is within a slot, the line names the slot before.
 std::string heartbeat_json(EventId end, bool is_connected, bool is_within_slot = false);
 inline constexpr std::chrono::seconds kHeartbeatInterval{5};
 

@@ -13,7 +13,8 @@ namespace {
 
 constexpr const char* kDamaged = "a follower's journal is damaged; start this program again to rebuild it";
 
-// Each row names the event before it, so that a missing row shows too. The span's row names the newest event.
+// A row of either table. `a` and `b` are an event's slot and index, or the two ends of the span. Each event names the
+// one before it, and the span names the newest, so a missing row is detected.
 struct Row {
   std::uint64_t a, b;
   std::string_view text;

@@ -1,4 +1,4 @@
-// The events that an embedded learner has seen, on its disk.
+// The SQLite file in which an embedded learner keeps booking events, so that readers of the feed can resume.
 #pragma once
 
 #include "gateway/feed/database.hpp"
@@ -6,7 +6,8 @@
 
 namespace breakwater::feed {
 
-// One connection; one thread. One may write while others read. Every function throws UserError.
+// Each object is one connection, for one thread. One connection may write while others read. Every function throws
+// UserError.
 class Journal {
  public:
   explicit Journal(const std::filesystem::path& file);
@@ -15,7 +16,7 @@ class Journal {
     EventId id;
     std::string json;
   };
-  // It has all events after slot `pruned_to`, up to slot `last`.
+  // The journal has all events after slot `pruned_to`, up to slot `last`.
   struct Span {
     std::uint64_t pruned_to = 0, last = 0;
     // True if some events after that position are no longer kept.
@@ -23,7 +24,7 @@ class Journal {
     bool operator==(const Span&) const = default;
   };
   Span span() { return head().span; }
-  bool is_gone() { return database_->is_gone(); }  // see Database; read() opens the file again
+  bool is_gone() { return database_->is_gone(); }  // the file was deleted or replaced; read() reopens it
   // Reads the whole file, and throws if it is damaged. read() also checks each event.
   void check();
 
@@ -32,7 +33,7 @@ class Journal {
   void append(const std::vector<Line>& lines, const Span& before, const Span& now);
   void clear(const Span& now);
   void copy_to(const std::filesystem::path& file);
-  // Without this, a loss of power may undo the last transactions.
+  // Syncs the file. Until then, a loss of power may undo the last transactions.
   void sync() { database_->run("PRAGMA wal_checkpoint(FULL)"); }
 
   struct Page {
@@ -41,7 +42,7 @@ class Journal {
     EventId end;  // the position to continue from; the end of a slot, unless the page ends within one
   };
   // Returns the next events, until they have `bytes`. With `whole_slots`, it then goes on to the end of the slot.
-  // The learner must have reported slots after that position. Returns nothing if the file lacks them.
+  // The caller guarantees that the learner has reported later slots. Returns nothing if the file lacks them.
   std::optional<Page> read(EventId after, std::size_t bytes, bool whole_slots = false);
 
  private:

@@ -8,7 +8,7 @@
 
 namespace breakwater::feed {
 
-// The first change takes a lock, and commit_slot() gives it back. So a reader never sees half of a slot.
+// A slot's first change takes a lock, and commit_slot() releases it. So a reader never sees half of a slot.
 class LockedMachine final : public StateMachine {
  public:
   // For any thread. Returns `visit(machine, slot)`.

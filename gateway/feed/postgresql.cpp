@@ -15,7 +15,7 @@ namespace breakwater::feed {
 
 namespace {
 
-// The address may override those before it. Without the timeouts, a server that vanishes is noticed after hours.
+// The address may override the options before it. Without the timeouts, a vanished server is noticed after hours.
 PGconn* connect_to(const std::string& address) {
   const std::pair<const char*, const char*> options[] = {{"connect_timeout", "10"},
                                                          {"keepalives_idle", "10"},
@@ -41,12 +41,14 @@ bool is_transient(std::string_view sqlstate) {
   return std::ranges::any_of(kPrefixes, [&](const char* prefix) { return sqlstate.starts_with(prefix); });
 }
 
-// A pool may give each transaction another session. So it names no statement, and sets or locks nothing for longer.
+// A connection pool may give each transaction another session. So no prepared statement, setting or lock of this class
+// outlasts a transaction.
 class Postgresql final : public Database {
  public:
   explicit Postgresql(const std::string& address) : connection_(connect_to(address), PQfinish) {
     if (PQstatus(connection_.get()) != CONNECTION_OK) throw failure(DatabaseError::Kind::cannot_connect);
-    PQsetNoticeProcessor(connection_.get(), [](void*, const char*) {}, nullptr);  // such as "exists, skipping"
+    PQsetNoticeProcessor(
+        connection_.get(), [](void*, const char*) {}, nullptr);  // hides notices such as "exists, skipping"
   }
 
   void run(const std::string& sql, const std::vector<Value>& parameters, const OnRow& on_row) override {

@@ -43,7 +43,7 @@ void ReadModel::refresh() {
 void ReadModel::reset(const std::string& name) {
   with_retries([&] {
     database_->begin_write();
-    database_->run("UPDATE progress SET one = 1");  // other writers wait
+    database_->run("UPDATE progress SET one = 1");  // locks the row, so other writers wait
     read_position();
     if (name_ == name) {
       database_->run("UPDATE progress SET slot = 0, name = $1", {to_hex(random_bytes(4))});
@@ -104,7 +104,7 @@ void ReadModel::with_retries(const std::function<void()>& work) {
   }
 }
 
-// It is one transaction, so a database that is refused stays as it was.
+// Creates and checks the tables in one transaction, so a database that fails the check stays as it was.
 void ReadModel::connect() {
   database_ = open_target(target_);
   has_connected_ = true;

@@ -21,8 +21,8 @@ class ReadModel {
 
   // Hex digits that stay with this database, whatever its address is, until some process calls reset().
   const std::string& name() const { return name_; }
-  // The last slot that it has, as last seen. Another process may move it forward, and a failover of the database may
-  // move it back.
+  // The database's last slot, when it was last read. Another process may move it forward, and a failover of the
+  // database may move it back.
   std::uint64_t position() const { return position_; }
   void refresh();
   // Empties the tables, unless the database no longer has that name.
@@ -30,8 +30,8 @@ class ReadModel {
 
   // Visits events, as lines of JSON. It may be called several times, and must give the same events.
   using Events = std::function<void(const std::function<void(std::string_view)>& visit)>;
-  // Applies the events after position(), up to `end`. Returns how many, or 0 if the database was elsewhere; the caller
-  // then goes on from the new position().
+  // Applies the events after position(), up to `end`. Returns how many, or 0 if the database had another position.
+  // The caller then goes on from the new position().
   std::size_t advance(const Events& events, std::uint64_t end);
 
  private:

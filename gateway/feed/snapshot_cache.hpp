@@ -1,4 +1,4 @@
-// The copies of the state that a gateway's callers read.
+// Shares copies of the bookings among the HTTP callers that read the whole state from a gateway.
 #pragma once
 
 #include <chrono>

@@ -56,7 +56,7 @@ class EventWriter {
                   {is_closed ? "1" : "0", text("voyage"), text("suite")});
   }
 
-  // Its rows in `suites` stay as a record. A booking that has other voyages gets a new first one.
+  // The voyage's rows in `suites` stay as a record. A booking that has other voyages gets a new first voyage.
   void close_voyage() const {
     const std::vector<Database::Value> voyage{text("voyage")};
     database_.run("INSERT INTO voyages VALUES ($1, TRUE) ON CONFLICT (voyage) DO UPDATE SET closed = TRUE", voyage);
@@ -114,7 +114,7 @@ class EventWriter {
   }
 
   void set_occupant(const char* voyages_key, const Database::Value& suite, const Database::Value& occupant) const {
-    if (!suite) return;  // the booking waits
+    if (!suite) return;  // the booking is on the waiting list
     std::vector<Database::Value> values{occupant, suite};
     std::string list;
     for (const auto& voyage : event_.at(voyages_key)) {

@@ -5,10 +5,10 @@
 
 namespace breakwater::feed {
 
-// Raise it whenever the tables change.
+// Raise this version whenever the tables change.
 inline constexpr const char* kTablesVersion = "3";
 
-// The caller has begun a transaction. They throw UserError.
+// For these three functions, the caller has begun a transaction. They throw UserError.
 void create_tables(Database& database);
 void empty_tables(Database& database);
 // `json` is a line of the feed. `index` orders the events of one slot.

@@ -1,0 +1,51 @@
+// Judges from the members' answers whether an embedded learner has caught up with its group, and how old its state is.
+#pragma once
+
+#include "gateway/feed/learner_progress.hpp"
+#include "replica/learner.hpp"
+
+namespace breakwater::feed {
+
+// It does no I/O. For the learner's thread.
+class SyncMonitor {
+ public:
+  using Clock = std::chrono::steady_clock;
+
+  // What the learner knows after a round of its loop.
+  struct Observation {
+    Learner::Sources sources;
+    Quorums quorums;
+    bool is_paused;  // its disk is full, so it drops what the members say
+    std::uint64_t executed_slot, journal_slot, group_slot;
+    AgreedTime slot_time, wall_time;  // of the last executed slot, or 0; and of this host now
+  };
+
+  explicit SyncMonitor(Clock::time_point now) : current_at_(now) {}
+
+  // The learner has read its store, up to `slot`.
+  void on_recovered(std::uint64_t slot, Clock::time_point now);
+  void on_advance(Clock::time_point now) { advanced_at_ = now; }
+  void update(const Observation& seen, Clock::time_point now);
+  // After an error, only the age of the state is still known.
+  void reset() { *this = SyncMonitor(current_at_); }
+
+  const SyncStatus& status() const { return status_; }
+  Clock::time_point connected_at() const { return connected_at_; }
+  Clock::time_point confirmed_at() const { return unconfirmed_.time; }  // since then, a quorum is behind the learner
+  Clock::time_point current_at() const { return current_at_; }          // the state was up to date then
+
+ private:
+  struct SlotAtTime {
+    std::uint64_t slot = 0;
+    Clock::time_point time;
+  };
+
+  SyncStatus status_;
+  Clock::time_point heard_at_, connected_at_, advanced_at_, current_at_;
+  std::uint64_t recovered_slot_ = 0;
+  SlotAtTime unconfirmed_;              // the learner's last slot then; it stays while a quorum is behind that slot
+  std::optional<SlotAtTime> age_mark_;  // the group had this slot then
+  bool was_current_ = false;            // the learner has reached such a mark
+};
+
+}  // namespace breakwater::feed
