@@ -3,7 +3,7 @@ project(breakwater VERSION 3.0.0 LANGUAGES CXX)
 set(version ${PROJECT_VERSION}-dev)  # between releases, it ends in -dev
 
 if(PROJECT_IS_TOP_LEVEL)
-  option(BUILD_TESTING "Build the tests and the micro-benchmarks; needs Boost.Test and Google Benchmark" ON)
+  option(BUILD_TESTING "Build the tests; needs Boost.Test" ON)
 else()  # a project that includes ours builds only what it links
   set(BUILD_TESTING OFF)
   set_directory_properties(PROPERTIES EXCLUDE_FROM_ALL ON)
@@ -174,9 +174,6 @@ target_link_libraries(breakwater PRIVATE bw_internal breakwater::server ${alloca
 breakwater_optimize(breakwater -Og)
 
 if(BUILD_TESTING)
-  file(GLOB micro CONFIGURE_DEPENDS bench/micro/*.cpp)
-  add_executable(bench_micro EXCLUDE_FROM_ALL ${micro})
-  target_link_libraries(bench_micro PRIVATE bw_internal breakwater::server benchmark::benchmark_main ${allocator})
   add_executable(bench_smoke EXCLUDE_FROM_ALL bench/smoke/main.cpp)
   target_link_libraries(bench_smoke PRIVATE bw_internal breakwater::server)
   breakwater_optimize(bench_smoke -O2)

@@ -38,7 +38,7 @@ add_test(NAME sim_long COMMAND test_sim --color_output=no --run_test=swarm/every
 
 # Only scripts/test --full builds the target `full_tier`, and runs the tests with that label.
 add_custom_target(full_tier)
-add_dependencies(full_tier test_damage test_overload bench_micro)
+add_dependencies(full_tier test_damage test_overload)
 set_target_properties(test_damage PROPERTIES EXCLUDE_FROM_ALL ON)
 set_tests_properties(sim_long PROPERTIES LABELS full_tier)
 

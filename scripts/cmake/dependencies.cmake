@@ -36,6 +36,5 @@ endif()
 
 if(BUILD_TESTING)
   find_package(Boost CONFIG REQUIRED COMPONENTS unit_test_framework)
-  find_package(benchmark REQUIRED)
   find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
 endif()

@@ -16,7 +16,6 @@ dependencies:
   - pip==26.2.1
   - nodejs==26.10.0  # npm installs dygraphs, which conda-forge lacks
   - z3-solver==5.1.0.0  # for scripts/dev/prove; conda-forge's `spin` is not the model checker
-  - benchmark==1.9.5
   - cli11==2.7.2
   - cppzmq==4.11.0
   - flatbuffers==25.12.19
