@@ -74,8 +74,8 @@ void add_warnings(std::vector<std::string>& warnings, const Json& result, const 
 std::vector<std::pair<const char*, std::string>> setting_of(const Json& result) {
   const Json& cases = field_at(result, "cases");
   const Json& last = cases.empty() ? cases : cases.back();
-  const std::string host = text_at(result, "machine/host"), dir = text_at(result, "dir");
-  return {{"machines", (host.empty() ? "" : host + ", ") + machine_of(result)},
+  const std::string dir = text_at(result, "dir");
+  return {{"machines", text_at(result, "machine/host") + ", " + machine_of(result)},
           {"groups", dir.empty() ? "fresh groups" : "the group in " + dir},
           {"shares of lost messages", text_at(last, "loss")},
           {"regions", last.contains("place") ? fmt::format("{}, with clients in {}", text_at(last, "place"),

@@ -36,15 +36,13 @@ std::string text_at(const Json& json, std::string_view path) {
 }
 
 std::string origin_of(const Json& result) {
-  if (text_at(result, "version").empty()) return "a result without a version";
   return fmt::format("breakwater {} (commit {}), {}", text_at(result, "version"), text_at(result, "commit"),
                      text_at(result, "date"));
 }
 
 std::string machine_of(const Json& result) {
-  const std::string processor = text_at(result, "machine/processor"), system = text_at(result, "machine/system");
-  return (processor.empty() ? "" : processor + ", ") +
-         plural(std::llround(number_at(result, "machine/cores")), "core") + (system.empty() ? "" : ", " + system);
+  return fmt::format("{}, {}, {}", text_at(result, "machine/processor"),
+                     plural(std::llround(number_at(result, "machine/cores")), "core"), text_at(result, "machine/system"));
 }
 
 }  // namespace breakwater::bench

@@ -1,4 +1,4 @@
-// Reads the document that `bench --json` prints. It may come from a file or from another version, so any field may be
+// Reads the document that `bench --json` prints. It may come from a file that somebody has edited, so any field may be
 // missing or have another type. None of these functions throws.
 #pragma once
 

@@ -69,9 +69,9 @@ std::vector<TablePoint> table_of(const Json& result) {
     const std::string name = text_at(c, "name"), title = capitalized(text_at(c, "point"));
     const std::string group = name.substr(0, name.find(' '));
     const std::string conditions = name.substr(std::min(name.size(), group.size() + 1));
-    const std::string heading = title.empty() ? conditions : fmt::format("{} ({})", title, conditions);
+    const std::string heading = fmt::format("{} ({})", title, conditions);
     auto found = std::ranges::find(points, heading, &TablePoint::heading);
-    if (found == points.end()) found = points.insert(found, {title.empty() ? heading : title, heading});
+    if (found == points.end()) found = points.insert(found, {title, heading});
 
     TablePoint& point = *found;
     point.cases.push_back(&c);

@@ -137,13 +137,14 @@ class Results(ClusterTest):
         )
 
     def test_a_failure_is_shown(self):
-        page = self.page_of({"cases": [{"name": "raft-3", "invalid_reason": "<no group>", "throughput_per_s": None}]})
+        failed = {"name": "raft-3", "invalid_reason": "<no group>", "throughput_per_s": None}
+        page = self.page_of({"version": "1.2.3", "cases": [failed]})
         self.assertIn("not measured: &lt;no group&gt;", page)
         self.assertEqual([(r["p99_us"], r["invalid_reason"]) for r in self.rows("a.csv")], [("", "<no group>")])
 
     def test_fields_of_another_type_do_no_harm(self):
         for wrong in [None, "text", -1, [[]], {"a": 1}]:
-            odd = {key: wrong for key in ["machine", "costs", "headline"]}
+            odd = {"version": "1.2.3", "machine": wrong, "costs": wrong, "headline": wrong}
             odd["cases"] = [
                 wrong,
                 dict.fromkeys([*case("raft", 1, 1), "timeline", "place"], wrong),
@@ -189,7 +190,9 @@ class Results(ClusterTest):
             ('{"cases": [', "not valid JSON"),
             ("[1]", "not a result"),
             ("[" * 40 + "]" * 40, "nested"),
-            ('{"cases": []}', "no measured case in common"),
+            ('{"cases": []}', "not a result"),
+            ('{"version": "1.2.3", "headline": {}}', "not a result"),
+            ('{"version": "1.2.3", "cases": []}', "no measured case in common"),
         ]:
             self.expect_refusal(["bench", "compare", "a.json", self.save("b.json", content)], "b.json", what)
         self.expect_refusal(["bench", "compare", "a.json", "none.json"], "none.json: cannot be read")

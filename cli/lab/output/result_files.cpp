@@ -47,8 +47,8 @@ Json read_result(const std::string& file) {
 
   Json result = Json::parse(in, limit_depth, /*allow_exceptions=*/false);
   if (result.is_discarded()) throw wrong("is not valid JSON");
-  if (!bench::field_at(result, "cases").is_array() && !bench::field_at(result, "headline").is_object())
-    throw wrong("has no \"headline\" and no \"cases\", so it is not a result of bench");
+  if (!bench::field_at(result, "version").is_string() || !bench::field_at(result, "cases").is_array())
+    throw wrong("lacks \"version\" or \"cases\", so it is not a result of bench");
   return result;
 }
 
