@@ -89,9 +89,6 @@ Signature Ed25519Signer::sign(const Statement& statement) {
   return key_.sign(statement.encode());
 }
 
-// Valid signatures are cached, because a statement comes back in certificates, view-changes and retransmissions. The
-// cache key is the key, the statement *and* the signature, because a signer can make many valid signatures. Failures
-// are not cached, because anyone can send any number of them.
 bool Ed25519Checker::knows(const Signatory& signer) const { return roster_.key_of(signer) != nullptr; }
 
 bool Ed25519Checker::is_key_of(const Signatory& signer, const PublicKey& key) const {
@@ -100,6 +97,9 @@ bool Ed25519Checker::is_key_of(const Signatory& signer, const PublicKey& key) co
 }
 
 namespace {
+// Valid signatures are cached, because a statement comes back in certificates, view-changes and retransmissions. The
+// cache key is the key, the statement *and* the signature, because a signer can make many valid signatures. Failures
+// are not cached, because anyone can send any number of them.
 Digest cache_key(const PublicKey& key, ByteView statement, const Signature& signature) {
   return hash("verified", statement, Writer().fixed(key).fixed(signature).bytes());
 }

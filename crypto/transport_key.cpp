@@ -8,11 +8,6 @@ namespace breakwater {
 
 TransportSecretKey new_transport_secret_key() { return {SigningKey::random_seed().bytes}; }
 
-TransportKeyPair new_transport_key_pair() {
-  const TransportSecretKey secret = new_transport_secret_key();
-  return {transport_public_key(secret), secret};
-}
-
 TransportPublicKey transport_public_key(const TransportSecretKey& secret) {
   return {SigningKey::from_transport_key(secret).public_key().bytes};
 }

@@ -12,7 +12,6 @@ struct TransportKeyPair {
   TransportSecretKey secret_key;
 };
 TransportSecretKey new_transport_secret_key();
-TransportKeyPair new_transport_key_pair();
 TransportPublicKey transport_public_key(const TransportSecretKey& secret);
 void wipe(TransportSecretKey& secret);
 // Both draw from the system's secure random source.

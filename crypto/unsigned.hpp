@@ -17,7 +17,11 @@ struct WaivedSignatures {
 class PlaceholderSigner final : public Signer {
  public:
   explicit PlaceholderSigner(Signatory identity) : identity_(identity) {}
-  Signature sign(const Statement& statement) override;
+  Signature sign(const Statement&) override {
+    Signature placeholder;
+    placeholder.bytes.fill(0xff);  // never a valid Ed25519 signature: its S is above the group's order
+    return placeholder;
+  }
   Signatory identity() const override { return identity_; }
 
  private:
@@ -28,7 +32,10 @@ class PlaceholderSigner final : public Signer {
 class WaivingChecker final : public SignatureChecker {
  public:
   WaivingChecker(const SignatureChecker& checker, WaivedSignatures waived) : checker_(checker), waived_(waived) {}
-  bool verifies(const SignedStatement& signed_statement) const override;
+  bool verifies(const SignedStatement& signed_statement) const override {
+    const bool is_waived = signed_statement.statement.kind == StatementKind::request ? waived_.requests : waived_.votes;
+    return is_waived || checker_.verifies(signed_statement);
+  }
   bool verifies_under(const PublicKey& key, const SignedStatement& request) const override {
     return waived_.requests || checker_.verifies_under(key, request);
   }

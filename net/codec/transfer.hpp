@@ -9,7 +9,7 @@
 
 namespace breakwater {
 
-// Refusals: `malformed`, `oversized`, `unexpected_message` (another protocol number, an unknown message).
+// Refusals: `malformed`, `oversized`, `other_wire_version`, and `unexpected_message` for an unknown message.
 Bytes encode_frame(const TransferMessage& message);
 bool is_transfer_frame(ByteView frame);
 std::expected<std::shared_ptr<const TransferMessage>, RejectReason> decode_transfer_frame(ByteView frame);

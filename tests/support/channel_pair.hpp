@@ -7,6 +7,8 @@
 
 namespace breakwater::testing {
 
+inline TransportKeyPair new_transport_key_pair() { return SecretKeys::random().channel(); }
+
 inline Bytes framed(std::string_view frame) {
   Bytes bytes;
   append_frame(bytes, as_bytes(frame));
