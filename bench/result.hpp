@@ -71,7 +71,6 @@ struct Provenance {
   std::string date;                     // RFC 3339, in UTC: "2026-12-29T22:30:00Z"
   std::string host, processor, system;  // of the measuring machine: its name, its CPU model, its kernel
 };
-Provenance provenance_now();
 
 struct MeasuredPoint {
   std::string title;               // as in Point

@@ -3,8 +3,9 @@
 #include <linux/magic.h>
 #include <sys/vfs.h>
 
+#include <cmath>
+
 #include "admin/process/live_group.hpp"
-#include "bench/live/region_links.hpp"
 #include "bench/workload.hpp"
 
 namespace breakwater {
@@ -70,6 +71,21 @@ std::vector<ReplicaId> leader_first(const ClusterDir& cluster) {
   std::vector<ReplicaId> ids = cluster.quorums().ids();
   std::ranges::rotate(ids, std::ranges::find(ids, leader->replica));
   return ids;
+}
+
+std::map<ReplicaId, SetLinkFaults> region_links(const std::vector<ReplicaId>& ids, const bench::Delays& delays,
+                                                LinkFault common) {
+  const auto delayed = [&](double ms) {
+    return LinkFault{static_cast<std::uint32_t>(std::ceil(ms)), common.jitter_ms, common.loss_ppm, common.kbit_per_s};
+  };
+  std::map<ReplicaId, SetLinkFaults> requests;
+  for (std::size_t from = 0; from < ids.size(); ++from) {
+    requests[ids[from]].clients = delayed(delays.client[from]);
+    for (std::size_t to = 0; to < ids.size(); ++to) {
+      if (to != from) requests[ids[from]].links[ids[to]] = delayed(delays.between[from][to]);
+    }
+  }
+  return requests;
 }
 
 // Links delay by whole milliseconds in each direction.

@@ -1,7 +1,8 @@
-// Creates and prepares the cluster on which one case of the benchmark is measured.
+// Creates and prepares the cluster on which one case of the benchmark is measured, and slows down its links.
 #pragma once
 
 #include "bench/bench_case.hpp"
+#include "lab/live/fault_commands.hpp"
 #include "sdk/config/cluster_dir.hpp"
 
 namespace breakwater {
@@ -24,6 +25,11 @@ bool is_on_a_disk(const std::filesystem::path& dir);
 inline constexpr std::chrono::seconds kInjectionTimeout{10};
 // Returns the running replicas in cyclic order, from the one that leads now. Throws ExperimentFailed.
 std::vector<ReplicaId> leader_first(const ClusterDir& cluster);
+// Returns what send_link_faults() must tell each replica. `ids` has the replica for each index of `delays`. Links delay
+// by whole milliseconds, so each delay is rounded up: no message is faster than the matrix allows. All links get the
+// jitter and the loss of `common`.
+std::map<ReplicaId, SetLinkFaults> region_links(const std::vector<ReplicaId>& ids, const bench::Delays& delays,
+                                                LinkFault common = {});
 // Gives the case's regions, or its round trip and loss, to the links of all running replicas. Throws ExperimentFailed.
 void slow_down_links(const ClusterDir& cluster, const bench::BenchCase& bench_case);
 

@@ -1,19 +1,43 @@
 #include "bench/live/run.hpp"
 
-#include <fmt/format.h>
+#include <fmt/chrono.h>
+#include <sys/utsname.h>
 
 #include <algorithm>
 #include <cstdlib>
+#include <fstream>
 #include <numeric>
 #include <random>
 
 #include "admin/interrupts.hpp"
 #include "bench/live/case_cluster.hpp"
+#include "breakwater/version.hpp"
 #include "node/os/scheduling.hpp"
 
 namespace breakwater {
 
 namespace {
+
+// Some processors, such as many from ARM, have no model name.
+std::optional<std::string> processor_model() {
+  std::ifstream in("/proc/cpuinfo");
+  for (std::string line; std::getline(in, line);) {
+    const std::size_t colon = line.find(": ");
+    if (line.starts_with("model name") && colon != std::string::npos) return line.substr(colon + 2);
+  }
+  return std::nullopt;
+}
+
+bench::Provenance provenance_now() {
+  utsname machine{};
+  ::uname(&machine);
+  return {version(),
+          source_commit(),
+          fmt::format("{:%FT%TZ}", fmt::gmtime(std::time(nullptr))),
+          machine.nodename,
+          processor_model().value_or(machine.machine),
+          std::string(machine.sysname) + " " + machine.release};
+}
 
 // Prefers /var/tmp if /tmp is in memory, where a synced transaction would cost nothing.
 std::filesystem::path make_bench_directory() {
@@ -148,7 +172,7 @@ class PointRun {
 bench::Result run_bench(const BenchRun& run, const BenchProgress& progress) {
   const TemporaryDirectory directory(make_bench_directory());
   bench::Result result;
-  result.provenance = bench::provenance_now();
+  result.provenance = provenance_now();
   result.axis = run.plan.axis;
   progress("calibrating");
   result.calibration = calibrate_for(run, directory.path());

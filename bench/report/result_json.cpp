@@ -42,7 +42,8 @@ std::string origin_of(const Json& result) {
 
 std::string machine_of(const Json& result) {
   return fmt::format("{}, {}, {}", text_at(result, "machine/processor"),
-                     plural(std::llround(number_at(result, "machine/cores")), "core"), text_at(result, "machine/system"));
+                     plural(std::llround(number_at(result, "machine/cores")), "core"),
+                     text_at(result, "machine/system"));
 }
 
 }  // namespace breakwater::bench

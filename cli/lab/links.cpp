@@ -2,7 +2,7 @@
 #include <charconv>
 #include <cmath>
 
-#include "bench/live/region_links.hpp"
+#include "bench/live/case_cluster.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/lab/region_options.hpp"
 #include "cli/replica_arguments.hpp"

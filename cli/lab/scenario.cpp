@@ -37,14 +37,12 @@ CommandResult list_shipped() {
   Json attacks = Json::array(), lessons = Json::array();
   Lines attack_lines, text("lessons, in the order of the course; 'breakwater lab' teaches them:");
   for (const scenario::ShippedFile& file : scenario::shipped_files()) {
-    const std::optional<scenario::Scenario> parsed = file.parsed();
-    if (!parsed) continue;
-    const std::string engine(parsed->options.engine);
-    (file.is_lesson ? text : attack_lines).add("  {:<24} {}  {}", file.name, engine, parsed->title);
+    const scenario::Scenario parsed = file.parsed();
+    const std::string engine(parsed.options.engine);
+    (file.is_lesson ? text : attack_lines).add("  {:<24} {}  {}", file.name, engine, parsed.title);
     if (file.is_lesson) lessons.push_back(file.name);
     else
-      attacks.push_back(
-          {{"name", file.name}, {"engine", engine}, {"title", parsed->title}, {"source", parsed->source}});
+      attacks.push_back({{"name", file.name}, {"engine", engine}, {"title", parsed.title}, {"source", parsed.source}});
   }
 
   text.add("\nattacks:\n{}", attack_lines.all);

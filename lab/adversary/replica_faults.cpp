@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "lab/adversary/branches.hpp"
-#include "lab/adversary/options.hpp"
 #include "lab/adversary/rule_engine.hpp"
 #include "replica/reconfig/configuration.hpp"
 

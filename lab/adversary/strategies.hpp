@@ -1,6 +1,7 @@
 // Names and parses the ready-made Byzantine strategies. ReplicaFaults (lab/adversary/replica_faults.hpp) runs them.
 #pragma once
 
+#include <algorithm>
 #include <expected>
 #include <map>
 #include <memory>
@@ -31,6 +32,18 @@ struct Strategy {
   std::string text;                            // the full argument, for the log and the status
   const LabDescriptor* lab = nullptr;          // of the engine for which it was parsed
 };
+
+// The client for `censor` and `favour`. The default is desk-1.
+inline ClientId chosen_client(const Strategy& strategy) {
+  return ClientId(static_cast<std::uint32_t>(strategy.own_option.value_or(1)));
+}
+
+// The delay of `slow`; the default is half a second. The cap is longer than any run, and keeps sums from overflowing.
+inline std::uint64_t delay_ms_of(const Strategy& strategy) {
+  constexpr std::uint64_t kDefaultDelayMs = 500;
+  constexpr std::uint64_t kMaxDelayMs = std::uint64_t{1} << 40;
+  return std::min(strategy.own_option.value_or(kDefaultDelayMs), kMaxDelayMs);
+}
 
 // What a Byzantine engine is built from. The new engine takes ownership of `correct`.
 struct AdversaryParts {

@@ -75,9 +75,7 @@ std::string lab_settings(const Scenario& opening, const std::string& token) {
   Json exercises = Json::array();
   std::optional<std::string> shipped_as;
   for (const ShippedFile& file : shipped_files()) {
-    const std::optional<Scenario> scenario = file.parsed();
-    if (!scenario) continue;
-    exercises.push_back(exercise_json(file.name, *scenario));
+    exercises.push_back(exercise_json(file.name, file.parsed()));
     if (exercises.back() == exercise_json(file.name, opening)) shipped_as = file.name;
   }
 

@@ -2,7 +2,6 @@
 #include <algorithm>
 
 #include "crypto/batch.hpp"
-#include "lab/adversary/options.hpp"
 #include "lab/pbft/adversary.hpp"
 
 namespace breakwater::adversary {

@@ -3,7 +3,6 @@
 #include <map>
 #include <variant>
 
-#include "lab/adversary/options.hpp"
 #include "lab/pbft/adversary.hpp"
 
 namespace breakwater::adversary {

@@ -1,5 +1,4 @@
 // A leader that ignores one client and serves all others (hazard 5 in docs/testing.md).
-#include "lab/adversary/options.hpp"
 #include "lab/raft/adversary.hpp"
 
 namespace breakwater::adversary {

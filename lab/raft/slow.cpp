@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <deque>
 
-#include "lab/adversary/options.hpp"
 #include "lab/raft/adversary.hpp"
 
 namespace breakwater::adversary {

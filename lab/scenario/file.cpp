@@ -1,4 +1,4 @@
-// Reads and writes the top level of a scenario file and its table [expect]. The other tables are in file/.
+// The top level of a scenario file, and its tables [expect] and [lesson]. The other tables are in file/.
 #include "lab/scenario/file.hpp"
 
 #include <fmt/ranges.h>
@@ -43,6 +43,18 @@ Expectation read_expectation(TableReader table, const Scenario& scenario) {
   if (const auto range = table.find("view")) expect.view = read_range(*range);
   table.finish();
   return expect;
+}
+
+Lesson read_lesson(TableReader table, const Scenario& scenario) {
+  const auto paragraph = [&](const char* key) { return as_paragraph(table.require(key, "\"...\"").text()); };
+  Lesson lesson{.question = paragraph("question"), .goal = paragraph("goal"), .why = paragraph("why")};
+  for (const FileValue& hint : table.require("hints", "[\"...\"]").items())
+    lesson.hints.push_back(as_paragraph(hint.text()));
+  lesson.rule = paragraph("rule");
+  lesson.place = paragraph("place");
+  if (const auto given = table.find("given_rules")) lesson.given_rules = given->number(0, scenario.rules.size());
+  table.finish();
+  return lesson;
 }
 
 Scenario read_scenario(TableReader top, Target target) {

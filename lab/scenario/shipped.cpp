@@ -1,7 +1,6 @@
 #include "lab/scenario/shipped.hpp"
 
 #include "lab/scenario/embedded_files.hpp"
-#include "lab/scenario/file.hpp"
 
 namespace breakwater::scenario {
 
@@ -15,11 +14,6 @@ std::string name_of_file(std::string_view file) {
 }
 
 }  // namespace
-
-std::optional<Scenario> ShippedFile::parsed() const {
-  auto scenario = parse(text, name, Target::simulator);
-  return scenario ? std::optional(std::move(*scenario)) : std::nullopt;
-}
 
 // A lesson's file name begins with its number, which is not part of the lesson's name.
 std::vector<ShippedFile> shipped_files() {

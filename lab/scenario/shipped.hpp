@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "lab/scenario/scenario.hpp"
+#include "lab/scenario/file.hpp"
 
 namespace breakwater::scenario {
 
@@ -13,8 +13,7 @@ struct ShippedFile {
   std::string_view text;  // it lives as long as the program
   bool is_lesson = false;
 
-  // Returns nothing if the scenario needs a mutant, and this program was built without mutants.
-  std::optional<Scenario> parsed() const;
+  Scenario parsed() const { return parse(text, name, Target::simulator).value(); }
 };
 
 // The lessons in the order of the course, and then the attacks.

@@ -10,7 +10,6 @@ namespace breakwater::scenario {
 void read_simulator_table(TableReader table, Scenario& scenario, Target target);
 adversary::Rule read_rule(TableReader table, const Scenario& scenario);
 std::vector<Step> read_steps(std::vector<TableReader> tables, const Scenario& scenario, Target target);
-Lesson read_lesson(TableReader table, const Scenario& scenario);
 Book read_book(TableReader& table, std::size_t step_number);
 // The names of the simulator's faults that `target` can play, as actions of a step.
 std::vector<std::string> simulator_actions(Target target);

@@ -33,6 +33,9 @@ struct HostEndpoint {
   std::uint64_t sync_ms = 0;  // how long each sync of its disk takes
 };
 
+// Estimates a message's size on the wire, which decides how long it takes on a link of low bandwidth.
+std::size_t message_bytes(const Message& message);
+
 class Network {
  public:
   using Filter = std::function<bool(ReplicaId from, ReplicaId to, const Message& message)>;
