@@ -14,7 +14,7 @@
 
 #include "admin/interrupts.hpp"
 #include "admin/reconfig/change_options.hpp"
-#include "admin/stores/supported_lmdb.hpp"
+#include "admin/stores/store_files.hpp"
 #include "core/text/plural.hpp"
 #include "crypto/hash/digest.hpp"
 #include "node/os/ports.hpp"

@@ -14,6 +14,15 @@ inline constexpr std::size_t kMaxClassesNamed = 16;  // in a ClassesView
 inline Result refused(Reason reason) { return {false, reason, {}}; }
 inline Result accepted(decltype(Result::view) view) { return {true, Reason::none, std::move(view)}; }
 
+// Returns the client that owns the bookings in `result`, if it has any. All bookings of a party have one owner.
+inline std::optional<ClientId> owner_in(const Result& result) {
+  if (const auto* one = std::get_if<BookingView>(&result.view)) return one->owner;
+  if (const auto* waits = std::get_if<WaitView>(&result.view)) return waits->owner;
+  const auto* party = std::get_if<PartyView>(&result.view);
+  if (party == nullptr || party->bookings.empty()) return std::nullopt;
+  return party->bookings.front().owner;
+}
+
 // Asks for one page after the other, and returns them as one list. A refusal of any page is the result, except that a
 // page which found too little work left in its slot is asked for again. Returns nothing as soon as `ask` does.
 std::optional<Result> show_all_pages(Show show, const std::function<std::optional<Result>(const Show&)>& ask);

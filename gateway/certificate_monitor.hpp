@@ -5,7 +5,7 @@
 
 #include <utility>
 
-#include "admin/health/served_certificate.hpp"
+#include "admin/health/local_findings.hpp"
 #include "gateway/http/server.hpp"
 
 namespace breakwater::gateway {

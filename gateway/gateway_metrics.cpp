@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "admin/health/discarded_events.hpp"
+#include "admin/health/local_findings.hpp"
 #include "node/monitoring/log_queue.hpp"
 
 namespace breakwater::gateway {

@@ -6,10 +6,10 @@
 #include <algorithm>
 
 #include "core/text/printable.hpp"
-#include "node/host/store_identity.hpp"
+#include "node/host/shared_settings.hpp"
 #include "node/monitoring/systemd.hpp"
 #include "node/old_copy.hpp"
-#include "node/os/cores.hpp"
+#include "node/os/scheduling.hpp"
 #include "sdk/config/suggested_commands.hpp"
 
 namespace breakwater {

@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 
 #include "breakwater/version.hpp"
-#include "node/host/store_identity.hpp"
+#include "node/host/shared_settings.hpp"
 #include "node/host_waiter.hpp"
 #include "node/last_error.hpp"
 #include "node/monitoring/log.hpp"

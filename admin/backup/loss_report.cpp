@@ -3,8 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "admin/backup/local_copies.hpp"
-#include "admin/stores/former_stores.hpp"
+#include "admin/stores/local_stores.hpp"
 #include "audit/fault_margin.hpp"
 #include "core/text/plural.hpp"
 #include "core/text/printable.hpp"

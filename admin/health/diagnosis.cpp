@@ -10,8 +10,8 @@
 #include "audit/fault_margin.hpp"
 #include "core/text/named_replicas.hpp"
 #include "core/text/plural.hpp"
+#include "node/host/shared_settings.hpp"
 #include "node/monitoring/injected_faults.hpp"
-#include "node/monitoring/shared_settings.hpp"
 #include "store/files/system_errors.hpp"
 
 namespace breakwater {

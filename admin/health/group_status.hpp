@@ -34,7 +34,7 @@ inline std::string label_of(ViewChangeReason reason) {
 }
 
 inline bool is_about(const Configuration& configuration, const StatusReport& report) {
-  return std::max(report.configuration, 1u) == configuration.number;
+  return report.configuration == configuration.number;
 }
 
 // Whether the replica votes, according to its own report.

@@ -5,8 +5,7 @@
 #include <thread>
 
 #include "admin/health/conflict_search.hpp"
-#include "admin/health/discarded_events.hpp"
-#include "admin/health/served_certificate.hpp"
+#include "admin/health/local_findings.hpp"
 #include "admin/interrupts.hpp"
 #include "admin/process/hosts.hpp"
 #include "admin/process/process.hpp"
@@ -98,8 +97,7 @@ HealthCheck HealthChecker::check(const ClusterDir& cluster, GroupStatus group, s
   }
 
   health_check.marked = marked_byzantine(cluster, cluster.config);
-  add_certificate_findings(cluster.dir, health_check.local_findings);
-  add_discarded_events_findings(cluster.dir, health_check.local_findings);
+  health_check.local_findings = follower_findings(cluster.dir);
   return health_check;
 }
 

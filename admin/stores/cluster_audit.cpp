@@ -7,7 +7,7 @@
 
 #include "admin/ownership.hpp"
 #include "admin/process/process.hpp"
-#include "admin/stores/former_stores.hpp"
+#include "admin/stores/local_stores.hpp"
 #include "admin/stores/proof_file.hpp"
 #include "admin/stores/store_files.hpp"
 #include "crypto/hash/digest.hpp"

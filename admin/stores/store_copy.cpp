@@ -3,7 +3,7 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 
-#include "admin/stores/former_stores.hpp"
+#include "admin/stores/local_stores.hpp"
 #include "node/old_copy.hpp"
 #include "store/files/bad_sectors.hpp"
 #include "store/files/durable_file.hpp"

@@ -5,10 +5,22 @@
 #include "node/program.hpp"
 #include "sdk/config/cluster_dir.hpp"
 #include "store/lmdb/lmdb_check.hpp"
+#include "store/lmdb/lmdb_files.hpp"
 #include "store/store.hpp"
 #include "store/wal/wal_disk.hpp"
 
 namespace breakwater {
+
+// Throws UserError for an LMDB library whose files this program cannot read back. Opening a store makes the same check,
+// but by then a command may have made or erased keys.
+inline void expect_supported_lmdb() {
+  if (const auto error = lmdb_version_error()) throw UserError(error->message);
+}
+
+// Protects a command from crashing while it reads a store that another process may change.
+// Forks, and returns only in the child, which may then read the store. The parent exits as the child does, but throws
+// UserError if the child crashed. Call it before any output, or that would be printed twice.
+void continue_in_child_process();
 
 // Throws UserError for a replica that is not one of ClusterDir::data_dir_ids().
 ReplicaId known_replica(const ClusterDir& cluster, std::uint32_t id);

@@ -6,7 +6,7 @@
 #include "admin/health/health_check.hpp"
 #include "admin/progress.hpp"
 #include "admin/stores/cluster_audit.hpp"
-#include "admin/stores/isolated_read.hpp"
+#include "admin/stores/store_files.hpp"
 #include "audit/convictions.hpp"
 #include "cli/commands/commands.hpp"
 #include "core/text/printable.hpp"

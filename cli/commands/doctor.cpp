@@ -5,7 +5,7 @@
 #include <fstream>
 
 #include "admin/health/diagnosis.hpp"
-#include "admin/health/unfit_volumes.hpp"
+#include "admin/health/local_findings.hpp"
 #include "admin/stores/proof_file.hpp"
 #include "breakwater/version.hpp"
 #include "cli/commands/commands.hpp"

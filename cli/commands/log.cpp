@@ -1,6 +1,5 @@
 // log: shows the decided slots in one replica's store.
 #include "admin/process/process.hpp"
-#include "admin/stores/isolated_read.hpp"
 #include "admin/stores/store_files.hpp"
 #include "audit/history.hpp"
 #include "cli/commands/commands.hpp"

@@ -3,7 +3,7 @@
 
 #include "admin/reconfig/client_change.hpp"
 #include "admin/reconfig/first_start.hpp"
-#include "admin/stores/supported_lmdb.hpp"
+#include "admin/stores/store_files.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/output/group_output.hpp"
 #include "cli/replica_arguments.hpp"

@@ -6,7 +6,7 @@
 #include "admin/interrupts.hpp"
 #include "admin/process/hosts.hpp"
 #include "admin/process/start.hpp"
-#include "admin/stores/supported_lmdb.hpp"
+#include "admin/stores/store_files.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/replica_arguments.hpp"
 #include "core/text/named_replicas.hpp"

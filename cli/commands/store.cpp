@@ -3,7 +3,6 @@
 #include <iostream>
 
 #include "admin/ownership.hpp"
-#include "admin/stores/isolated_read.hpp"
 #include "admin/stores/store_copy.hpp"
 #include "admin/stores/store_files.hpp"
 #include "audit/store_report.hpp"

@@ -4,7 +4,7 @@
 
 #include "admin/backup/backup.hpp"
 #include "admin/backup/export_store.hpp"
-#include "admin/stores/isolated_read.hpp"
+#include "admin/stores/store_files.hpp"
 #include "cli/commands/commands.hpp"
 #include "core/text/printable.hpp"
 #include "node/os/clocks.hpp"

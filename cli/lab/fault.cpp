@@ -3,7 +3,7 @@
 
 #include "admin/health/diagnosis.hpp"
 #include "admin/health/group_status.hpp"
-#include "admin/stores/isolated_read.hpp"
+#include "admin/stores/store_files.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/output/group_output.hpp"
 #include "cli/replica_arguments.hpp"

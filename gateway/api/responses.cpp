@@ -121,13 +121,6 @@ void add_split_stay(Json& object, const booking::Result& result) {
   object["fewest_changes"] = split->is_fewest;
 }
 
-std::optional<ClientId> owner_in(const booking::Result& result) {
-  if (const auto* one = std::get_if<booking::BookingView>(&result.view)) return one->owner;
-  if (const auto* waits = std::get_if<booking::WaitView>(&result.view)) return waits->owner;
-  if (const auto* party = std::get_if<booking::PartyView>(&result.view)) return party->bookings.at(0).owner;
-  return std::nullopt;
-}
-
 std::string voyage_json(const booking::Voyage& voyage, const booking::VoyageView* suites) {
   std::string classes = "[", lines = "[";
   for (const auto& [name, position] : voyage.classes()) {

@@ -9,9 +9,6 @@ namespace breakwater::gateway {
 
 // Adds the members "split" and "fewest_changes", if the refusal offers a stay with changes of suite.
 void add_split_stay(Json& object, const booking::Result& result);
-// The client that owns the bookings in `result`, if it has any.
-std::optional<ClientId> owner_in(const booking::Result& result);
-
 // The JSON of a voyage. With `suites`, it lists them all.
 std::string voyage_json(const booking::Voyage& voyage, const booking::VoyageView* suites = nullptr);
 // Adds the member "slot" to a JSON object.

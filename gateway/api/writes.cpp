@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "booking/results.hpp"
 #include "crypto/hash/digest.hpp"
 #include "gateway/api/reads.hpp"
 #include "gateway/api/request_fields.hpp"

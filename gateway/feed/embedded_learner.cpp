@@ -10,7 +10,7 @@
 #include "gateway/feed/event_recorder.hpp"
 #include "gateway/feed/learner_files.hpp"
 #include "gateway/feed/sync_monitor.hpp"
-#include "node/host/store_identity.hpp"
+#include "node/host/shared_settings.hpp"
 #include "node/monitoring/log.hpp"
 #include "node/node.hpp"
 #include "node/program.hpp"

@@ -5,11 +5,10 @@
 #include <fstream>
 #include <iostream>
 
-#include "admin/backup/local_copies.hpp"
-#include "admin/health/discarded_events.hpp"
-#include "admin/stores/former_stores.hpp"
+#include "admin/health/local_findings.hpp"
+#include "admin/stores/local_stores.hpp"
 #include "core/text/printable.hpp"
-#include "node/host/store_identity.hpp"
+#include "node/host/shared_settings.hpp"
 #include "node/outdated_store.hpp"
 #include "store/files/durable_file.hpp"
 #include "store/files/durable_tree.hpp"

@@ -39,7 +39,7 @@ struct StatusReport {
 
   // Only if the query asked for the digest:
   Digest state_digest;                          // of the state after `executed`
-  std::map<std::string, std::string> settings;  // see node/monitoring/shared_settings.hpp
+  std::map<std::string, std::string> settings;  // see node/host/shared_settings.hpp
   // A replica with injected faults always adds those to `settings`; see node/monitoring/injected_faults.hpp.
 
   std::set<ReplicaId> suspects, with_other_settings;

@@ -1,4 +1,4 @@
-// Turns host names into addresses. Internal to net/.
+// Turns host names into addresses.
 #pragma once
 
 #include <chrono>

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "node/host/store_identity.hpp"
+#include "node/host/shared_settings.hpp"
 #include "node/os/ports.hpp"
 #include "replica/reconfig/codec/codec.hpp"
 #include "replica/reconfig/discovery/discovery.hpp"

@@ -19,8 +19,7 @@ bool marks_configuration(const std::filesystem::path& mark, std::uint32_t config
 // Whether either of the two files in `data_dir` names this configuration.
 bool is_marked_as_byzantine(const std::filesystem::path& data_dir, std::uint32_t configuration);
 
-// The fields of a report are fixed by the wire version. So these two facts travel among its settings, where older
-// programs ignore them.
+// A status report has no fields for these two facts. They travel among its settings.
 struct InjectedFaults {
   std::string mutant;      // the one that the replica runs now, or empty
   bool is_marked = false;  // as a liar, in the report's configuration

@@ -7,8 +7,8 @@
 #include <fstream>
 
 #include "breakwater/version.hpp"
+#include "node/host/shared_settings.hpp"
 #include "node/monitoring/log_queue.hpp"
-#include "node/monitoring/shared_settings.hpp"
 #include "store/files/system_errors.hpp"
 
 namespace breakwater {

@@ -1,5 +1,9 @@
-// Tunes the kernel's scheduling class and the open-file limit of this process.
+// What the kernel gives this process: its scheduling class, its limit of open files, and its cores.
 #pragma once
+
+#include <cstdint>
+#include <filesystem>
+#include <optional>
 
 namespace breakwater {
 
@@ -15,5 +19,12 @@ void allow_many_connections();
 // Returns to the usual scheduling class, in which a wake-up does not wait for others to use up their time. Applies to
 // this thread and to the threads that it starts from now on.
 void prefer_latency();
+
+// The lowest CPU quota of this process's cgroup and its ancestors, in cores, rounded down. Returns nothing if there is
+// none, or if it cannot be read. Reads cgroups of version 1 and 2, at their usual paths below `root`.
+std::optional<std::uint32_t> cpu_quota(const std::filesystem::path& root = "/");
+
+// The cores that both the CPU affinity and the quota allow. At least 1.
+std::uint32_t usable_cores();
 
 }  // namespace breakwater

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 
-#include "breakwater/version.hpp"
 #include "core/sessions/sessions.hpp"
 #include "crypto/batch.hpp"
 #include "replica/reconfig/codec/codec.hpp"
@@ -58,10 +57,9 @@ ClientProxy::ClientProxy(ClientIdentity identity, std::unique_ptr<RoutingPolicy>
       signer_(signer) {}
 
 void ClientProxy::want_receipts(const Roster& roster, const SignatureChecker& checker, Clock::duration timeout,
-                                std::optional<Signers> signers) {
-  if (!signers) signers = {SequenceNumber(0), quorums_.weak};
-  receipts_wanted_.erase(signers->base);
-  receipts_wanted_.emplace(signers->base, ReceiptsWanted{roster, checker, timeout, signers->needed});
+                                SequenceNumber base, std::size_t signers) {
+  receipts_wanted_.erase(base);
+  receipts_wanted_.emplace(base, ReceiptsWanted{roster, checker, timeout, signers});
 }
 
 const ClientProxy::ReceiptsWanted* ClientProxy::receipt_for(const Reply& agreed) const {

@@ -55,13 +55,9 @@ class ClientProxy {
   // From now on, an executed request is done only when f+1 agreeing replies are validly signed. The client keeps asking
   // for signatures until `timeout` after the outcome is known, or until the request's timeout. `roster` and `checker`
   // must outlive the client. They apply to the slots after `base`, up to the `base` of a later call. Slots of an engine
-  // that does not sign have no receipts.
-  struct Signers {
-    SequenceNumber base;
-    std::size_t needed;  // 0 if the engine does not sign
-  };
+  // that does not sign have no receipts; `signers` is 0 for such an engine, and otherwise f+1.
   void want_receipts(const Roster& roster, const SignatureChecker& checker, Clock::duration timeout,
-                     std::optional<Signers> signers = {});
+                     SequenceNumber base, std::size_t signers);
 
   // Until the next follow(), the client sends the backups an authenticator for each request, if they would otherwise
   // check its signature.

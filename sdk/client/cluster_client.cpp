@@ -126,7 +126,7 @@ void ClusterClient::want_receipts(ClientProxy::Clock::duration timeout) {
     const ReceiptVerifier& verifier = verifiers_.emplace_back(chain_entry.roster(group_));
     const std::size_t needed =
         chain_entry.configuration.descriptor().signs ? chain_entry.configuration.quorums().weak : 0;
-    client_->want_receipts(verifier.roster, verifier.checker, timeout, ClientProxy::Signers{chain_entry.base, needed});
+    client_->want_receipts(verifier.roster, verifier.checker, timeout, chain_entry.base, needed);
   }
 }
 

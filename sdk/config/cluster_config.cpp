@@ -59,7 +59,7 @@ constexpr std::string_view kSwitchesMarker = "switches";
 constexpr std::uint8_t kFaultInjectionBit = 1;
 
 // The id of a restored group, or of one that version 2 has made, records no switches. Such a group has none of the
-// benchmark's. Its members compare `fault_injection` with each other instead (node/host/store_identity.hpp).
+// benchmark's. Its members compare `fault_injection` with each other instead (node/host/shared_settings.hpp).
 std::string switches_error(const ClusterConfig& config) {
   const ByteView id = config.cluster.view();
   const bool is_recorded = as_text(id).ends_with(kSwitchesMarker);

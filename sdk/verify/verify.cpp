@@ -1,6 +1,7 @@
 // Implements breakwater/verify.hpp: the public functions that check a receipt or evidence offline.
 #include "breakwater/verify.hpp"
 
+#include "booking/results.hpp"
 #include "core/sessions/call.hpp"
 #include "sdk/config/cluster_dir.hpp"
 #include "sdk/verify/proofs.hpp"
@@ -16,15 +17,11 @@ std::expected<ClusterConfig, Error> load_trusted_config(const std::filesystem::p
   return std::move(*config);
 }
 
-// Returns the name of the client that owns the booking in a result. All bookings of a party have one owner.
-std::string owner_in(ByteView encoded, const ClusterConfig& config) {
+// Returns the name of the client that owns the booking in a result, or an empty string.
+std::string owner_name_in(ByteView encoded, const ClusterConfig& config) {
   const auto result = config.service == kBookingService ? booking::decode_result(encoded) : std::nullopt;
-  if (!result) return "";
-  const auto name = [&](ClientId owner) { return audit::client_name(config.clients, owner); };
-  if (const auto* one = std::get_if<booking::BookingView>(&result->view)) return name(one->owner);
-  if (const auto* waits = std::get_if<booking::WaitView>(&result->view)) return name(waits->owner);
-  const auto* party = std::get_if<booking::PartyView>(&result->view);
-  return party == nullptr || party->bookings.empty() ? "" : name(party->bookings.front().owner);
+  const std::optional<ClientId> owner = result ? booking::owner_in(*result) : std::nullopt;
+  return owner ? audit::client_name(config.clients, *owner) : "";
 }
 
 }  // namespace
@@ -53,7 +50,7 @@ std::expected<VerifiedReceipt, Error> verify_receipt(ByteView receipt, const std
     proved.commands.emplace_back(outcome.command.begin(), outcome.command.end());
     proved.results.push_back(outcome.result);
     proved.details.push_back({is_repeat ? outcome.first_slot : proof.sequence(), is_repeat,
-                              outcome.call ? outcome.call->key : "", owner_in(outcome.result, *config)});
+                              outcome.call ? outcome.call->key : "", owner_name_in(outcome.result, *config)});
   }
   if (proved.commands.empty()) return std::unexpected(Error(ErrorCode::invalid_proof, "it has no command's result"));
   proved.slot = proved.details.front().slot;

@@ -1,5 +1,5 @@
 // Which former stores an audit is given.
-#include "admin/stores/former_stores.hpp"
+#include "admin/stores/local_stores.hpp"
 
 #include <boost/test/unit_test.hpp>
 

@@ -78,6 +78,7 @@ struct HealthCheckFixture {
       member.host = "192.0.2.1";
       member.key.bytes[0] = member.transport_key.bytes[0] = 1;
       report(id.value).replica = id;
+      report(id.value).configuration = 1;
       report(id.value).role = id.value == 0 ? ReplicaRole::primary : ReplicaRole::backup;
     }
     health_check.group.can_decide = true;

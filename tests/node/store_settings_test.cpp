@@ -1,7 +1,7 @@
 // The settings that a store keeps.
 #include <boost/test/unit_test.hpp>
 
-#include "node/host/store_identity.hpp"
+#include "node/host/shared_settings.hpp"
 #include "store/memory_disk.hpp"
 #include "tests/support/assertions.hpp"
 

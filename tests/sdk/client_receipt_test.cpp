@@ -42,7 +42,7 @@ SigningKey key_of(std::uint32_t replica) {
 struct ClientRig {
   ClientRig() {
     for (std::uint32_t id = 0; id < 4; ++id) roster.add_replica(ReplicaId(id), key_of(id).public_key());
-    client.want_receipts(roster, checker, 3s);
+    client.want_receipts(roster, checker, 3s, SequenceNumber(0), 2);
     client.submit(RequestNumber(3), kCommands, now, 30s, [this](const RequestOutcome& o) { outcomes.push_back(o); });
   }
   Reply signed_reply(std::uint32_t from, const std::string& result = "done") const {

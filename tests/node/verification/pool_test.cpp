@@ -5,7 +5,7 @@
 
 #include "crypto/batch.hpp"
 #include "node/host/hosted_engine.hpp"
-#include "node/os/cores.hpp"
+#include "node/os/scheduling.hpp"
 #include "tests/support/assertions.hpp"
 #include "tests/support/scratch.hpp"
 

@@ -8,7 +8,7 @@
 
 #include "booking/booking_machine.hpp"
 #include "crypto/hash/digest.hpp"
-#include "node/host/store_identity.hpp"
+#include "node/host/shared_settings.hpp"
 #include "replica/replica.hpp"
 #include "store/lmdb/lmdb_disk.hpp"
 #include "store/repair.hpp"

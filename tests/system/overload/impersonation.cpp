@@ -3,7 +3,7 @@
 
 #include "bench/workload.hpp"
 #include "core/engine/pull.hpp"
-#include "node/host/store_identity.hpp"
+#include "node/host/shared_settings.hpp"
 #include "pbft/codec/codec.hpp"
 #include "tests/system/overload/attacker.hpp"
 #include "tests/system/overload/randomized_signature.hpp"

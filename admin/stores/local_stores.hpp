@@ -1,16 +1,34 @@
-// Finds the stores in a cluster directory, and the last slot of each. No store may be open in this process.
+// Finds the stores in a cluster directory, including former ones and those of gateways, and the last slot of each.
 #pragma once
+
+#include <filesystem>
+#include <string>
+#include <vector>
 
 #include "sdk/config/cluster_dir.hpp"
 #include "store/store.hpp"
 
 namespace breakwater {
 
+// The stores that `group change --replace` has put aside. They stay next to the current store, and an audit reads them:
+// they may hold the only record of a decision that contradicts the other replicas.
+struct FormerStores {
+  std::vector<std::filesystem::path> found;  // the latest kLimit by name
+  std::string incomplete;                    // why the list may be incomplete; empty if it is complete
+  static constexpr std::size_t kLimit = 64;
+};
+FormerStores former_stores(const std::filesystem::path& replica_directory);
+
+// Returns an unused path for putting aside the replica's store: store.former, store.former-1 and so on.
+std::filesystem::path path_for_former_store(const std::filesystem::path& replica_directory);
+
 // The replica id that every gateway and feed writes into its store's identity.
 ReplicaId follower_id();
 
 // Returns the directories in followers/ that have a store, in order.
 std::vector<std::filesystem::path> follower_dirs(const ClusterDir& cluster);
+
+// The rest reads a store, so none may be open in this process.
 
 // Returns the last decided slot in the store of `id`, or nothing if that is missing, unreadable or of another group.
 std::optional<SequenceNumber> last_slot_in(const ClusterDir& cluster, ReplicaId id, const std::filesystem::path& store);
