@@ -14,7 +14,6 @@
 #include "admin/interrupts.hpp"
 #include "breakwater/version.hpp"
 #include "cli/commands/commands.hpp"
-#include "cli/without_lab.hpp"
 #include "core/text/printable.hpp"
 #include "node/monitoring/systemd.hpp"
 #include "node/os/scheduling.hpp"
@@ -95,6 +94,30 @@ void apply_global_options(const GlobalOptions& options, const std::string& comma
   if (has_no_cluster || std::ranges::none_of(kWaitingForGroup, names_it)) options.limit_duration();
 }
 
+UserError needs_lab(std::string_view what) {
+  return user_error("{} needs the lab, which this program lacks; use a release, or build with -DBREAKWATER_LAB=ON",
+                    what);
+}
+
+// For a program without the lab: throws UserError if a command line names a command or an option of the lab.
+void refuse_lab_words(const std::vector<std::string_view>& words) {
+  constexpr std::string_view kCommands[] = {"bench", "contrast", "fault",    "lab", "links",
+                                            "load",  "replay",   "scenario", "sim"};
+  constexpr std::string_view kOptions[] = {"--fault-injection", "--byzantine", "--play"};
+  bool has_command = false;
+  for (std::size_t i = 0; i < words.size() && words[i] != "--"; ++i) {
+    const std::string_view name = words[i].substr(0, words[i].find('='));
+    if (std::ranges::count(kOptions, name) > 0) throw needs_lab(name);
+
+    if (words[i] == "--dir" || words[i] == "--timeout") {
+      ++i;  // the option's value is not a command
+    } else if (!has_command && !name.starts_with('-') && name != "help") {
+      if (std::ranges::count(kCommands, name) > 0) throw needs_lab(fmt::format("'{}'", name));
+      has_command = true;
+    }
+  }
+}
+
 void add_commands(Subcommand app, GlobalOptions& options) {
   app.add_option("--dir", options.dir, "the cluster directory (default: $BREAKWATER_DIR, then ./cluster)");
   app.add_flag("--json", options.wants_json, "print one JSON document on one line of stdout");
@@ -173,7 +196,8 @@ std::filesystem::path GlobalOptions::cluster() const {
   // If the file does not load, the command reports that when it reads the file itself.
   if (const auto config = load_cluster_config(file)) {
     expect_own_service(*config, file);
-    if (!kHasLab) refuse_lab_cluster(*config, file);
+    if (!kHasLab && config->switches() != 0)
+      throw needs_lab(file.string() + (config->fault_injection ? ": fault_injection" : ": [bench]"));
     is_service_checked_ = true;
   }
   return path;

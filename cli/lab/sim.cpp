@@ -15,8 +15,8 @@
 #include "lab/scenario/mutants.hpp"
 #include "lab/scenario/simulate.hpp"
 #include "lab/sim/workers.hpp"
-#include "lab/trace/record_steps.hpp"
 #include "lab/trace/sim_tracer.hpp"
+#include "lab/trace/step_recorder.hpp"
 #include "node/events/event.hpp"
 #include "sdk/config/suggested_commands.hpp"
 #include "store/files/durable_tree.hpp"
@@ -176,7 +176,7 @@ void make_steps_directory(const std::string& dir) {
 sim::RunResult simulate_seed(const SimArguments& a, std::uint64_t seed, const sim::Plan& plan) {
   const std::string steps = fmt::format("{}/seed-{}.jsonl", a.steps, seed);
   sim::RunResult result = sim::run(plan, [&](sim::Cluster& world) {
-    if (!a.steps.empty()) scenario::record_steps(world, steps);
+    if (!a.steps.empty()) events::record_steps(world, steps);
   });
   if (!a.steps.empty()) sync_tree(steps);
   return result;

@@ -12,7 +12,7 @@
 #include "booking/fields.hpp"
 #include "core/text/plural.hpp"
 #include "gateway/dashboard/event_buffer.hpp"
-#include "lab/trace/record_steps.hpp"
+#include "lab/trace/step_recorder.hpp"
 #include "store/files/durable_tree.hpp"
 
 namespace breakwater::scenario {
@@ -40,7 +40,7 @@ bool has_archived_all(const ClusterDir& cluster, const StatusReport& report) {
 LiveTestbed::LiveTestbed(const Scenario& scenario, const std::filesystem::path& dir, bool traces,
                          const std::filesystem::path& steps)
     : scenario_(scenario), group_(scenario, dir, traces) {
-  if (!steps.empty()) record_steps(group_.cluster(), scenario.byzantine, steps);
+  if (!steps.empty()) events::record_steps(group_.cluster(), scenario.byzantine, steps);
   group_.start_stopped();
   clients_.add_dir(group_.cluster().dir);
   start_ = std::chrono::steady_clock::now();

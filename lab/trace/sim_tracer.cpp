@@ -1,7 +1,7 @@
 #include "lab/trace/sim_tracer.hpp"
 
 #include "lab/scenario/simulate.hpp"
-#include "lab/trace/record_steps.hpp"
+#include "lab/trace/step_recorder.hpp"
 
 namespace breakwater::scenario {
 
@@ -84,7 +84,7 @@ RecordedSimulation record_simulation(const Scenario& scenario, const SimulationO
   SimTracer tracer([&](const events::Event& event) { run.events.push_back(event); });
   const auto prepare = [&](sim::Cluster& world) {
     if (options.with_events) tracer.watch(world);
-    if (!options.steps.empty()) record_steps(world, options.steps);
+    if (!options.steps.empty()) events::record_steps(world, options.steps);
   };
   const auto note = [&](const std::string& line) {
     if (options.with_events) tracer.note(line);

@@ -4,7 +4,11 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <cstring>
+
+#include "lab/sim/cluster/cluster.hpp"
 #include "node/events/event.hpp"
+#include "sdk/config/user_error.hpp"
 
 namespace breakwater::events {
 
@@ -17,10 +21,24 @@ bool append_line(const FileDescriptor& file, const std::string& object) {
 
 }  // namespace
 
-bool create_steps_file(const std::filesystem::path& file, const std::set<ReplicaId>& byzantine) {
+void create_steps_file(const std::filesystem::path& file, const std::set<ReplicaId>& byzantine) {
   const FileDescriptor out(::open(file.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666));
-  return out.is_open() &&
-         append_line(out, fmt::format(R"({{"byzantine":[{}]}})", fmt::join(numbers_of(byzantine), ",")));
+  const std::string first_line = fmt::format(R"({{"byzantine":[{}]}})", fmt::join(numbers_of(byzantine), ","));
+  if (out.is_open() && append_line(out, first_line)) return;
+  throw UserError(fmt::format("cannot write {}: {}; give --steps another path", file.string(), std::strerror(errno)));
+}
+
+void record_steps(sim::Cluster& world, const std::filesystem::path& file) {
+  create_steps_file(file, world.options().byzantine_ids());
+  world.observe_steps([file](ReplicaId id) { return std::make_unique<StepRecorder>(file, id); });
+}
+
+void record_steps(const ClusterDir& cluster, const std::set<ReplicaId>& byzantine, const std::filesystem::path& file) {
+  create_steps_file(file, byzantine);
+  for (const ReplicaId id : cluster.quorums().ids()) {
+    if (!byzantine.contains(id))
+      std::filesystem::create_symlink(std::filesystem::absolute(file), cluster.replica_dir(id) / kStepsFileName);
+  }
 }
 
 StepRecorder::StepRecorder(const std::filesystem::path& file, ReplicaId self)

@@ -8,6 +8,7 @@
 
 #include "lab/lab_descriptor.hpp"
 #include "replica/replica_observer.hpp"
+#include "sdk/config/cluster_dir.hpp"
 #include "store/files/file_descriptor.hpp"
 
 namespace breakwater::events {
@@ -15,8 +16,12 @@ namespace breakwater::events {
 // A replica with fault injection records its steps if its data directory has this file.
 inline constexpr const char* kStepsFileName = "steps.jsonl";
 
-// Replaces `file` with the first line of a run. Returns false, and sets errno, if it cannot be written.
-bool create_steps_file(const std::filesystem::path& file, const std::set<ReplicaId>& byzantine);
+// Replaces `file` with the first line of a run. Throws UserError if it cannot be written.
+void create_steps_file(const std::filesystem::path& file, const std::set<ReplicaId>& byzantine);
+// Both create that file, and let the correct replicas of a run record their steps in it. Call them before the replicas
+// have any input. A real cluster must have fault injection.
+void record_steps(sim::Cluster& world, const std::filesystem::path& file);
+void record_steps(const ClusterDir& cluster, const std::set<ReplicaId>& byzantine, const std::filesystem::path& file);
 
 // All correct replicas of a run append to one file, with one system call for each line. So a step comes before every
 // step that it causes, and a killed process loses none. Lines that cannot be written are lost. One thread.

@@ -4,7 +4,6 @@
 #include <cstdlib>
 
 #include "lab/sim/cluster/rosters.hpp"
-#include "lab/trace/record_steps.hpp"
 #include "lab/trace/step_recorder.hpp"
 #include "tests/support/assertions.hpp"
 #include "tests/support/pbft_config.hpp"
@@ -16,7 +15,7 @@ void record_journals(ReplicaId self, const std::vector<std::map<Bytes, Bytes>>& 
   if (file == nullptr) return;
   std::set<ReplicaId> peers{ReplicaId(0), ReplicaId(1), ReplicaId(2), ReplicaId(3)};
   peers.erase(self);
-  BOOST_REQUIRE(events::create_steps_file(file, peers));
+  events::create_steps_file(file, peers);
   std::vector<Record> records;
   for (const auto& journal : journals) {
     for (const auto& [key, value] : journal) records.push_back({Table::journal, key, value});  // votes follow the view
@@ -29,7 +28,7 @@ void record_journals(ReplicaId self, const std::vector<std::map<Bytes, Bytes>>& 
 
 Fixture::Fixture(ClusterOptions options)
     : cluster(options), replicas_(options.replicas), log_window_(options.log_window) {
-  if (const char* const file = std::getenv("BREAKWATER_STEPS")) scenario::record_steps(cluster, file);
+  if (const char* const file = std::getenv("BREAKWATER_STEPS")) events::record_steps(cluster, file);
   cluster.network().filter([this](ReplicaId from, ReplicaId to, const Message& message) {
     note(from, message);
     return !filter_ || filter_(from, to, message);
