@@ -25,8 +25,8 @@ class Program(unittest.TestCase):
     def test_it_has_no_mutant_and_no_page_of_the_lab(self):
         content = pathlib.Path(PROGRAM).read_bytes()
         bugs = re.findall(r'X\(\w+, "(.*?)"\)', (ROOT / "core/mutant_list.hpp").read_text())
-        self.assertIn("votes are counted, not voters", bugs)
-        texts = [*bugs, "BW_MUTANT", "FAULT INJECTION", "Make it lie", "dashboard/lab.js"]
+        self.assertGreater(len(bugs), 100)
+        texts = [*bugs, "BW_MUTANT", "FAULT INJECTION", 'id="do-lie"', "dashboard/lab.js"]
         self.assertEqual([text for text in texts if text.encode() in content], [])
 
     def test_the_commands_of_the_lab_are_refused_with_the_fix(self):
@@ -41,7 +41,8 @@ class Group(ClusterTest):
     def test_no_help_names_the_lab(self):
         manual = self.cluster.tmp / "manual"
         run_program("manual", manual)
-        texts = [run_program().stdout, *(page.read_text().replace("\\-", "-") for page in manual.iterdir())]
+        pages = [page.read_text().replace("\\-", "-").replace("\\(aq", "'") for page in manual.iterdir()]
+        texts = [run_program().stdout, *pages]
         self.assertGreater(len(texts), 10)
         of_lab = rf"(?:breakwater[ -]|')(?:{'|'.join(COMMANDS)})\b|--fault-injection|--byzantine"
         self.assertEqual(re.findall(of_lab, "\n".join(texts)), [])
