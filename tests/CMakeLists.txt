@@ -63,6 +63,23 @@ foreach(module ${modules})
   set_tests_properties(${name} PROPERTIES ENVIRONMENT "${environment}")
 endforeach()
 
+# The modules that only the full tier runs. In the others, single cases are marked @full_tier.
+set_tests_properties(
+  # They need tools that only the full tier installs.
+  api_flood api_generated api_proxy disk_volumes hosts_file_modes package_ansible structure_reference
+  # They run long, or build or pack the program again.
+  api_libraries damage_flips deploy_archive history_detection history_torture hosts_subproject operators_histories
+  reconfig_large_state system_recipes
+  # They repeat on real processes what the simulator or a C++ suite shows.
+  booking_fencing lab_lab lab_strategies mutants_protocol_rules mutants_search reconfig_rotation scenario_live_testbed
+  scenario_time
+  # They try the rare paths of a part whose main paths other modules test.
+  api_connections api_history api_journal api_own_execution api_readiness api_receipt_page api_rush
+  backup_restore_claims backup_restore_hazards bench_counts bench_fault bench_replay cli_containers
+  disk_durable_commands formats_verifiers health_doctor_links health_known_faults pages_random_buttons pages_recordings
+  reconfig_data_dirs reconfig_refusals reconfig_resume reconfig_stored_options
+  PROPERTIES LABELS full_tier)
+
 # What those modules run or preload, besides the program.
 add_executable(next_program admin/reconfig/next_program.cpp)
 target_link_libraries(next_program PRIVATE bw_internal breakwater::server)
@@ -120,5 +137,5 @@ if(CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo")
 endif()
 
 # A new build directory knows no durations. The longest suites must start first all the same.
-set_tests_properties(sim hazards unit cli_process health_verdict system_recipes package_ansible
+set_tests_properties(sim hazards unit cli_process system_partitions system_recipes package_ansible
                      PROPERTIES COST 100)

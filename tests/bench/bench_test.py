@@ -125,6 +125,7 @@ class OwnGroups(ClusterTest):
             self.expect_shape(case)
         self.expect_nothing_left()
 
+    @full_tier
     def test_an_interruption_leaves_nothing(self):
         for words, number, replicas in (
             ([], signal.SIGINT, 0),
@@ -215,6 +216,7 @@ class RunningGroup(ClusterTest):
             done = cluster.finish(bench, expect=None)
         self.assertIn("answered no booking within the timeout", done.stdout + done.stderr)
 
+    @full_tier
     def test_bench_names_an_active_liar(self):
         self.cluster.launch("--fault-injection")
         self.cluster.run("fault", "set", "3=far-behind")

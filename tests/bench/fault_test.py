@@ -2,7 +2,7 @@
 
 import json
 
-from rig import ClusterTest, full_tier, run_program
+from rig import ClusterTest, run_program
 
 SHORT = ("--timeline-ms", 1600, "--windows", 1, "--window-ms", 50, "--warm-up-ms", 0, "--outstanding", 16)
 
@@ -23,24 +23,20 @@ class Faults(ClusterTest):
         self.assertRegex(result["headline"]["sentence"], r"Raft .* \d[\d,]* suites? twice.*; PBFT .* no suite twice")
         self.assertRegex(page.read_text(), rf"PBFT .*sells no suite twice and convicts replica {pbft['struck'][0]}")
 
-    @full_tier
     def test_a_crash_sells_nothing_twice_and_the_others_go_on(self):
         for case in self.measure("crash")["cases"]:
             self.assertEqual((len(case["struck"]), case["sold_twice"], case["convicted"]), (1, 0, []), case)
             self.assertGreater(case["throughput_per_s"], 0)
 
-    @full_tier
     def test_an_outage_is_not_cut_off_by_the_end_of_the_timeline(self):
         (case,) = self.measure("silent", "--engine", "raft")["cases"]
         self.assertTrue(case["outage_ended"])
         self.assertGreater(case["timeline"][-1]["at_ms"], case["outage_at_ms"] + case["outage_ms"])
 
-    @full_tier
     def test_two_colluders_are_both_struck(self):
         raft, pbft = self.measure("collude:with=1", "--term-ms", 0)["cases"]
         self.assertEqual((raft["fault"], raft["struck"], pbft["struck"]), (None, [], [0, 1]))
 
-    @full_tier
     def test_every_strategy_gives_a_result(self):
         for strategy in json.loads(run_program("fault", "list", "--json").stdout)["strategies"]:
             with self.subTest(strategy["name"]):

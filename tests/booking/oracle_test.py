@@ -39,6 +39,7 @@ class Oracle(ClusterTest):
         self.assertIn("the longest has 128 voyages", compared)
         expect_certified(self.cluster)
 
+    @full_tier
     def test_a_wrong_expectation_is_noticed(self):
         """The group has three suites in each class, and keeps them whatever capacity the comparison gives to the
         replay.

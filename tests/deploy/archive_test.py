@@ -13,7 +13,7 @@ import tarfile
 import unittest
 
 from deploy.package.debian import expect_debian_build, installing, run
-from rig import PROGRAM, ROOT, SharedClusterTest, full_tier, get, wait_until
+from rig import PROGRAM, ROOT, SharedClusterTest, get, wait_until
 from rig.cluster import kill_process
 
 PLACE = "un packed: here"  # a path that a launcher could get wrong
@@ -23,7 +23,6 @@ MOUNTS = """
 """
 
 
-@full_tier
 class Archive(SharedClusterTest):
     @classmethod
     def prepare(cls):

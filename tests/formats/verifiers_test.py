@@ -11,7 +11,7 @@ from formats.forger import listed
 from formats.receipt_page import verdicts_of_page
 from formats.verifier import Reader, Refused, Verifier
 from formats.write_proofs import write_proofs
-from rig import ROOT, ClusterTest, Gateway, full_tier, get, needs, run_program
+from rig import ROOT, ClusterTest, Gateway, get, needs, run_program
 from rig.browser import Browser
 
 ADVICE = "add it to tests/formats/write_proofs.py, and run that"
@@ -114,7 +114,6 @@ class SavedProofs(ClusterTest):
         self.assertIn(bytes(32), [member.key for member in members])
 
 
-@full_tier
 class NewProofs(SavedProofs):
     """The same for what this program writes, which may have moved away from the saved files."""
 

@@ -5,10 +5,9 @@ import os
 import re
 import sys
 
-from rig import ROOT, ClusterTest, full_tier
+from rig import ROOT, ClusterTest
 
 
-@full_tier
 class Torture(ClusterTest):
     def run_script(self, script, *words, expect=0):
         """The script's own cluster lies inside the test's directory, so nothing of it outlasts the test."""

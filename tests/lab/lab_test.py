@@ -5,7 +5,7 @@ import os
 import shutil
 import signal
 
-from rig import ClusterTest, for_each_engine, full_tier, wait_until
+from rig import ClusterTest, for_each_engine, wait_until
 
 
 class Lab(ClusterTest):
@@ -32,7 +32,6 @@ class Lab(ClusterTest):
         self.cluster.run("book", "show", "--booking", 1)
 
 
-@full_tier
 class FormerlyByzantine(Lab):
     def test_a_group_of_convicted_members_books_and_survives_a_crash(self):
         self.assertEqual(["warning" in self.convict(number) for number in range(4)], [False, True, True, True])
@@ -100,7 +99,6 @@ class Convictions(Lab):
         cluster.change("--replace", 2)
         self.expect_as_good_as_new()
 
-    @full_tier
     def test_a_lie_during_a_change_counts(self):
         self.cluster.run("group", "lead", 0)
         self.cluster.run("fault", "set", "0=equivocate")
@@ -110,7 +108,6 @@ class Convictions(Lab):
         wait_until(lambda: self.convicted() == [0], "the replicas report their evidence")
         self.assertEqual(self.cluster.change("--rotate", 1)["convicted"], [0])
 
-    @full_tier
     def test_a_replica_that_was_down_gets_the_evidence(self):
         self.cluster.run("group", "lead", 0)
         self.cluster.kill(3)

@@ -5,7 +5,7 @@ All clients are answered, and no honest replica is accused.
 
 import unittest
 
-from rig import DEFAULT_TIMERS, FREQUENT_CHECKPOINTS, ClusterTest, full_tier, wait_until
+from rig import DEFAULT_TIMERS, FREQUENT_CHECKPOINTS, ClusterTest, wait_until
 from rig.groups import expect_liars, strategies_of
 from rig.replay import Replay, executed, expect_certified
 
@@ -43,7 +43,6 @@ class Coverage(unittest.TestCase):
         self.assertEqual({lie[2:].partition(":")[0] for lie in CONVICTED + SURVIVED}, strategies_of("pbft"))
 
 
-@full_tier
 class Strategies(ClusterTest):
     def accused_after(self, lies, *init, **how):
         """Replays a trace while the replicas tell `lies`. Returns whom the audit accuses."""

@@ -7,7 +7,7 @@ import tempfile
 import tomllib
 import unittest
 
-from rig import IS_FULL_TIER, ROOT, full_tier, run_program
+from rig import IS_FULL_TIER, ROOT, run_program
 
 # The table of shipped attacks has rows such as "| `twins` | safe, except under `duplicate-signers` |".
 ROWS = re.findall(r"(?m)^\| `(\S+)` \| .*except under (.*)", (ROOT / "docs/scenarios.md").read_text(encoding="utf-8"))
@@ -89,7 +89,6 @@ class Attacked(LabTest):
     def test_each_pair_shows_its_harm_in_the_simulator(self):
         self.check_pairs(PAIRS)
 
-    @full_tier
     def test_pairs_show_their_harm_on_real_processes(self):
         self.check_pairs([pair for pair in PAIRS if IS_FULL_TIER or pair[1] in QUICK_LIVE], "--live")
 
@@ -100,7 +99,6 @@ class Attacked(LabTest):
 
 
 class NotAttacked(LabTest):
-    @full_tier
     def test_each_protocol_survives_crashes_and_restarts(self):
         for mutant in protocol_rules():
             with self.subTest(mutant):
@@ -113,7 +111,6 @@ class NotAttacked(LabTest):
                 counts = f"rule = [{{message = '{phase}', action = 'duplicate'}}]\n"
                 self.assertEqual(self.play(counts + NO_ATTACK, "--mutant", f"no-{phase}")["rules"][0]["fired"], 0)
 
-    @full_tier
     def test_no_audit_is_advised_for_the_stores_of_a_mutant(self):
         (self.folder / "a.toml").write_text("slots = 2", encoding="utf-8")
         words = ("scenario", "run", "a.toml", "--live", "--keep", "kept", "--mutant", "no-commit")
@@ -123,7 +120,6 @@ class NotAttacked(LabTest):
 
 
 class ThreeReplicas(LabTest):
-    @full_tier
     def test_they_survive_crashes(self):
         self.assert_works(self.play("replicas = 3\n" + NO_ATTACK))
 

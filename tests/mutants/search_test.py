@@ -5,7 +5,7 @@ import pathlib
 import tempfile
 import unittest
 
-from rig import ROOT, full_tier, run_program
+from rig import ROOT, run_program
 
 
 class RemoveARule(unittest.TestCase):
@@ -33,7 +33,6 @@ class RemoveARule(unittest.TestCase):
         self.assertTrue(self.scenario("run", self.file, expect=1)["double_sold"])
         self.assertTrue(self.scenario("run", self.file, "--mutant", "none")["safe"])
 
-    @full_tier
     def test_the_search_finds_an_attack_on_each_removed_rule_of_pbft(self):
         for row in self.scenario("mutants")["mutants"]:
             if not row["is_protocol_rule"] or row["name"].startswith("raft-"):
@@ -81,7 +80,6 @@ class RemoveARule(unittest.TestCase):
             self.assertEqual(done.returncode, 2)
             self.assertRegex(done.stderr, rf"\Abreakwater: .*{fix}.*\n\Z")
 
-    @full_tier
     def test_real_processes_take_the_mutant(self):
         self.assertTrue(
             self.scenario("run", "even-split", "--live", "--mutant", "quorum-2f-plus-1", expect=1)["double_sold"]

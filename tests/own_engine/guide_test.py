@@ -3,7 +3,7 @@
 import json
 import pathlib
 
-from rig import PROGRAM, ROOT, ClusterTest, Gateway
+from rig import PROGRAM, ROOT, ClusterTest, Gateway, full_tier
 
 
 class FixedLeader(ClusterTest):
@@ -40,6 +40,7 @@ class FixedLeader(ClusterTest):
     def test_it_stalls_when_its_leader_dies(self):
         self.assertTrue(self.ask("scenario", "run", ROOT / "tests/own_engine/leader_dies.toml")["stalled"])
 
+    @full_tier
     def test_bench_measures_it(self):
         (case,) = self.ask(
             "bench",

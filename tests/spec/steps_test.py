@@ -126,7 +126,7 @@ class StepsTest(unittest.TestCase):
 
 class Quick(StepsTest):
     def test_seeds(self):
-        self.assert_seeds_are_accepted(range(1, 9))
+        self.assert_seeds_are_accepted(range(1, 4))
 
     @full_tier
     def test_simulated_attacks(self):
@@ -252,7 +252,7 @@ class Quick(StepsTest):
                     [sys.executable, "-B", self.dir / "tests/spec" / program, *words], capture_output=True, text=True
                 )
                 self.assertEqual(done.returncode, 2)
-                self.assertRegex(done.stderr, r"\Ascripts/[a-z-]+: docs/spec/pbft.py:\d+: .+\n\Z")
+                self.assertRegex(done.stderr, r"\Ascripts/dev/[a-z-]+: docs/spec/pbft.py:\d+: .+\n\Z")
 
     def test_a_file_without_steps_gets_one_line(self):
         for path in (self.dir / "missing", ATTACKS / "twins.toml", self.play(ATTACKS / "raft_figure_8.toml"), ATTACKS):

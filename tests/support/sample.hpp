@@ -15,6 +15,11 @@ inline std::uint64_t positive_number_in(const char* variable, std::uint64_t othe
   return text == nullptr ? otherwise : std::max<std::uint64_t>(1, std::strtoull(text, nullptr, 10));
 }
 
+// The size of a sample that scripts/test --full takes in full, and scripts/test only in part.
+inline std::uint64_t by_tier(std::uint64_t quick, std::uint64_t full) {
+  return std::getenv("BREAKWATER_FULL") != nullptr ? full : quick;
+}
+
 // BREAKWATER_SEEDS seeds, or else `count`, from BREAKWATER_SEED on.
 inline auto sampled_seeds(std::uint64_t count) {
   const std::uint64_t first = positive_number_in("BREAKWATER_SEED", 1);

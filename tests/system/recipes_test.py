@@ -1,7 +1,7 @@
 """The recipes of docs/operations.md, on hosts whose links delay and lose packets. The group has the default timers."""
 
 from deploy.package.debian import make_package
-from rig import SEED, ClusterTest, full_tier
+from rig import SEED, ClusterTest
 from rig.host_machines import Machines
 from rig.host_network import needs_own_network
 from system.package_recipes import PACKAGE_RECIPES
@@ -17,12 +17,10 @@ class OnNetworkNamespaces(ClusterTest):
             run_recipes(machines, [lost_disk])
 
 
-@full_tier
 class OnNetworkNamespacesUnderRaft(OnNetworkNamespaces):
     engine = "raft"
 
 
-@full_tier
 @needs_own_network
 class OnBootedHosts(ClusterTest):
     """BREAKWATER_SEED chooses the engine and a part of the recipes. Any 2 * PARTS seeds in a row try everything."""

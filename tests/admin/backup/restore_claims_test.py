@@ -6,7 +6,7 @@ import shutil
 
 from admin.reconfig.operators import copy_without_replicas
 from gateway.api.case import ApiTest
-from rig import for_each_engine, full_tier, wait_until
+from rig import for_each_engine, wait_until
 from rig.groups import followers, leader
 
 OFTEN = {"checkpoint_interval": 4, "log_window": 16}
@@ -87,7 +87,6 @@ class ClaimsTest(ApiTest):
 
 @for_each_engine
 class Claims(ClaimsTest):
-    @full_tier
     def test_only_stopped_voters_of_the_latest_configuration_count(self):
         self.cluster.launch()
         self.cluster.stop()
@@ -135,7 +134,6 @@ class Claims(ClaimsTest):
 
 
 class OneEngine(ClaimsTest):
-    @full_tier
     def test_a_readers_copy_is_kept_and_restores_what_the_backup_lacks(self):
         self.cluster.launch(settings=OFTEN)
         nightly = self.exports(0)
@@ -193,7 +191,6 @@ class OneEngine(ClaimsTest):
 
 
 @for_each_engine
-@full_tier
 class LongClaims(ClaimsTest):
     def test_an_export_of_a_replica_that_is_cut_off_warns(self):
         self.cluster.launch("--fault-injection")
@@ -253,7 +250,6 @@ class LongClaims(ClaimsTest):
         self.assertEqual((together["nothing_lost"], together["sequence"]), (True, self.plan(sound)["sequence"]))
 
 
-@full_tier
 class OldLeader(ClaimsTest):
     engine = "raft"
 
@@ -269,7 +265,6 @@ class OldLeader(ClaimsTest):
         self.assertNotIn("deadline_passed", self.plan(exports, "--until", decided)["text"])
 
 
-@full_tier
 class Convictions(ClaimsTest):
     def test_a_convicted_member_is_named_and_does_not_count(self):
         self.run_until_replica_0_is_convicted()

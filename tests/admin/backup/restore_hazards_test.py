@@ -7,7 +7,7 @@ import struct
 
 from admin.backup.restore_claims_test import OFTEN, ClaimsTest, damage, numbers, places_of
 from admin.health.doctor_test import BAD_HOST
-from rig import for_each_engine, full_tier, wait_until
+from rig import for_each_engine, wait_until
 
 
 class HazardTest(ClaimsTest):
@@ -46,7 +46,6 @@ class HazardTest(ClaimsTest):
 
 
 class Order(HazardTest):
-    @full_tier
     def test_a_plan_names_a_client_whose_new_key_it_would_drop(self):
         self.cluster.launch()
         backup, stale = [self.cluster.export(0)], (self.cluster.dir / "cluster.toml").read_text()
@@ -73,7 +72,6 @@ class Order(HazardTest):
         self.cluster.start()
 
 
-@full_tier
 class LateSteps(HazardTest):
     def test_a_plan_without_loss_ends_when_the_old_group_runs_on(self):
         self.cluster.launch()
@@ -108,7 +106,6 @@ class LateSteps(HazardTest):
 
 
 @for_each_engine
-@full_tier
 class Stores(HazardTest):
     def test_slots_after_a_change_outlast_a_damaged_state(self):
         self.cluster.launch(settings=OFTEN)
@@ -144,7 +141,6 @@ class Stores(HazardTest):
             self.assertIn("replica 2 was told to lie", plan["text"])
 
 
-@full_tier
 class Forgeries(HazardTest):
     def test_only_an_export_that_its_member_has_signed_counts(self):
         self.cluster.launch()
@@ -170,7 +166,6 @@ class Forgeries(HazardTest):
         self.assertTrue(self.plan(lies + honest, dir=self.cluster.dir)["nothing_lost"])
 
 
-@full_tier
 class Followers(HazardTest):
     def test_the_chosen_and_the_unreadable_copy_are_named(self):
         self.cluster.launch()

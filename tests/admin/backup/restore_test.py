@@ -68,6 +68,7 @@ class RestoreTest(ApiTest):
 
 
 class Restore(RestoreTest):
+    @full_tier
     def test_a_pbft_group_books_on_with_its_present_clients(self):
         self.books_on("pbft")
 

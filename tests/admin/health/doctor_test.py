@@ -27,6 +27,7 @@ class Doctor(DoctorTest):
         self.cluster.edit_cluster_file(old, new, far)
         return far
 
+    @full_tier
     def test_a_gateway_sees_the_group_while_the_name_server_hangs(self):
         self.cluster.launch()
         hangs, far = (
@@ -66,6 +67,7 @@ class Doctor(DoctorTest):
         self.assertEqual(get(self.gateway.url + "/readyz")[0], 200)
         self.assertGreater(self.cluster.ask("status", "--wait")["replicas"][0]["executed"], before)
 
+    @full_tier
     def test_bad_hosts(self):
         self.cluster.launch("--replicas", 7, timers=LONG_TIMERS)  # no bad host may become the primary
         self.restart_on_bad_host(4, BW_SYNC_MS="150")
@@ -102,6 +104,7 @@ class Doctor(DoctorTest):
         self.cluster.begin_replica(3)
         self.expect("stuck", ("fetches_state", 3), *(("down", number) for number in range(3)))
 
+    @full_tier
     def test_an_old_cluster_file(self):
         self.cluster.launch("--engine", "raft")
         old = self.cluster.tmp / "old"

@@ -4,7 +4,7 @@ import shutil
 
 from admin.health.doctor import DoctorTest
 from gateway.api.case import ApiTest
-from rig import LONG_TIMERS, ClusterTest, Gateway, full_tier, wait_until
+from rig import LONG_TIMERS, ClusterTest, Gateway, wait_until
 
 
 class Judged(ClusterTest):
@@ -37,7 +37,6 @@ class Judged(ClusterTest):
 
 
 class Liars(Judged):
-    @full_tier
     def test_six_replicas_survive_two_crashes_but_one_liar(self):
         cluster = self.cluster
         cluster.launch("--fault-injection", "--replicas", 6, timers=LONG_TIMERS)
@@ -52,7 +51,6 @@ class Liars(Judged):
         cluster.kill(5)
         self.expect("compromised", crashes_left=0, liars_left=0, liars=[4, 5])
 
-    @full_tier
     def test_raft_survives_a_slow_replica_but_no_liar(self):
         self.cluster.launch("--fault-injection", "--engine", "raft")
         self.expect("healthy", crashes_left=1, liars_left=0)
@@ -72,7 +70,6 @@ class Liars(Judged):
         cluster.run("fault", "reset", env=mutant)
         self.expect("healthy", crashes_left=1, liars_left=1)
 
-    @full_tier
     def test_convictions_add_up_across_configurations(self):
         cluster = self.cluster
         cluster.launch("--fault-injection")
@@ -107,13 +104,11 @@ class CutOff(ClusterTest):
     def test_under_pbft(self):
         self.expect_it_unready_while_cut_off("pbft")
 
-    @full_tier
     def test_under_raft(self):
         self.expect_it_unready_while_cut_off("raft")
 
 
 class Hanging(DoctorTest):
-    @full_tier
     def test_replicas_that_hang_are_no_matter_of_keys_or_ports(self):
         """From another machine, a suspended process looks like one that waits for a frozen disk."""
         self.cluster.launch()

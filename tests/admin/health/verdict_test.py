@@ -144,6 +144,7 @@ class Verdicts(ClusterTest):
         )
         return self.cluster.begin("replay", trace, "--desks", 4)
 
+    @full_tier
     def test_replicas_stop_until_no_quorum_is_left(self):
         self.cluster.launch("--fault-injection")
         self.watch()
@@ -214,6 +215,7 @@ class Verdicts(ClusterTest):
         self.assertEqual(list(stores.glob("**/key")), [])
         return self.cluster.ask("audit", dir=stores, expect=expect)
 
+    @full_tier
     def test_a_liar_under_raft(self):
         self.stage_liar("0=equivocate", "--engine", "raft")
         load = self.start_flood()

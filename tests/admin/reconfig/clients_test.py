@@ -64,6 +64,7 @@ class Clients(ClusterTest):
             [("stays", None), ("stays", None), ("is replaced", asked)],
         )
 
+    @full_tier
     def test_a_forged_request_under_a_later_key_convicts_its_primary(self):
         self.cluster.launch("--fault-injection", timers=DEFAULT_TIMERS)  # the primary must stay until it has lied
         first_roster = shutil.copy(self.cluster.dir / "cluster.toml", self.cluster.tmp / "first.toml")
@@ -131,6 +132,7 @@ class Clients(ClusterTest):
         self.cluster.ask("client", "rotate", "operator", dir=office)
         self.cluster.ask("client", "list", dir=office)
 
+    @full_tier
     def test_a_request_counts_for_one_rotation(self):
         self.cluster.launch("--engine", "raft")
         desk = copy_with_keys_of(self.cluster, "desk")

@@ -50,6 +50,7 @@ class Distance(ClusterTest):
         )
         self.cluster.reserve(1)
 
+    @full_tier
     def test_the_suite_counts_round_trips(self):
         report = self.cluster.tmp / "suite.html"
         words = "bench --round-trip-ms 0,40 --outstanding 64 --windows 1 --window-ms 200 --warm-up-ms 0".split()

@@ -212,6 +212,7 @@ class OnVolumes(ClusterTest):
         pod.start()
         self.admit(pod)
 
+    @full_tier
     def test_a_replica_is_not_ready_while_it_is_behind_the_peers_that_it_hears(self):
         def probe():
             return self.cluster.run("health", "--id", 3, "--probe", "ready", "--needs-peer", expect=None).stdout

@@ -3,10 +3,9 @@
 import json
 import shutil
 
-from rig import DEFAULT_TIMERS, ClusterTest, full_tier, run_program
+from rig import DEFAULT_TIMERS, ClusterTest, run_program
 
 
-@full_tier
 class LargeState(ClusterTest):
     def test_a_change_waits_beyond_its_timeout_while_the_newcomer_fetches(self):
         # A newcomer asks once in a tick, so it needs longer than the timeout.

@@ -5,7 +5,7 @@ import os
 import socket
 
 from admin.reconfig.operators import copy_without_replicas, launch_with_two_operators, propose
-from rig import ClusterTest, full_tier, wait_until
+from rig import ClusterTest, wait_until
 
 
 class Refusals(ClusterTest):
@@ -55,7 +55,6 @@ class Refusals(ClusterTest):
         self.cluster.start()
         self.cluster.reserve(1)
 
-    @full_tier
     def test_a_slow_member_keeps_its_keys(self):
         launch_with_two_operators(self.cluster)
         other = copy_without_replicas(self.cluster, "other")
@@ -74,7 +73,6 @@ class Refusals(ClusterTest):
         self.assertIn("--absent 2", refusal)
         self.cluster.wait_for_votes(2)
 
-    @full_tier
     def test_a_suspended_writer_of_the_cluster_file_blocks_nobody(self):
         self.cluster.launch()
         lock = os.open(self.cluster.dir, os.O_RDONLY)
@@ -85,7 +83,6 @@ class Refusals(ClusterTest):
         fcntl.flock(lock, fcntl.LOCK_UN)
         wait_until(lambda: "revoked" in (self.cluster.dir / "cluster.toml").read_text(), "a replica writes the file")
 
-    @full_tier
     def test_of_two_operators_one_wins_and_the_other_is_told(self):
         self.cluster.launch()
         self.cluster.ask("client", "add", "second", "--role", "operator")

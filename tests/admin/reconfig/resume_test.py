@@ -5,7 +5,7 @@ import shutil
 import time
 
 from admin.reconfig.operators import copy_without_replicas, launch_with_two_operators, propose
-from rig import ClusterTest, full_tier
+from rig import ClusterTest
 
 
 class Resume(ClusterTest):
@@ -28,7 +28,6 @@ class Resume(ClusterTest):
             self.assertEqual(self.cluster.ask("status")["n"], number + 1)
         self.load.expect_sound()
 
-    @full_tier
     def test_a_resume_file_does_not_stand_for_a_change_that_was_undone_or_lost(self):
         launch_with_two_operators(self.cluster, "--replicas", 5)
         other = copy_without_replicas(self.cluster, "other")
@@ -53,7 +52,6 @@ class Resume(ClusterTest):
         resume_file.write_bytes(kept)
         propose(self.cluster, "lead", 3)
 
-    @full_tier
     def test_the_resume_file_of_an_old_change_does_not_stand_for_a_new_one(self):
         launch_with_two_operators(self.cluster)
         resume_file = self.cluster.dir / "change.pending"
@@ -75,7 +73,6 @@ class Resume(ClusterTest):
         )  # the resume file is new now
         self.assertEqual(self.cluster.ask("status")["configuration"], 6)
 
-    @full_tier
     def test_a_liar_that_forgets_its_next_keys_does_not_hold_up_a_change(self):
         self.cluster.launch()
         command = self.cluster.begin("group", "change", "--add", "127.0.0.1")

@@ -1,9 +1,8 @@
 """A group of real processes whose primaries hand over under load."""
 
-from rig import LONG_TIMERS, ClusterTest, full_tier, wait_until
+from rig import LONG_TIMERS, ClusterTest, wait_until
 
 
-@full_tier
 class Rotation(ClusterTest):
     def test_hand_overs_are_counted_apart_from_failures(self):
         self.cluster.launch(timers=LONG_TIMERS)  # so that a busy machine causes no failure

@@ -3,7 +3,7 @@
 import shutil
 
 from admin.reconfig.first_start_test import Pod
-from rig import TIMEOUT_S, Cluster, ClusterTest, Gateway, full_tier, get, wait_until
+from rig import TIMEOUT_S, Cluster, ClusterTest, Gateway, get, wait_until
 
 
 class StoredOptions(ClusterTest):
@@ -47,7 +47,6 @@ class StoredOptions(ClusterTest):
         pod.gets_ready()
         self.assertNotIn("--host", pod.log.read_text())
 
-    @full_tier
     def test_a_newcomer_takes_a_corrected_cluster_file(self):
         self.publish_another_group()
         pod = Pod(self.cluster, 4)
@@ -86,7 +85,6 @@ class StoredOptions(ClusterTest):
         self.assertTrue(any("is of another group" in line for line in gateway.process.stderr))
         self.assertIn("is of another group", self.cluster.run("gateway", *options, dir=pod, expect=2).stderr)
 
-    @full_tier
     def test_a_filled_database_and_a_newcomers_keys_override_no_option_silently(self):
         self.cluster.launch()
         fill = "changes", "--checkpoint", "--to", f"sqlite:{self.cluster.tmp / 'tables'}"

@@ -10,7 +10,7 @@ import shutil
 import subprocess
 
 from deploy.package.debian import make_package, run
-from rig import ROOT, SEED, ClusterTest, full_tier
+from rig import ROOT, SEED, ClusterTest
 from rig.host_machines import GROUP_SIZE, Machines
 from rig.host_network import needs_own_network
 
@@ -148,7 +148,6 @@ def check(controller, operator, replicas, engine):
     assert ask("book", "show", "--booking", "8841")["outcome"] == "accepted"
 
 
-@full_tier
 @needs_own_network
 class Ansible(ClusterTest):
     engine = ("pbft", "raft")[SEED // 2 % 2]

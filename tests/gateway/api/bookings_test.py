@@ -9,7 +9,7 @@ import subprocess
 
 from gateway.api.books import Books
 from gateway.api.case import SESSION_WINDOW, ApiTest
-from rig import ROOT, tool, wait_until, why_missing
+from rig import ROOT, full_tier, tool, wait_until, why_missing
 
 
 class Bookings(ApiTest):
@@ -139,6 +139,7 @@ class Bookings(ApiTest):
             (self.cluster.tmp / "saved").replace(file)
         self.put(201, 1)
 
+    @full_tier
     def test_writes_go_on_when_the_key_of_the_desk_is_replaced_and_end_when_it_is_revoked(self):
         """The gateway would wait longer than its callers do."""
         self.cluster.launch()

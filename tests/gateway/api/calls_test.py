@@ -8,7 +8,7 @@ import sys
 
 import breakwater
 from gateway.api.case import ApiTest, SharedApiTest
-from rig import Gateway, for_each_engine, wait_until
+from rig import Gateway, for_each_engine, full_tier, wait_until
 
 PAST, FUTURE = "2001-01-01T00:00:00Z", "2201-01-01T00:00:00Z"
 ANY = {"voyage": "V", "class": "C"}
@@ -403,6 +403,7 @@ class Requests(TwoGateways):
 
 
 class Memory(ApiTest):
+    @full_tier
     def test_a_key_outlives_restarts_and_changes_and_a_full_table_until_its_window_ends(self):
         def expect_first_answer():
             wait_until(

@@ -7,7 +7,7 @@ import resource
 import socket
 
 from gateway.api.case import SharedApiTest
-from rig import full_tier, get, wait_until
+from rig import get, wait_until
 
 
 def setUpModule():
@@ -55,7 +55,6 @@ class Connections(SharedApiTest):
         pooled.request("GET", "/healthz")
         self.assertEqual(pooled.getresponse().status, 200)
 
-    @full_tier
     def test_slow_readers_of_a_long_list_keep_nobody_from_reading(self):
         name = "x" * 58
         self.cluster.open("W", name, 10000)
@@ -71,7 +70,6 @@ class Connections(SharedApiTest):
         with self.assertRaises((http.client.IncompleteRead, ConnectionError)):
             readers[0].response.read()
 
-    @full_tier
     def test_ten_thousand_idle_streams_keep_nobody_out(self):
         if resource.getrlimit(resource.RLIMIT_NOFILE)[0] < 16384:
             self.skipTest("the limit on open files is below 16384 (ulimit -Hn)")

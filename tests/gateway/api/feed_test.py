@@ -42,6 +42,7 @@ class Feed(ApiTest):
         )
         self.assertEqual(self.call(404, "GET", "/v1/bookings/1"), "hold_expired")
 
+    @full_tier
     def test_one_member_is_enough_also_across_a_reconfiguration_and_after_damage(self):
         self.cluster.launch()
         self.cluster.reserve(1)
@@ -77,6 +78,7 @@ class Feed(ApiTest):
         self.cluster.kill(0)
         self.assertEqual(self.changes(), events)
 
+    @full_tier
     def test_one_member_that_lacks_the_history_does_not_make_it_gone(self):
         self.cluster.init(settings={"checkpoint_interval": 8, "log_window": 16})
         self.cluster.start()
@@ -107,6 +109,7 @@ class Feed(ApiTest):
             site.reserve(number, "V", suite_class="C")
         self.assertEqual(number, 3)
 
+    @full_tier
     def test_after_a_restore_no_reader_goes_on_from_the_abandoned_history(self):
         self.cluster.launch()
         self.start_gateway()

@@ -10,7 +10,7 @@ import sqlite3
 
 from gateway.api.books import Books
 from gateway.api.case import ApiTest
-from rig import TIMEOUT_S, for_each_engine, full_tier, wait_until
+from rig import TIMEOUT_S, for_each_engine, wait_until
 
 
 @for_each_engine
@@ -79,7 +79,6 @@ class AnotherHistory(ApiTest):
         self.assertIn("its tables are rebuilt", self.cluster.run("changes", "--to", f"sqlite:{tables}").stderr)
         self.assertEqual(self.rows(tables), {"new"})
 
-    @full_tier
     def test_readers_that_are_behind_take_no_slot_of_the_other_history_even_before_a_checkpoint(self):
         self.launch()
         self.start_gateway()
@@ -103,7 +102,6 @@ class AnotherHistory(ApiTest):
         wait_until(lambda: self.rows(tables) == set(sold), "the tables are rebuilt")
         self.assertEqual([writer.poll() for writer in writers], [None, None])
 
-    @full_tier
     def test_a_reconfiguration_does_not_hide_the_other_history(self):
         """Under PBFT the engine changes too. The members can then not read the old slots, and only the root differs."""
         self.launch()
@@ -119,7 +117,6 @@ class AnotherHistory(ApiTest):
         self.wait_for(200, "new")
         self.assertEqual([event["booking"] for event in self.events()], [None, "new"])
 
-    @full_tier
     def test_neither_a_liar_nor_a_restart_nor_a_reconfiguration_discards_a_copy(self):
         self.cluster.launch(
             "--fault-injection", start=("--byzantine", "1=bad-transfer"), settings={"checkpoint_interval": 4}

@@ -9,7 +9,7 @@ import tempfile
 import unittest
 
 from deploy.package.debian import installing
-from rig import DEFAULT_TIMERS, PROGRAM, ROOT, ClusterTest, full_tier, wait_until
+from rig import DEFAULT_TIMERS, PROGRAM, ROOT, ClusterTest, wait_until
 
 BUILD = pathlib.Path(PROGRAM).parent
 CMAKE = os.environ.get("BREAKWATER_CMAKE", "cmake")
@@ -39,7 +39,6 @@ def run(*words, expect=0):
     return done.stdout
 
 
-@full_tier
 @unittest.skipIf("BREAKWATER_SANITIZED" in os.environ, "the examples are built without sanitizers")
 class Libraries(ClusterTest):
     @classmethod

@@ -3,7 +3,7 @@
 import shutil
 
 from gateway.api.case import ApiTest
-from rig import full_tier, wait_until
+from rig import wait_until
 
 WRITES, READS = 'gateway_ready{for="writes"}', 'gateway_ready{for="reads"}'
 
@@ -114,7 +114,6 @@ class Readiness(ApiTest):
         self.assertEqual(self.call(503, "GET", "/v1/voyages"), "behind")
         self.assertFalse(self.ready("reads"))
 
-    @full_tier
     def test_each_answer_of_a_copy_that_is_cut_off_has_its_age(self):
         def ages():
             paths = (

@@ -52,6 +52,7 @@ class Sql(ApiTest):
             f"{target} has booking {booking}",
         )
 
+    @full_tier
     def test_a_booking_is_one_event_and_one_row_on_any_number_of_voyages(self):
         self.start_small()
         self.start_gateway("--operator", "operator")
@@ -159,6 +160,7 @@ class Sql(ApiTest):
             self.rows(target, "INSERT INTO progress VALUES (1, 'c', 9, 0, 'n')")
             self.assertRegex(complaint(target), r"\A.*another version of Breakwater.*name an empty one\n\Z")
 
+    @full_tier
     def test_no_event_is_lost_or_repeated_when_the_database_fails(self):
         """An `opened` that is applied twice breaks a primary key."""
         if not postgresql:

@@ -10,7 +10,7 @@ from history.operators.ledger import Call, FalseClaim, Ledger
 from history.operators.main import has_hypothesis
 from history.operators.play import STEPS, Failure, Player
 from history.operators.steps import SETTINGS
-from rig import PROGRAM, ROOT, Cluster, ClusterTest, full_tier, run_program
+from rig import PROGRAM, ROOT, Cluster, ClusterTest, run_program
 
 # These neither change nor judge an operator's group.
 NOT_ADMINISTRATIVE = {
@@ -77,7 +77,6 @@ class Coverage(unittest.TestCase):
                 names.update(refusal.partition("has these names: ")[2].split())
         self.assertEqual({name for name, (low, high) in SETTINGS.items() if low < high}, names)
 
-    @full_tier
     @unittest.skipUnless(has_hypothesis(), "Hypothesis is not installed (Debian: scripts/setup --full-tools)")
     def test_a_seed_gives_one_history(self):
         from history.operators.draw import draw_history
@@ -129,7 +128,6 @@ RESTORE = [
 
 
 class Replay(ClusterTest):
-    @full_tier
     def test_it_finds_the_one_false_claim_of_a_program(self):
         boaster, file = self.cluster.tmp / "boaster", self.cluster.tmp / "history.json"
         boaster.write_text(f"""#!/bin/bash

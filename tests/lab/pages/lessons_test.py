@@ -76,6 +76,7 @@ class Server(unittest.TestCase):
         self.assertEqual(get(self.url, Host="other.example")[0], 403)
         expect_refusal(run_program("lab", "--listen", "0.0.0.0:0"), "loopback")
 
+    @full_tier
     def test_a_mistake_and_an_endless_run_are_refused_and_the_lab_goes_on(self):
         self.assertEqual(self.post("replicas = 'many'"), (400, "malformed"))
         self.assertEqual(self.post("replicas = 31\nslots = 10000"), (422, "no_verdict"))

@@ -6,7 +6,7 @@ import tempfile
 import time
 
 from gateway.dashboard.case import BrowserTest
-from rig import full_tier, wait_until
+from rig import wait_until
 from rig.program import SEED
 
 PRESSES = 200
@@ -28,7 +28,6 @@ return `${button.textContent} (${target.value}, ${strategy.value})`;
 
 
 class RandomButtons(BrowserTest):
-    @full_tier
     def test_a_reset_repairs_the_group_after_random_buttons(self):
         self.cluster.launch("--fault-injection")
         self.cluster.reserve("before")

@@ -4,7 +4,7 @@ import json
 import xml.etree.ElementTree
 
 from gateway.dashboard.case import BrowserTest
-from rig import DEFAULT_TIMERS, ROOT, full_tier, run_program, wait_until
+from rig import DEFAULT_TIMERS, ROOT, run_program, wait_until
 
 ATTACK = """
 title = "</script><h1>"
@@ -23,7 +23,6 @@ class Recordings(BrowserTest):
         self.browser.open(f"file://{self.cluster.tmp}/page.html")
         self.see("#when", "a recording")
 
-    @full_tier
     def test_a_simulation_plays_step_by_step(self):
         self.start_dashboard(
             "--play", self.simulate("--seed", 3, "--profile", "calm", "--byzantine", "0=equivocate:from=3")
@@ -68,7 +67,6 @@ class Recordings(BrowserTest):
         self.assertTrue(self.browser.texts(".run-timeline .fired rect"))
         self.expect_fit_and_silence()
 
-    @full_tier
     def test_a_report_draws_the_attack_and_saves_it(self):
         self.open_report(ATTACK)
         self.see("#headline", "^Safe. Live. The audit convicts replica 0.$")
@@ -107,7 +105,6 @@ class Recordings(BrowserTest):
         )
         self.assertEqual(self.browser.complaints(), [])
 
-    @full_tier
     def test_a_report_sets_the_runs_with_and_without_a_mutant_side_by_side(self):
         run_program(
             "scenario",

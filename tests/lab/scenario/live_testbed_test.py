@@ -4,7 +4,7 @@ import json
 import os
 import signal
 
-from rig import PROGRAM, ClusterTest, full_tier, wait_until
+from rig import PROGRAM, ClusterTest, wait_until
 
 # Each rule can fire in only one of the two processes of replica 3. Without replica 2, no slot is decided without them.
 ACROSS_A_RESTART = """
@@ -71,12 +71,10 @@ class LiveTestbed(ClusterTest):
         self.cluster.run("start", "--detach")
         self.cluster.run("book", "show", "--booking", "last-buyer")
 
-    @full_tier
     def test_an_answer_that_no_log_has_is_reported(self):
         verdict = self.play(FALSE_ANSWERS)
         self.assertEqual((verdict["safe"], verdict["violation"]["property"]), (False, "answer_without_log"))
 
-    @full_tier
     def test_an_exit_and_damage_that_no_step_caused_are_reported(self):
         process = self.begin(WAITS_FOR_A_NEW_TERM)
         next(line for line in process.stderr if "heals" in line)

@@ -6,7 +6,7 @@ import tempfile
 import tomllib
 import unittest
 
-from rig import full_tier, run_program
+from rig import run_program
 
 ENGINES = {"pbft": "pre-prepare", "raft": "append-entries"}  # with the message that proposes
 
@@ -160,6 +160,5 @@ class Live(Played):
     test_rules_name_clients_and_count_for_the_whole_group = Played.check_clients_and_counts
     test_rules_take_windows_and_single_clients = Played.check_windows_and_single_clients
 
-    @full_tier
     def test_steps_cut_and_slow_links(self):
         self.check_links()

@@ -6,6 +6,7 @@
 #include "lab/sim/oracles/audit_oracle.hpp"
 #include "lab/sim/run.hpp"
 #include "tests/support/assertions.hpp"
+#include "tests/support/sample.hpp"
 
 namespace breakwater::sim::disaster_test {
 namespace {
@@ -61,7 +62,7 @@ std::size_t expect_nothing_lost(const Cluster& world, const Exports& exports) {
 }
 
 BOOST_AUTO_TEST_CASE(a_restore_from_the_fewest_survivors_keeps_every_answer) {
-  const std::uint64_t seeds = std::getenv("BREAKWATER_FULL") != nullptr ? 100 : 5;
+  const std::uint64_t seeds = testing::by_tier(5, 100);
   for (const std::string_view engine : {"pbft", "raft"}) {
     PlanOptions options;
     options.engine = engine;

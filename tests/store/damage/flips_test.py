@@ -8,13 +8,12 @@ import itertools
 import os
 import pathlib
 
-from rig import FREQUENT_CHECKPOINTS, PROGRAM, ClusterTest, full_tier
+from rig import FREQUENT_CHECKPOINTS, PROGRAM, ClusterTest
 from rig.replay import Replay
 
 PAGES = 256  # reached in small steps, because each flip reads the whole file
 
 
-@full_tier
 class Flips(ClusterTest):
     def test_a_flipped_byte_is_without_effect_or_repaired_or_a_clean_stop(self):
         self.cluster.init("--desks", 8, settings=FREQUENT_CHECKPOINTS)

@@ -6,7 +6,7 @@ import re
 import subprocess
 import unittest
 
-from rig import FREQUENT_CHECKPOINTS, ROOT, Cluster, full_tier, needs
+from rig import FREQUENT_CHECKPOINTS, ROOT, Cluster, needs
 from rig.replay import reserve_many
 from store.disk.unsynced import STRACE, unsynced
 
@@ -64,7 +64,6 @@ class DurableCommands(unittest.TestCase):
         run("store", "import", exports[0], "--id", 3)
         cluster.restore(exports)
 
-    @full_tier
     def test_the_evidence_against_a_liar(self):
         self.cluster.launch("--fault-injection", start=("--byzantine", "0=equivocate"))
         reserve_many(self.cluster, 20, "--desks", 4)
@@ -80,7 +79,6 @@ class DurableCommands(unittest.TestCase):
         options = [word for file in requests for word in ("--request", file)]
         self.cluster.run("init", *options, "--publish", self.new_path(), dir=self.new_path() / "far/below")
 
-    @full_tier
     def test_the_files_of_the_lab(self):
         run, trace = self.cluster.run, self.new_path()
         run("sim", "--seed", 1, "--trace", trace, "--save", self.new_path())

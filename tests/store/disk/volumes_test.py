@@ -5,7 +5,7 @@ import re
 import sqlite3
 import unittest
 
-from rig import FREQUENT_CHECKPOINTS, ClusterTest, Gateway, for_each_engine, full_tier, get, needs, wait_until
+from rig import FREQUENT_CHECKPOINTS, ClusterTest, Gateway, for_each_engine, get, needs, wait_until
 from rig.namespaces import enter_namespaces
 from rig.replay import executed, reserve_many
 from store.disk.volume import Volume, shell
@@ -19,7 +19,6 @@ def slot_in(database):
     return 0
 
 
-@full_tier
 @unittest.skipUnless(enter_namespaces("--mount"), "this user may not mount anything")
 class OnVolume(ClusterTest):
     def launch(self, kind, sector_bytes=512):

@@ -5,6 +5,7 @@
 
 #include "tests/support/assertions.hpp"
 #include "tests/support/occupied_suites.hpp"
+#include "tests/support/sample.hpp"
 
 namespace breakwater::hazards {
 
@@ -109,9 +110,9 @@ std::uint64_t first_seed_that_violates(const std::string& property, const Strate
 }
 
 void expect_worlds_hold(const std::set<FaultKind>& kinds, std::uint32_t replicas, bool bad_network) {
-  constexpr std::uint64_t kSeeds = 60;
+  const std::uint64_t seeds = testing::by_tier(20, 60);
   std::uint64_t took_effect = 0;
-  for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
+  for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
     Plan plan = make_plan(seed, raft_worlds(replicas, Profile::brutal));
     std::erase_if(plan.faults, [&](const FaultEvent& fault) {
       const bool ends =
