@@ -64,8 +64,8 @@ std::string host_to_listen_on(const ReplicaArguments& a) {
 }
 
 std::string own_strategy(const std::string& byzantine, ReplicaId self) {
-  const ByzantineReplica liar = parse_byzantine(byzantine);
-  if (liar.id == self) return liar.strategy;
+  const ByzantineReplica named = parse_byzantine(byzantine);
+  if (named.id == self) return named.strategy;
   throw user_error("--byzantine '{}': this command runs replica {}; name that one", byzantine, self.value);
 }
 

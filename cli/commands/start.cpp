@@ -55,12 +55,12 @@ std::map<ReplicaId, std::string> strategies_of(const ClusterDir& cluster, const 
   std::map<ReplicaId, std::string> out;
   for (const std::string& item : given) {
     const std::string option = fmt::format("--byzantine '{}'", item);
-    const ByzantineReplica liar = parse_byzantine(item);
-    const ReplicaId id = startable_member(cluster, liar.id.value, option);
+    const ByzantineReplica named = parse_byzantine(item);
+    const ReplicaId id = startable_member(cluster, named.id.value, option);
     if (!only.empty() && !only.contains(id))
       throw user_error("{}: this command does not start that replica; add --id {}", option, id.value);
-    if constexpr (kHasLab) expect_byzantine_option(cluster, liar.strategy);
-    if (!out.emplace(id, liar.strategy).second) throw user_error("--byzantine names replica {} twice", id.value);
+    if constexpr (kHasLab) expect_byzantine_option(cluster, named.strategy);
+    if (!out.emplace(id, named.strategy).second) throw user_error("--byzantine names replica {} twice", id.value);
   }
   return out;
 }

@@ -31,8 +31,8 @@ int exit_code_of(const bench::Measurement& measured) {
   return must_be_safe && measured.attack->audit->verdict == "violated" ? kRefused : kDone;
 }
 
-int bench_command(const GlobalOptions& options, const BenchOptions& a) {
-  const BenchRun run = a.checked_run(options);
+int bench_command(Subcommand command, const GlobalOptions& options, const BenchOptions& a) {
+  const BenchRun run = a.checked_run(command, options);
   a.files.check();
   if (!run.running) options.limit_duration();
   catch_interrupts();
@@ -64,7 +64,7 @@ void add_bench_command(Subcommand app, const GlobalOptions& options) {
   const auto a = std::make_shared<BenchOptions>();
   add_bench_options(command, *a);
   add_bench_result_commands(command);
-  command.runs([&options, a] { return bench_command(options, *a); });
+  command.runs([command, &options, a] { return bench_command(command, options, *a); });
 }
 
 }  // namespace breakwater::cli

@@ -90,30 +90,12 @@ bench::Fault parse_fault(const std::string& text, const EngineDescriptor& engine
 }
 
 // Returns the names of the options that the user gave and that choose what is measured.
-std::set<std::string_view> given_options(const BenchOptions& a, const GlobalOptions& options) {
-  const ParameterGrid& c = a.grid;
+std::set<std::string_view> given_options(Subcommand command) {
   std::set<std::string_view> given;
-  for (const auto& [name, is_given] :
-       std::initializer_list<std::pair<std::string_view, bool>>{{"--dir", !options.dir.empty()},
-                                                                {"--suite", a.suite},
-                                                                {"--full", a.full},
-                                                                {"--only", a.only.has_value()},
-                                                                {"--engine", a.engine.has_value()},
-                                                                {"--control", c.has_control},
-                                                                {"--vary", a.vary.has_value()},
-                                                                {"--fault", a.fault.has_value()},
-                                                                {"--regions", a.regions.are_given()},
-                                                                {"--replicas", !c.replicas.empty()},
-                                                                {"--bundle", !c.bundles.empty()},
-                                                                {"--outstanding", !c.outstanding.empty()},
-                                                                {"--open-loop", !c.rates.empty()},
-                                                                {"--payload", !c.payloads.empty()},
-                                                                {"--round-trip-ms", !c.round_trips_ms.empty()},
-                                                                {"--loss", a.loss.has_value()},
-                                                                {"--term-ms", !c.terms_ms.empty()},
-                                                                {"--preload", !c.preload.empty()},
-                                                                {"--in-memory", c.in_memory}}) {
-    if (is_given) given.insert(name);
+  for (const char* name : {"--dir", "--suite", "--full", "--only", "--engine", "--control", "--vary", "--fault",
+                           "--regions", "--replicas", "--bundle", "--outstanding", "--open-loop", "--payload",
+                           "--round-trip-ms", "--loss", "--term-ms", "--preload", "--in-memory"}) {
+    if (command.was_given(name)) given.insert(name);
   }
   return given;
 }
@@ -247,8 +229,8 @@ BenchTiming timing_of(const BenchOptions& a, const BenchRun& run, const GlobalOp
 
 }  // namespace
 
-BenchRun BenchOptions::checked_run(const GlobalOptions& options) const {
-  const std::set<std::string_view> given = given_options(*this, options);
+BenchRun BenchOptions::checked_run(Subcommand command, const GlobalOptions& options) const {
+  const std::set<std::string_view> given = given_options(command);
   check_combination(given);
   BenchRun run;
   if (!options.dir.empty()) run.running = open_cluster(options.cluster());

@@ -17,7 +17,7 @@ struct BenchOptions {
   ResultFiles files;
 
   // Plans the run, but starts nothing. Throws UserError for a bad option or an impossible combination.
-  BenchRun checked_run(const GlobalOptions& options) const;
+  BenchRun checked_run(Subcommand command, const GlobalOptions& options) const;
   // Returns the 99th-percentile latency up to which --vary load counts a rate as sustained.
   double p99_bound_ms(const BenchRun& run) const;
 };

@@ -107,14 +107,14 @@ std::vector<FaultModel> chosen_faults(const ContrastArguments& a) {
 
 // Returns the strategy in a value of --byzantine.
 std::string strategy_of_first_leader(const std::string& byzantine) {
-  const ByzantineReplica liar = parse_byzantine(byzantine);
-  if (liar.id != ReplicaId(0))
-    throw user_error("--byzantine '{}': here only replica 0 can lie; write 0={}", byzantine, liar.strategy);
+  const ByzantineReplica named = parse_byzantine(byzantine);
+  if (named.id != ReplicaId(0))
+    throw user_error("--byzantine '{}': here only replica 0 can lie; write 0={}", byzantine, named.strategy);
   for (const std::string_view engine : {"pbft", "raft"}) {
-    if (const auto strategy = adversary::parse_strategy(liar.strategy, engine); !strategy)
+    if (const auto strategy = adversary::parse_strategy(named.strategy, engine); !strategy)
       throw UserError("--byzantine: " + strategy.error());
   }
-  return liar.strategy;
+  return named.strategy;
 }
 
 // If `strategy` is not empty, `faults` has one entry, and the first leader plays that strategy. A row takes many

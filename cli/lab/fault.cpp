@@ -118,10 +118,10 @@ CommandResult change_strategy(const GlobalOptions& options, const ByzantineWords
 }
 
 ByzantineWords read_byzantine(const std::string& text) {
-  ByzantineWords liar = split_byzantine(text);
-  if (liar.replica.empty() || liar.strategy.empty())
+  ByzantineWords words = split_byzantine(text);
+  if (words.replica.empty() || words.strategy.empty())
     throw user_error("'{}' lacks a replica or a strategy; write {}, such as primary=equivocate", text, kByzantineForm);
-  return liar;
+  return words;
 }
 
 }  // namespace

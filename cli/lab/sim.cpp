@@ -58,14 +58,14 @@ std::string help_of_replicas() {
 
 // The caller guarantees that the engine and the size are known.
 void add_byzantine(sim::PlanOptions& options, const std::string& item) {
-  const ByzantineReplica liar = parse_byzantine(item);
+  const ByzantineReplica byzantine = parse_byzantine(item);
   const std::uint32_t replicas = options.replicas == 0 ? sim::group_sizes(options.engine).front() : options.replicas;
-  if (liar.id.value >= replicas)
+  if (byzantine.id.value >= replicas)
     throw user_error("--byzantine: '{}' is not ID=STRATEGY with an id from 0 to {}", item, replicas - 1);
-  const auto strategy = adversary::parse_strategy(liar.strategy, options.engine);
+  const auto strategy = adversary::parse_strategy(byzantine.strategy, options.engine);
   if (!strategy) throw UserError("--byzantine: " + strategy.error());
-  if (!options.byzantine.emplace(liar.id.value, strategy->text).second)
-    throw user_error("--byzantine names replica {} twice; give it one strategy", liar.id.value);
+  if (!options.byzantine.emplace(byzantine.id.value, strategy->text).second)
+    throw user_error("--byzantine names replica {} twice; give it one strategy", byzantine.id.value);
 }
 
 sim::PlanOptions plan_options(const SimArguments& a, const Program& program) {

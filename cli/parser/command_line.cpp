@@ -220,6 +220,8 @@ void Subcommand::has_version(const std::string& text) const {
   app_->set_version_flag("--version", text, "print the program's version");
 }
 
+bool Subcommand::was_given(const std::string& option) const { return find_option(app_, option)->count() > 0; }
+
 CommandNode Subcommand::tree() const {
   CommandNode node{app_->get_name(), app_->get_description(), app_->get_group(), {}, {}};
   node.runs_alone = app_->get_parent() != nullptr && app_->get_require_subcommand_min() == 0;

@@ -58,6 +58,8 @@ class Subcommand {
   void list_under(const std::string& heading) const;
   // Adds --version, which prints `text` and ends the program.
   void has_version(const std::string& text) const;
+  // Returns whether the command line has this option. It may also be an option of a command above this one.
+  bool was_given(const std::string& option) const;
   CommandNode tree() const;
   // Sets what the command does. If it also has subcommands, its options are errors there.
   void runs(std::function<CommandResult()> action) const;
