@@ -105,6 +105,8 @@ class SwitchedGroup(SavedGroup):
         def files():
             return {file: file.is_file() and file.read_bytes() for file in self.cluster.tmp.rglob("*")}
 
+        for lock in ("start.lock", "change.lock"):  # a real directory has these empty files, but the fixture lacks them
+            (self.cluster.dir / lock).touch()
         before = files()
         self.assertRegex(self.cluster.run(*words, expect=2).stderr, r"\A.*Breakwater 2\.1\.0.*\n\Z")
         self.assertEqual([file for file, _ in files().items() ^ before.items()], [], words)
@@ -147,9 +149,9 @@ class SwitchedGroup(SavedGroup):
         self.expect_refusal("replica", "--id", 1)
         self.expect_refusal("store", "export", "--id", 1, self.cluster.tmp / "new")
 
-        load_store(self.cluster.dir / "before/store.dump", self.cluster.dir / "followers/gateway-1/store")
-        (self.cluster.dir / "followers/gateway-1/lock").touch()
-        self.expect_refusal("gateway", "--listen", "127.0.0.1:0")
+        load_store(self.cluster.dir / "before/store.dump", self.cluster.dir / "followers/changes-1/store")
+        (self.cluster.dir / "followers/changes-1/lock").touch()
+        self.expect_refusal("changes")
 
     def test_an_export_from_before_the_switch_or_of_an_older_format_is_refused(self):
         tmp, of_format_3 = self.cluster.tmp, self.saved("export")

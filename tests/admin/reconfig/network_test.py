@@ -137,7 +137,7 @@ class Network(ClusterTest):
             for port in (member["client_port"], member["replica_port"]):
                 self.openssl("s_server", "-accept", f"127.0.0.1:{port}", "-cert", key).stdin.write(b"welcome\n")
 
-        for words in (("status", "--timeout", 60), ("replica", "--id", 0)):
+        for words in (("book", "show", "--booking", "b", "--timeout", 20), ("replica", "--id", 0)):
             said = self.cluster.run(*words, expect=2)
             self.assertIn("the other version that runs on replicas 1, 2", (said.stdout + said.stderr).splitlines()[-1])
 
