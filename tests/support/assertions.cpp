@@ -50,6 +50,12 @@ bool explain(Printable error) {
 
 std::ostream& message() { return details << ": "; }
 
+std::string take_details() {
+  std::string text = details.str();
+  details.str("");
+  return text;
+}
+
 Start start(const char* file, int line) {
   boost::unit_test::unit_test_log.set_checkpoint(file, line);
   return {};
@@ -58,8 +64,7 @@ Start start(const char* file, int line) {
 void report(bool holds, bool is_required, const char* condition, const char* file, int line) {
   namespace tools = boost::test_tools::tt_detail;
   boost::test_tools::assertion_result result(holds);
-  if (!holds) result.message() << details.str();
-  details.str("");
+  if (const std::string text = take_details(); !holds) result.message() << text;
   tools::report_assertion(result, BOOST_TEST_LAZY_MSG(condition), file, line,
                           is_required ? tools::REQUIRE : tools::CHECK, tools::CHECK_BUILT_ASSERTION, 0);
 }

@@ -12,6 +12,7 @@
 #include <boost/test/unit_test.hpp>
 #include <expected>
 #include <ostream>
+#include <string>
 #include <string_view>
 #include <tuple>
 #include <type_traits>
@@ -158,8 +159,11 @@ void print(std::ostream& out, const T& value) {
 bool explain(Printable left, const char* relation, Printable right);
 bool explain(Printable error);
 std::ostream& message();
+// Returns what they have added, and forgets it.
+std::string take_details();
 
 // The left side of a condition. It compares as C++ does, except that it compares two C strings by their characters.
+// The comparisons take it as an rvalue. Otherwise the compiler would prefer those of a std::optional on the right side.
 template <class Left>
 struct Operand {
   const Left& left;
@@ -175,7 +179,7 @@ struct Operand {
 #pragma GCC diagnostic ignored "-Wconversion"
 #define BW_COMPARE(op, opposite)                                                                    \
   template <class Right>                                                                            \
-  bool operator op(const Right& right) const {                                                      \
+  bool operator op(const Right& right)&& {                                                          \
     if constexpr (CString<Left> && CString<Right>) return Operand<std::string_view>{left} op right; \
     else return left op right || explain(left, #opposite, right);                                   \
   }
@@ -192,7 +196,7 @@ struct Operand {
 // In `Start{} <=> a + b == c`, the operator <=> takes `a + b`: it binds weaker than arithmetic, and stronger than ==.
 struct Start {
   template <class Left>
-  Operand<Left> operator<=>(const Left& left) const {
+  Operand<Left> operator<=>(const Left& left) && {
     return {left};
   }
 };
