@@ -378,8 +378,8 @@ class Diagnoser {
   void check_injected_behavior(ReplicaId id) {
     const StatusReport none;
     const StatusReport& report = group_.reports.contains(id) ? group_.reports.at(id) : none;
-    const InjectedFaults faults = InjectedFaults::of(report);
-    const bool is_marked = health_check_.marked.contains(id) || (faults.is_marked && is_about(cluster_.config, report));
+    const bool is_marked =
+        health_check_.marked.contains(id) || (report.is_marked_as_byzantine && is_about(cluster_.config, report));
     const std::string fix =
         cluster_.config.fault_injection
             ? "to end the experiment: " + command_for(cluster_.dir, "fault reset")
@@ -390,7 +390,7 @@ class Diagnoser {
       if (lies) byzantine_.insert(id);
     };
 
-    if (!faults.mutant.empty()) add("mutant", "runs the mutant " + quoted_claim(faults.mutant), true);
+    if (!report.mutant.empty()) add("mutant", "runs the mutant " + quoted_claim(report.mutant), true);
     if (byzantine_.contains(id)) return;  // it already has a more serious finding
     if (!report.byzantine.empty()) {
       const std::string strategy = report.byzantine.substr(0, report.byzantine.find(':'));

@@ -171,7 +171,7 @@ bool is_stopped(const ClusterDir& cluster) {
 void GroupStatus::add(StatusReport report) {
   const std::chrono::milliseconds now(kSystemClocks.wall_ms());
   if (report.clock_ms != 0) clocks_ahead[report.replica] = std::chrono::milliseconds(report.clock_ms) - now;
-  for (std::string* text : {&report.byzantine, &report.waiting_for, &report.version})
+  for (std::string* text : {&report.byzantine, &report.mutant, &report.waiting_for, &report.version})
     *text = on_one_line(std::move(*text));
   if (report.open) report.open->phase = on_one_line(std::move(report.open->phase));
   for (auto& [name, value] : report.settings) value = printable(value);

@@ -8,7 +8,6 @@
 #include "bench/live/case_cluster.hpp"
 #include "core/text/printable.hpp"
 #include "lab/live/fault_commands.hpp"
-#include "node/monitoring/injected_faults.hpp"
 
 namespace breakwater {
 
@@ -117,8 +116,7 @@ void MeasuredGroup::take_turn(bench::Measurement& measured) {
   window.work.bookings = static_cast<double>(load_->expected_answers() - booked);
   suspend();
   for (const auto& [id, report] : meter_.reports()) {
-    const std::string mutant = InjectedFaults::of(report).mutant;
-    if (!mutant.empty()) measured.byzantine[id] = "the mutant " + printable(mutant);
+    if (!report.mutant.empty()) measured.byzantine[id] = "the mutant " + printable(report.mutant);
     measured.has_injected_delays |= !report.slowed.empty() || !report.cut_off.empty();
     if (!report.byzantine.empty()) measured.byzantine[id] = printable(report.byzantine);
   }

@@ -84,7 +84,7 @@ Json replica_json(const ClusterDir& cluster, ReplicaId id, const StatusReport& r
           {"state_digest", to_hex(r.state_digest.view())},
           {"suspects", events::numbers_of(r.suspects)},
           {"byzantine", or_null(r.byzantine)},
-          {"mutant", or_null(InjectedFaults::of(r).mutant)},
+          {"mutant", or_null(r.mutant)},
           {"cut_off", events::numbers_of(r.cut_off)},
           {"slowed", events::numbers_of(r.slowed)},
           {"uptime_s", r.uptime_s},
@@ -130,8 +130,8 @@ std::string replica_row(const StatusReport& r, const GroupStatus& group) {
   constexpr std::size_t kRoleWidth = 13;  // a longer role takes a space from the next column
   const std::size_t view_width = kRoleWidth + view_column_width(group) - name_of(r.role).size();
   return fmt::format("{0}{1:>{8}}{2:>{7}}{3:>{7}}{4:>{7}}  {5}  {6}", name_of(r.role), r.view.value, r.chosen.value,
-                     r.executed.value, r.stable_checkpoint.value, to_hex(r.state_digest.view()).substr(0, 8),
-                     r.version.empty() ? "older" : r.version, slot_column_width(group), view_width);
+                     r.executed.value, r.stable_checkpoint.value, to_hex(r.state_digest.view()).substr(0, 8), r.version,
+                     slot_column_width(group), view_width);
 }
 
 // Adds a line below the replica's row for each thing that is unusual about it.
@@ -152,9 +152,8 @@ void add_replica_notes(Lines& text, const ClusterDir& cluster, const StatusRepor
   }
 
   if (!r.byzantine.empty()) note("BYZANTINE: " + r.byzantine);
-  const InjectedFaults injected = InjectedFaults::of(r);
-  if (!injected.mutant.empty()) note("MUTANT: " + injected.mutant);
-  else if (injected.is_marked && !is_lying_strategy(r.byzantine)) note("counts as a liar until it has new keys");
+  if (!r.mutant.empty()) note("MUTANT: " + r.mutant);
+  else if (r.is_marked_as_byzantine && !is_lying_strategy(r.byzantine)) note("counts as a liar until it has new keys");
   if (!r.cut_off.empty()) note("CUT OFF from " + named_replicas(r.cut_off));
   if (!r.slowed.empty()) note("SLOWED to " + named_replicas(r.slowed));
 

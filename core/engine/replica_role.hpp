@@ -3,7 +3,6 @@
 
 #include <array>
 #include <cstdint>
-#include <ostream>
 #include <string_view>
 
 namespace breakwater {
@@ -26,7 +25,6 @@ inline constexpr std::array<std::string_view, 11> kReplicaRoleNames = {
     "follower", "candidate", "learner",       "left",        "paused"};
 
 constexpr std::string_view name_of(ReplicaRole role) { return kReplicaRoleNames[static_cast<std::size_t>(role)]; }
-inline std::ostream& operator<<(std::ostream& out, ReplicaRole role) { return out << name_of(role); }
 
 // Whether the replica orders requests, under any engine.
 constexpr bool is_leading(ReplicaRole role) { return role == ReplicaRole::primary || role == ReplicaRole::leader; }

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <ostream>
 #include <string_view>
 
 namespace breakwater {
@@ -42,6 +41,5 @@ constexpr std::string_view name_of(ViewChangeReason reason) {
   }
   return "";
 }
-inline std::ostream& operator<<(std::ostream& out, ViewChangeReason reason) { return out << name_of(reason); }
 
 }  // namespace breakwater

@@ -7,7 +7,6 @@
 #include "gateway/dashboard/report_reader.hpp"
 #include "gateway/http/server.hpp"
 #include "node/events/tracer.hpp"
-#include "node/monitoring/injected_faults.hpp"
 
 namespace breakwater::gateway {
 
@@ -127,7 +126,7 @@ class StatusPoller {
     for (const auto& [id, report] : group_.reports) {
       const auto suspects_it = [&, it = id](const auto& other) { return other.second.suspects.contains(it); };
       ranked.emplace(std::ranges::count_if(group_.reports, suspects_it) +
-                         (report.byzantine.empty() && !InjectedFaults::of(report).is_marked ? 0 : 1),
+                         (report.byzantine.empty() && !report.is_marked_as_byzantine ? 0 : 1),
                      report.executed.plus(AuditRunner::kBusySlotsPerPoll) < reached || !report.cut_off.empty(), id);
     }
     return ranked.empty() ? std::nullopt : std::optional(std::get<ReplicaId>(*ranked.begin()));

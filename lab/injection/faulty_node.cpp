@@ -85,9 +85,8 @@ void FaultyNode::add_to(StatusReport& report) const {
   report.byzantine = played_strategy();
   report.cut_off = transport_->links().peers(true);
   report.slowed = transport_->links().peers(false);
-  const InjectedFaults injected{.mutant = std::string(is_any_mutant_active() ? scenario::requested_mutant() : ""),
-                                .is_marked = was_byzantine_ || was_mutant_};
-  injected.add_to(report);
+  if (is_any_mutant_active()) report.mutant = scenario::requested_mutant();
+  report.is_marked_as_byzantine = was_byzantine_ || was_mutant_;
 }
 
 std::expected<int, ConfigError> FaultyNode::run(Node& node, const NodeParts& parts) {

@@ -13,7 +13,6 @@
 #include "admin/stores/cluster_audit.hpp"
 #include "core/text/named_replicas.hpp"
 #include "lab/live/fault_commands.hpp"
-#include "node/monitoring/injected_faults.hpp"
 
 namespace breakwater {
 
@@ -35,7 +34,7 @@ void stop_mutants(OperatorSession& session) {
   const ClusterDir& cluster = session.cluster();
   std::vector<pid_t> pids;
   for (const auto& [id, report] : ask_group(cluster, std::chrono::seconds(3), false).reports) {
-    if (InjectedFaults::of(report).mutant.empty()) continue;
+    if (report.mutant.empty()) continue;
     const std::optional<pid_t> pid = replica_pid(cluster, id);
     if (!pid) throw refused(named_replicas({id}) + " runs a mutant; restart it without BW_MUTANT, and run this again");
     pids.push_back(*pid);

@@ -18,9 +18,10 @@ void fields(auto& r, auto& codec) {
             r.stable_checkpoint, r.settled, r.open, r.waiting_for, r.stalled_ms, r.has_slow_disk, r.clock_ms,
             r.agreed_time_ahead_ms, r.uptime_s, r.rss_bytes, r.capacity_used_percent, r.call_table_used_percent,
             r.state_digest, r.settings, r.with_other_settings, r.silent_peers, r.round_trips_us, r.quorum_round_trip_us,
-            r.mismatches, r.byzantine, r.cut_off, r.slowed, r.slots, r.requests, r.commands, r.transactions,
-            r.signatures_made, r.verifications_done, r.bytes_in, r.bytes_out, r.dropped_sends, r.refused_handshakes,
-            r.missed_votes, r.view_changes, r.rejected, r.debug_counters, r.last_request, r.first_event);
+            r.mismatches, r.byzantine, r.mutant, r.is_marked_as_byzantine, r.cut_off, r.slowed, r.slots, r.requests,
+            r.commands, r.transactions, r.signatures_made, r.verifications_done, r.bytes_in, r.bytes_out,
+            r.dropped_sends, r.refused_handshakes, r.missed_votes, r.view_changes, r.rejected, r.debug_counters,
+            r.last_request, r.first_event);
   for (auto* durations : {&r.commits, &r.syncs}) codec.all(durations->counts, durations->sum_us, durations->recent_us);
 }
 

@@ -40,7 +40,6 @@ struct StatusReport {
   // Only if the query asked for the digest:
   Digest state_digest;                          // of the state after `executed`
   std::map<std::string, std::string> settings;  // see node/host/shared_settings.hpp
-  // A replica with injected faults always adds those to `settings`; see node/monitoring/injected_faults.hpp.
 
   std::set<ReplicaId> suspects, with_other_settings;
   std::set<ReplicaId> silent_peers;                   // for some seconds
@@ -50,6 +49,8 @@ struct StatusReport {
   std::map<ReplicaId, SequenceNumber> mismatches;
 
   std::string byzantine;                // the announced strategy, or empty
+  std::string mutant;                   // the name of the mutant that the replica runs, or empty
+  bool is_marked_as_byzantine = false;  // it was told to lie, or ran a mutant, in this configuration
   std::set<ReplicaId> cut_off, slowed;  // by a SetLinkFaults
 
   // Since the process started:

@@ -1,10 +1,9 @@
-// How a replica reports that fault injection has made it faulty, so that health checks and audits can count it.
+// How a replica records that fault injection has made it faulty, so that health checks and audits can count it.
 #pragma once
 
+#include <cstdint>
 #include <filesystem>
-#include <string>
-
-#include "net/codec/status.hpp"
+#include <string_view>
 
 namespace breakwater {
 
@@ -18,14 +17,5 @@ inline constexpr std::string_view kByzantineMark = "byzantine", kMutantMark = "m
 bool marks_configuration(const std::filesystem::path& mark, std::uint32_t configuration);
 // Whether either of the two files in `data_dir` names this configuration.
 bool is_marked_as_byzantine(const std::filesystem::path& data_dir, std::uint32_t configuration);
-
-// A status report has no fields for these two facts. They travel among its settings.
-struct InjectedFaults {
-  std::string mutant;      // the one that the replica runs now, or empty
-  bool is_marked = false;  // as a liar, in the report's configuration
-
-  static InjectedFaults of(const StatusReport& report);
-  void add_to(StatusReport& report) const;
-};
 
 }  // namespace breakwater

@@ -171,6 +171,8 @@ StatusReport report() {
   report.state_digest = filled(11);
   report.suspects = {ReplicaId(3)};
   report.byzantine = "equivocate";
+  report.mutant = "drop-p";
+  report.is_marked_as_byzantine = true;
   report.waiting_for = "prepares of 140 from 2";
   report.uptime_s = 12;
   report.rss_bytes = 34'567'890;
