@@ -27,7 +27,7 @@ namespace breakwater::cli {
 
 namespace {
 
-constexpr const char* kQuickStart = R"(Breakwater: a Byzantine-fault-tolerant booking authority.
+constexpr const char* kQuickStart = R"(Breakwater: a Byzantine-fault-tolerant replicated service that orders bookings.
 
   breakwater start --detach                               start four replicas on this machine
   breakwater book --as operator open --voyage V1 --class C --suites 12

@@ -236,7 +236,7 @@ void Replica::serve(const ArchiveRead& read) {
   }
 }
 
-// Answers a request for state, or a learner's request. A peer that is over its quota gets an answer without data.
+// Answers a request for state, or a learner's request. A peer over its quota gets no data, and the result is false.
 bool Replica::answer_peer(const Message& request) {
   constexpr std::size_t kEmptyAnswerCost = 16 * 1024;
   const ReplicaId peer = request.sender();

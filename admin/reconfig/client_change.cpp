@@ -72,7 +72,8 @@ PublicKeys unused_client_keys(const ClusterDir& cluster, const std::string& name
   return spare ? spare->public_keys() : new_keys_in(cluster, cluster.client_dir(name));
 }
 
-// Asks the group only for a new client's id: an operator who changed its own keys cannot ask anything afterwards.
+// Approves the change and saves it. Afterwards it asks the group only for a new client's id, because an operator who
+// has changed its own keys cannot ask anything.
 Clients::value_type approve_for_client(OperatorSession& session, const Proposal& proposal) {
   const ClusterDir& cluster = session.cluster();
   session.approve(proposal);

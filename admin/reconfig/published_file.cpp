@@ -20,7 +20,7 @@ std::string other_group_advice(const std::filesystem::path& own, const std::file
 }
 constexpr std::string_view kHowForGateway = "copy the first file over the second, and start again";
 
-// Compares the settings that belong to a host, which no reconfiguration changes.
+// Compares those settings of cluster.toml that no reconfiguration changes.
 bool has_same_host_settings(const ClusterConfig& own, const ClusterConfig& published) {
   ClusterConfig mixed = own;
   mixed.fault_injection = published.fault_injection;

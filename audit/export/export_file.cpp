@@ -314,8 +314,9 @@ std::expected<ExportFile, std::string> decode_export(ByteView bytes) {
   if (!in.failed() && format != kExportFormat) {
     return std::unexpected(
         fmt::format("it has export format {}, and this program reads only format {}; {}", format, kExportFormat,
-                    format < kExportFormat ? "restore its group with Breakwater 2.1.0, and export it again"
-                                           : "use the newer program"));
+                    format < kExportFormat
+                        ? "export the store again with Breakwater 2.1.0, or restore a lost group with 2.1.0 first"
+                        : "use the newer program"));
   }
   if (in.remaining() < Digest::kSize ||
       sum_of(bytes.first(bytes.size() - Digest::kSize)) != Digest::from(bytes.last(Digest::kSize))) {

@@ -17,7 +17,7 @@ double number_at(const Json& json, std::string_view path);
 // Returns a field as text: a number or Boolean as in JSON, a string without control characters, a list with commas.
 std::string text_at(const Json& json, std::string_view path);
 
-// "breakwater 1.0.0 (commit 1a2b3c4d), 2030-01-31T12:00:00Z", and "AMD EPYC 7B13, 2 cores, Linux 6.1".
+// "breakwater 3.0.0 (commit 1a2b3c4d), 2030-01-31T12:00:00Z", and "AMD EPYC 7B13, 2 cores, Linux 6.1".
 std::string origin_of(const Json& result);
 std::string machine_of(const Json& result);
 

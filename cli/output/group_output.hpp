@@ -19,7 +19,7 @@ Json member_json(const Member& member, std::string_view role);
 // `group show` adds the fields "name", "from", "to" and "members" to this.
 Json configuration_json(const Configuration& configuration);
 
-// "pbft, 4 replicas, protocol version 5; 1 of 4 may lie or crash"
+// "pbft, 4 replicas, protocol version 7; 1 of 4 may lie or crash"
 std::string summary(const Configuration& configuration);
 std::string address_text(const Member& member);
 // A row of a table of members: the id, the address, and `remark`.

@@ -250,7 +250,7 @@ void Subcommand::runs(std::function<CommandResult()> action) const {
 
 CommandResult run_command_line(int argc, char** argv, const std::function<void(Subcommand)>& describe,
                                const std::function<void(const std::string&)>& prepare) {
-  CLI::App app("A Byzantine-fault-tolerant booking authority.", "breakwater");
+  CLI::App app("A Byzantine-fault-tolerant replicated service that orders bookings.", "breakwater");
   app.set_help_flag("-h,--help", "print this help");
   std::function<CommandResult()> chosen;
   const Subcommand root(app.fallthrough(), &chosen);

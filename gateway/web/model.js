@@ -117,7 +117,7 @@ export class Model {
   get convicted() {
     return this.group.members.filter((id) => this.isConvicted(id));
   }
-  // The members that the verdict counts as liars, with or without proof. An older recording has only convictions.
+  // The members that the verdict counts as liars, with or without proof.
   get liars() {
     return this.group.members.filter((id) => this.isConvicted(id) || this.verdict?.liars?.includes(id));
   }

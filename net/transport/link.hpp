@@ -89,7 +89,7 @@ class Link {
   bool is_open_ = false;     // the peer has proved the expected key
   bool is_paused_ = false;   // nothing is read: the peer's key is ahead of ours, or the connection is about to end
   bool has_unread_ = false;  // the channel may hold frames
-  bool has_ended_ = false;   // the peer has closed; disconnect once the unread frames are read
+  bool has_ended_ = false;   // the peer has closed; disconnect after the unread frames, or at the next poll
   bool has_failed_ = false;  // it has disconnected, and has not been open since
   bool was_ever_open_ = false;
   std::optional<Clock::time_point> opened_;

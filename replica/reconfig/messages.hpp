@@ -19,7 +19,7 @@ struct EndVote {
   Signature signature;  // on end_statement()
 };
 
-// Asks for the reconfigurations that follow the configuration `known`. Anybody may ask, and the answer is signed.
+// Asks for the reconfigurations that follow the configuration `known`. Anybody may ask; each carries its signatures.
 struct ChainRequest {
   Digest known;
 };

@@ -66,8 +66,9 @@ std::expected<void, StoreError> refuse_outdated_state(const Store& store, const 
       *checkpoint >= chain.last_outdated_slot() && (entered == nullptr || !entered->configuration.is_outdated());
   if (!has_state || has_switched) return {};
   return std::unexpected(StoreError::not_of_the_store(
-      fmt::format("{}: {}, until this store has followed", store.where(),
-                  protocol_version_error(chain.of_slot(*checkpoint).configuration.protocol_version))));
+      fmt::format("{}: this store has missed its group's switch from protocol version {}; run it with Breakwater "
+                  "2.1.0 until it has caught up, or replace it",
+                  store.where(), chain.of_slot(*checkpoint).configuration.protocol_version)));
 }
 
 }  // namespace breakwater

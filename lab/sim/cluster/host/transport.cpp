@@ -64,8 +64,8 @@ void Host::announce_reconfiguration(const Chain& chain) {
   clients_.on_announcement(endpoint_.channel, [&] { return falsifier_.falsify(announcement); });
 }
 
-// Asks peers for later configurations. Hearing a quorum is not enough to learn of one: a Byzantine replica may give its
-// end vote to only one member, whose announcement is then lost.
+// Asks peers for later configurations, if this host hears no quorum, is leaving, or waits at its configuration's end.
+// There it must ask, because a Byzantine replica may give its end vote to only one member, whose announcement is lost.
 void Host::poll_for_chain() {
   if (context_.now_ms() % kChainPollMs != 0) return;
   const auto reached = std::ranges::count_if(network_.endpoints(), [&](const HostEndpoint* peer) {
