@@ -34,15 +34,15 @@ struct Fault {
   std::string strategy;         // as --byzantine takes it, or kCrash for SIGKILL
   bool strikes_backup = false;  // if false, it strikes the primary or leader
 
-  // As --fault takes it.
+  // The fault in the syntax of --fault.
   std::string name() const { return (strikes_backup ? "backup=" : "") + strategy; }
   bool is_possible_under(const EngineDescriptor& engine) const;
 };
 
-// The number of clients in a case without bundling. Each has its own key and its own connections.
+// The number of clients in a case with `bundling` off. Each has its own key and its own connections.
 inline constexpr std::uint32_t kUnbundledClients = 64;
 
-// The defaults describe the product, with a few busy clients.
+// One group under one load. The defaults are the shipped configuration, with a few busy clients.
 struct BenchCase {
   GroupKind kind = {};
   bool durable = true;
@@ -53,10 +53,10 @@ struct BenchCase {
   std::uint32_t loss_ppm = 0;        // of the messages on every link
   bool bundling = true;        // if not, each call is a request of its own, and "unbundled" replaces "b1" in the name
   double open_loop_per_s = 0;  // offered commands a second; if set, `outstanding` is ignored
-  std::optional<std::uint32_t> term_ms = {};  // overrides a primary's term; 0 turns rotation off
+  std::optional<std::uint32_t> term_ms = {};  // overrides a primary's tenure; 0 turns hand-overs off
   std::uint32_t preload = 0;                  // bookings that are made before the measurement, and stay
   std::optional<Placement> placement = {};    // each replica's region, the leader's first
-  Delays delays = {};                         // that follow from `placement`
+  Delays delays = {};                         // the link delays that follow from `placement`
   std::optional<Fault> fault = {};            // ignored if the engine does not have the strategy
 
   bool is_open_loop() const { return open_loop_per_s > 0; }

@@ -23,7 +23,7 @@ using Clock = std::chrono::steady_clock;
 
 constexpr auto kSignatureTime = std::chrono::milliseconds(100);
 constexpr auto kCommitTime = std::chrono::milliseconds(200);
-constexpr std::size_t kRecordBytes = 256;  // a vote and its related data
+constexpr std::size_t kRecordBytes = 256;  // about the size of a vote's record
 constexpr std::size_t kMinCommits = 8;
 
 // The processor time of this thread. It excludes the time that others take on a shared machine.

@@ -5,8 +5,8 @@
 
 namespace breakwater::bench {
 
-// With one call in flight, or an open loop that the group keeps up with, the load sets the throughput. Only the latency
-// then tells how fast the group is.
+// Whether the case's speed shows in its latency, and not in its throughput. That is so when the load sets the
+// throughput: with one call in flight, or an open loop that the group keeps up with.
 bool is_judged_by_latency(const Measurement& measured);
 
 // How much slower one case is than another that lacks one feature. It holds pointers into the MeasuredPoint.

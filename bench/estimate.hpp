@@ -1,4 +1,4 @@
-// Estimates with confidence intervals. Rates, times and their ratios vary by factors, so all work on logarithms.
+// Estimates with confidence intervals. Rates, times and ratios vary by factors, so the statistics use logarithms.
 #pragma once
 
 #include <cstddef>

@@ -6,10 +6,10 @@ namespace breakwater::bench {
 
 namespace {
 
-// - The proposal: the leader signs, and the others verify.
-// - Votes: each member signs, and each counter verifies until it has a quorum, with its own vote. In the first phase,
-//   the proposal stands for the leader's vote.
-// - Replies: each counter signs once, over all results of the slot.
+// Counts the replicas' signatures for one slot. A counter is a replica that counts votes: all, or only the leader.
+// - The leader signs the proposal, which stands for its vote in the first phase, and the others verify it.
+// - In each phase, each member signs, and each counter verifies until it has a quorum, with its own vote.
+// - Each counter signs one reply, over all results of the slot.
 // - A checkpoint costs as much as a phase.
 SignatureCounts votes_per_slot(const GroupKind& kind, double checkpoint_interval) {
   const double n = kind.replicas, counters = kind.engine->broadcasts_votes ? n : 1;

@@ -39,7 +39,7 @@ struct Floor {
 struct Batching {
   double requests_per_slot, commands_per_request;
 };
-// Transactions cost nothing if the case runs in memory.
+// Computes a case's floor on a machine with `cores` cores. Transactions cost nothing if the case runs in memory.
 Floor floor_of(const BenchCase& bench_case, Batching batching, double checkpoint_interval, const UnitCosts& unit,
                std::uint32_t cores);
 

@@ -20,7 +20,7 @@ struct Claim {
   std::string amount;  // "2.06 times as much as PBFT (95 % interval: 1.90 to 2.23) for a few busy clients"
   Estimate estimate;
   bool is_cost;
-  std::optional<std::string> invalid;  // why one of its cases is
+  std::optional<std::string> invalid;  // why one of its cases is invalid
 };
 
 std::string with_interval(const Estimate& e, std::string (*print)(double), std::string_view unit = "") {
@@ -50,8 +50,8 @@ std::optional<Claim> claim_of(const MeasuredPoint& point) {
       e, false, measured->invalid_reason()};
 }
 
-// Returns the claim of the first point, and the last claim of the same sort; comparisons win over single groups. For a
-// curve over the load it returns only the last claim, which shows the capacity.
+// Returns the claim of the first point, and the last claim with the same verb; claims about one group count only if
+// none compares two. For a curve over the load it returns only the last claim, which shows the capacity.
 std::vector<Claim> main_claims(const Result& result) {
   std::vector<Claim> claims;
   for (const MeasuredPoint& point : result.points) {

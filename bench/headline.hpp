@@ -18,8 +18,8 @@ struct Sustained {
 
 struct Headline {
   std::string sentence;
-  Estimate ratio;                    // the first that the sentence names; zero if it names none
-  std::size_t rounds = 0;            // how many rounds the first interval is based on
+  Estimate ratio;                    // the first ratio in the sentence; zero if it has none
+  std::size_t rounds = 0;            // how many rounds the sentence's first figure is based on
   std::vector<Sustained> sustained;  // for a curve over the load of an open loop
   std::vector<std::string> notes;    // what a reader must know to judge the figures, in whole sentences
   bool is_too_noisy = false;

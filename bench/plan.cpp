@@ -55,7 +55,7 @@ std::vector<BenchCase> combinations_of(const ParameterGrid& grid) {
   return {busy, independent, single};
 }
 
-// The groups to compare, from the fewest safeguards up. A run with a fault omits unsigned ones, which have no audit.
+// The groups to compare, from the fewest safeguards up. A run with a fault omits unsigned PBFT, which has no audit.
 std::vector<GroupKind> kinds_beside(const GroupKind& subject, const ParameterGrid& grid) {
   const auto [engine, n] = std::pair(subject.engine, subject.replicas);
   if (grid.running) return {subject};

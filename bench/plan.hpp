@@ -31,7 +31,7 @@ struct ParameterGrid {
   bool has_all_steps = false;  // also the groups that sign only votes, or only requests
   bool has_control = false;    // measure only the group and a duplicate, to show the noise
   std::optional<Fault> fault = {};
-  // There is a point for each region of `placement` as the leader's. A smaller group takes the first regions.
+  // Distances between regions. Each region of `placement` leads in one point. A smaller group takes the first regions.
   std::optional<RegionMatrix> matrix = {};
   Placement placement = {};
   std::optional<GroupKind> running = {};  // set to measure only a group that runs already
@@ -52,7 +52,7 @@ struct Plan {
   std::optional<Axis> axis = {};  // if the points form a curve
 };
 // Keeps the cases whose names contain `pattern`, in which * stands for any text. Leaves out combinations with fewer
-// outstanding commands than one bundle holds. A run with a single combination and neither a load nor a fault gets three
+// outstanding commands than one call holds. A run with a single combination, and neither a load nor a fault, gets three
 // loads: a few busy clients, many independent ones, and one call at a time.
 Plan plan_of(const std::vector<ParameterGrid>& runs, std::string_view pattern = "");
 

@@ -37,8 +37,8 @@ struct Delays {
   std::vector<std::vector<double>> between;  // [sender][receiver]; zero from a replica to itself
   std::vector<double> client;                // in each direction
 };
-// A message between replicas takes half of the round trip in its sender's row. A client's link has one delay for both
-// directions, which is the mean of the two. The caller guarantees that the matrix has all regions.
+// A message between replicas takes half of the round trip in its sender's row. A client's link has one delay: the mean
+// of its two directions. The caller guarantees that the matrix has all regions.
 Delays delays_of(const RegionMatrix& matrix, const Placement& placement);
 
 // The time from a client's request to its outcome, if replica 0 leads and only the links take time. It follows the

@@ -1,4 +1,4 @@
-// The result of `bench`: the measured windows of each case, the effect of a fault, and the machine that measured.
+// The result of `bench`: each case's windows (measured intervals), the effect of a fault, and the measuring machine.
 #pragma once
 
 #include <set>
@@ -23,22 +23,22 @@ struct AuditFindings {
 
 // What happened around a fault. Times count from the beginning of the timeline.
 struct AttackOutcome {
-  std::vector<Window> timeline;  // one after the other, without gaps
+  std::vector<Window> timeline;  // consecutive windows of the load, without gaps
   std::set<ReplicaId> struck;    // the faulty replicas; empty if the engine lacks the strategy
   double fault_at_ms = 0;
   double outage_at_ms = 0, outage_ms = 0;  // the longest gap between bookings that ended after the fault
   double pause_before_ms = 0;              // the longest gap before the fault, for comparison
   bool has_outage_ended = true;
   std::uint64_t refused = 0, unanswered = 0;  // commands, until the end of the measurement; none should be refused
-  std::optional<AuditFindings> audit;         // at that end; absent if it was interrupted or failed
+  std::optional<AuditFindings> audit;         // of the stores at that end; absent if interrupted or failed
 };
 
 // The observations of one case.
 struct Measurement {
   BenchCase bench_case;
   std::vector<CheckedWindow> windows = {};          // one for each round
-  std::optional<std::string> failure = {};          // why the group took no further turn
-  std::optional<AttackOutcome> attack = {};         // the windows come after it
+  std::optional<std::string> failure = {};          // why the group's measurement ended early
+  std::optional<AttackOutcome> attack = {};         // `windows` are measured after this attack
   std::map<ReplicaId, std::string> byzantine = {};  // the strategy or mutant that each replica reports
   bool has_injected_delays = false;                 // a replica reports slowed or cut links
   double checkpoint_interval = 128;                 // of its group, in slots
@@ -59,7 +59,7 @@ using Metric = double (Window::*)() const;
 // Returns the figure of the case's total(). Neighbouring windows resemble each other, so the interval comes from at
 // most 20 batches of consecutive windows (the method of batch means).
 Estimate estimate_of(const Measurement& measured, Metric metric);
-// The same for the ratio of two cases of a point, from the rounds that count for both. What slows both cancels out.
+// Estimates the ratio of two cases of a point, from the rounds that count for both. What slows both cancels out.
 Estimate ratio_of(const Measurement& dividend, const Measurement& divisor, Metric metric);
 
 // The lowest costs of the case on this machine, with the batches that it had. Zero if nothing was measured.
@@ -84,7 +84,7 @@ struct Result {
   std::optional<Axis> axis;
   std::vector<MeasuredPoint> points;  // those that were finished
   std::string dir;                    // the running group's directory; empty if the benchmark made its own groups
-  std::string cleanup;                // what stays in that group, in whole sentences
+  std::string cleanup;                // what the run left in that group, in whole sentences
   std::string ended_early;            // why, in one line; empty if the run was finished
 };
 

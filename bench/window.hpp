@@ -11,13 +11,13 @@ namespace breakwater::bench {
 // Returns a / b, or zero if `b` is zero.
 inline double quotient(double a, double b) { return b == 0 ? 0 : a / b; }
 
-// The work that a group did in one turn, from the first call to the last answer. Nothing is in flight at either end, so
-// all of this work was done for these bookings.
+// The work that a group did in one turn (a window with its warm-up), from the first call to the last answer. Nothing is
+// in flight at either end, so all of this work was done for these bookings.
 struct Work {
   double bookings = 0;
   // Counted by the replicas, and summed over them.
   double signatures = 0, verifications = 0, messages = 0, bytes = 0, syncs = 0;
-  // At the replica that counted most.
+  // The highest count of any one replica.
   double slots = 0, requests = 0, hand_overs = 0;
   // Processor time in microseconds. It omits replicas that the benchmark did not start.
   double busiest_us = 0, own_us = 0;                                 // the busiest replica; all replicas and clients
@@ -47,9 +47,9 @@ struct Window {
 
 // What the replicas reported after a turn.
 struct GroupHealth {
-  std::size_t unreported_replicas = 0;  // that did not report
-  bool has_changed_view = false;        // a view change that was not a planned rotation
-  bool has_laggard = false;             // a replica that is more than a log window behind no longer takes part
+  std::size_t unreported_replicas = 0;
+  bool has_changed_view = false;  // a view change that was not a planned hand-over
+  bool has_laggard = false;       // a replica is more than a log window behind, so it takes no part
 };
 // Returns, in one line, the first reason why the window does not measure a healthy group. Nothing if it is valid.
 std::optional<std::string> why_invalid(const Window& window, const GroupHealth& health);

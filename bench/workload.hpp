@@ -10,8 +10,8 @@ struct Workload {
   static constexpr std::uint32_t kMinPayload = 15, kMaxBookingPayload = 72, kMaxPayload = 3000;
 
   // Up to kMaxBookingPayload, this is the size of a booking's voyage, class and id together, which are padded to fit.
-  // No booking is larger, so above that the command is an `open` of this size for a class that exists. That is the only
-  // large command that changes nothing: it is refused as `voyage_exists`, and only an operator may send it.
+  // No booking is larger. So above that, each command is an `open` of this size for a class that exists: the only large
+  // command that changes nothing. The group refuses it as `voyage_exists`, and only an operator may send it.
   std::uint32_t payload_bytes = 16;
   std::string prefix = {};                             // of each voyage's name and each booking's id
   std::uint32_t suites = booking::kMaxSuitesPerClass;  // of each voyage
@@ -24,7 +24,6 @@ struct Workload {
   std::uint64_t voyage_of(std::uint64_t command) const { return makes_bookings() ? command / suites : 0; }
   booking::Open opening(std::uint64_t voyage) const;
   Bytes command(std::uint64_t number) const;
-  // Whether `result` is the expected result of a command.
   bool is_expected(const booking::Result& result) const;
 };
 

@@ -28,18 +28,18 @@ inline std::size_t batch_bytes(const BatchPtr& batch) { return batch == nullptr 
 
 // Functions that inspect and alter an engine's messages. For a message of another engine, each acts like its default.
 struct MessageModel {
-  // Every kind of message between replicas, the proposal of a batch first. If it is empty, a rule may give any name.
+  // Every kind of message between replicas; the first proposes a batch. If the list is empty, rules may name any kind.
   std::vector<adversary::MessageType> types = {};
-  // Returns a mutated copy, or the message itself if it has no fields. It may offer more fields than a rule can name.
-  // If `author` is set, that replica signs the copy, which makes it a lie. Otherwise the old signatures stay.
+  // Returns a mutated copy, or the message itself if it has no fields. A Mutation may reach more fields than `types`
+  // lists. If `author` is set, that replica signs the copy, which makes it a lie. Otherwise the old signatures stay.
   MessagePtr (*mutate)(const MessagePtr&, adversary::Mutation&, const EngineFactory* author) = nullptr;
   // Roughly the bytes of the message's batches and lists on the wire, which decide its delay on a thin link.
   std::size_t (*variable_bytes)(const Message&) = [](const Message&) { return std::size_t{0}; };
   // Adds the message's content to the hash that tells two simulated runs apart.
   void (*add_to_hash)(const Message&, const HashSink&) = [](const Message&, const HashSink&) {};
-  // For the scheduler that delays quorums: what the message votes for, if it is a vote.
+  // What the message votes for, if it is a vote. The simulator uses this to delay the vote that completes a quorum.
   std::optional<VoteKey> (*vote)(const Message&) = [](const Message&) { return std::optional<VoteKey>(); };
-  // The batch that the message proposes, or null. Profile::reconfig uses it to hold back that slot's commits.
+  // The batch that the message proposes, or null. Profile::reconfig finds a configuration's last slot with it.
   BatchPtr (*proposed_batch)(const Message&) = nullptr;
 
   // Returns null if `types` lacks the kind.
@@ -53,19 +53,19 @@ struct LabDescriptor {
   MessageModel messages = {};
 
   // An engine that has a formal model (docs/spec/README.md) sets both of these. They describe a record or a message as
-  // the fields of a JSON object, or return an empty string if it promises nothing.
+  // the fields of a JSON object, or return an empty string if the model has no step for it.
   std::string (*write_step)(const Record&) = nullptr;
   std::string (*send_step)(const Message&) = nullptr;
 
   // --- Byzantine replicas, in the simulator and in real processes
 
   std::span<const adversary::StrategyEntry> strategies = {};
-  // Plays the rules `equivocate` and `mutate`.
+  // Makes the Byzantine engine that carries out a scenario's rules with the actions `equivocate` and `mutate`.
   std::unique_ptr<Engine> (*make_rule_engine)(adversary::AdversaryParts&, adversary::Lies) = nullptr;
-  // Gets the replica elected, for lies that only a leader can tell. With `deposes`, it also unseats other leaders until
-  // it has led once.
+  // Makes an engine that gets its replica elected, for lies that only a leader can tell. With `deposes`, the replica
+  // also unseats other leaders until it has led once.
   std::unique_ptr<Engine> (*make_campaigner)(adversary::AdversaryParts&, bool deposes) = nullptr;
-  // These two keep a primary from resigning, as a correct one does after a restart and at the end of its term.
+  // These two keep a primary from resigning, as a correct one does after a restart and at the end of its tenure.
   void (*skip_resignation)(Engine&) = [](Engine&) {};
   void (*set_overstays)(Engine&, bool) = [](Engine&, bool) {};
   // Encodes a record of Table::archive with any certificate, valid or not.
@@ -86,17 +86,17 @@ struct LabDescriptor {
   std::vector<std::uint32_t> group_sizes = {3, 4, 5, 7};  // sizes below the engine's minimum are raised to it
   bool survives_lost_stores = false;                      // any f replicas may lose their stores, and stay down
   bool changes_members = false;                           // mixed plans may reconfigure the group
-  // Draws the options that matter only to this engine.
+  // Draws at random those of the simulator's options that matter only to this engine.
   void (*draw_options)(sim::ClusterOptions&, Random&) = [](sim::ClusterOptions&, Random&) {};
-  // For FaultKind::roll_back. Returns the slot that all others must have executed before a follower may safely go back
-  // from the disk `now` to `old`, or nothing if it never may.
+  // For FaultKind::roll_back. Returns the slot that all other replicas must have executed before a follower's disk may
+  // safely be reset from `now` to `old`. Returns nothing if that reset is never safe.
   std::optional<SequenceNumber> (*rollback_barrier)(const Disk& old, const Disk& now) = nullptr;
   // For FaultKind::impersonate, which needs both. The first forges unsigned messages that fit the state of a correct
   // replica; `variant` is 0 or 1. The second gives a genuine message another meaning, or returns null.
   std::vector<MessagePtr> (*forge_messages)(std::uint64_t variant, const EngineFactory&, const EngineStatus&,
                                             const std::function<BatchPtr(std::uint64_t number)>& new_batch) = nullptr;
   MessagePtr (*relabel)(const Message&) = nullptr;
-  // Returns a record of Table::evidence that an audit must not believe. It needs `encode_slot`.
+  // Returns a record of Table::evidence that an audit must not believe. If this is set, `encode_slot` must be too.
   Record (*forge_evidence)(const sim::Cluster&, ReplicaId accused) = nullptr;
 
   // --- what follows from the members above
@@ -106,7 +106,7 @@ struct LabDescriptor {
 };
 
 std::span<const LabDescriptor* const> labs();
-// An engine that has registered none gets the defaults: the common oracles, crashes, and the network's faults.
+// Returns an engine's descriptor. Without one, an engine gets only the common oracles, crashes and network faults.
 const LabDescriptor& lab_of(std::string_view engine);
 // Call it in main(), after register_engine() and before any thread starts. `lab` must live as long as the program.
 void register_lab(const LabDescriptor& lab);

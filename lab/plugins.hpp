@@ -10,15 +10,15 @@
 namespace breakwater {
 
 struct FaultOptions {
-  std::string strategy;  // "NAME[:key=value,...]", or empty; it is played in each configuration whose engine knows it
-  // A scenario controls this process. It does nothing until an operator has sent it the rules, it takes part with an
+  std::string strategy;  // "NAME[:key=value,...]", or empty; ignored under an engine that lacks the strategy
+  // A scenario controls this process. The process is idle until an operator sends it the scenario's rules. It trusts an
   // empty store without asking its peers, and it ends with the thread that started it.
   bool is_controlled = false;
 };
 
-// Prepares this process to run a replica of the cluster in `cluster_dir`, and switches on the mutant that BW_MUTANT
-// names. Returns an empty function for a group without fault injection. Throws UserError if such a group is asked for
-// any fault, or if the strategy or the mutant is unknown.
+// Returns the maker of the lab's plug-in for a replica of the cluster in `cluster_dir`, and switches on the mutant that
+// BW_MUTANT names. Returns an empty function for a group without fault injection. Throws UserError if such a group is
+// asked for any fault, or if the strategy or the mutant is unknown.
 NodePluginMaker prepare_fault_injection(const std::filesystem::path& cluster_dir, const FaultOptions& options);
 
 // Throws UserError unless a replica of this cluster can play the strategy that --byzantine has named.

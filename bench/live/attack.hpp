@@ -7,7 +7,7 @@
 
 namespace breakwater {
 
-// A callback that is told the current step in a few words, several times a second.
+// A callback that gets the benchmark's current activity in a few words, several times a second.
 using BenchProgress = std::function<void(const std::string&)>;
 
 // Runs `load`, which must have begun, for `length`, and injects `fault` after half of that time. The fault stays. If

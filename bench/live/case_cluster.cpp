@@ -29,7 +29,7 @@ ClusterDir make_bench_cluster(const bench::BenchCase& bench_case, const BenchClu
   settings.signed_requests = !kind.engine->signs && kind.signed_requests;
   settings.in_memory = !bench_case.durable;
   cluster.config.record_switches_in_id();  // the stores are still blank, so they know no id yet
-  // A primary's term also runs while its group is suspended, so scale it by the groups. A fault run has no suspension.
+  // A primary's tenure also runs while its group is suspended, so multiply it by the number of groups that take turns.
   std::uint32_t& term_ms = cluster.config.protocol.primary_term_ms;
   if (kind.has_primary_terms() && (bench_case.term_ms == 0u || bench_case.placement)) term_ms = 24 * 3600 * 1000;
   else if (kind.has_primary_terms())
@@ -88,7 +88,7 @@ std::map<ReplicaId, SetLinkFaults> region_links(const std::vector<ReplicaId>& id
   return requests;
 }
 
-// Links delay by whole milliseconds in each direction.
+// Links delay by whole milliseconds in each direction, so an odd round trip is rounded down.
 void slow_down_links(const ClusterDir& cluster, const bench::BenchCase& bench_case) {
   std::set<ReplicaId> unconfirmed;
   if (bench_case.placement) {

@@ -10,7 +10,7 @@ namespace breakwater {
 struct BenchClusterNeeds {
   std::uint32_t desks = 1;
   bool fault_injection = false;
-  std::size_t groups_in_turn = 1;  // if there are several, this one is suspended while the others run
+  std::size_t groups_in_turn = 1;  // how many groups take turns; each is suspended while another runs
 };
 // Creates a cluster directory with the product's settings, except for what the case turns off. All clients may
 // send the commands for the case's payload. Throws UserError.

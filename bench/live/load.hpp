@@ -23,26 +23,24 @@ struct LoadOptions {
   std::uint32_t bundle = 1;      // commands in a call
   bool bundling = true;          // as in ClientOptions
   bool idempotency_keys = true;  // off on a user's group, where they would fill the table that its own calls need
-  bool may_get_lies = false;     // if so, any answer to opening a voyage counts as success
+  bool may_get_lies = false;     // the group may lie, so any answer to opening a voyage counts as success
   std::uint32_t clients = kDefaultClients;    // the most clients that share the bookings
   std::chrono::milliseconds timeout{20'000};  // of each call
   std::chrono::milliseconds ramp_up{0};       // closed loop: the time to reach all calls in flight
-  std::uint64_t max_voyages = UINT64_MAX;     // beyond this many, it closes the oldest
+  std::uint64_t max_voyages = UINT64_MAX;     // beyond this many voyages, the load closes the oldest
 };
 
 // In a closed loop, each answer leads to a new call. In an open loop, calls are due at a fixed rate, whether or not
 // earlier ones were answered. Latency counts from the call, or from its due time, until the caller's thread has the
 // answer. One thread at a time.
 //
-// Its functions throw ExperimentFailed when interrupted, and UserError if the group refuses a
-// client's key or a voyage.
+// Its functions throw ExperimentFailed when interrupted, and UserError if the group refuses a client's key or a voyage.
 class BenchLoad {
  public:
   using Clock = std::chrono::steady_clock;
 
-  // Connects an operator and the other clients whose keys are in `cluster`, and waits for their first
-  // answers. It changes nothing in the group. Also throws UserError without an operator's key, and ExperimentFailed if
-  // the group does not answer.
+  // Connects an operator and the other clients whose keys are in `cluster`, and waits for their first answers. Changes
+  // nothing in the group. Also throws UserError without an operator's key, and ExperimentFailed if the group is silent.
   BenchLoad(const ClusterDir& cluster, LoadOptions options);
 
   // Does nothing if a voyage was opened before.
@@ -63,7 +61,7 @@ class BenchLoad {
   std::string clean_up(std::chrono::milliseconds timeout);
 
   std::uint64_t waiting_commands() const { return in_flight_.size() * options_.bundle; }
-  // Returns the clients' part of a window: the commands and latencies since the last call.
+  // Returns the commands and latencies since the last call of this function. Window::work stays empty.
   bench::Window take_window();
   const LoadTotals& totals() const { return totals_; }
   // How many commands got the result that the workload expects.

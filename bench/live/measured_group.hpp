@@ -14,8 +14,8 @@ struct BenchTiming {
   std::chrono::milliseconds window{100};
   std::chrono::milliseconds first_warm_up{300}, warm_up{0};  // before a case's first window, and before each later one
   std::optional<std::uint32_t> rounds = {};                  // absent: as many as fit into `per_point`
-  std::chrono::milliseconds per_point{33'000};               // the start of its groups included
-  std::chrono::milliseconds timeline{16'000};                // around a fault
+  std::chrono::milliseconds per_point{33'000};               // for one point, including the start of its groups
+  std::chrono::milliseconds timeline{16'000};                // the load before and after a fault
   std::chrono::milliseconds timeout{20'000};                 // of each call
 };
 
@@ -26,7 +26,7 @@ class MeasuredGroup {
   // is suspended between its turns. A replica does not count the ticks that it misses, so no timeout fires.
   MeasuredGroup(const bench::BenchCase& bench_case, const BenchTiming& timing, const std::filesystem::path& dir,
                 std::size_t groups_in_turn);
-  // Connects to a running group. It books on voyages of its own, with the case's bundle.
+  // Connects to a running group. The load books on voyages of its own, with the case's number of commands in a call.
   MeasuredGroup(const bench::BenchCase& bench_case, const BenchTiming& timing, ClusterDir running);
 
   // Runs the case's load, and adds a window to `measured`. Nothing is in flight afterwards.
@@ -52,7 +52,7 @@ class MeasuredGroup {
   std::optional<LiveGroup> replicas_;  // of a fresh group
   std::optional<BenchLoad> load_;
   WorkMeter meter_{cluster_};
-  std::optional<ViewNumber> placed_in_;  // the view whose leader got the first region
+  std::optional<ViewNumber> placed_in_;  // with regions: the view whose leader was put in the first region
 };
 
 }  // namespace breakwater

@@ -35,7 +35,7 @@ std::map<std::string, std::uint32_t> parse_capacities(const std::string& text) {
   return out;
 }
 
-// The desk, from 0, that sends the events of a booking. For an id of digits, it is that number modulo `desks`.
+// The client, from 0, that sends the events of a booking. For an id of digits, it is that number modulo `desks`.
 static std::size_t desk_of(const booking::BookingId& booking, std::size_t desks) {
   std::size_t desk = 0;
   for (const char c : booking)

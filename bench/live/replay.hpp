@@ -19,12 +19,12 @@ class TraceReplay {
  public:
   TraceReplay(const ClusterDir& cluster, std::chrono::milliseconds timeout, const ReplayArguments& arguments);
 
-  // Opens every (voyage, class) of the trace. False when an outcome stayed unknown.
+  // Opens every (voyage, class) of the trace. Returns false if a request got no answer.
   bool open_voyages(const std::vector<TraceEvent>& events);
 
   void run(const std::vector<TraceEvent>& events);
 
-  // Call this after the last send. Commands still in flight may have run, or may still run.
+  // Returns the totals; call it after the last send. Commands in flight count as unknown, because they may still run.
   const LoadTotals& settle();
   double seconds() const { return std::chrono::duration<double>(finished_ - started_).count(); }
 
@@ -33,7 +33,7 @@ class TraceReplay {
 
   std::uint32_t capacity_of(const std::string& suite_class) const;
   void count(const RequestOutcome& outcome, std::size_t sent);
-  // Returns false if nothing may be sent now.
+  // Sends the queue's next commands as one request. Returns false if none may be sent now.
   bool send_bundle(ClusterClient& desk, TraceQueue& queue, std::size_t& left);
 
   std::chrono::milliseconds timeout_;

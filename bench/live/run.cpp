@@ -46,7 +46,7 @@ std::filesystem::path make_bench_directory() {
 }
 
 // Calibrates outside the replicas' scheduling class, in which a finished commit waits for other busy processes. The
-// floors must show the best that the machine can do.
+// lower bounds (bench/floor.hpp) must show the best that the machine can do.
 bench::Calibration calibrate_for(const BenchRun& run, const std::filesystem::path& dir) {
   std::vector<std::uint32_t> writers;
   for (const bench::Point& point : run.plan.points) {
@@ -164,7 +164,7 @@ class PointRun {
   MeasuredGroup* const running_;
   const BenchProgress progress_;
   bench::MeasuredPoint measured_;
-  std::vector<std::optional<MeasuredGroup>> groups_;  // the fresh ones
+  std::vector<std::optional<MeasuredGroup>> groups_;  // by case; empty entries if `running_` is set
 };
 
 }  // namespace

@@ -1,4 +1,4 @@
-// The commands of a trace that one desk still has to send.
+// The commands of a booking trace that one client still has to send.
 #pragma once
 
 #include <algorithm>
@@ -12,8 +12,8 @@
 namespace breakwater {
 
 // The group may order concurrent requests in any way. So each command waits for the previous command of its booking;
-// otherwise a cancelled booking could stay reserved. A command also waits while the desk's commands in flight could use
-// up the work that a client may cause in one slot. One thread.
+// otherwise a cancelled booking could stay reserved. A command also waits while the commands in flight could use up
+// kMaxExtraWork, the work that a client may cause in one slot. One thread.
 class TraceQueue {
  public:
   struct Entry {
@@ -24,7 +24,7 @@ class TraceQueue {
   using Bundle = std::vector<Entry>;
 
   // Queues an event whose class has at most `suites` suites. In the worst case, the search for a free suite checks each
-  // of them on each voyage, and the search for a split stay does so twice more.
+  // suite on each voyage, and the search for a stay that changes suites does so twice more.
   void push(const TraceEvent& event, std::uint32_t suites) {
     const std::uint64_t per_voyage = booking::kWorkPerVoyage + booking::kWorkPerSplitVoyage +
                                      3 * std::uint64_t{suites} / booking::kSearchStepsPerWork + 1;

@@ -9,7 +9,7 @@ namespace breakwater {
 // One thread. Its functions throw ExperimentFailed when interrupted.
 class WorkMeter {
  public:
-  using Processes = std::map<ReplicaId, pid_t>;  // the replicas, if this process has started them
+  using Processes = std::map<ReplicaId, pid_t>;  // the replicas' process ids, if the benchmark started them
 
   // `cluster` must outlive it. Throws UserError.
   explicit WorkMeter(const ClusterDir& cluster);
@@ -17,7 +17,6 @@ class WorkMeter {
   // Call these two while nothing is in flight. stop() returns the work since start(), without `bookings`.
   void start(Processes processes);
   bench::Work stop();
-  // The group's health between the last start() and stop().
   bench::GroupHealth health() const;
   // The status reports from the latest start() or stop().
   const StatusSampler::Reports& reports() const { return sampler_.latest(); }

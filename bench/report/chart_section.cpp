@@ -25,7 +25,7 @@ struct Series {
 
 std::string group_of(const Json& c) { return text_at(c, "group"); }
 
-// Each engine has its colour. The other groups take the remaining ones.
+// Groups the cases into series. Each engine has a fixed colour, and its variants take the remaining colours.
 std::vector<Series> series_of(const Json& result) {
   constexpr std::size_t kColours = 8;
   std::vector<Series> all;
@@ -43,7 +43,7 @@ std::vector<Series> series_of(const Json& result) {
   return all;
 }
 
-// Without an interval, the error bar has no length.
+// Reads a figure and its interval from a case, in multiples of `unit`. Without an interval, the error bar is empty.
 Range range_at(const Json& c, const char* value, const std::string& interval, double unit) {
   if (number_at(c, interval + "/high") <= 0) return {number_at(c, value) / unit};
   return {number_at(c, value) / unit, number_at(c, interval + "/low") / unit, number_at(c, interval + "/high") / unit};
@@ -77,7 +77,6 @@ ReportSection bar_section(const Json& result, const std::vector<Series>& all) {
           std::move(svg)};
 }
 
-// Gives each series a curve.
 Plot with_curves(Plot plot, const std::vector<Series>& all, const std::function<Range(const Json&)>& x_of,
                  Range (*y_of)(const Json&)) {
   for (const Series& series : all) {
@@ -94,7 +93,7 @@ Plot with_curves(Plot plot, const std::vector<Series>& all, const std::function<
   return plot;
 }
 
-// The plots lie below a legend.
+// Draws a legend of the series, and the plots below it.
 Svg drawing_of(const std::string& title, const std::vector<Series>& all, const std::vector<Plot>& plots) {
   Svg svg(title, kAxisMargin, kEndMargin);
   double y = 0;

@@ -8,7 +8,7 @@
 
 namespace breakwater::bench {
 
-// A section without a chart and HTML is left out.
+// One section of the report. A section with neither a chart nor HTML is left out.
 struct ReportSection {
   std::string heading, text;  // plain text
   std::optional<Svg> chart = {};

@@ -16,10 +16,10 @@ struct Range {
 struct Bar {
   std::string name;  // in the left margin
   Range length;
-  std::string text;  // after its end
+  std::string text;  // shown after the bar's end
   std::string css;   // the class of its colour, "c0" to "c7"
 };
-// The bars share a scale that starts at zero.
+// Draws bars on one scale that starts at zero.
 double draw_bars(Svg& svg, double top, const std::vector<Bar>& bars);
 
 struct CurvePoint {

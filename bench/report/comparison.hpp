@@ -19,7 +19,7 @@ struct Difference {
 
 struct Comparison {
   std::vector<Difference> differences;
-  std::vector<std::string> warnings;  // why the results may differ for other reasons than the program; clauses
+  std::vector<std::string> warnings;  // clauses: what else than the program may explain a difference
 };
 
 // Takes two documents of `bench --json`. Cases are matched by their names.

@@ -17,7 +17,6 @@ std::string percent(double share);
 std::string factor(double value);
 // Prints an interval like "1.31 to 1.76", or "too wide to tell" if its ends are more than a factor of 100 apart.
 std::string interval_text(double low, double high, std::string (*print)(double));
-// Returns `text` with its first letter in upper case.
 std::string capitalized(std::string text);
 // Breaks `text` at spaces, into lines of at most `bytes`, unless a word is longer.
 std::vector<std::string> wrapped(std::string_view text, std::size_t bytes);

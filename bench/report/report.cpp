@@ -18,7 +18,7 @@ std::string paragraph(std::string_view css, const std::string& text) {
   return text.empty() ? "" : fmt::format("<p class=\"{}\">{}</p>\n", css, escaped(text));
 }
 
-// Shows the main cost of up to three points in large type. It leaves out costs that are not reliable.
+// Shows the main cost (the ratio between two groups) of up to three points in large type, if that cost is reliable.
 std::string large_numbers(const Json& result) {
   constexpr std::size_t kMaxPoints = 3;
   std::vector<std::string> cards;

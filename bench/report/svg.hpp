@@ -1,4 +1,4 @@
-// A chart as SVG text. It stretches sideways, and its text keeps its size, so it reads on a phone and on a desk.
+// A chart as SVG text. It stretches sideways while its text keeps its size, so it is legible on any screen.
 // Colours are CSS classes (report_style.hpp), so it suits light and dark themes.
 #pragma once
 
@@ -37,7 +37,7 @@ class Svg {
 
   std::string title_, shapes_;
   int left_margin_, right_margin_;
-  double height_ = 0;  // of all shapes so far
+  double height_ = 0;  // the largest y that any shape reaches, in pixels
 };
 
 }  // namespace breakwater::bench

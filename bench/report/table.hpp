@@ -14,13 +14,13 @@ inline const Cells kTableHead = {"group",  "bookings/s", "95 % interval", "p50 m
 // Returns the text that explains the columns and rows which this result has.
 std::string table_legend(const Json& result);
 
-// The part of the table for one point. It refers to the result.
+// The part of the table for one point (one load). It holds pointers into the result.
 struct TablePoint {
   std::string title;    // "For a few busy clients"
   std::string heading;  // the title, and what the names of its cases have in common
   std::vector<const Json*> cases = {}, costs = {};
   std::vector<Cells> rows = {};           // one for each case
-  std::vector<std::string> remarks = {};  // on single cases, and then the costs
+  std::vector<std::string> remarks = {};  // remarks on single cases, and then one for each cost
 };
 std::vector<TablePoint> table_of(const Json& result);
 

@@ -1,5 +1,5 @@
 // The strategy `bad-transfer`: a replica that orders correctly, but serves a wrong state during state transfer (hazard
-// 17), and wrong slots to learners.
+// 17 in docs/testing.md), and wrong slots to learners.
 #include "core/engine/transfer_messages.hpp"
 #include "crypto/batch.hpp"
 #include "lab/adversary/byzantine_engine.hpp"
@@ -9,8 +9,8 @@ namespace breakwater::adversary {
 
 namespace {
 
-// Serves inner Merkle nodes correctly, so that the fetcher asks for more. Then it uses these lies in turn: a missing or
-// forged leaf, an empty answer, one part twice, an old part, a denial, and silence. Its own requests are honest.
+// Serves inner Merkle nodes correctly, so that the peer asks for more. Then it lies in these ways in turn: a missing or
+// forged leaf, an empty answer, one part twice, an old part, "I lack that state", and silence. Its requests are honest.
 class BadDonorSender final : public ByzantineSender {
  public:
   using ByzantineSender::ByzantineSender;
@@ -40,7 +40,7 @@ class BadDonorSender final : public ByzantineSender {
 
  private:
   // Forges slots by dating them a day later. Every second certificate names the forged batch, so only its signatures
-  // are wrong. Unsigned slots stay as they are, as nobody could notice. Some answers also claim another history.
+  // are wrong. Unsigned slots stay as they are, as nobody could notice. Some answers also get a false history digest.
   CatchUpResponse with_forged_slots(CatchUpResponse answer) {
     constexpr std::uint64_t kDayUs = 86'400'000'000;
     if (answer.history_digest && answer.number % 3 == 0) answer.history_digest->history.bytes[0] ^= 1;
@@ -65,7 +65,7 @@ class BadDonorSender final : public ByzantineSender {
     }
   }
 
-  std::vector<StateAnswer::Given> last_[2];  // by part: what an earlier answer held
+  std::vector<StateAnswer::Given> last_[2];  // what an earlier answer held; [1] for leaves, [0] for other parts
   std::uint64_t falsified_ = 0, forged_slots_ = 0;
 };
 

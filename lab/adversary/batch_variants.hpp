@@ -8,8 +8,8 @@ namespace breakwater::adversary {
 // Whether `batch` would still decode, and have at most `max_requests` requests, if `request` were added.
 bool fits_in_batch(const Batch& batch, const Request& request, std::size_t max_requests);
 
-// Returns a batch with an edited or invented client command that nobody signed. `n` selects which of the two. The batch
-// has at most `max_requests` requests.
+// Returns `batch` with a client command that nobody signed: an invented one if `n` is even and the batch has room
+// within `max_requests`, otherwise an edited one.
 BatchPtr forged_batch(const Batch& batch, SequenceNumber n, std::size_t max_requests);
 
 }  // namespace breakwater::adversary

@@ -52,14 +52,14 @@ void Branches::execute(const Committed& slot) {
 
     remember(state->application.apply(in_branch));
     state->executed = slot.sequence;
-    if (slot.checkpoint_due) state->application.take_unsaved();  // nobody saves them, and they would pile up
+    if (slot.checkpoint_due) state->application.take_unsaved();  // nobody saves these changes; they would pile up
   }
 
   recent_.push_back(slot);
   if (recent_.size() > kRecentSlots) recent_.pop_front();
 }
 
-// Builds a copy of the replica's state, as a restart would. Returns null if the store does not allow that.
+// Builds a copy of the replica's state before slot `n`, as a restart would. Returns null if the store lacks the data.
 std::unique_ptr<Branches::State> Branches::state_before(SequenceNumber n) const {
   const auto checkpoint = checkpoint_of(parts_.store);
   if (!checkpoint || *checkpoint >= n) return nullptr;

@@ -20,13 +20,12 @@ class Branches {
   // `factory` made the replica's engine, and must outlive this object.
   Branches(BranchParts parts, const EngineFactory& factory) : parts_(std::move(parts)), factory_(factory) {}
 
-  // Records that the Byzantine replicas have proposed both versions for slot `n`. No effect if it has executed already.
+  // Records that both versions were proposed for slot `n`. No effect if that slot has executed already.
   void fork(SequenceNumber n, Versions versions) { forks_[n] = std::move(versions); }
-  // Call it for each slot, just before the replica executes it.
+  // Executes the slot in each branch. Call it for each slot, just before the replica executes that slot.
   void execute(const Committed& slot);
   // Returns the reply from a branch that accepts more of the request's commands than `honest` does, if there is one.
   std::optional<Reply> better_reply(const Reply& honest) const;
-  // Forgets all forks, states and answers.
   void clear();
 
  private:
@@ -52,7 +51,7 @@ class Branches {
   const BranchParts parts_;
   const EngineFactory& factory_;
   std::map<SequenceNumber, Versions> forks_;
-  std::array<std::unique_ptr<State>, 2> states_;  // by version; null while the replica's own state is that branch's
+  std::array<std::unique_ptr<State>, 2> states_;  // by index in Versions; null if equal to the replica's own state
   std::deque<Committed> recent_;                  // the replica's latest slots, which its archive may still lack
   std::map<RequestKey, Outcome> outcomes_;
   std::deque<RequestKey> oldest_first_;  // the keys of outcomes_

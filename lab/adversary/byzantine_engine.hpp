@@ -77,10 +77,10 @@ class ByzantineEngine : public ForwardingEngine {
   }
 
  protected:
-  // Puts the messages that replace `outbound` into `out`. Each must wait for the same durability token as the original.
+  // Puts the messages that replace `outbound` into `out`. Each must wait for the same write (`outbound.after`).
   virtual void rewrite(Outbound outbound, std::vector<Outbound>& out) { out.push_back(std::move(outbound)); }
   // Adds messages that the replica sends on its own initiative. A second call without new input must add nothing, or
-  // the loop never ends. An added message has no token, or the token of a message that the correct engine sent.
+  // the replica's loop never ends. Their `after` must be empty, or that of a message that the correct engine sent.
   virtual void add_unsolicited(std::vector<Outbound>&) {}
   // Whether to hide this request from the correct engine, even if a peer relays it.
   virtual bool ignores(const Request&) const { return false; }
@@ -92,7 +92,7 @@ class ByzantineEngine : public ForwardingEngine {
   bool take_tick() { return std::exchange(taken_tick_, ticks_) != ticks_; }
 
   bool is_active_at(SequenceNumber n) const { return n >= from_; }
-  // True once the group has reached the slot of the option `from`. Lies that are not tied to a slot begin then.
+  // True once the group has reached the slot Strategy::from. Lies that are not tied to a slot begin then.
   bool is_active() const { return is_active_; }
 
   // Returns the message if it has type M and is this replica's own. Returns null for a forwarded message.
@@ -101,7 +101,6 @@ class ByzantineEngine : public ForwardingEngine {
     const auto message = std::dynamic_pointer_cast<const M>(outbound.message);
     return message != nullptr && message->sender() == self_ ? message : nullptr;
   }
-  // Lists the replicas that `outbound` goes to.
   std::vector<ReplicaId> recipients(const Outbound& outbound) const {
     if (outbound.to) return {*outbound.to};
     std::vector<ReplicaId> others = quorums_.ids();

@@ -1,6 +1,5 @@
-// A replica that orders honestly but asks its peers for parts of the state that do not exist. The peers then search for
-// these parts instead of serving replicas that need the state. This works with every engine,
-// because state requests are not signed.
+// The strategy `false-requests`: a replica that asks its peers for parts of the state that do not exist, so that they
+// search instead of serving replicas that need state. It works with every engine, because state requests are unsigned.
 #include "core/engine/transfer_messages.hpp"
 #include "lab/adversary/byzantine_engine.hpp"
 #include "replica/leaf_keys.hpp"

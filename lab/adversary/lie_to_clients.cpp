@@ -1,12 +1,12 @@
-// A Byzantine replica that orders requests correctly, but sends false replies to clients (hazard 36).
+// A replica that orders requests correctly, but sends false replies to clients (hazard 36 in docs/testing.md).
 #include "lab/adversary/byzantine_engine.hpp"
 
 namespace breakwater::adversary {
 
 namespace {
 
-// Falsifies the slot, the status, the outcome or the content, in turn. The view is always wrong. The proof is left
-// unchanged, so it no longer matches.
+// Falsifies one thing in each reply, in turn: the slot, the status, whether commands were accepted, or their results.
+// The view is always wrong. The reply's signature and Merkle path stay as they were, so they no longer match.
 class FalseReplySender final : public ByzantineSender {
  public:
   using ByzantineSender::ByzantineSender;

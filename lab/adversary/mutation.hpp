@@ -8,7 +8,7 @@
 
 namespace breakwater::adversary {
 
-// A visitor: call apply() for each field of a message. It changes only the one named `field`, which must outlive it.
+// A visitor: call apply() for each field of a message. It changes only `field`; that string must outlive the visitor.
 class Mutation {
  public:
   struct Change {
@@ -61,7 +61,7 @@ class Mutation {
   }
 
  private:
-  // Returns whether this is the field to change.
+  // Records that the message has this field. Returns whether it is the field to change.
   bool offer(std::string_view name) {
     offered_.insert(name);
     return name == field_;

@@ -170,13 +170,13 @@ Subject ReplicaFaults::with_context(Subject subject) const {
 // Whether the rule's window of time has opened. Until then the replica must not even prepare for the rule.
 bool ReplicaFaults::has_begun(const Rule& rule) const { return !rule.time_ms || time_ms() >= rule.time_ms->first; }
 
-// Whether this replica is Byzantine and any rule lies. Without a rule of its own, it still covers for accomplices.
+// Whether this replica is Byzantine and a lying rule has begun. Even a rule for an accomplice needs this one's help.
 bool ReplicaFaults::has_lies() const {
   return byzantine_.contains(self_) &&
          std::ranges::any_of(rules_, [this](const Rule& rule) { return rule.is_lie() && has_begun(rule); });
 }
 
-// Whether a rule is about what this Byzantine replica sends only after it has won an election.
+// Whether this Byzantine replica must win an election, because a rule is about messages that only a leader sends.
 bool ReplicaFaults::must_lead() const {
   if (lab_ == nullptr || lab_->make_campaigner == nullptr || !byzantine_.contains(self_)) return false;
   const std::vector<MessageType>& types = lab_->messages.types;
@@ -189,7 +189,7 @@ bool ReplicaFaults::must_lead() const {
   });
 }
 
-// A replica that turns Byzantine while it runs may have to depose the leader. After a restart it does not.
+// A replica that turns Byzantine while it runs may depose the leader. One that restarts as Byzantine does not.
 std::unique_ptr<Engine> ReplicaFaults::decorate(std::unique_ptr<Engine> correct, const Configuration& configuration,
                                                 const EngineFactory& factory, std::optional<BranchParts> branch_parts) {
   lab_ = &lab_of(configuration.engine);
@@ -219,7 +219,7 @@ std::unique_ptr<MessageSender> ReplicaFaults::decorate(MessageSender& honest) {
   return std::make_unique<SwitchingSender>(honest, *this);
 }
 
-// Names the cause of a lie, for the trace. If the lie changed the view or slot, it names the first rule for that kind.
+// Names the cause of a lie, for the trace. If the lie changed the view or slot, any rule for that kind of message fits.
 std::string ReplicaFaults::cause_of_lie(ReplicaId to, const Message& message) const {
   for (const auto& [labelled, label] : labels_) {
     if (labelled.get() == &message) return label;

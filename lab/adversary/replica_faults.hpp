@@ -10,8 +10,7 @@ namespace breakwater::adversary {
 struct Delivery {
   std::uint32_t copies = 1;  // 0: it is dropped
   std::uint64_t delay_ms = 0;
-  // For traces.
-  std::size_t rule = 0;  // from 1: the rule that drops it, or else the last that applies; 0: none
+  std::size_t rule = 0;  // for traces: the rule (from 1) that drops it, or else the last that applies; 0: none
   // Why the message is a lie: "rule 2", "strategy forge", "early commit", "collusion" or "false reply". Empty if the
   // correct engine sent this message at this time.
   std::string lie = {};
@@ -37,7 +36,7 @@ struct BranchParts {
   Signer* signer;  // null if replies are unsigned
 };
 
-// The strategy and the rules may change between any two rounds. It must outlive what decorate() returns. One thread.
+// The strategy and the rules may change between any two rounds. This object must outlive all wrappers. One thread.
 class ReplicaFaults {
  public:
   explicit ReplicaFaults(ReplicaId self) : self_(self) {}
@@ -45,8 +44,8 @@ class ReplicaFaults {
   // With std::nullopt, the replica follows the protocol again.
   void set_strategy(std::optional<Strategy> strategy);
   const std::optional<Strategy>& strategy() const { return strategy_; }
-  // Replaces the rules. Rules that lie apply only if `byzantine` has this replica. Without shared `counts`, it counts
-  // by itself, from zero. `seed` decides on which messages a rule with `percent` fires.
+  // Replaces the rules. Rules that lie apply only if `byzantine` has this replica. Without shared `counts`, this
+  // replica counts the rules' firings alone, from zero. `seed` decides on which messages a rule with `percent` fires.
   void set_rules(std::vector<Rule> rules, std::set<ReplicaId> byzantine, RuleCounts counts = nullptr,
                  std::uint64_t seed = 0);
   bool has_rules() const { return !rules_.empty(); }
@@ -66,13 +65,13 @@ class ReplicaFaults {
                                    const EngineFactory& factory, std::optional<BranchParts> branch_parts = {});
   std::unique_ptr<MessageSender> decorate(MessageSender& honest);
 
-  // Applies the network's rules. The caller asks once for each receiver of each message, and carries out the answer.
+  // Applies the rules that drop, delay or duplicate. Call it once per receiver of a message, and carry out the result.
   Delivery delivery(ReplicaId to, const Message& message);
   Delivery delivery(const Reply& reply);
-  Delivery delivery_of_request(ClientId from);  // when it has arrived
+  Delivery delivery_of_request(ClientId from);  // for a request that has arrived from this client
 
-  // These three are for RuleEngine; `rule` is an index into the rules. with_context() adds the time, and the primary if
-  // a rule asks for it. A message without a view belongs to this replica's view.
+  // These three are for RuleEngine; `rule` is an index into the rules. with_context() fills in the time, and also the
+  // primary if a rule names it. A message without a view belongs to this replica's view.
   Subject with_context(Subject subject) const;
   // Decides by `percent` and `count` whether the rule fires on a message that it matches, and counts it if so.
   bool try_fire(std::size_t rule);
@@ -100,9 +99,9 @@ class ReplicaFaults {
   bool has_lied_ = false;
   std::weak_ptr<const Branches> branches_;                 // the decorated engine owns them
   std::set<MessagePtr> honest_;                            // what the correct engine sends in this round
-  const Reply* honest_reply_ = nullptr;                    // set while it, or a false one in its place, is being sent
-  std::vector<MessagePtr> lies_;                           // the other messages of the latest round
-  std::map<MessagePtr, std::string> labels_;               // of that round; see Lies::label
+  const Reply* honest_reply_ = nullptr;                    // the true reply, while it or a false one is being sent
+  std::vector<MessagePtr> lies_;                           // what the latest round sent that was not in honest_
+  std::map<MessagePtr, std::string> labels_;               // the causes of that round's lies; see Lies::label
   std::uint64_t strategy_changes_ = 0, rule_changes_ = 0;  // counters that tell the wrappers to rebuild
 };
 

@@ -38,9 +38,9 @@ struct Roles {
 };
 enum class ClientMessage : std::uint8_t { request, reply };
 
-// An empty set or an absent range matches everything. A range never matches a message that has no view or no slot.
-// Without `to`, `equivocate` sends the other version only to the later half of the correct replicas. A rule matches
-// requests and replies only if it names those messages, or the clients.
+// An empty set or an absent range matches everything, but a range never matches a message that has no view or no slot.
+// Without `to`, `equivocate` sends the conflicting message only to the half of the correct replicas with the higher
+// ids. Requests and replies match only if the rule lists them as messages, or has clients in `from` or `to`.
 struct Rule {
   std::set<ReplicaId> from = {}, to = {};
   std::set<MessageKind> messages = {};
@@ -54,7 +54,7 @@ struct Rule {
   std::set<ClientMessage> client_messages = {};
   std::uint32_t percent = 100;                              // the chance that it fires on a message that matches
   std::optional<std::uint64_t> count = {};                  // the most times that it fires, in the whole group
-  std::set<std::string, std::less<>> custom_messages = {};  // by name, if name_of() does not know their kinds
+  std::set<std::string, std::less<>> custom_messages = {};  // messages whose kinds name_of() does not know
   std::optional<Range> time_ms = {};                        // when the message is sent, or the request arrives
 
   bool is_lie() const { return action == Action::equivocate || action == Action::mutate; }
@@ -75,9 +75,9 @@ struct MessageType {
   MessageKind kind;
   std::string_view name = name_of(kind);
   bool has_view = true, has_slot = true, can_equivocate = false;
-  bool is_signed = false;       // so any replica may forward it
+  bool is_signed = false;       // if so, any replica may forward it
   bool needs_election = false;  // only an elected leader sends it
-  // A list counts as its length, a flag as 0 or 1, and `time` is in microseconds. A digest of 0 is the null request.
+  // For `mutate`. A list counts as its length, a flag as 0 or 1, and `time` in µs. Digest 0 is the null request.
   std::vector<std::string_view> fields = {};
 
   bool has_field(std::string_view field) const;

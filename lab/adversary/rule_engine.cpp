@@ -100,8 +100,8 @@ void RuleEngine::rewrite(Outbound outbound, std::vector<Outbound>& out) {
 }
 
 // Whether the leader holds a request back until a second one comes: two requests in one batch have two orders, which
-// sell a suite twice. A strategy begins to wait one slot before its lie, or the first request could take that slot
-// alone. A scenario arranges its own races, so it waits neither there nor for the operator's requests.
+// sell a suite twice. Under a strategy it waits from one slot before the lie, or the first request could take that slot
+// alone. Under a scenario, which times its own requests, it waits only in the lie's slot, and never with the operator.
 bool RuleEngine::waits_for_partner(const Request& request) const {
   const bool is_scenario = lies_.scenario != nullptr;
   if (!lies_.waits || (is_scenario && request.client == kOperator)) return false;
@@ -115,7 +115,7 @@ bool RuleEngine::waits_for_partner(const Request& request) const {
 void RuleEngine::pair_up(RequestPtr request, std::function<void()> pass_on) {
   if (waiting_ && waiting_->request->client == request->client && waiting_->request->number == request->number) return;
 
-  // Never wait with a relayed or repeated request: it gets no slot, so its partner would be proposed alone.
+  // Never hold a request that was seen before: it gets no slot, so the second request would be proposed alone.
   constexpr std::size_t kRequestsKept = 256;
   const std::pair key(request->client, request->number);
   if (std::ranges::find(seen_, key) != seen_.end()) return pass_on();
@@ -142,7 +142,7 @@ bool RuleEngine::step(Verified<MessagePtr> message) {
   RequestPtr request = (*message)->relayed_client_request();
   if (request == nullptr) ByzantineEngine::step(std::move(message));
   else pair_up(std::move(request), [this, message] { correct_->step(message); });
-  return true;  // the correct engine does not see every message, so it cannot tell
+  return true;  // counts as useful: the correct engine misses some messages, so it cannot judge
 }
 
 void RuleEngine::on_tick() {

@@ -13,20 +13,20 @@ namespace breakwater::adversary {
 struct Lies {
   std::vector<Rule> rules;             // rules that only drop, delay or duplicate are ignored
   std::set<ReplicaId> byzantine;       // this replica and its accomplices
-  ReplicaFaults* scenario = nullptr;   // set if the rules are its scenario's; must outlive the engine
-  bool waits = true;                   // a leader waits briefly for a second request
+  ReplicaFaults* scenario = nullptr;   // the source of the rules, if not a strategy; must outlive the engine
+  bool waits = true;                   // a leader holds a request briefly, to batch it with a second one
   bool only_in_races = false;          // equivocate only in slots that hold several requests
   bool postpones_for_operator = true;  // see RuleEngine::postpones_lie()
   // Called for each message that the engine adds or holds back without a rule, with the text for Delivery::lie.
   std::function<void(const MessagePtr&, std::string)> label = [](const MessagePtr&, const std::string&) {};
 };
 
-// Returns the Lies of a strategy that equivocates in these messages, from the strategy's first slot on. The returned
-// rule holds that slot, so this function clears it in `parts`.
+// Returns the Lies of a strategy that equivocates in these messages, from the slot `parts.strategy.from` on. It moves
+// that slot into the returned rule, and clears it in `parts`.
 Lies equivocation_in(std::set<MessageKind> messages, AdversaryParts& parts);
 
-// Changes only this replica's own messages. It equivocates first, and then applies each mutation in the order of the
-// rules. The same message to the same receiver always becomes the same lie, unless `percent` or `count` spares it.
+// Changes only this replica's own messages: it equivocates first, and then mutates in the order of the rules. The same
+// message to the same receiver always becomes the same lie, unless `percent` or `count` keeps a rule from firing.
 class RuleEngine : public ByzantineEngine {
  public:
   // No rule applies before the group has reached the slot `parts.strategy.from`.
@@ -39,14 +39,14 @@ class RuleEngine : public ByzantineEngine {
 
  protected:
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override;
-  // Returns what `to` gets in place of `message`, or nothing if there is no other version of it.
+  // Returns the conflicting messages that `to` gets in place of `message`, or nothing if none can be made.
   virtual std::vector<MessagePtr> equivocate(const MessagePtr& message, ReplicaId to) = 0;
 
   // Whether a rule makes `sender` equivocate on this message: to `to`, or to anybody.
   bool equivocates(ReplicaId sender, MessageKind message, ViewNumber view, SequenceNumber n,
                    std::optional<ReplicaId> to = std::nullopt) const;
-  // Whether the leader tells the truth about this batch and lies in the next slot instead. It does so for a single
-  // request of the operator, because a suite cannot be sold twice unless its voyage is open.
+  // Whether the leader tells the truth about this batch and lies in the next slot instead. It does so for a batch with
+  // only the operator's request, which may open the voyage that the buyers need before a suite can be sold twice.
   bool postpones_lie(ReplicaId leader, const Batch& batch, ViewNumber view, SequenceNumber n) const;
   // Records that both batches are proposed for slot `n`. From then on, this replica answers each buyer from the branch
   // in which that buyer gets the suite.
@@ -54,7 +54,7 @@ class RuleEngine : public ByzantineEngine {
   bool is_colluder(ReplicaId id) const { return lies_.byzantine.contains(id); }
 
   const Lies lies_;
-  const std::uint64_t max_wait_ticks_;  // short enough that no timer suspects this replica
+  const std::uint64_t max_wait_ticks_;  // how long it may hold a message without being suspected
 
  private:
   struct WaitingRequest {
@@ -74,7 +74,7 @@ class RuleEngine : public ByzantineEngine {
 
   Branches* const branches_;                          // may be null
   const MessageKind proposal_;                        // the message that proposes a batch
-  std::set<ReplicaId> later_half_;                    // of the correct replicas; they get the other version
+  std::set<ReplicaId> later_half_;                    // the correct replicas with the higher ids; see Rule
   std::pair<std::uint64_t, std::uint64_t> proposed_;  // the view and slot of the latest proposal
   std::optional<WaitingRequest> waiting_;
   std::deque<std::pair<ClientId, RequestNumber>> seen_;  // the latest requests, oldest first

@@ -1,4 +1,4 @@
-// The strategy `silent`: a replica that receives everything, and sends nothing to peers or clients (hazard 3).
+// The strategy `silent`: a replica that sends nothing to peers or clients (hazard 3 in docs/testing.md).
 #include "lab/adversary/byzantine_engine.hpp"
 
 namespace breakwater::adversary {

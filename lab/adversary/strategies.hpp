@@ -33,7 +33,7 @@ struct Strategy {
   const LabDescriptor* lab = nullptr;          // of the engine for which it was parsed
 };
 
-// The client for `censor` and `favour`. The default is desk-1.
+// The client that `censor` ignores, or that `favour` serves first. The default is client 1.
 inline ClientId chosen_client(const Strategy& strategy) {
   return ClientId(static_cast<std::uint32_t>(strategy.own_option.value_or(1)));
 }
@@ -53,7 +53,7 @@ struct AdversaryParts {
   ReplicaId self;
   Quorums quorums;
   Strategy strategy = {};
-  Branches* branches = nullptr;  // if set, it outlives the Byzantine engine, which tells it of each fork
+  Branches* branches = nullptr;  // if set, it outlives the Byzantine engine, which reports each fork to it
 };
 
 // Makes a Byzantine engine: a deterministic one that changes only outgoing messages, and nothing that is persisted.
@@ -75,7 +75,7 @@ struct StrategyEntry {
   std::string_view refused_because = {};   // why this engine cannot play another engine's strategy
 };
 
-// These work for any engine. Each is in the file of its strategy. `random` and `corrupt` need MessageModel::mutate.
+// These work for any engine. Each is defined in its strategy's file. `random` and `corrupt` need MessageModel::mutate.
 EngineMaker make_silent, make_replayer, make_false_requester, make_random;
 SenderMaker make_false_reply_sender, make_silent_sender, make_random_sender, make_bad_donor_sender;
 // The fields that `corrupt` damages: it uses the rows in turn, and takes the row's first field that the message has.

@@ -1,4 +1,4 @@
-// A Byzantine replica that floods its peers with requests for ever higher views, many in each tick (hazard 12).
+// A replica that floods its peers with requests for ever higher views (hazard 12 in docs/testing.md).
 #include <algorithm>
 
 #include "lab/adversary/byzantine_engine.hpp"

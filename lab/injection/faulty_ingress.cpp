@@ -37,7 +37,7 @@ void FaultyIngress::receive(ReplicaId from, ByteView frame, const ReplicaHandler
     if (!decode_hint_frame(frame)) replica_.count_rejected(RejectReason::partitioned);
     return;
   }
-  // Drop a Byzantine replica's own lies when they return. Its store lacks them, and would look like an old copy.
+  // Drop a Byzantine replica's own lies when peers relay them: its store lacks them, and would look like an old copy.
   if (plugin_.was_byzantine() && parts_.reconfigurator.member_role() == MemberRole::votes) {
     const auto message = parts_.host.engine().decode(frame, from);
     if (message && (*message)->sender() == parts_.self) return replica_.count_rejected(RejectReason::from_self);
@@ -72,7 +72,7 @@ void FaultyIngress::pass_on(const FromClient& from, ByteView frame, const Client
 // Returns false if the frame is not a fault setting of an operator.
 bool FaultyIngress::take_setting(const FromClient& from, ByteView frame) {
   if (!parts_.host.has_role(from.client, ClientRole::operator_role)) return false;
-  if (parts_.reconfigurator.member_role() == MemberRole::leaves) return false;  // the node answers with the chain
+  if (parts_.reconfigurator.member_role() == MemberRole::leaves) return false;  // the node sends its configurations
   const auto skip_request = [](const RequestHead&) { return RejectReason::unexpected_message; };
   const auto decoded = decode_client_frame(frame, skip_request);
   if (!decoded || std::holds_alternative<StatusQuery>(*decoded)) return false;

@@ -30,7 +30,7 @@ class FaultyIngress {
   const NodeParts& parts_;
   Replica& replica_ = parts_.reconfigurator.replica();
   LinkFaults& links_ = plugin_.links();
-  std::vector<Bytes> early_frames_;  // the first member's campaign, if it comes before the rules
+  std::vector<Bytes> early_frames_;  // vote requests of the first leader that came before the scenario's rules
 };
 
 }  // namespace breakwater

@@ -211,7 +211,7 @@ void FaultyNode::apply_strategy() {
   was_mutant_ = update_mark(kMutantMark, is_any_mutant_active());
 }
 
-// `rules` is what `scenario_` says.
+// `rules` is the parsed form of `scenario_`.
 void FaultyNode::apply_rules(const scenario::Scenario& rules) {
   const bool is_byzantine = rules.byzantine.contains(self_);
   was_byzantine_ = update_mark(kByzantineMark, is_byzantine);

@@ -13,7 +13,7 @@ namespace scenario {
 struct Scenario;
 }
 
-// One thread.
+// All calls must come from one thread.
 class FaultyNode final : public NodePlugin, private MessageSender {
  public:
   // `mutant_notice` is the line for the log, or empty if no mutant is on.
@@ -29,8 +29,7 @@ class FaultyNode final : public NodePlugin, private MessageSender {
 
   // The rest is for FaultyIngress.
 
-  // These carry out an operator's request. A repeated request changes nothing. Neither does a malformed one, for which
-  // the first returns false.
+  // These carry out an operator's request; a repeated one changes nothing. The first returns false if it is malformed.
   bool set(const SetFaults& request);
   void set(const SetLinkFaults& request);
 
@@ -38,15 +37,14 @@ class FaultyNode final : public NodePlugin, private MessageSender {
   LinkFaults& links() { return transport_->links(); }
   // Null unless the replica traces every slot.
   events::ClientTracer* client_tracer() { return client_tracer_ ? &*client_tracer_ : nullptr; }
-  // Until the rules have come, a controlled replica gets no request, and no frame of a peer.
+  // True while a replica that a scenario controls has no rules yet. Until then it gets no request and no peer's frame.
   bool awaits_rules() const { return awaits_rules_; }
-  // True once Node::run() has begun.
   bool is_running() const { return is_running_; }
   // True once the replica was told to lie in this configuration, by a strategy or a scenario. It outlasts a restart.
   bool was_byzantine() const { return was_byzantine_; }
 
  private:
-  // As a MessageSender, it applies the rules of the network to each copy of a message or a reply.
+  // As a MessageSender, this class drops, delays or duplicates each message and reply, as the scenario's rules say.
   void send(std::optional<ReplicaId> to, const MessagePtr& message) override;
   void reply(const Reply& reply) override;
   bool reaches(ClientId client, RequestNumber number, std::size_t bytes) const override {
@@ -70,7 +68,7 @@ class FaultyNode final : public NodePlugin, private MessageSender {
   const bool is_controlled_;
   const std::string mutant_notice_;
 
-  std::string strategy_, scenario_;  // as they were last set
+  std::string strategy_, scenario_;  // the texts that were last set
   bool awaits_rules_ = is_controlled_, is_running_ = false;
   bool was_byzantine_ = false, was_mutant_ = false;
   adversary::ReplicaFaults faults_{self_};

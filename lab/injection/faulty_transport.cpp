@@ -32,7 +32,7 @@ void FaultyTransport::reply(const ClientRoute& route, ByteView frame) {
   else links_.hold(kDirection, {{}, route}, frame, clocks_.steady());
 }
 
-// A frame that a rule has delayed must still pass its link.
+// Sends the frames that are due by `until`. A frame that a rule has delayed then still meets the faults of its link.
 void FaultyTransport::send_held_frames(LinkFaults::Clock::time_point until) {
   links_.delayed_replies.release(until, [this](const ClientRoute& route, ByteView frame) { reply(route, frame); });
   links_.delayed_messages.release(until, [this](ReplicaId to, ByteView frame) { send(to, frame); });

@@ -17,10 +17,10 @@ class FaultyTransport final : public ReplicaTransport {
       : inner_(std::move(inner)), config_(std::move(config)), clocks_(clocks) {}
 
   LinkFaults& links() { return links_; }
-  // From now on, the second process of `peer`, on `port`, gets the same frames as the first.
+  // From now on, the twin of `peer` (a second process with its key, on `port`) gets the same frames as `peer` does.
   std::optional<TransportError> add_twin(const Member& peer, std::uint16_t port);
 
-  // If this is set, it gets the frames that arrive, and decides which of them the handlers of poll() get, and when.
+  // If set, this filter gets the frames that arrive, and decides which of them the handlers of poll() get, and when.
   FaultyIngress* ingress = nullptr;
 
   void send(ReplicaId to, ByteView frame) override;

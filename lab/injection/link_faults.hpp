@@ -56,7 +56,7 @@ class LinkFaults {
   void keep_only(const Quorums& members) {
     std::erase_if(peers_, [&](const auto& peer) { return !members.has(peer.first); });
   }
-  std::map<ReplicaId, std::uint16_t> twins;  // as in SetFaults
+  std::map<ReplicaId, std::uint16_t> twins;  // by peer: the port of its twin, a second process with the same key
   // Whether nothing from `peer` arrives. A peer and its twin cannot be told apart, so both links must be cut.
   bool is_cut(ReplicaId peer) const {
     const bool reaches_twin = twins.contains(peer) && !is_cut(kFirstTwin.plus(peer.value));
@@ -64,9 +64,9 @@ class LinkFaults {
   }
   bool is_faulty(ReplicaId peer) const { return peers_.contains(peer) && peers_.at(peer).is_faulty(); }
   bool is_faulty(Direction direction) const { return clients_[std::to_underlying(direction)].is_faulty(); }
-  std::set<ReplicaId> peers(bool cut) const;  // those that are cut off, or else those whose link is slow or lossy
+  std::set<ReplicaId> peers(bool cut) const;  // the peers that are cut off, or else those on slow or lossy links
 
-  // These queue a frame on a faulty link. Unless the link loses it, release() returns it when it is due.
+  // These queue a frame on a faulty link. Unless the link loses the frame, release() passes it on when it is due.
   void hold(ReplicaId to, ByteView frame, Clock::time_point now) { hold(peers_[to], {}, frame, now); }
   void hold(Direction direction, const FromClient& client, ByteView frame, Clock::time_point now) {
     hold(clients_[std::to_underlying(direction)], client, frame, now);

@@ -87,7 +87,7 @@ ContrastRow play_both(const FaultModelFile& raft, const FaultModelFile& pbft, co
 
 // --- from Raft to PBFT
 
-// Before the audit, an operator adds a replica and changes the engine, while two desks go on racing for suites.
+// Before the audit, an operator adds a replica and changes the engine, while two clients go on racing for suites.
 class ChangingTestbed final : public scenario::LiveTestbed {
  public:
   using LiveTestbed::LiveTestbed;

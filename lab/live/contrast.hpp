@@ -48,7 +48,7 @@ inline constexpr FaultModel kOverBudget{"over-budget", "f+1 replicas lie togethe
 
 // Creates its cluster directories in `parent_dir`, with `name` in their names. Throws UserError, ExperimentFailed.
 ContrastRow contrast_fault_model(const std::filesystem::path& parent_dir, const std::string& name);
-// The same, but replica 0 of each engine plays this strategy. The caller guarantees that both know it.
+// The same, but replica 0 of each group plays this strategy. The caller guarantees that both engines know the strategy.
 ContrastRow contrast_strategy(const std::filesystem::path& parent_dir, const std::string& strategy);
 
 }  // namespace breakwater

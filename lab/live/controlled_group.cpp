@@ -20,7 +20,7 @@ namespace breakwater::scenario {
 
 namespace {
 
-constexpr std::uint32_t kPollingDesk = 17;  // the scenario's desks have lower numbers
+constexpr std::uint32_t kPollingDesk = 17;  // the client that asks for status; a scenario's clients have lower ids
 constexpr std::chrono::milliseconds kStatusInterval{20};
 constexpr std::chrono::seconds kProcessTimeout{60};  // for what a process does at once, unless the machine is busy
 constexpr std::chrono::seconds kLinksTimeout{5};
@@ -223,7 +223,7 @@ void ControlledGroup::start(const std::set<ProcessId>& process_ids) {
   waiting_.insert(process_ids.begin(), process_ids.end());
 }
 
-// Starts the waiting processes by sending their rules. Replica 0 speaks first, so it goes last, unless it campaigns.
+// Lets the idle processes run by sending their rules. Replica 0 goes last if it is the primary, first if it campaigns.
 void ControlledGroup::release() {
   const auto rules_for = [this](ProcessId process_id) {
     return encode_frame(SetFaults{strategies_[process_id.replica], rules_});

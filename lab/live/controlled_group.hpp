@@ -13,9 +13,9 @@ namespace breakwater::scenario {
 // Hold this lock while forking or opening a store, because a child process would inherit an open store's lock.
 std::unique_lock<std::mutex> lock_forks();
 
-// A process does nothing until it has its rules, strategy and links, so these hold from its first message, also after a
-// restart. A twin runs in a second cluster directory, whose cluster.toml gives it other ports. Its peers send each
-// frame to both processes, and cannot tell which of the two they hear.
+// A process is idle until it has its rules, strategy and link faults, so these hold from its first message, also after
+// a restart. A twin, a second process with a replica's key, runs in a second cluster directory that gives it other
+// ports. Peers send each frame to both processes, and cannot tell which of the two they hear.
 //
 // No process outlives this object. One thread. Any function may throw UserError or ExperimentFailed.
 class ControlledGroup {
@@ -47,11 +47,11 @@ class ControlledGroup {
     return adversary::read_counts(progress_.rule_counts(), scenario_.rules.size());
   }
   std::vector<std::uint64_t> end_rules();
-  // Takes over the members and keys of a new configuration.
+  // Call it after a reconfiguration: it takes over the processes and keys of the new configuration.
   void follow_change();
   void stop();
 
-  // Asks the replicas for their status now and then, and reads the answers. It blocks only to unclog a link.
+  // Asks the replicas for their status now and then, and reads the answers. It blocks only to end a `clog` fault.
   void poll();
   // The latest reports of the correct replicas that run. If no replica is correct, those of the Byzantine ones.
   std::vector<const StatusReport*> reports() const;
@@ -88,8 +88,8 @@ class ControlledGroup {
   std::set<ReplicaId> twinned_;         // replicas that get a twin at some step
   std::vector<Directory> directories_;  // the cluster, and then that of the twins
   std::map<ProcessId, Process> processes_;
-  std::set<ProcessId> waiting_;  // for release()
-  std::string rules_;            // as TOML; empty once they have ended
+  std::set<ProcessId> waiting_;  // started, but idle until release()
+  std::string rules_;            // as TOML; empty once the rules have ended
   std::map<ReplicaId, std::string> strategies_;
   LiveNetwork network_;
   ScenarioProgress progress_;

@@ -46,7 +46,7 @@ void expect_fault_injection(const ClusterDir& cluster, std::string_view what) {
 
 std::map<ReplicaId, StatusReport> send_faults(const ClusterDir& cluster, const std::map<ReplicaId, Bytes>& frames,
                                               const std::function<bool()>& keeps_waiting) {
-  constexpr auto kPause = std::chrono::milliseconds(100);  // between two attempts to tell a replica
+  constexpr auto kPause = std::chrono::milliseconds(100);  // before an unconfirmed frame is sent again
   const auto name = local_client_name(cluster.dir, cluster.config.clients, ClientRole::operator_role);
   ClusterClient client(cluster, name.value_or("operator"));
   std::map<ReplicaId, StatusReport> reports;

@@ -8,10 +8,9 @@
 
 namespace breakwater {
 
-// Gives this fault to every link between a replica of `one` and a replica of `other`, in both directions. Other links
-// stay as they are. Waits up to `timeout` for the running replicas to confirm, and returns those that did not. Needs an
-// operator's key and a cluster with fault injection. Throws UserError.
-// On either side, kAllClients stands for the clients.
+// Gives this fault to both directions of every link between `one` and `other`; kAllClients in either set stands for the
+// clients. Other links stay as they are. Waits up to `timeout` for the running replicas to confirm, and returns those
+// that did not. Needs an operator's key and a cluster with fault injection. Throws UserError.
 inline constexpr ReplicaId kAllClients{UINT32_MAX};
 std::set<ReplicaId> set_links(const ClusterDir& cluster, const std::set<ReplicaId>& one,
                               const std::set<ReplicaId>& other, LinkFault fault, std::chrono::milliseconds timeout);
@@ -29,8 +28,8 @@ std::set<ReplicaId> set_strategies(const ClusterDir& cluster, const std::set<Rep
 
 // Throws a UserError that begins with `what`, unless the cluster allows fault injection.
 void expect_fault_injection(const ClusterDir& cluster, std::string_view what);
-// Sends each replica its frame as an operator, until it confirms with a report or `keeps_waiting` returns false.
-// Returns the reports. Throws UserError.
+// Sends each replica its frame as an operator, again and again, until the replica confirms with a status report or
+// `keeps_waiting` returns false. Returns the reports. Throws UserError.
 std::map<ReplicaId, StatusReport> send_faults(const ClusterDir& cluster, const std::map<ReplicaId, Bytes>& frames,
                                               const std::function<bool()>& keeps_waiting);
 

@@ -73,7 +73,7 @@ GroupCommandError fork_error(const ClusterDir& cluster) {
       command_for(cluster.dir, "audit")));
 }
 
-// Audits the stores for a fork, because the replicas' reports forget one when its configuration ends.
+// Audits the stores for a fork, because the replicas' status reports show only forks of the current configuration.
 void expect_no_fork_in_stores(OperatorSession& session, const Program& program) {
   const ClusterDir& cluster = session.cluster();
   if (std::ranges::none_of(cluster.quorums().ids(), [&](ReplicaId id) { return cluster.has_store(id); })) return;
@@ -116,7 +116,7 @@ std::set<ReplicaId> stranded_members(const HealthCheck& check) {
   return ids;
 }
 
-// Waits until the group decides, and every member votes that can in this configuration. Returns the last check.
+// Waits until the group decides slots, and all members vote except stranded_members(). Returns the last check.
 HealthCheck wait_for_all_votes(OperatorSession& session, std::string_view what) {
   std::optional<HealthCheck> check;
   const auto do_all_vote = [&] {

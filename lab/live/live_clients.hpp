@@ -12,14 +12,14 @@
 
 namespace breakwater::scenario {
 
-// Sends through the public client. One thread, apart from those of the clients.
+// Uses the public Client class, whose threads deliver the answers. Call this class from one thread.
 class LiveClients {
  public:
   using Clock = std::chrono::steady_clock;
 
-  // Call it before the first command.
+  // Makes the clients ask for a receipt with each answer. Call it before the first command.
   void want_receipts() { wants_receipts_ = true; }
-  // From now on, each command also goes to the replicas that this cluster directory names. All its attempts have one
+  // From now on, each command also goes to the replicas of this cluster directory. All copies of a command have one
   // idempotency key, and the first answer counts.
   void add_dir(const std::filesystem::path& dir);
   // Sends the command, and repeats it until it has an answer. Returns the command's number.
@@ -36,7 +36,7 @@ class LiveClients {
   std::vector<Wait> waits(Clock::time_point start) const;
   // The longest that a command has waited for its answer, since the last call.
   std::chrono::milliseconds take_longest_wait();
-  // Describes an accepted answer that no log has (see LoggedResults). Skips damaged stores, which may not open.
+  // Describes an answer that a client accepted but no log has. Skips damaged stores, which may not open.
   std::optional<std::string> answer_without_log(const ClusterDir& cluster, const audit::Report& report) const;
 
  private:
@@ -44,7 +44,7 @@ class LiveClients {
     ClientId client;
     booking::Command command;
     Clock::time_point since;
-    std::optional<Answer> answer = {};  // the first
+    std::optional<Answer> answer = {};  // the first that came
     Clock::time_point answered = {};
     Bytes receipt = {};
   };
@@ -58,7 +58,7 @@ class LiveClients {
   bool wants_receipts_ = false;
   std::vector<std::filesystem::path> dirs_;
   std::vector<Submission> submissions_;
-  std::vector<Answer> answers_;  // from all directories
+  std::vector<Answer> answers_;  // every answer, also a second one through another directory
   std::size_t unanswered_ = 0;
   SequenceNumber highest_slot_;
   Clock::duration longest_wait_{};

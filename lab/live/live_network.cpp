@@ -29,7 +29,7 @@ bool LiveNetwork::expire() {
 LinkFault LiveNetwork::fault_of(ProcessId from, ProcessId to) const {
   if (partition_ && partition_->side_of(from.replica, from.is_twin) != partition_->side_of(to.replica, to.is_twin))
     return kCut;
-  // As in the simulator, only a partition can name a twin.
+  // As in the simulator, only a partition can name a twin (a replica's second process), so twins get unused numbers.
   const auto host_of = [this](ProcessId process) { return process.replica.value + (process.is_twin ? replicas_ : 0); };
   const std::uint32_t a = host_of(from), b = host_of(to);
   LinkFault link;

@@ -24,7 +24,7 @@ class LiveNetwork {
   void apply(Heal);
   // The caller guarantees a fault that parse() accepts for Target::live.
   void apply(const sim::FaultEvent& fault);
-  // Reopens the clogged links whose time is over. Returns whether there were any.
+  // A clogged link holds its frames for a time. Reopens those whose time is over, and returns whether there were any.
   bool expire();
 
   LinkFault fault_of(ProcessId from, ProcessId to) const;

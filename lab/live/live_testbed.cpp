@@ -22,7 +22,7 @@ namespace {
 constexpr std::uint64_t kAdvanceMs = 5;
 constexpr std::uint64_t kAnswerMs = 15'000;    // the wait for an answer; longer than a view change
 constexpr std::uint64_t kNoQuorumMs = 1500;    // how long a group without a quorum gets to answer
-constexpr std::uint64_t kPassProofsMs = 2000;  // as in the simulator
+constexpr std::uint64_t kPassProofsMs = 2000;  // for evidence to spread; the simulator waits as long
 constexpr std::uint64_t kCatchUpMs = 10'000;
 constexpr std::uint64_t kWaitLineMs = 3000;
 
@@ -127,7 +127,7 @@ std::optional<std::string> LiveTestbed::check_liveness(const std::function<void(
   return std::nullopt;
 }
 
-// Lets the correct replicas catch up, and pass on proofs. It returns early once they have done both.
+// Lets the correct replicas catch up, and send each other their evidence. It returns early once they have done both.
 void LiveTestbed::settle() {
   const bool can_catch_up = group_.has_quorum() && group_.network().is_healthy() &&
                             scenario_.byzantine.size() <= group_.cluster().quorums().f;

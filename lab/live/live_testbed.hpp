@@ -13,7 +13,7 @@ namespace breakwater::scenario {
 class LiveTestbed : public Testbed {
  public:
   // Creates the cluster in `dir`, and starts it. With `traces`, the replicas write the files that read_trace() reads.
-  // Unless `steps` is empty, the correct ones record their steps in that file.
+  // Unless `steps` is empty, the correct replicas record their protocol steps in that file, as record_steps() says.
   LiveTestbed(const Scenario& scenario, const std::filesystem::path& dir, bool traces,
               const std::filesystem::path& steps = {});
 

@@ -50,7 +50,7 @@ events::Event contrast_event(const std::string& state, const std::string& detail
   return {"contrast", wall_ms(), std::nullopt, {{"strategy", "equivocate"}, {"state", state}, {"detail", detail}}};
 }
 
-// `end` is that of the command `contrast --json`.
+// Turns the output of the command `contrast --json` into an event for the dashboard.
 events::Event contrast_result(const Job::End& end) {
   const auto report = nlohmann::json::parse(end.last_line, nullptr, false);
   if (!report.contains("rows")) return contrast_event("failed", "a group did not work well enough to sell anything");
@@ -61,7 +61,7 @@ events::Event contrast_result(const Job::End& end) {
   return event;
 }
 
-// Turns each action into commands of this program. A load and a change of the group run in the background.
+// Turns each action into commands of this program. A booking load and a change of the group run in the background.
 class ActionRunner {
  public:
   ActionRunner(ClusterDir known, EventBuffer& event_buffer, std::stop_token stop)
@@ -129,7 +129,7 @@ class ActionRunner {
   }
 
  private:
-  // Interrupts the command that `job` still runs.
+  // Runs a command as `job`, and interrupts the command that `job` was still running.
   void start(std::optional<Job>& job, Words words) {
     event_buffer_.note(fmt::format("The gateway runs “breakwater {}”.", fmt::join(words, " ")));
     words.insert(words.end(), {"--dir", known_.dir.string()});
@@ -172,7 +172,7 @@ class ActionRunner {
   void start_steady_load() { start(load_, {"load", "--rate", "5", "--seconds", "300"}); }
 
   // Sets a strategy. An equivocating primary lies about the next requests that it gets, so the load pauses, and two
-  // desks ask for one suite. If the group is stuck, the strategy is set all the same.
+  // clients race for one suite. If the group is stuck, the strategy is set all the same.
   void start_lie(const ClusterDir& cluster, const FaultRequest& request) {
     const auto strategy = adversary::parse_strategy(request.strategy, cluster.config);
     if (!strategy) throw UserError(strategy.error());
@@ -196,7 +196,7 @@ class ActionRunner {
     if (!load_) start_steady_load();  // in an idle group, there is nothing to lie about
   }
 
-  // Opens the voyage race-N, and returns N. That is the last slot, so that each race has names of its own.
+  // Opens the voyage race-N, and returns N: the last executed slot, so that each race has a voyage of its own.
   std::optional<std::string> prepare_race(const ClusterDir& cluster) {
     load_.reset();
     const SequenceNumber slot = ask_group(cluster, 1s, false).reached(cluster.quorums(), &StatusReport::executed);

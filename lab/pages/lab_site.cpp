@@ -21,7 +21,7 @@ namespace {
 
 using gateway::HttpResponse, gateway::Json, gateway::RouteCall;
 
-constexpr rlim_t kMaxProcessorSeconds = 5;  // for a run and its control run together
+constexpr rlim_t kMaxProcessorSeconds = 5;  // for a run and its control_of() together
 
 // Returns the scenario's text without [expect], because the user's edits on the page would make the expectations false.
 std::string file_for_page(Scenario scenario) {

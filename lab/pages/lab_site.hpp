@@ -6,7 +6,7 @@
 
 namespace breakwater::scenario {
 
-// The page opens with the scenario `opening`, unless its URL names another; for a lesson, it shows the starting point.
+// The page opens with the scenario `opening`, unless its URL names another; a lesson is shown without its solution.
 // Each run takes place in a forked child, and blocks the server. So the caller must not have started a thread.
 gateway::HttpServer::Handler make_lab_site(const gateway::HttpServer& server, const Scenario& opening);
 

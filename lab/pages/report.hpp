@@ -27,7 +27,7 @@ struct RecordedRun {
 struct ReportData {
   std::string json, event_lines;
 };
-// `runs` has the run of a scenario, and perhaps that of its control (lab/scenario/lesson.hpp).
+// `runs` has the run of a scenario, and perhaps its control run: the same attack on a protocol that should survive it.
 ReportData report_data(const std::vector<RecordedRun>& runs);
 // The page has the verdict, timeline, rules, steps and message diagrams. It shows a control beside the first run.
 std::string html_report(const std::vector<RecordedRun>& runs);

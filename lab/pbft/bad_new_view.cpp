@@ -1,4 +1,4 @@
-// A Byzantine primary that sends two new-views, or one that does not follow from its view-changes (hazard 13).
+// A primary that sends two new-views, or one that does not follow from its view-changes (hazard 13 in docs/testing.md).
 #include <algorithm>
 #include <utility>
 

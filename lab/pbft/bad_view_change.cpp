@@ -1,4 +1,4 @@
-// A Byzantine replica whose view-changes lie about its prepared slots and its stable checkpoint (hazard 11).
+// A replica whose view-changes lie about its prepared slots and its stable checkpoint (hazard 11 in docs/testing.md).
 #include <utility>
 
 #include "crypto/hash/digest.hpp"
@@ -8,8 +8,8 @@ namespace breakwater::adversary {
 
 namespace {
 
-// The defects are used in turn. Only the last one gives a well-formed message. A replica that holds that one treats the
-// sender's later view-changes for the same view as contradictions, and does not check them further.
+// The defects are used in turn. Only hides_prepared gives a well-formed message. A replica that holds such a message
+// treats the sender's later view-changes for the same view as contradictions, and does not check them further.
 enum class ViewChangeDefect {
   unproved_checkpoint,
   forged_certificate,

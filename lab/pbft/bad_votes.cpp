@@ -29,7 +29,7 @@ class BadVoter final : public PbftAdversary {
   // The rate to each peer in kB/s, which equals bytes per millisecond. The default is low enough for a simulated group.
   static constexpr std::uint64_t kDefaultKbPerS = 400, kMaxKbPerS = 1'000'000;
   static constexpr std::uint64_t kVoteBytes = 256;  // the approximate size of a frame
-  static constexpr std::uint64_t kSlots = 64;       // future slots, in which nobody has voted yet
+  static constexpr std::uint64_t kSlots = 64;       // it votes in this many slots after the last decided one
 
   // The vote's view, slot and form are correct. Its signature is a real signature of a different statement, because
   // random bytes would be cheap to reject.

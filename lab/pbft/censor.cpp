@@ -1,4 +1,4 @@
-// A Byzantine primary that never proposes one client's requests, or skips some requests of every client (hazard 5).
+// A primary that never proposes one client's requests, or skips some of every client (hazard 5 in docs/testing.md).
 #include <algorithm>
 
 #include "crypto/batch.hpp"

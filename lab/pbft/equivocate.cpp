@@ -1,9 +1,9 @@
-// How PBFT replicas equivocate, alone or together (hazards 1, 10, 16 and 20).
+// How PBFT replicas equivocate, alone or together (hazards 1, 10, 16 and 20 in docs/testing.md).
 //
-// A Byzantine primary signs one other batch for a slot: the same requests in reverse, or a single request a microsecond
-// later. It sends each accomplice the header of that proposal too, because a prepare must carry the primary's
-// signature. Every equivocating vote in that slot is then for the other batch. An accomplice gets no body, so it
-// derives the other batch itself, to answer the buyer who wins in that batch.
+// A Byzantine primary signs a second batch for a slot: the same requests in reverse, or a single request a microsecond
+// later. Each accomplice also gets that proposal without its batch, because a prepare must carry the primary's
+// signature. Every equivocating vote in that slot is then for the second batch. An accomplice derives that batch from
+// the first, to answer the buyer who wins in it.
 #include <algorithm>
 #include <deque>
 #include <utility>
@@ -27,7 +27,7 @@ class PbftRuleEngine final : public RuleEngine {
   }
   using RuleEngine::admit;
 
-  // Shows the correct engine only one branch of a fork: it never gets its own lies, or proof against an accomplice.
+  // Keeps the correct engine on one branch of a fork: hides this replica's own lies, and evidence against accomplices.
   bool step(Verified<MessagePtr> message) override {
     if ((*message)->sender() == self_ || reveals_fork(**message)) return true;
     const pbft::StatementMessage* const m = in_normal_case(**message);
@@ -96,13 +96,13 @@ class PbftRuleEngine final : public RuleEngine {
   struct Fork {
     std::uint64_t due_tick = 0;                          // until then, an accomplice waits for both proposals
     std::optional<Digest> followed = {};                 // the batch that the correct engine votes for
-    BatchPtr batch = {};                                 // that batch's body, at an accomplice
-    std::shared_ptr<const pbft::PrePrepare> other = {};  // the second proposal; only the primary has its body
+    BatchPtr batch = {};                                 // that batch, at an accomplice
+    std::shared_ptr<const pbft::PrePrepare> other = {};  // the second proposal; only the primary gets its batch
     std::vector<Verified<MessagePtr>> held = {};
     bool is_skipped = false;  // the primary did not equivocate after all
   };
   static constexpr std::size_t kForksKept = 1024;  // the latest slots; as many as a log window may have
-  // The accomplices' head start. It is shorter than a backup's wait before it asks for a proposal known from a vote.
+  // How much earlier accomplices get a proposal. A backup that sees their votes must not yet ask for the proposal.
   static constexpr std::uint64_t kHeadStartTicks = pbft::kProposalTicks - 2;
 
   static const pbft::StatementMessage* in_normal_case(const Message& message) {
@@ -180,9 +180,9 @@ class PbftRuleEngine final : public RuleEngine {
     }
   }
 
-  // Equivocates when the primary has signed no second batch, by inventing digests. A prepare for one is refused. For a
-  // commit or checkpoint the receiver gets two invented ones, which convict this replica; the true vote might be
-  // ignored once the slot is decided. Each Byzantine replica invents its own digests, so that they form no quorum.
+  // Equivocates when the primary has signed no second batch, by inventing digests. Receivers refuse such a prepare. For
+  // a commit or checkpoint they get two invented votes, which convict this replica; the true vote might be ignored once
+  // the slot is decided. Each Byzantine replica invents its own digests, so that the false votes form no quorum.
   std::vector<MessagePtr> without_other_batch(const MessagePtr& message, const pbft::StatementMessage& m) const {
     const Digest made_up = hash("made up", Writer().fixed(m.digest()).u32(self_.value).take());
     const auto vote = [&](const Digest& digest) { return sign(m.header.statement.kind, m, digest); };

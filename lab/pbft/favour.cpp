@@ -28,7 +28,7 @@ class Favour final : public PbftAdversary {
     return true;
   }
   void on_tick() override {
-    if (!is_lying_primary()) held_.clear();  // their clients have also sent them to the other replicas
+    if (!is_lying_primary()) held_.clear();  // the clients have also sent these requests to the other replicas
     for (auto& [client, held] : held_) {
       if (held.waiting.empty() || ticks_ < held.next_turn) continue;
       held.next_turn = ticks_ + pause_ticks_;

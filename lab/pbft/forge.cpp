@@ -1,4 +1,4 @@
-// A primary that edits a client's command inside the batch, or invents one, and signs the proposal (hazard 6).
+// A primary that edits or invents a client's command in a batch, and signs the proposal (hazard 6 in docs/testing.md).
 #include "lab/adversary/batch_variants.hpp"
 #include "lab/pbft/adversary.hpp"
 

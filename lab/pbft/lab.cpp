@@ -38,7 +38,7 @@ std::unique_ptr<Engine> make_pbft_corrupter(AdversaryParts& parts) {
 }
 
 // Each view-change is well formed: it begins at the start of the log and has nothing prepared. A flooder asks only for
-// its own turns. So no view gets two such view-changes, and any number of flooders cannot fork the log.
+// views that it would lead. So no view gets two such view-changes, and any number of flooders cannot fork the log.
 std::unique_ptr<Engine> make_pbft_flooder(AdversaryParts& parts) {
   const ByzantineSigner signer(parts.factory);
   return make_view_flooder(parts, [signer, quorums = parts.quorums, self = parts.self](ViewNumber view) {
@@ -47,7 +47,7 @@ std::unique_ptr<Engine> make_pbft_flooder(AdversaryParts& parts) {
   });
 }
 
-// Seeds pick strategies by their position in this table.
+// The simulator's random plans pick a strategy by its position, so another order changes what each seed does.
 // clang-format off
 constexpr StrategyEntry kPbftStrategies[] = {
     {.name = "equivocate", .summary = "orders two buyers both ways, and accepts each; as a backup, votes twice",
@@ -132,7 +132,7 @@ std::unique_ptr<sim::Oracles> make_pbft_oracles(const sim::Cluster& world, const
 }
 
 void draw_pbft_options(sim::ClusterOptions& o, Random&) {
-  constexpr std::uint64_t kRollbackDetectionTicks = 30;  // in the same proportion as on real nodes
+  constexpr std::uint64_t kRollbackDetectionTicks = 30;  // as long, relative to the timeouts, as on real nodes
   if (o.seed % 4 != 3) o.rollback_detection_ticks = kRollbackDetectionTicks;
   if (o.seed % 2 == 0) o.log_window = 2 * o.checkpoint_interval;  // an absent replica soon needs state transfer
 }

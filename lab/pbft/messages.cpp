@@ -40,7 +40,7 @@ class PbftFields {
     else mutation_.apply("signature", header.signature);
   }
 
-  // For a vote, or the header of a view-change. A prepare keeps the primary's signature, which cannot be forged.
+  // Offers a vote, or the header of a view-change. A prepare keeps the primary's signature, which cannot be forged.
   void offer(pbft::StatementMessage& m) {
     offer(m.header.statement);
     sign(m.header, m.digest());

@@ -6,7 +6,7 @@
 
 namespace breakwater::sim {
 
-// `world` must outlive it. One thread.
+// The simulated cluster `world` must outlive this object. One thread.
 class PbftOracles final : public Oracles {
  public:
   // The quorum is computed here from the paper's definition, and not taken from the code under test.
@@ -27,8 +27,8 @@ class PbftOracles final : public Oracles {
   Digest cluster_;
   const Cluster& world_;
 
-  // Maps (signer, kind, view, sequence) to the only digest that a correct replica may sign for it.
-  // The view or sequence is zero if the promise of that kind of statement does not depend on it.
+  // Maps (signer, kind, view, sequence) to the only digest that a correct replica may sign for that key. The view or
+  // sequence is zero for kinds of statement that are not made once per view or once per slot.
   std::map<std::tuple<Signatory, StatementKind, ViewNumber, SequenceNumber>, Digest> signed_digests_;
   std::map<Signatory, ViewNumber> asked_for_;  // each signer's highest requested view; it must not vote below that
   std::map<SequenceNumber, Digest> checkpoints_;

@@ -14,7 +14,7 @@ class ViewChangeStuffer final : public PbftAdversary {
       : PbftAdversary(parts), pause_ticks_(parts.strategy.own_option.value_or(kPauseMs) / parts.strategy.tick_ms) {}
 
  protected:
-  // Drops this replica's later commits. Together with a view-change that omits their slots, they would convict it.
+  // Drops this replica's commits above last_slot(). With a view-change that omits their slots, they would convict it.
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override {
     observe(outbound.message);
     const auto commit = own<pbft::Commit>(outbound);

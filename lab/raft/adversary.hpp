@@ -1,4 +1,4 @@
-// The base class of the Byzantine Raft replicas. Each wraps a correct engine, and changes what it hears or sends.
+// The base class of the Byzantine Raft replicas. Each wraps a correct engine, and changes its input or its output.
 #pragma once
 
 #include "lab/adversary/byzantine_engine.hpp"

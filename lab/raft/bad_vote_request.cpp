@@ -7,7 +7,7 @@ namespace breakwater::adversary {
 
 namespace {
 
-// Delays incoming appends. So when it asks for votes, it lacks entries that the others have committed.
+// Delays incoming appends, so that the replica lacks committed entries when it asks for votes.
 class BadCandidate final : public RaftAdversary {
  public:
   using RaftAdversary::RaftAdversary;

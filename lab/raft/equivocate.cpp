@@ -20,8 +20,8 @@ class RaftRuleEngine final : public RuleEngine {
     if (const auto* m = dynamic_cast<const raft::RequestVote*>(message.get())) asked_[m->sender()] = m->term;
   }
 
-  // Invents the false batches as soon as any follower gets the true ones. The leader may have to answer their clients
-  // before it sends anything to the follower that it lies to.
+  // Invents the false batches as soon as any follower gets the true ones. The leader may have to answer the clients of
+  // a false batch before it sends anything to the follower that it lies to.
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override {
     if (const auto append = own<raft::AppendEntries>(outbound); append != nullptr && is_active())
       with_other_batches(*append, std::nullopt);
@@ -39,10 +39,10 @@ class RaftRuleEngine final : public RuleEngine {
   }
 
  private:
-  // How many false batches it remembers. An engine has fewer entries in memory, and appends only those.
+  // How many false batches are remembered. An engine keeps fewer entries in memory, and sends only those in appends.
   static constexpr std::size_t kEntriesKept = 8192;
 
-  // Returns the append with the false batches for `to`, or without `to` for any follower. Null if none differs.
+  // Returns the append with the false batches for follower `to`, or for any if `to` is empty. Null if no batch changes.
   MessagePtr with_other_batches(const raft::AppendEntries& append, std::optional<ReplicaId> to) {
     const auto other = std::make_shared<raft::AppendEntries>(append);
     bool differs = false;
@@ -87,7 +87,7 @@ class RaftRuleEngine final : public RuleEngine {
   }
 
   std::map<std::pair<ViewNumber, SequenceNumber>, BatchPtr> other_batches_;  // null: the entry is empty
-  RequestPtr postponed_;                                                     // left out of the latest entry
+  RequestPtr postponed_;                                                     // left out of the latest false entry
   ViewNumber postponed_in_;
   std::map<ReplicaId, ViewNumber> asked_;  // the term of each candidate's last request
 };

@@ -42,7 +42,7 @@ std::unique_ptr<Engine> make_raft_term_flooder(AdversaryParts& parts) {
   });
 }
 
-// Seeds pick strategies by their position in this table.
+// The simulator's random plans pick a strategy by its position, so another order changes what each seed does.
 constexpr StrategyEntry kRaftStrategies[] = {
     {.name = "equivocate", .make = make_raft_equivocator, .campaigns = true},
     {.name = "silent", .make = make_silent, .sender = make_silent_sender, .campaigns = true},
@@ -99,7 +99,7 @@ void draw_raft_options(sim::ClusterOptions& options, Random& random) {
 }
 
 // Says when the simulator may replace a replica's disk by an old copy. Raft is not safe if a replica forgets a promise.
-// So the replica must not have voted since, and all others must have executed the returned index, its last entry.
+// So it must not have voted since the copy, and all others must have executed its last entry, whose index is returned.
 std::optional<SequenceNumber> rollback_barrier(const Disk& old, const Disk& now) {
   const auto vote_in = [](const Disk& disk) { return disk.get(Table::journal, as_bytes("v")).value_or(std::nullopt); };
   if (vote_in(old) != vote_in(now)) return std::nullopt;

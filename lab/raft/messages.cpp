@@ -9,7 +9,7 @@ namespace {
 
 // Lets a Byzantine replica change the fields of an append. "index" is that of the first entry.
 void offer_fields(raft::AppendEntries& m, Mutation& mutation) {
-  m.acknowledged = {};  // or the follower would take its sound store for an old copy, and stop
+  m.acknowledged = {};  // or the follower would conclude that its sound store is an old copy, and stop
   std::uint64_t first = m.previous_index.value + 1;
   mutation.apply("index", first);
   m.previous_index.value = first - 1;

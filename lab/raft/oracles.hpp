@@ -36,7 +36,7 @@ class RaftOracles final : public Oracles {
   std::map<ViewNumber, ReplicaId> leaders_;                  // includes liars that correct replicas follow
   std::set<std::pair<ReplicaId, ViewNumber>> led_;           // correct leaders that were already checked
   std::map<ReplicaId, ViewNumber> terms_;                    // the term of each replica's last message
-  std::map<SequenceNumber, ViewNumber> committed_by_;        // the term in which it was committed, or a later one
+  std::map<SequenceNumber, ViewNumber> committed_by_;        // by index: the term of its commit, or a later term
   std::map<SequenceNumber, ViewNumber> committed_terms_;     // the terms of committed entries
   std::set<std::pair<ReplicaId, SequenceNumber>> given_up_;  // committed entries that left a log since the last tick
   std::map<ReplicaId, std::map<SequenceNumber, LogEntry>> logs_;  // what each journal holds

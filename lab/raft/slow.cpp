@@ -16,7 +16,7 @@ class RaftSlow final : public RaftAdversary {
       : RaftAdversary(parts), delay_ticks_(delay_ms_of(parts.strategy) / parts.strategy.tick_ms) {}
 
  protected:
-  // A follower that waits for entries gets a heartbeat without a log position. It would refuse a heartbeat with one.
+  // A follower whose entries are held back gets heartbeats for index 0. It would refuse one for an index that it lacks.
   void rewrite(Outbound outbound, std::vector<Outbound>& out) override {
     const auto append = own<raft::AppendEntries>(outbound);
     if (append == nullptr) return out.push_back(std::move(outbound));

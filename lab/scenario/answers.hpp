@@ -32,7 +32,7 @@ struct SubmittedCommand {
 struct ToldTwice {
   struct Buyer {
     booking::BookingId booking;
-    std::size_t command;  // its index
+    std::size_t command;  // an index into the argument of told_twice()
   };
   audit::SuiteId suite;
   std::array<Buyer, 2> buyers;  // in the order of their commands

@@ -10,7 +10,7 @@ namespace breakwater::scenario {
 // Where a scenario is to run. Real processes cannot play everything that the simulator can.
 enum class Target : std::uint8_t { simulator, live };
 
-// Safe on untrusted text. The error is one line: "FILE:LINE: what is wrong; how to fix it". `file` is only used there.
+// Parses untrusted text. The error is one line, "FILE:LINE: what is wrong; how to fix it", with `file` as FILE.
 std::expected<Scenario, std::string> parse(std::string_view text, std::string_view file, Target target);
 // Text that parse() turns into the same scenario. It leaves out defaults.
 std::string to_toml(const Scenario& scenario);

@@ -37,7 +37,7 @@ class PlanTranslator {
  private:
   void add(auto action) { scenario_.steps.push_back({{Trigger::Kind::at_ms, now_ms_}, std::move(action)}); }
 
-  // Turns the members' Byzantine strategies into steps. Those of spare hosts stay among the options.
+  // Turns the members' Byzantine strategies into steps. Spare hosts, which may join later, keep theirs in the options.
   void move_byzantine_to_steps() {
     sim::ClusterOptions& options = scenario_.options;
     for (std::uint32_t id = 0; id < options.replicas; ++id) {
@@ -94,7 +94,7 @@ class PlanTranslator {
         partition.groups[group->second].push_back(ids_[host]);
     }
     if (partition.groups.size() == 1) return;
-    // A plan has one twin at most. Its group must come after that of the first process.
+    // A plan has at most one twin (a replica's second process). Its group must come after that of the first process.
     const std::size_t original = sides_[ids_.back().value], twin = sides_.back();
     if (twin < original) std::swap(partition.groups[twin], partition.groups[original]);
     add(std::move(partition));
@@ -104,8 +104,8 @@ class PlanTranslator {
   const bool has_fixed_members_;  // no spare host takes part
   bool knows_who_is_down_ = true;
   std::uint64_t now_ms_ = 0;
-  std::vector<ReplicaId> ids_;      // by host
-  std::vector<std::size_t> sides_;  // by host
+  std::vector<ReplicaId> ids_;      // each host's replica
+  std::vector<std::size_t> sides_;  // each host's group in the current partition
   std::set<ReplicaId> down_;
 };
 

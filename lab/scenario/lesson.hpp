@@ -5,7 +5,7 @@
 
 namespace breakwater::scenario {
 
-// Returns what a student begins with: the lesson's `book` steps and given rules, and no Byzantine replica.
+// Returns what a student begins with: the lesson's `book` steps, its first `given_rules` rules, and no liar.
 Scenario start_of(Scenario lesson);
 
 // Returns the control run: the same attack against the protocol that should survive it. That is the scenario's own

@@ -32,8 +32,7 @@ std::string_view requested_mutant();
 // which is empty without one. The error is one line for the user.
 std::expected<std::string, std::string> activate_mutant(std::string_view name);
 
-// Makes this the only active mutant of the process; an empty name leaves none. No replica may be running in the
-// process. The caller guarantees that find_mutant() knows the name.
+// Makes this the process's only mutant; an empty name leaves none. No replica may run. The name must be a known one.
 void switch_mutant(const std::string& name);
 
 }  // namespace breakwater::scenario

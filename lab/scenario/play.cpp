@@ -18,7 +18,7 @@ constexpr std::uint64_t kTimeoutsInStall = 5, kScenarioTickMs = 10;
 constexpr std::uint64_t kMinStallTimeoutMs = 10'000;  // the rules last at least this long while nothing moves
 // Each Raft election decides an empty slot. Such slots must not keep the rules in force forever.
 constexpr std::uint64_t kMaxSlotsWithoutAnswer = 32;
-constexpr std::uint64_t kTimelineResolution = 1000;  // ignore a rule's pauses below 1/1000 of the time so far
+constexpr std::uint64_t kTimelineResolution = 1000;  // ignore pauses in a rule's firing below 1/1000 of the time so far
 // A correct replica may execute a slot a little after its answer. The load waits for that, to know the next slot.
 constexpr std::uint64_t kExecutionLagMs = 200;
 
@@ -41,7 +41,7 @@ std::uint64_t last_window_edge_ms(const std::vector<adversary::Rule>& rules) {
   return last;
 }
 
-// The default load of a scenario: opens the voyage, and then lets two desks race for one suite in each round.
+// The default load of a scenario: opens the voyage, and then lets two clients race for one suite in each round.
 class RaceLoad {
  public:
   using Submit = std::function<void(ClientId, const booking::Command&)>;
@@ -70,7 +70,7 @@ class RaceLoad {
     }
     plan_races(testbed.now_ms());
 
-    // The last round may have taken two slots. That matters if the next slot decides whether the desks race.
+    // The last round may have taken two slots. That matters if the next slot's number decides whether clients race.
     const bool may_lag = began_after_ == executed || round_ends_.contains(executed.value + 1);
     if (may_lag && testbed.now_ms() < waited_until_ms_ + kExecutionLagMs) return;
     if (began_after_) send_round(executed.value + 1);
@@ -95,8 +95,8 @@ class RaceLoad {
     submit_(ClientId(0), open);
   }
 
-  // Sends one round. Two requests may take two slots, so only one desk sends if the round must end with this slot,
-  // unless the leader equivocates there and so puts both into one slot.
+  // Sends one round. Two requests may take two slots, so only one client sends if the round must end with this slot.
+  // Both send if the leader equivocates in this slot, because it then batches them together.
   void send_round(std::uint64_t slot) {
     const bool is_equivocated =
         std::ranges::any_of(equivocated_, [&](const adversary::Range& slots) { return slots.contains(slot); });
@@ -110,7 +110,7 @@ class RaceLoad {
   const Submit submit_;
   std::uint64_t last_slot_, first_suite_ = kFirstRacedSuite;
   std::set<std::uint64_t> round_ends_;
-  std::multimap<std::uint64_t, adversary::Range> unplanned_;  // the slots of rules that equivocate, by their start
+  std::multimap<std::uint64_t, adversary::Range> unplanned_;  // the slots of equivocating rules, by start time
   std::vector<adversary::Range> equivocated_;
   std::optional<SequenceNumber> began_after_;  // the executed slot when the latest round began
   std::uint64_t waited_until_ms_ = 0, rounds_ = 0, buyers_ = 0;
@@ -169,8 +169,8 @@ class Player {
       verdict_.answers[step] = answer_in_words(verdict_.commands[command].answer);
   }
 
-  // Looks for suites that were promised twice, but only in an unsafe run. In a safe one, one log has all answers, so
-  // the suite became free in between; the answers need not show how, because a fault may move the agreed time.
+  // Looks for suites that were promised twice, but only in an unsafe run. In a safe run, one log has all answers, so
+  // the suite became free between two sales. The answers need not show how, because a fault may expire a hold early.
   void judge_answers() {
     verdict_.cluster_file = testbed_.cluster_file();
     if (verdict_.safe) return;
@@ -249,7 +249,7 @@ class Player {
     return fmt::format("{}, {} unless the group moves on", what, left);
   }
 
-  // Resets the stall timer on progress. A new view counts too, but only until each replica has had its turn.
+  // Resets the stall timer on progress. A new view counts too, but only as often in a row as there are replicas.
   void note_progress() {
     const auto [executed, view] = std::pair(verdict_.executed, verdict_.view);
     record_progress();

@@ -8,15 +8,15 @@
 
 namespace breakwater::scenario {
 
-// The load's voyage. Its one class has the suites S1 to S48. Two desks race for S12 first, or in the first slot that a
-// rule equivocates on. If the scenario has `book` steps, the load leaves the suites below S25 to them.
+// The voyage that the default load books on. Its one class has the suites S1 to S48. Two clients race for S12 first, or
+// in the first slot that a rule equivocates on. The load leaves the suites below S25 to `book` steps, if there are any.
 inline constexpr std::string_view kLoadVoyage = "V1", kLoadClass = "S";
 
 inline constexpr std::string_view kAnswerWithoutLog = "answer_without_log";  // a value of Violation::property
 inline constexpr std::string_view kEndedAtViolation = "the run ended after the violation";
 
 // A running group that has the scenario's rules, checkpoint interval and log window, and has executed no request yet.
-// One thread. Replica 0 leads first, also under Raft, where its election timer ends at once, unless a rule prevents it.
+// Replica 0 leads first unless a rule prevents it; under Raft, its election timer ends at once. One thread.
 class Testbed {
  public:
   virtual ~Testbed() = default;
@@ -29,7 +29,7 @@ class Testbed {
   // The highest slot and view that any correct replica has reached.
   virtual SequenceNumber executed() = 0;
   virtual ViewNumber view() = 0;
-  virtual Leader leader() = 0;  // as of the latest call of view()
+  virtual Leader leader() = 0;  // as it was at the latest call of view()
 
   // The client repeats the command until it has an answer. Clients 0 to 16 exist. Returns a number for answer_to().
   virtual std::size_t submit(ClientId client, const booking::Command& command) = 0;
@@ -46,9 +46,9 @@ class Testbed {
   virtual std::vector<std::uint64_t> fired() = 0;
   virtual std::vector<std::uint64_t> end_rules() = 0;
 
-  // Runs until all commands are answered, and then returns nothing. If a correct group would have answered by now, it
-  // returns the reason, or kEndedAtViolation. After a success it is called once more, for a new command. It calls
-  // `observe` whenever time has passed.
+  // Runs until all commands are answered, and then returns nothing. If that takes longer than a correct group needs,
+  // returns the reason, or kEndedAtViolation. Calls `observe` whenever time has passed. After a success, play() submits
+  // one more command and calls this again.
   virtual std::optional<std::string> check_liveness(const std::function<void()>& observe) = 0;
   // Stops the group, and audits its stores. The audit is not told who is Byzantine.
   virtual audit::Report audit() = 0;
@@ -70,7 +70,7 @@ struct Verdict {
   bool safe = false;  // the audit, `violation` and `told_twice` show no harm; see audit.uncertainties
   bool live = false;  // after the rules ended, every command and a new one were answered
   std::set<ReplicaId> convicted;
-  std::vector<std::uint64_t> fired;  // for each rule
+  std::vector<std::uint64_t> fired;  // how often each rule fired
   std::size_t steps_done = 0;
   std::map<std::size_t, std::string> answers;  // in words, by the index of each `book` step that happened
   std::vector<SubmittedCommand> commands;      // of the load and the steps, in order; the last may only test liveness
@@ -100,7 +100,7 @@ inline constexpr Measurement kMeasurements[] = {
     {"p50_ms", &Expectation::p50_ms, [](const Verdict& verdict) { return verdict.timeline.latency_ms(50); }},
     {"max_ms", &Expectation::max_ms, [](const Verdict& verdict) { return verdict.timeline.latency_ms(100); }},
     {"view", &Expectation::view, [](const Verdict& verdict) { return verdict.view.value; }}};
-// In a sentence of differences(), only what follows this text depends on the exact number.
+// In a sentence of differences(), this text precedes the measured number, so that shrink() can ignore that number.
 inline constexpr std::string_view kBeforeMeasurement = ": it was ";
 
 // `progress` gets a line for each step, and for each phase of the run. Throws what the testbed throws.

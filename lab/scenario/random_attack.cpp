@@ -8,7 +8,7 @@ namespace {
 
 using adversary::Action, adversary::MessageType, adversary::Range, adversary::Rule;
 
-// Draws one attack. No expression draws twice outside braces, because compilers evaluate arguments in different orders.
+// Draws one attack. Two draws share an expression only inside braces: compilers evaluate arguments in different orders.
 class AttackDraw {
  public:
   AttackDraw(Scenario start, std::uint64_t seed) : attack_(std::move(start)), random_(Random(seed).next()) {
@@ -48,7 +48,7 @@ class AttackDraw {
 
  private:
   using Replicas = std::set<ReplicaId>;
-  static constexpr std::uint64_t kSlot = 2;  // the first in which two desks race for a suite
+  static constexpr std::uint64_t kSlot = 2;  // the first slot in which two clients race for a suite
 
   template <class List = std::initializer_list<std::int64_t>>
   List::value_type pick(const List& list) {
@@ -155,7 +155,7 @@ class AttackDraw {
       return t.can_equivocate && t.has_slot != is_about_views && random_.below(5) < t.fields.size();
     });
     Rule rule{.messages = {type.kind}, .action = Action::mutate, .field = std::string(pick(type.fields))};
-    // A receiver refuses most changes of these two fields at once, so they are drawn less often.
+    // A receiver refuses most changes of these two fields at once, so these fields are drawn less often.
     if (rule.field == "view" || rule.field == "checkpoint") rule.field = pick(type.fields);
     if (random_.percent(15)) rule.to = one_or_two();
     if (type.has_slot) rule.slot = Range{kSlot};

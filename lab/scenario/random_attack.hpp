@@ -11,7 +11,7 @@ namespace breakwater::scenario {
 // live run. One seed gives the same attack on every machine. The engine's LabDescriptor must list its messages.
 Scenario random_attack(std::string_view engine, std::uint64_t seed);
 
-// A result of random_attack() with other message delays, and often with a few rules more or fewer.
+// Returns `attack`, a result of random_attack(), with other message delays, and often with a few rules more or fewer.
 Scenario vary_attack(Scenario attack, std::uint64_t seed);
 
 }  // namespace breakwater::scenario

@@ -10,7 +10,7 @@ namespace breakwater::scenario {
 // watching at the first accepted command that might free a suite.
 class SalesWatch final : private ReplicaObserver {
  public:
-  // Call it before time begins, after others have set `on_start`. This object must outlive the world.
+  // Call it before time begins, and after any other code has set the hook `on_start`. This object must outlive `world`.
   void watch(sim::Cluster& world) {
     world.hooks().on_start = [this, &world, started = world.hooks().on_start](std::uint32_t host, Replica& replica) {
       if (started) started(host, replica);

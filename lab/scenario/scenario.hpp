@@ -32,8 +32,8 @@ struct Restart {
   ReplicaId replica;
   bool amnesia = false;
 };
-// Replicas hear only their own group; one that is in no group is alone. Clients reach all. If a replica with a twin is
-// named twice, the second mention is the twin; if once, both are in that group. It replaces an earlier partition.
+// Replicas hear only their own group; one that is in no group is alone. Clients reach all. If a replica with a Twin is
+// listed twice, the second mention is the twin; if once, both are in that group. This replaces an earlier partition.
 struct Partition {
   std::vector<std::vector<ReplicaId>> groups;
 
@@ -46,7 +46,7 @@ struct Partition {
     return side.value_or(static_cast<std::uint32_t>(groups.size()) + id.value);
   }
 };
-// Ends the partition.
+// Ends the partition, and all other faults of links.
 struct Heal {};
 // A Byzantine replica plays this strategy from now on, as --byzantine takes it. "none" ends it.
 struct SetStrategy {
@@ -63,7 +63,7 @@ struct Twin {
 struct Book {
   ClientId client;
   booking::Command command;
-  std::string text = {};  // sent instead, to a simulated service other than the bookings; a file cannot hold it
+  std::string text = {};  // replaces `command` for a simulated service other than the bookings; not in files
 };
 // Every replica that is down restarts, the network heals, and all other faults end. Strategies stay.
 struct Recover {};
@@ -93,7 +93,7 @@ struct Lesson {
   std::string question, goal, why;
   std::vector<std::string> hints = {};
   std::string rule = {}, place = {};  // the rule of PBFT that it is about, and "FILE, FUNCTION" in our source
-  std::size_t given_rules = 0;        // how many of the first rules the student is given
+  std::size_t given_rules = 0;        // the student begins with this many of the first rules
 };
 
 struct Scenario {
@@ -103,7 +103,7 @@ struct Scenario {
   // `engine`, `replicas` and `seed` are keys of the file's top level. All others are in the table [simulator].
   sim::ClusterOptions options;
   std::set<ReplicaId> byzantine;  // only these may lie; there may be more than f
-  std::uint64_t slots = 20;       // the load runs until this many are decided; 0: only `book` steps send commands
+  std::uint64_t slots = 20;       // the default load runs up to this slot; 0: only `book` steps send commands
   std::vector<adversary::Rule> rules;
   std::vector<Step> steps;
   Expectation expect;

@@ -18,8 +18,8 @@ constexpr std::uint64_t kCandidatesPerRound = 64;
 constexpr std::uint64_t kCandidatesForWorseHarm = 1024;
 constexpr std::uint64_t kPreviewMs = 2500;  // enough for three view changes of a random attack
 
-// Plays a candidate, and returns its harm if that exceeds `known`. It then removes the candidate's rules that never
-// fire without the mutant, or removes the mutant if the candidate does harm even without it.
+// Plays a candidate, and returns its harm if that exceeds `known`, otherwise Harm::none. It also edits the candidate:
+// it removes the rules that never fire without the mutant, or the mutant if the harm occurs even without it.
 Harm try_candidate(Scenario& candidate, Harm known) {
   if (harm_of(preview(candidate, kPreviewMs)) <= known || harm_of(simulate(candidate).verdict) <= known)
     return Harm::none;

@@ -18,7 +18,7 @@ struct ShippedFile {
 
 // The lessons in the order of the course, and then the attacks.
 std::vector<ShippedFile> shipped_files();
-// The name may have '_' for '-'.
+// Finds an attack or lesson by its name, which may have '_' for '-'.
 std::optional<ShippedFile> find_shipped(std::string_view name);
 
 }  // namespace breakwater::scenario

@@ -41,7 +41,7 @@ std::string failure_in_child(const Scenario& scenario) {
   return ran->value_or(std::string(kAborts));
 }
 
-// Returns the faults that no later step repairs: the ids of crashed replicas, and codes for a partition and no Recover.
+// Returns the faults that no later step repairs: the ids of crashed replicas, -1 for a partition, -2 for no Recover.
 std::set<std::int64_t> lasting_faults(const Scenario& scenario) {
   constexpr std::int64_t kPartition = -1, kNoRecovery = -2;
   std::set<std::int64_t> faults = {kNoRecovery};

@@ -220,8 +220,8 @@ class SimulatedTestbed : public Testbed {
       world_.faults().campaign(host);
   }
 
-  // Whether this host's status counts as the group's progress. A Byzantine replica's does until its first lie, or if no
-  // replica is correct. So declaring a replica Byzantine does not change the run before that lie.
+  // Whether this host's status counts as the group's progress. A Byzantine replica's status counts until its first lie,
+  // or if no replica is correct. So declaring a replica Byzantine does not change the run before that lie.
   bool is_trusted(std::uint32_t host) const {
     const sim::ClusterOptions& options = world_.options();
     if (host >= options.hosts()) return false;
@@ -261,7 +261,7 @@ class SimulatedTestbed : public Testbed {
   sim::Run run_;
   sim::Cluster& world_;
   std::vector<std::size_t> bookings_;  // the submissions that are booking commands
-  std::uint64_t stride_ms_ = 1;        // longer if nothing waits for a slot or a view
+  std::uint64_t stride_ms_ = 1;        // the most time that one advance() covers
   SequenceNumber executed_;
   ViewNumber view_;
   std::optional<ViewNumber> last_view_;  // set at the first violation

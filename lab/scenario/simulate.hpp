@@ -8,20 +8,19 @@ namespace breakwater::scenario {
 
 struct Simulation {
   Verdict verdict;
-  sim::RunResult outcome;  // its trace hash covers everything before the last command, which tests liveness
+  sim::RunResult outcome;  // its trace hash leaves out the last command, which only tests liveness
 };
 
 // One scenario gives the same run on every machine. `prepare` is called before time begins, so that it can attach a
 // trace; the cluster lives until this function returns. The caller guarantees that parse() accepts the scenario.
 //
-// The simulator's oracles watch the run, and it ends at their first violation. With too many Byzantine replicas, or
-// without a rule of the protocol, they would raise false alarms. The run is then judged at its end: by the audit, by
-// what correct replicas have decided, and by whether the logs back the answers. If the last fault is followed by
-// Recover, a group with all rules must also do all that sim::run() asks of a healed group.
+// The simulator's oracles watch the run, and it ends at their first violation. With too many Byzantine replicas, or a
+// mutant that removes a protocol rule, they would raise false alarms. The run is then judged at its end: by the audit,
+// by what correct replicas have decided, and by whether the logs hold the clients' answers. If a Recover step follows
+// the last fault, and no protocol rule is removed, the group must also pass sim::Run::check_recovery().
 //
 // The scenario's mutant becomes that of the process. Under a mutant that is a plain bug, the run goes on after a
-// violation until the rules end or a few views have passed, to show the harm that follows, unless
-// `always_checks_properties` is set.
+// violation until the rules end or a few views have passed, to show the harm. `always_checks_properties` prevents that.
 Simulation simulate(const Scenario& scenario, const std::function<void(sim::Cluster&)>& prepare = {},
                     const std::function<void(const std::string&)>& progress = {});
 
@@ -29,10 +28,10 @@ Simulation simulate(const Scenario& scenario, const std::function<void(sim::Clus
 // audited. So it can miss a violation, and can take a slow group for one that is not live.
 Verdict preview(const Scenario& scenario, std::uint64_t ms);
 
-// Whether more than f members are Byzantine, or any under Raft. Spare hosts do not count: they join only within f.
+// Whether more than f of the first members are Byzantine, or any under Raft. Hosts that join later stay within f.
 bool exceeds_fault_bound(const sim::ClusterOptions& options);
 
-// The scenario that simulate() runs exactly as sim::run() runs the plan. It expects what sim::run() checks.
+// Turns a plan into a scenario that simulate() runs exactly as sim::run() runs the plan, with the same checks.
 Scenario scenario_of(const sim::Plan& plan);
 
 // What the simulator's options add to the rules and steps, as lines of text. The first line is about the network.

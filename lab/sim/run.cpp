@@ -88,7 +88,7 @@ void Run::check_recovery() {
   if (!found_ && is_audited) found_ = AuditOracle(world_, is_beyond_budget_, oracles_->decided_twice()).run();
 }
 
-// Checks that replicas work after they stop lying: with f replicas down, all others must vote for over a log window.
+// Checks that former liars work again: with f replicas down, the group must decide more slots than a log window holds.
 void Run::check_former_byzantine() {
   const ClusterOptions& o = world_.options();
   std::optional<std::string> missing = await_answers();
@@ -152,7 +152,7 @@ bool Run::converged() {
   return states.size() <= 1 && (!world_.options().may_change || is_change_over());
 }
 
-// Whether the last ordered reconfiguration has begun, and the members that left have been released.
+// Whether the latest configuration has begun, no further one is ordered, and the members that left have been released.
 bool Run::is_change_over() {
   for (std::uint32_t id = 0; id < world_.options().hosts(); ++id) {
     if (!world_.host(id).is_up() || world_.options().is_byzantine(id)) continue;

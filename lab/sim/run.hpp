@@ -14,14 +14,14 @@ struct RunResult {
   std::uint64_t commands = 0;  // submitted
   std::uint64_t slots = 0;
   std::uint64_t simulated_ms = 0;
-  std::uint64_t hand_overs = 0, other_view_changes = 0;  // as in Oracles
+  std::uint64_t hand_overs = 0, other_view_changes = 0;  // view changes, summed over the correct replicas
   std::uint64_t trace_hash = 0;
 };
 
 // A simulated cluster with its oracles, for plans and scenarios. Time stops at the first violation. One thread.
 class Run {
  public:
-  // `prepare` is called before time begins, so that it can attach a trace. See Plan for `is_beyond_budget`.
+  // `prepare` is called before time begins, to attach a trace. `is_beyond_budget` means more than f Byzantine replicas.
   Run(const ClusterOptions& options, bool is_beyond_budget, const std::function<void(Cluster&)>& prepare);
 
   Cluster& world() { return world_; }
@@ -29,7 +29,7 @@ class Run {
   bool advance(std::uint64_t until_ms);
   // Checks the stores, and then ends all faults.
   void end_faults();
-  // After end_faults(): every request gets its answer, all correct replicas reach one state, and the audit is right.
+  // After end_faults(): checks that all requests get answers, correct replicas converge, and the audit is right.
   void check_recovery();
   void check_stores();
   // Runs until every request is answered. Says what is missing if that takes longer than a correct group may need.

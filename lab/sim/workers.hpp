@@ -30,8 +30,8 @@ std::expected<Totals, std::string> run_seeds(std::uint64_t first, std::uint64_t 
                                              std::uint32_t jobs, bool stop_at_first,
                                              const std::function<void(const Totals&)>& progress);
 
-// Runs `work` in a process of its own, so that a failed assertion does not end the caller. Returns its result, or
-// nothing if that process died. The caller and the error are as for run_seeds().
+// Runs `work` in a child process, so that a failed assertion does not end the caller. Returns the result of `work`, or
+// nothing if the child died. The caller's duty and the error text are as for run_seeds().
 std::expected<std::optional<std::string>, std::string> run_in_child(const std::function<std::string()>& work);
 
 }  // namespace breakwater::sim

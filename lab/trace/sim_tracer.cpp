@@ -50,7 +50,7 @@ void SimTracer::emit_configurations() {
 void SimTracer::on_tick() {
   emit_configurations();
   for (auto& [host, node] : hosts_) {
-    if (!node.tracer || world_->host(host).id().value != host) continue;  // skip a replica's twin
+    if (!node.tracer || world_->host(host).id().value != host) continue;  // skip a replica's second process
     const events::Event status =
         world_->host(host).is_up() ? observe(host, node) : events::Event{"down", now(), ReplicaId(host)};
     if (!node.status || node.status->fields != status.fields) emit_(status);

@@ -15,7 +15,7 @@ class SimTracer {
  public:
   explicit SimTracer(events::Tracer::Sink emit) : emit_(std::move(emit)) {}
 
-  // Call it before Cluster::observe(), and before any time passes.
+  // Sets the cluster's hooks. Call it before Cluster::observe(), and before any time passes.
   void watch(sim::Cluster& world);
   // Emits a line of text, such as a step of a scenario, at the present simulated time.
   void note(const std::string& text) const;

@@ -16,9 +16,9 @@ namespace breakwater::events {
 // A replica with fault injection records its steps if its data directory has this file.
 inline constexpr const char* kStepsFileName = "steps.jsonl";
 
-// Replaces `file` with the first line of a run. Throws UserError if it cannot be written.
+// Replaces `file` with one line that lists the Byzantine replicas. Throws UserError if it cannot be written.
 void create_steps_file(const std::filesystem::path& file, const std::set<ReplicaId>& byzantine);
-// Both create that file, and let the correct replicas of a run record their steps in it. Call them before the replicas
+// Both create `file`, and make the correct replicas of a run record their steps in it. Call them before the replicas
 // have any input. A real cluster must have fault injection.
 void record_steps(sim::Cluster& world, const std::filesystem::path& file);
 void record_steps(const ClusterDir& cluster, const std::set<ReplicaId>& byzantine, const std::filesystem::path& file);

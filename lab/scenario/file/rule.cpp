@@ -28,7 +28,7 @@ std::string period_in_words(const Range& ms) {
   return fmt::format("between {} and {} ms", ms.first, ms.last);
 }
 
-// Reads a rule's `time_ms`. The run lasts until that window has closed, so it has the same limit as a step's time.
+// Reads a rule's `time_ms`. The run lasts until that period is over, so the period has the same limit as a step's time.
 Range read_window(const FileValue& value) {
   const Range ms = read_range(value);
   if (ms.first > kMaxScenarioMs || (ms.last > kMaxScenarioMs && ms.last != Range().last))
@@ -45,7 +45,7 @@ std::vector<std::string> names_of_messages(const Rule& rule) {
   return names;
 }
 
-// Reads `from` or `to`.
+// Reads a rule's `from` or `to`.
 void read_parties(const FileValue& value, const Scenario& scenario, std::set<ReplicaId>& ids, Roles& roles) {
   bool has_all_clients = false;
   for (const FileValue& item : value.items()) {
@@ -145,7 +145,7 @@ void check_message(const FileValue& message, const MessageType& type, const Rule
     message.fail(fmt::format("'{}' has no field to mutate; use \"drop\", or name another message", type.name));
 }
 
-// Returns the types that the rule names, or all if it names none.
+// Reads a rule's `message`. Returns the message types that it lists, or all types if the key is absent.
 std::vector<MessageType> read_messages(const std::optional<FileValue>& value, const Scenario& scenario, Rule& rule) {
   const std::vector<MessageType>& all = lab_of(scenario.options.engine).messages.types;
   if (!value) return all;
@@ -171,7 +171,7 @@ std::vector<MessageType> read_messages(const std::optional<FileValue>& value, co
   return types;
 }
 
-// Reads the field to mutate. Each message that the rule names must have it; if it names none, any one message must.
+// Reads the field to mutate. Each message that the rule lists must have it; if the rule lists none, some message must.
 std::string read_field(const FileValue& value, const std::vector<MessageType>& types, bool are_named) {
   std::string word = value.text();
   bool is_found = false;

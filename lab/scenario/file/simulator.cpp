@@ -72,7 +72,7 @@ std::vector<std::string> option_lines(const sim::ClusterOptions& options) {
   return lines;
 }
 
-// Reads "ID=STRATEGY", which makes a spare host Byzantine.
+// Reads "ID=STRATEGY", which makes a spare host (one that may join the group later) Byzantine.
 void read_byzantine_spare(const FileValue& value, Scenario& scenario) {
   sim::ClusterOptions& options = scenario.options;
   const std::string text = value.text();
@@ -249,7 +249,7 @@ std::vector<sim::FaultEvent> read_simulator_faults(TableReader& table, std::stri
   if ((form.other == "operator" || form.kind == FaultKind::leak_keys) && !scenario.options.may_change)
     table.fail(fmt::format("\"{}\" needs a group that changes; add may_change = true to [simulator]", action));
 
-  // Skip a replica's link to itself if the lists merely overlap. A saved run may name such a link on purpose.
+  // Skip a replica's link to itself if `from` and `to` merely overlap. A saved run may name such a link on purpose.
   const bool has_lists = hosts.size() > 1 || receivers.size() > 1;
   std::vector<sim::FaultEvent> faults;
   for (const ReplicaId host : hosts) {

@@ -25,13 +25,13 @@ struct FileError : std::runtime_error {
   std::size_t line;
 };
 
-// One value of the file, which must outlive it. Every function throws FileError if the value does not fit.
+// One value of the parsed file, which must outlive this object. Every function throws FileError for a wrong value.
 struct FileValue {
   std::string key;
   const toml::node* node;
 
   [[noreturn]] void fail(const std::string& text) const { throw FileError(node->source(), text); }
-  // TOML has no integers above kMaxTomlInteger. If `high` is above it, the digits may be in quotes.
+  // Reads a number from `low` to `high`. If `high` is above TOML's limit, kMaxTomlInteger, the digits may be in quotes.
   std::uint64_t number(std::uint64_t low, std::uint64_t high) const;
   std::int64_t signed_number(std::int64_t limit) const;  // from -limit to limit
   bool flag() const;
@@ -43,7 +43,7 @@ struct FileValue {
   ReplicaId replica(std::uint32_t replicas) const;
 };
 
-// A table of the file, which must outlive it. It remembers which keys were asked for.
+// A table of the parsed file, which must outlive this object. It remembers which keys were asked for.
 class TableReader {
  public:
   // `name` is for errors, such as "[expect]".
@@ -51,7 +51,7 @@ class TableReader {
   explicit TableReader(const FileValue& value);
 
   std::optional<FileValue> find(const std::string& key);
-  // `example` is a value for the error.
+  // Like find(), but throws if the key is missing. The error shows `example` as a possible value.
   FileValue require(const std::string& key, std::string_view example);
   void rename(std::string name) { name_ = std::move(name); }
   // Throws if the table has a key that nobody has asked for.

@@ -14,7 +14,7 @@ void Attacker::replay_old(std::uint64_t how_many) {
   }
 }
 
-// Sends a hostile request. The two Byzantine desks share no key with a correct client, so they harm only themselves.
+// Sends a hostile request. The two Byzantine clients share no key with a correct one, so they harm only themselves.
 void Attacker::act_as_byzantine_client(std::uint64_t how) {
   const auto client = static_cast<std::uint32_t>(kDesks + 1 + byzantine_requests_ % 2);
   const std::uint64_t number = 1 + byzantine_requests_++ / 2;
@@ -29,7 +29,7 @@ void Attacker::act_as_byzantine_client(std::uint64_t how) {
       case 2: clients_.send_request(reserve(number + 300, 920'000), ReplicaId(id)); break;
       case 3: {
         Request forged = *reserve(number, 930'000);
-        forged.client = ClientId(1);  // another desk's name under its own signature
+        forged.client = ClientId(1);  // another client's id under its own signature
         // If requests are unsigned, only the channel identifies the client.
         const ClientId channel(!context_.options.descriptor().signs || context_.options.may_change ? client : 1);
         clients_.send_request(std::make_shared<const Request>(std::move(forged)), ReplicaId(id), channel);
@@ -46,7 +46,7 @@ void Attacker::act_as_byzantine_client(std::uint64_t how) {
       }
       case 6:
       case 7:
-      case 8: {  // a bad signature; its authenticator goes to all, to some, or is for another request
+      case 8: {  // a bad signature; its request authenticator goes to all replicas, to some, or is for another request
         Request bad = *reserve(number, 960'000 + number);
         bad.signature.bytes[0] ^= 1;
         const bool gets_request_auth = how % 9 == 6 || (how / 9 >> id % 10 & 1) != 0;

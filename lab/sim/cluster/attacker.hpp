@@ -5,7 +5,7 @@
 
 namespace breakwater::sim {
 
-// Each method carries out one FaultKind, and takes the value of the fault.
+// Each method carries out one FaultKind. Its argument is FaultEvent::value.
 class Attacker {
  public:
   Attacker(Context& context, const Group& group, Network& network, const Hosts& hosts, Clients& clients)

@@ -5,11 +5,11 @@
 
 namespace breakwater::sim {
 
-// Times count from the start of the call.
+// One such call. Its times count from the start of the call.
 struct LateCall {
   // Where the first attempt waits.
   enum class Holder : std::uint8_t {
-    proxy,              // before the gateway, so it gets its request number only when it goes on
+    proxy,              // before the gateway, so it gets its request number only on release
     network,            // signed, on its way to all replicas
     paused_replica,     // in the socket of `replica`, which stands still meanwhile
     byzantine_replica,  // at the Byzantine replicas, which send it on later; if none, in the network
@@ -28,13 +28,13 @@ struct LateCall {
 // Derives a call from the seed in a fault of the kind late_attempt.
 LateCall draw_late_call(const FaultEvent& fault);
 
-// Makes one such call. It counts a late attempt when the group orders that attempt after the second one.
+// Carries out one LateCall. The fault counts only if the group orders the first attempt after the second.
 class Caller {
  public:
   Caller(Context& context, Clients& clients, LateCall call);
   void act();  // at each tick
   bool is_done() const { return is_done_; }
-  // The attempts' indexes for Clients::submission(). Valid once is_done(); the first at once, unless a proxy holds it.
+  // The attempts' indexes for Clients::submission(). Valid once is_done(); first() at once, unless a proxy holds it.
   std::size_t first() const { return *first_; }
   std::size_t second() const { return *second_; }
 

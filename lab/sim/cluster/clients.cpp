@@ -29,7 +29,7 @@ void Clients::give_next_key(std::uint32_t client, const PublicKey& proposed) {
 void Clients::use_key(std::uint32_t client, KeyVersion version) {
   KeyVersion& key = client_of(ClientId(client)).key;
   key = std::max(key, version);
-  named_key_of(client);  // cache it while a replica that knows it is up
+  named_key_of(client);  // caches the public key while a replica that knows it is up
 }
 
 // Returns the client's key that the group approved, out of several that operators may have proposed for one version.
@@ -64,7 +64,7 @@ std::optional<GroupReport> Clients::ask(std::uint32_t client, std::uint32_t host
 void Clients::on_announcement(const ChannelEnd& from, const std::function<ChainResponse()>& announcement) {
   for (const auto& [id, client] : clients_) {
     if (!connects(id, from) || links_.draw_loss()) continue;
-    // A separate statement, because this and the delay both draw random numbers, and argument order varies by compiler.
+    // A separate statement: this call and the delay both draw random numbers, and argument order varies by compiler.
     const ChainResponse answer = announcement();
     context_.scheduler.after(links_.draw_usual_delay_ms(), [this, to = id, answer] { follow(to, answer); });
   }
@@ -129,7 +129,7 @@ std::size_t Clients::hold_back(std::uint32_t client, const std::vector<Bytes>& c
   Submission& submission = submissions_.emplace_back();
   submission.client = ClientId(client);
   submission.number = take_number(submission.client);
-  // With several sessions, acknowledge even short results, so that replicas drop them and faults meet dropped results.
+  // With several sessions, acknowledge even short results, so that replicas drop them and faults test that case too.
   const RequestNumber previous(submission.number.value - context_.options.sessions);
   Bytes acknowledged;
   if (context_.options.sessions > 1 && !open_submissions_.contains({submission.client, previous}))
@@ -210,7 +210,7 @@ void Clients::on_reply(const ChannelEnd& from, const Reply& reply) {
     hint.leader = reply.leader;
     return send_request(submission.request, *reply.leader);
   }
-  // While a request was held, its client may have used up the window of its numbers.
+  // While a request was held back, its client may have sent so many others that the request's number has expired.
   const bool has_expired = reply.status == ReplyStatus::expired && submission.held_until_ms > 0;
   if (!has_expired && reply.status != ReplyStatus::executed && reply.status != ReplyStatus::number_reused &&
       reply.status != ReplyStatus::key_refused)

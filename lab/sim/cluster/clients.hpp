@@ -12,10 +12,10 @@ struct Submission {
   RequestNumber number;
   booking::Command command;  // only if it came as a booking::Command
   RequestPtr request;
-  std::optional<booking::Result> result;    // set once f+1 replicas agree
-  std::optional<GroupResult> group_result;  // the same for a group command
-  std::optional<CallStatus> status;         // the same for its last command; see core/sessions/call.hpp
-  Results results;                          // the same, as they came
+  std::optional<booking::Result> result;    // set once enough replicas agree: f+1, or one under Raft
+  std::optional<GroupResult> group_result;  // the same, for a command that changes the group
+  std::optional<CallStatus> status;         // the same: the last command's status (core/sessions/call.hpp)
+  Results results;                          // the same: all results, still encoded
   bool is_open = true;
   bool is_refused = false;  // its client was revoked
   SequenceNumber sequence;
@@ -26,15 +26,15 @@ struct Submission {
   bool broadcast = false;
 };
 
-// Client 0 is the operator, and 1..16 are desks. A client first sends to the replica that it thinks is the primary. It
-// sends to all replicas after 300 ms, and again every 600 ms, until f+1 replicas agree.
+// Client 0 is the operator, and 1 to 16 make bookings. A client first sends to the replica that it thinks is the
+// primary. It sends to all replicas after 300 ms, and again every 600 ms, until enough replicas agree.
 class Clients final : public ClientInbox {
  public:
   Clients(Context& context, Group& group, Links& links, Hosts& hosts)
       : context_(context), group_(group), links_(links), hosts_(hosts) {}
   void tick();  // retransmits
 
-  // Submits under the client's next number. Returns an index that identifies the call.
+  // Submits under the client's next request number. Returns the index for submission().
   std::size_t submit(std::uint32_t client, booking::Command command);
   std::size_t submit_text(std::uint32_t client, const std::string& text) {
     return submit_commands(client, {to_bytes(text)});
@@ -46,10 +46,10 @@ class Clients final : public ClientInbox {
   const Submission& submission(std::size_t index) const { return submissions_[index]; }
   std::size_t submissions() const { return submissions_.size(); }
   std::size_t open_submissions() const { return open_submissions_.size(); }
-  std::string unanswered() const;         // one line for each such submission
+  std::string unanswered() const;         // one line for each open submission
   std::uint64_t longest_wait_ms() const;  // among the unanswered submissions
 
-  // Sends any request as it is, to one replica and its twin, now, over the channel of `from`.
+  // Sends any request as it is, now, over the channel of `from`, to all processes of one replica.
   void send_request(RequestPtr request, ReplicaId to, ClientId from);
   void send_request(RequestPtr request, ReplicaId to) { send_request(request, to, request->client); }
   // Sends the request authenticator of any request, over its client's channel.
@@ -67,13 +67,13 @@ class Clients final : public ClientInbox {
   // that the client is not waiting for an answer.
   void restore_counter(std::uint32_t client, std::uint64_t last) { next_number_[ClientId(client)] = last; }
 
-  // The client gets its next key. It uses that key when the present one is refused, or after use_key().
+  // Gives the client its next key. The client uses that key when the present one is refused, or after use_key().
   void give_next_key(std::uint32_t client, const PublicKey& proposed);
   void use_key(std::uint32_t client, KeyVersion version);
   KeyVersion key_of(std::uint32_t client) { return client_of(ClientId(client)).key; }
 
   const Chain& chain_of(std::uint32_t client) { return client_of(ClientId(client)).chain; }
-  void ask_for_chain(std::uint32_t client);  // asks the next host in turn, as an anonymous peer
+  void ask_for_chain(std::uint32_t client);  // asks the next host in turn for newer configurations
   // Returns nothing unless the host runs, and has the client's latest configuration.
   std::optional<GroupReport> ask(std::uint32_t client, std::uint32_t host, const GroupQuery& question);
   void show_to_all(const ChainResponse& answer);

@@ -17,7 +17,7 @@ class Cluster {
   const Group& group() const { return group_; }
   Network& network() { return network_; }
   const Network& network() const { return network_; }
-  // A replica's id is also the index of its host. The second hosts of twins come after all others.
+  // A replica's id is also the index of its host. Twins (second processes of replicas) come after all other hosts.
   Host& host(std::uint32_t index) { return hosts_[index]; }
   const Host& host(std::uint32_t index) const { return hosts_[index]; }
   std::uint32_t host_count() const { return static_cast<std::uint32_t>(hosts_.size()); }
@@ -35,7 +35,7 @@ class Cluster {
 
   // The observer must outlive the cluster. It is told at once about the replicas that are already up.
   void observe(Observer& observer);
-  // Each correct replica gets an observer from `make`: now, and whenever it starts again. Call it only once.
+  // Each correct replica gets an observer from `make`: now, and whenever it starts again. Call this only once.
   void observe_steps(MakeStepObserver make);
   // Checks the invariants of the correct replicas, up or down (invariants.cpp). The result is empty if they all hold.
   std::string violation() const;

@@ -20,13 +20,13 @@ struct Hooks {
   // The same for a request that has reached a host, and for a reply that leaves it.
   std::function<void(std::uint32_t to, const Request&, const adversary::Delivery&)> on_request;
   std::function<void(std::uint32_t from, const Reply&, const adversary::Delivery&)> on_reply;
-  // Called when any replica starts, correct or Byzantine, after observe(). The hook may add an observer to the replica.
+  // Called when any replica starts, correct or not, once Cluster::observe() has run. It may add an observer.
   std::function<void(std::uint32_t index, Replica&)> on_start;
   std::function<void()> on_tick;  // after all replicas have ticked
-  // Called with each durable transaction, in the form that the disk received.
+  // Called with each durable transaction, in the form that the disk received: with checksums.
   std::function<void(std::uint32_t index, std::span<const Record> sealed)> on_commit;
-  // Tests only. After a pause, a replica takes its waiting inputs in the order of these numbers, not in arrival order.
-  // The argument is null for an input that is not a message from another replica.
+  // Tests only. After a pause, a replica takes its waiting inputs in the order of this hook's results, not in arrival
+  // order. The argument is null for an input that is not a message from another replica.
   std::function<int(const Message*)> order_after_pause;
 };
 
@@ -50,7 +50,7 @@ struct Context {
   Hooks hooks;
   Observer* observer = nullptr;
   MakeStepObserver make_step_observer;
-  std::string violation;  // reports a replica that started on a damaged store, or a member that cannot go on
+  std::string violation;  // set if a replica started on a damaged store, or a member cannot go on
 };
 
 }  // namespace breakwater::sim

@@ -80,7 +80,7 @@ void Faults::apply(const FaultEvent& fault) {
       changes_.start({.by = operator_of(fault), .attempts = 1}, draw_proposal(clients_, fault.value));
       break;
     case FaultKind::leak_keys: return attacker_.leak_keys();
-    case FaultKind::late_attempt: call_late(draw_late_call(fault)); return;  // counted when it is ordered
+    case FaultKind::late_attempt: call_late(draw_late_call(fault)); return;  // counted when the group orders it
   }
   context_.took_effect(fault.kind);
 }
@@ -178,7 +178,7 @@ void Faults::campaign(std::uint32_t replica) {
 }
 
 // Flips a bit of one stored value, or removes the record, while the replica is down. The replica must notice this at
-// startup. It then stays down, or starts without the slots that it does not need to remember.
+// startup. It then stays down, or drops the damaged part of its archive if it can do without those slots.
 void Faults::flip_bit(Host& host, std::uint64_t which) {
   const auto chosen = host.disk().key_at(which % std::max<std::size_t>(1, host.disk().size()));
   if (!chosen) return;

@@ -22,14 +22,14 @@ class Faults {
   void set_sides(const std::vector<std::uint32_t>& sides);
   // Restarts a replica that is down with an empty store and its old key, as if nothing had happened.
   void restart_with_amnesia(std::uint32_t replica);
-  // The replica's first election timer ends now. The caller guarantees that all are Raft replicas, and up.
+  // Makes the replica's first election timer end now. The caller guarantees a Raft group, and that this replica is up.
   void campaign(std::uint32_t replica);
 
   // Gives every replica the rules of a scenario. Until they end, fired() says how often each has fired.
   void set_rules(const std::vector<adversary::Rule>& rules);
   std::vector<std::uint64_t> fired() const { return adversary::read_counts(rule_counts_, rules_.size()); }
   void end_rules();
-  // The caller guarantees that the replica is Byzantine, and that the engine knows the strategy. An empty text ends it.
+  // Sets a strategy; an empty text ends it. The caller guarantees a Byzantine replica, and a strategy of its engine.
   void set_strategy(std::uint32_t replica, const std::string& strategy);
   // Starts a second process of a Byzantine replica on a copy of its disk, unless there is one.
   void start_twin(std::uint32_t replica);

@@ -25,7 +25,7 @@ class Group {
 
   const Digest& id() const { return id_; }
   const FakeCrypto& crypto() const { return crypto_; }
-  // The longest chain that a correct replica has had.
+  // The longest chain of configurations that a correct replica has had.
   const Chain& history() const { return history_; }
   void extend_history(const Chain& chain) { (void)history_.follow(chain.reconfigurations()); }  // oracles report forks
   // Returns the engine of a configuration, made at first use. From then on, that configuration's signatures are valid.

@@ -31,7 +31,7 @@ bool GroupChanges::is_within_budget(const Configuration& configuration, const st
   return std::ranges::count_if(configuration.replicas, counts) <= configuration.quorums().f;
 }
 
-// A configuration's fault budget counts from the time that it is planned until the next configuration has begun.
+// A configuration must stay within f faults from the time that it is planned until the next configuration has begun.
 bool GroupChanges::may_lose(const Host& host) const {
   if (!context_.options.may_change) return true;  // the plan keeps to the budget
   if (host.is_free()) return false;

@@ -17,7 +17,7 @@ class GroupChanges {
   bool are_done() const { return std::ranges::all_of(operators_, &Operator::is_done); }
   // Whether all members of the latest configuration that are not faulty vote in it.
   bool has_begun() const;
-  // Whether every configuration that still matters stays within its fault budget if this host loses its store.
+  // Whether this host may lose its store: no running or planned configuration would then have more than f faults.
   bool may_lose(const Host& host) const;
 
  private:
@@ -28,7 +28,7 @@ class GroupChanges {
   Hosts& hosts_;
   Clients& clients_;
   std::deque<Operator> operators_;
-  std::vector<PlannedChange> plans_;  // all that operators have made
+  std::vector<PlannedChange> plans_;  // every plan that an operator has made
 };
 
 }  // namespace breakwater::sim

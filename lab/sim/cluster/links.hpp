@@ -34,7 +34,7 @@ class Links {
     if (!sides_.empty()) sides_.push_back(sides_[like]);
   }
   void clog(Link link, std::uint64_t for_ms) { clogged_until_ms_[link] = context_.now_ms() + for_ms; }
-  // The links to this host share one queue, and keep the order of messages. 0 removes the limit.
+  // Limits the bandwidth to this host: its links then share one queue, and keep their order. 0 removes the limit.
   void throttle(std::uint32_t to, std::uint64_t kbit_per_s) { thin_[to].kbit_per_s = kbit_per_s; }
   bool is_thin(std::uint32_t to) const { return thin_.contains(to) && thin_.at(to).kbit_per_s > 0; }
   void heal() {

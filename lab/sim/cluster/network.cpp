@@ -71,7 +71,7 @@ void Network::record(const Packet& packet) {
   }
 }
 
-// Tells the hooks that a message is lost, unless it can reach the receiver's twin.
+// Tells the hooks that a message is lost, unless it can reach the receiver's twin (a second process with the same id).
 void Network::report_loss(const Packet& packet, const char* why) {
   const auto is_reached_twin = [&](const HostEndpoint* other) {
     return other->index != packet.to && other->id == endpoints_[packet.to]->id && other->is_up &&

@@ -23,7 +23,7 @@ struct Packet {
 
 // All that the network and the other hosts see of a host. The host keeps it up to date.
 struct HostEndpoint {
-  ReplicaId id;  // a twin has the id of another host
+  ReplicaId id;  // a twin (a replica's second process) has the id of another host
   std::uint32_t index;
   const GroupEngine* engine;  // of its configuration
   adversary::ReplicaFaults faults;
@@ -41,7 +41,7 @@ class Network {
   using Filter = std::function<bool(ReplicaId from, ReplicaId to, const Message& message)>;
 
   explicit Network(Context& context) : context_(context), links_(context) {}
-  // The endpoint must have the next index, and must not move.
+  // Adds a host. The endpoint's index must be the number of hosts so far, and the endpoint must not move.
   void attach(HostEndpoint& endpoint);
   const std::vector<HostEndpoint*>& endpoints() const { return endpoints_; }  // by host index
 
@@ -77,7 +77,7 @@ class Network {
   Filter filter_;
   std::uint64_t trace_hash_ = 0xcbf29ce484222325ull;
   std::uint64_t sent_ = 0, scheduled_ = 0;
-  std::map<std::uint64_t, Packet> backlog_;  // what waits for a thin link, in order
+  std::map<std::uint64_t, Packet> backlog_;  // messages queued for a link of low bandwidth, in order
   std::vector<Packet> old_;
   std::map<std::pair<std::uint32_t, VoteKey>, std::set<ReplicaId>> votes_;  // the voters, by receiver and vote
 };

@@ -17,8 +17,8 @@ class Observer {
   virtual void installed(ReplicaId id, SequenceNumber sequence) = 0;  // a snapshot of the state after this slot
   // The replica sent a message to `to`, or to all replicas.
   virtual void sent_message(ReplicaId, std::optional<ReplicaId> /*to*/, const Message&) {}
-  virtual void has_signed(ReplicaId, const Statement&) {}  // with an answer to a client
-  virtual void wrote(ReplicaId, const Record&) {}          // in a durable transaction; the value is unsealed
+  virtual void has_signed(ReplicaId, const Statement&) {}  // the statement of a signed reply to a client
+  virtual void wrote(ReplicaId, const Record&) {}          // in a durable transaction; the value has no checksum
   virtual void rolled_back(ReplicaId, const Disk&) {}      // its store is now this earlier copy
   // The replica applied an archived slot again at startup. The observer may not have seen this slot before.
   virtual void replayed(ReplicaId, const Committed&, const std::vector<Application::Answer>&) {}

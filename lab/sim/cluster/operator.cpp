@@ -12,7 +12,7 @@ constexpr std::uint64_t kPollTicks = 5;
 constexpr std::uint64_t kAnswerMs = 1500;      // how long the operator waits for keys or readiness
 constexpr std::uint32_t kReadinessChecks = 3;  // failed checks before unready members become absent
 constexpr std::uint64_t kBusyTicks = 12;       // how long a client with a changing key sends at each tick
-constexpr std::uint32_t kLastRotated = 12;     // desks after this one are revoked, and not rotated
+constexpr std::uint32_t kLastRotated = 12;     // clients with higher ids are revoked, and not rotated
 
 // The caller guarantees a name from client_name().
 std::uint32_t client_id_of(const std::string& name) {
@@ -87,7 +87,7 @@ std::optional<GroupResult> Operator::result_of(const GroupCommand& command, std:
   return clients_.submission(*call_).group_result;
 }
 
-// The query for a member's next keys. A newcomer has those of its request; a member makes new ones for each challenge.
+// The query for a member's next keys. A newcomer keeps those that it joined with; a member makes new ones per attempt.
 GroupQuery Operator::question_for_keys(const ChainEntry& chain_entry, ReplicaId id) const {
   const Member* const member = chain_entry.configuration.member(id);
   const std::optional<SecretKeys> keys = hosts_[id.value].key_ring().current();

@@ -17,9 +17,9 @@ enum class ChangePhase : std::uint8_t {
 
 // What an operator wants. All else stays as it is, but every member gets new keys.
 struct Change {
-  std::uint32_t by = 0;  // the operator's client
+  std::uint32_t by = 0;  // the operator's client id
   std::set<std::uint32_t> add = {}, remove = {};
-  std::set<std::uint32_t> absent = {};  // members that do not answer are added, within the fault bound
+  std::set<std::uint32_t> absent = {};  // members to plan as absent, besides those that do not answer
   bool replaces_lost = true;            // otherwise a member without its store becomes vacant
   std::optional<std::string> engine = {};
   std::optional<std::uint32_t> first = {}, protocol_version = {}, operators_needed = {};
@@ -28,11 +28,11 @@ struct Change {
   std::uint32_t attempts = 2;
 };
 
-// The operator sees only what a real one sees, except that it knows the Byzantine hosts, and keeps each plan within its
-// fault bound. If two approvals are needed, the other operator gives the second.
+// The operator sees only what a real one sees, except that it knows the Byzantine hosts, and plans no configuration
+// with more than f faults. If two approvals are needed, the group's other operator gives the second.
 class Operator {
  public:
-  // Reserves the plan's fault budget, so that no later fault exceeds it. Returns false if the plan exceeds it already.
+  // Registers the plan, so that no later fault takes it above f faults. Returns false if it has more than f already.
   using ReserveBudget = std::function<bool(const PlannedChange&)>;
   Operator(Context& context, Hosts& hosts, Clients& clients, ReserveBudget reserve_budget, Change change,
            std::optional<Proposal> proposal);
@@ -57,7 +57,7 @@ class Operator {
   void keep_client_busy();
   void use_changed_client();
   void collect_readiness();
-  // Submits the command once. Returns its result when that has come.
+  // Submits the command at the first call. Returns the command's result once that has come.
   std::optional<GroupResult> result_of(const GroupCommand& command, std::uint32_t client);
 
   const Context& context_;

@@ -32,18 +32,18 @@ struct ClusterOptions {
   std::uint32_t drop_percent = 0, duplicate_percent = 0;
   std::uint64_t checkpoint_interval = 8, log_window = 32;
   std::uint16_t sessions = 1;                      // each client uses this many sessions in turn
-  std::optional<std::uint64_t> archive_retention;  // in slots; if unset, no world runs long enough to drop a slot
+  std::optional<std::uint64_t> archive_retention;  // in slots; if unset, no run is long enough to drop a slot
   std::uint32_t max_batch_requests = 16;
   // If true, a replica takes all input of one millisecond before it performs any effect, as the production loop does
   // under load. If false, it performs the effects after each message.
   bool whole_rounds = false;
   bool real_crypto = false;                        // Ed25519 instead of fake signatures
   bool checks_all_invariants = true;               // off for benchmarks, as in the real program
-  std::map<std::uint32_t, std::string> byzantine;  // the strategy of each; the text may be empty
+  std::map<std::uint32_t, std::string> byzantine;  // each Byzantine replica's strategy, or an empty text
   std::set<std::uint32_t> twins;                   // replicas that run twice, with one key and a store each
   ServiceSettings service;
   OwnService own_service;
-  // The scheduler sees all votes, and adds this delay to each vote that would complete a quorum. 0: no delay.
+  // The network sees all votes, and adds this delay to each vote that would complete a quorum. 0: no delay.
   std::uint64_t quorum_delay_ms = 0;
   std::uint64_t view_change_timeout_ticks = 200, view_change_timeout_cap_ticks = 3000;
   std::uint64_t primary_term_ticks = 2000;
@@ -55,12 +55,12 @@ struct ClusterOptions {
   bool lies_end = false;
   // If false, the group keeps its first configuration, and nobody asks for later ones. It must be false with twins.
   bool may_change = false;
-  std::uint32_t spare_hosts = 0;  // for newcomers; their ids follow those of the founders
+  std::uint32_t spare_hosts = 0;  // hosts that may join later; their ids follow those of the first members
   std::uint32_t operators_needed = 1;
   std::uint64_t max_lag = 512;   // see Learner::Parts
   bool falsifies_chain = false;  // Byzantine hosts also lie about reconfigurations, and to learners
-  // Replaces replica 1 by host 4 at once, under the schedule with this number (lab/sim/plan/plan_changes.hpp). It
-  // needs four PBFT replicas, may_change and a spare host.
+  // Replaces replica 1 by host 4 at once, and delivers messages as the ReconfigurationSchedule with this number says
+  // (lab/sim/plan/plan_changes.hpp). It needs four PBFT replicas, may_change and a spare host.
   std::optional<std::uint32_t> reconfiguration_schedule;
   // Tests only: a quorum that is too small for safety, to show that an adversary can do harm.
   std::optional<std::uint32_t> weakened_quorum;

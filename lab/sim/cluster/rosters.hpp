@@ -7,14 +7,14 @@
 
 namespace breakwater::sim {
 
-inline constexpr std::uint32_t kDesks = 16;            // the correct desks
-inline constexpr std::uint32_t kByzantineClients = 2;  // they come after the desks
+inline constexpr std::uint32_t kDesks = 16;            // the correct clients that book: ids 1 to 16
+inline constexpr std::uint32_t kByzantineClients = 2;  // their ids follow those of the kDesks clients
 inline constexpr std::uint32_t kCoordinators = 4;
 inline constexpr std::uint32_t kSecondOperator = 19;  // a client id; it exists only if the group may change
 ClientRole role_of(ClientId client);
 std::string client_name(ClientId client);
 
-// Derives a host's key pair number `number`. These keys sign end votes and readiness, with real Ed25519.
+// Derives a host's key pair number `number`. These keys sign the steps of a reconfiguration, with real Ed25519.
 SecretKeys keys_of_host(const Digest& cluster, std::uint32_t host, std::uint64_t number);
 Member member_at(ReplicaId id, const PublicKeys& keys);
 bool names_channel(const Configuration& configuration, ReplicaId id, const TransportPublicKey& key);

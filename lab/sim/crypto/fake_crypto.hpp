@@ -38,11 +38,10 @@ class FakeCrypto final : public SignatureChecker {
     verified_.insert(key);
     return true;
   }
-  // The key that checks this signer's signatures, if they are real.
+  // The public key that checks this signer's signatures, if `real` was set.
   PublicKey public_key_of(const Signatory& signer) const { return key_of(signer).public_key(); }
-  // Accepts the statements of a later configuration too.
+  // From now on, also accepts statements of the later configuration with this name.
   void admit(const Digest& name) { later_names_.insert(name); }
-  // The number of signature checks so far.
   std::uint64_t checks() const { return checks_; }
 
  private:

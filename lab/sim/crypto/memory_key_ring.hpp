@@ -12,7 +12,7 @@ namespace breakwater::sim {
 // One thread.
 class MemoryKeyRing final : public KeyRing {
  public:
-  // A founder begins with a current key. `survives` is called before each change; on false, the process dies there.
+  // A first member begins with a current key. `survives` is called before each change; on false, the process dies.
   MemoryKeyRing(const Digest& cluster, std::uint32_t host, bool is_founder, std::function<bool()> survives)
       : cluster_(cluster), host_(host), survives_(std::move(survives)) {
     if (is_founder) current_ = make();

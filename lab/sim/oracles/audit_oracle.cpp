@@ -48,7 +48,7 @@ std::optional<Violation> AuditOracle::run() {
   return std::nullopt;
 }
 
-// Audits a group that has changed. The stores of hosts that are no longer members count as former stores.
+// Audits a group that was reconfigured. The stores of hosts that are no longer members are given as FormerStores.
 audit::Report AuditOracle::audit_across_reconfigurations() const {
   const Chain& chain = world_.group().history();
   std::deque<Store> stores;
@@ -81,7 +81,7 @@ std::optional<Violation> AuditOracle::run_across_reconfigurations() const {
     problem = "the audit finds a decided request without a valid signature";
   if (problem.empty() && !report.former_damage.empty())
     problem = "the audit reports damage: " + report.former_damage.front();
-  // A Byzantine replica may lag forever. Its store then has no slot in common with those that began from a checkpoint.
+  // A Byzantine replica may lag forever, so that its store shares no slot with stores that began from a checkpoint.
   const bool byzantine_is_behind = std::ranges::any_of(report.lagging_stores, [&](const audit::LaggingStore& store) {
     return world_.options().is_byzantine(store.replica.value) && store.end < report.from;
   });
@@ -155,8 +155,8 @@ std::string AuditOracle::alter(MemoryDisk& disk, std::uint32_t id, const Disks& 
   const Bytes& slot = slots[which];
   const std::string name = to_hex(slot);
   if (how == 3 && which > 0 && which + 1 < slots.size()) {
-    // Erase the slot and update the store's head to match, so that only the neighbouring slots reveal the gap. This
-    // does not work after a state transfer (the neighbours are missing), or if a fault has destroyed the head.
+    // Erase the slot and update the store's head (its checksums), so that only the neighbouring slots reveal the gap.
+    // This does not work after a state transfer (the neighbours are missing), or if a fault has destroyed the head.
     auto store = Store::open_any(disk);
     const Record erased{Table::archive, slot, std::nullopt};
     if (store && installed_checkpoints(*store)->empty()) BW_ASSERT(store->commit({&erased, 1}));

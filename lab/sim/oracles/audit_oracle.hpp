@@ -10,11 +10,11 @@
 
 namespace breakwater::sim {
 
-// What the audit knows about the group of this world, which must outlive the result.
+// What the audit knows about the group of the simulated cluster `world`, which must outlive the result.
 audit::AuditedGroup audited_group(const Cluster& world);
 
-// Audits the world's stores twice: unchanged, and with one store damaged, missing, or invented by a liar. Compares the
-// findings with what really happened. Does not change the world. The audit must not:
+// Audits the cluster's stores twice: unchanged, and with one store damaged, missing, or invented by a liar. Compares
+// the findings with what really happened. Does not change the cluster. The audit must not:
 // - accuse a correct replica, or report damage in an intact store;
 // - say "safe" if an available store contradicts that, or a damaged store might;
 // - say "violated" if the group kept its promises.

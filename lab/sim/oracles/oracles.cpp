@@ -81,8 +81,8 @@ void Oracles::note_execution(ReplicaId id, const Committed& slot, const std::vec
 }
 
 // Checks that a client signed each request (validity), and that each request number executes exactly once. Also checks
-// that no suite goes to two bookings, that no client writes with a lost lease or in a past epoch, and that no client
-// changes another client's booking, and that each call has one outcome.
+// that no suite goes to two bookings, no client writes with a lost lease or in a past epoch, no client changes another
+// client's booking, and each call has one outcome.
 void Oracles::note_first_execution(const Committed& slot, const std::vector<Application::Answer>& answers) {
   if (slot.batch != nullptr && slot.batch->time > now_) now_ = slot.batch->time;
   occupancy_.at_time(now_);

@@ -25,7 +25,7 @@ struct Violation {
 inline std::string text_of(SequenceNumber n) { return "slot " + std::to_string(n.value); }
 inline std::string text_of(ReplicaId id) { return "replica " + std::to_string(id.value); }
 
-// Keeps the first value of each key in `seen`. Returns whether this value differs from it.
+// Keeps the first value of each key in `seen`. Returns whether `value` differs from the kept one.
 template <class Key, class Value>
 bool differs_from_first(std::map<Key, Value>& seen, const Key& key, const Value& value) {
   return seen.try_emplace(key, value).first->second != value;
@@ -60,7 +60,7 @@ class Oracles : public Observer {
   void answered(const Request& request, SequenceNumber sequence, const Results& results,
                 std::size_t asked_after) override;
 
-  // How often correct replicas have left a view or term, all together.
+  // How often correct replicas have left a view or term, summed over them: in planned hand-overs, and otherwise.
   std::uint64_t hand_overs() const { return hand_overs_; }
   std::uint64_t other_view_changes() const { return other_view_changes_; }
 
@@ -72,7 +72,6 @@ class Oracles : public Observer {
   void forget_view(ReplicaId id) { views_.erase(id); }
   // Records that a correct replica's archive holds this decision.
   void kept(SequenceNumber sequence, const Digest& digest);
-  // Whether some correct replica has executed the slot.
   bool is_executed(SequenceNumber sequence) const;
   struct LogPosition {  // a request's place in the agreed order
     SequenceNumber sequence;
@@ -83,7 +82,7 @@ class Oracles : public Observer {
   // no replica ever executes the slot.
   LogPosition check_answer(const Request& request, SequenceNumber sequence, const Results& results,
                            std::size_t asked_after);
-  // Records that the request at `position` was answered.
+  // Records that the request at `position` was answered. Requests that are sent from now on must be ordered later.
   void note_answer(const LogPosition& position);
 
  private:
@@ -109,7 +108,7 @@ class Oracles : public Observer {
   std::uint64_t hand_overs_ = 0, other_view_changes_ = 0;
   std::set<std::pair<ClientKey, Digest>> submitted_;
   std::map<ClientKey, Executed> once_;
-  std::map<ClientKey, std::set<std::pair<SequenceNumber, std::vector<Bytes>>>> reads_;  // answered without a slot
+  std::map<ClientKey, std::set<std::pair<SequenceNumber, std::vector<Bytes>>>> reads_;  // reads answered without a slot
   audit::OccupancyModel occupancy_;
   audit::FencingModel fencing_;
   audit::PermissionModel rights_;

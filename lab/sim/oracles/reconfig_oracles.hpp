@@ -35,8 +35,8 @@ class ReconfigOracles final : public Oracles {
     std::uint32_t operators_needed = 1;
     std::unique_ptr<Oracles> engine;
     std::optional<SequenceNumber> end;
-    std::optional<Configuration> next;  // as ordered
-    std::optional<Digest> successor;    // its name
+    std::optional<Configuration> next;  // as the reconfigure command ordered it
+    std::optional<Digest> successor;    // the name of the next configuration
   };
   struct Position {
     Digest chain_entry;

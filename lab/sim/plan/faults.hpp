@@ -1,4 +1,4 @@
-// The kinds of fault that the simulator can inject. Below, "it" is the replica on the event's `host`.
+// The kinds of fault that the simulator can inject. Below, "it" is the replica on FaultEvent::host; counts start at 0.
 #pragma once
 
 #include <array>
@@ -34,7 +34,7 @@ enum class FaultKind : std::uint8_t {
   impersonate,       // a Byzantine replica sends messages in others' names, without their signatures
   slow_disk,         // each of its syncs takes `value` ms from now
   thin_link,         // all that other replicas send to it shares `value` kbit/s, until heal
-  roll_back,         // Raft: `value` ms later it restarts with the store that it has now, if no promise depends on that
+  roll_back,         // Raft: after `value` ms it restarts with its present store, if that breaks no promise
   // This kind is not drawn at random. It follows disk_full.
   disk_freed,  // its disk has free space again
   // Only for a group that may change. `other` chooses one of two operators, and `value` is the seed of its change.
@@ -53,7 +53,7 @@ inline constexpr std::array<std::string_view, kFaultKinds> kFaultNames = {
     "clock-skew", "clock-frozen", "lying-client",  "impersonation",   "slow-disk",    "thin-link",
     "rollback",   "disk-room",    "group-change",  "client-change",   "leaked-keys",  "late-attempt"};
 
-// One fault at one moment of a plan. Hosts are numbered by replica ids first, then the second copies of twins.
+// One fault at one moment of a plan. A host's number is its replica's id; second processes (twins) follow the others.
 struct FaultEvent {
   std::uint64_t at_ms = 0;
   FaultKind kind = FaultKind::crash;
@@ -65,7 +65,7 @@ struct FaultEvent {
 // Returns one plain sentence without the time, such as "replica 2 pauses for 300 ms". `hosts` is the number of hosts.
 std::string describe(const FaultEvent& event, std::uint32_t hosts = 64);
 
-// Faults by name, counted when they took effect: a message that was dropped, a process that died.
+// How often each kind of fault took effect, by name. A fault that changed nothing is not counted.
 using FaultCounts = std::map<std::string, std::uint64_t, std::less<>>;
 
 }  // namespace breakwater::sim

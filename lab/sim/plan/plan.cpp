@@ -19,11 +19,11 @@ namespace {
 
 constexpr std::uint64_t kFaultPhaseMs = 16'000;
 constexpr std::uint64_t kTimeoutTicks = 50, kTimeoutCapTicks = 800;
-constexpr std::uint64_t kColludersEvery = 16;  // one mixed seed in this many has colluders
+constexpr std::uint64_t kColludersEvery = 16;  // in Profile::mixed, one seed in this many gets f+1 liars that collude
 constexpr std::uint64_t kChangesEvery = 8, kRetriesEvery = 5, kIntermittentEvery = 16;
-constexpr std::uint64_t kTwinPartitions = 8;  // ways to divide three other replicas between the two copies
+constexpr std::uint64_t kTwinPartitions = 8;  // ways to divide three replicas between the fourth's two processes
 constexpr std::uint64_t kTwinViews = 4;
-constexpr std::size_t kJobs = 2;  // few, so that candidates compete for each job
+constexpr std::size_t kJobs = 2;  // the jobs that clients lease; few, so that clients compete for each
 constexpr std::uint64_t kLongestHoldSeconds = 5;
 constexpr std::uint64_t kTwinViewMs = 900;  // longer than the view-change timeout
 
@@ -144,7 +144,7 @@ class Planner {
     budget_ -= static_cast<std::uint32_t>(plan_.options.byzantine.size());
   }
 
-  // Gives each Byzantine replica its own period of lying. In half of the plans, one may go on while the next ones lie.
+  // Gives each Byzantine replica its own period of lying. In half of the plans, these periods may overlap.
   void draw_intermittent_byzantine() {
     ClusterOptions& o = plan_.options;
     const std::string_view favorite = any_strategy();
@@ -159,7 +159,7 @@ class Planner {
     }
     o.lies_end = true;
     plan_.is_beyond_budget = o.byzantine.size() > o.max_byzantine();
-    budget_ = 0;  // the f crashes at the end use up the fault budget
+    budget_ = 0;  // the final check crashes f replicas, so no other may be lost
   }
 
   std::string options_of(std::string_view strategy) {
@@ -321,9 +321,9 @@ class Planner {
     }
   }
 
-  // Usually picks a coordinator, sometimes any desk.
+  // Picks the client for a lease or epoch command: usually a coordinator, sometimes any booking client.
   std::uint32_t controller() { return random_.percent(85) ? client_up_to(kCoordinators) : client_up_to(kDesks); }
-  // Usually picks the same desk for the same booking, so that the desk owns the booking.
+  // Picks the client for a booking command: usually the same one for the same booking, so that it owns the booking.
   std::uint32_t desk_of(const booking::Command& command) {
     const std::uint64_t number = std::visit(
         [](const auto& c) -> std::uint64_t {
@@ -352,7 +352,7 @@ class Planner {
     }
   }
 
-  // Also predicts the job's lease if nothing interferes, so that later commands can use both valid and stale tokens.
+  // Returns an Acquire, and predicts the job's lease, so that later commands can use both valid and stale tokens.
   booking::Command acquire(std::size_t job) {
     const std::uint64_t seconds = random_.between(1, 5);
     if (!runs(job)) leases_[job] = {leases_[job].token + 1, at_ms_ + seconds * 1000};

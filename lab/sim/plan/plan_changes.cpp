@@ -7,9 +7,9 @@ namespace breakwater::sim {
 namespace {
 
 constexpr std::uint32_t kSpareHosts = 4;
-constexpr std::uint64_t kShortRetention = 50;            // slots; more than any window
+constexpr std::uint64_t kShortRetention = 50;            // slots; more than any log window
 constexpr std::uint64_t kReconfigurationPhaseMs = 2500;  // long enough for a view change
-constexpr std::uint64_t kCrashSteps = 5;                 // prepare, commit, the last checkpoint, the move, the keys
+constexpr std::uint64_t kCrashSteps = 5;                 // prepare, commit, last checkpoint, new configuration, keys
 constexpr std::uint32_t kLeaver = 1, kNewcomer = 4;
 constexpr std::uint64_t kSchedules = 16'384;
 
@@ -37,7 +37,7 @@ void plan_changes(Plan& plan, std::uint64_t phase_ms) {
   o.may_change = o.falsifies_chain = true;
   o.spare_hosts = kSpareHosts;
   if (random.percent(40)) o.max_lag = 8;
-  // With a short archive, a newcomer cannot get the first slots. Nor could an audit, so pick seeds without one.
+  // With a short archive, neither a newcomer nor an audit can get the first slots. So pick seeds that are not audited.
   if (o.seed % 4 == 2) o.archive_retention = kShortRetention;
   const auto spare = [&] { return o.replicas + static_cast<std::uint32_t>(random.below(kSpareHosts)); };
   const auto founder = [&] { return static_cast<std::uint32_t>(random.below(o.replicas)); };

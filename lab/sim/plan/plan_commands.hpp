@@ -5,11 +5,11 @@
 
 namespace breakwater::sim {
 
-inline constexpr std::uint64_t kSitesEvery = 3;  // one mixed seed in this many is a booking site
+inline constexpr std::uint64_t kSitesEvery = 3;  // in Profile::mixed, one seed in this many gets plan_site()
 
-// Plans the commands of a booking site. The suites are few, so that waitlists form.
+// Plans the wider range of commands that a booking website sends. The suites are few, so that waitlists form.
 void plan_site(Plan& plan);
-// Adds callers whose first attempt comes late. In some plans the group forgets calls soon, or has room for few.
+// Adds callers whose first attempt comes late. In some plans the group forgets idempotency keys soon, or keeps few.
 void plan_late_attempts(Plan& plan, std::uint64_t phase_ms);
 void plan_own_service(Plan& plan, const OwnService& service);
 

@@ -13,7 +13,7 @@ class ChainFalsifier {
   ChainFalsifier(Context& context, const Group& group, const HostEndpoint& host, const MemoryKeyRing& keys)
       : context_(context), group_(group), host_(host), keys_(keys) {}
 
-  // Returns what one receiver gets in place of `message`, or null for nothing. `sender` is null while it starts.
+  // Returns what one receiver gets in place of `message`, or null for nothing. `sender` is null while the host starts.
   MessagePtr falsify(const MessagePtr& message, const Reconfigurator* sender);
   ChainResponse falsify(ChainResponse answer);
 
@@ -28,7 +28,7 @@ class ChainFalsifier {
 };
 
 std::vector<SecretKeys> all_keys_of(const MemoryKeyRing& ring);
-// Forges another end of `chain_entry`, with the votes of all its members whose keys are among `keys`.
+// Forges a reconfiguration that ends `chain_entry`, with the votes of all its members whose keys are among `keys`.
 Reconfiguration forge_reconfiguration(const ChainEntry& chain_entry, const std::vector<SecretKeys>& keys);
 
 }  // namespace breakwater::sim

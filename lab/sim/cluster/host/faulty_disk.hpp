@@ -8,7 +8,7 @@
 
 namespace breakwater::sim {
 
-// Faults and tests set these fields, and the host acts on them.
+// A host's pending faults and counters. Faults and tests set these fields, and the host acts on them.
 struct HostCondition {
   // The process dies before its k-th send from now (0: the next), after that send's transaction.
   void crash_before_send(std::uint64_t k) { sends_left = k; }
@@ -24,7 +24,7 @@ struct HostCondition {
   std::uint64_t commits = 0, sends = 0;  // how many the host has attempted, including those that failed
   std::optional<std::uint64_t> sends_left, commits_left;
   FaultKind commit_fault = FaultKind::crash_at_commit;
-  bool is_dying = false;  // nothing leaves the process any more, and it ends with this round
+  bool is_dying = false;  // nothing leaves the process any more, and it crashes after this round
   bool is_lost = false;   // it stays down because its store is lost or damaged
   bool was_rolled_back = false;
   std::int64_t clock_skew_us = 0;

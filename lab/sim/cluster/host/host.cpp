@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::size_t kBufferedInputs = 4096;  // how many inputs the sockets of a paused process buffer
 
-// Passes the events of a host's replica on to the observer of the world.
+// Passes the events of a host's replica on to the cluster's Observer.
 class Reporter final : public ReplicaObserver {
  public:
   Reporter(const Context& context, const Host& host) : context_(context), host_(host) {}
@@ -319,7 +319,7 @@ void Host::run_effects() {
     context_.scheduler.at((replica().wake_time_us() + 999) / 1000, [] {});  // end_round() then wakes it
 }
 
-// Returns the peers whose connections are closed. A peer's link stays open while it or its twin can be reached.
+// Returns the peers whose connections are closed. A link stays open while any process of that peer can be reached.
 ReplicaSet Host::closed_links() const {
   ReplicaSet open;
   for (const HostEndpoint* peer : network_.endpoints()) {
@@ -329,8 +329,8 @@ ReplicaSet Host::closed_links() const {
   return ~open;
 }
 
-// Pauses the process for the syncs of its last round. The simulator has no echo messages, so it tells the slow-disk
-// detector what each peer would report: the truth, or for a Byzantine peer a disk that takes no time.
+// Pauses the process for the syncs of its last round. Simulated peers do not report their sync times, so this tells the
+// slow-disk detector what each would report: the truth, or for a Byzantine peer a disk that takes no time.
 void Host::wait_for_syncs(std::uint64_t syncs) {
   if (syncs == 0 || (endpoint_.sync_ms == 0 && !disk_detector_)) return;
   const Quorums& quorums = endpoint_.engine->quorums;

@@ -16,20 +16,20 @@ class ClientInbox {
  public:
   virtual ~ClientInbox() = default;
   virtual void on_reply(const ChannelEnd& from, const Reply& reply) = 0;
-  // The configuration of `from` has ended. Each client that hears of it gets its own result of `announcement`.
+  // Announces that the configuration of `from` has ended. `announcement` is called once for each client that hears it.
   virtual void on_announcement(const ChannelEnd& from, const std::function<ChainResponse()>& announcement) = 0;
 };
 
 class Host final : private MessageSender, private ReplicaHost {
  public:
-  // Takes the next index in the network. The process does not start yet.
+  // Attaches the host to the network, under the next free index. The process does not start yet.
   Host(ReplicaId id, Context& context, Group& group, Network& network, ClientInbox& clients);
 
   // --- the process
   bool start();   // returns false if the replica does not trust its store
   void revive();  // starts it if it is down, unless is_free()
   void crash();
-  void hand_over_and_crash();  // a leader runs on for a moment. The caller guarantees that the process is up.
+  void hand_over_and_crash();  // a leader first runs on for a moment. The caller guarantees that the process is up.
   bool try_restart();          // like start(), with a line in the trace. The caller guarantees that it is down.
   void restart() { BW_ASSERT(try_restart()); }
   void pause(std::uint64_t ms);
@@ -42,7 +42,7 @@ class Host final : private MessageSender, private ReplicaHost {
   void attach_step_observer();
 
   // --- input
-  // Runs an input now, or at the end of the pause. Drops it if the process is down. `message` is what it delivers.
+  // Runs an input now, or when a pause ends; drops it if the process is down. `message` is the input's message, if any.
   void arrive(std::function<void()> input, MessagePtr message = nullptr);
   void end_round();  // runs the effects that are due at the end of this millisecond
   // For these four, the caller guarantees that the process is up.
@@ -68,7 +68,7 @@ class Host final : private MessageSender, private ReplicaHost {
   FakeSigner& signer() { return signer_; }
   const MemoryKeyRing& key_ring() const { return keys_; }
   const Roster& roster() const { return roster_; }  // with the clients' keys that its last process has learned
-  // For the rest, the caller guarantees that the process is up. References last until it ends.
+  // For the rest, the caller guarantees that the process is up. References last until the process ends.
   const Reconfigurator& reconfigurator() const { return *reconfigurator_; }
   Replica& replica() const { return reconfigurator_->replica(); }
   const EngineFactory& factory() const { return *factory_; }
@@ -117,8 +117,8 @@ class Host final : private MessageSender, private ReplicaHost {
   FakeSigner signer_;
   MemoryKeyRing keys_;
   ChainFalsifier falsifier_{context_, group_, endpoint_, keys_};
-  Chain known_ = group_.history();  // as in its cluster.toml
-  std::uint32_t questions_ = 0;     // that it asked as an anonymous peer
+  Chain known_ = group_.history();  // the configurations in its cluster.toml
+  std::uint32_t questions_ = 0;     // how often it has polled for newer configurations
   std::string refusal_;             // why it last did not start
 
   // These fields are lost when the process ends.

@@ -8,7 +8,7 @@ namespace breakwater::sim {
 
 namespace {
 
-constexpr std::uint64_t kChainPollMs = 100;  // between two questions about the chain
+constexpr std::uint64_t kChainPollMs = 100;  // between two polls for newer configurations
 
 bool is_open_to_anonymous(const Message& m) {
   return chain_body<ChainRequest>(m) != nullptr || chain_body<ChainResponse>(m) != nullptr;
@@ -78,7 +78,7 @@ void Host::poll_for_chain() {
   if (host != index()) network_.transmit(index(), host, question);
 }
 
-// Members talk to members. They, and leaving members, also serve learners. All need the same latest configuration.
+// Members talk to members. They, and hosts that leave, also serve learners. All need the same latest configuration.
 bool Host::accepts(const Packet& packet, ReplicaId sender) const {
   const ChannelEnd &from = packet.channel, &to = endpoint_.channel;
   const Message& message = *packet.message;
@@ -125,7 +125,7 @@ void Host::take_request(const RequestPtr& request, ClientId from) {
   if (from != request->client) return replica().count_rejected(RejectReason::sender_mismatch);
   if (const auto reason = replica().admit(*request)) return replica().count_rejected(*reason);
   auto verified = authenticator_->authenticate(request);
-  // A Byzantine replica takes a Byzantine client's bad signature, unless it will stop lying with that in its queue.
+  // A Byzantine replica accepts a Byzantine client's bad signature, unless its lies will end with that request queued.
   const bool is_colluder =
       from.value > kDesks && context_.options.byzantine.contains(index()) && !context_.options.lies_end;
   if (!verified && is_colluder) verified = ChannelAuthenticator().authenticate(request);
