@@ -7,7 +7,7 @@
 
 namespace breakwater {
 
-// The cluster directory's lock file for commands that make new replica keys.
+// The name of a lock file in the cluster directory. A command holds its lock while it makes or erases replica keys.
 inline constexpr const char* kKeysLock = "change.lock";
 
 // A lock on `file`, which is created if missing. The lock is released when this object or its process ends.

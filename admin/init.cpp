@@ -85,7 +85,7 @@ ClusterConfig make_config(const InitArguments& a, const std::filesystem::path& d
   for (std::uint32_t id = 0; id <= a.desks.value_or(kDefaultDesks); ++id) {
     const SecretKeys keys = SecretKeys::random();
     const std::string name = id == 0 ? "operator" : fmt::format("desk-{}", id);
-    // Client 0 is the operator. Client 1, the default desk of `book`, is a coordinator, so it may also lead jobs.
+    // Client 0 is the operator. Client 1, which `book` uses by default, is a coordinator, so it may also lead jobs.
     const ClientRole role = id == 0   ? ClientRole::operator_role
                             : id == 1 ? ClientRole::coordinator
                                       : ClientRole::writer;
@@ -110,7 +110,7 @@ void check(const InitArguments& a, const EngineDescriptor& engine) {
 // A file that lists the directories which init moves into the cluster directory. It is written before the first move.
 constexpr const char* kMovedList = "moved";
 
-// Removes what an interrupted init left. Its cluster.toml moves last, so until then nobody has used the directories.
+// Removes what an interrupted init left. Init moves cluster.toml last, so nobody has used the moved directories.
 void undo_unfinished_init(const std::filesystem::path& fresh) {
   const std::filesystem::path dir = fresh.parent_path();
   if (exists(fresh / "cluster.toml")) {

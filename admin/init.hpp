@@ -12,14 +12,14 @@ struct InitArguments {
   std::optional<std::uint32_t> replicas;  // absent: as many as the engine needs to survive one fault
   std::uint32_t base_port = 0;            // 0: free ports
   std::vector<std::string> hosts;         // HOST or HOST:PORT
-  std::optional<std::uint32_t> desks;     // absent: kDefaultDesks
+  std::optional<std::uint32_t> desks;     // clients that may book; absent: kDefaultDesks
   bool fault_injection = false;
   std::string_view service = kBookingService;
   // Replicas whose hosts have made their own keys. They replace `replicas`, `base_port` and `hosts`.
   std::map<ReplicaId, Member> members = {};
 };
 
-// Makes the directory of a member of the first configuration: its new keys and its blank store. Throws UserError.
+// Makes the directory of a member of the first configuration: its new keys and its unused store. Throws UserError.
 void make_founder_dir(const ClusterDir& cluster, ReplicaId id, const SecretKeys& keys);
 
 // Returns ports that are free on this machine now. Throws UserError.

@@ -5,7 +5,7 @@
 
 namespace breakwater {
 
-// Gives `made` to the owner of `model`. Does nothing unless the caller is root. It ignores errors.
+// Gives the file `made` the same owner as `model`. Does nothing unless the caller is root. It ignores errors.
 void chown_like(const std::filesystem::path& model, const std::filesystem::path& made);
 
 // Drops root's privileges permanently, and continues as the owner of `model`, so that no symbolic link can lead the

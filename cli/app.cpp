@@ -75,7 +75,7 @@ void occupy_standard_descriptors() {
   }
 }
 
-// In both lists, a name includes its subcommands: "scenario" covers "scenario run".
+// The commands that use no cluster, and those that wait for a group. "scenario" also covers "scenario run", and so on.
 constexpr std::string_view kWithoutCluster[] = {
     "scenario", "contrast", "sim", "bench compare", "bench export", "completion", "manual", "help", "lab"};
 constexpr std::string_view kWaitingForGroup[] = {

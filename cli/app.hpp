@@ -35,7 +35,7 @@ struct GlobalOptions {
   std::filesystem::path cluster() const;
   // Throws UserError if `config`, which came from `file`, names another service than the program's.
   void expect_own_service(const ClusterConfig& config, const std::filesystem::path& file) const;
-  // Returns `given`, the value of --roster, or else the cluster's cluster.toml.
+  // Returns the file with the public keys: `given`, the value of --roster, or else the cluster's cluster.toml.
   std::filesystem::path roster(const std::string& given) const;
   // If --dir was given, warns that this command ignores it.
   void note_unused_dir(const std::string& reason) const;

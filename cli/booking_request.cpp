@@ -1,5 +1,4 @@
-// Sends the command of `book`, and explains the group's answer: the booking, why it was refused, or why nothing is
-// known.
+// Sends the command of `book`, and explains the answer: the booking, why it was refused, or why the outcome is unknown.
 #include "cli/booking_request.hpp"
 
 #include <variant>
@@ -17,7 +16,7 @@ namespace breakwater::cli {
 
 namespace {
 
-constexpr auto kProcessCheckDelay = std::chrono::milliseconds(300);  // then check whether any replica runs
+constexpr auto kProcessCheckDelay = std::chrono::milliseconds(300);  // after this wait, check that any replica runs
 constexpr std::chrono::seconds kReceiptWait{3};  // how long to ask for signed replies after the outcome
 
 // What is known about a request after the wait.
@@ -164,7 +163,7 @@ std::string view_text(const booking::ClosedView& view) {
   return fmt::format("voyage {} is closed; {} had a suite on it", view.voyage, plural(view.bookings, "booking"));
 }
 
-// Only refusals have these three views.
+// Only the result of a refused command has one of these three kinds of view.
 std::string view_text(std::monostate) { return ""; }
 std::string view_text(const booking::ClassesView&) { return ""; }
 std::string view_text(const booking::SplitView& view) {
@@ -179,7 +178,7 @@ std::string result_text(const booking::Result& result) {
   return std::visit([](const auto& view) { return view_text(view); }, result.view);
 }
 
-// `show` also tells the state and the owner of a booking.
+// The text for `book show`. Unlike result_text(), it includes a booking's state and owner.
 std::string shown_text(const booking::Result& result, const Clients& clients) {
   if (const auto* view = std::get_if<booking::WaitView>(&result.view))
     return fmt::format("{}, owner {}", view_text(*view), audit::client_name(clients, view->owner));
@@ -259,7 +258,7 @@ std::string refusal(const booking::Result& result, const booking::Command& comma
   return others == 0 ? line : fmt::format("{} and {} more", line, others);
 }
 
-// The caller guarantees that the answer has a result.
+// Describes the group's decision. The caller guarantees that the answer has a result.
 Lines decided_text(const Answer& answer, const booking::Command& command, const ClusterDir& cluster) {
   const booking::Result& result = *answer.result;
   const bool is_show = std::holds_alternative<booking::Show>(command);
@@ -271,7 +270,7 @@ Lines decided_text(const Answer& answer, const booking::Command& command, const 
   return text;
 }
 
-// Returns `file`. Throws UserError unless it is empty or can take a receipt of this group.
+// Returns `file`. Throws UserError if a file is named, but a receipt of this group could not be written to it.
 std::string checked_receipt_file(const ClusterDir& cluster, const std::string& file) {
   if (file.empty()) return file;
   if (!cluster.config.descriptor().signs) {

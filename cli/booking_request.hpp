@@ -24,12 +24,10 @@ void add_send_options(Subcommand command, SendOptions& options);
 
 class Sender {
  public:
-  // Throws UserError if a receipt is wanted, but the group
-  // does not sign its replies, or the file exists or is unwritable.
+  // Throws UserError if a receipt is wanted, but the group signs no replies, or the file exists or is unwritable.
   Sender(const ClusterDir& cluster, const SendOptions& options);
 
-  // Waits until there is an outcome, the user interrupts, or no replica is left to answer. If there is no outcome, the
-  // caller must not send again.
+  // Sends, and waits for an outcome, an interrupt, or the end of all replicas. Without an outcome, do not send again.
   SendResult send(Bytes command, ClientProxy::Clock::duration timeout);
   std::size_t answering_replicas() { return client_.client().announce_replies(); }
   // If a receipt is wanted, writes it atomically, and names it in `text`. Returns whether it wrote one.

@@ -18,9 +18,9 @@ class CertificateMonitor {
       : chain_file_(chain_file), certificate_(chain_file, key_file) {}
 
   const TlsCertificate& certificate() const { return certificate_; }
-  // Call it before the first tick.
+  // Sets where the expiry is recorded for `doctor`. Call it before the first tick.
   void record_in(const std::filesystem::path& cluster_dir) { record_.emplace(cluster_dir); }
-  // Call it several times a second.
+  // Reloads the certificate if needed, and logs changes. Call it several times a second.
   void tick() {
     try {
       certificate_.reload();

@@ -55,7 +55,7 @@ void GatewayMetrics::add_answers(PrometheusWriter& out) const {
   }
 }
 
-// A gateway that lacks the key for a job has no series about that job, so it raises no alert.
+// A gateway that lacks the key to read or to write has no series about that, so it raises no alert.
 void GatewayMetrics::add_bookings(PrometheusWriter& out, bool is_forked, std::uint64_t group_slot,
                                   bool is_ready_for_writes) const {
   const ReadReplica* const read_replica = booking_api_->read_replica();

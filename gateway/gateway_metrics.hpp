@@ -9,7 +9,7 @@ namespace breakwater::gateway {
 // HTTP callers cannot choose a label, so the number of series is bounded. For the server's thread.
 class GatewayMetrics {
  public:
-  // An answer counts for the first of `routes` that fits, or else as "other". `booking_api` may be null.
+  // A response counts for the first of `routes` that matches, or else as "other". `booking_api` may be null.
   GatewayMetrics(const HttpServer& server, const BookingApi* booking_api, const std::vector<Route>& routes);
 
   void count(const HttpRequest& request, const HttpResponse& response, std::chrono::microseconds duration);
@@ -24,7 +24,7 @@ class GatewayMetrics {
   void add_answers(PrometheusWriter& out) const;
   void add_bookings(PrometheusWriter& out, bool is_forked, std::uint64_t group_slot, bool is_ready_for_writes) const;
 
-  std::map<std::string, std::uint64_t> problems_;  // by reason; callers cannot choose its text
+  std::map<std::string, std::uint64_t> problems_;  // error responses by reason, which callers cannot choose
   const HttpServer& server_;
   const BookingApi* const booking_api_;
   std::vector<RouteCounts> routes_;  // the last is "other"

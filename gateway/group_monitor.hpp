@@ -19,11 +19,11 @@ class GroupMonitor {
   std::string metrics();
   // Polls the group, unless it has done so within the last second. It does not wait long for a minority.
   void refresh();
-  // Judges the reports of another caller's poll. That does not replace refresh(), as that caller's key may be revoked.
+  // Judges reports that the caller has polled. That does not replace refresh(), as the caller's key may be revoked.
   HealthCheck check(const ClusterDir& cluster, GroupStatus group);
   // True if a poll has seen a fork in the latest configuration.
   bool is_forked() const { return is_forked_; }
-  // The slot that a weak quorum had executed, at the last poll that it answered.
+  // The slot that a weak quorum had executed, at the last poll that a weak quorum answered.
   std::uint64_t executed() const { return executed_; }
 
  private:
@@ -31,7 +31,7 @@ class GroupMonitor {
   const std::chrono::milliseconds timeout_;
   std::atomic<bool> is_forked_ = false;
   std::atomic<std::uint64_t> executed_ = 0;
-  std::mutex checker_mutex_;  // for the next two
+  std::mutex checker_mutex_;  // guards the next two fields
   HealthChecker checker_;
   std::optional<std::uint32_t> forked_in_;  // the number of the configuration that forked
   std::mutex refresh_mutex_;                // so that callers share one poll

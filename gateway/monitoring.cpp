@@ -36,7 +36,7 @@ std::vector<Route> Monitoring::all_routes() {
   return routes;
 }
 
-// A scrape sends a test command only after a failure. Without that, an idle gateway would never become ready again.
+// Serves /metrics. It sends a test command only after a failure, or an idle gateway would never become ready again.
 void Monitoring::get_metrics(const RouteCall& call) {
   if (booking_api_ != nullptr && (!was_ready_ || booking_api_->write_state().has_failed))
     readiness_.ask([](const HttpResponse&) {});

@@ -29,8 +29,8 @@ class Monitoring {
   const ClusterDir cluster_;
   BookingApi* const booking_api_;
   const std::chrono::milliseconds timeout_;
-  std::chrono::steady_clock::time_point proven_until_;  // without a booking API; for the thread of `readiness_`
-  std::atomic<bool> was_ready_ = true;                  // for writes, when it was last measured
+  std::chrono::steady_clock::time_point proven_until_;  // without a booking API: no new test command until then
+  std::atomic<bool> was_ready_ = true;                  // the last result of measure_write_readiness()
   const std::vector<Route> routes_ = all_routes();
   GatewayMetrics own_metrics_;
   GroupMonitor group_{cluster_, timeout_};

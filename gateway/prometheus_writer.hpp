@@ -9,7 +9,7 @@
 
 namespace breakwater::gateway {
 
-// One label of a series. The caller guarantees printable ASCII.
+// Formats one label of a series. The caller guarantees printable ASCII.
 inline std::string label(std::string_view name, std::string_view value) {
   std::string out = std::string(name) + "=\"";
   for (const char c : value) out += c == '"' || c == '\\' ? std::string{'\\', c} : std::string(1, c);
@@ -25,7 +25,7 @@ class PrometheusWriter {
  public:
   explicit PrometheusWriter(std::string prefix) : prefix_(std::move(prefix)) {}
 
-  // The series that follow belong to this metric.
+  // Starts a metric. The series that put() adds next belong to it.
   PrometheusWriter& begin(std::string_view name, std::string_view type, std::string_view help) {
     name_ = prefix_ + std::string(name);
     text_ += fmt::format("# HELP {0} {1}\n# TYPE {0} {2}\n", name_, help, type);

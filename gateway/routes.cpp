@@ -34,7 +34,7 @@ bool may_be_dns_rebinding(const HttpRequest& request, const HttpServer& server, 
          !carries_token(request, token);
 }
 
-// Whether a page of another origin sent this; it may only link to our two pages. An image request has no Origin.
+// Whether a page of another origin sent this request, other than by a link to / or /receipt. Images send no Origin.
 bool is_foreign(const HttpRequest& request) {
   if (request.path != "/" && request.path != "/receipt" &&
       request.header("sec-fetch-site").value_or("").ends_with("-site"))

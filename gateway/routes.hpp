@@ -9,19 +9,19 @@
 
 namespace breakwater::gateway {
 
-// What it refers to must outlive the handler's use.
+// The objects that it refers to must outlive the handler that make_routes() returns.
 struct RouteContext {
   EventBuffer& event_buffer;
   bool is_live;                 // false for a recording
-  DashboardPlugin* plugin;      // or null
+  DashboardPlugin* plugin;      // null without the lab
   std::set<std::string> names;  // callers may use these host names, "localhost" and any address
   WriteAuth auth;
   std::vector<Route> more_routes = {};
 };
 HttpServer::Handler make_routes(const HttpServer& server, const RouteContext& site);
 
-// Serves the routes, but not to the pages of other origins. Callers may use the host `names`, "localhost" and any
-// address, and with `token` any name.
+// Serves the routes, but not to the pages of other origins. A request's Host must be one of `names`, "localhost" or an
+// IP address, unless the request carries `token`.
 HttpServer::Handler guarded_routes(const HttpServer& server, std::vector<Route> routes, std::set<std::string> names,
                                    std::string token);
 

@@ -56,7 +56,7 @@ void ChainService::take(const FromClient& from, const ChainMessage::Body& body) 
   parts_.host.message_sender().send_frame(from.route, encode_chain_frame(answer));
 }
 
-// Passes on a learner's request. Writers may not follow the log: it shows all bookings, and uses the peers' budget.
+// Gives a learner's request to the replica. Other clients may not: the log shows all bookings, and is costly to send.
 void ChainService::take_from_learner(const FromClient& from, const std::function<MessagePtr(ReplicaId as)>& message) {
   if (!is_learner_only(from.client) && !parts_.host.has_role(from.client, ClientRole::reader) &&
       !parts_.host.has_role(from.client, ClientRole::operator_role))
@@ -68,7 +68,7 @@ void ChainService::take_from_learner(const FromClient& from, const std::function
   replica.step(ChannelAuthenticator().authenticate(*admitted, as));
 }
 
-// Counts a newcomer's catch-up requests. It opens no port until it has caught up, so only these show its progress.
+// Counts the catch-up requests of a replica that is about to join. It has no port yet, so only these show its progress.
 void ChainService::count_newcomer_request(ClientId learner) {
   if (learner >= kFirstNewcomer && learner < kFirstNewcomer.plus(Quorums::kIdLimit))
     ++catch_up_requests_[ReplicaId(learner.value - kFirstNewcomer.value)];
@@ -97,7 +97,7 @@ void ChainService::run_discovery(Clock::time_point now) {
   Reconfigurator& reconfigurator = parts_.reconfigurator;
   const std::size_t reached =
       parts_.host.transport().open_links() + (reconfigurator.member_role() == MemberRole::votes ? 1 : 0);
-  // Keep asking at a reconfiguration: a Byzantine member may have sent its end vote to just one, which has moved on.
+  // Keep asking at a configuration's end: a liar may have sent its end vote to one member only, which has moved on.
   const bool waits_at_reconfiguration =
       reconfigurator.member_role() == MemberRole::votes && reconfigurator.replica().group().end();
   if (reached >= parts_.host.latest().quorums().live_quorum() && !waits_at_reconfiguration) reset_discovery();

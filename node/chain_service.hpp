@@ -12,11 +12,11 @@ class ChainService {
  public:
   explicit ChainService(const NodeParts& parts) : parts_(parts) {}
 
-  // Handles a frame from the client port if it is about the chain, or from a learner or an anonymous peer. Otherwise it
-  // returns false. A replica that has left the group takes every frame, and answers it with the reconfigurations.
+  // Handles a frame from the client port if it is about the chain, or from a learner or an anonymous peer; else returns
+  // false. A replica that has left the group takes all frames, and answers with the reconfigurations since it left.
   bool take(const FromClient& from, ByteView frame);
   void tick();
-  // Call it when the member's role changes.
+  // Stops asking for missed reconfigurations, until the replica again lacks a quorum. Call it when its role changes.
   void reset_discovery() {
     any_discovery_.reset();
     member_discovery_.reset();
@@ -36,8 +36,8 @@ class ChainService {
   void run_discovery(Clock::time_point now);
 
   const NodeParts& parts_;
-  std::map<ReplicaId, std::uint64_t> catch_up_requests_;  // see GroupReport
-  std::string why_no_keys_;                               // as last logged
+  std::map<ReplicaId, std::uint64_t> catch_up_requests_;  // by newcomer (a replica that is about to join)
+  std::string why_no_keys_;                               // why this replica offers no next keys, as last logged
   std::optional<Discovery> any_discovery_, member_discovery_;
   Clock::time_point reached_quorum_at_ = parts_.clocks.steady(), next_save_;
   std::pair<std::size_t, std::uint64_t> saved_{};  // the counts of reconfigurations and state changes at the last save

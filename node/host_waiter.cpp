@@ -13,7 +13,7 @@ bool HostWaiter::take(ReplicaLock& lock, const std::filesystem::path& data_dir, 
   const auto begun = clocks.steady();
   for (auto silent_at = begun; !lock.take(); std::this_thread::sleep_for(20ms)) {
     if (ask_health(data_dir, 2s)) {
-      if (clocks.steady() - silent_at > 3s) return false;  // a supervisor may start us just before it stops the other
+      if (clocks.steady() - silent_at > 3s) return false;  // a supervisor may be about to stop the holder
       continue;
     }
     silent_at = clocks.steady();
@@ -33,7 +33,7 @@ void HostWaiter::pause(const std::string& cause, HealthListener& health) {
   }
 }
 
-// Logs the cause, and reports the service as ready, because systemd may start what it waits for only after that.
+// Logs the cause, and tells systemd that the service is ready: systemd may start the missing resource only after that.
 void HostWaiter::announce(const std::string& cause) {
   if (std::exchange(announced_, cause) == cause) return;
   log_.warn("waiting, and trying again: {}", cause);

@@ -17,7 +17,7 @@ class HostWaiter {
   // Takes the directory's lock, waiting for a holder that is exiting or hangs. False if a live replica holds it.
   bool take(ReplicaLock& lock, const std::filesystem::path& data_dir, const Clocks& clocks);
 
-  // Pauses before the next attempt. Meanwhile the log, systemd and `health` show `cause`, one line with its fix.
+  // Pauses before the next attempt. Meanwhile the log, systemd and `health` show `cause`: the problem and its fix.
   void pause(const std::string& cause, HealthListener& health);
 
  private:

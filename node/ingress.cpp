@@ -22,8 +22,8 @@ InputWork work_for_hint(const Hint& hint, std::size_t bytes) {
 
 }  // namespace
 
-// Hints (echoes and request authenticators) skip the fair queue. An echo must not measure a queue, and a request
-// authenticator must arrive before its proposal is checked.
+// Hints are echoes (pings that measure the round trip) and request authenticators (MACs that spare a signature check).
+// They skip the admission queue: an echo must not measure it, and an authenticator must arrive before its proposal.
 void Node::on_hint(ReplicaId peer, const Hint& hint) {
   if (const auto* echo = std::get_if<Echo>(&hint)) return on_echo(peer, *echo);
   const auto* auths = std::get_if<RelayedAuths>(&hint);
@@ -70,7 +70,7 @@ void Node::on_relayed_auth(const RelayedAuth& auth) {
   const auto client = parts_.host.clients().find(auth.client);
   if (client == parts_.host.clients().end()) return replica_.count_rejected(RejectReason::unknown_client);
   switch (auth_relay_.check(auth, client->second.version)) {
-    case AuthRelay::Verdict::no_key: return;  // this replica has restarted, or was the primary
+    case AuthRelay::Verdict::no_key: return;  // this replica has restarted, or was primary when the key was sent
     case AuthRelay::Verdict::bad_mac: return replica_.count_rejected(RejectReason::bad_mac);
     case AuthRelay::Verdict::authentic: break;
   }
@@ -88,7 +88,7 @@ void Node::enqueue(const Principal& principal, ByteView frame, ClientRoute route
     else on_hint(FromClient{ClientId(principal.id), std::move(route)}, *hint);
     return admission_queue_.drain(principal, work_for_hint(*hint, frame.size()), now);
   }
-  // Drop votes that this member cannot use yet, without a charge: the others cannot know that it has not reconfigured.
+  // Drop votes that this replica cannot use yet, at no charge: the sender cannot know that it has not reconfigured.
   const bool expects_votes = votes() || parts_.reconfigurator.learner()->subscribes();
   if (principal.is_replica && !expects_votes && !is_chain_frame(frame) && !is_transfer_frame(frame)) return;
   admission_queue_.push(principal, {Bytes(frame.begin(), frame.end()), std::move(route)}, frame.size(), now);
@@ -173,7 +173,7 @@ Node::Handled Node::on_request(RequestPtr request) {
   return {.signatures = 1, .was_useful = true};  // submit_verified() charges for a failure
 }
 
-// Returns whether the replica took the request.
+// Authenticates the request and gives it to the replica. Returns whether the replica took it.
 bool Node::submit(VerificationPool::Entry entry) {
   auto checked = parts_.host.engine().authenticate(std::move(entry.request), entry.check);
   if (!checked) replica_.count_rejected(checked.error());
@@ -224,14 +224,14 @@ void Node::on_status_query(const FromClient& from, const StatusQuery& query) {
   StatusReport& report = is_rate_limited ? recent_report_with_digest() : report_of_this_tick(query.with_state_digest);
   report.last_request =
       RequestNumber(replica_.application().last_position(from.client, query.session.value_or(kSharedSession)));
-  // Events show bookings, and a writer may not see those of the others.
+  // Trace events show every client's bookings, so only readers and operators get them.
   const bool may_watch = parts_.host.has_role(from.client, ClientRole::operator_role) ||
                          parts_.host.has_role(from.client, ClientRole::reader);
   report.events = query.events && may_watch ? trace_buffer_.read(*query.events, replica_.executed()) : "";
   parts_.host.message_sender().send_frame(from.route, encode_frame(report));
 }
 
-// Caches the report with a state digest, which is costly: non-operators get at most 5 % of the replica's time for it.
+// Caches the report with a state digest. The digest is costly, so non-operators get at most 5 % of the replica's time.
 StatusReport& Node::recent_report_with_digest() {
   const Clock::time_point begun = parts_.clocks.steady();
   if (begun < next_digest_) return digest_report_;

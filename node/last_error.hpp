@@ -7,7 +7,7 @@
 
 namespace breakwater {
 
-// It does nothing if the file cannot be written.
+// Replaces the saved error. Does nothing if the file cannot be written.
 void save_last_error(const std::filesystem::path& data_dir, const std::string& line);
 void clear_last_error(const std::filesystem::path& data_dir);
 // Returns one printable line, or nothing if the replica's last run did not end with an error.

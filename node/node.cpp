@@ -26,9 +26,9 @@ constexpr std::size_t kMaxFramesAtOnce = 128;  // read from each socket before a
 // busy replica needs long rounds. But a flood must not make every vote wait that long.
 constexpr auto kMaxRoundTime = std::chrono::milliseconds(20), kMaxWastedTime = std::chrono::milliseconds(1);
 
-// When a peer counts as silent. Replicas of a PBFT group send a message at least every second.
+// A peer counts as silent after this time. Replicas of a PBFT group send a message at least every second.
 constexpr auto kSilenceTimeout = std::chrono::seconds(3);
-// When a replica that hears no member counts as isolated. Under every engine, members send each other echoes in turn.
+// A replica that hears no member for this long is isolated. Under every engine, members ping each other in turn.
 constexpr auto kIsolationTimeout = std::chrono::seconds(5);
 
 // A leader that is told to stop waits a moment before it hands over: if the whole group is stopping, it need not.
@@ -64,7 +64,7 @@ Node::Node(NodeParts parts)
   enter_configuration();
   replica_.add_observer(*this);
   replica_.add_observer(trace_buffer_.tracer());
-  // Damaged evidence is skipped here; the check of the store has reported it.
+  // Damaged evidence is skipped here; the store's check at startup has reported it.
   std::ignore = parts_.store.scan(Table::evidence, {}, [this](ByteView, ByteView evidence) {
     trace_buffer_.tracer().convicted(evidence);
     return true;
@@ -181,7 +181,7 @@ bool Node::is_ready_to_stop() {
 
 // --- one round
 
-// Returns true if no input is left for another round.
+// Reads and serves the input of one round. Returns true if no input is left for another round.
 bool Node::take_input() {
   peer_was_heard_ = false;
   wasted_ = {};
@@ -201,7 +201,7 @@ bool Node::take_input() {
   return taken < kMaxFramesAtOnce && !has_input();
 }
 
-// With `may_wait`, waits for input if there is nothing else to do before the next tick.
+// Moves frames into the admission queue, and counts them. With `may_wait`, an idle node blocks until a timer is due.
 std::size_t Node::read_sockets(bool may_wait) {
   const Clock::time_point now = parts_.clocks.steady();
   const std::chrono::microseconds wake_time(replica_.wake_time_us());
@@ -215,7 +215,7 @@ std::size_t Node::read_sockets(bool may_wait) {
       [this](const FromClient& from, ByteView frame) { enqueue(Principal::of(from.client), frame, from.route); });
 }
 
-// Returns true if the round may go on.
+// Handles inputs from the admission queue, at most until `end`. Returns true if the round may go on.
 bool Node::serve(Clock::time_point end) {
   do {
     while (pool_.is_full()) wait_for_pool();
@@ -235,7 +235,7 @@ void Node::charge(const Principal& principal, bool was_useful) {
   if (!was_useful) wasted_ += took;
 }
 
-// Charges the sender for its input. A client gets its tokens back when its request executes.
+// Like charge(). It also takes tokens, except for a replica's useful input. Executing a request refunds its tokens.
 void Node::account(const Principal& principal, const InputWork& work, bool was_useful) {
   charge(principal, was_useful);
   if (!was_useful || !principal.is_replica)
@@ -318,7 +318,7 @@ void Node::report_health() {
   states_.report(report);
   report.chosen = std::max(report.chosen, states_.reached_by(quorums_.weak));
   const bool hears_nobody = last_heard_.empty() || now - member_heard_at_ > kIsolationTimeout;
-  if (votes() && hears_nobody && report.cause <= WaitCause::clock)  // later causes mean not ready anyway
+  if (votes() && hears_nobody && report.cause <= WaitCause::clock)  // a higher cause already means "not ready"
     std::tie(report.cause, report.waiting_for) = std::pair(WaitCause::members, "a message from another member");
   events_.observe_silence(report.silent_peers);
   events_.observe_host(report.has_host_problem() ? report.waiting_for : "");
@@ -358,7 +358,7 @@ std::optional<ConfigError> Node::check_rollback() const {
       parts_.store.where(), status.waiting_for, lost_store_command(parts_.store.where(), parts_.self))};
 }
 
-// Replicas that have left the group are outside its fault budget, so they must not be able to stop this one.
+// Keeps only present members. Former ones do not count among the f faults, so they must not be able to stop this one.
 std::set<ReplicaId> Node::members_among(std::set<ReplicaId> ids) const {
   std::erase_if(ids, [&](ReplicaId id) {
     const Member* const member = parts_.host.latest().member(id);
@@ -367,7 +367,7 @@ std::set<ReplicaId> Node::members_among(std::set<ReplicaId> ids) const {
   return ids;
 }
 
-// Programs with different wire versions do not hear each other. This one stops if the rest cannot form a quorum.
+// Replicas with different wire versions ignore each other. Stops this one if no quorum can share its version.
 std::optional<ConfigError> Node::check_peer_versions() {
   const std::set<ReplicaId> others = members_among(transport().with_other_wire_version());
   if (others.size() > quorums_.n - quorums_.quorum) return ConfigError{wire_version_error(others)};
@@ -376,9 +376,8 @@ std::optional<ConfigError> Node::check_peer_versions() {
   return std::nullopt;
 }
 
-// Stops this replica if more peers have other settings than Byzantine ones could explain. With other settings, the same
-// slots would give different results and a suite could be sold twice, so such replicas and their learners ignore each
-// other.
+// Stops this replica if too few peers share its settings for a quorum. Replicas with different settings ignore each
+// other, because the same slots would give different results, and a suite could be sold twice.
 std::optional<ConfigError> Node::check_peer_settings() {
   const std::set<ReplicaId> others = members_among(transport().with_other_settings());
   const bool is_reported = std::ranges::includes(with_other_settings_, others);
@@ -396,8 +395,8 @@ std::optional<ConfigError> Node::check_peer_settings() {
   return std::nullopt;
 }
 
-// Saves the settings in the store once a quorum with the same ones has been heard, or has decided a slot: a Raft
-// follower hears only its leader.
+// Saves the shared settings in the store once they are confirmed: a quorum with the same settings has been heard, or a
+// slot has executed. The second case is for a Raft follower, which hears only its leader.
 std::expected<void, StoreError> Node::save_settings() {
   if (are_settings_saved_ || !votes()) return {};
   if (last_heard_.size() + 1 < quorums_.quorum && replica_.executed() == parts_.cluster.first_state.slot) return {};

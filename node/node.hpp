@@ -17,12 +17,12 @@
 
 namespace breakwater {
 
-// Each round reads a bounded amount from the sockets into the admission queue. It takes inputs from there, starting
-// with the sender that was served least. It checks each input cheaply, authenticates it and passes it to the replica.
-// Then it performs all effects of the round at once, so that a burst of requests forms one batch and one transaction.
-// Last, it ticks if a tick is due. A round stops reading after a peer's message, because others wait for this replica's
-// response. It also ends once it has wasted some time on useless input. One thread, apart from the workers of the
-// verification pool. They go on while the round performs its effects.
+// Each round reads a bounded amount from the sockets into the admission queue, and serves that queue, starting with the
+// sender that was served least. The node checks each input cheaply, authenticates it and passes it to the replica. Then
+// it performs all effects of the round at once, so that a burst of requests forms one batch and one transaction. Last,
+// it ticks if a tick is due. A round stops reading after a peer's message, because the peers wait for the response, and
+// also once useless input has wasted some time. One thread, apart from the workers of the verification pool, which go
+// on while the round performs its effects.
 class Node final : private ReplicaObserver {
  public:
   using Clock = std::chrono::steady_clock;
@@ -41,7 +41,7 @@ class Node final : private ReplicaObserver {
   // for at most half a second and four round trips.
   std::expected<int, ConfigError> run();
 
-  // The rest is for a NodePlugin.
+  // The other public functions are for a NodePlugin.
   TraceBuffer& trace_buffer() { return trace_buffer_; }
   // Takes input for at most a tick, but neither ticks nor performs effects. Call it only before run().
   void answer_queries();
@@ -54,10 +54,10 @@ class Node final : private ReplicaObserver {
   // A raw input that waits for its turn.
   struct Input {
     Bytes frame;
-    ClientRoute route;  // of a client
+    ClientRoute route;  // the connection, if the sender is a client
   };
 
-  // What an input has cost, and whether it was worth that.
+  // How many signature checks an input has cost, and whether the replica could use it.
   struct Handled {
     std::size_t signatures = 0;
     bool was_useful = false;
@@ -131,18 +131,18 @@ class Node final : private ReplicaObserver {
   Clock::time_point next_health_, next_connect_, next_systemd_status_;
   std::string last_systemd_status_;
   std::optional<StatusReport> report_;  // cached for this tick: building it costs more than sending it
-  StatusReport digest_report_;          // for clients other than operators
+  StatusReport digest_report_;          // the cached report with a state digest, for clients other than operators
   Clock::time_point next_digest_;
   AdmissionQueue<Input> admission_queue_;
   VerificationPool pool_;                              // requests between the admission queue and the replica
   std::map<ReplicaId, Clock::time_point> last_heard_;  // only peers that were heard at least once
-  Clock::time_point member_heard_at_;                  // the last frame or echo from any other member
+  Clock::time_point member_heard_at_;                  // when the last frame from any other member arrived
   std::set<ReplicaId> with_other_settings_;            // peers already reported in the log
-  std::set<ReplicaId> with_other_wire_version_;        // the same
-  std::set<ClientId> clients_of_other_version_;        // the same
+  std::set<ReplicaId> with_other_wire_version_;        // peers already reported in the log
+  std::set<ClientId> clients_of_other_version_;        // clients of another wire version, already reported in the log
   bool are_settings_saved_ = false;
-  Clock::time_point charged_to_;  // the time before this is already charged, or is free
-  Clock::duration wasted_{};      // on useless input in this round
+  Clock::time_point charged_to_;  // the time before this is already charged to a sender, or is charged to nobody
+  Clock::duration wasted_{};      // the time spent on useless input in this round
   TimingEstimator timing_estimator_;
   bool peer_was_heard_ = false;                    // in this round, a peer sent something that may have effects
   std::optional<Clock::time_point> hand_over_at_;  // set if the replica led when it was told to stop

@@ -10,7 +10,7 @@ namespace breakwater {
 // All parts must outlive the node.
 struct NodeParts {
   ReplicaId self;
-  const ClusterConfig& cluster;  // as it was at the start
+  const ClusterConfig& cluster;  // as it was when the process started
   std::filesystem::path cluster_file;
   Store& store;
   ProcessHost& host;
@@ -20,7 +20,7 @@ struct NodeParts {
   spdlog::logger& log;
   Metrics& metrics;
   const StateMachine& machine;
-  HealthListener* health = nullptr;  // null if the process has other work; systemd then hears nothing from this node
+  HealthListener* health = nullptr;  // null if the process is not only a replica; the node then tells systemd nothing
   std::chrono::steady_clock::time_point started = clocks.steady();
 
   std::filesystem::path data_dir() const { return cluster_file.parent_path() / fmt::format("replica-{}", self.value); }

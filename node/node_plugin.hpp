@@ -24,7 +24,7 @@ class NodePlugin {
   // Called once, with the transport and the settings that it was prepared with.
   virtual std::unique_ptr<ReplicaTransport> decorate(std::unique_ptr<ReplicaTransport> transport,
                                                      const ReplicaTransportConfig& config) = 0;
-  // Called for each new engine, before that is built.
+  // Called for each new engine, before the engine is built from `parts`.
   virtual void decorate(EngineParts& parts, const ChainEntry& chain_entry) = 0;
   // The replica sends through this, in place of ProcessHost::message_sender().
   virtual MessageSender& sender() = 0;

@@ -23,13 +23,13 @@ bool is_marked_as_old_copy(const std::filesystem::path& store_directory);
 // Call this when the store is gone or put aside, so that its refusal does not apply to the next store.
 void clear_old_copy_mark(const std::filesystem::path& store_directory);
 
-// The next three keep a mark in replica-N/, next to the keys, so that it applies to whatever is put into store/.
+// The next three functions keep a mark in replica-N/, next to the keys, so that it applies to any store put in store/.
 //
-// From now on, refuse_replaced_store() refuses a store with fewer than `transactions`; without a number, every store.
+// Makes refuse_replaced_store() refuse a store with fewer transactions than this; without a number, every store.
 // An earlier mark stays as it is. Returns false if the mark could not be written.
 bool mark_lost_store(const std::filesystem::path& data_dir, std::optional<std::uint64_t> transactions);
 
-// Fails unless `store` is the lost one, and then removes the mark. The error is one line that includes the fix.
+// With a mark, fails unless `store` has enough transactions, and else removes the mark. The error includes the fix.
 std::expected<void, std::string> refuse_replaced_store(const std::filesystem::path& data_dir, const Store& store);
 
 // Call this only after the replica's keys are erased.

@@ -7,9 +7,9 @@
 
 namespace breakwater {
 
-// Throws UserError for such a store. It only reads, so call it before anything is written. It leaves a missing, damaged
-// or foreign store to those who open it. If the group began under an outdated version, it forks as try_reading() does
-// (store/wal/store_guard.hpp).
+// Throws UserError for such a store. It only reads, so call it before anything is written. It ignores a missing or
+// damaged store, and one of another group. If the group began under an outdated version, it calls try_reading()
+// (store/wal/store_guard.hpp), which forks the process.
 void expect_not_outdated(const std::filesystem::path& store_directory, const ClusterConfig& cluster);
 
 }  // namespace breakwater

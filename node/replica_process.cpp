@@ -48,7 +48,7 @@ std::unexpected<RunFailure> fault(const StoreError& error) {
 struct Inputs {
   const ReplicaOptions& options;
   ClusterConfig cluster;
-  std::filesystem::path data_dir;  // replica-N/
+  std::filesystem::path data_dir;
 
   // The cluster directory is the working directory, so this relative path stays valid if that directory is moved.
   std::filesystem::path lasting_data_dir() const { return data_dir.filename(); }
@@ -62,7 +62,7 @@ struct HostParts {
   std::optional<ExitOnStopSignal>& starting;
 };
 
-// The reconfigurator checks the keys fully. These checks need no store, so they run first.
+// Checks that the replica's key file can be read, before the store is opened. The reconfigurator checks more.
 std::optional<ConfigError> check_keys(const ReplicaOptions& options, const ClusterConfig& cluster,
                                       const std::filesystem::path& data_dir) {
   std::error_code none;
@@ -178,7 +178,7 @@ RunResult run_on_disk(const Inputs& in, const HostParts& parts) {
     return !noted_stop_signal() && std::filesystem::exists(in.data_dir) ? Node::kOpenStoreAgain : code;
   if (!mark_lost_store(in.lasting_data_dir(), opened->store.head().transactions))
     log.error("cannot mark the store in {} as lost; never start this replica on a copy of it", in.data_dir.string());
-  // If only the write-ahead log is lost, the disk saves its content when it closes.
+  // If only the write-ahead log's file is lost, WalDisk saves the log's content in the database when it closes.
   const char* const unless = opened->disk->lmdb().check_in_place() ? "; start it again, and if it refuses, run: "
                                                                    : "; unless you can put that very file back, run: ";
   if (!code && !code.error().is_transient)

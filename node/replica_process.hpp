@@ -21,7 +21,7 @@ struct ReplicaOptions {
   Program program = this_program();
   std::optional<SecretKeys> reader = {};  // the keys of a client that may read; set for a learner that is not a member
   std::string listen = {};  // the host to listen on; if empty, that follows from the member's host in the configuration
-  bool logs_json = false;   // whatever log_format says
+  bool logs_json = false;   // if true, overrides the setting log_format
   NodePluginMaker make_plugin = nullptr;  // only for a group with fault injection
 };
 

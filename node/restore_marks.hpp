@@ -8,11 +8,11 @@ namespace breakwater {
 
 struct RestoreMark {
   std::filesystem::path file;
-  std::string successor;      // the beginning of the new group's id
+  std::string successor;      // the first hex digits of the new group's id
   SequenceNumber applied_at;  // in microseconds since 1970, and at least the new group's first slot; 0 if unreadable
 };
 
-// An earlier mark for `successor` stays as it is. A read-only directory is no error.
+// Writes the mark. An earlier mark for `successor` stays as it is. A read-only directory is no error.
 void mark_as_restored(const ClusterDir& old, const Digest& successor, SequenceNumber applied_at);
 
 // Returns the marks of the group in `old`, except that for the successor `except`.

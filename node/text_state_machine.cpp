@@ -17,7 +17,7 @@ Applied TextStateMachine::apply(ByteView command, const CommandContext& context)
   undo_.clear();
   try {
     return {to_bytes(run(std::string(as_text(command)), context).substr(0, kMaxResultBytes))};
-  } catch (const std::bad_array_new_length& error) {  // a bad_alloc that does not depend on the machine
+  } catch (const std::bad_array_new_length& error) {  // a bad_alloc that every replica gets alike
     return fail(command, error.what());
   } catch (const std::bad_alloc&) {
     throw;

@@ -19,7 +19,6 @@ class TimingEstimator {
 
   // Call it at each tick. Returns the echo to send now, if any. The peers take turns.
   std::optional<std::pair<ReplicaId, Echo>> tick(Clock::time_point now);
-  // Takes an echo from a peer.
   void take(ReplicaId from, const Echo& echo, Clock::time_point now);
   std::uint64_t round_trip_us() const { return round_trip_; }
 

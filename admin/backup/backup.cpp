@@ -116,7 +116,7 @@ void fill_store(const ClusterDir& cluster, ReplicaId id, const ExportFile& file,
 
 ExportFile import_checkpoint(const std::filesystem::path& dir, std::uint32_t replica, const std::string& path,
                              std::ostream& advice) {
-  ExportFile file = read_unverified(path);  // before root is dropped, which may be needed to read it
+  ExportFile file = read_unverified(path);  // before dropping root's privileges, which reading may need
   const bool was_root = ::geteuid() == 0;
   act_as_owner_of(dir);
   if (was_root && ::geteuid() != 0)

@@ -15,8 +15,8 @@ struct VerifiedExports {
   Chain chain;  // the cluster's, with the later reconfigurations that the files prove
   std::map<std::string, audit::ExportFile> files;  // by path
 };
-// Reads and verifies the files. Refuses one whose slots ran under other settings than those of `cluster`. If another
-// replica's file is given too, it drops a convicted member's unproven claims: `settings`, `last_root`, `group_slot`.
+// Reads and verifies the files. Refuses one whose slots ran under other settings than those of `cluster`. It ignores a
+// convicted member's unproven claims (`settings`, `last_root`, `group_slot`) if an unconvicted one's file is given too.
 VerifiedExports read_exports(const std::vector<std::string>& paths, const ClusterDir& cluster,
                              audit::Uncertified uncertified);
 

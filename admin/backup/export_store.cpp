@@ -131,12 +131,12 @@ ExportFile export_sound(const ClusterDir& cluster, const ExportedStore& source, 
   const auto began = std::chrono::steady_clock::now();
   const auto has_time = [&](auto limit) { return source.runs && std::chrono::steady_clock::now() < began + limit; };
 
-  // A slot reaches the archive a little after its decision.
+  // Give the store time to archive the slots that the group has decided.
   const audit::AuditedGroup group(chain, {});
   while (has_time(timeout / 4) && audit::end_of(store, group).value_or(audit::StoreEnd{}).decided < group_slot)
     std::this_thread::sleep_for(10 * kExportPause);
 
-  // The certificate of a running member usually comes at once. It never comes if the group has lost its quorum.
+  // A running member's checkpoint usually gets its certificate at once, but never if the group has lost its quorum.
   const audit::Origin origin = stored_origin(cluster, store);
   for (;; std::this_thread::sleep_for(kExportPause)) {
     const bool is_last_attempt = !has_time(timeout), awaits_certificate = origin.votes_in && has_time(timeout / 2);
@@ -197,7 +197,7 @@ ExportFile export_damaged(const ClusterDir& cluster, const ExportedStore& source
                               source.directory.string(), *source.damage));
 }
 
-// Runs in the child. An exception must not unwind into the parent's code.
+// Runs in the child process: executes the slots and writes the state root to `to`. No exception may leave it.
 [[noreturn]] void report_last_root(ExportFile file, const ClusterDir& cluster, const Program& program, int to) noexcept
     try {
   const auto group = audit_group(audit::chain_with(file, cluster.config.chain()), cluster.config.clients, program);
@@ -210,8 +210,8 @@ ExportFile export_damaged(const ClusterDir& cluster, const ExportedStore& source
   ::_exit(1);
 }
 
-// A command that crashes or hangs the service must not stop the export, so a child process executes the slots. Only the
-// child's copy of `file` changes.
+// Returns the state root after the file's last slot. A child process executes the slots, so that a command that crashes
+// or hangs the service cannot stop the export. Only the child's copy of `file` changes.
 std::optional<Digest> last_root_of(ExportFile& file, const ClusterDir& cluster, const Program& program) {
   constexpr unsigned kTimeoutSeconds = 120;
   if (file.decided.empty()) return file.root;
@@ -241,7 +241,7 @@ void sign_as_member(ExportFile& file, const ClusterDir& cluster) {
   file.origin.is_marked_as_liar = cluster.config.fault_injection && is_marked_as_byzantine(data_dir, latest.number);
 
   const KeyFiles files(data_dir);
-  std::vector<SecretKeys> held = files.spares();  // after a crash, the new keys may still be among the spares
+  std::vector<SecretKeys> held = files.spares();  // after a crash, the new keys may not be current yet
   if (const std::optional<SecretKeys> current = files.current()) held.push_back(*current);
   for (const SecretKeys& keys : held) {
     if (keys.public_keys() == member->keys()) audit::sign_export(file, keys);

@@ -9,10 +9,10 @@
 
 namespace breakwater {
 
-// Which store to export. If neither field is set: the local gateway's or feed's store that has the latest slot.
+// Which store to export. If neither field is set: of the local gateways' and feeds' stores, the one furthest ahead.
 struct ExportSource {
   std::optional<std::uint32_t> replica;  // the store's owner; optional if `directory` is set
-  std::optional<std::string> directory;  // where it is, if not in its usual place
+  std::optional<std::string> directory;  // the store's directory, if not in its usual place
 };
 
 struct WrittenExport {
@@ -21,7 +21,7 @@ struct WrittenExport {
   std::vector<std::filesystem::path> unreadable;  // unreadable stores, which may have later slots
 };
 
-// `path` must be new. If the replica runs, this waits up to half of `timeout` for the certificate of its checkpoint.
+// Writes the new file `path`. If the replica runs, this waits up to half of `timeout` for its checkpoint's certificate.
 // `program` executes the slots after that checkpoint. It forks, so no store may be open. Throws UserError.
 WrittenExport export_store(const ClusterDir& cluster, const ExportSource& source, const std::string& path,
                            const Program& program, std::chrono::milliseconds timeout);

@@ -11,8 +11,8 @@ struct Freshness {
   bool is_live = false, is_cut_off = false;
 };
 
-// Asks the group for its progress, and also the store's owner if `runs`. Waits a few seconds at most. Call it before
-// reading the store, or a busy group would always seem to be ahead. It learns less without a local client key.
+// Asks the group for its progress, and also the replica `owner` if it `runs`. Waits a few seconds at most. Call it
+// before reading the store, or a busy group would always seem to be ahead. It learns less without a local client key.
 Freshness ask_freshness(const ClusterDir& cluster, ReplicaId owner, bool runs);
 
 // Whether any replica answers, or a quorum if this machine has no client's key. It waits a few seconds at most.

@@ -16,7 +16,7 @@ namespace {
 
 using Sentences = std::vector<std::string>;
 
-// Local stores that the plan may have missed, each as the options that make 'store export' read it.
+// Local stores with slots beyond the exports, or unreadable ones, each as the option that makes 'store export' read it.
 struct StoresToExport {
   std::vector<std::string> ahead, unreadable;
 };

@@ -1,4 +1,4 @@
-// Tells the operator what a restore loses, or may lose. No other file may claim that nothing is lost.
+// Tells the operator what a restore loses, or may lose. Only this code may claim that nothing is lost.
 #pragma once
 
 #include "audit/export/survivors.hpp"
@@ -19,7 +19,7 @@ struct LossReport {
   std::vector<std::string> sentences;  // the first one explains `is_nothing_lost`
 };
 
-// Also searches `old` for stores with later slots, and for earlier restores. `own_id` is the new group's id, if known.
+// Builds the report. It also searches `old` for stores with later slots, and for restores other than that to `own_id`.
 LossReport report_loss(const MergedExports& merged, const ClusterDir& old, const Digest& own_id = {});
 
 }  // namespace breakwater

@@ -20,14 +20,14 @@ struct Manifest {
   Signatures signatures;
   std::string toml;
   bool has_until = false;   // the plan drops the exported slots after `last_state`
-  bool fences_all = false;  // slots may be lost, so the first state ends all leases and epochs
+  bool fences_all = false;  // slots may be lost, so the new group ends all leases and epochs of the old one
 
   // The new group's id is a digest of everything but the signatures.
   Digest id() const;
   Statement statement(ClientId signer) const;
   // Returns the names of the operators of `old` whose signatures are valid.
   std::vector<std::string> signers(const ClusterConfig& old) const;
-  // Returns the new cluster.toml, with its id. Throws UserError, which names `file`.
+  // Parses the new group's cluster.toml, and fills in its id. Throws UserError, with `file` in the message.
   ClusterConfig group(const std::string& file) const;
   std::string text() const;
 };

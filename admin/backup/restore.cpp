@@ -70,7 +70,7 @@ SequenceNumber first_slot_after(SequenceNumber last, SequenceNumber planned_at, 
   return now > last ? now : last.plus(kMaxSlotJump - random_u64() % (kMaxSlotJump / 2));
 }
 
-// Raises fencing tokens and epochs to `slot`. They grow more slowly than the clock, so that is above all earlier ones.
+// Raises fencing tokens and epochs to `slot`, a time in microseconds. They grow more slowly, so none was ever as high.
 void raise_tokens_and_epochs(audit::Leaves& leaves, SequenceNumber slot, bool fences_all) {
   booking::ControlPlane control;
   for (const auto& [key, value] : leaves) {
@@ -84,7 +84,7 @@ void raise_tokens_and_epochs(audit::Leaves& leaves, SequenceNumber slot, bool fe
   for (const Bytes& key : changed) leaves.emplace_back(key, control.leaf(key).value());
 }
 
-// Turns the last state of the old group into the first one of `next`, with its clients and without pending changes.
+// Turns the old group's last state into the first state of `next`, with the clients of `next` and no pending changes.
 audit::Leaves first_leaves(audit::Leaves leaves, const ClusterConfig& next, const Manifest& manifest) {
   std::erase_if(leaves, [](const auto& leaf) { return GroupState::owns(leaf.first); });
   std::ranges::move(GroupState::leaves_with(next.clients), std::back_inserter(leaves));
@@ -106,7 +106,7 @@ ClusterConfig successor_of(MergedExports& merged, const Manifest& manifest, cons
   known.first_state.root = audit::root_of(first_leaves(std::move(merged.history.leaves), known, manifest));
   known.history.reset();
   known.log = {};
-  known.bench = {};  // the new id does not record these switches
+  known.bench = {};  // the new group's id does not record benchmark switches
   return known;
 }
 
@@ -128,7 +128,7 @@ void expect_old_group_stopped(const ClusterDir& old) {
       "replicas of the old group still answer, and two groups would sell the same suites; stop them all first");
 }
 
-// Asking takes seconds, so this asks whether the old group runs only if the report would say that nothing is lost.
+// Like report_loss(). If that finds no loss, it also asks whether the old group still runs, which takes seconds.
 LossReport report_loss_after_asking(MergedExports& merged, const ClusterDir& old, const Digest& own_id = {}) {
   const LossReport loss = report_loss(merged, old, own_id);
   merged.group_answers = loss.is_nothing_lost && group_still_answers(old);
@@ -181,7 +181,7 @@ MergedExports merge_exports_for(const Manifest& manifest, const ClusterDir& old,
                   merged.history.last.value, input.manifest, manifest.last_state.slot.value));
 }
 
-// Returns the members in `cluster` whose stores are still blank.
+// Returns the members in `cluster` whose stores are blank: made with their keys, and never used.
 std::vector<ReplicaId> members_to_fill(const ClusterDir& cluster) {
   const bool has_file = std::filesystem::exists(cluster.cluster_file());
   if (has_file && open_cluster(cluster.dir).id() != cluster.id()) {

@@ -20,14 +20,14 @@ struct RestoreInput {
 
 struct RestorePlan {
   Manifest manifest;
-  SequenceNumber decided;  // see audit::LongestHistory
-  AgreedTime time;         // of the last slot
+  SequenceNumber decided;  // the last slot known to be decided; see audit::LongestHistory
+  AgreedTime time;         // the agreed time of the last slot
   LossReport loss;
 };
 
-// Writes the manifest, without signatures. The new members come from `options.requests`. Without requests, they get the
-// old addresses as changed by the other options, and their keys and blank stores are made in `input.into`. Slots after
-// `until` are dropped, which the manifest records for the later steps.
+// Writes the manifest, without signatures. The new members come from the key request files in `options.requests`.
+// Without those, they get the old addresses as changed by the other options, and their keys and unused stores are made
+// in `input.into`. Slots above `until` are dropped, which the manifest records for the later steps.
 RestorePlan plan_restore(const ClusterDir& old, const RestoreInput& input, const ChangeOptions& options,
                          std::optional<SequenceNumber> until);
 

@@ -13,7 +13,7 @@ namespace breakwater {
 
 namespace {
 
-using CertificatesBySlot = std::map<SequenceNumber, std::map<ReplicaId, Certificate>>;  // unchecked
+using CertificatesBySlot = std::map<SequenceNumber, std::map<ReplicaId, Certificate>>;  // signatures not checked
 
 CertificatesBySlot fetch_certificates(ClusterClient& client, const audit::Period& period, SequenceNumber after,
                                       SequenceNumber last, std::chrono::milliseconds timeout) {

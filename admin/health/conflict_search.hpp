@@ -6,9 +6,9 @@
 
 namespace breakwater {
 
-// If the replicas' states differ, reads the log window before the first difference from the replicas' archives, as a
-// learner does, and checks the signatures where they differ. It gives up after `timeout`, and finds nothing without a
-// reader's or an operator's key. So only an audit can show that no conflict exists. Throws UserError.
+// If the replicas' states differ, fetches their certificates for one log window of slots up to the difference, as a
+// learner does, and verifies those that disagree. It gives up after `timeout`, and finds nothing without a reader's or
+// an operator's key. So only an audit can show that no conflict exists. Throws UserError.
 std::optional<ProvenConflict> find_conflict(const ClusterDir& cluster, const Disputes& disputes,
                                             std::chrono::milliseconds timeout);
 

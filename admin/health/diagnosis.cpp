@@ -462,7 +462,7 @@ class Diagnoser {
     return count;
   }
 
-  // For a stuck group in which a quorum of replicas has no finding: blames the network between them.
+  // Blames the network if the group is stuck although a quorum of replicas has no finding.
   void check_agreement() {
     const auto sound = count([&](const StatusReport& report) { return !has_finding(report.replica); });
     if (sound < quorums_.live_quorum()) return;
@@ -497,11 +497,11 @@ class Diagnoser {
       return !group_.voting().contains(r.replica) || group_.stalled.contains(r.replica);
     }));
     if (lost > quorums_.n - quorums_.quorum) return true;
-    // A probe that was never sent proves nothing: it may have waited for another process with the same client key.
+    // A probe (test command) that was never sent proves nothing: it may have waited for another process with its key.
     return are_all_known && (health_check_.probe == ProbeResult::unanswered || !group_.can_decide);
   }
 
-  // Returns the oldest open slot that a weak quorum reports, and the members whose votes a weak quorum of those lacks.
+  // Returns the oldest undecided slot that a weak quorum reports, and the members whose votes a weak quorum lacks.
   std::optional<OpenSlot> open_slot() const {
     std::optional<OpenSlot> oldest;
     for (const auto& [id, report] : group_.reports) {

@@ -18,15 +18,15 @@ struct Diagnosis {
   std::optional<OpenSlot> open;  // the slot at which the group is stuck, if a weak quorum names the same one
   std::vector<Finding> findings;
   std::map<ReplicaId, std::string> distrusted;  // replicas that the group cannot rely on, and why
-  std::set<ReplicaId> liars;                    // the distrusted that are convicted, outvoted, told to lie, or mutants
+  std::set<ReplicaId> liars;                    // those of them that count as Byzantine, not merely as failed
 };
 inline constexpr std::array<std::string_view, 6> kVerdictNames = {"healthy",     "degraded", "stuck",
                                                                   "cannot_tell", "forked",   "compromised"};
 inline std::string_view name_of(Diagnosis::Verdict verdict) { return kVerdictNames[static_cast<std::size_t>(verdict)]; }
 
 // Believes what a replica says about itself, and what a weak quorum says about another; other claims are only quoted.
-// So f Byzantine replicas can make a working group look degraded, but never forked. If a probe was sent, they can
-// neither make a working group look stuck, nor a stuck group healthy.
+// So f Byzantine replicas can make a working group look degraded, but never forked. If the check sent a probe (a test
+// command), they can neither make a working group look stuck, nor a stuck group healthy.
 Diagnosis diagnose(const HealthCheck& health_check);
 
 // The verdict on one replica, which may be a learner. Returns why it is unhealthy, or nothing.

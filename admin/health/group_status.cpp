@@ -50,9 +50,9 @@ std::set<ReplicaId> able_to_vote(const GroupStatus& group, const Quorums& quorum
   return ids;
 }
 
-// Whether the group can keep or get a primary. `collectors` hear a quorum, and `deciding` are the replicas that they
-// hear. A sitting primary need only be heard by a collector, but a new primary must be one. Skipping a view that never
-// begins takes a weak quorum of collectors.
+// Whether the group can keep or get a primary. `collectors` are the replicas that hear a quorum, and `deciding` are the
+// replicas that they hear. The present primary need only be heard by a collector, but a new primary must be one.
+// Skipping a view that never begins takes a weak quorum of collectors.
 bool can_have_primary(const GroupStatus& group, const Quorums& quorums, const std::set<ReplicaId>& collectors,
                       const std::set<ReplicaId>& deciding) {
   if (collectors.size() >= quorums.weak) return true;
@@ -64,8 +64,8 @@ bool can_have_primary(const GroupStatus& group, const Quorums& quorums, const st
   return deciding.contains(primary) || collectors.contains(next_primary);
 }
 
-// Returns the members of every quorum whose votes reach one replica. If the engine needs a leader, they must reach it.
-// Otherwise any replica will do, because replicas pass on requests, votes and decisions; but some primary must propose.
+// Returns the members of every quorum whose votes reach one replica: the leader, if votes are not broadcast. Otherwise
+// any replica will do, because replicas pass on requests, votes and decisions; but some primary must propose.
 std::set<ReplicaId> deciding_replicas(const Configuration& configuration, const GroupStatus& group) {
   const Quorums quorums = configuration.quorums();
   const EngineDescriptor& engine = configuration.descriptor();
@@ -198,7 +198,7 @@ void GroupStatus::evaluate(const Configuration& configuration) {
   else if (const StatusReport* leader = in_latest_term(*this, engine.leading_role)) silent_peers = leader->silent_peers;
   const std::set<ReplicaId> deciding = deciding_replicas(configuration, *this);
   can_decide = !deciding.empty();
-  if (voting().size() < quorums.quorum) {  // the group relies on replicas with few links
+  if (voting().size() < quorums.quorum) {  // a quorum needs poorly connected replicas, so count those that help
     for (auto* ids : {&silent_peers, &not_receiving})
       std::erase_if(*ids, [&](ReplicaId id) { return deciding.contains(id); });
   }

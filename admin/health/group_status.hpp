@@ -18,7 +18,7 @@ ReplicaProcess process_of(const ClusterDir& cluster, const Member& replica);
 // False if the replica is known to be stopped, suspended or without keys.
 bool may_answer(const ClusterDir& cluster, const Member& replica);
 
-// Whether any process listens on the replica's client port. For a host that is known to be local.
+// Whether any process listens on the replica's client port. Call it only for a local host, or it may block.
 bool is_listening(const Member& replica);
 
 // True if every replica lives on this machine and none of them runs.
@@ -55,12 +55,12 @@ struct ProvenConflict {
 struct GroupStatus {
   std::optional<Chain> later;  // set if the group was reconfigured; all fields then describe its latest configuration
   std::map<ReplicaId, StatusReport> reports;  // from the replicas that answered
-  std::set<ReplicaId> late;                   // may be running, but did not answer in time
-  std::set<ReplicaId> stalled;                // they have waited for five timeouts without executing a slot
-  bool can_decide = false;                    // docs/operations.md, "When a group is stuck"
-  bool is_steady = false;                     // it can decide, a quorum has answered, and no leader change is under way
+  std::set<ReplicaId> late;                   // replicas that may be running, but did not answer in time
+  std::set<ReplicaId> stalled;                // replicas that have executed nothing for five leader timeouts
+  bool can_decide = false;                    // see docs/operations.md, "When a group is stuck"
+  bool is_steady = false;                     // `can_decide`, and a quorum has answered and is not changing views
   // `silent_peers`: replicas that answered and vote, but that more than f others, or the leader, have not heard for
-  // some seconds. `not_receiving`: replicas that report that they have not heard more than f of those.
+  // some seconds. `not_receiving`: replicas that say that they do not hear more than f of the voting replicas.
   // `disconnected_peers`: pairs in which each replica reports that it does not hear the other. A liar cannot put a
   // correct replica that hears it on any of these lists.
   std::set<ReplicaId> silent_peers, not_receiving;
@@ -69,10 +69,10 @@ struct GroupStatus {
   // so far from most others that they cannot vote for a primary's proposal, or lead.
   std::map<ReplicaId, std::chrono::milliseconds> clocks_ahead;
   std::map<ReplicaId, std::chrono::milliseconds> skewed_clocks;  // how far ahead of most other clocks
-  bool follows_any_clock = false;                                // a skewed replica votes, but does not lead
-  // Replicas that still lack a slot that they, or a weak quorum, knew to be decided some seconds ago.
+  bool follows_any_clock = false;                                // a skewed replica still votes, but does not lead
+  // Replicas that have not executed a slot that they, or a weak quorum, knew to be decided some seconds ago.
   std::set<ReplicaId> behind;
-  // Replicas that wait in a view more than one rotation of primaries ahead. That takes more than f Byzantine replicas.
+  // Replicas that wait in a view more than n views ahead of the group's. Only more than f liars can cause that.
   std::set<ReplicaId> far_ahead;
   std::optional<ProvenConflict> conflict;
 
@@ -86,19 +86,18 @@ struct GroupStatus {
 
   void find_far_ahead(const Quorums& quorums);
 
-  // Fills `silent_peers`, `not_receiving` and `disconnected_peers`.
   void find_disconnected(const Quorums& quorums);
   // Returns the largest subset of `ids` in which all hear each other, or less than a quorum if no such quorum exists.
   std::set<ReplicaId> largest_connected_subset(const std::set<ReplicaId>& ids, const Quorums& quorums) const;
 
-  // Returns the replicas that answered and vote. This excludes those that are quarantined, silent, cut off,
-  // not receiving, behind, far ahead or out of disk space, and those with a skewed clock.
+  // Returns the replicas that answered and vote. This excludes those that are quarantined, silent, cut off, not
+  // receiving, behind, far ahead or out of disk space, and those with a skewed clock.
   std::set<ReplicaId> voting() const;
   // How many members do not vote.
   std::uint32_t absent(const Quorums& quorums) const { return quorums.n - static_cast<std::uint32_t>(voting().size()); }
   // Returns the members that the configuration or `conflict` convicts, or that a weak quorum has evidence against.
   std::set<ReplicaId> convicted(const Configuration& configuration) const;
-  // Returns the highest value that a weak quorum, and so at least one correct replica, has reached.
+  // Returns the highest value of the field `by` that a weak quorum, and so at least one correct replica, has reached.
   template <class Value>
   Value reached(const Quorums& quorums, Value StatusReport::* by) const {
     std::multiset<Value> values;
@@ -121,7 +120,7 @@ std::optional<std::string> log_reading_client(const ClusterDir& cluster);
 // Returns the names of the clients that may book and whose keys are on this machine.
 std::vector<std::string> local_desks(const ClusterDir& cluster);
 
-// Waits at most `timeout` for frames, and returns the status reports among them. The client learns of reconfigurations.
+// Waits at most `timeout` for frames, and returns the status reports among them. `client` gets any reconfigurations.
 std::map<ReplicaId, StatusReport> poll_reports(ClusterClient& client, std::chrono::milliseconds timeout);
 
 // Asks all replicas, and waits until all have answered or `timeout` has passed. Does not wait for a replica whose

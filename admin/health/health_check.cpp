@@ -31,7 +31,7 @@ ProbeResult send_probe(const ClusterDir& cluster, std::chrono::milliseconds time
   return outcome->status == ReplyStatus::executed ? ProbeResult::answered : ProbeResult::unanswered;
 }
 
-// Polls until every replica that answers has executed `slot`, or until the timeout. Leaves the last poll in `group`.
+// Polls until all replicas that answer have executed `slot`; on timeout, returns the rest. Updates `group`.
 static std::set<ReplicaId> laggards_after(GroupStatus& group, SequenceNumber slot,
                                           const std::function<GroupStatus()>& poll) {
   constexpr std::chrono::milliseconds kTimeout{1500}, kPollInterval{100};

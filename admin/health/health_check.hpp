@@ -22,12 +22,12 @@ struct HealthCheck {
   bool has_progressed = false;                    // a weak quorum executed more slots during the probe
   GroupStatus group;                              // collected after the probe, which may still be pending
   std::map<ReplicaId, ReplicaProcess> processes;  // of the replicas that did not answer
-  std::set<ReplicaId> listening;                  // silent replicas whose port is known to be open
+  std::set<ReplicaId> listening;                  // replicas without a report whose port is known to be open
   std::set<ReplicaId> laggards = {};              // replicas that lacked the probe's slot for over a second
-  std::map<ReplicaId, std::string> waits = {};    // what silent replicas of this machine wait for on their host
+  std::map<ReplicaId, std::string> waits = {};    // what local replicas without a report need from their host
   std::map<ReplicaId, std::string> errors = {};   // why replicas of this machine have stopped
-  std::set<ReplicaId> unresolved = {};            // silent replicas whose host name has no address here
-  std::set<ReplicaId> hanging = {};               // silent replicas that do not read their port; only with a probe
+  std::set<ReplicaId> unresolved = {};            // replicas without a report whose host name has no address here
+  std::set<ReplicaId> hanging = {};               // replicas that accept a connection but do not read it
   std::set<ReplicaId> marked = {};                // see marked_byzantine()
   std::vector<Finding> local_findings = {};       // about gateways and feeds in this cluster directory
 };
@@ -36,7 +36,7 @@ struct HealthCheck {
 std::set<ReplicaId> marked_byzantine(const ClusterDir& cluster, const Configuration& configuration);
 
 // Makes health checks from status reports, without a probe. If states differ, it searches for proof of a fork, and
-// remembers it. Searches that find nothing take at most a twentieth of the time. Use it from one thread.
+// remembers the proof. Searches that find nothing take at most 5 % of the time. Use it from one thread.
 class HealthChecker {
  public:
   // `cluster` is in the configuration that `group` is about. `timeout` limits the search. Throws UserError.

@@ -50,7 +50,7 @@ ServedCertificate::ServedCertificate(const std::filesystem::path& cluster_dir) {
     create_directories_durably(cluster_dir / "followers");
     for (unsigned number = 1; !lock_ || !lock_->take(); ++number)
       lock_.emplace(file_ = certificate_record(cluster_dir, number));
-  } catch (const std::runtime_error&) {  // doctor misses it, but the log and the metrics show the expiry
+  } catch (const std::runtime_error&) {  // `doctor` has no record then, but the log and the metrics show the expiry
     lock_.reset();
   }
 }

@@ -1,5 +1,5 @@
-// What `doctor` finds in this machine's files, without asking the group: TLS certificates that expire, discarded
-// events, and unfit volumes.
+// What `doctor` finds in this machine's files, without asking the group: TLS certificates that expire, events that a
+// gateway or feed has discarded, and volumes that may lose data.
 #pragma once
 
 #include <ctime>

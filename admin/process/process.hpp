@@ -9,7 +9,7 @@
 
 namespace breakwater {
 
-// `ends_with_caller`: the child gets SIGTERM when the thread that started it ends, also if that is killed.
+// When a child process ends. `ends_with_caller`: it gets SIGTERM when the thread that started it ends or is killed.
 // `killed_with_caller`: it gets SIGKILL instead, which ends a suspended process too.
 enum class Lifetime : std::uint8_t { independent, ends_with_caller, killed_with_caller };
 // Runs this program in a new session with the arguments `words`. Appends its output to `log`. The child inherits
@@ -26,12 +26,11 @@ bool is_suspended(pid_t pid);
 // Returns the host resource, such as a port or disk space, that a local replica reports it is waiting for.
 std::optional<std::string> host_problem_of(const ClusterDir& cluster, ReplicaId id);
 
-// Runs `replica --dir D --id N ...`, logging to replica-N/log. Returns when is_running() sees it, or it has ended.
-// Throws UserError.
+// Runs `replica --dir D --id N ...`, logging to replica-N/log. Returns once it runs or has ended. Throws UserError.
 pid_t spawn_replica(const ClusterDir& cluster, ReplicaId id, const std::string& byzantine,
                     Lifetime lifetime = Lifetime::independent);
 
-// True when the process has ended (a child is reaped).
+// Whether the process has ended. If it is our child, this also reaps it.
 bool has_ended(pid_t pid);
 
 // Sends SIGTERM, then SIGKILL to the processes that still run after `timeout`. Returns those that it had to kill.

@@ -43,7 +43,7 @@ std::set<ReplicaId> stopped_leavers(const ClusterDir& cluster) {
 // Returns the exit status of a process that has ended; 0 for one that is not our child.
 std::optional<int> exit_status_of(pid_t pid) {
   int status = 0;
-  const pid_t reaped = ::waitpid(pid, &status, WNOHANG);  // fails for an adopted replica
+  const pid_t reaped = ::waitpid(pid, &status, WNOHANG);  // fails if another command started the replica
   return reaped > 0 || (reaped < 0 && has_ended(pid)) ? std::optional(status) : std::nullopt;
 }
 

@@ -9,9 +9,9 @@ namespace breakwater {
 
 class StartedReplicas {
  public:
-  // Starts the members in `only`, or else all local ones. The latter includes members that the last reconfiguration
-  // removed and that still have their keys, because only they may hold that change's slot. The caller guarantees that
-  // `only` and `byzantine` name local members. Throws UserError when no replica lives on this machine.
+  // Starts the members in `only`, or else all local ones. "All" includes members that the last reconfiguration removed
+  // and that still have their keys: they may be the only ones that hold its slot. The caller guarantees that `only` and
+  // `byzantine` name local members. Throws UserError when no replica lives on this machine.
   StartedReplicas(const ClusterDir& cluster, const std::set<ReplicaId>& only,
                   const std::map<ReplicaId, std::string>& byzantine);
   // Call it repeatedly while the replicas start. If a replica that was found running exits, this starts it, once. It
@@ -47,9 +47,8 @@ class StartedReplicas {
 std::set<ReplicaId> wait_for_remaining_replicas(const ClusterDir& cluster, StartedReplicas& started,
                                                 std::vector<std::string>& exit_messages);
 
-// Waits until a quorum answers, or each replica of StartedReplicas::only(); returns false on timeout. Lists the
-// replicas that cannot start in `exit_messages`. If there are too many, it stops everything that it started and throws
-// UserError.
+// Waits until a quorum answers, or each replica of StartedReplicas::only(); returns false on timeout. Lists replicas
+// that cannot start in `exit_messages`. If no quorum is left, it stops all that it started and throws UserError.
 bool wait_for_answers(const ClusterDir& cluster, StartedReplicas& started, std::chrono::milliseconds timeout,
                       std::vector<std::string>& exit_messages);
 

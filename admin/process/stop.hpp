@@ -12,7 +12,7 @@ namespace breakwater {
 struct StoppedReplicas {
   std::set<ReplicaId> stopped;
   std::size_t killed = 0;      // how many of them did not stop in time
-  std::set<ReplicaId> hidden;  // they run, but cannot be signaled from here
+  std::set<ReplicaId> hidden;  // replicas that run, but cannot be signaled from here
 };
 
 // Stops one replica, if it runs. Throws UserError if it cannot.

@@ -33,7 +33,7 @@ class DraftBuilder {
       throw UserError("this lab group is too small to be changed; make one with 'breakwater init'");
 
     for (const std::uint32_t id : options.remove) next_.replicas.erase(member_named_once("--remove", id));
-    for (const std::uint32_t id : options.rotate) member_named_once("--rotate", id);  // a check: all get new keys
+    for (const std::uint32_t id : options.rotate) member_named_once("--rotate", id);  // all get new keys anyway
     for (const std::string& file : options.requests) take_request(file);
     for (const std::string& text : options.move) move(text);
     for (const std::uint32_t id : options.replace) replace(member("--replace", id));
@@ -87,7 +87,7 @@ class DraftBuilder {
   void replace(ReplicaId id) {
     if (!next_.replicas.contains(id))
       throw UserError(fmt::format("--replace {}: this command removes that replica", id.value));
-    if (next_.replicas.at(id).is_vacant()) draft_.fresh.insert(id);  // otherwise its request brought the keys
+    if (next_.replicas.at(id).is_vacant()) draft_.fresh.insert(id);  // otherwise a request file gave its keys
   }
 
   // Applies --move ID=HOST[:PORT]. A replica that stays on its machine keeps its store.

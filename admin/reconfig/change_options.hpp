@@ -5,7 +5,6 @@
 
 namespace breakwater {
 
-// The options of `group change`.
 struct ChangeOptions {
   std::vector<std::string> add, move, set, requests;
   std::vector<std::uint32_t> remove, replace, rotate, pardon, absent;
@@ -18,16 +17,16 @@ struct ChangeOptions {
 };
 
 struct ConfigDraft {
-  Digest ends;                // the name of the present configuration
-  Configuration next;         // with keys only for the members that sent a request
+  Digest ends;                // the digest that names the present configuration, which the change ends
+  Configuration next;         // has keys only for the members that sent a key request file
   std::set<ReplicaId> fresh;  // members that begin in a new directory, with keys that this machine makes
 };
 
 // Throws UserError for a wrong option, and GroupCommandError for a configuration that cannot run.
 ConfigDraft draft_of(const ClusterDir& cluster, const ChangeOptions& options);
 
-// Parses HOST[:PORT]. The clients' port follows the replicas' port. Without a port, it takes free ones on this machine,
-// and those of a present member on another. `option` is for the error.
+// Parses HOST[:PORT]. The port for clients is PORT + 1. Without PORT, it takes free ports if the host is this machine,
+// and otherwise those of a present member. `option` is for the error message.
 Member address_of(const ClusterDir& cluster, ReplicaId id, const std::string& text, const std::string& option);
 
 bool was_ever_member(const Chain& chain, ReplicaId id);

@@ -25,7 +25,7 @@ const Clients::value_type& known_client(const ClusterDir& cluster, const std::st
   return *client;
 }
 
-// Returns spare keys that the group has never had. Admitted keys stay among the spares until the client runs here.
+// Returns spare (next) keys that the group has never had. Admitted keys stay spare until the client next runs here.
 std::optional<SecretKeys> unused_spare(const ClusterDir& cluster, const std::string& name) {
   const auto* const known = cluster.config.client_named(name);
   for (const SecretKeys& spare : KeyFiles(cluster.client_dir(name)).spares()) {
@@ -42,7 +42,7 @@ PublicKeys requested_keys(OperatorSession& session, const std::string& name, con
   return keys;
 }
 
-// Makes the spare keys current, if they are on this machine and the group takes them.
+// Makes the client's spare keys its current ones, if they are on this machine and the group has admitted them.
 void use_new_keys(const ClusterDir& cluster, const ClientEntry& client) {
   const bool is_here = KeyFiles(cluster.client_dir(client.name)).has_spare(client.keys());
   if (is_here && !client.is_revoked) keys_of_client(cluster, client.name);
@@ -109,7 +109,7 @@ Clients::value_type add_client(OperatorSession& session, const std::string& name
   if (known != nullptr && request.empty() && (files.current() || files.spares().empty())) {
     throw refused(fmt::format("a client has or had the name {}; choose another", name));
   }
-  // If the client is known already, its spare is from an interrupted attempt, which this one finishes.
+  // If the client is known already, its spare keys are from an interrupted attempt, which this one finishes.
   const PublicKeys keys = request.empty() ? next_keys_in(session.cluster(), session.cluster().client_dir(name))
                                           : requested_keys(session, name, request);
   return approve_for_client(session, AddClient{name, role, keys});

@@ -7,10 +7,10 @@ namespace breakwater {
 
 void expect_client_name(const std::string& name);
 
-// Returns keys that, by cluster.toml, the client has never had. Reuses its spare keys, or else makes new spares.
+// Returns keys that, by cluster.toml, the client has never had. Reuses its spare (next) keys, or else makes new ones.
 PublicKeys unused_client_keys(const ClusterDir& cluster, const std::string& name);
 
-// Without `request`, this machine makes the keys, in clients/NAME. Each function returns the client's new entry.
+// `request` is a key request file; if empty, this machine makes the keys, in clients/NAME. Each returns the new entry.
 Clients::value_type add_client(OperatorSession& session, const std::string& name, ClientRole role,
                                const std::string& request);
 Clients::value_type rotate_client(OperatorSession& session, const std::string& name, const std::string& request);

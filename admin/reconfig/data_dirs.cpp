@@ -65,7 +65,7 @@ PublicKeys new_keys_in(const ClusterDir& cluster, const std::filesystem::path& d
   return or_throw(keys_to_change(cluster, directory).make_spare()).public_keys();
 }
 
-// The new store records that it has not voted in the first configuration, so a founder's key cannot run on it.
+// The new store records that it has not voted in the first configuration, so no first member's key can run on it.
 PublicKeys newcomer_keys(const ClusterDir& cluster, ReplicaId id) {
   const std::filesystem::path data_dir = cluster.replica_dir(id), store = data_dir / "store";
   if (!has_store_file(store)) {
@@ -137,7 +137,7 @@ Member prepare_request(const ClusterDir& cluster, ReplicaId id, const std::strin
     if (cluster.config.chain().entry_with_key(current->public_keys().transport_key) == nullptr) {
       throw UserError(files.where() + " is not in this cluster.toml; take the latest cluster.toml first");
     }
-    for (const SecretKeys& spare : files.spares()) {  // they may be old, and stolen
+    for (const SecretKeys& spare : files.spares()) {  // these unused keys may be old, and stolen
       if (present != nullptr && present->keys() == spare.public_keys()) continue;
       or_throw(files.erase(spare));
     }

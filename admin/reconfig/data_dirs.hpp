@@ -6,16 +6,16 @@
 
 namespace breakwater {
 
-// Returns keys that no configuration has used. Reuses the directory's spare keys, or else makes new spares.
+// Returns keys that no configuration has used. Reuses the directory's spare keys (files key.next-*), or makes new ones.
 PublicKeys next_keys_in(const ClusterDir& cluster, const std::filesystem::path& directory);
 // Makes new spare keys, even if the directory has unused ones.
 PublicKeys new_keys_in(const ClusterDir& cluster, const std::filesystem::path& directory);
 
-// Like next_keys_in(), for a replica that has no current keys. If it has no store either, it gets a blank one and new
-// keys, because a key votes only from the store that it was made with.
+// Like next_keys_in(), for a replica that has no current keys. If it has no store either, it gets an empty store and
+// new keys, because a key may vote only from the store that was made with it.
 PublicKeys newcomer_keys(const ClusterDir& cluster, ReplicaId id);
 
-// Stops the replica, erases its keys and puts its store aside. Returns where the store is.
+// Stops the replica, erases its keys and puts its store aside. Returns the store's new directory, if it had a store.
 std::optional<std::filesystem::path> clear_data_dir(const ClusterDir& cluster, ReplicaId id);
 
 // A store is blank if it was made with a key, and no replica has run on it.

@@ -22,11 +22,11 @@ namespace {
 
 // What the replica's directory holds. docs/protocol.md, "Restarts and lost stores", summarizes these cases.
 enum class DirectoryState {
-  unused,                // no key, and no store or a blank one
+  unused,                // no key, and no store or one that was never used
   key_without_store,     // the store is lost, and the key may have voted
   former_member,         // a store without a key, and the group has no member with this id
   member_without_key,    // any other used store without a key; the replica reports that when it starts
-  founder_not_in_group,  // a key that was made for a new group, and its blank store; the group exists without that key
+  founder_not_in_group,  // a key made for a new group, with an unused store; the group exists without that key
   key_and_store,         // any other key with a store
 };
 
@@ -97,7 +97,7 @@ struct FirstStart {
   void report_unused_host(spdlog::logger& log) const {
     const Member* const member = cluster.config.member(id);
     if (options.host.empty() || member == nullptr) return;
-    if (!keys.current() && !keys.has_spare(member->keys())) return;  // its request has the address
+    if (!keys.current() && !keys.has_spare(member->keys())) return;  // not admitted yet: its request has the address
 
     const Member given = parse_address(id, options.host, "--host");
     if (given.host == member->host && (given.replica_port == 0 || given.replica_port == member->replica_port)) return;
@@ -136,7 +136,7 @@ struct FirstStart {
         has_lacked_store = true;  // the operator may now run `group request --lost`
         return lost_store_advice();
       case DirectoryState::founder_not_in_group:
-        // Erase a founder's key only if the group really runs without it: this cluster.toml may be here by mistake.
+        // Erase a key made for a new group only if the group runs without it: this cluster.toml may be here by mistake.
         if (answers_anonymous_query(cluster, std::chrono::milliseconds(500))) break;
         return group_file +
                " does not admit this replica, and its group does not answer; start the group, or replace the file";
@@ -183,7 +183,7 @@ struct FirstStart {
            std::ranges::any_of(std::filesystem::directory_iterator(data_dir), is_spare);
   }
 
-  // Makes new keys and a store, and erases the current key, if there is one. The caller holds the lock of the keys.
+  // Makes new keys and a store, and erases the current key, if there is one. The caller holds kKeysLock.
   void make_keys(bool has_group) {
     address();  // throws before any key is made if the address is missing
     if (!has_group) return make_founder_dir(cluster, id, SecretKeys::random());

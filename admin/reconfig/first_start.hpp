@@ -8,7 +8,7 @@ namespace breakwater {
 
 struct FirstStartOptions {
   std::string host;          // HOST:PORT; if empty, the member's address in cluster.toml
-  std::string cluster_file;  // makes or updates the directory's cluster.toml; may be empty, missing or out of date
+  std::string cluster_file;  // the published cluster.toml to copy from; may be empty, missing or out of date
   std::string request_file;  // if empty, replica-N.request in the cluster directory
 };
 

@@ -189,7 +189,7 @@ class Planner {
     }
   }
 
-  // Refuses to move more than f members at once, because nobody can ask a moved member's old process for the last slot.
+  // Refuses to move more than f members at once: a moved member's old process cannot be asked for the change's slot.
   void expect_few_moves() const {
     if (moved_members(cluster_.config.present(), plan_.next).size() > cluster_.quorums().f) {
       throw refused(
@@ -221,7 +221,7 @@ class Planner {
                                         quorums.quorum, named_replicas(missing)));
   }
 
-  // Drops offered keys that are or were in use, with which a Byzantine member could get the whole plan refused.
+  // Drops offered keys that are or were in use: by offering such keys, a Byzantine member could get the plan refused.
   void forget_taken_keys() {
     for (auto& [id, report] : reports_) {
       if (draft_.next.member(id) == nullptr || !stays(id) || plan_.absent.contains(id)) report.next_keys.reset();
@@ -266,12 +266,12 @@ class Planner {
     member.set_keys(*keys);
   }
 
-  // Makes next keys for an absent local member, so that it can rejoin later. They must be new: see
-  // Reconfigurator::keys_to_offer; also, the replica erases its earlier offers when it catches up.
+  // Makes next keys for an absent local member, so that it can rejoin later. They must be new, because the replica
+  // erases the keys that it offered earlier when it catches up. See also Reconfigurator::keys_to_offer.
   PublicKeys keys_for_absent(ReplicaId id) {
     const std::filesystem::path data_dir = cluster_.replica_dir(id);
     const KeyFiles files(data_dir);
-    if (!files.current()) return newcomer_keys(cluster_, id);  // it connects with its only spare
+    if (!files.current()) return newcomer_keys(cluster_, id);  // it will connect with its only spare key
     const bool must_repeat = cluster_.config.protocol.operators_needed > 1;
     if (const auto group = must_repeat ? session_.agreed_report(session_.timeout()) : std::nullopt) {
       for (const PublicKeys& keys : group->pending_changes.planned_keys_of(id)) {
@@ -332,7 +332,7 @@ class Planner {
   GroupReports reports_;
 };
 
-// Gives each fresh member a directory with keys and a store. An interrupted run may have done that already.
+// Gives each member in `draft.fresh` a directory with keys and a store, unless an interrupted run has done that.
 void prepare_data_dirs(OperatorSession& session, ConfigDraft& draft) {
   const ClusterDir& cluster = session.cluster();
   for (const ReplicaId id : draft.fresh) {
@@ -357,7 +357,6 @@ void expect_to_fit_in_a_command(PlannedChange plan) {
   throw refused("that configuration does not fit in one command; take fewer replicas, or shorter names of hosts");
 }
 
-// Returns nothing if `on_plan` returns false.
 std::optional<ChangeResult> make_change(OperatorSession& session, const ChangeOptions& options, ConfigDraft draft,
                                         const ResumeFile& resume_file,
                                         const std::function<bool(const PlannedChange&)>& on_plan) {
@@ -401,7 +400,7 @@ std::optional<ChangeResult> change_group(OperatorSession& session, const ChangeO
                       resume_file, on_plan);
       if (!changed) return std::nullopt;
     } catch (const GroupCommandError& error) {
-      // The change that came first may be this same one, if the request of an earlier run took effect meanwhile.
+      // The change that superseded this one may be the same change, if an earlier run's request took effect meanwhile.
       saved = read_draft(resume_file);
       const bool is_this = saved && saved->ends == present && has_happened(*saved, options, session.chain());
       if (error.reason != GroupCommandError::Reason::refused || !is_this) throw;

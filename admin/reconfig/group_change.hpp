@@ -14,13 +14,12 @@ struct ChangeResult {
   std::chrono::milliseconds took;
 };
 
-// `on_plan` gets the plan before anything is changed, and returns whether to go on. The plan's keys are not final. The
-// caller holds the ClusterLock. Throws GroupCommandError or UserError; after that, the same options resume the same
-// change.
+// Makes the change. `on_plan` gets the plan, whose keys are not final yet, and returns whether to go on. The caller
+// holds the ClusterLock. Throws GroupCommandError or UserError; the same options then resume the same change.
 std::optional<ChangeResult> change_group(OperatorSession& session, const ChangeOptions& options,
                                          const std::function<bool(const PlannedChange&)>& on_plan);
 
-// Removes the resume file, so that the same options start a new change.
+// Removes the file that records an unfinished change, so that the same options start a new change.
 void forget_change(const ClusterDir& cluster);
 
 // What the operator who made a plan knows about it, and an operator who only approves it does not.
@@ -32,7 +31,7 @@ struct PlanContext {
 
 // The second half of a change: it approves a plan, and carries out the reconfiguration.
 ChangeResult execute_plan(OperatorSession& session, PlannedChange plan, const PlanContext& context = {});
-// Waits until the configuration after the one named `ended` works.
+// Waits until the configuration that follows the one with the digest `ended` decides slots.
 ChangeResult wait_until_begun(OperatorSession& session, const Digest& ended,
                               std::optional<OperatorSession::Clock::time_point> requested_at);
 

@@ -1,4 +1,4 @@
-// Tracks whether the new members of a change are catching up, from the reports of the present members (donors).
+// Tracks whether a change's new members (newcomers) are catching up, from the reports of the present members (donors).
 #pragma once
 
 #include <map>
@@ -26,7 +26,7 @@ class NewcomerProgress {
     before->second = counts;
   }
   bool has_asked(ReplicaId id) const { return donors_of_.contains(id); }
-  // Returns true if a weak quorum has got requests from that newcomer since this last returned true.
+  // Whether a weak quorum has got requests from that newcomer since this function last returned true for it.
   bool take_progress(ReplicaId id) {
     if (!has_asked(id) || donors_of_[id].size() < weak_) return false;
     donors_of_[id].clear();

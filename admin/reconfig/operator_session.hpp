@@ -39,7 +39,7 @@ class OperatorSession {
     SequenceNumber slot;
   };
   Ordered request(const GroupCommand& command);
-  // Returns once the proposal is in effect.
+  // Approves the proposal, and returns once it is in effect. Throws if more operators must approve.
   void approve(const Proposal& proposal);
   // Like approve(), but returns false if the configuration ends first.
   bool approve_unless_ended(const Proposal& proposal);
@@ -71,7 +71,7 @@ class OperatorSession {
 std::string short_name(const Proposal& proposal);
 // The keys that the proposal gives a client, if it does.
 std::optional<PublicKeys> client_keys_in(const Proposal& proposal);
-// Like describe(), with the fingerprint of those keys.
+// Like describe(), plus the fingerprint of the keys that the proposal gives a client.
 std::string describe_with_keys(const Proposal& proposal);
 
 }  // namespace breakwater

@@ -18,7 +18,7 @@ bool is_of_other_group(const std::filesystem::path& own, const std::filesystem::
 std::optional<std::string> take_published_file(const std::filesystem::path& own, const std::filesystem::path& published,
                                                TakenFromFile taken);
 
-// For a gateway's start: makes or updates `own`. `clients` are the names that it needs; empty ones do not count.
+// Makes or updates `own` as a gateway starts. `clients` names the clients that it needs; empty names are ignored.
 // Throws UserError if the files are of different groups, and a transient one while the file or a client is missing.
 void prepare_from_published_file(const std::filesystem::path& own, const std::filesystem::path& published,
                                  const std::vector<std::string>& clients);

@@ -1,4 +1,4 @@
-// The second half of a change: the newcomers catch up, all members say that they are ready, and the group reconfigures.
+// The second half of `group change`: new members catch up, all members report being ready, and the group reconfigures.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -59,7 +59,7 @@ class ReconfigurationDriver {
   std::optional<Clock::time_point> run() {
     deadline_ = Clock::now() + session_.timeout();
     for (milliseconds timeout{200}; !has_ended(); timeout = std::min(2 * timeout, milliseconds(2000))) {
-      // Wait only briefly at first: members that answer quickly are near the end of the log, so the pause is short.
+      // Wait only briefly at first: members that answer quickly are nearly caught up, so the group pauses only briefly.
       poll_until(Clock::now() + timeout,
                  [&] { return std::ranges::all_of(newcomers_, [&](ReplicaId id) { return reports_.contains(id); }); });
       const SequenceNumber check_slot = session_.request(ReadinessCheck{}).slot;
@@ -225,7 +225,7 @@ class ReconfigurationDriver {
 
   OperatorSession& session_;
   PlannedChange plan_;
-  std::set<ReplicaId> newcomers_;  // members that the present configuration has no connection to
+  std::set<ReplicaId> newcomers_;  // future members that the present configuration has no connection to
   const bool names_leader_;
   std::map<ReplicaId, pid_t> started_;
   std::unique_ptr<ClientTransport> to_newcomers_;

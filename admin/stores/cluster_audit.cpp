@@ -25,7 +25,7 @@ struct StoreLocation {
   std::filesystem::path directory;
   bool is_put_aside = false;
   bool is_of_member = true;  // of the latest configuration; set once the chain is known
-  // The rest is what inspection found. With neither a file nor a problem, there is no store or it is still unused.
+  // inspect_store() and open_store() fill the rest. Without `file` or a problem, the store is missing or unused.
   bool can_be_read = false;
   bool has_other_settings = false;  // its settings differ from cluster.toml
   std::vector<std::string> problems = {};

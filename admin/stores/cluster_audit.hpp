@@ -7,10 +7,9 @@
 
 namespace breakwater {
 
-// Works while the replicas run. The store of a stopped replica may be damaged in any way, so a child process checks it
-// first (store/wal/store_guard.hpp). A problem in one store becomes a finding and does not stop the audit of the
-// others. Calls `progress` as audit::run_audit() does. Throws UserError if there is no store at all. No store may be
-// open in this process.
+// Audits the stores, also while the replicas run. A stopped replica's store may be damaged in any way, so a child
+// process checks it first (store/wal/store_guard.hpp). A problem in one store becomes a finding, and the audit goes on.
+// For `progress`, see audit::run_audit(). Throws UserError if there is no store. No store may be open in this process.
 audit::Report audit_stores(const ClusterDir& cluster, const audit::OnProgress& progress,
                            const Program& program = this_program());
 

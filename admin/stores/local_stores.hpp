@@ -13,7 +13,7 @@ namespace breakwater {
 // The stores that `group change --replace` has put aside. They stay next to the current store, and an audit reads them:
 // they may hold the only record of a decision that contradicts the other replicas.
 struct FormerStores {
-  std::vector<std::filesystem::path> found;  // the latest kLimit by name
+  std::vector<std::filesystem::path> found;  // at most kLimit, those with the highest numbers
   std::string incomplete;                    // why the list may be incomplete; empty if it is complete
   static constexpr std::size_t kLimit = 64;
 };
@@ -28,15 +28,15 @@ ReplicaId follower_id();
 // Returns the directories in followers/ that have a store, in order.
 std::vector<std::filesystem::path> follower_dirs(const ClusterDir& cluster);
 
-// The rest reads a store, so none may be open in this process.
+// The functions below open a store, so no other store may be open in this process.
 
 // Returns the last decided slot in the store of `id`, or nothing if that is missing, unreadable or of another group.
 std::optional<SequenceNumber> last_slot_in(const ClusterDir& cluster, ReplicaId id, const std::filesystem::path& store);
 
-// Returns whose store this is. Returns nothing if it is missing, unclaimed or unreadable.
+// Returns the group and replica that the store belongs to. Returns nothing if it is missing, unused or unreadable.
 std::optional<StoreIdentity> identity_in(const std::filesystem::path& store);
 
-// Whether a store for which last_slot_in() returned nothing is damaged, and not missing, unclaimed or another group's.
+// Whether a store for which last_slot_in() returned nothing is damaged, rather than missing, unused or another group's.
 bool is_unreadable_copy(const ClusterDir& cluster, ReplicaId id, const std::filesystem::path& store);
 
 // Whether this replica's store is on this machine, and has committed more than `transactions` transactions.

@@ -99,7 +99,7 @@ void copy_stores(const ClusterDir& cluster, ReplicaId id, const std::filesystem:
     throw UserError(fmt::format("replica {} has no store in {}; run this on its host", id.value, from.string()));
   if (std::filesystem::exists(target))
     throw UserError(fmt::format("{} exists; remove it, or name another directory", target.string()));
-  if (std::filesystem::exists(copy.cluster_file())) open_cluster(to, cluster.id());  // it must not be another group's
+  if (std::filesystem::exists(copy.cluster_file())) open_cluster(to, cluster.id());  // throws if it is another group's
   create_directories_durably(target);
   try {
     std::filesystem::permissions(target, std::filesystem::perms::owner_all);  // a store holds all bookings

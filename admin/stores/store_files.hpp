@@ -45,7 +45,7 @@ struct SettingsMismatch : UserError {
 // A replica's store, opened for reading, together with the disk object that it needs.
 class StoreFile {
  public:
-  // Returns null if replica `id` has no store on this machine, or an unclaimed one. Throws UnreadableStore or
+  // Returns null if replica `id` has no store on this machine, or one that was never used. Throws UnreadableStore or
   // SettingsMismatch, or UserError if the store does not belong to that replica.
   static std::unique_ptr<StoreFile> open(const ClusterDir& cluster, ReplicaId id);
   // The same for a store in `directory`, such as a former store.
@@ -59,7 +59,7 @@ class StoreFile {
   Store store_;
 };
 
-// Returns a group whose slots `program` replays. Throws UserError if it lacks the group's protocol version.
+// Returns the group to audit, with `program` to replay its slots. Throws UserError if the program is too old for that.
 audit::AuditedGroup audit_group(Chain chain, const Clients& clients, const Program& program);
 
 // Returns the group against which to audit `store`, including later configurations that only the store knows.

@@ -14,7 +14,7 @@ namespace {
 
 using SendCommand = std::function<CommandResult(const booking::Command&)>;
 
-// "nightly:7" is a job and its token. The last colon separates them.
+// Parses --fence, such as "nightly:7": a job and its fencing token. The last colon separates them.
 booking::Fence parse_fence(const std::string& text) {
   const std::size_t colon = text.rfind(':');
   if (colon != std::string::npos && colon > 0) {
@@ -59,7 +59,7 @@ void add_fields(Subcommand command, C& c) {
   });
 }
 
-// Commas separate the names. A backslash before a comma or a backslash makes that character part of the name.
+// Splits lists of voyages at commas. A backslash before a comma or a backslash makes that character part of the name.
 std::vector<std::string> split_voyages(const std::vector<std::string>& lists) {
   std::vector<std::string> names;
   for (const std::string& list : lists) {

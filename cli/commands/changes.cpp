@@ -18,7 +18,7 @@ namespace {
 struct ChangesArguments {
   std::string after = "0", to, as;
   bool follow = false, checkpoint = false;
-  bool rebuilds = false;  // we have emptied the database, so refill it from a checkpoint if old events are gone
+  bool rebuilds = false;  // this run emptied the database; refill it from a snapshot if old events are gone
 };
 
 Lines event_text(std::string_view json) {
@@ -103,7 +103,7 @@ class ChangeReader {
                   "cluster.toml); see 'breakwater status'");
     if (was_interrupted()) return a_.follow ? kDone : kUnknown;
     if (feed::is_of_later_restore(given, learner_.progress().group_slot)) return fail(kRefused, refusal);
-    if (!model_ && at_.slot == 0) ids_ = learner_.progress().ids;  // no event is printed yet, so any history will do
+    if (!model_ && at_.slot == 0) ids_ = learner_.progress().ids;  // nothing is printed yet, so changed ids do no harm
     return copy_events();
   }
 
@@ -143,9 +143,9 @@ class ChangeReader {
     return was_interrupted() && !a_.follow ? kUnknown : kDone;
   }
 
-  // Throws HistoryDiscarded if the learner has dropped the history from which this reader has taken events, as after a
-  // restore. Call it after each read from the learner, before the data is used. For a database, a history that was
-  // dropped in an earlier run counts too: emptying a database gives it a new name, and so a new learner.
+  // Throws HistoryDiscarded if the learner has discarded the log from which this reader took events, because the group
+  // contradicts it. Call it after each read from the learner, before the data is used. For a database, a log that was
+  // discarded in an earlier run counts too: emptying a database gives it a new name, and so a new learner.
   void expect_same_history() const {
     const feed::EventIds now = learner_.progress().ids;
     if (now != ids_ || (model_ && (now.discarded_to > 0 || model_->name() != model_name_))) throw HistoryDiscarded();
@@ -177,7 +177,7 @@ class ChangeReader {
       if (std::exchange(fetched, now.fetched_bytes) != now.fetched_bytes) moved = Clock::now();
       if ((!a_.follow || options_.timeout_s) && Clock::now() - moved > options_.timeout_or(30)) break;
 
-      // With --checkpoint, the first heartbeat marks the end of the state, so none may come before it.
+      // With --checkpoint, the first heartbeat line marks the end of the state's events, so none may come earlier.
       if (a_.follow && now.is_isolated && !a_.checkpoint) emit_heartbeat(at_, false);
       if (now.is_isolated) expect_same_group();
       if (!line && now.group_slot > reached) line.emplace("slots", now.group_slot);

@@ -42,7 +42,7 @@ void add_store_file_commands(Subcommand store, const GlobalOptions& options);
 // cli/lab/ defines these. Call them only under `if constexpr (kHasLab)`.
 void add_replay_command(Subcommand app, const GlobalOptions& options);
 void add_load_command(Subcommand app, const GlobalOptions& options);
-std::uint32_t parse_loss(const std::string& text);  // in parts per million; throws UserError
+std::uint32_t parse_loss(const std::string& text);  // parses --loss into parts per million; throws UserError
 void add_fault_command(Subcommand app, const GlobalOptions& options);
 void add_links_command(Subcommand app, const GlobalOptions& options);
 void add_contrast_command(Subcommand app, const GlobalOptions& options);

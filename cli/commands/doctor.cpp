@@ -17,7 +17,7 @@ namespace breakwater::cli {
 
 namespace {
 
-// Returns the findings as JSON, and adds them to the text. There, neighbors that have the same fix form one paragraph.
+// Returns the findings as JSON, and adds them to `text`, where consecutive ones with the same fix form one paragraph.
 Json add_findings(Lines& text, const std::vector<Finding>& findings, std::string_view prefix) {
   Json json = Json::array();
   for (std::size_t i = 0; i < findings.size(); ++i) {

@@ -83,8 +83,8 @@ int serve_site(const GlobalOptions& options, GatewayArguments& a, gateway::HttpS
   return kDone;
 }
 
-// Returns how many file descriptors the gateway keeps for its own use. Its eight clients of the group need the most
-// while they try to reach members that are down.
+// Returns how many file descriptors the gateway keeps for its own use. It has eight client connections to the group,
+// which need the most descriptors while they try to reach members that are down.
 std::size_t own_files(const ClusterDir& cluster) { return 256 + 64 * cluster.config.replicas.size(); }
 
 void expect_files_for(const ClusterDir& cluster) {
@@ -215,8 +215,8 @@ void add_gateway_command(Subcommand app, const GlobalOptions& options) {
     if (options.program.books()) command.add_option(option, value, help).excludes(play);
   };
   add_for_bookings("--as", a->as,
-                   "the desk that sends the bookings; use the same for all gateways of a site (default: the first "
-                   "whose key is on this machine)");
+                   "the client that sends and owns the bookings; give the same one to all gateways behind one web "
+                   "site (default: the first client that may book and has its key on this machine)");
   add_for_bookings("--reader", a->reader,
                    "the client as which the gateway reads the group's log (default: a reader whose key is on this "
                    "machine, or else an operator)");

@@ -1,5 +1,4 @@
-// group show: prints the group's past and present configurations, and the pending changes. client list: prints its
-// clients.
+// group show: prints the past and present configurations, and pending changes. client list: prints the clients.
 #include <fmt/ranges.h>
 
 #include "admin/health/group_status.hpp"
@@ -39,7 +38,7 @@ struct GroupView {
   }
 };
 
-// This function and the next return a field of the JSON, and add the same facts to the text.
+// This function and the next each return a field of the JSON, and add the same facts to `text`.
 Json add_configurations(Lines& text, const GroupView& view) {
   Json all = Json::array();
   if (view.chain.first_state().slot.value > 0) text.add("this group was restored from exports");

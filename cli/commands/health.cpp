@@ -13,8 +13,8 @@ namespace breakwater::cli {
 
 namespace {
 
-// Returns the replicas to check. A probe checks every data directory. Otherwise, a directory whose replica neither runs
-// nor is a member is skipped, because that replica has left the group or has not joined yet.
+// Returns the replicas to check. With --probe, that is every data directory. Otherwise, a directory whose replica
+// neither runs nor is a member is skipped, because that replica has left the group or has not joined yet.
 std::set<ReplicaId> replicas_here(const ClusterDir& cluster, bool is_probe) {
   std::set<ReplicaId> ids = cluster.data_dir_ids();
   std::erase_if(ids, [&](ReplicaId id) {
@@ -73,7 +73,7 @@ GroupStatus ask_replicas_here(const ClusterDir& cluster, const std::set<ReplicaI
     }
     report->replica = id;
     group.add(*report);
-    group.reports.at(id).waiting_for = printable(report->waiting_for);  // add() shortens it, but it may end with a fix
+    group.reports.at(id).waiting_for = printable(report->waiting_for);  // add() cut the text, which may end with a fix
   }
   return group;
 }
@@ -86,7 +86,7 @@ std::string why_no_report(const ClusterDir& cluster, ReplicaId id, bool runs) {
   return error ? why + ": " + *error : why;
 }
 
-// A probe judges a replica by its own report alone. It reads no cluster.toml, because a new replica has none yet.
+// With --probe, a replica is judged by its own report alone, without cluster.toml: a new replica has none yet.
 CommandResult check_health(const GlobalOptions& options, const HealthArguments& a) {
   const bool is_probe = !a.probe.empty();
   const ClusterDir cluster = is_probe ? ClusterDir{options.cluster(), {}} : open_cluster(options.cluster());

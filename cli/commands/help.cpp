@@ -26,7 +26,7 @@ void expect_command(const CommandNode& root, const std::vector<std::string>& pat
   }
 }
 
-// The text is the document as it is, and the JSON has it in one field.
+// Returns a result whose text is `document`, and whose JSON has `document` in `field`.
 CommandResult document_result(const char* field, const std::string& document) {
   CommandResult result{.json = {{field, document}}};
   result.text.all = document;

@@ -15,7 +15,7 @@ namespace breakwater::cli {
 
 namespace {
 
-// The replicas' keys were made on this machine, so the operator must carry each replica's directory to its host.
+// Adds the next steps when this machine has made the replicas' keys: carry each replica's directory to its host.
 void add_steps_for_hosts(Lines& text, const ClusterDir& cluster) {
   text.add("\nInstall the package on every host. Then, as root:");
   for (const auto& [id, member] : cluster.config.replicas) {
@@ -31,7 +31,7 @@ void add_steps_for_hosts(Lines& text, const ClusterDir& cluster) {
   text.add("Keep clients/operator/ off the replicas' hosts.");
 }
 
-// The hosts made their own keys, so the operator must check that the request files came from them.
+// Adds the next steps when the hosts have made their own keys: check that the request files came from them.
 void add_steps_after_requests(Lines& text, const ClusterDir& cluster) {
   for (const auto& [id, member] : cluster.config.replicas) {
     text.add("  replica {} on {}, ports {} and {}, has the keys of fingerprint {}", id.value, member.host,

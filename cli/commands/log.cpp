@@ -47,7 +47,7 @@ Json missing_result(SessionVerdict verdict) {
   if (verdict == SessionVerdict::number_reused) return refused(name_of(booking::Reason::number_reused));
   if (verdict == SessionVerdict::key_refused) return refused("key_refused");
   return {
-      {"outcome", "unknown"}, {"reason", nullptr}, {"result", nullptr}};  // a repeat whose answer was too long to keep
+      {"outcome", "unknown"}, {"reason", nullptr}, {"result", nullptr}};  // a repeat; its answer was too long to keep
 }
 
 // Returns one result per command, or null if the slots needed to compute the results are no longer kept.
@@ -67,7 +67,7 @@ Json results_json(const Answers& answers, const Program& program, const Clients&
   return results;
 }
 
-// Lists the slot's signers only if their signatures were checked and form a quorum.
+// Returns the JSON of a slot. It lists the signers only if their signatures were checked and form a quorum.
 Json slot_json(const audit::HistorySlot& history, const ClusterConfig& config, const Program& program) {
   const bool is_signed = history.period.signatures != nullptr;
   const StoredSlot& slot = history.slot;

@@ -1,5 +1,4 @@
-// receipt verify: checks a receipt, which proves what the group answered to one request. It works offline, and needs
-// only public keys.
+// receipt verify: checks a receipt, which proves what the group answered to a request. It needs only public keys.
 #include <fmt/ranges.h>
 #include <algorithm>
 
@@ -29,12 +28,12 @@ std::expected<OpenedReceipt, std::string> read_receipt(const std::string& file, 
 
 // A command and its outcome, as in the JSON output.
 struct ProvedCommand {
-  Json command, outcome, call;  // `call` is null for a command without one
+  Json command, outcome, call;  // `call` holds the idempotency key and the deadline, or is null
 
   bool has_run_in_this_slot() const { return !outcome.contains("repeated") && outcome["outcome"] != "not_run"; }
 };
 
-// Returns nothing if this program cannot decode one of the results.
+// Returns the receipt's commands with their outcomes, or nothing if this program cannot decode one of the results.
 std::optional<std::vector<ProvedCommand>> commands_of_receipt(const Receipt& receipt, const Program& program,
                                                               const Clients& clients) {
   std::vector<ProvedCommand> proved;
@@ -77,7 +76,7 @@ std::string outcome_words(const ProvedCommand& entry) {
   return text;
 }
 
-// "0, 1 and 2"
+// Formats replica ids as in "0, 1 and 2".
 std::string signers_text(std::span<const std::uint32_t> ids) {
   if (ids.size() < 2) return fmt::format("{}", fmt::join(ids, ""));
   return fmt::format("{} and {}", fmt::join(ids.first(ids.size() - 1), ", "), ids.back());

@@ -98,7 +98,7 @@ int run_one(const GlobalOptions& options, const ReplicaArguments& a) {
   replica.logs_json = options.wants_json;
   if (a.learn) prepare_learner(options, a, replica);
   if (a.is_first_start) prepare_first_start(replica, a.first_start);
-  options.cluster();  // a first start has only now received its cluster.toml, so check its service
+  options.cluster();  // --first-start has only now got cluster.toml; this throws if its service is wrong
   if constexpr (kHasLab) replica.make_plugin = prepare_fault_injection(replica.cluster, faults);
   return run_replica(replica);
 }

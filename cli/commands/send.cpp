@@ -1,5 +1,4 @@
-// send: sends one command to the group, in a program that replicates its own service instead of the bookings
-// (docs/own-service.md).
+// send: sends one command, in a program that replicates its own service instead of bookings (docs/own-service.md).
 #include "admin/interrupts.hpp"
 #include "cli/booking_request.hpp"
 #include "cli/commands/commands.hpp"

@@ -25,7 +25,7 @@ struct StartArguments {
   std::vector<std::string> byzantine;
 };
 
-// `group request` makes keys that the group does not know yet. Until a configuration names them, the replica answers
+// Whether the replica has only keys from `group request`, which no configuration names yet. Such a replica answers
 // nobody, so `start` would wait for it in vain.
 bool awaits_admission(const ClusterDir& cluster, ReplicaId id) {
   const KeyFiles keys(cluster.replica_dir(id));
@@ -75,7 +75,7 @@ void expect_matching_options(const ClusterDir& cluster, const InitArguments& wan
       cluster.dir.string(), cluster.config.engine, cluster.config.replicas.size(), options);
 }
 
-// Creates the cluster first, if the directory holds none.
+// Opens the cluster, and creates it first if the directory holds none.
 ClusterDir open_or_create_cluster(const GlobalOptions& options, const StartArguments& arguments) {
   if (!std::filesystem::exists(options.cluster() / "cluster.toml")) {
     if (!arguments.byzantine.empty() && !arguments.init.fault_injection)
@@ -90,7 +90,7 @@ ClusterDir open_or_create_cluster(const GlobalOptions& options, const StartArgum
   return open_cluster(options.cluster());
 }
 
-// Without this lock, two commands would each start some of the replicas, and miss the rest.
+// Takes start.lock. Without it, two `start` commands would each start some of the replicas, and miss the rest.
 void wait_for_start_lock(FileLock& lock, std::chrono::milliseconds timeout) {
   const auto deadline = ClientProxy::Clock::now() + timeout;
   while (!lock.take() && !was_interrupted()) {

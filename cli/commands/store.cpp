@@ -92,7 +92,7 @@ CommandResult check(const GlobalOptions& options, const StoreArguments& argument
   const FileCheck found = check_offline(cluster, id);
   std::vector<std::string> problems = found.problems();
   std::optional<audit::StoreReport> report;
-  if (const auto file = found.sound() ? StoreFile::open(cluster, id) : nullptr) {  // a blank store has no contents
+  if (const auto file = found.sound() ? StoreFile::open(cluster, id) : nullptr) {  // an unused store has no contents
     report = audit::read_store(audit_group(cluster.config, file->store(), options.program), file->store());
     problems = report->problems;
   }

@@ -1,5 +1,4 @@
-// store export, import, verify: write, load and check an export. An export is a portable file with a store's checkpoint
-// and its later slots.
+// store export, import, verify: write, load and check an export: a file with a store's checkpoint and later slots.
 #include <iostream>
 
 #include "admin/backup/backup.hpp"
@@ -56,7 +55,7 @@ std::string described(const ExportFile& file, const Chain& chain) {
       plural(file.leaves.size(), "leaf", "leaves"), to_hex(file.root.view()).substr(0, 16));
   std::string signers = signers_of(file).size() == 1 ? "replica" : "replicas";
   for (const std::uint32_t id : signers_of(file)) signers += fmt::format(" {}", id);
-  if (const Reconfiguration* const reconfiguration = file.reconfiguration()) {  // it is signed under every engine
+  if (const Reconfiguration* const reconfiguration = file.reconfiguration()) {  // members sign that under every engine
     return fmt::format("{}, the first state of configuration {}; {} signed that change", text,
                        reconfiguration->next.number, signers);
   }

@@ -11,7 +11,7 @@ namespace breakwater::cli {
 
 namespace {
 
-// On a terminal, the progress overwrites one line. In a file or a pipe, it gets a line for each point of the benchmark.
+// On a terminal, the progress overwrites one line. In a file or a pipe, it prints one line for each load measured.
 BenchProgress progress_on_stderr() {
   if (::isatty(STDERR_FILENO) != 0)
     return [](const std::string& text) { std::cerr << "\r\033[K\033[?7l" << text << "\033[?7h" << std::flush; };

@@ -22,7 +22,7 @@ using bench::ParameterGrid;
 
 constexpr std::uint32_t kMaxOutstanding = 4096, kMaxRate = 1'000'000, kMaxRoundTripMs = 1000;
 
-// For each quantity that --vary can vary: its limits and its default points. The table is in the order of bench::Axis.
+// For each quantity that --vary can vary: its limits and its default values. The table is in the order of bench::Axis.
 struct AxisOption {
   ParameterGrid::Values ParameterGrid::* values;
   std::string_view same_as;  // the option that sets those values too
@@ -209,7 +209,7 @@ ParameterGrid grid_of(const BenchOptions& a, const std::optional<ClusterDir>& ru
   return grid;
 }
 
-// The points of a run share 140 seconds, but each gets at least 8.
+// Chooses the durations. A run's points (the loads that it measures) share 140 seconds, but each gets at least 8.
 BenchTiming timing_of(const BenchOptions& a, const BenchRun& run, const GlobalOptions& options) {
   using namespace std::chrono_literals;
   using Ms = std::chrono::milliseconds;

@@ -105,7 +105,7 @@ std::vector<FaultModel> chosen_faults(const ContrastArguments& a) {
   return faults;
 }
 
-// Returns the strategy in a value of --byzantine.
+// Returns the strategy in a value of --byzantine. Throws UserError unless it is for replica 0, which leads first.
 std::string strategy_of_first_leader(const std::string& byzantine) {
   const ByzantineReplica named = parse_byzantine(byzantine);
   if (named.id != ReplicaId(0))
@@ -117,8 +117,8 @@ std::string strategy_of_first_leader(const std::string& byzantine) {
   return named.strategy;
 }
 
-// If `strategy` is not empty, `faults` has one entry, and the first leader plays that strategy. A row takes many
-// seconds, so it runs on another thread while this one shows the progress.
+// Runs one row of the table for each fault. With a `strategy`, `faults` has one entry, and the first leader plays that
+// strategy. A row takes many seconds, so it runs on another thread while this one shows the progress.
 std::vector<Row> play_rows(const std::vector<FaultModel>& faults, const std::string& strategy,
                            const std::filesystem::path& work_dir) {
   constexpr std::chrono::milliseconds kPause{250};

@@ -31,7 +31,7 @@ LoadOptions steady_load(double rate, std::chrono::milliseconds timeout) {
           .max_voyages = kMaxBookings / workload.suites};
 }
 
-// Throws ExperimentFailed when interrupted.
+// Sends bookings until --seconds have passed, and sets `begun` to the start. Throws ExperimentFailed when interrupted.
 void run_load(BenchLoad& load, const LoadArguments& a, BenchLoad::Clock::time_point& begun) {
   using Clock = BenchLoad::Clock;
   begun = load.begin(0, a.rate);

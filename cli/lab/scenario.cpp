@@ -91,7 +91,7 @@ Lines scenario_heading(const scenario::Scenario& played, const ScenarioArguments
   return text;
 }
 
-// A simulated run adds its seed and the hash of its trace to `more`.
+// Plays the scenario, live or simulated. A simulated run adds its seed and the hash of its trace to `more`.
 scenario::RecordedRun play_once(const scenario::Scenario& played, const ScenarioArguments& a, Json& more) {
   if (a.live) {
     scenario::switch_mutant(played.mutant);           // for the clients and the audit

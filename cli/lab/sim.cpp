@@ -56,7 +56,7 @@ std::string help_of_replicas() {
   return help;
 }
 
-// The caller guarantees that the engine and the size are known.
+// Applies one value of --byzantine. The caller guarantees that `options` has its engine and its group size.
 void add_byzantine(sim::PlanOptions& options, const std::string& item) {
   const ByzantineReplica byzantine = parse_byzantine(item);
   const std::uint32_t replicas = options.replicas == 0 ? sim::group_sizes(options.engine).front() : options.replicas;

@@ -1,5 +1,4 @@
-// The arguments that `sim`, `scenario` and `lab` share: a scenario's file, --seeds, and --mutant, which switches on a
-// deliberate bug.
+// What `sim`, `scenario` and `lab` share: a scenario's file, --seeds, and --mutant (switches on a deliberate bug).
 #pragma once
 
 #include <cstdint>

@@ -11,8 +11,7 @@ namespace breakwater::cli {
 
 namespace {
 
-// Says what the plan does to a member. `member` is its entry in the plan or, if it leaves, in the present
-// configuration.
+// Says what the plan does to a member. `member` is its entry in the plan, or its present entry if it leaves.
 std::string status_of(const Member& member, const PlannedChange& plan, const Configuration& present,
                       bool has_own_keys) {
   const Member* const before = present.member(member.id);

@@ -19,7 +19,7 @@ Json member_json(const Member& member, std::string_view role);
 // `group show` adds the fields "name", "from", "to" and "members" to this.
 Json configuration_json(const Configuration& configuration);
 
-// "pbft, 4 replicas, protocol version 7; 1 of 4 may lie or crash"
+// Returns text such as "pbft, 4 replicas, protocol version 7; 1 of 4 may lie or crash".
 std::string summary(const Configuration& configuration);
 std::string address_text(const Member& member);
 // A row of a table of members: the id, the address, and `remark`.
@@ -29,8 +29,7 @@ std::string member_row(const Member& member, std::string_view remark);
 // keys do not come from the replica that has their id now, so the operator should compare their fingerprints.
 CommandResult plan_result(const PlannedChange& plan, const Configuration& present,
                           const std::set<ReplicaId>& with_own_keys);
-// The same for a plan that somebody else made. It first asks the members whether the plan names their keys. They answer
-// only operators.
+// Like plan_result(), for another operator's plan. An operator first asks the members whether it names their keys.
 CommandResult checked_plan_result(OperatorSession& session, const PlannedChange& plan);
 CommandResult client_result(const Clients::value_type& client);
 

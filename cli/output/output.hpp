@@ -45,9 +45,9 @@ std::string voyage_lines(const std::vector<std::string>& voyages);
 std::string call_text(const Json& call);
 // Formats microseconds since 1970, to the second: "2030-01-31 12:00:00 UTC".
 std::string utc_text(std::uint64_t us);
-// Names a request: "17" for request 17 of the client's shared session, and "40312:17" for that of session 40312.
+// Names a request: "17" for request 17 of the client's default session, and "40312:17" for that of session 40312.
 std::string request_name(RequestNumber number);
-// Returns a number for a request of the shared session. Other requests get their name, because their numbers may
+// Returns a number for a request of the default session. Other requests get request_name(), because their numbers may
 // exceed 2^53, which JavaScript would round.
 Json request_json(RequestNumber number);
 
@@ -59,13 +59,13 @@ Json rounded(const std::optional<double>& value);
 Json command_json(const std::optional<booking::Command>& command);
 // The same for an encoded command, which may also be a command about the group.
 Json command_json(ByteView encoded, const Program& program);
-// Returns {"outcome","reason","result"}, or null if the result does not decode. A repeat also has "repeated", and the
-// "first_sequence" if its result was kept. If the command did not run, the outcome is "not_run".
+// Returns {"outcome","reason","result"}, or null if the result does not decode. A repeated call also has "repeated",
+// and "first_sequence" if its result was kept. If the command did not run, the outcome is "not_run".
 Json outcome_json(const CommandOutcome& outcome, const Program& program, const Clients& clients);
 // Returns {"outcome","reason","result"}. A refusal has no "result", but `booking_exists` may have the booking as
 // "existing". `clients` names the owners.
 Json outcome_json(const booking::Result& result, const Clients& clients);
-// Returns {"key","deadline_us"}. Each is null if the call has none.
+// Returns a call's idempotency key and deadline, as {"key","deadline_us"}. Each is null if the call has none.
 Json call_json(const CallHeader& call);
 // "safe", "violated" or "indeterminate".
 std::string_view verdict_name(const audit::Report& report);
@@ -76,7 +76,7 @@ Json sales_json(const std::vector<audit::DoubleSale>& double_sold);
 void expect_writable(std::string_view option, const std::filesystem::path& file);
 // Replaces the file's content, and syncs it. Throws UserError or filesystem_error with the system's reason.
 void write_whole_file(const std::filesystem::path& file, std::string_view text);
-// Commands refuse to write HTML under such a name, because an image viewer would open it and fail.
+// Whether the name ends in .svg, .png or the like. Commands write no HTML there, as an image viewer would fail on it.
 bool is_named_as_picture(const std::filesystem::path& file);
 
 }  // namespace breakwater::cli

@@ -41,7 +41,7 @@ enum ExitCode : int {
   kUnknown = 3,    // the outcome is not known, usually because no quorum answered in time
 };
 
-// The text may add hints, such as the command to run next. It is empty if a message on stderr has said everything.
+// What a command prints. The text may add hints, such as the next command; it is empty if stderr has said everything.
 struct CommandResult {
   Json json = nullptr;  // null if there is nothing to print
   Lines text = {};

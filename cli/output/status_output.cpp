@@ -1,5 +1,4 @@
-// Builds the result of `status` from the replicas' reports: a row for each replica, with notes on what is wrong with
-// it.
+// Builds the result of `status` from the replicas' reports: a row for each replica, with notes on its problems.
 #include "cli/output/status_output.hpp"
 
 #include <algorithm>

@@ -43,8 +43,8 @@ class Subcommand {
   Subcommand(CLI::App* app, std::function<CommandResult()>* chosen) : app_(app), chosen_(chosen) {}
 
   Subcommand add_subcommand(const std::string& name, const std::string& help) const;
-  // `value` must live until the command has run. The end of command_line.cpp lists the types that work. An
-  // optional std::string refuses an empty value, which would look as if the option were left out.
+  // `value` must live until the command has run. The end of command_line.cpp lists the types that work. A plain
+  // std::string that is not required() refuses an empty value, which would look as if the option were left out.
   template <class T>
   Option add_option(const std::string& name, T& value, const std::string& help = "") const;
   // An option that may be given several times, with one value each time.
@@ -61,7 +61,7 @@ class Subcommand {
   // Returns whether the command line has this option. It may also be an option of a command above this one.
   bool was_given(const std::string& option) const;
   CommandNode tree() const;
-  // Sets what the command does. If it also has subcommands, its options are errors there.
+  // Sets what the command does. If the user names one of its subcommands, this command's own options are refused.
   void runs(std::function<CommandResult()> action) const;
   // The same for an action that prints for itself, and returns only the exit code.
   void runs(const std::function<int()>& action) const {

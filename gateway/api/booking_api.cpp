@@ -17,7 +17,7 @@ namespace breakwater::gateway {
 
 namespace {
 
-// Picks the first local desk. All gateways of a site must pick the same: a booking belongs to the client that made it.
+// Picks the first local client that may book. A web site's gateways must all pick the same: it owns their bookings.
 std::string default_writer(const ClusterDir& cluster) {
   if (const std::vector<std::string> desks = local_desks(cluster); !desks.empty()) return desks.front();
   throw UserError("no desk has its key here; see 'breakwater client add NAME --role desk'");
@@ -127,8 +127,8 @@ HttpResponse BookingApi::readiness() {
   }
 }
 
-// Whether /readyz must send a test command early: cluster.toml has changed, which may revoke the key, or no quorum is
-// heard. A probe costs a slot and /readyz needs no token, so the latter waits for the last probe's slot.
+// Whether to send a test command (probe): the last success is too old, cluster.toml has changed, or no quorum is heard.
+// Anybody may call /readyz and a probe costs a slot, so the last reason counts only once the last probe's slot is here.
 bool BookingApi::needs_probe() {
   const FileStamp stamp = read_replica_->learner().cluster_file_stamp();
   const feed::EmbeddedLearner::Progress now = read_replica_->learner().progress();
@@ -163,7 +163,7 @@ std::string token_from(const std::filesystem::path& file) {
   if (!std::filesystem::exists(file)) {
     const auto written =
         write_new_file(file, as_bytes(to_hex(random_bytes(16)) + "\n"), std::filesystem::absolute(file).parent_path());
-    if (!written && !std::filesystem::exists(file)) throw UserError(written.error());  // another gateway may be first
+    if (!written && !std::filesystem::exists(file)) throw UserError(written.error());  // it may exist by now
   }
   const auto bytes = read_proof_file(file, kMaxBytes);
   if (!bytes) throw UserError(fmt::format("{}: {}", file.string(), bytes.error()));

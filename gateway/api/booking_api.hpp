@@ -12,7 +12,7 @@ class BookingApi {
  public:
   struct Options {
     ClusterDir cluster;
-    std::string writer, reader;   // client names; empty: a client whose key is here
+    std::string writer, reader;  // the names of the clients that book and read; empty: any whose key is on this machine
     std::string operator_client;  // if empty, voyages cannot be opened or closed
     WriteAuth auth;
     std::chrono::milliseconds timeout, probe_timeout;
@@ -27,8 +27,8 @@ class BookingApi {
   const HttpResponse& refusal() const { return refusal_; }
   bool takes_writes() const { return writer_.has_value(); }
   WriteMonitor::State write_state() const { return monitor_.state(); }
-  // Returns 200 if a request of the gateway's desk has just executed, and the gateway's state includes it. Sends a
-  // probe unless a recent request proves the same. It blocks, so one thread other than the server's calls it.
+  // Answers /readyz: 200 if a request of the gateway's desk (the client that books) has just executed, and the local
+  // state includes it. Without a recent request, it sends a test command. It blocks; call it from one other thread.
   HttpResponse readiness();
   // True unless the gateway knows a reason why a write would fail. It sends nothing.
   bool expects_to_write() const;

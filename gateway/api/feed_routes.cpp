@@ -1,4 +1,4 @@
-// The change feed over HTTP. A stream holds only its position, and gets the next page when it has taken the last one.
+// The change feed over HTTP. A stream holds only its position, and reads the next page once its caller has the last.
 #include <fmt/format.h>
 
 #include <nlohmann/json.hpp>
@@ -21,12 +21,12 @@ struct Feed {
   std::string last_error = {};  // the last one logged
 };
 
-// Aborts a stream if the learner has switched to another history, because its next text would not follow the last one.
+// Aborts a stream if the learner has discarded its log and started afresh: the next events would not fit those sent.
 void expect_history(const Feed& feed, const feed::EventIds& ids) {
   if (feed.read_replica.learner().progress().ids != ids) throw StreamAborted();
 }
 
-// Reads the events after `position`, which the learner has reported. Nothing if the journal cannot supply them.
+// Reads the events after `position`. The learner must have reported later ones. Returns nothing if the journal fails.
 std::optional<feed::Journal::Page> page_after(Feed& feed, feed::EventId position) {
   try {
     return feed.journal.read(position, kFeedPageBytes);
@@ -84,7 +84,7 @@ class EventStream {
   feed::EventIds ids_ = progress().ids;
   feed::EventId at_;
   bool is_sse_, follows_, is_over_ = false;
-  std::uint64_t end_;  // it sends no slot after `end_`
+  std::uint64_t end_;  // the last slot to send
   std::chrono::steady_clock::time_point next_heartbeat_;
 };
 

@@ -17,7 +17,7 @@ bool ReadReplica::has(std::uint64_t slot) const {
 
 bool ReadReplica::can_read() const { return has(0) && learner_->booking_state().slot() >= progress_.span.last; }
 
-// If too many wait, drops the one for the highest slot, so that far future slots cannot crowd out the others.
+// If too many requests wait, fails the one for the highest slot, so that far future slots cannot crowd out the others.
 void ReadReplica::await(std::uint64_t slot, std::function<void(bool)> then) {
   if (has(slot)) return then(true);
   waiters_.emplace(slot, Waiter{Clock::now() + timeout_, std::move(then)});

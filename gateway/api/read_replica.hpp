@@ -8,11 +8,11 @@
 
 namespace breakwater::gateway {
 
-// It lets requests wait until the state is new enough. For the server's thread. It must end before the server does, and
-// the server must not run after that.
+// It makes requests wait until the copy is new enough. For the server's thread. Destroy it before the server, which
+// must not run afterwards.
 class ReadReplica {
  public:
-  static constexpr std::size_t kMaxWaiting = 4 * HttpServer::kMaxConnections;  // some have lost their connection
+  static constexpr std::size_t kMaxWaiting = 4 * HttpServer::kMaxConnections;  // some waiters' callers have hung up
 
   ReadReplica(HttpServer& server, std::unique_ptr<feed::EmbeddedLearner> learner, std::chrono::milliseconds timeout)
       : server_(server), timeout_(timeout), learner_(std::move(learner)) {}
@@ -21,13 +21,13 @@ class ReadReplica {
 
   const feed::EmbeddedLearner& learner() const { return *learner_; }
   const feed::EmbeddedLearner::Progress& progress() const { return progress_; }
-  // Whether the state includes `slot`. After a start, the old state counts only if the members cannot give a newer one.
+  // Whether the copy includes `slot`. After a start, the stored copy counts only if the members can give no newer one.
   bool has(std::uint64_t slot) const;
-  // Whether a read without a slot would be answered now.
+  // Whether a read that demands no particular slot would be answered now.
   bool can_read() const;
   // Calls `then(true)` as soon as has(slot), or `then(false)` if that takes too long.
   void await(std::uint64_t slot, std::function<void(bool)> then);
-  // Call it several times a second.
+  // Fails the waiting requests whose time is up. Call it several times a second.
   void tick();
 
   // 503, with the reason why the state is missing or too old. Any thread.

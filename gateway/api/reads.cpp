@@ -32,7 +32,7 @@ void query_when_fresh(ReadReplica& read_replica, const RouteCall& call, Query qu
 // Caches the JSON of voyages until the next slot, because a long list is slow to make.
 class VoyageListCache {
  public:
-  // An empty name stands for the list of all voyages.
+  // Returns the JSON of the voyage `name`, or of all voyages if `name` is empty.
   HttpResponse of(const std::string& name, const booking::BookingMachine& machine, feed::EventId end) {
     const std::uint64_t slot = end.slot;
     if (std::exchange(cached_for_, end) != end) cache_.clear();

@@ -6,7 +6,7 @@
 
 namespace breakwater::gateway {
 
-// The parameter `after`, or 0. Throws BadRequest.
+// Returns the slot that the query's parameter `after` names, or 0. Throws BadRequest.
 std::uint64_t slot_to_await(const RouteCall& call);
 
 // `read_replica` must outlive the use of the routes. They throw nothing. feed_routes() itself may throw UserError.

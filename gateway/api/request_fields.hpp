@@ -1,4 +1,4 @@
-// Checks the headers and query of a request to /v1. One that asks for something is honoured or refused, never ignored.
+// Checks the headers and query of a request to /v1. A field that asks for something is obeyed or refused, not ignored.
 #pragma once
 
 #include "breakwater/client.hpp"
@@ -9,7 +9,7 @@ namespace breakwater::gateway {
 // Reads Idempotency-Key and Breakwater-Deadline. Throws BadRequest.
 Call identity_of(const HttpRequest& request);
 
-// These wrap a route's handler, which may throw BadRequest.
+// These two wrap a route's handler, which may throw BadRequest.
 // A write takes no query and no precondition.
 Route write_route(std::string method, std::string pattern, std::function<void(const RouteCall&)> handler);
 // A read takes no body, and only these parameters. Its preconditions are evaluated as in RFC 9110, §13.

@@ -19,7 +19,7 @@ HttpResponse booking_response(const booking::Result& result, std::string_view ow
 // The refusal of a read. Its status is always 404.
 HttpResponse not_found_response(booking::Reason reason, std::uint64_t slot);
 
-// The answer to a write that has a result. It depends on nothing else, so all attempts of a call get the same.
+// The response to a write that has a result. It depends only on the arguments, so every retry gets the same response.
 HttpResponse write_response(const booking::Command& command, bool has_key, const booking::Result& result,
                             std::string_view owner, std::uint64_t slot);
 // The answer to a request that has no result.

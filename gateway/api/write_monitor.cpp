@@ -7,7 +7,7 @@ WriteOutcome WriteMonitor::note_call(const Client::Answer& answer, bool is_of_de
   const bool is_rejected = answer.error == malformed || answer.error == deadline_passed ||
                            answer.error == idempotency_key_reused || answer.error == deadline_too_far ||
                            answer.error == call_too_old;
-  // A full table or an overloaded group affects all gateways, so a load balancer gains nothing by avoiding this one.
+  // A full idempotency table or an overloaded group affects all gateways, so a load balancer need not avoid this one.
   const bool affects_all = answer.error == idempotency_table_full || answer.error == overloaded;
   if (is_of_desk && !is_rejected && !affects_all) note_answer(answer);
   if (answer.status == Client::Status::executed) return WriteOutcome::executed;

@@ -8,21 +8,21 @@
 
 namespace breakwater::gateway {
 
-// For this long, a request that has executed counts as proof that the next one would. Nothing else shows a fault such
-// as a revoked key, so this is also how long /readyz may miss one.
+// For this long, an executed request counts as proof that the next one would execute too. Only a request can reveal a
+// fault such as a revoked key, so this is also how long /readyz may miss such a fault.
 inline constexpr std::chrono::seconds kWriteProbeInterval{5};
 
-// A write may take several calls. Its outcome is that of the last one.
-// `rejected`: the call itself was at fault, through its deadline, its idempotency key or its size.
+// One HTTP write may take several calls to the group, and has the outcome of the last. `rejected`: the call itself was
+// at fault, through its deadline, its idempotency key or its size.
 enum class WriteOutcome : std::uint8_t { executed, rejected, not_sent, unknown };
 
 // Any thread may call it.
 class WriteMonitor {
  public:
-  // Takes the answer to one call of a write. Only those of the gateway's desk say something about the next write.
+  // Classifies the answer to one call. `is_of_desk`: the gateway's booking client (desk) sent it, not its operator.
   WriteOutcome note_call(const Client::Answer& answer, bool is_of_desk);
   void count_write(WriteOutcome outcome);
-  // Takes the answer to any request of the desk, such as a probe.
+  // Updates the state from the answer to any request of the desk, such as a test command.
   void note_answer(const Client::Answer& answer);
 
   struct State {

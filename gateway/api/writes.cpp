@@ -24,7 +24,7 @@ std::vector<std::string> voyages_in(const Body& body) {
   return voyages;
 }
 
-// Without an idempotency key, a PUT may be a late retry whose booking was cancelled since, so it must not revive that.
+// A PUT without an idempotency key may be a late retry of a booking that was cancelled since, and must not revive it.
 booking::Guard guard_of_new_booking(const RouteCall& call) {
   return {.unless_cancelled = !call.request.header("idempotency-key")};
 }
@@ -109,7 +109,7 @@ booking::Command post_close_voyage(const RouteCall& call) {
 
 HttpResponse overloaded_response() { return failure_response({Client::Status::not_sent, ErrorCode::overloaded}); }
 
-// Who may carry out a route's command.
+// Which client may send a route's command: the desk (the gateway's client for bookings), or the gateway's operator.
 enum class Sender { desk, desk_or_operator, operator_only };
 
 // Derives the idempotency key for a write's next call. Such keys are not ASCII, so no caller can choose them. They
@@ -177,7 +177,7 @@ class WriteHandler {
   void send(Write write, Bytes command, AnswerHandler then) const {
     const auto shared = std::make_shared<Write>(std::move(write));
     std::vector<Bytes> commands;
-    commands.reserve(2);  // the client adds a header
+    commands.reserve(2);  // Client::send() adds one command, the call's header
     commands.push_back(std::move(command));
     shared->sender->send(std::move(commands), shared->identity,
                          [this, &server = context_.server, shared, then](auto answer) {
@@ -194,7 +194,7 @@ class WriteHandler {
   }
 
   // Retries a write as the operator. A desk's gateways may have different operators, or none, so a no-op call first
-  // records this gateway's operator under the key. Other gateways then find the key reused, and neither act nor refuse.
+  // records this gateway's operator under the idempotency key. Other gateways then find the key reused, and answer 422.
   void escalate(Write write, HttpResponse refusal) const {
     write.may_escalate = false;
     write.refusal = std::move(refusal);
@@ -218,7 +218,7 @@ class WriteHandler {
     send(std::move(write));
   }
 
-  // Two refusals lead to another call. The group remembers them under the key, so all attempts take the same path.
+  // Two refusals lead to another call. The group remembers them by idempotency key, so all retries take the same path.
   void on_answer(Write write, const Client::Answer& answer) const {
     const std::optional<booking::Result> result = answer.result();
     if (!result) return finish(write, mark_repeat(failure_response(answer), answer.is_repeat));

@@ -14,8 +14,8 @@ struct WriteContext {
   HttpServer& server;
   ReadReplica& read_replica;
   Client& writer;
-  Client& receipt_client;   // the same client, with receipts
-  Client* operator_client;  // an operator; null unless this gateway may open and close
+  Client& receipt_client;   // the same identity as `writer`, but it asks for receipts
+  Client* operator_client;  // null unless this gateway may open and close voyages and suites
   std::string operator_name;
   WriteAuth auth;
   ClientId writer_id;

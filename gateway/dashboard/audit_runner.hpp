@@ -1,4 +1,4 @@
-// Provides the dashboard's verdicts. The gateway checks nothing itself: it runs `audit`.
+// Runs `breakwater audit` in the background from time to time, and turns its verdicts into events for the dashboard.
 #pragma once
 
 #include "gateway/dashboard/event_buffer.hpp"
@@ -16,7 +16,7 @@ class AuditRunner {
 
   explicit AuditRunner(EventBuffer& event_buffer) : event_buffer_(event_buffer) {}
 
-  // Call it after each poll of the group. Throws UserError.
+  // Starts an audit if one is due. Call it after each poll of the group. Throws UserError.
   void poll(const ClusterDir& cluster, SequenceNumber executed);
   // Emits the result of an audit that has ended.
   void collect();
@@ -30,7 +30,7 @@ class AuditRunner {
   SequenceNumber seen_;
   std::optional<SequenceNumber> audited_;  // what the group had executed when the last audit began
   int repeats_ = 0;                        // audits in a row that did not reach that slot
-  bool needs_quiet_ = false;               // the running audit ends if the group gets busy
+  bool needs_quiet_ = false;               // abort the running audit if the group gets busy
   Clock::time_point audit_ended_, busy_at_;
   Clock::duration audit_took_{};
 };

@@ -24,7 +24,7 @@ class EventBuffer {
   void add(const events::Event& event);
   void note(const std::string& text) { add({"note", wall_ms(), std::nullopt, {{"text", text.substr(0, 1000)}}}); }
 
-  // Returns the lines after number `n`, for a viewer. It stops after `limit` lines, or when it has `bytes`.
+  // Returns the lines numbered above `n`, for a viewer. It stops after `limit` lines, or once it has `bytes` bytes.
   std::string after(std::uint64_t n, std::size_t limit = kMaxInAnswer, std::size_t bytes = kMaxBytesInAnswer);
   std::string all() { return after(0, SIZE_MAX, SIZE_MAX); }
   // True for some seconds after a viewer has asked.
@@ -37,7 +37,7 @@ class EventBuffer {
   mutable std::mutex mutex_;
   const events::RingBuffer::Capacity capacity_;
   std::map<std::optional<ReplicaId>, events::RingBuffer> rings_;
-  std::uint64_t last_;  // a live buffer starts from the time, so a link into an earlier run matches no event
+  std::uint64_t last_;  // the last event's number; it starts from the clock, so no two runs share a number
   std::optional<std::chrono::steady_clock::time_point> asked_at_;
 };
 

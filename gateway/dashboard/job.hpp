@@ -24,7 +24,7 @@ class Job {
     std::string last_line;  // of its output; with --json, the answer
     std::chrono::steady_clock::duration took;
   };
-  // Returns nothing while it runs. Do not call it again after that.
+  // Returns how the command ended, or nothing while it runs. Do not call it again once it has returned a value.
   std::optional<End> end();
 
  private:

@@ -21,7 +21,7 @@ std::string dashboard_page(const std::string& settings, const std::string& event
 // imports. In it, {{settings}} and {{events}} stand for those arguments, and {{NAME}} for the file NAME, if it exists.
 std::string render_page(std::string_view html, const std::string& settings, const std::string& events, WebFiles files);
 
-// gateway/web/receipt.html, with the public keys of the replicas and the names of the desks inside.
+// Returns gateway/web/receipt.html, filled with the replicas' public keys and the names of the clients that may book.
 std::string receipt_page(const ClusterConfig& cluster);
 
 }  // namespace breakwater::gateway

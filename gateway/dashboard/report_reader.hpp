@@ -15,15 +15,15 @@ class ReportReader {
   explicit ReportReader(ReplicaId replica) : replica_(replica) {}
 
   EventQuery question(bool with_suites) const { return {last_, with_suites}; }
-  // Appends the replica's new events, in our own time, and then its status. Takes only its claims about itself.
+  // Appends the replica's new events, converted to our clock, and then its status. Ignores events about other replicas.
   void take(const StatusReport& report, std::uint64_t now_ms, std::vector<events::Event>& out);
 
  private:
   bool is_new(const events::NumberedEvent& read);
 
   const ReplicaId replica_;
-  std::uint64_t first_ = 0, last_ = 0;  // numbers of its events
-  std::uint64_t missed_ = 0;            // events that its ring dropped before we asked, or that were malformed
+  std::uint64_t first_ = 0, last_ = 0;  // the numbers of the replica's first event, and of the last one taken
+  std::uint64_t missed_ = 0;            // events that the replica dropped before we asked, or that we refused
   std::size_t credit_ = kMaxEventBytes;
   std::map<std::string, events::Value> suites_;
 };

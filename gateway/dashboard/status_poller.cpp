@@ -50,10 +50,10 @@ class StatusPoller {
     std::this_thread::sleep_for(std::chrono::milliseconds(100));
   }
 
-  // It reads cluster.toml each time, because the keys may have changed.
+  // Connects to the replicas. It reads cluster.toml each time, because the keys may have changed.
   void connect() {
     cluster_ = open_again(cluster_);
-    // Keep the later configuration if the file is older, so that Byzantine members of an ended one are not asked again.
+    // Keep the later configuration if the file is older, so that liars of an ended configuration are not asked again.
     if (known_ && known_->named(cluster_.config.chain().latest().name) != nullptr) cluster_.config.move_to(*known_);
     const std::optional<std::string> name = log_reading_client(cluster_);
     if (!std::exchange(is_writer_, !name) && is_writer_)
@@ -134,7 +134,7 @@ class StatusPoller {
 
   void take(StatusReport report) {
     PolledReplica& polled = replicas_.at(report.replica);
-    if (!cluster_.config.fault_injection) report.cut_off = report.slowed = {};  // only a Byzantine replica names any
+    if (!cluster_.config.fault_injection) report.cut_off = report.slowed = {};  // only a liar would report any
     if (report.configuration != cluster_.config.number) report.suspects.clear();
     polled.report_reader.take(report, wall_ms(), pending_events_);
     report.events.clear();
@@ -212,15 +212,15 @@ class StatusPoller {
   AuditRunner audit_runner_{event_buffer_};
   std::optional<ClusterClient> client_;
   bool is_writer_ = false;
-  FileStamp stamp_;  // of cluster.toml
+  FileStamp stamp_;  // of cluster.toml, at the last connect()
   Clock::time_point connected_at_;
   std::set<Digest> configurations_emitted_;
-  std::optional<Chain> known_;  // up to the last of those
+  std::optional<Chain> known_;  // the chain, up to the last configuration emitted
   std::map<ReplicaId, PolledReplica> replicas_;
   GroupStatus group_;                             // the latest reports of the replicas that are not down
   std::map<std::string, events::Value> verdict_;  // the last one emitted
   Clock::time_point repeat_verdict_at_;
-  std::uint32_t evidence_emitted_in_ = 0;  // the number of a configuration
+  std::uint32_t evidence_emitted_in_ = 0;  // the configuration whose proof of a fork was emitted
   std::vector<events::Event> pending_events_;
   std::string last_error_;  // the last one logged
 };

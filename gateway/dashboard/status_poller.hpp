@@ -9,8 +9,7 @@
 
 namespace breakwater::gateway {
 
-// Returns when `stop` is requested, so give it a thread of its own. Errors go to the log, and it tries again.
-// `plugin` may be null.
+// Runs until `stop`, on a thread of its own. It logs errors and tries again. `plugin` is null without the lab.
 void poll_status(const std::stop_token& stop, ClusterDir cluster, GroupMonitor& monitor, EventBuffer& event_buffer,
                  DashboardPlugin* plugin);
 

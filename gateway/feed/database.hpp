@@ -1,4 +1,4 @@
-// The small database interface that the journal and the read model use.
+// The small SQL interface under the feed's event journal and its tables of bookings: SQLite or PostgreSQL.
 #pragma once
 
 #include <filesystem>
@@ -42,7 +42,7 @@ class Database {
   virtual void begin_write() = 0;
   // Makes other callers of this function wait until the transaction ends.
   virtual void lock_schema() = 0;
-  // True once its file was deleted or replaced. Nobody would see what this connection writes.
+  // True once the database's file was deleted or replaced. Nobody would see what this connection writes.
   virtual bool is_gone() { return false; }
 };
 

@@ -38,8 +38,8 @@ std::string choose_client(const ClusterDir& cluster, const std::string& given) {
 
 }  // namespace
 
-// The learner's thread. It runs a Node, moves what the Node executes through its parts, and publishes the result.
-// None of the parts knows it. After start(), other threads call only journal_file() and the destructor.
+// The learner's thread. It runs a Node, records the events of each executed slot, and publishes the result. After
+// start(), other threads call only journal_file() and the destructor.
 class EmbeddedLearner::Worker final : public ReplicaObserver {
  public:
   Worker(ClusterDir cluster, const Options& options, PublishedState& published)
@@ -85,7 +85,7 @@ class EmbeddedLearner::Worker final : public ReplicaObserver {
     }
   }
 
-  // Returns when the learner should stop, or when cluster.toml has a change that no member can report.
+  // Follows the group until told to stop, or until no member answers and cluster.toml has new members or a new key.
   void follow() {
     std::tie(cluster_, keys_) = read_cluster_files();
     open_files();
@@ -141,7 +141,7 @@ class EmbeddedLearner::Worker final : public ReplicaObserver {
     const StoreIdentity identity = store_identity(cluster_.config, kSelf);
     if (!files_.reopen(identity)) {
       events_ = {};
-      clear_state();  // readers must learn that the journal is empty before it is
+      clear_state();  // tell readers before the journal is emptied
       published_.set_names({});
       files_.reset(identity);
     }
@@ -213,8 +213,8 @@ class EmbeddedLearner::Worker final : public ReplicaObserver {
     if (fault_ != Fault::diverged) fault_ = Fault::none;
   }
 
-  // A reconfiguration names the state at its slot. A learner with another state would silently install that one, and
-  // its journal would join two histories. Each is compared once: if the rebuilt copy differs too, it must install.
+  // Discards the state if it differs from the root in a reconfiguration. Otherwise the learner would silently install
+  // the right state, and its journal would mix two logs. It compares only once: a rebuilt copy must be free to install.
   void compare_with_reconfiguration(Reconfigurator& reconfigurator) {
     if (replica_->is_paused()) return;
     const Chain& chain = reconfigurator.chain();
@@ -225,7 +225,7 @@ class EmbeddedLearner::Worker final : public ReplicaObserver {
     if (replica_->executed() > end->slot || replica_->state_digest() != end->root) discard_history();
   }
 
-  // Tells the readers before it writes any file, because a write may fail. The next follow() replaces the files.
+  // Gives up a log that the group contradicts. It tells readers first, as a write may fail. follow() then restarts.
   [[noreturn]] void discard_history() {
     files_.discard_history(events_.span().last);
     fault_ = Fault::diverged;
@@ -276,8 +276,8 @@ class EmbeddedLearner::Worker final : public ReplicaObserver {
         readings_.fetched_bytes == 0 ? "" : fmt::format(", with {} MiB of state", readings_.fetched_bytes >> 20));
   }
 
-  // An export of this copy must name the settings under which its slots ran. The transport drops members with other
-  // settings, so a quorum that answers confirms these.
+  // Saves the shared settings, which an export of this copy must name. The transport drops members with other settings,
+  // so a quorum that answers confirms ours.
   void save_settings() {
     if (!sync_.status().hears_quorum || !files_.store().identity().settings.empty()) return;
     const auto saved = files_.store().save_settings(store_identity(cluster_.config, kSelf).settings);
@@ -305,7 +305,7 @@ class EmbeddedLearner::Worker final : public ReplicaObserver {
 
   // --- what other threads see
 
-  // Shows the bookings after this slot, with the names of their clients. Clients are never removed.
+  // Publishes the bookings as of this slot, with the names of their clients. Clients are never removed.
   void show_slot(SequenceNumber slot) {
     if (const Clients& clients = replica_->group().clients(); published_.names().size() != clients.size()) {
       ClientNames names = published_.names();
@@ -316,7 +316,7 @@ class EmbeddedLearner::Worker final : public ReplicaObserver {
     if (slot.value > 0) files_.note_slot_stored();
   }
 
-  // Readers wait for the bookings until the progress says that the learner has not caught up.
+  // Empties the bookings. Readers are locked out until the published progress says that the learner has not caught up.
   void clear_state() {
     bookings().clear();
     sync_.reset();
@@ -331,12 +331,11 @@ class EmbeddedLearner::Worker final : public ReplicaObserver {
 
   const bool keeps_running_;
   const std::string client_name_;
-  ClusterDir cluster_;  // as follow() has read it, like the keys
+  ClusterDir cluster_;  // as follow() last read it, like `keys_`
   SecretKeys keys_;
   std::function<void()> on_progress_;
   std::function<void(const OwnExecution&)> on_execute_;
 
-  // The parts.
   PublishedState& published_;
   LearnerFiles files_;
   EventRecorder events_;

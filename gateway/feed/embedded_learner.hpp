@@ -8,16 +8,16 @@
 
 namespace breakwater::feed {
 
-// It follows the group on a thread of its own, and checks every slot. It keeps the bookings in a LockedMachine and
-// the events in a Journal. It starts afresh when its files (gateway/feed/learner_files.hpp) are damaged, or when most
-// members have another history. After any other error, it retries. Any thread may call it.
+// It follows the group on a thread of its own, and checks every slot. It keeps the bookings in a LockedMachine and the
+// events in a Journal. It starts afresh when its files (gateway/feed/learner_files.hpp) are damaged, or when most
+// members' logs contradict its own. After any other error, it retries. Any thread may call it.
 class EmbeddedLearner {
  public:
   using Fault = LearnerFault;
   using Progress = LearnerProgress;
 
   struct Options {
-    std::string purpose;  // names its directory, so that it finds its own history again after a restart
+    std::string purpose;  // part of its directory's name, so that it finds its own files again after a restart
     std::string client;   // a reader or an operator; empty: any whose key is in the cluster directory
     // If set, it reports outages, and sends a command when a hold's time is up, because only a command ends a hold.
     bool keeps_running = false;
@@ -26,12 +26,12 @@ class EmbeddedLearner {
   EmbeddedLearner(ClusterDir cluster, const Options& options);
   ~EmbeddedLearner();
 
-  // Both are called on the learner's thread: `on_progress` after each change of progress(), and `on_execute` for each
-  // request, once booking_state() shows its slot.
+  // Starts the learner's thread, which calls `on_progress` after each change of progress(), and `on_execute` for each
+  // request, once booking_state() shows the request's slot.
   void start(std::function<void()> on_progress, std::function<void(const OwnExecution&)> on_execute = {});
 
   Progress progress() const { return published_.progress(); }
-  // The time since it last had every slot that a quorum of members reported. If it never had, the age of its last slot.
+  // The time since the state last had every slot that a quorum reported. If it never had, the age of its last slot.
   std::chrono::steady_clock::duration state_age() const { return published_.age(); }
   const LockedMachine& booking_state() const { return published_.bookings(); }
   // Returns nothing if booking_state() does not know the client yet.

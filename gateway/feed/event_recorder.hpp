@@ -17,7 +17,7 @@ class EventRecorder {
   std::uint64_t last_event_slot() const { return last_event_slot_; }
 
   void add(AgreedTime time, booking::Event event) { pending_.push_back({{}, time, std::move(event)}); }
-  // The events since the last call belong to this slot.
+  // Gives ids in this slot to the events that were added since the last call.
   void end_slot(std::uint64_t slot, const EventIds& ids) {
     for (std::uint64_t index = ids.first_index_of(slot); ended_ < pending_.size(); ++index)
       pending_[ended_++].id = {slot, index};
@@ -59,7 +59,7 @@ class EventRecorder {
   Journal::Span span_;                 // of the journal
   std::uint64_t last_event_slot_ = 0;  // no later slot of the journal has an event
   std::vector<Pending> pending_;       // not written yet
-  std::size_t ended_ = 0;              // how many of them have their id
+  std::size_t ended_ = 0;              // how many of `pending_` have their id
 };
 
 }  // namespace breakwater::feed

@@ -45,12 +45,12 @@ struct EventId {
   auto operator<=>(const EventId&) const = default;
 };
 
-// The event ids of one group. In a restored group, the indexes of each slot begin at a number that follows from the
-// group's id. So an id of another group is refused, also after two restores from one export.
+// The event ids of one group. In a restored group, the indexes of each slot begin at a number derived from the group's
+// id. So a gateway can refuse an event id from another group, even from a second restore of the same export.
 struct EventIds {
-  static constexpr std::uint64_t kIndexes = 100'000'000;  // of one slot
+  static constexpr std::uint64_t kIndexes = 100'000'000;  // how many indexes one slot has
   std::uint64_t first_index = 0;                          // a multiple of kIndexes
-  // A learner that has discarded a history has given out ids up to this slot. So it uses other indexes for those slots.
+  // A learner that has discarded a wrong log had given out ids up to this slot, so it uses other indexes for them now.
   std::uint64_t discarded_to = 0, first_rebuilt_index = 0;
 
   bool is_rebuilt(std::uint64_t slot) const { return slot > 0 && slot <= discarded_to; }
@@ -59,7 +59,7 @@ struct EventIds {
   }
   // An id that comes after all events of the slot.
   EventId end_of(std::uint64_t slot) const { return {slot, first_index_of(slot) + kIndexes - 1}; }
-  // Returns the position in the journal, or nothing for one that may be of another history.
+  // Returns the position in the journal, or nothing if `given` may be from another group or from a discarded log.
   std::optional<EventId> position_of(EventId given) const {
     if ((given.index == EventId::kEnd && !is_rebuilt(given.slot)) || given == end_of(given.slot))
       return EventId{given.slot};
@@ -82,7 +82,7 @@ inline bool is_of_later_restore(EventId given, std::uint64_t group_slot) {
 
 using ClientNames = std::map<ClientId, std::string>;
 
-// Returns one line, without the newline. An event of a checkpoint has no id.
+// Returns one line of JSON, without the newline. An event that only describes a snapshot of the state has no id.
 std::string event_json(const booking::Event& event, EventId id, AgreedTime time, const ClientNames& names);
 // Says that all events up to `end` have been sent. If `end` is within a slot, the line names the slot before.
 std::string heartbeat_json(EventId end, bool is_connected, bool is_within_slot = false);

@@ -13,8 +13,8 @@ namespace {
 
 constexpr const char* kDamaged = "a follower's journal is damaged; start this program again to rebuild it";
 
-// A row of either table. `a` and `b` are an event's slot and index, or the two ends of the span. Each event names the
-// one before it, and the span names the newest, so a missing row is detected.
+// A row of the table `events` or `span`. `a` and `b` are an event's slot and index, or the two ends of the span. Each
+// event holds the id of the one before it, and the span holds that of the newest, so a missing row is detected.
 struct Row {
   std::uint64_t a, b;
   std::string_view text;

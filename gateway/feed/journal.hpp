@@ -6,8 +6,7 @@
 
 namespace breakwater::feed {
 
-// Each object is one connection, for one thread. One connection may write while others read. Every function throws
-// UserError.
+// One connection, for one thread. One connection may write while others read. Every function throws UserError.
 class Journal {
  public:
   explicit Journal(const std::filesystem::path& file);
@@ -28,8 +27,7 @@ class Journal {
   // Reads the whole file, and throws if it is damaged. read() also checks each event.
   void check();
 
-  // One transaction. It also drops the events up to `now.pruned_to`. Throws unless the file still has the span
-  // `before`.
+  // Appends in one transaction, and drops the events up to `now.pruned_to`. Throws unless the file's span is `before`.
   void append(const std::vector<Line>& lines, const Span& before, const Span& now);
   void clear(const Span& now);
   void copy_to(const std::filesystem::path& file);

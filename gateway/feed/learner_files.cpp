@@ -69,7 +69,7 @@ void LearnerFiles::open_store(const StoreIdentity& identity) {
   }
   if (opened.error().is_transient) throw UserError(opened.error().message).passing_if(true);
 
-  // A mistake in the settings of cluster.toml must not cost a sound copy.
+  // Throw if only the settings differ: a mistake in cluster.toml must not make the learner discard a sound store.
   const std::optional<StoreIdentity> kept = identity_in(store_dir());
   if (!kept) return;
   is_of_other_group_ = kept->cluster != identity.cluster;
@@ -167,7 +167,7 @@ void LearnerFiles::discard_history(std::uint64_t last) {
   must_discard_ = true;
 }
 
-// If the group has lost slots, this journal may be the only record of what callers were told.
+// Keeps a copy of the events, because if the group has lost slots, they may be the only record of what callers saw.
 void LearnerFiles::save_discarded_history() {
   save_ids();
   try {

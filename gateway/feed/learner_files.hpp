@@ -1,4 +1,4 @@
-// The files of an embedded learner: its store, its journal of events, and a note of the history that it has discarded.
+// The files of an embedded learner: its store, its journal of events, and a note of the slots that it has discarded.
 #pragma once
 
 #include "admin/file_lock.hpp"
@@ -9,9 +9,9 @@
 
 namespace breakwater::feed {
 
-// The files only repeat what the members have, so it replaces those that are damaged or missing. But it moves an old
-// copy aside: after a disaster, that may be the only record of some bookings. Every function may throw UserError.
-// For the learner's thread, except that any thread may call journal_file().
+// The members have all that these files hold, so this class replaces damaged or missing ones. But it moves an old copy
+// aside: after a disaster, that may be the only record of some bookings. Every function may throw UserError. For the
+// learner's thread, except that any thread may call journal_file().
 class LearnerFiles {
  public:
   // Locks followers/PURPOSE-N, with the first N that is free. It forks, to check the store in a child process.
@@ -23,18 +23,18 @@ class LearnerFiles {
   const EventIds& ids() const { return ids_; }
   bool is_disk_full() const;
 
-  // Opens the files again that have failed or were deleted. If it returns false, the caller must reset().
+  // Reopens the files that have failed or were deleted. If it returns false, the caller must reset().
   bool reopen(const StoreIdentity& identity);
   // Begins with an empty store and an empty journal.
   void reset(const StoreIdentity& identity);
-  Store& store() { return *store_; }  // after one of those two has succeeded
+  Store& store() { return *store_; }  // valid after reopen() has returned true, or after reset()
 
   void note_slot_stored() { is_store_unused_ = false; }
   void note_store_damaged() { store_.reset(); }
   void note_write_failed() { must_reopen_ = true; }
   // Changes ids() for the slots up to `last`, and makes reopen() return false. It writes nothing, so it cannot fail.
   void discard_history(std::uint64_t last);
-  // Saves those ids, and a copy of the discarded events.
+  // Saves the changed ids(), and a copy of the discarded events.
   void save_discarded_history();
 
  private:
@@ -52,10 +52,10 @@ class LearnerFiles {
   std::optional<Journal> journal_;
   std::unique_ptr<WalDisk> disk_;
   std::optional<Store> store_;      // nothing if it cannot be trusted
-  bool must_discard_ = false;       // the files still hold a discarded history
+  bool must_discard_ = false;       // the files still hold slots that discard_history() gave up
   bool must_reopen_ = false;        // a write to the store has failed
   bool is_store_unused_ = false;    // the store is known to hold no slot
-  bool is_of_other_group_ = false;  // the store that was found at the start
+  bool is_of_other_group_ = false;  // the store that was found at the start belongs to another group
 };
 
 }  // namespace breakwater::feed

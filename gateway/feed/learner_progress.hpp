@@ -17,7 +17,7 @@ enum class LearnerFault : std::uint8_t {
   diverged,  // it has discarded its state, and has not caught up again
 };
 
-// How the learner stands with the members of the group.
+// Whether the learner hears the members of the group, and has caught up with them.
 struct SyncStatus {
   bool is_connected = false;   // a member answers
   bool has_caught_up = false;  // at some moment since the learner's start or last error
@@ -29,15 +29,15 @@ struct SyncStatus {
 
 // What the learner last read from its replica.
 struct ReplicaReadings {
-  std::uint64_t group_slot = 0;     // how far the group says it is
-  std::uint64_t fetched_bytes = 0;  // by state transfer
+  std::uint64_t group_slot = 0;     // the last decided slot, as the members report it
+  std::uint64_t fetched_bytes = 0;  // the bytes that state transfer has fetched
   double call_table_usage = 0;      // see CallTable::usage()
   bool operator==(const ReplicaReadings&) const = default;
 };
 
 struct LearnerProgress : SyncStatus, ReplicaReadings {
   LearnerFault fault = LearnerFault::none;
-  EventIds ids;  // they change before a history is discarded; nothing that was read from that history may be used then
+  EventIds ids;  // they change before the learner discards its log; what was read under the old ids is then invalid
   Journal::Span span;
   std::uint64_t last_event_slot = 0;  // no later slot has an event
   bool operator==(const LearnerProgress&) const = default;

@@ -20,7 +20,7 @@ class LockedMachine final : public StateMachine {
 
   // The rest is for the thread that executes.
   void listen(std::function<void(booking::Event)> on_event) { machine_.on_event = std::move(on_event); }
-  // The state is now that after `slot`.
+  // Marks the state as the one after `slot`, and lets readers in.
   void commit_slot(std::uint64_t slot) {
     lock_for_write();
     slot_ = slot;

@@ -15,7 +15,7 @@ namespace breakwater::feed {
 
 namespace {
 
-// The address may override the options before it. Without the timeouts, a vanished server is noticed after hours.
+// Connects. `address` may override the options before it. Without the timeouts, noticing a dead server takes hours.
 PGconn* connect_to(const std::string& address) {
   const std::pair<const char*, const char*> options[] = {{"connect_timeout", "10"},
                                                          {"keepalives_idle", "10"},
@@ -69,7 +69,7 @@ class Postgresql final : public Database {
     checked(PQexec(connection_.get(),
                    "BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL idle_in_transaction_session_timeout = '30s'"));
   }
-  // CREATE TABLE IF NOT EXISTS fails if another transaction creates the table at the same time. Any number would do.
+  // CREATE TABLE IF NOT EXISTS fails if another transaction creates the table meanwhile. Any lock number would do.
   void lock_schema() override { run("SELECT pg_advisory_xact_lock(7093842212345671)", {}, nullptr); }
 
  private:

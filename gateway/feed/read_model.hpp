@@ -7,9 +7,9 @@
 
 namespace breakwater::feed {
 
-// Each transaction holds whole slots, and moves the position in the table `progress` only if that is where it was
-// expected. So no event is lost or applied twice: not when the process is killed, not when the outcome of a commit is
-// unknown, and not when several processes write. Nothing outlives a transaction in the database's session.
+// Each transaction holds whole slots, and advances the slot in the table `progress` only from the expected value. So no
+// event is lost or applied twice: not when the process is killed, not when the outcome of a commit is unknown, and not
+// when several processes write. Nothing outlives a transaction in the database's session.
 //
 // Every function tries again while the database is unavailable, and says so on stderr. It throws UserError for any
 // other error, or when the timeout ends. After an interrupt, it returns early. One thread.
@@ -19,13 +19,13 @@ class ReadModel {
   // creates the tables if they are missing. If the first connection fails, it throws at once.
   ReadModel(std::string target, std::string group, std::optional<std::chrono::milliseconds> timeout);
 
-  // Hex digits that stay with this database, whatever its address is, until some process calls reset().
+  // A random id in hex, stored in the database. It stays the same until some process calls reset().
   const std::string& name() const { return name_; }
   // The database's last slot, when it was last read. Another process may move it forward, and a failover of the
   // database may move it back.
   std::uint64_t position() const { return position_; }
   void refresh();
-  // Empties the tables, unless the database no longer has that name.
+  // Empties the tables, unless the database's name() has changed from `name`.
   void reset(const std::string& name);
 
   // Visits events, as lines of JSON. It may be called several times, and must give the same events.

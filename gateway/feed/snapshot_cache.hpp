@@ -24,8 +24,8 @@ class SnapshotCache {
   explicit SnapshotCache(std::function<std::shared_ptr<const StateSnapshot>()> make) : make_(std::move(make)) {}
 
   // Returns a snapshot from which a reader can continue in a journal with that span. While two snapshots have readers,
-  // the later one serves beyond its lifetime. When the events after it are gone, the readers of the earlier one are cut
-  // off; they could not continue anyway.
+  // the newer one is used beyond kLifetime. Once the journal has dropped the events after the newer one, a third is
+  // made, and the readers of the oldest are cut off; they could not continue anyway.
   std::shared_ptr<const Entry> get(const Journal::Span& span, Clock::time_point now) {
     const bool has_readers = latest_.use_count() > 1;
     const std::shared_ptr<Entry> earlier = earlier_.lock();

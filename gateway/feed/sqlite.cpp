@@ -33,7 +33,7 @@ class Sqlite final : public Database {
       has_log = row[0] == "wal";
       return true;
     });
-    run("PRAGMA schema_version", {}, nullptr);  // the first read maps the index
+    run("PRAGMA schema_version", {}, nullptr);  // the first read maps the log's index (the -shm file)
     if (has_log)
       sqlite3_file_control(connection_.get(), "main", SQLITE_FCNTL_FILE_POINTER, static_cast<void*>(&indexed_file_));
   }
@@ -109,7 +109,7 @@ class Sqlite final : public Database {
   }
 
   std::string file_;
-  sqlite3_file* indexed_file_ = nullptr;  // the connection's, once it has a write-ahead log
+  sqlite3_file* indexed_file_ = nullptr;  // the connection's database file, once it has a write-ahead log
   std::uint64_t inode_ = 0, log_inode_ = 0;
   std::unique_ptr<sqlite3, Close> connection_;
   std::map<std::string, std::unique_ptr<sqlite3_stmt, Close>> statements_;

@@ -11,7 +11,7 @@ struct StateSnapshot {
   booking::BookingMachine machine;
   ClientNames client_names;
   EventId end;      // the position from which a reader continues
-  AgreedTime time;  // of this host, when it made the copy
+  AgreedTime time;  // this host's clock when the copy was made
 
   // One of its booking::StateEvents as a line of JSON. It has no id.
   std::string line_of(const booking::Event& event) const { return event_json(event, {end.slot}, time, client_names); }

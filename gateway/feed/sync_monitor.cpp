@@ -28,8 +28,8 @@ void SyncMonitor::update(const Observation& seen, Clock::time_point now) {
   const bool is_confirmed = status_.hears_quorum && now - unconfirmed_.time <= kConfirmationTimeout;
   status_.is_stalled = !is_confirmed && now - advanced_at_ > kIsolationTimeout;
 
-  // A liar can claim any slot. So the learner has caught up when n-f members claim no later one. If fewer answer, it
-  // trusts them after the others had time to answer, but not if they say that the group has no history.
+  // A liar can claim any slot. So the learner has caught up when n-f members claim no higher one. If fewer answer, it
+  // trusts them once the others have had time to answer, unless they are no quorum and the journal is still empty.
   const bool trusts_few = members.heard > 0 && members.not_ahead == members.heard &&
                           now - connected_at_ > kAnswerTimeout && (status_.hears_quorum || seen.journal_slot > 0);
   const bool has_all_slots = members.not_ahead >= seen.quorums.n - seen.quorums.f || trusts_few;

@@ -17,7 +17,7 @@ class SyncMonitor {
     Quorums quorums;
     bool is_paused;  // its disk is full, so it drops what the members say
     std::uint64_t executed_slot, journal_slot, group_slot;
-    AgreedTime slot_time, wall_time;  // of the last executed slot, or 0; and of this host now
+    AgreedTime slot_time, wall_time;  // the last executed slot's agreed time, or 0; and this host's clock
   };
 
   explicit SyncMonitor(Clock::time_point now) : current_at_(now) {}
@@ -26,13 +26,13 @@ class SyncMonitor {
   void on_recovered(std::uint64_t slot, Clock::time_point now);
   void on_advance(Clock::time_point now) { advanced_at_ = now; }
   void update(const Observation& seen, Clock::time_point now);
-  // After an error, only the age of the state is still known.
+  // Forgets everything but the age of the state. Call it after an error.
   void reset() { *this = SyncMonitor(current_at_); }
 
   const SyncStatus& status() const { return status_; }
   Clock::time_point connected_at() const { return connected_at_; }
-  Clock::time_point confirmed_at() const { return unconfirmed_.time; }  // since then, a quorum is behind the learner
-  Clock::time_point current_at() const { return current_at_; }          // the state was up to date then
+  Clock::time_point confirmed_at() const { return unconfirmed_.time; }  // when it was last not ahead of a quorum
+  Clock::time_point current_at() const { return current_at_; }          // when the state was last up to date
 
  private:
   struct SlotAtTime {
@@ -43,9 +43,9 @@ class SyncMonitor {
   SyncStatus status_;
   Clock::time_point heard_at_, connected_at_, advanced_at_, current_at_;
   std::uint64_t recovered_slot_ = 0;
-  SlotAtTime unconfirmed_;              // the learner's last slot then; it stays while a quorum is behind that slot
-  std::optional<SlotAtTime> age_mark_;  // the group had this slot then
-  bool was_current_ = false;            // the learner has reached such a mark
+  SlotAtTime unconfirmed_;              // the learner's last slot at a time; frozen while a quorum is behind that slot
+  std::optional<SlotAtTime> age_mark_;  // a slot that the group had at a time, and the learner lacks
+  bool was_current_ = false;            // the learner has reached an `age_mark_` before
 };
 
 }  // namespace breakwater::feed

@@ -21,13 +21,13 @@ struct Route {
   std::function<void(const RouteCall&)> handler;
 };
 
-// Returns the words for the pattern's stars, or nothing if the path does not fit.
+// Returns the decoded parts of `path` that stand for the pattern's stars, or nothing if the path does not match.
 std::optional<std::vector<std::string>> match(std::string_view pattern, std::string_view path);
 
 // Whether the field Accept lists this media type, which is in lower case. A wildcard does not count.
 bool accepts(const HttpRequest& request, std::string_view type);
 
-// Whether the request has that bearer token. No request has the empty one.
+// Whether the request has that bearer token. Always false if `token` is empty.
 bool carries_token(const HttpRequest& request, const std::string& token);
 // Like carries_token(), but answers 401 with `advice` if the token is missing or wrong.
 bool require_token(const RouteCall& call, const std::string& token, const std::string& advice);

@@ -9,7 +9,7 @@
 #include <iostream>
 #include <list>
 #include <nlohmann/json.hpp>
-// Boost 1.74 needs this before its own headers.
+// Boost 1.74 needs <utility> before its own headers.
 #include <utility>
 // clang-format off
 #include <boost/asio/dispatch.hpp>
@@ -100,12 +100,12 @@ struct HttpServer::Inner {
   std::uint64_t slot = 0;
   std::string date;
   std::size_t unsent_bytes = 0;
-  std::size_t reserved = 0;  // connections whose reserved response is not made yet
+  std::size_t reserved = 0;  // connections under reserve_connection() whose response is not made yet
   Connection* in_handler = nullptr;
   Connections open;        // the oldest first
   Connections streams;     // the next to be asked first; they are not in `open`
-  Connections waiting;     // for their client to send a request or to take a response, the longest first
-  Connections idle;        // between two requests, the longest first
+  Connections waiting;     // those that wait for their client to send or to read, the longest wait first
+  Connections idle;        // those between two requests, the longest idle first
   Connections kept_alive;  // those that stay open after a response
   std::size_t streams_to_poll = 0;
   SteadyClock::time_point next_warning;
@@ -169,8 +169,8 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
   bool owes_response(SteadyClock::time_point now) {
     return is_reserved_ || (now < reserved_until_ + kTimeout && (has_unsent_bytes() || kernel_holds_output()));
   }
-  // Whether it may be closed to make room. A new connection gets time for its first response, and one with a reserved
-  // response for its next request. Others get no time, or callers without a token could hold all connections.
+  // Whether it may be closed to make room. A new connection gets time for its first response, and one that was reserved
+  // gets time for its next request. Others get no time, or callers without a token could hold all connections.
   bool may_be_evicted(SteadyClock::time_point now) {
     if (now < reserved_until_ + kEvictionGrace && !is_draining_) return false;
     const bool is_new = now < accepted_at_ + kEvictionGrace;
@@ -219,7 +219,7 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
     out_.swap(bytes);
     server_.unsent_bytes += out_.size() - bytes.size();
   }
-  // Whether this connection may stay open. A fixed set may, because making all callers reconnect costs much capacity.
+  // Whether this connection may stay open. The same ones keep that right, because reconnecting everybody is costly.
   bool keep_alive() {
     if (server_.kept_alive.size() < server_.max_kept_alive) kept_.move_to(server_.kept_alive, this);
     return kept_.is_in(server_.kept_alive);
@@ -266,7 +266,7 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
     if (failure) {
       if (wait_.is_in(server_.idle)) wait_in(server_.waiting);
       Failure ignored;
-      static_cast<void>(socket_.cancel(ignored));  // the wait of a stream
+      static_cast<void>(socket_.cancel(ignored));  // ends the wait that begin_stream() started
       return linger();
     }
     if (is_draining_) return receive();
@@ -381,7 +381,7 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
 
   void on_sent() {
     hold({});
-    if (reader_) return receive();  // that was status 100, or a step of the handshake
+    if (reader_) return receive();  // what was sent was status 100, or a step of the TLS handshake
     if (more_) {
       wait_.remove();
       return asio::post(server_.io, [self = shared_from_this()] { self->pull(); });
@@ -409,7 +409,7 @@ class HttpServer::Connection : public std::enable_shared_from_this<Connection> {
   std::unique_ptr<RequestReader> reader_;  // until a request is whole
   std::shared_ptr<HttpRequest> request_;   // from then until it is answered
   Framing framing_;
-  std::string out_;  // not empty only while it waits for its client
+  std::string out_;  // the bytes being sent; empty unless it waits for its client to read
   std::function<std::optional<std::string>()> more_;
   bool has_received_ = false;
   bool is_reserved_ = false;

@@ -31,12 +31,12 @@ struct HttpResponse {
   unsigned status = 200;
   std::string type, body;
   std::map<std::string, std::string> headers = {};
-  std::optional<std::uint64_t> slot = {};  // the slot of the state that it shows; by default, the server's
+  std::optional<std::uint64_t> slot = {};  // for the header Breakwater-Slot; by default, that of set_slot()
   // If set, the response is a stream. The server calls `more` on its own thread, whenever the caller has taken all
   // earlier text. It returns the next text, an empty one if there is none yet, or nothing at the end. It throws
   // StreamAborted if it cannot reach its end, and the caller then sees a broken response.
   std::function<std::optional<std::string>()> more = {};
-  std::string reason = {};  // of a problem
+  std::string reason = {};  // the `reason` of a problem(), for the metrics
   // True for a stream that never ends, and that its caller can resume. A stopping server ends it between two texts.
   bool is_endless = false;
 };
@@ -49,15 +49,15 @@ void log_to_stderr(const std::string& text);
 // An error in the form of RFC 9457. `members` is an object with more members for it.
 HttpResponse problem(unsigned status, const std::string& reason, const std::string& detail);
 HttpResponse problem(unsigned status, const std::string& reason, const std::string& detail, const Json& members);
-// 503: nothing was sent to the group.
+// A 503 response. Use it only if nothing was sent to the group.
 HttpResponse unavailable(const std::string& reason, const std::string& detail);
 
 // It serves on the thread that calls run(). A connection has one request at a time.
 class HttpServer {
  public:
-  // Beyond this many connections, idle ones are closed, and new ones after their response. An eighth more may be open,
-  // so that new callers get an answer. Then the oldest is closed, but see reserve_connection(). All together get at
-  // most two thirds of the file descriptors for callers.
+  // Beyond this many connections, the server closes idle ones, and closes new ones after their response. An eighth more
+  // may be open, so that new callers get an answer. Beyond that it closes the oldest, but see reserve_connection().
+  // Connections get at most two thirds of the file descriptors that are left for callers.
   static constexpr std::size_t kMaxConnections = 1024;
   // Streams do not count as connections, and get the rest of those descriptors. A stream beyond the limit gets 503.
   static constexpr std::size_t kMaxStreams = 16384;
@@ -69,7 +69,7 @@ class HttpServer {
   // longer than the time for which pools and load balancers keep an idle connection, commonly 60 to 600 seconds.
   static constexpr std::chrono::seconds kIdleTimeout{620};
 
-  // Call it once, from any thread, while the server exists.
+  // Sends the response. Call it once, from any thread, while the server exists.
   using Respond = std::function<void(HttpResponse)>;
   using Handler = std::function<void(const HttpRequest&, Respond)>;
   // Sees every answer when its header is written, and the time since the request was whole. If the server refuses a
@@ -87,16 +87,15 @@ class HttpServer {
 
   std::string address() const;  // ADDRESS:PORT
   bool is_on_loopback() const;
-  // Calls `should_stop` ten times a second until it returns. Once that is true, it takes no more connections, answers
-  // the requests that are under way, and returns. That takes at most kTimeout + `handler_timeout` + 2 seconds.
+  // Serves, and calls `should_stop` ten times a second. Once that is true, it takes no more connections, answers the
+  // requests that are under way, and returns. That takes at most kTimeout + `handler_timeout` + 2 seconds.
   void run(Handler handler, const std::function<bool()>& should_stop, std::chrono::milliseconds handler_timeout);
   // For any thread: runs `work` on the server's thread.
   void post(std::function<void()> work);
 
-  // The rest is for the server's thread. Call this only inside the handler. It protects the request's connection from
-  // eviction until the caller has the response, or has left it unread for kTimeout. Returns false if too many are
-  // reserved; then refuse the request. The last places are for writes. Check the token first, or anybody could take all
-  // places.
+  // The rest is for the server's thread. reserve_connection(), inside a handler, protects the request's connection from
+  // eviction until the caller has the response, or has left it unread for kTimeout. It returns false if too many are
+  // reserved; then refuse the request. Some are kept for writes. Check the token first, or anybody could take them all.
   bool reserve_connection();
   void set_slot(std::uint64_t slot);
   // Asks all streams for more. They are also asked once a second.

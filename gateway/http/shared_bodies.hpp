@@ -7,7 +7,7 @@
 
 namespace breakwater::gateway {
 
-// A text stays while somebody keeps or reads it. For the server's thread.
+// A text lives as long as a cache or a reader holds it. For the server's thread.
 class SharedBodies {
  public:
   static constexpr std::size_t kMaxBytes = std::size_t{64} << 20, kPageBytes = std::size_t{16} * 1024;
@@ -17,8 +17,8 @@ class SharedBodies {
     std::shared_ptr<const bool> reading = std::make_shared<const bool>();  // each reader holds a copy
   };
 
-  // While the texts together exceed `max_bytes`, it evicts one: first those without a reader, then the one whose
-  // readers have been idle the longest. The new text and one other always stay.
+  // Stores a text. While all texts together exceed `max_bytes`, it evicts one: first those without a reader, then the
+  // one whose readers have been idle the longest. The new text and one other always stay.
   std::shared_ptr<Text> add(std::string bytes, std::size_t max_bytes = kMaxBytes);
   static HttpResponse response(const std::string& type, const std::shared_ptr<Text>& text, std::uint64_t slot);
 

@@ -111,7 +111,7 @@ std::string TlsSession::encrypt(std::string_view text, bool is_last) {
   if (is_last && SSL_is_init_finished(ssl_.get()) == 1) SSL_shutdown(ssl_.get());
   std::string bytes(BIO_ctrl_pending(SSL_get_wbio(ssl_.get())), '\0');
   BIO_read_ex(SSL_get_wbio(ssl_.get()), bytes.data(), bytes.size(), &size);
-  SSL_set0_wbio(ssl_.get(), BIO_new(BIO_s_mem()));  // the old one would keep the memory of its longest response
+  SSL_set0_wbio(ssl_.get(), BIO_new(BIO_s_mem()));  // the old buffer would keep its largest size
   return bytes;
 }
 

@@ -22,9 +22,9 @@ class TlsCertificate {
   // Throws UserError if a file is unreadable, or if the two do not belong together.
   TlsCertificate(std::filesystem::path chain_file, std::filesystem::path key_file);
 
-  // Reads the files again if they have changed; open connections go on. Throws like the constructor, once for each
-  // change, and keeps the earlier certificate then. It also throws for a certificate that has expired or is not valid
-  // yet. A later call takes the latter when its time has come.
+  // Reads the files again if they have changed; open connections go on. If they are unusable, or the certificate is
+  // expired or not valid yet, it keeps the earlier certificate and throws UserError, once for each change. A later call
+  // switches to a certificate that has become valid.
   void reload();
   struct Validity {
     std::time_t begin, end;
@@ -49,7 +49,7 @@ class TlsSession {
  public:
   explicit TlsSession(const TlsCertificate& certificate);
 
-  // Takes bytes from the caller, and returns the text that they complete. Returns nothing if they break the protocol.
+  // Decrypts bytes from the peer, and returns the plain text so far. Returns nothing if they break the protocol.
   std::optional<std::string> decrypt(std::string_view received);
   // Whether encrypt("") has something to send: a step of the handshake, or an alert.
   bool has_output() const;

@@ -118,7 +118,7 @@ std::optional<HttpResponse> RequestReader::take_fields() {
   }
   const std::optional<std::string> host = request_.header("host");
   request_.host = to_lower(host.value_or(""));
-  const bool has_one_host = host ? is_authority(request_.host) : request_.is_http_1_0;  // two are joined, and so fail
+  const bool has_one_host = host ? is_authority(request_.host) : request_.is_http_1_0;  // two, once joined, fail
   if (!take_target({message.target().data(), message.target().size()}, request_))
     return malformed_request("ask for a path, or for an http or https URL");
   if (!has_one_host) return malformed_request("send one Host, with a host name or an address");

@@ -1,7 +1,7 @@
 // HTTP messages as bytes (RFC 9112), without I/O. Boost.Beast parses the requests; this adds our limits.
 #pragma once
 
-// Boost 1.74 needs this first.
+// Boost 1.74 needs <utility> before its own headers.
 // clang-format off
 #include <utility>
 // clang-format on

@@ -18,14 +18,14 @@ using Texts = std::vector<std::string>;
 using Value = std::variant<std::uint64_t, std::string, Numbers, Texts>;
 
 struct Event {
-  static constexpr std::size_t kMaxBytes = 32 * 1024;  // of a line
+  static constexpr std::size_t kMaxBytes = 32 * 1024;  // the longest line of JSON
 
   std::string type;                  // a row of the table in event.cpp
   std::uint64_t ms = 0;              // since 1970
   std::optional<ReplicaId> replica;  // the replica that it is about; absent if it is about the group
   std::map<std::string, Value> fields = {};
 
-  // The caller guarantees that the type has this field.
+  // These return a field's value. The caller guarantees that the event has the field.
   std::uint64_t number(const std::string& name) const { return std::get<std::uint64_t>(fields.at(name)); }
   const std::string& text(const std::string& name) const { return std::get<std::string>(fields.at(name)); }
 };
@@ -35,7 +35,7 @@ bool is_emitted_by_replica(const Event& event);
 // True for rare, important events, which a buffer keeps even when many ordinary ones follow.
 bool is_notable(const Event& event);
 
-// One line of ASCII, without the newline. `n` is the event's place in its stream.
+// Returns the event as one line of JSON in ASCII, without the newline. `n` is the event's position in its stream.
 std::string line_of(const Event& event, std::uint64_t n);
 
 struct NumberedEvent {

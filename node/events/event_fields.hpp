@@ -16,7 +16,7 @@ inline constexpr std::size_t kMaxSuitesShown = 120;
 // Returns nothing if the command names no booking.
 std::optional<booking::BookingId> booking_of(const booking::Command& command);
 
-// The event fields of a batch, which may be null: its number of commands (without call headers), and the first few.
+// Returns the event fields of `batch` (null counts as empty): how many service commands it has, and the first in words.
 std::map<std::string, Value> fields_of(const BatchPtr& batch);
 
 // A booking command of a new request, and what happened to it in this slot.
@@ -28,15 +28,15 @@ struct BookingOutcome {
 // Calls `visit` with the outcome of each booking command in `answers`, until it returns false.
 void for_each_outcome(std::span<const Application::Answer> answers,
                       const std::function<bool(const BookingOutcome&)>& visit);
-// One sentence, without its full stop.
+// Returns the outcome as one sentence, without a full stop.
 std::string describe_outcome(const BookingOutcome& outcome);
 
-// Returns the fields of a `suites` event, for the first suites of a voyage. An unknown name stands for the voyage that
-// was opened last. Returns nothing if there is no voyage.
+// Returns the fields of a `suites` event, for the first suites of `voyage`. If that voyage is unknown, it takes the one
+// that was opened last. Returns nothing if there is no voyage at all.
 std::optional<std::map<std::string, Value>> suites_of(const booking::BookingMachine& machine, const std::string& voyage,
                                                       AgreedTime now);
 
-// Returns the event that describes a configuration. Without `has_real_keys`, it has no keys to check signatures with.
+// Returns the event that describes a configuration. It lists the members' public keys only if `has_real_keys`.
 Event group_event(const ChainEntry& chain_entry, std::uint64_t ms, bool has_real_keys = true);
 
 }  // namespace breakwater::events

@@ -13,7 +13,7 @@ namespace breakwater::events {
 namespace {
 
 constexpr std::size_t kMaxTopics = 512, kMaxUntracedRecords = 1024, kMaxSlotsPerMessage = 64;
-constexpr std::size_t kMaxEventsPerPeer = 24, kMaxEventsPerPeerOfAll = 256;  // of one topic
+constexpr std::size_t kMaxEventsPerPeer = 24, kMaxEventsPerPeerOfAll = 256;  // in one topic; "OfAll": with traces_all_
 constexpr std::uint64_t kMaxUnsampledTopicsPerSecond = 3, kMinMsBetweenLies = 10'000;
 
 }  // namespace
@@ -78,7 +78,7 @@ void MessageTracer::executed(const Committed& slot) {
        .digest = slot.batch ? slot.batch->digest : kNullDigest});
 }
 
-// Marks that this replica has a quorum. That is inferred from what it sends, so it shows what the engine really did.
+// Records that this replica has a quorum. It infers that from a message sent, so it shows what the engine really did.
 void MessageTracer::add_quorum(std::string_view kind, const Record& cause) {
   if (kind.empty() || cause.type != Type::sent || cause.author != self_ || cause.is_lie()) return;
   add({.type = Type::quorum,
@@ -140,8 +140,8 @@ void MessageTracer::add(Record record) {
   if (untraced_.size() > kMaxUntracedRecords) untraced_.pop_front();
 }
 
-// Whether to emit the record. A refusal during processing is emitted only if the message's arrival was. The next
-// arrival of that message is then emitted too, because it may succeed.
+// Whether to emit the record. A refusal during processing is emitted only if the message's arrival was emitted. The
+// next arrival of that message is then emitted too, because the replica may accept it this time.
 bool MessageTracer::is_news(const Record& r, const Extra& extra, EmittedOfPeer& emitted) const {
   std::string message = fmt::format("{} {} {} {}{} ", r.kind, r.author.value, r.view, r.detail, extra.signers);
   if (r.digest) message += short_hex(*r.digest);

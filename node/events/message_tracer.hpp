@@ -18,7 +18,7 @@ struct Topic {
   auto operator<=>(const Topic&) const = default;
 };
 
-// Returns the diagram in which a lie is shown. Of two conflicting statements, pass the second.
+// Returns the diagram that shows a Byzantine replica's statement. Of two conflicting statements, pass the second.
 Topic topic_of(const Statement& lie);
 
 // Equal events are emitted once, so retransmissions add none. Messages without a slot or view change, such as
@@ -34,14 +34,14 @@ class MessageTracer {
   // Starts to trace this topic, and also emits its latest events from before the call.
   void trace(Topic topic);
   void clear();
-  // Called when a topic begins to be traced, whatever the cause. It may be empty.
+  // An optional callback, called whenever the tracing of a topic begins.
   std::function<void(Topic)> on_trace;
 
   void sent(ReplicaId to, const Message& message) { add({.type = Type::sent, .peer = to}, message); }
-  // For fault injection. `lie` says why a correct replica would not have sent the message, and `fault` says what the
-  // network does to it. Either may be empty.
+  // Like sent(), under fault injection. `lie` says why a correct replica would not have sent the message, and `fault`
+  // says what the network does to the message. Either may be empty.
   void sent_with_fault(ReplicaId to, const Message& message, const std::string& lie, const std::string& fault);
-  // Call it after one of the two functions above.
+  // Records that a message will not reach `to`. Call it after sent() or sent_with_fault().
   void lost(ReplicaId to, const Message& message, const std::string& why);
   // A message has arrived. `refusal` is set if the checks before its signatures have rejected it.
   void arrived(ReplicaId from, const Message& message, std::optional<RejectReason> refusal);

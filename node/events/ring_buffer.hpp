@@ -13,16 +13,16 @@ class RingBuffer {
  public:
   struct Capacity {
     std::size_t usual, notable;
-    std::size_t bytes;  // for each of the two queues
+    std::size_t bytes;  // the most that each of the two queues may hold
   };
-  using Line = std::pair<std::uint64_t, std::string>;  // with its number
+  using Line = std::pair<std::uint64_t, std::string>;  // an event's number, and its JSON
 
   explicit RingBuffer(Capacity capacity) : capacity_(capacity) {}
 
   // The caller guarantees that the numbers increase.
   void add(const Event& event, std::uint64_t n);
-  // Appends the lines with higher numbers than `n`: the first `limit` ordinary and the first `limit` notable ones. They
-  // are valid until the next add().
+  // Appends to `out` the lines numbered above `n`: the first `limit` ordinary ones, and the first `limit` notable ones.
+  // The pointers are valid until the next add().
   void collect(std::uint64_t n, std::size_t limit, std::vector<const Line*>& out) const;
 
  private:

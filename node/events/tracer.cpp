@@ -13,7 +13,7 @@ namespace {
 constexpr std::size_t kMaxTracedSlots = 256, kMaxEventsPerSlot = 16, kMaxReceivedProposals = 64, kMaxDeferred = 64;
 constexpr std::size_t kMaxOutcomes = 4;  // the most outcomes shown for a slot of a live replica
 constexpr std::size_t kMaxKeptResultBytes = 16 * 1024;
-constexpr std::uint64_t kMinBetweenMs = 50;  // between two sampled slots, whatever times a primary proposes
+constexpr std::uint64_t kMinBetweenMs = 50;  // the least time between two sampled slots, whatever a primary proposes
 
 }  // namespace
 
@@ -111,7 +111,7 @@ void Tracer::sent(const Message& message) {
   const MessageScope scope = scope_of(message);
   const ViewNumber view(scope.view.value_or(0));
   const SequenceNumber first(scope.slots.value().first), last(scope.slots->last);
-  if (meaning.batch_at == nullptr) {  // it accepts a range of slots, and does not say what they hold
+  if (meaning.batch_at == nullptr) {  // the vote is for a range of slots, and names no digests
     for (auto slot = traced_.lower_bound(first); slot != traced_.end() && slot->first <= last; ++slot)
       voted(slot->first, view, std::string(meaning.vote), "");
     return;
@@ -151,7 +151,7 @@ void Tracer::on_execute(const Committed& slot, const Answers& answers) {
   when_traced(slot.sequence, [this, slot, first = std::move(first)] { emit_execution(slot, first, false); });
 }
 
-// Emits a slot's execution. A late one comes without its bookings, which would undo newer ones in a viewer.
+// Emits a slot's execution. A slot traced late has no `booked` events, because they would undo newer ones in a viewer.
 void Tracer::emit_execution(const Committed& slot, std::span<const Application::Answer> answers, bool with_bookings) {
   Texts outcomes;
   for_each_outcome(answers, [&](const BookingOutcome& outcome) {
@@ -198,7 +198,7 @@ void Tracer::observe(const EngineStatus& status) {
                        {"why", std::string(name_of(status.view_change_reason))}});
   }
   view_ = status.view;
-  if (traced_.contains(status.chosen)) decided(status.chosen);  // earlier ones may still be open
+  if (traced_.contains(status.chosen)) decided(status.chosen);  // lower slots may still be undecided
 }
 
 void Tracer::convicted(ByteView bytes) {

@@ -1,4 +1,4 @@
-// Emits the trace events of one replica. Each reports only on itself, so a Byzantine one cannot invent others' votes.
+// Emits the trace events of one replica. A replica reports only on itself, so a liar cannot invent others' votes.
 #pragma once
 
 #include <deque>
@@ -32,12 +32,12 @@ class Tracer final : public ReplicaObserver {
   // Resets the tracer: views count from 0 again, and a slot after the reconfiguration may be proposed anew.
   void begin_configuration(SequenceNumber executed);
   void sent(const Message& message);
-  // Call sent() first, and then tell this what happens to each copy.
+  // The tracer of single messages. After sent(), tell it what happens to the copy for each receiver.
   MessageTracer& messages() { return messages_; }
   void observe(const EngineStatus& status);
-  // Emits the evidence, and its proposals that this replica received, once for each configuration, accused and kind.
+  // Emits the evidence and the received proposals that it cites, once for each configuration, accused replica and kind.
   void convicted(ByteView evidence);
-  // The voyage of the last booking that it emitted; empty if there was none.
+  // The voyage that the latest emitted booking or opening was about; empty if there was none.
   const std::string& voyage() const { return voyage_; }
 
  private:
@@ -64,13 +64,13 @@ class Tracer final : public ReplicaObserver {
   Clock clock_;
   Sink emit_;
   MessageTracer messages_;
-  std::map<SequenceNumber, std::set<std::string>> traced_;  // with their events, so that none is emitted twice
-  std::deque<std::pair<SequenceNumber, std::function<void()>>> deferred_;  // the latest events of other slots
+  std::map<SequenceNumber, std::set<std::string>> traced_;  // the traced slots, and the events emitted for each
+  std::deque<std::pair<SequenceNumber, std::function<void()>>> deferred_;  // the latest events of untraced slots
   std::pair<ViewNumber, SequenceNumber> newest_;                           // the view and slot of the newest proposal
   SequenceNumber executed_;
   std::uint64_t second_ = 0, chosen_at_ = 0;
-  std::deque<ReceivedProposal> received_;  // the latest
-  bool sees_batches_ = true;               // false if proposals hide their batches; it then samples at execution
+  std::deque<ReceivedProposal> received_;  // the latest proposals, for convicted()
+  bool sees_batches_ = true;  // false if proposals hide their batches; slots are then sampled as they execute
   std::optional<ViewNumber> view_;
   std::set<std::tuple<Digest, ReplicaId, std::string_view>> convictions_;  // configuration, accused, kind
   std::string voyage_;

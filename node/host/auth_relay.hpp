@@ -21,10 +21,10 @@ class AuthRelay {
   // Removes the authenticators of these requests, and returns them by backup: at most one for each request.
   std::map<ReplicaId, RelayedAuths> take(const std::vector<RequestKey>& requests);
 
-  // At a backup. `key` came over the channel of `client`, whose key had this `version`.
+  // At a backup. Stores the MAC key that `client` sent for `session`, while its signing key had this `version`.
   void set_key(ClientId client, KeyVersion version, SessionId session, const MacKey& key);
   enum class Verdict { authentic, no_key, bad_mac };
-  // `version` is that of the client's current key.
+  // At a backup. Checks the MAC of a relayed authenticator. `version` is that of the client's current signing key.
   Verdict check(const RelayedAuth& auth, KeyVersion version) const;
 
  private:

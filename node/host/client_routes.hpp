@@ -18,22 +18,21 @@ class ClientRoutes {
   static constexpr std::size_t kRecentRoutes = 4;   // per session; a new route replaces the least recently heard
   static constexpr std::size_t kNumbersKept = 256;  // routes by request number, per session; drops the lowest first
 
-  // Records a frame from `client` on `route`. Unrequested answers may go there.
+  // Records a frame from `client` on `route`. Replies to requests that went only to other replicas may use that route.
   void heard(ClientId client, const ClientRoute& route, SessionId session = kSharedSession);
   // Records that `route` sent request `number`. The answer goes to the last route that sent it.
   void asked(ClientId client, RequestNumber number, const ClientRoute& route);
   // The client wants no reply to request `number` from this replica, unless it sends that request here itself.
   void waive(ClientId client, RequestNumber number);
 
-  // Returns the route that sent request `number`. A replica also answers requests that the client did not send to it.
-  // For those, returns the session's recent routes, oldest first. Returns no route for a
-  // session that was never heard.
+  // Returns the route that sent request `number`, or no route if the reply is waived or the session was never heard.
+  // For a request that the client sent only to other replicas, returns the session's recent routes, oldest first.
   std::vector<ClientRoute> routes_of(ClientId client, RequestNumber number) const;
 
  private:
   struct Session {
     std::vector<ClientRoute> recent;                             // the most recently heard comes last
-    std::map<RequestNumber, std::optional<ClientRoute>> askers;  // empty for a waived answer
+    std::map<RequestNumber, std::optional<ClientRoute>> askers;  // who sent each request; empty if the reply is waived
     std::uint64_t last_heard = 0;                                // a value of `frames_`
   };
   const Session* find(ClientId client, RequestNumber number) const;

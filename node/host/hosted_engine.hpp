@@ -19,12 +19,12 @@ class HostedEngine {
   const GateAuthenticator& authenticator() const { return *authenticator_; }
   // Returns the signer for replies to clients, or null if replies are not signed.
   Signer* reply_signer() { return descriptor_.signs ? &signer_ : nullptr; }
-  // Returns the check of an archived slot's certificate, for learners. Empty if the engine's slots have none.
+  // Returns a function with which a learner checks an archived slot's certificate. Empty if the engine signs nothing.
   std::function<bool(ByteView record)> slot_checker() const;
 
   bool verifies_requests() const { return verifies_requests_; }
-  // Returns the verification that the authenticator needs for this request. Returns nothing if it needs none, because
-  // requests are not signed or the key is unknown.
+  // Returns the signature check that this request needs, so that a worker thread can run it. Returns nothing if
+  // requests are not signed, or if the client's key is unknown.
   std::optional<SignatureCheck> check_for(const Request& request) const;
   // Authenticates the request, without repeating a check that has run. `check` is what check_for() returned for this
   // request, in this configuration or an earlier one.

@@ -10,21 +10,20 @@
 
 namespace breakwater {
 
-// Encodes each message once, however many peers it goes to. All arguments except `peers` must outlive their use. One
-// thread.
+// Encodes each message once for all receivers. It keeps references to the routes, transport and engine. One thread.
 class NetSender final : public MessageSender {
  public:
   explicit NetSender(const ClientRoutes& routes) : routes_(routes) {}
-  std::function<void(const Message&)> on_send;                    // neither hook sees messages to learners
+  std::function<void(const Message&)> on_send;  // once a message; neither hook sees messages to learners
   std::function<void(ReplicaId to, const Message&)> on_transmit;  // for each receiver
   // Call it before any other function, and for each new engine. `peers`: every other replica of the group.
   void connect(ReplicaTransport& transport, const HostedEngine& engine, std::vector<ReplicaId> peers);
   // Returns a stand-in replica id for a learner on the client port. Messages to that id go to its connection.
   ReplicaId learner_at(const FromClient& from);
 
-  // The caller guarantees that `message` belongs to that engine.
+  // Sends to `to`, or to all peers. The caller guarantees that `message` belongs to the engine given to connect().
   void send(std::optional<ReplicaId> to, const MessagePtr& message) override;
-  // A reply to a client that this replica never heard is dropped: the client asks again.
+  // Drops the reply if this replica has never heard from the client, which will then ask again.
   void reply(const Reply& reply) override;
   bool reaches(ClientId client, RequestNumber number, std::size_t bytes) const override;
   void flush() override { transport_->flush(); }
@@ -45,7 +44,7 @@ class NetSender final : public MessageSender {
   const HostedEngine* engine_ = nullptr;
   std::vector<ReplicaId> peers_;
   std::uint64_t answer_bytes_ = 0;
-  std::map<ClientId, std::vector<ReplicaId>> learners_;  // by key; the most recently heard comes last
+  std::map<ClientId, std::vector<ReplicaId>> learners_;  // stand-in ids of each client, the most recently heard last
   std::vector<ClientRoute> learner_routes_;              // by id, from kFirstLearner on
 };
 

@@ -75,7 +75,7 @@ std::expected<void, std::string> ProcessHost::connect(ByteView final_frame) {
   return {};
 }
 
-// Listens on all interfaces for a host name, because a machine often resolves its own name to a loopback address.
+// Given a host name, it listens on all interfaces, because a machine often resolves its own name to a loopback address.
 std::string ProcessHost::listen_host(const std::string& host) const {
   if (!options_.listen.empty()) return options_.listen;
   return host != "localhost" && is_host_name(host) ? "*" : host;

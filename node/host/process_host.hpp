@@ -10,7 +10,7 @@
 
 namespace breakwater {
 
-// To the transport, a learner that is not a client has one of these client ids, plus its replica id.
+// On the client port, a member that is behind or a replica about to join has one of these ids, plus its replica id.
 inline constexpr ClientId kFirstLateMember{0xFFFF'0000}, kFirstNewcomer{kFirstLateMember.value + 256};
 inline bool is_learner_only(ClientId id) { return id >= kFirstLateMember && id != kAnonymousClient; }
 
@@ -32,8 +32,8 @@ class ProcessHost final : public ReplicaHost {
   std::uint32_t latest_protocol_version() const override { return options_.latest_protocol_version; }
   std::string refusal_to_host(const Member& self, const Configuration& next) const override;
 
-  // Lets the clients and newcomers that the replicated state names connect. A newcomer learns its own address here.
-  // Cheap if nothing has changed. The error is one line.
+  // Lets the clients and the joining replicas that `group` names connect. A joining replica also learns its own address
+  // here. Cheap if nothing has changed. The error is one line.
   std::expected<void, std::string> admit(const GroupState& group);
   // Set if the connections could not be made, for a temporary cause. A running replica goes on meanwhile, and calls
   // retry_connecting() now and then.
@@ -56,7 +56,7 @@ class ProcessHost final : public ReplicaHost {
   std::string listen_host(const std::string& host) const;
 
   const Options& options() const { return options_; }
-  NodePlugin* plugin() { return plugin_.get(); }  // or null
+  NodePlugin* plugin() { return plugin_.get(); }  // null without fault injection
   MessageSender& replica_sender() { return plugin_ ? plugin_->sender() : sender_; }
 
   // Called once the engine and the connections are those of the next configuration.
@@ -71,16 +71,16 @@ class ProcessHost final : public ReplicaHost {
   const ClusterConfig& cluster_;
   const Options options_;
   spdlog::logger& log_;
-  const Roster group_;  // all rosters of this process share its later keys
+  const Roster group_;  // from cluster.toml; all rosters of this process share the keys added to it later
   Clients clients_;
-  std::optional<std::uint64_t> changes_;  // the state's count of changes at the last admit()
+  std::optional<std::uint64_t> changes_;  // GroupState::changes() at the last admit()
   std::map<ReplicaId, Member> newcomers_;
 
   ChainEntry latest_;
   std::vector<Member> leavers_;
   std::optional<MemberRole> member_role_;
   TransportKeyPair keys_;
-  std::optional<Member> address_;  // where the others reach it
+  std::optional<Member> address_;  // where the other replicas reach this one
   std::optional<Roster> roster_;
   std::unique_ptr<HostedEngine> engine_;
 

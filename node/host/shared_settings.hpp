@@ -9,8 +9,7 @@ namespace breakwater {
 // What a store records of its group, so that it is never opened with another group's cluster.toml. It includes the
 // group's first settings. Later settings are in the chain of configurations.
 StoreIdentity store_identity(const ClusterConfig& cluster, ReplicaId self);
-// Returns a checksum of those settings, and of the group's switches. Replicas whose checksums differ do not hear each
-// other.
+// A checksum of store_identity()'s settings and cluster.switches(). Replicas ignore peers whose checksum differs.
 std::uint32_t checksum_for_peers(const ClusterConfig& cluster);
 
 // Returns the values that replicas report and `doctor` compares, by name. It leaves out the log's settings, and the

@@ -22,11 +22,11 @@ class EventLog {
   // Call this regularly, for example once a tick.
   void observe(const EngineStatus& status, const ReplicaCounters& counters, Clock::time_point now);
   void evidence(const EvidenceFound& found);
-  // Logs changes in the set of peers that have been silent for some seconds.
+  // Logs each peer that has fallen silent, or is heard again.
   void observe_silence(const std::set<ReplicaId>& silent_peers);
   // Logs changes in what the replica waits for on its host; "" means nothing.
   void observe_host(const std::string& waiting_for);
-  // Logs each request at level `debug`, by its client and its number, which are the same on all replicas.
+  // Logs each request at level `debug`. Its client and number identify the request on all replicas.
   void executed(SequenceNumber slot, const std::vector<Application::Answer>& answers, const Clients& clients);
 
  private:

@@ -26,7 +26,7 @@ UnixAddress health_address(const std::filesystem::path& data_dir) {
   return UnixAddress(fmt::format("@breakwater-health-{}-{}", directory.st_dev, directory.st_ino));
 }
 
-// Connects to the health socket, and checks which user listens there, because anybody can take an abstract name.
+// Connects to the health socket, and checks which user listens there, because anybody can bind an abstract name.
 std::optional<ucred> connect_to_replica(const FileDescriptor& socket, const std::filesystem::path& data_dir) {
   const UnixAddress address = health_address(data_dir);
   ucred peer{};
@@ -57,7 +57,7 @@ HealthListener::HealthListener(const std::filesystem::path& data_dir)
   listen();
 }
 
-// Binds the socket unless that is done. It may take several tries: the old process may still hold the name.
+// Binds the socket if it is not bound yet. That may take several calls: the previous process may still hold the name.
 void HealthListener::listen() {
   if (!listener_.is_open()) return;
   is_listening_ = is_listening_ || (::bind(listener_.get(), address_.get(), address_.size()) == 0 &&

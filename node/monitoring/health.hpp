@@ -12,7 +12,7 @@
 
 namespace breakwater {
 
-// Describes the replica in one line. admin/health/diagnosis.hpp judges it.
+// Describes the replica's role and progress in one line. admin/health/diagnosis.hpp decides whether it is healthy.
 std::string describe_replica(const StatusReport& report);
 
 // Any user of the host may ask, so the report holds no events and no figures of the load. The event loop answers, so a
@@ -32,11 +32,10 @@ class HealthListener {
   bool is_listening_ = false;
 };
 
-// Asks the replica of that directory. Returns nothing if it has not answered in time, or is in another network
-// namespace.
+// Asks the replica of `data_dir`. Returns nothing if it does not answer in time, or is in another network namespace.
 std::optional<StatusReport> ask_health(const std::filesystem::path& data_dir, std::chrono::milliseconds timeout);
 
-// Returns the process that would answer, if it is visible from here.
+// Returns the pid of the process that listens on the health socket, if this pid namespace can see it.
 std::optional<pid_t> health_listener_pid(const std::filesystem::path& data_dir);
 
 }  // namespace breakwater

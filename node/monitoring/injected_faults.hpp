@@ -11,11 +11,11 @@ namespace breakwater {
 bool is_lying_strategy(std::string_view strategy);
 
 // A replica counts as Byzantine until it has new keys (docs/protocol.md, "When the lying ends"). So these files in its
-// data directory hold the number of the last configuration in which it was told to lie, or ran a mutant.
+// data directory hold the last configuration in which it was told to lie, or ran a mutant (a deliberate bug).
 inline constexpr std::string_view kByzantineMark = "byzantine", kMutantMark = "mutant";
-// Whether the file `mark` names this configuration. False if it cannot be read.
+// Whether the file `mark` holds this configuration number. False if the file cannot be read.
 bool marks_configuration(const std::filesystem::path& mark, std::uint32_t configuration);
-// Whether either of the two files in `data_dir` names this configuration.
+// Whether either of the two files in `data_dir` holds this configuration number.
 bool is_marked_as_byzantine(const std::filesystem::path& data_dir, std::uint32_t configuration);
 
 }  // namespace breakwater

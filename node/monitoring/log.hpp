@@ -17,7 +17,7 @@ struct LogSettings;
 // Any thread may log. The caller owns it: there is no global logger, so that two replicas of one process never mix.
 std::shared_ptr<spdlog::logger> make_log(ReplicaId self, const LogSettings& settings);
 
-// Like queue_stderr() in node/monitoring/log_queue.hpp, with a notice in the format of that log.
+// Calls queue_stderr() (node/monitoring/log_queue.hpp), with a notice of dropped lines in the format of make_log().
 void queue_log(ReplicaId self, const LogSettings& settings);
 
 // Logs `message`, with fields for programs. Text lines leave the fields out, so the message must be complete.

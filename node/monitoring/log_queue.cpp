@@ -86,7 +86,7 @@ class LogQueue final : public std::streambuf {
   std::mutex mutex_;
   std::condition_variable changed_;
   std::string unfinished_;
-  std::deque<std::string> lines_;  // the first stays while it is written
+  std::deque<std::string> lines_;  // the front line stays here until it is written
   std::uint64_t dropped_ = 0;
   std::function<std::string(std::uint64_t)> notice_ = [](std::uint64_t lost) {
     return fmt::format("breakwater: dropped {} that the log could not take\n", plural(lost, "line"));

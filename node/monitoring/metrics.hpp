@@ -50,7 +50,7 @@ class Metrics {
     disk_.synced(static_cast<std::uint64_t>(duration.count()) / 1000);
   }
   SlowDiskDetector& disk() { return disk_; }
-  // Call it once a tick. Only a replica that answers clients hears the others' votes.
+  // Updates the figures. Call it once a tick. It counts missed votes only while this replica answers clients.
   void observe(const EngineStatus& status);
   // A slot that was known to be decided some seconds ago. A replica that has not executed it is stuck, or far behind.
   SequenceNumber settled() const { return recently_chosen_.front(); }
@@ -72,7 +72,7 @@ class Metrics {
   SequenceNumber executed_;
   SequenceNumber counted_, due_;  // the votes on the slots in (counted_, due_] are counted at next_count_
   Clock::time_point next_count_;
-  std::array<SequenceNumber, 4> recently_chosen_{};  // the decided slot at the last four counts, oldest first
+  std::array<SequenceNumber, 4> recently_chosen_{};  // the decided slot in each of the last four seconds, oldest first
   std::optional<ViewNumber> view_;
   std::map<ViewChangeReason, std::uint64_t> view_changes_;
   std::optional<Clock::time_point> stalled_since_;

@@ -26,7 +26,7 @@ void StateComparison::begin_configuration(const ChainEntry& entry, const Store& 
   configuration_ = entry.name;
   start_ = entry.base;
   const auto saved = store.get(Table::meta, as_bytes(kMismatchesKey));
-  if (!saved || !*saved) return;  // the check of the store reports damage
+  if (!saved || !*saved) return;  // the store's check at startup reports damage
   Reader in(**saved);
   if (Digest::from(in.raw(Digest::kSize)) != entry.name) return;
   while (in.remaining() >= sizeof(std::uint32_t) + sizeof(std::uint64_t)) {

@@ -1,8 +1,8 @@
 // Detects that this replica's state differs from a peer's. Only monitoring uses it: the protocol never does.
 //
-// Under load, two replicas are rarely at the same slot. So each keeps the roots of some recent states, and sends the
-// latest with its echoes (periodic pings). All choose the same slots: checkpoints, the first slot of a second that had
-// no checkpoint before it, and the slot at which they go idle.
+// Under load, two replicas are rarely at the same slot. So each keeps the Merkle roots of some recent states, and sends
+// the latest with its echoes (periodic pings). All choose the same slots: checkpoints, the slot at which they go idle,
+// and the first slot of each second of agreed time, unless the previous second had a checkpoint.
 //
 // Two different batches can lead to the same state. So only the first half of such a root comes from the state. The
 // second half is a digest of the batches since the last checkpoint, or zero if this process has not executed them all.
@@ -29,7 +29,7 @@ class StateComparison {
   // Loads the mismatches that `store` holds for this configuration.
   void begin_configuration(const ChainEntry& entry, const Store& store);
   void executed(const Committed& slot);
-  // Returns the root for the next echo. Call it once for each round of echoes.
+  // Returns the root to send. Call it once for each echo: if no slot has executed since the last, it takes a new root.
   std::optional<StateRoot> next_root(SequenceNumber executed);
   std::optional<StateRoot> latest_root() const;
   void heard(ReplicaId peer, const StateRoot& theirs, SequenceNumber executed);

@@ -19,7 +19,7 @@ void TraceBuffer::add(const events::Event& event) {
   if (file_.is_open()) file_ << events::line_of(event, last_) << std::endl;
 }
 
-// The event with the suites is not from the ring buffer, and has the number 0.
+// The `suites` event is built for each query, and has the number 0.
 std::string TraceBuffer::read(const EventQuery& question, SequenceNumber executed) const {
   std::vector<const events::RingBuffer::Line*> lines;
   ring_.collect(question.after, SIZE_MAX, lines);

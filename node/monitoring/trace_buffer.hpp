@@ -22,7 +22,7 @@ class TraceBuffer {
   events::Tracer& tracer() { return tracer_; }
   // The number of the first event. It comes from the clock, so the numbers go on after a restart.
   std::uint64_t first() const { return first_; }
-  // Returns lines of events. `executed` is the slot that the machine has reached.
+  // Returns the events that `question` asks for, as lines of JSON. `executed` is the last executed slot.
   std::string read(const EventQuery& question, SequenceNumber executed) const;
   void add(const events::Event& event);
   bool traces_all_slots() const { return file_.is_open(); }

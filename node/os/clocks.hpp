@@ -1,5 +1,4 @@
-// The clocks of a replica process. The caller of run_replica() chooses them; nothing in node/ reads a clock
-// directly.
+// The clocks of a replica process. The caller of run_replica() chooses them; nothing in node/ reads a clock directly.
 #pragma once
 
 #include <chrono>

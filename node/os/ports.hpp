@@ -7,8 +7,8 @@
 
 namespace breakwater {
 
-// Whether a replica at `host` could listen on this port now. Port 0 asks only about the host. For a name, and for an
-// empty host, the answer is about every IPv4 interface.
+// Whether a replica at `host` could listen on this port now. Port 0 tests only the address. For a host name, and for an
+// empty `host`, it tests every IPv4 interface.
 bool can_listen(const std::string& host, std::uint16_t port);
 
 // Whether anybody listens at this IPv4 or IPv6 address. It returns at once only for an address of this machine.

@@ -1,4 +1,4 @@
-// The lock that tells whether a replica runs: it does exactly while a process holds the lock on its directory (ADR 24).
+// A replica counts as running exactly while a process holds this lock on its directory (ADR 24).
 #pragma once
 
 #include <sys/types.h>

@@ -13,8 +13,8 @@
 
 namespace breakwater {
 
-// Returns the number of worker threads: the `setting` verify_threads, up to 16. If that is 0, one for each core, up to
-// 4, and none for a single core. It spares no core for backups on the same host: they idle while the primary verifies.
+// Returns the number of worker threads: `setting` (verify_threads), up to 16. If that is 0, one for each core, up to 4,
+// but none on a single core. Backups on the same host need no core of their own: they idle while the primary verifies.
 std::uint32_t verification_threads(std::uint32_t setting, std::uint32_t cores);
 
 // A bounded queue of requests. Worker threads run their checks, and the requests leave in the order in which they
@@ -30,16 +30,15 @@ class VerificationPool {
     std::optional<SignatureCheck> check;  // without one, the request only keeps its place in the order
   };
 
-  // Starts without threads.
   VerificationPool();
   // Waits for the workers, and drops all requests.
   ~VerificationPool();
 
-  // Starts fewer threads if the system refuses more. All requests stay in the queue.
+  // Sets the number of workers: at first 0, and fewer than `wanted` if the system refuses. Queued requests stay.
   void resize(std::size_t wanted);
   std::size_t threads() const;
 
-  // The caller guarantees that the pool is not full, and does not hold this request.
+  // Queues a request. The caller guarantees that the pool is not full, and does not hold this request already.
   void push(Entry entry);
   // Hands the pushed requests to the workers. If there is no worker, or the pool holds only one request, the checks do
   // not run and take() returns them at once: the caller verifies one signature sooner than a worker that must wake up.
@@ -60,9 +59,9 @@ class VerificationPool {
 
   std::unique_ptr<Workers> workers_;                   // null until threads are wanted
   std::deque<std::future<std::vector<Entry>>> tasks_;  // oldest first
-  std::vector<Entry> undispatched_;                    // these came after all tasks
+  std::vector<Entry> undispatched_;                    // pushed since the last dispatch()
   std::set<RequestKey> keys_;                          // of all requests in tasks_ and undispatched_
-  std::size_t bytes_ = 0;                              // of their bodies
+  std::size_t bytes_ = 0;                              // the total size of those requests' bodies
 };
 
 }  // namespace breakwater

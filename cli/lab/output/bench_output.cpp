@@ -153,7 +153,7 @@ Json processor_json(const Measurement& measured, const Calibration& calibration)
           {"machine_others_share", rounded(std::max(0.0, quotient(work.others_us, work.machine_us)))}};
 }
 
-// In the timeline, "at_ms" is the time at which the step ends.
+// The JSON of a run with an injected fault. In its timeline, "at_ms" is the time at which each interval ends.
 Json attack_json(const bench::AttackOutcome& attack, const bench::Fault& fault) {
   const std::optional<bench::AuditFindings>& audit = attack.audit;
   Json timeline = Json::array();

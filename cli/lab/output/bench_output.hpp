@@ -6,7 +6,7 @@
 
 namespace breakwater::cli {
 
-// In the JSON, figures that were not measured are null. The text is a table, and its last line is the headline.
+// In the JSON, figures that were not measured are null. The text is a table, and its last line sums up the result.
 CommandResult bench_result(const bench::Result& result, double p99_bound_ms);
 
 }  // namespace breakwater::cli

@@ -123,7 +123,7 @@ void add_expectation(Lines& text, const scenario::Scenario& scenario, const std:
   for (const std::string& difference : differences) add_indented(text, difference);
 }
 
-// Leaves the lists "rules" and "steps" empty.
+// Returns the verdict as JSON. The lists "rules" and "steps" stay empty, for add_rules_and_steps().
 Json verdict_json(const scenario::Verdict& verdict, const std::vector<std::string>& differences) {
   Json conflicts = Json::array(), told_twice = Json::array(), violation;
   for (const audit::Conflict& conflict : verdict.audit.conflicts) {
@@ -159,7 +159,7 @@ Json verdict_json(const scenario::Verdict& verdict, const std::vector<std::strin
   return json;
 }
 
-// Returns the names of the files. The text says which receipts are missing.
+// Saves the receipts of suites with two buyers, and returns the files' names. Adds to `text` which are missing.
 std::vector<std::string> save_receipts(const scenario::Verdict& verdict, const std::filesystem::path& dir,
                                        Lines& text) {
   if (verdict.told_twice.empty()) text.add("no suite had two buyers, so no receipt is saved");

@@ -18,7 +18,7 @@ void write_scenario(const std::filesystem::path& file, const scenario::Scenario&
 
 // Runs scenario::shrink(), and shows a progress line. Throws UserError if it cannot start a process.
 std::optional<scenario::Shrunk> shrink_with_progress(const scenario::Scenario& scenario, std::size_t max_runs);
-// "2 rules and 1 step"
+// Returns text such as "2 rules and 1 step".
 std::string scenario_size(const scenario::Scenario& scenario);
 
 // These two save the buyers' receipts for each suite that was sold twice, the evidence against the Byzantine replicas,
