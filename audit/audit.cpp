@@ -60,14 +60,14 @@ class Auditor {
     Findings findings;
     bool has_problems = false;  // in its file; the caller reports them
     std::optional<SequenceNumber> first;
-    std::optional<SequenceNumber> read_to;  // a store may have grown since
-    SequenceNumber last_unknown;  // the last slot executed on a state that was replaced, and that no replay reaches
+    std::optional<SequenceNumber> read_to;  // the last slot that the audit read; the store may have grown since
+    SequenceNumber last_unknown;  // the last slot run on a state that was later replaced, and that no replay reaches
     std::map<SequenceNumber, Digest> states;     // recomputed, after each checkpoint of its present history
-    std::set<SequenceNumber> installed;          // the checkpoints whose states it took from others
-    SequenceNumber replayed_to;                  // from slot 1 on
+    std::set<SequenceNumber> installed;          // the checkpoints whose states it fetched from other replicas
+    SequenceNumber replayed_to;                  // the last slot that a replay from slot 1 has reached
     std::optional<MembershipRecord> membership;  // nothing if it cannot be read
     std::set<Digest> voted_in;                   // the names of the configurations in which it voted
-    InstalledStates installed_before;            // when the audit began to read it
+    InstalledStates installed_before;            // its fetched states when the audit began to read it
   };
 
   struct Source {
@@ -171,7 +171,7 @@ class Auditor {
     }
   }
 
-  // Replicas may be running, so this check comes after all stores were read.
+  // Finds the stores that end before the longest history. Call it after all stores were read: replicas may be running.
   void find_lagging_stores() {
     for (const auto& [id, audited] : stores_) {
       if (audited.store == nullptr) continue;
@@ -187,8 +187,8 @@ class Auditor {
     }
   }
 
-  // The member's last vote that its store must know. A store forgets the votes of ended configurations, and a replaced
-  // replica had another store.
+  // Returns the last slot on which member `id` voted, if its present store must have a record of that vote; otherwise
+  // 0. A store forgets the votes of ended configurations, and a replaced replica had another store.
   SequenceNumber last_vote_from_its_store(ReplicaId id) {
     const SequenceNumber last = last_votes_[id];
     const std::optional<MembershipRecord>& membership = summaries_[id].membership;
@@ -256,8 +256,7 @@ class Auditor {
     report_.evidence = signatures_.evidence();
   }
 
-  // A quorum vouches for the state at each stable checkpoint and reconfiguration. It must be unique, and match the
-  // slots.
+  // Finds the checkpoints and reconfigurations whose certified state differs from another certified or replayed one.
   void compare_certified_states() {
     std::map<SequenceNumber, std::set<Digest>> certified;
     for (const Period& period : group_.periods()) {
@@ -281,7 +280,7 @@ class Auditor {
     }
   }
 
-  // A former store does not count as that of a convicted replica, which may have been correct while it used that store.
+  // True for the present store of a convicted replica. The replica may have been correct while it used a former store.
   bool is_of_convicted(const Source& source) const {
     return !source.is_former && report_.accused.contains(source.replica);
   }
@@ -316,7 +315,7 @@ class Auditor {
     }
   }
 
-  // Must run after the roots were read: an installation meanwhile erases them, and changes what earlier slots mean.
+  // Compares the states that replicas fetched. Call it after compare_roots(): a fetch meanwhile erases a store's roots.
   void compare_installed_states() {
     for (const Source& source : sources_) {
       if (is_of_convicted(source)) continue;
@@ -332,8 +331,8 @@ class Auditor {
     }
   }
 
-  // Where nothing is signed, a member may have answered clients from a wrong state that it replaced later. The verdict
-  // leaves out the slots before such a state if nothing can be compared with it.
+  // Where nothing is signed, a member may have answered clients from a wrong state that it abandoned later. Compares
+  // each such state with the others of its slot. If there are none, the verdict leaves out the slots up to that one.
   void compare_abandoned_states() {
     for (const Source& source : sources_) {
       const auto states = source.summary->findings.check(abandoned_states(*source.store));
@@ -384,7 +383,7 @@ class Auditor {
     }
   }
 
-  // Returns the last slot that all members have reached, or all that vote in the latest configuration.
+  // Returns the last slot that all unconvicted members have reached. With `of_voters`, only voting members count.
   SequenceNumber common_end(bool of_voters) const {
     const auto counts = [&](ReplicaId id) {
       const std::optional<MembershipRecord>& membership = summaries_.at(id).membership;
@@ -394,7 +393,7 @@ class Auditor {
     SequenceNumber end(report_.slots);
     for (const auto& [id, summary] : summaries_) {
       if (summary.read_to && counts(id)) end = std::min(end, *summary.read_to);
-      // A store that is in the latest configuration without a vote lacks the member's keys, so the member has another.
+      // This store knows the latest configuration but does not vote, so its member must vote with another store.
       const bool is_learner =
           summary.membership && !summary.membership->votes && summary.membership->chain_entry == group_.latest().name();
       if (is_learner && group_.has_changed() && !report_.accused.contains(id))
@@ -476,7 +475,7 @@ class Auditor {
       report_.from = std::max(report_.from, ended.to.next());
   }
 
-  // True if the latest configuration has a guaranteed reconfiguration, and its members have not yet all decided a slot.
+  // True if the latest configuration began within the fault bound, and its members have not yet all decided a slot.
   bool has_just_begun() const {
     const SequenceNumber base = group_.latest().base();
     const bool is_guaranteed = report_.fault_bound_exceeded.empty() || report_.fault_bound_exceeded.back().to < base;
@@ -528,7 +527,7 @@ class Auditor {
       add_uncertainty("the stores hold different states of one checkpoint: see {}", states_.differing_stores());
     }
     const bool states_violate = !report_.checkpoints_in_conflict.empty() || states_.proofs_differ();
-    // Backups accept a client's request authenticator in place of its signature. No store shows whether it sent one.
+    // A backup accepts a request without checking its signature if the client vouched for it. No store records that.
     const bool has_unsigned = report_.signatures.requests_forged != 0;
     if (has_unsigned) {
       add_uncertainty(
@@ -564,10 +563,10 @@ class Auditor {
   std::map<SuiteId, DoubleSale> double_sold_;
   std::set<const Store*> disputed_;  // non-members' stores whose unsigned slots differ from another store
   StateComparator states_;
-  SequenceNumber last_unconfirmed_;      // the last slot of a state that was given up, and cannot be compared
+  SequenceNumber last_unconfirmed_;      // the last slot of an abandoned state that nothing can be compared with
   std::set<SequenceNumber> recomputed_;  // the checkpoints that the replay of any store reached
   bool exceeds_fault_bound_ = false;
-  SequenceNumber recomputed_to_;  // from slot 1 on, in some store
+  SequenceNumber recomputed_to_;  // the last slot that any store's replay from slot 1 has reached
 };
 
 }  // namespace

@@ -11,7 +11,7 @@ namespace breakwater::audit {
 
 namespace {
 
-// Only so many slots of a run of conflicts are examined. Agreement broke at the first; the rest differ as a result.
+// The most consecutive conflicting slots that are examined. Agreement broke at the first; the rest differ as a result.
 constexpr std::size_t kMaxConflictsInspected = 16;
 
 std::span<Conflict> conflicts_in(const Period& period, Report& report) {
@@ -39,7 +39,7 @@ void accuse(std::span<Conflict> conflicts, const EvidenceSummary& evidence, bool
   for (Conflict& c : std::span(first, last)) c.guilty.insert(evidence.accused());
 }
 
-// Passes a store's certificates and transcripts to `finder`. It ignores damage, which the audit has already reported.
+// Passes a store's certificates and saved new-views to `finder`. It ignores damage, which is already reported.
 void read_statements(const Store& store, const Period& period, const std::set<SequenceNumber>& disputed,
                      ContradictionFinder& finder) {
   const auto read_slot = [&](ByteView record) {

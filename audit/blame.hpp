@@ -5,12 +5,11 @@
 
 namespace breakwater::audit {
 
-// Names the guilty replicas of the report's conflicts in `period`, whose members must sign. It uses everything that the
-// stores hold about a conflict, and adds the evidence to `signatures`. An unrelated conviction does not make a replica
-// guilty of this conflict.
+// Fills in `guilty` for the report's conflicts in `period`, whose members must sign. It uses all that the stores hold
+// about a conflict, and adds the evidence to `signatures`. An unrelated conviction does not count.
 void blame(const Period& period, const std::vector<const Store*>& stores, Report& report, Signatures& signatures);
 
-// Says in the report whether the guilty replicas explain its conflicts. Call it after blame().
+// Sets `report.accountability`: whether enough guilty replicas are known to explain each conflict. Call blame() first.
 void account_for_conflicts(const AuditedGroup& group, Report& report);
 
 }  // namespace breakwater::audit

@@ -8,8 +8,8 @@ namespace breakwater::audit {
 
 namespace {
 
-// Returns the members that were convicted before `period` (docs/protocol.md, "A conviction belongs to the member"). Its
-// configuration must record that, or a weak quorum hold the evidence: with leaked old keys, one store can lie.
+// Returns the members convicted before `period` (docs/protocol.md, "A conviction belongs to the member"). The period's
+// configuration must record the conviction, or f+1 members must hold the evidence, which leaked old keys could forge.
 std::set<ReplicaId> convicted_before(const AuditedGroup& group, const Period& period, const HeldConvictions& held) {
   if (period.chain_entry == nullptr) return {};
   const Configuration& configuration = period.chain_entry->configuration;
@@ -31,7 +31,7 @@ std::set<ReplicaId> convicted_before(const AuditedGroup& group, const Period& pe
 }
 
 bool is_compromised_by(const std::set<ReplicaId>& liars, const Period& period) {
-  if (liars.empty()) return false;  // so the period has signatures or a chain
+  if (liars.empty()) return false;  // with any liar, the period has signatures or a chain entry
   const bool signs = period.signatures != nullptr;
   const Quorums quorums = signs ? period.signatures->quorums() : period.chain_entry->configuration.quorums();
   return fault_margin(quorums, signs, liars.size()).is_compromised;

@@ -17,12 +17,12 @@ struct StoreCoverage {
   std::set<Digest> voted_in;  // the names of the configurations in which its owner voted with this store
   SequenceNumber holds_from;  // its earlier slots have expired, or cannot be compared
   SequenceNumber end;         // the last slot that it decided
-  bool has_left;              // it heard that the configuration of slot `end` is over, and stopped voting there
+  bool has_left;              // its replica stopped voting when it heard that the configuration of slot `end` was over
 };
 
 // A member of an ended configuration whose decisions the audit could not see.
 struct CoverageGap {
-  enum class Why : std::uint8_t { missing, damaged, ends_early };  // what is wrong with its store of that time
+  enum class Why : std::uint8_t { missing, damaged, ends_early };  // what is wrong with the store that it used then
 
   ReplicaId replica;
   std::uint32_t configuration;  // the latest configuration with such a gap
@@ -32,10 +32,10 @@ struct CoverageGap {
 
 struct Coverage {
   SequenceNumber from{1};                  // from this slot on, no decision of an ended configuration is unknown
-  std::vector<CoverageGap> coverage_gaps;  // one per replica; none for slots that expired
+  std::vector<CoverageGap> coverage_gaps;  // at most one per replica; slots that have merely expired make no gap
 };
 
-// Convicted members' stores are needed too: a key may have leaked after the end, so its member may have been correct.
+// Finds the gaps in all ended configurations. A convicted member needs a store too: its key may have leaked only later.
 Coverage coverage_of_ended(const AuditedGroup& group, std::span<const StoreCoverage> store_coverages);
 
 }  // namespace breakwater::audit

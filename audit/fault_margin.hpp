@@ -18,7 +18,7 @@ struct FaultMargin {
 
 inline std::uint32_t tolerated_liars(const Quorums& quorums, bool signs) { return signs ? quorums.f : 0; }
 
-// `liars` members are known to lie. `spare` reliable voters remain beyond a quorum.
+// Returns the margin if `liars` members are known to lie, and `spare` reliable voters remain beyond a quorum.
 FaultMargin fault_margin(const Quorums& quorums, bool signs, std::size_t liars, std::uint32_t spare = 0);
 
 // Returns the words that follow "the group survives", such as "2 more crashes or 1 more liar".

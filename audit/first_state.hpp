@@ -1,4 +1,4 @@
-// The first members of a restored group keep its first state, so that an audit can execute all its slots.
+// Saves and reads the state with which a restored group began. Its first members keep it, so that an audit can replay.
 #pragma once
 
 #include "replica/reconfig/chain.hpp"

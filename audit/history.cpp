@@ -1,4 +1,5 @@
 // Walks one store's decided slots in order, checks their signatures, and replays them as long as none is missing.
+// Installing a state fetched from others abandons the replica's own history, so one store may hold several histories.
 #include "audit/history.hpp"
 
 #include <fmt/format.h>
@@ -87,8 +88,8 @@ class HistoryWalker {
     installed_checkpoints_.erase(installed_checkpoints_.upper_bound(*checkpoint), installed_checkpoints_.end());
   }
 
-  // Returns how much of `state`, the slot of an installed state, is proven. Any store can claim such a state; only a
-  // reconfiguration or a stable certificate proves how far the group got.
+  // Returns `state`, the slot of an installed state, or a lower slot if only that is proven. Any store can claim such a
+  // state; only a reconfiguration or a stable certificate proves how far the group got.
   SequenceNumber proven_part(SequenceNumber state) const {
     const Period& period = group_.of_slot(state);
     if (!period.signatures || period.end != nullptr) return state;
@@ -96,7 +97,7 @@ class HistoryWalker {
     return stable ? std::min(state, stable->statement.sequence) : period.base();
   }
 
-  // Where nothing is signed, a learner installs a state together with its last slot, and keeps its own older slots.
+  // True if slot `n` was fetched along with an installed state, as a learner does where nothing is signed.
   bool was_transferred(SequenceNumber n) const {
     return group_.chain() != nullptr && has_begun_ && installed_checkpoints_.contains(n) && n != previous_.next() &&
            !group_.of_slot(n).signatures;
@@ -108,7 +109,7 @@ class HistoryWalker {
     return installed != installed_checkpoints_.end() && *installed < n;
   }
 
-  // The last slots of an abandoned history are stored separately if they come after the installed checkpoint.
+  // Reads the rest of a history that an installed state replaced. Slots above that state are in Table::transcripts.
   void end_history() {
     if (installed_checkpoints_.empty()) return;
     while (!is_over_ && superseded_.contains(previous_.value + 1))
@@ -138,7 +139,7 @@ class HistoryWalker {
       return signers != nullptr && signers->ends_before(n) && signers->signatures &&
              signers->signatures->certifies(*slot);
     }
-    // An unsigned slot does not name its configuration. A member whose state is wrong can miss the end, and go on.
+    // An unsigned slot names no configuration. A member with a wrong state can miss its configuration's end, and go on.
     const bool missed_an_end = has_diverged_ || !is_archived || (is_superseded && period.signatures) ||
                                (reconfiguration_ahead_ != nullptr && n > reconfiguration_ahead_->slot);
     const auto could_have_written = [&](const Period& p) { return p.replay.format.is_unsigned_slot(record); };
@@ -183,7 +184,7 @@ class HistoryWalker {
     visited.state = outcome.state;
     visited.now = replay_.application().now();
     const Reconfiguration* const end = visited.period.end;
-    if (end != nullptr && end->slot == n && visited.state != end->root) {  // the next one began with another state
+    if (end != nullptr && end->slot == n && visited.state != end->root) {  // the group went on from another state
       has_diverged_ = true;
       can_apply_ = false;
     }
@@ -208,7 +209,7 @@ class HistoryWalker {
   const std::function<bool(const HistorySlot&)>& visit_;
   Replay& replay_;
   const Reconfiguration* reconfiguration_ahead_;
-  bool has_diverged_ = false;  // this history reached a reconfiguration with another state than the reconfiguration's
+  bool has_diverged_ = false;  // this history's state at a reconfiguration differs from the one agreed there
 
   std::set<SequenceNumber> installed_checkpoints_;
   std::set<SequenceNumber> abandoned_at_;
@@ -217,7 +218,7 @@ class HistoryWalker {
   SequenceNumber archived_;     // the slot that was read last from the archive
   bool can_apply_ = false;      // the state before the next slot is known
   bool has_begun_ = false;
-  bool is_whole_ = true;  // nothing was missing or unproven yet
+  bool is_whole_ = true;  // no slot so far was missing or unproven
   bool is_over_ = false;
   HistoryReport report_;
 };

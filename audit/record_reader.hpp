@@ -12,7 +12,6 @@ namespace breakwater::audit {
 class Findings {
  public:
   void add(std::string line);
-  // Returns the value, or adds the error and returns nothing.
   template <class T>
   std::optional<T> check(std::expected<T, StoreError> result) {
     if (result) return std::move(*result);

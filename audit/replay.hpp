@@ -18,22 +18,22 @@ class Replay {
   // True if `n` is the group's first slot, and the state before it is known. If the group was restored, this loads that
   // state from the first store that has it. Always false if the group began under an outdated protocol version.
   bool begin_at(SequenceNumber n, const Store& store);
-  // True if `store` holds a single history, which has the same batch in every slot that this replay has executed.
+  // True if `store` never abandoned a state, and has the same batch in every slot that this replay has executed.
   bool can_continue_with(const Store& store) const;
   // False if this replay has executed another batch in that slot.
   bool agrees_with(const StoredSlot& slot) const;
 
   struct AppliedSlot {
-    std::vector<Application::Answer> answers;  // none if it had executed the slot before
-    std::optional<Digest> state;               // at a checkpoint, at the end of a configuration, or if asked for
-    std::vector<booking::Event> inherited;     // with the first slot of a restored group: its first state
+    std::vector<Application::Answer> answers;  // empty if this replay had already executed the slot
+    std::optional<Digest> state;               // the root, at a checkpoint, a configuration's end or `wants_state`
+    std::vector<booking::Event> inherited;     // with a restored group's first slot: its first state, as events
   };
   // The caller guarantees agrees_with(slot), and that all earlier slots were applied.
   AppliedSlot apply(const StoredSlot& slot, bool wants_state);
 
-  // True if the configuration of `period` has decided its end before that slot.
+  // True if this replay is in `period`, and has executed the end of that configuration before slot `n`.
   bool has_ended_before(const Period& period, SequenceNumber n) const;
-  const Application& application() const { return application_; }  // after the last slot that it has executed
+  const Application& application() const { return application_; }  // its state is that after the last executed slot
 
  private:
   const AuditedGroup& group_;
@@ -44,7 +44,7 @@ class Replay {
   FirstState first_;
   bool has_first_state_ = false;
   std::vector<booking::Event> inherited_;  // until the first slot is applied
-  std::vector<Digest> batches_;            // from the first slot on
+  std::vector<Digest> batches_;            // the digest of each executed slot's batch, in order
   std::map<SequenceNumber, Digest> states_;
 };
 

@@ -14,8 +14,8 @@ enum class SlotValidity : std::uint8_t {
 // Uses only public keys. Checks each batch and each piece of evidence once, however many stores hold it. One thread.
 class Signatures {
  public:
-  // Checks the slot against the keys of `period`, and each request under the key that it names. A request whose key is
-  // not its client's does not execute.
+  // Checks the slot's certificate against the keys of `period`, and each request's signature against the key that the
+  // request names. Whether that key belongs to the client is checked at execution.
   SlotValidity verify(const Period& period, const StoredSlot& slot);
   // A replica, and the name of the configuration in which it lied.
   using Conviction = std::pair<ReplicaId, Digest>;
@@ -37,7 +37,7 @@ class Signatures {
   bool requests_hold(const Period& period, const Batch& batch);
 
   Counts counts_;
-  std::map<Digest, bool> batches_;                                 // whether all their requests verify
+  std::map<Digest, bool> batches_;                                 // by batch digest: whether all requests verify
   std::map<Digest, std::optional<Conviction>> verified_evidence_;  // by the digest of the stored evidence
   std::map<Bytes, EvidenceSummary> evidence_;                      // by canonical bytes
 };

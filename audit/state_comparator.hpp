@@ -1,4 +1,4 @@
-// Compares every state that an audit learns of: replayed, certified, kept as a root, installed, or given up.
+// Compares all state roots that an audit finds for the same slot, whether replayed, certified, stored or fetched.
 #pragma once
 
 #include <map>
@@ -23,12 +23,12 @@ class StateComparator {
   }
 
   bool knows(SequenceNumber slot) const { return first_.contains(slot); }
-  std::optional<SequenceNumber> differ_at() const { return differ_at_; }  // the first such slot
+  std::optional<SequenceNumber> differ_at() const { return differ_at_; }  // the first slot with two different roots
   const std::string& differing_stores() const { return differing_stores_; }
   bool proofs_differ() const { return proofs_differ_; }
 
  private:
-  std::map<SequenceNumber, std::pair<Digest, std::string>> first_;  // the first that was seen of each slot
+  std::map<SequenceNumber, std::pair<Digest, std::string>> first_;  // by slot: the first root seen, and its source
   std::map<SequenceNumber, Digest> proofs_;
   std::optional<SequenceNumber> differ_at_;
   std::string differing_stores_;

@@ -146,7 +146,7 @@ std::expected<StoreEnd, StoreError> end_of(const Store& store, const AuditedGrou
     if (!last) return std::unexpected(last.error());
     if (*last) end.decided = std::max(end.decided, sequence_of_key(**last).value_or(SequenceNumber(0)));
   }
-  // A stable checkpoint replaces the votes below it. If its record is damaged, reading the store has reported that.
+  // A stable checkpoint replaces the votes below it. Damage to its record is ignored here, and reported elsewhere.
   const std::optional<Certificate> stable = stable_certificate(store, group).value_or(std::nullopt);
   end.known = std::max(end.decided, stable ? stable->statement.sequence : SequenceNumber(0));
   const auto read = store.scan_keys(Table::journal, [&](ByteView key) {

@@ -9,12 +9,12 @@ namespace breakwater::audit {
 struct StoreReport {
   std::optional<SequenceNumber> checkpoint;         // the checkpoint whose leaves the store holds
   std::optional<Digest> root;                       // the root that these leaves hash to
-  std::optional<SequenceNumber> stable_checkpoint;  // the latest with a stored certificate; only if replicas sign
+  std::optional<SequenceNumber> stable_checkpoint;  // the latest one with a stored certificate, if replicas sign
   bool checkpoint_is_certified = false;             // that certificate, or a reconfiguration, covers these leaves
 
   std::optional<SequenceNumber> first_slot, last_slot;  // in the archive, up to the first missing or unproven slot
   Signatures::Counts signatures;                        // all zero where replicas sign nothing
-  std::uint64_t evidence = 0;                           // pieces that convict
+  std::uint64_t evidence = 0;                           // how many stored pieces of evidence convict a replica
 
   std::vector<std::string> problems;  // a line each
 };
@@ -24,7 +24,7 @@ StoreReport read_store(const AuditedGroup& group, const Store& store);
 // The certificate of the latest stable checkpoint that a replica's journal holds; unverified.
 std::expected<std::optional<Certificate>, StoreError> stable_certificate(const Store& store, const ProofFormat& format);
 std::expected<std::optional<Certificate>, StoreError> stable_certificate(const Store& store, const AuditedGroup& group);
-// Like stable_certificate(), but nothing unless a quorum of `period` has signed it. Its members must be ones that sign.
+// Like stable_certificate(), but returns nothing unless a quorum of `period` signed it. `period` must use signatures.
 std::optional<Certificate> verified_stable_certificate(const Store& store, const Period& period);
 
 struct StoreEnd {

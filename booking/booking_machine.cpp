@@ -1,4 +1,4 @@
-// The booking state machine: decodes and prices each command, runs it, and ends the holds whose time is up.
+// The booking state machine: decodes each command, computes its cost in work, runs it, and ends expired holds.
 #include "booking/booking_machine.hpp"
 
 #include <algorithm>
@@ -46,7 +46,7 @@ std::vector<std::string> BookingMachine::names_of(const std::string& suite_class
   std::vector<std::string> all = names;
   if (suites > kMaxSuitesPerClass || (suites > 0 && !names.empty())) return {};
   for (std::uint32_t i = 1; i <= suites; ++i) all.push_back(fmt::format("{}-{}", suite_class, i));
-  if (suites > 0 && !is_name(all.back())) return {};  // the number made it too long
+  if (suites > 0 && !is_name(all.back())) return {};  // the number made the last name too long
   if (suites > 0) return all;
   std::ranges::sort(all, NaturalLess{});
   if (std::ranges::adjacent_find(all) != all.end()) all.clear();
@@ -111,7 +111,7 @@ std::uint64_t BookingMachine::extra_work(ByteView bytes, const CommandContext& c
   return command ? extra_work(*command, context) : 0;
 }
 
-// A command that a quick check refuses costs no extra work.
+// Returns a command's cost beyond kWorkPerCommand. A command that a quick check refuses costs nothing extra.
 std::uint64_t BookingMachine::extra_work(const Command& command, const CommandContext& context) const {
   if (mutant(Mutant::work_uncharged)) return 0;
   const bool is_operator = context.role == ClientRole::operator_role;

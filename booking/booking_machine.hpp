@@ -21,8 +21,8 @@
 
 namespace breakwater::booking {
 
-// This many expired holds are kept, so that a command for one of them gets `hold_expired`. Beyond that, the oldest hold
-// of the client that has most becomes an unknown booking again.
+// This many expired holds are remembered, so that a command for one of them gets `hold_expired`. Beyond that, the
+// client with the most expired holds loses its oldest, which then gives `unknown_booking`.
 inline constexpr std::size_t kExpiredHoldsKept = 10000;
 
 // The rules (docs/booking.md explains them; for leases, shards and the epoch, see booking/control_plane.hpp):
@@ -34,10 +34,9 @@ inline constexpr std::size_t kExpiredHoldsKept = 10000;
 // - Opening a class that the voyage already has gives `voyage_exists`. A suite name that is given twice, or that
 //   another class of the voyage uses, gives `malformed`.
 // - Asking for a class that the voyage does not have gives `unknown_suite`.
-// - A hold whose time is up (agreed time >= expiry) frees its suite before the next command is applied, whatever that
-//   command is.
+// - A hold whose time is up (agreed time >= expiry) frees its suite before the next command of any kind is applied.
 // - `confirm` of a confirmed booking is accepted again.
-// - A command that needs more work than its request has left gives `too_much_at_once`, and does not start.
+// - A command that costs more than is left of its request's work budget gives `too_much_at_once`, and does not start.
 // - A suite that becomes free goes to the first booking on its class's waitlist, in the same step.
 // - Suites beyond the setting max_suites give `capacity_reached`.
 // One thread.
@@ -65,10 +64,9 @@ class BookingMachine final : public StateMachine {
 
   Result apply_command(const Command& command, const CommandContext& context);
 
-  // Called with each change, in order. It stays after clear().
+  // Called with each change, in order. clear() does not reset it.
   std::function<void(Event)> on_event;
-  // Like the command `show`, but an overdue hold still shows until a command has ended it. So it agrees with the
-  // events.
+  // Like the command `show`, but it agrees with the events: an overdue hold still shows until a command has ended it.
   Result show(const Show& query) const { return on(query, CommandContext{}); }
   const Inventory& inventory() const { return inventory_; }
   const Bookings& bookings() const { return bookings_; }
@@ -103,7 +101,7 @@ class BookingMachine final : public StateMachine {
                     Event::Type type, const CommandContext& context);
   Result set_closed(const std::string& voyage, const std::string& suite, bool is_closed, const CommandContext& context);
 
-  // The bookings that `reserve`, `hold`, `party` or `wait` ask for (booking/sales.cpp). It points into the command.
+  // The bookings that `reserve`, `hold`, `party` or `wait` ask for (booking/sales.cpp), as views into the command.
   struct NewBookings {
     std::span<const BookingId> ids;
     std::span<const std::string> voyages;
@@ -159,8 +157,8 @@ class BookingMachine final : public StateMachine {
   void expire_holds(const CommandContext& context);
   void begin_hold(const Booking& booking);
   void end_hold(const Booking& booking);
-  // A read changes nothing, so it may find a hold whose time is up but which no command has expired yet. The result
-  // differs in only one way: the read may still report an old expired hold that expire_holds() would forget.
+  // True if the booking is a hold whose time is up. A read changes nothing, so it may find such a hold before a command
+  // has expired it. The read may then also report an old expired hold that expire_holds() would have forgotten.
   static bool is_over(const Booking& booking, AgreedTime now) {
     return booking.state == BookingState::expired ||
            (booking.state == BookingState::held && booking.expires_us <= now.value);
@@ -176,7 +174,7 @@ class BookingMachine final : public StateMachine {
   ExpiredHolds expired_;                        // at most kExpiredHoldsKept
   ExpiringTable tombstones_{"bt", ExpiringTable::Sharing::max_min};
   ControlPlane control_;
-  std::uint64_t search_work_left_ = 0;  // of the command that is being applied
+  std::uint64_t search_work_left_ = 0;  // what is left of the current command's work budget
 };
 
 }  // namespace breakwater::booking

@@ -16,7 +16,7 @@ struct Booking {
   Legs legs;  // its suite on each voyage; a waiting booking has one leg, which names a class instead
   ClientId owner;
   BookingState state = BookingState::reserved;
-  std::uint32_t hold_seconds = 0;  // as last asked for, also after `confirm`; 0 if it never was a hold
+  std::uint32_t hold_seconds = 0;  // the hold's last requested length, kept after `confirm`; 0 if never held
   std::uint64_t expires_us = 0;    // when a hold ends or ended; for a waiting booking, its waitlist ticket
 };
 
@@ -27,7 +27,7 @@ class Bookings {
   std::optional<Booking> find(std::string_view id) const;
   bool is_live(std::string_view id) const;  // it exists, and is not an expired hold
   std::optional<Booking> find_live(std::string_view id) const { return is_live(id) ? find(id) : std::nullopt; }
-  Booking without_legs(BookingRow row) const;  // quicker than at() for a long stay
+  Booking without_legs(BookingRow row) const;  // quicker than at() for a booking on many voyages
   // The caller guarantees that the row is in use. A loaded record that does not decode gives a booking without legs.
   Booking at(BookingRow row) const;
   std::string_view id_at(BookingRow row) const { return table_.key(row); }

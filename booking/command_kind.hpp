@@ -11,7 +11,7 @@ namespace breakwater::booking {
 
 using detail::Effect, detail::Field, detail::Kind;
 
-inline constexpr std::uint8_t kGuardNumber = 7;  // no command may have it
+inline constexpr std::uint8_t kGuardNumber = 7;  // the kind byte of a guard; no command may have it
 
 template <class C, class... Others>
 concept OneOf = (std::is_same_v<C, Others> || ...);

@@ -1,8 +1,8 @@
 // Encodes and decodes booking commands: a kind byte, then the fields in the order of their declaration.
 //
-// A guard comes before its command, and has its own kind byte. Then follow a bit mask of its conditions (1: fence, 2:
-// epoch, 4: unless cancelled), the fence's job and token, and the epoch. Because the guard comes first, a truncated
-// guarded command never decodes as an unguarded one.
+// A guard (the conditions for running a command) comes before its command, so that a truncated guarded command never
+// decodes as an unguarded one. It has its own kind byte, a bit mask (1: fence, 2: epoch, 4: unless cancelled), the
+// fence's job and token, and the epoch.
 #include "booking/command_kind.hpp"
 #include "breakwater/booking.hpp"
 
@@ -75,7 +75,7 @@ std::optional<Command> get_command(Reader& in, std::uint8_t number) {
   return command;
 }
 
-// False for a kind that takes no guard.
+// Gives the command this guard. Returns false if its kind takes no guard.
 bool set_guard(Command& command, Guard guard) {
   return std::visit(
       [&](auto& c) {

@@ -16,8 +16,8 @@ namespace breakwater::booking {
 // (docs/booking.md explains them):
 // - A token is valid while its lease runs. The lease ends at `release`, or when agreed time reaches its expiry, even if
 //   nobody else has acquired the job. Any other token gives `stale_token`, including one that was never granted.
-// - `acquire` grants the job's next token. While a lease runs, it gives `lease_held`, even to the lease's own
-//   candidate: two processes with the same name must never share a token.
+// - `acquire` grants the job's next token. While a lease runs, it gives `lease_held`, even to the lease's own holder
+// (`candidate`): two processes with the same name must never share a token.
 // - `renew` counts from now. Without a ttl, it uses the previous ttl.
 // - An epoch that differs from the expected one gives `stale_epoch`.
 // - A ttl of 0 or above kMaxTtlSeconds gives `malformed`. So does exceeding the limit on jobs or shards.
@@ -40,12 +40,12 @@ class ControlPlane {
   Reason check_guard(const Guard& guard, AgreedTime now) const;
 
   // Only a restore calls these two, for the first state of its group. `floor` must be above every token and epoch that
-  // an abandoned history may have granted.
+  // the old group may have granted, even in slots that the restore has lost.
   void raise_floor(std::uint64_t floor);
   // Ends all leases and raises all epochs, as slots lost in the restore may have done so. Shards keep their owners.
   void fence_all();
 
-  // See StateMachine. `owns` is true for any key of a control plane leaf, even a malformed one.
+  // The state as Merkle leaves; see StateMachine. owns() is true for any key with our prefixes, even a malformed one.
   static bool owns(ByteView key);
   std::set<Bytes> take_changed();
   std::optional<Bytes> leaf(ByteView key) const;

@@ -34,9 +34,9 @@ struct Event {
   std::optional<BookingId> booking = {};
   std::optional<ClientId> owner = {};          // of the booking
   std::uint64_t hold_expires_us = 0;           // while the booking is held
-  std::vector<std::string> suites = {};        // opened, extended: the new ones
-  std::vector<std::string> from_voyages = {};  // changed
-  std::string from_suite = {};                 // changed
+  std::vector<std::string> suites = {};        // only for `opened` and `extended`: the new suites
+  std::vector<std::string> from_voyages = {};  // only for `changed`: the booking's voyages before
+  std::string from_suite = {};                 // only for `changed`: its suite before
 };
 
 struct Booking;

@@ -9,13 +9,13 @@
 
 namespace breakwater::booking {
 
-using ByExpiry = std::set<std::pair<std::uint64_t, BookingId>>;  // microseconds of agreed time
+using ByExpiry = std::set<std::pair<std::uint64_t, BookingId>>;  // each hold's expiry, in agreed microseconds
 
-// It is derived from the bookings. Deterministic; one thread.
+// Derived from the bookings, and so not saved. Deterministic; one thread.
 class ExpiredHolds {
  public:
   const ByExpiry& all() const { return all_; }
-  // The caller guarantees that there is a hold.
+  // Returns the oldest expired hold of the client that has the most. There must be at least one.
   const BookingId& oldest_of_largest_owner() const { return of_owner_.at(counts_.rbegin()->second).begin()->second; }
 
   void insert(const Booking& hold) {

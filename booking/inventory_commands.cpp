@@ -10,7 +10,7 @@ namespace breakwater::booking {
 
 namespace {
 
-// A client may join while it has fewer places than are free, as in an ExpiringTable.
+// A client may join while it holds fewer places than remain free on the voyage, so that no client can take them all.
 bool has_room_to_wait(const Voyage& voyage, const CommandContext& context) {
   return voyage.waiting_of(context.client) + voyage.waiting() < 2 * kMaxWaitingPerVoyage;
 }
@@ -56,7 +56,7 @@ void BookingMachine::serve_waitlist(VoyageIndex at, std::uint32_t position) {
   }
 }
 
-// True if an expired hold may free a suite for a waitlist, which a read cannot serve. In doubt, true is always safe.
+// True if an expired hold may free a suite for a waitlist. A read cannot hand that suite on. True is always safe.
 bool BookingMachine::is_overdue(AgreedTime now) const {
   constexpr std::size_t kMaxInspected = 16;
   const auto has_waiters = [this](const Leg& leg) { return inventory_.voyage(leg.voyage).waiting() > 0; };

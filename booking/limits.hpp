@@ -14,24 +14,24 @@ inline ServiceSettings hold_settings(std::uint64_t max_seconds, std::uint64_t ma
 }
 
 inline constexpr std::size_t kMaxOpenVoyages = 1'000'000;
-// Of one client; all clients together have at most twice as many.
+// The waitlist places of one client on a voyage. All clients together have at most twice as many.
 inline constexpr std::size_t kMaxWaitingPerVoyage = 10000;
 // These limits count all jobs and shards ever named. Tokens and epochs must never repeat, so they are kept forever.
 inline constexpr std::size_t kMaxJobs = 10000;
 inline constexpr std::size_t kMaxShards = 10000;
 
-// A refusal leaves out a longer SplitView, because the group must keep each refusal under its idempotency key.
+// The longest refusal that may suggest a split stay (SplitView). The group must store each refusal for retries.
 inline constexpr std::size_t kMaxSplitBytes = std::size_t{16} * 1024;
 
-// Costs in addition to kWorkPerCommand. tests/booking/prices/ compares them with the instructions that commands take.
+// Work costs on top of kWorkPerCommand. tests/booking/prices/ compares them with the instructions that commands take.
 inline constexpr std::uint64_t kWorkPerSuiteListed = 10;  // so a client gets two pages in a slot
 inline constexpr std::uint64_t kWorkPerSuiteOpened = 2;   // named, looked up and sorted
-inline constexpr std::uint64_t kWorkPerVoyage = 4;        // of a booking, after the first
-inline constexpr std::uint64_t kWorkPerPartyMember = 2;   // after the first
-inline constexpr std::uint64_t kWorkPerSplitVoyage = 3;   // for each booking of a SplitView
-inline constexpr std::uint64_t kSearchStepsPerWork = 8;   // of a search or a merge
+inline constexpr std::uint64_t kWorkPerVoyage = 4;        // for each voyage of a booking after the first
+inline constexpr std::uint64_t kWorkPerPartyMember = 2;   // for each booking of a party after the first
+inline constexpr std::uint64_t kWorkPerSplitVoyage = 3;   // for each voyage of each booking in a split stay
+inline constexpr std::uint64_t kSearchStepsPerWork = 8;   // steps of a search or a merge that cost one unit
 
-// The new suites are merged with those that the voyage has.
+// The cost of opening a class. It includes merging the new suites with those that the voyage has.
 constexpr std::uint64_t work_to_open(std::uint64_t new_suites, std::uint64_t old_suites) {
   return std::min(new_suites * kWorkPerSuiteOpened + old_suites / kSearchStepsPerWork, kMaxExtraWork);
 }

@@ -23,8 +23,8 @@ inline std::optional<ClientId> owner_in(const Result& result) {
   return party->bookings.front().owner;
 }
 
-// Asks for one page after the other, and returns them as one list. A refusal of any page is the result, except that a
-// page which found too little work left in its slot is asked for again. Returns nothing as soon as `ask` does.
+// Calls `ask` for each page of a `show`, and returns them as one list. A refusal of any page is the result, except that
+// a page refused as `too_much_at_once` is asked for again. Returns nothing as soon as `ask` does.
 std::optional<Result> show_all_pages(Show show, const std::function<std::optional<Result>(const Show&)>& ask);
 
 }  // namespace breakwater::booking

@@ -138,7 +138,7 @@ Result BookingMachine::make_bookings(const NewBookings& asked, std::span<Legs> s
   return {true, Reason::none, std::move(party)};
 }
 
-// Builds the refusal for a failed SuiteSearch, with a split if any. `own` has the suites of a booking that moves.
+// Builds the refusal for a failed SuiteSearch, and suggests a split stay if one fits. `own`: a moving booking's suites.
 Result BookingMachine::refuse_class(Reason reason, std::span<const BookingId> ids, const ClassLegs& classes,
                                     const Legs& own, const CommandContext& context) {
   if (reason != Reason::sold_out || classes.size() == 1) return refused(reason);
@@ -190,7 +190,7 @@ Booking BookingMachine::create(const BookingId& id, Legs legs, ClientId owner) {
 
 // --- changes
 
-// A booking keeps its suite if that already has the class on the same voyages. Otherwise that suite counts as free.
+// Picks the lowest suite for a `change`; the booking's own counts as free, and is kept if class and voyages match.
 std::expected<Legs, Reason> BookingMachine::lowest_suite_for(const Booking& booking,
                                                              std::span<const std::string> voyages,
                                                              const ClassLegs& classes) {

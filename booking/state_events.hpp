@@ -5,8 +5,8 @@
 
 namespace breakwater::booking {
 
-// It makes the events one by one, because a state may have millions. All inventory comes first, because a booking may
-// have any of the voyages. One thread; the machine must outlive it, and must not change.
+// It makes the events one by one, because a state may have millions. All inventory events come first, because a booking
+// may span any of the voyages. One thread; the machine must outlive this object, and must not change.
 class StateEvents {
  public:
   explicit StateEvents(const BookingMachine& machine);

@@ -10,7 +10,7 @@ namespace breakwater {
 
 namespace {
 
-// It is never destroyed, because a client's thread may still read it while the program exits.
+// The list is never destroyed, because a client's thread may still read it while the program exits.
 std::vector<const EngineDescriptor*>& registered_engines() {
   static auto* const all = new std::vector<const EngineDescriptor*>{&pbft::kDescriptor, &raft::kDescriptor};
   return *all;

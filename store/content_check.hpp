@@ -11,10 +11,10 @@ namespace breakwater {
 struct TableCheck {
   static constexpr std::size_t kKeysKept = 16;
 
-  std::uint64_t records = 0, bytes = 0;  // keys and sealed values
+  std::uint64_t records = 0, bytes = 0;  // `bytes` counts keys, values and checksums
   std::uint64_t damaged = 0;             // values with a wrong checksum
   std::vector<Bytes> damaged_keys;       // the first kKeysKept of them
-  bool complete = true;                  // the stored checksums add up to what the head says
+  bool complete = true;                  // the stored checksums add up to the sum in the head
   bool sound() const { return damaged == 0 && complete; }
 };
 
@@ -28,7 +28,7 @@ struct ContentCheck {
   const TableCheck& of(Table table) const { return tables[static_cast<std::size_t>(table)]; }
 };
 
-// Pass it every record of a store once, in any order. One thread.
+// Builds a ContentCheck. Pass add() every record of a store once, in any order, with its checksum. One thread.
 class ContentChecker {
  public:
   void add(Table table, ByteView key, ByteView sealed);

@@ -38,7 +38,7 @@ using RecordVisitor = std::function<bool(ByteView key, ByteView value)>;
 class FrozenTable {
  public:
   virtual ~FrozenTable() = default;
-  // Like Disk::scan. Returns false if the snapshot is lost, because the disk grew after the table had changed.
+  // Like Disk::scan. Returns false if the snapshot is lost, as when LMDB's map was resized and the table has changed.
   virtual std::expected<bool, StoreError> scan(ByteView from, const RecordVisitor& visit) const = 0;
 };
 
@@ -58,8 +58,8 @@ class Disk {
   virtual std::expected<std::optional<Bytes>, StoreError> get(Table table, ByteView key) const = 0;
   // Visits records in key order, starting at `from`.
   virtual std::expected<void, StoreError> scan(Table table, ByteView from, const RecordVisitor& visit) const = 0;
-  // Finds the values that a commit of `records` would replace or erase, and passes on each one with its record. The
-  // caller guarantees that `records` is sorted by table and key.
+  // Calls `visit` with each of `records` that would replace or erase a stored value, and with that value. The caller
+  // guarantees that `records` is sorted by table and key.
   virtual std::expected<void, StoreError> find_replaced(
       std::span<const Record> records,
       const std::function<void(const Record& record, ByteView before)>& visit) const = 0;
@@ -70,7 +70,7 @@ class Disk {
   virtual bool is_low_on_space() const { return false; }
   // A snapshot of the table as of the last commit. It must not outlive the disk.
   virtual std::expected<std::unique_ptr<FrozenTable>, StoreError> freeze(Table table) = 0;
-  // The directory, or a name in its place, for use in messages.
+  // The store's directory, or another name for the disk, for use in messages.
   virtual std::string where() const = 0;
 };
 

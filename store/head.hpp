@@ -12,7 +12,7 @@ namespace breakwater {
 // checksums, it detects damage but not forgery.
 class TableDigest {
  public:
-  // `sealed` is a sealed value, or at least its checksum. A shorter value counts as a record without a checksum.
+  // `sealed` is a value as stored, with its checksum first. One too short for a checksum is counted, but not summed.
   void add(ByteView sealed);
   void remove(ByteView sealed);
   std::uint64_t records() const { return records_; }

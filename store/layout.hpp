@@ -8,10 +8,10 @@
 
 namespace breakwater {
 
-// The files in a store's directory. A new data file gets its name only when it is complete.
+// The files in a store's directory. A new data file is written as kFreshDataFile, and renamed when it is complete.
 inline constexpr const char *kDataFile = "data.mdb", *kFreshDataFile = "data.mdb.fresh";
 inline constexpr const char *kLockFile = "lock.mdb", *kWalFile = "wal";
-inline constexpr std::array kStoreFiles{kWalFile, kDataFile};  // those that hold its records
+inline constexpr std::array kStoreFiles{kWalFile, kDataFile};  // the files that hold records
 
 // Increase this when a record changes, and also when stored slots would execute differently.
 inline constexpr std::uint32_t kStoreFormat = 10;
@@ -29,7 +29,7 @@ Record sealed(const Record& record);
 // Returns nothing if the value is damaged or too long. The view points into `sealed`.
 std::optional<ByteView> unseal_value(Table table, ByteView key, ByteView sealed);
 
-// Big-endian, so that byte order is numeric order.
+// The key of a slot: its number in big-endian, so that byte order is numeric order.
 Bytes sequence_key(SequenceNumber sequence);
 std::optional<SequenceNumber> sequence_of_key(ByteView key);
 

@@ -87,7 +87,7 @@ bool recover_store_page(const FaultedPage& page) {
   return true;
 }
 
-// For SQLite's -shm file. It must not open that file, because closing it again would drop SQLite's locks.
+// Handles a fault in SQLite's -shm file. It must not open that file: closing it again would drop SQLite's locks.
 bool wait_to_write(const FaultedPage& page) {
   int ends[2];
   if (::pipe2(ends, O_CLOEXEC) != 0) return false;

@@ -28,7 +28,6 @@ class MemoryDisk final : public Disk {
 
   // Makes the k-th commit from now (0 is the next) and all later commits fail.
   void fail_commit(std::uint64_t k) { commits_left_ = k; }
-  // While it is full, commits find no space.
   void set_full(bool full) { full_ = full; }
   bool is_full() const { return full_; }
   void set_low_on_space(bool is_low_on_space) { low_on_space_ = is_low_on_space; }

@@ -20,11 +20,11 @@ struct ByTableAndKey {
   bool operator()(const auto& a, const auto& b) const { return key_of(a) < key_of(b); }
 };
 
-// The last write of each key. A record without a value hides the one in LMDB.
+// The last write of each key. A record without a value is an erasure, and hides the value in LMDB.
 using Memtable = std::set<RecordPtr, ByTableAndKey>;
 
-// The key of the write-ahead log's manifest in LMDB's Table::meta. The store's head does not count this record, so a
-// program that knows no such log refuses the store. Without a manifest, LMDB holds the whole store.
+// The key, in LMDB's Table::meta, of the manifest: the record that names the write-ahead log. Without it, LMDB holds
+// the whole store. The store's head does not count this record, so a program that knows no such log refuses the store.
 inline constexpr std::string_view kWalManifestKey = "wal";
 inline RecordPtr erased_manifest() {
   return std::make_shared<Record>(Record{Table::meta, to_bytes(kWalManifestKey), std::nullopt});

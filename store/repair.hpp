@@ -9,8 +9,7 @@ namespace breakwater {
 // Returns the last damaged slot of the archive, if dropping the archive up to that slot repairs the store. This is safe
 // because those slots are decided, the checkpoint holds their outcome, other replicas have them, and they contain no
 // promise. They must be below the checkpoint, because the checkpoint's own slot is sent along with its state. Returns
-// nothing if anything else is damaged or a record is missing; then the replica must not start. If the stored checksums
-// add up to the sum in the head, no record is missing, and only values are damaged.
+// nothing if anything else is damaged or a record is missing; then the replica must not start.
 std::optional<SequenceNumber> droppable_archive(const ContentCheck& check, SequenceNumber checkpoint);
 
 // Drops the archive up to `last`, in transactions of a bounded size. After a crash, the next start finds the remaining

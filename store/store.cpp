@@ -22,7 +22,7 @@ StoreError damaged(const std::string& where, Table table, ByteView key) {
       where, name_of(table), to_hex(key))};
 }
 
-// Unseals each value and passes it on. Stops at the first damaged value.
+// A visitor that verifies and strips each value's checksum, and passes the value on. Stops at the first damaged value.
 struct Unsealing {
   const std::string where;
   Table table;
@@ -217,8 +217,8 @@ std::expected<void, StoreError> Store::commit_sealed(std::vector<Record>& record
   return done;
 }
 
-// Updates the head for a transaction. A replaced value is subtracted by its stored checksum, which is not verified
-// here. If that was damaged since the start, the digest becomes wrong, and the next start detects it.
+// Updates `head` for a transaction. A replaced value is subtracted by its stored checksum, which is not verified here.
+// If that checksum was damaged while the store was open, the digest becomes wrong, and the next start detects it.
 std::expected<void, StoreError> Store::count(std::span<const Record> records, StoreHead& head) const {
   for (const Record& record : records) {
     if (record.value) head.of(record.table).add(*record.value);

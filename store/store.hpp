@@ -1,4 +1,4 @@
-// A replica's durable store. On top of a Disk, it adds checksums, the owner's identity, a format version and a head.
+// A replica's durable store: a Disk with checksums, the owner's identity, a format version and a head (store/head.hpp).
 #pragma once
 
 #include <expected>
@@ -62,10 +62,10 @@ class Store {
   std::expected<void, StoreError> save_settings(const SharedSettings& settings);
   std::string where() const { return disk_->where(); }
 
-  // Seals the records, commits them with the updated head, and syncs. If several records have the same key, the last
-  // one wins. Every error means fail-stop, except StoreError::no_space.
+  // Adds checksums to the records, commits them with the updated head, and syncs. If several records have the same key,
+  // the last one wins. Every error means fail-stop, except StoreError::no_space.
   std::expected<void, StoreError> commit(std::span<const Record> records);
-  // Like commit(), for records that are already sealed (store/layout.hpp). It sorts `records` in place.
+  // Like commit(), for records that already have their checksums (store/layout.hpp). It sorts `records` in place.
   std::expected<void, StoreError> commit_sealed(std::vector<Record>& records);
   bool may_have_space() { return disk_->may_have_space(); }  // see Disk
   std::expected<void, StoreError> check_in_place() const { return disk_->check_in_place(); }

@@ -21,7 +21,7 @@ constexpr std::string_view kMagic = "breakwater checkpoint\n";
 constexpr std::size_t kMaxEngineBytes = 32;
 constexpr std::size_t kMaxBlob = std::size_t{64} << 20;
 constexpr std::size_t kRecordsPerTransaction = 1000;
-constexpr std::uint64_t kSmallArchiveBytes = std::uint64_t{32} << 20;  // its certificates are checked within seconds
+constexpr std::uint64_t kSmallArchiveBytes = std::uint64_t{32} << 20;  // so few certificates are checked within seconds
 
 Digest sum_of(ByteView bytes) { return hash("checkpoint file", bytes); }
 
@@ -132,7 +132,7 @@ std::expected<void, StoreError> read_proof(const Store& store, const Chain& chai
   return {};
 }
 
-// A replica keeps a slot in its journal until the next checkpoint, so none is missed between the two reads.
+// Reads the slots after the checkpoint. One that is decided between the two reads is still in the journal.
 std::expected<void, StoreError> read_slots(const Store& store, const Chain& chain, ExportFile& file) {
   const auto membership = membership_of(store);
   if (!membership) return std::unexpected(membership.error());
@@ -168,7 +168,7 @@ bool has_small_whole_archive(const Store& store, const Chain& chain) {
          store.bytes_in(Table::archive) <= kSmallArchiveBytes;
 }
 
-// Leaves change only together with the checkpoint. So if the store is still at `checkpoint`, the snapshot is its state.
+// Reads the leaves of `checkpoint`. Leaves change only with the checkpoint, so this fails if the store has a newer one.
 std::expected<void, StoreError> read_leaves(Store& store, SequenceNumber checkpoint, ExportFile& file) {
   const StoreError moved_on{fmt::format("{}: its replica made another checkpoint meanwhile; try again", store.where())};
   const auto frozen = store.freeze(Table::leaves);
@@ -187,7 +187,7 @@ std::expected<void, StoreError> read_leaves(Store& store, SequenceNumber checkpo
   return {};
 }
 
-// Returns the beginning of an export that needs no checkpoint.
+// Starts an export from the group's first state, in place of a checkpoint. Returns nothing if that state is unusable.
 std::optional<ExportFile> from_first_state(const Store& store, const Chain& chain) {
   if (chain.entries().front().configuration.is_outdated()) return std::nullopt;
   std::optional<Leaves> leaves = first_leaves_in(store, chain.first_state());
@@ -225,7 +225,7 @@ void drop_unproven_slots(ExportFile& file, const AuditedGroup& group) {
   std::erase_if(file.reconfigurations, [&](const Reconfiguration& end) { return end.slot > file.last_decided(); });
 }
 
-// Drops the votes whose proof is incomplete. A log ends at its first gap, or it would seem more up to date than it is.
+// Drops the undecided slots whose proof fails. A Raft log is cut at its first gap, or it would seem too up to date.
 void drop_broken_votes(ExportFile& file, const Period& period) {
   for (Bytes& record : std::exchange(file.undecided, {})) {
     const std::optional<StoredSlot> slot = verified_undecided(record, period);
@@ -235,7 +235,7 @@ void drop_broken_votes(ExportFile& file, const Period& period) {
   }
 }
 
-// Reads the slots after a gap, which another export may fill. Unsigned slots past its configuration's end do not count.
+// Reads the slots after a gap, which another export may fill. Skips unsigned slots past the store's configuration.
 void read_after_gap(const Store& store, const AuditedGroup& group, ExportFile& file) {
   const Reconfiguration* const ahead = reconfiguration_ahead_of(group, store);
   static_cast<void>(
@@ -372,7 +372,7 @@ std::optional<std::string> refusal_of(const ExportFile& file, const Chain& trust
   }
   if (root_of(file.leaves) != file.root) return "its leaves do not hash to its root";
   const AuditedGroup group(*carried, {});
-  const bool needs_slot = uncertified == Uncertified::refuse || !file.origin.is_incomplete;  // a restore does not
+  const bool needs_slot = uncertified == Uncertified::refuse || !file.origin.is_incomplete;  // a restore needs none
   if (const FirstState& first = trusted.first_state(); file.sequence <= first.slot) {
     const bool is_first = first.slot.value == 0 ? file.leaves.empty() : first == FirstState{file.sequence, file.root};
     if (!is_first || !file.slot.empty() || file.certificate) return "it is not the state with which this group began";
@@ -442,7 +442,7 @@ AgreedTime time_of_last_slot(const ExportFile& file, const Chain& chain) {
 }
 
 Chain chain_with(const ExportFile& file, Chain trusted) {
-  static_cast<void>(trusted.follow(file.reconfigurations));  // where they differ, `trusted` holds
+  static_cast<void>(trusted.follow(file.reconfigurations));  // where the two chains differ, `trusted` wins
   return trusted;
 }
 

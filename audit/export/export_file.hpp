@@ -20,29 +20,29 @@ struct ExportFile {
   std::optional<Certificate> certificate = {};  // a quorum's signatures on the root, if replicas sign
   Bytes slot = {};                              // the archive's record of slot `sequence`
   Leaves leaves;                                // in key order
-  // From the first configuration on, all reconfigurations up to last_held(). One at `sequence` certifies the root.
+  // All reconfigurations since the group began, up to last_held(). One at slot `sequence` certifies the root.
   std::vector<Reconfiguration> reconfigurations = {};
 
-  ReplicaId replica = {};              // whose store it was
+  ReplicaId replica = {};              // the owner of the exported store
   std::optional<Signature> vote = {};  // that replica's signature on the checkpoint, if it has no certificate yet
   std::vector<Bytes> decided = {};     // the archive's records of the slots after `sequence`, without gaps
-  // The later slots for which the replica has voted (ProofFormat::undecided_slots). A client may have their results
-  // already: the archive is written a little later, and other replicas may have learned of the decision first.
+  // The slots after `decided` for which the replica has voted (ProofFormat::undecided_slots). A client may have their
+  // results already: the archive lags a little, and other replicas may have learned of the decision first.
   std::vector<Bytes> undecided = {};
 
   Origin origin = {};
   std::map<SequenceNumber, Bytes> after_gap = {};  // the archive's intact records after a damaged one
   std::optional<Signature> signature = {};         // of `replica`, on all of the above
 
-  bool is_authentic = false;  // not in the file: its reader has found is_signed_by_member()
+  bool is_authentic = false;  // not stored in the file; a reader sets it if is_signed_by_member() holds
 
   SequenceNumber last_decided() const { return sequence.plus(decided.size()); }
   SequenceNumber last_held() const { return after_gap.empty() ? last_decided() : after_gap.rbegin()->first; }
-  // Null unless the checkpoint is at a reconfiguration.
+  // The reconfiguration at slot `sequence`, or null if there is none.
   const Reconfiguration* reconfiguration() const;
 };
 
-// A replica saves its state before a quorum has signed it, and a disaster may come between the two.
+// Whether to accept a checkpoint that no quorum has signed yet. A replica saves its state before it has the signatures.
 enum class Uncertified { refuse, accept };
 
 // Magic "breakwater checkpoint\n" | format u32 | cluster 32 | engine text | sequence u64 | root 32 | certified u8 and
@@ -54,9 +54,9 @@ Bytes encode(const ExportFile& file);
 // The error says briefly what is wrong with the bytes.
 std::expected<ExportFile, std::string> decode_export(ByteView bytes);
 
-// Signs a finished file. No vote has the length or the hash domain of what this signs.
+// Sets the signature of a finished file. The signed bytes differ from any vote in length and in hash domain.
 void sign_export(ExportFile& file, const SecretKeys& keys);
-// Whether the member `file.replica` has signed it, with its key of this configuration.
+// Whether `file.replica` has signed the file, with the key that `configuration` lists for it.
 bool is_signed_by_member(const ExportFile& file, const Configuration& configuration);
 
 // Returns the reason why a reader who trusts `trusted` must not trust the file, or nothing. That chain may be older or
@@ -70,9 +70,9 @@ std::optional<std::string> refusal_of(const ExportFile& file, const Chain& trust
 // `chain` must have the file's reconfigurations: see chain_with().
 bool lacks_certificate(const ExportFile& file, const Chain& chain);
 
-// Reads the file from a sound store, whose replica may be running. Before the first checkpoint, it begins with the
-// group's first state. It also does so in place of an uncertified checkpoint, if the archive is whole and small.
-// Returns an error if the replica has made another checkpoint meanwhile.
+// Makes an export from a sound store, whose replica may be running. The export begins with the group's first state if
+// the store has no checkpoint, or only an uncertified one and an archive that is whole and small. Returns an error if
+// the replica has made another checkpoint meanwhile.
 std::expected<ExportFile, StoreError> make_export(Store& store, Chain trusted,
                                                   Uncertified uncertified = Uncertified::refuse);
 
@@ -88,7 +88,7 @@ std::optional<StoredSlot> verified_undecided(ByteView record, const Period& peri
 // Returns `trusted` with the reconfigurations that only the file has.
 Chain chain_with(const ExportFile& file, Chain trusted);
 
-// Returns the agreed time of the last decided slot, or 0 if there is none. `chain` is that of chain_with().
+// Returns the agreed time of the last decided slot, or 0 if there is none. `chain` must come from chain_with().
 AgreedTime time_of_last_slot(const ExportFile& file, const Chain& chain);
 
 // Fills an empty store with the checkpoint, in transactions of a bounded size. The identity is written last, so a store

@@ -92,7 +92,7 @@ SequenceNumber end_of_run(const SlotMap& slots, SequenceNumber after) {
   return after;
 }
 
-// Returns `leaves` with the changes of Application::take_unsaved().
+// Applies `changes`, which come from Application::take_unsaved(), to `leaves`.
 auto changed_leaves(Leaves leaves, const std::vector<Record>& changes) {
   const auto copy_of = [](ByteView bytes) { return Bytes(bytes.begin(), bytes.end()); };
   std::set<Bytes> keys;
@@ -105,7 +105,7 @@ auto changed_leaves(Leaves leaves, const std::vector<Record>& changes) {
   return leaves;
 }
 
-// Returns an error if an export or the chain names another state after slot `n` than `base` has led to.
+// Returns an error if an export or the chain has another root after slot `n` than the replay from the export `base`.
 std::optional<std::string> contradiction_at(SequenceNumber n, Application& application, const std::string& base,
                                             const Exports& exports, const AuditedGroup& group) {
   for (const auto& [name, file] : exports) {
@@ -184,7 +184,7 @@ std::expected<LongestHistory, std::string> longest_history(const Exports& export
   }
   slots.erase(slots.upper_bound(limit), slots.end());
 
-  // Of the checkpoints that lead furthest, take a proven one, and of those the latest.
+  // Begin from the checkpoint with the longest gapless run of slots after it. Prefer a proven one, and then the latest.
   const auto rank = [&](const Export& one) {
     const ExportFile& file = one.second;
     return std::tuple(file.sequence <= limit, end_of_run(slots, file.sequence), is_proven(file, exports, group),

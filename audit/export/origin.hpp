@@ -5,18 +5,18 @@
 
 namespace breakwater::audit {
 
-// Only the evidence is proof. The other fields are claims of the host that made the export. A restore uses them to
+// Only `evidence` is proof. The other fields are claims of the host that made the export. A restore uses them to
 // refuse, or to promise less, and never to choose a slot or a setting.
 struct Origin {
   AgreedTime made_at;               // by that host's clock
-  SharedSettings settings;          // those with which the group began; the chain has all later ones
+  SharedSettings settings;          // the group's first settings; each later configuration carries its own
   std::optional<Digest> last_root;  // of the state after the last decided slot; nothing if the service failed before
   std::optional<Digest> votes_in;   // the name of the configuration in which the store votes
-  SequenceNumber group_slot;        // the group had decided at least this slot before
-  std::uint64_t transactions = 0;   // in the head of the store
-  bool was_live = false;            // the store's owner or a quorum was running
-  bool was_cut_off = false;         // the group may have had later slots than `group_slot`
-  bool is_old_copy = false;         // it may lack votes of its replica
+  SequenceNumber group_slot;        // when the export began, the group had decided at least this slot
+  std::uint64_t transactions = 0;   // how many transactions the store had committed
+  bool was_live = false;            // the store's owner or a quorum was running during the export
+  bool was_cut_off = false;         // the host reached no quorum, so the group may be past `group_slot`
+  bool is_old_copy = false;         // the store may lack votes that its replica has sent
   bool is_incomplete = false;       // the store was damaged
   bool is_marked_as_liar = false;   // its replica was told to lie or ran a mutant, with its present keys
   std::vector<Bytes> evidence;      // one piece against each convicted member

@@ -6,7 +6,7 @@ namespace breakwater::audit {
 
 namespace {
 
-// An export cannot show that its replica has stayed down since. So last night's backup must not count as a survivor.
+// An older export is no survivor, because an export cannot show that its replica has stayed down since it was made.
 constexpr std::uint64_t kMaxSurvivorAgeUs = 3'600'000'000;
 
 std::optional<std::string_view> why_votes_may_be_missing(const ExportFile& file, const AuditedGroup& group,

@@ -1,5 +1,5 @@
-// An independent model of calls: it tracks the outcome of each from the commands and their results alone. It shares no
-// code with the call table, so that each exposes bugs in the other.
+// The audit's model of calls: commands that a caller may retry under one idempotency key. It sees only commands and
+// results, and shares no code with the replicas' table of calls, so that each exposes bugs in the other.
 #pragma once
 
 #include <map>
@@ -23,13 +23,12 @@ struct CallViolation {
   auto operator<=>(const CallViolation&) const = default;
 };
 
-// Takes the executed requests of one history, in order. It reports these violations:
+// Takes one history's executed requests, in order. It reports these violations ("window": the idempotency window):
 // - a call executes after its deadline;
 // - until a window after its deadline, a call executes twice, or an attempt gets another outcome than the first;
 // - a deadline beyond the window is accepted, or a call is refused for a deadline that never was beyond it;
 // - an attempt gets the outcome of a call that its client never made.
-// The size of the table is no promise to a caller, so the model does not check it.
-// A reader changes nothing, so its calls may execute again. One thread.
+// It does not check the size of the replicas' table of calls. Calls of a read-only client may run again. One thread.
 class CallModel {
  public:
   // Sets the number, the agreed time and the settings of the next slot.
@@ -43,7 +42,7 @@ class CallModel {
     Digest commands;
     std::optional<Digest> results;  // nothing if the deadline had passed
     SequenceNumber sequence;
-    std::uint64_t promised_us = 0;  // the table must remember it until this time
+    std::uint64_t promised_us = 0;  // the replicas must remember the call until this time
     std::uint64_t allowed_us = 0;   // and may remember it until this time
   };
 
@@ -56,9 +55,9 @@ class CallModel {
   SequenceNumber sequence_;
   AgreedTime now_;
   std::uint64_t window_us_ = 0;
-  std::map<CallId, Attempt> calls_;  // the first of each
+  std::map<CallId, Attempt> calls_;  // the first attempt of each call
   std::set<std::pair<std::uint64_t, CallId>> by_allowed_us_;
-  std::set<std::pair<std::uint64_t, CallId>> refused_deadlines_;  // they were too far, and may be refused again
+  std::set<std::pair<std::uint64_t, CallId>> refused_deadlines_;  // too far ahead once; may be refused again
 };
 
 }  // namespace breakwater::audit

@@ -29,8 +29,8 @@ struct DoubleSale {
   bool operator==(const DoubleSale&) const = default;
 };
 
-// Takes the results of one history, in order. No result tells who got a suite from a waitlist, so the model
-// works that out itself. If the suite went to anybody else, that shows as a double sale. One thread.
+// Takes the results of one history, in order. No result tells who got a suite from a waitlist, so the model works that
+// out itself. If the service gave the suite to another booking, that shows as a double sale. One thread.
 class OccupancyModel {
  public:
   // Takes the first state of a restored group, as booking::StateEvents describes it. Call it before any result.
@@ -65,7 +65,7 @@ class OccupancyModel {
   std::map<std::string, std::unordered_map<std::string, booking::BookingId>> occupied_;  // by voyage, then by suite
   std::unordered_map<booking::BookingId, std::vector<SuiteId>, KeyedHash> suites_of_;    // one on each of its voyages
   std::map<booking::BookingId, std::uint64_t> hold_expires_us_;
-  std::set<std::pair<std::uint64_t, booking::BookingId>> holds_;  // the same, by their end
+  std::set<std::pair<std::uint64_t, booking::BookingId>> holds_;  // `hold_expires_us_`, ordered by expiry
 };
 
 }  // namespace breakwater::audit

@@ -1,4 +1,4 @@
-// The audit's model of permissions. note_new() and note_known() return the middle of "CLIENT ... booking ID".
+// The audit's model of permissions. note_new() and note_known() return the WORDS of "CLIENT WORDS booking ID".
 #include "audit/models/permissions.hpp"
 
 #include <fmt/format.h>
@@ -13,7 +13,7 @@ static_assert(std::variant_size_v<booking::Command> == 23, "a new command: tell 
 
 namespace {
 
-// The bookings that a result shows. One on a waitlist has no suite.
+// Returns the bookings that a result shows. A booking on a waitlist has an empty suite.
 std::vector<booking::BookingView> bookings_in(const booking::Result& result) {
   if (const auto* party = std::get_if<booking::PartyView>(&result.view)) return party->bookings;
   if (const auto* one = std::get_if<booking::BookingView>(&result.view)) return {*one};

@@ -14,12 +14,12 @@
 namespace breakwater::audit {
 
 // Takes the results of one history, in order. It reports these violations, in one line each:
-// - a client that is not an operator confirms, prolongs, changes or cancels another's booking, or opens or closes;
-// - a new booking gets a closed suite or voyage, or has a tombstone that its guard asks about;
+// - a client that is no operator confirms, prolongs, changes or cancels another's booking, or changes the inventory;
+// - a new booking gets a closed suite or voyage, or reuses a cancelled id although its command says `unless_cancelled`;
 // - a result shows other voyages, suites or classes than the command asks for, or a wrong owner;
 // - a refusal shows a booking of another client;
 // - a hold is longer than the settings allow, or is shortened, or its client has too many holds at a time;
-// - a desk takes a lease or a shard, or bumps the epoch.
+// - a desk (a client with the role `writer`) takes a lease or a shard, or bumps the epoch.
 // A refusal that shows no booking is never a violation. One thread.
 class PermissionModel {
  public:
@@ -52,7 +52,7 @@ class PermissionModel {
   AgreedTime now_;
   std::map<booking::BookingId, Booking> bookings_;
   std::set<std::pair<std::string, std::string>> closed_;  // voyage and suite; no suite for a whole voyage
-  std::map<std::pair<ClientId, booking::BookingId>, std::uint64_t> tombstones_;  // by owner: when each ends
+  std::map<std::pair<ClientId, booking::BookingId>, std::uint64_t> tombstones_;  // expiry, by owner and cancelled id
 };
 
 }  // namespace breakwater::audit

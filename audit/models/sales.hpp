@@ -40,7 +40,7 @@ class SalesHistory {
   };
 
   OccupancyModel occupancy_;
-  LogPosition position_;  // every slot before it was noted
+  LogPosition position_;  // the current position; all earlier slots have been recorded
   std::map<SuiteId, std::vector<Sale>> sales_;
 };
 

@@ -73,7 +73,7 @@ class FreeSuites {
   }
 
   Words bits_;
-  Words filled_;  // one bit per word of bits_
+  Words filled_;  // one bit for each word of `bits_`, set if that word is not zero
 };
 
 }  // namespace breakwater::booking

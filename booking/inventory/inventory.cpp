@@ -38,7 +38,7 @@ std::optional<VoyageIndex> Inventory::find(std::string_view name) const {
   return std::nullopt;
 }
 
-// The entry of a closed voyage stays until the table is built again. Three of four buckets are always empty.
+// Adds a voyage, and rebuilds the hash table if over a quarter is filled. Only a rebuild drops closed voyages' entries.
 void Inventory::add_to_hash_table(const std::string& name, VoyageIndex index) {
   const auto insert = [this](const std::string& key, VoyageIndex value) {
     std::size_t at = first_bucket(key);

@@ -15,7 +15,7 @@ namespace breakwater::booking {
 // The number of a voyage, which is the same on all replicas. A new voyage gets the lowest that is not in use.
 using VoyageIndex = std::uint32_t;
 
-// A suite on one voyage. A booking has a leg for each of its voyages, and all their suites have the same name.
+// A suite on one voyage. A booking has a leg for each of its voyages, and all these legs have the same suite name.
 struct Leg {
   VoyageIndex voyage;
   SuiteIndex suite;
@@ -26,13 +26,13 @@ using Legs = std::vector<Leg>;
 // A class on one voyage.
 struct ClassLeg {
   VoyageIndex voyage;
-  std::uint32_t suite_class;  // position in the voyage
+  std::uint32_t suite_class;  // the class's number within the voyage
   bool operator==(const ClassLeg&) const = default;
 };
 using ClassLegs = std::vector<ClassLeg>;
 
-// A table records the operators' changes. Who has or waits for a suite is derived from the bookings. One thread.
-// References into the inventory are valid until suites are added.
+// Only the operators' changes are saved, in table(). Who has or waits for a suite is derived from the bookings.
+// References into the inventory are valid until suites are added. One thread.
 class Inventory {
  public:
   const std::map<std::string, VoyageIndex, std::less<>>& voyages() const { return voyage_at_; }
@@ -51,7 +51,7 @@ class Inventory {
   }
   // The voyage that was added last, or any other if that one is closed. Null if there is none.
   const Voyage* latest() const;
-  std::uint64_t suites() const { return suites_; }  // of all voyages that are open
+  std::uint64_t suites() const { return suites_; }  // the number of suites on all open voyages
   const std::set<std::string, std::less<>>& closed() const { return closed_; }
 
   // Adds the voyage and the class too, if they are new. The caller guarantees what Voyage::add_suites() checks.
@@ -79,9 +79,9 @@ class Inventory {
   std::map<std::string, VoyageIndex, std::less<>> voyage_at_;
   // A hash table of the voyages for find(), with linear probing. Only operators choose names, so the hash needs no key.
   std::vector<VoyageIndex> by_hash_{kNoVoyage};  // its size is a power of two
-  std::size_t hashed_ = 0;                       // its entries
+  std::size_t hashed_ = 0;                       // how many buckets are filled
   std::vector<std::optional<Voyage>> voyages_;   // nothing: the number is not in use
-  std::set<VoyageIndex> unused_;                 // those numbers
+  std::set<VoyageIndex> unused_;                 // the numbers of the empty entries of `voyages_`
   std::uint64_t suites_ = 0;
   std::string latest_;
   std::set<std::string, std::less<>> closed_;

@@ -10,10 +10,10 @@ namespace breakwater::booking {
 
 struct Candidate {
   std::string_view name;
-  std::uint32_t rank = 0;  // in its class, on the voyage where the search last saw it
+  std::uint32_t rank = 0;  // its position in its class, on the voyage where the search last saw it
 };
 
-// Counts the steps of one search, and takes their price from `work_left`, which must outlive it.
+// Counts the steps of one search, and takes their cost from `work_left`, which must outlive this object.
 class SearchBudget {
  public:
   explicit SearchBudget(std::uint64_t& work_left) : work_left_(work_left) {}
@@ -27,9 +27,8 @@ class SearchBudget {
     return unpaid_steps_ < kSearchStepsPerWork;
   }
 
-  // Returns the rank in that class of the first suite that is not below the candidate. Voyages usually have the same
-  // suites, and then one comparison finds it. Otherwise the search for the name takes further steps.
-  // It begins at `near`.
+  // Returns the rank in `suite_class` of the first suite whose name is not below the candidate's. Voyages usually have
+  // the same suites, so one comparison finds it. Otherwise a search from rank `near` takes further steps.
   std::uint32_t seek(const Voyage& voyage, std::uint32_t suite_class, const Candidate& candidate, std::uint32_t near) {
     const SuiteList& suites = voyage.suite_class(suite_class).suites;
     if (candidate.rank < suites.size() && voyage.suite_name(suites[candidate.rank]) == candidate.name)
@@ -42,7 +41,7 @@ class SearchBudget {
   }
 
  private:
-  static constexpr std::uint64_t kStepsPerDoubling = 3;  // of the distance; each takes two comparisons of names
+  static constexpr std::uint64_t kStepsPerDoubling = 3;  // of the distance from `near`; two comparisons of names each
 
   std::uint64_t& work_left_;
   std::uint64_t unpaid_steps_ = 0;

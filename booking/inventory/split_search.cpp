@@ -26,7 +26,7 @@ std::expected<SplitView, Reason> SplitSearch::find(std::span<const BookingId> id
   if (work > work_left_) return std::unexpected(Reason::too_much_at_once);
   work_left_ -= work;
 
-  std::vector<Run> runs(ids.size());  // the present one of each booking
+  std::vector<Run> runs(ids.size());  // the current run of each booking
   std::vector<std::vector<SplitView::Part>> parts(ids.size());
   for (std::size_t at = 0; at < classes_.size(); ++at) {
     std::size_t max_end = classes_.size();

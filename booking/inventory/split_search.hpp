@@ -14,15 +14,15 @@ namespace breakwater::booking {
 // Replacement Algorithms for a Virtual-Storage Computer", 1966). Among equals, it takes the lowest suite.
 class SplitSearch {
  public:
-  // The suites in `own` count as free. All arguments must outlive the search, and the inventory must not change. It
-  // takes its cost from `work_left`.
+  // `own` are the suites of a booking that moves; they count as free. All arguments must outlive the search, and the
+  // inventory must not change. The search takes its cost from `work_left`.
   SplitSearch(const Inventory& inventory, const ClassLegs& classes, const Legs& own, std::uint64_t& work_left);
 
-  // Returns a split for all of these bookings, or else sold_out or too_much_at_once. Call it once.
+  // Returns the suites that each of `ids` would have in turn, or else sold_out or too_much_at_once. Call it once.
   std::expected<SplitView, Reason> find(std::span<const BookingId> ids);
 
  private:
-  // Here and below, a voyage is a position in `classes_`.
+  // A stretch of voyages in one suite. Here and below, a voyage is a position in `classes_`.
   struct Run {
     Candidate suite;
     std::size_t end = 0;  // the first voyage on which the suite is not free
@@ -36,7 +36,7 @@ class SplitSearch {
 
   const Inventory& inventory_;
   const ClassLegs& classes_;
-  std::vector<FreeSuites> free_;  // for each voyage: with the own suite, and without the runs so far
+  std::vector<FreeSuites> free_;  // by voyage: includes `own`, and excludes the suites of the runs chosen so far
   std::uint64_t& work_left_;
   SearchBudget budget_;
   bool is_out_of_work_ = false;

@@ -23,7 +23,7 @@ class SuiteSearch {
   const Inventory& inventory_;
   const ClassLegs& classes_;
   SearchBudget budget_;
-  std::uint32_t rank_ = 0;  // on the first voyage; all suites before it are done
+  std::uint32_t rank_ = 0;  // on the first voyage, the position in the class at which next() resumes
 };
 
 }  // namespace breakwater::booking

@@ -74,7 +74,7 @@ bool Voyage::add_suites(const std::string& class_name, const std::vector<std::st
   return true;
 }
 
-// Adds the suites from `first_new` on. Returns the first rank that changes.
+// Merges the suites from `first_new` on into the sorted `list`. Returns the first position that changes.
 std::uint32_t Voyage::merge_into(SuiteList& list, SuiteIndex first_new) const {
   const std::uint32_t rank = rank_in(list, suite_name(first_new));
   const SuiteList later(list.begin() + rank, list.end());

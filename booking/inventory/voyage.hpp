@@ -24,10 +24,10 @@ static_assert(kMaxSuitesPerVoyage < 1 << 15);
 using BookingRow = StateTable::Row;
 
 struct Suite {
-  std::uint32_t name_end;  // in the names of its voyage
+  std::uint32_t name_end;  // where its name ends in Voyage::names_
   BookingRow booking = StateTable::kNoRow;
-  std::uint16_t suite_class;    // position in the voyage
-  std::uint16_t rank : 15 = 0;  // among the suites of its class
+  std::uint16_t suite_class;    // the class's number within the voyage
+  std::uint16_t rank : 15 = 0;  // its position in SuiteClass::suites
   bool is_closed : 1 = false;
 
   bool is_taken() const { return booking != StateTable::kNoRow; }
@@ -46,15 +46,15 @@ class Voyage {
   explicit Voyage(std::string name) : name_(std::move(name)) {}
 
   const std::string& name() const { return name_; }
-  const std::map<std::string, std::uint32_t, std::less<>>& classes() const { return class_at_; }  // positions
+  const std::map<std::string, std::uint32_t, std::less<>>& classes() const { return class_at_; }  // numbers by name
   const SuiteClass& suite_class(std::uint32_t position) const { return classes_[position]; }
-  std::optional<std::uint32_t> find_class(std::string_view name) const;        // its position
+  std::optional<std::uint32_t> find_class(std::string_view name) const;        // its number
   SuiteIndex size() const { return static_cast<SuiteIndex>(suites_.size()); }  // suites of all classes
   const Suite& suite(SuiteIndex index) const { return suites_[index]; }
   std::string_view suite_name(SuiteIndex index) const;
   std::optional<SuiteIndex> find_suite(std::string_view name) const;
-  // The rank in that class of the first suite whose name is not below `name`. The time grows with the logarithm of its
-  // distance from `guess`, which may be any number.
+  // Returns the rank, in class number `position`, of the first suite whose name is not below `name`. The time grows
+  // with the logarithm of that rank's distance from `guess`, which may be any number.
   std::uint32_t rank_near(std::uint32_t position, std::string_view name, std::uint32_t guess) const;
 
   // Adds the class too, if it is new. Returns false, and changes nothing, unless the names are new, in natural order,
@@ -66,7 +66,7 @@ class Voyage {
   void vacate(SuiteIndex index);
   void set_closed(SuiteIndex index, bool is_closed);
 
-  std::size_t waiting() const { return waiting_; }  // in all classes
+  std::size_t waiting() const { return waiting_; }  // the number of waiting bookings in all classes
   std::size_t waiting_of(ClientId owner) const;
   // As Waitlist::insert() and Waitlist::extract().
   bool join_waitlist(std::uint32_t position, const Waiter& waiter);
@@ -80,11 +80,11 @@ class Voyage {
   std::string name_;
   std::vector<SuiteClass> classes_;
   std::vector<Suite> suites_;
-  std::string names_;  // of the suites, one after the other
-  SuiteList by_name_;  // in natural order
+  std::string names_;  // the suites' names, concatenated
+  SuiteList by_name_;  // all suites, in natural order of their names
   std::map<std::string, std::uint32_t, std::less<>> class_at_;
   std::size_t waiting_ = 0;
-  std::map<ClientId, std::size_t> waiting_of_;  // never zero
+  std::map<ClientId, std::size_t> waiting_of_;  // waiting bookings per owner; never zero
 };
 
 }  // namespace breakwater::booking

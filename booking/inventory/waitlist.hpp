@@ -12,7 +12,7 @@
 namespace breakwater::booking {
 
 struct Waiter {
-  std::uint64_t ticket;  // unique in its waitlist
+  std::uint64_t ticket;  // its place in line: lower is earlier; unique in its waitlist
   StateTable::Row booking;
   ClientId owner;
 };

@@ -23,7 +23,7 @@ struct EventQuery {
 struct StatusQuery {
   bool with_state_digest = true;
   std::optional<EventQuery> events = {};
-  // Set by a client that sends requests. It then gets that session's replies, and its highest number in the report.
+  // Set by a client that sends requests. It then gets this session's replies, and StatusReport::last_request.
   std::optional<SessionId> session = {};
 };
 struct LinkFault {
@@ -38,24 +38,23 @@ inline constexpr LinkFault kCut{.loss_ppm = LinkFault::kAllLost};
 // Fault injection, by an operator only: from now on, the replica's links to these peers have these faults.
 struct SetLinkFaults {
   std::map<ReplicaId, LinkFault> links;
-  std::optional<LinkFault> clients = {};  // for requests, hints and replies; other frames always pass
+  std::optional<LinkFault> clients = {};  // on the links to clients; affects only requests, hints and replies
 };
-// Fault injection, by an operator only: what the replica does from now on. What is absent stays as it is.
+// Fault injection, by an operator only: how the replica misbehaves from now on. An absent field changes nothing.
 struct SetFaults {
   std::optional<std::string> strategy = {};  // as --byzantine takes it; empty: none
-  std::optional<std::string> scenario = {};  // a scenario file, of which the rules apply; empty: the rules end
-  // For each peer that runs as twins: the replica port of its second process, which gets the same frames as the first.
+  std::optional<std::string> scenario = {};  // a scenario's TOML text, whose rules then apply; empty: no rules
+  // For each peer that runs as twins (two processes with one key): the second one's port. Both get the same frames.
   std::map<ReplicaId, std::uint16_t> twins = {};
   bool operator==(const SetFaults&) const = default;
 };
-// In SetLinkFaults, the link to the second process of a peer has this id plus the peer's.
+// In SetLinkFaults, the link to the second twin of a peer has this id plus the peer's id.
 inline constexpr ReplicaId kFirstTwin{Quorums::kIdLimit / 2};
 
 using ClientFrame = std::variant<RequestPtr, StatusQuery, SetLinkFaults, SetFaults>;  // client to replica
 using ReplicaAnswer = std::variant<Reply, StatusReport>;                              // replica to client
 // A reply carries its proof only with `signed_reply`, and its leader only when redirected. A report's texts and lists
-// are truncated to the reader's limits. Refusals: `malformed`, `oversized`, `unexpected_message` (also for a message of
-// the opposite direction).
+// are cut to the decoder's limits. Decoders also refuse a frame of the opposite direction, as `unexpected_message`.
 Bytes encode_frame(const Request& request);
 Bytes encode_frame(const StatusQuery& query);
 Bytes encode_frame(const SetLinkFaults& faults);

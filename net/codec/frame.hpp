@@ -20,8 +20,8 @@ struct Signatory;
 struct SignedStatement;
 struct Request;
 
-// Increase this whenever a schema changes. A frame with a different number is refused as `other_wire_version`.
-// It belongs to the program, unlike the protocol version (<breakwater/version.hpp>), which a configuration names.
+// Increase this whenever a schema changes. A frame with a different number is refused as `other_wire_version`. The
+// program fixes this number, whereas the group's configuration chooses the protocol version (<breakwater/version.hpp>).
 inline constexpr std::uint16_t kWireVersion = 17;
 
 // The largest frames that a decoder accepts, even if the transport allows more.

@@ -1,4 +1,4 @@
-// Encodes and decodes hints: echoes and request authenticators. Anybody may send one, so all input is hostile.
+// Encodes and decodes hints: pings, and clients' notes that they sent a request. All input may be hostile.
 #include "net/codec/hint.hpp"
 
 #include "core/quorum.hpp"
@@ -9,7 +9,7 @@ namespace breakwater {
 
 namespace {
 
-constexpr std::size_t kShortBytes = 144;  // of an echo or a direct authenticator
+constexpr std::size_t kShortBytes = 144;  // enough for an Echo or a DirectAuth
 constexpr std::size_t kMaxBytes = kShortBytes + kMaxRequestsPerBatch * sizeof(wire::hint::RelayedAuth);
 
 template <class T>

@@ -1,5 +1,5 @@
-// Hints are frames whose loss costs only time: echoes, which measure round trips, and request authenticators. This file
-// encodes and decodes them. Pure functions; any thread.
+// Encodes and decodes hints: frames whose loss costs only time. An echo is a ping that measures a round trip. With a
+// request authenticator, a client tells a backup that it sent a request to the primary. Pure functions; any thread.
 #pragma once
 
 #include <optional>
@@ -18,12 +18,12 @@ struct Echo {
   std::uint64_t sent = 0;  // microseconds on the steady clock of the side that asks
   bool is_answer = false;
   std::optional<StateRoot> state = {};  // a recent state of the replica that sends it; only monitoring uses it
-  std::uint64_t sync_us = 0;            // how long the last sync of that replica took; 0 if there was none
+  std::uint64_t sync_us = 0;            // how long the sending replica's last disk sync took; 0 if there was none
 };
 // A request authenticator that the client sends straight to a backup, so that its channel authenticates it.
 struct DirectAuth {
   RequestAuth request;
-  MacKey key = {};  // with which this backup checks the session's relayed authenticators
+  MacKey key = {};  // the key for the MACs of this session's RelayedAuth to this backup
 };
 // A request authenticator that reaches a backup through the primary, so a MAC authenticates it.
 struct RelayedAuth {
@@ -41,7 +41,7 @@ using Hint = std::variant<Echo, DirectAuth, RelayedAuths>;
 Bytes encode_frame(const Echo& echo);
 Bytes encode_frame(const DirectAuth& auth);
 Bytes encode_frame(const RelayedAuths& auths);
-// Returns nothing for any other frame. That check is cheap.
+// Returns nothing, at little cost, for a frame that is not a valid hint.
 std::optional<Hint> decode_hint_frame(ByteView frame);
 
 }  // namespace breakwater

@@ -15,7 +15,7 @@ struct Durations {
   static constexpr std::uint64_t kUnbounded = UINT64_MAX;
   std::map<std::uint64_t, std::uint64_t> counts;  // of the buckets that are not empty, by upper bound in microseconds
   std::uint64_t sum_us = 0;
-  std::uint64_t recent_us = 0;  // the median of the last five
+  std::uint64_t recent_us = 0;  // the median of the last five durations
   bool operator==(const Durations&) const = default;
 };
 
@@ -23,7 +23,7 @@ struct Durations {
 struct StatusReport {
   ReplicaId replica;
   std::string engine, version;
-  std::uint32_t configuration = 0;  // the number of the latest one that it knows
+  std::uint32_t configuration = 0;  // the number of the latest configuration that the replica knows
   ReplicaRole role = ReplicaRole::rollback_check;
   ViewNumber view;
   SequenceNumber chosen, executed, stable_checkpoint;
@@ -42,16 +42,16 @@ struct StatusReport {
   std::map<std::string, std::string> settings;  // see node/host/shared_settings.hpp
 
   std::set<ReplicaId> suspects, with_other_settings;
-  std::set<ReplicaId> silent_peers;                   // for some seconds
-  std::map<ReplicaId, std::uint64_t> round_trips_us;  // of exactly the links that are open
+  std::set<ReplicaId> silent_peers;                   // the peers that have sent nothing for some seconds
+  std::map<ReplicaId, std::uint64_t> round_trips_us;  // by peer; a peer is listed exactly if its link is open
   std::uint64_t quorum_round_trip_us = 0;
   // For each peer, the first slot after which its state differed. For this replica, the slot where it was quarantined.
   std::map<ReplicaId, SequenceNumber> mismatches;
 
-  std::string byzantine;                // the announced strategy, or empty
-  std::string mutant;                   // the name of the mutant that the replica runs, or empty
+  std::string byzantine;                // the Byzantine strategy that it admits to running, or empty
+  std::string mutant;                   // the deliberate bug that the replica runs, or empty
   bool is_marked_as_byzantine = false;  // it was told to lie, or ran a mutant, in this configuration
-  std::set<ReplicaId> cut_off, slowed;  // by a SetLinkFaults
+  std::set<ReplicaId> cut_off, slowed;  // the peers whose links have faults from a SetLinkFaults
 
   // Since the process started:
   std::uint64_t slots = 0, requests = 0, commands = 0, transactions = 0, signatures_made = 0, verifications_done = 0;
@@ -62,9 +62,9 @@ struct StatusReport {
   std::map<RejectReason, std::uint64_t> rejected;
   std::map<std::string, std::uint64_t> debug_counters;  // for people; only `bench` reads one, "frames_out"
 
-  RequestNumber last_request;     // the asker's session continues above this position
+  RequestNumber last_request;     // the asker's session must number its requests above this
   std::uint64_t first_event = 0;  // the number of the first event since the start; it changes with a restart
-  std::string events;             // unchecked lines of node/events/event.hpp
+  std::string events;             // unchecked lines, in the format of node/events/event.hpp
 
   bool has_host_problem() const { return cause == WaitCause::descriptors || cause == WaitCause::host; }
   bool fetches_state() const { return cause == WaitCause::state_transfer; }

@@ -1,4 +1,4 @@
-// Encodes and decodes state transfer frames. A frame is verified before it is read, and sizes before any copy.
+// Encodes and decodes state transfer frames. It verifies a frame before reading it, and checks sizes before copying.
 #include "net/codec/transfer.hpp"
 
 #include "net/codec/frame.hpp"
@@ -107,7 +107,7 @@ Decoded read(const wire::transfer::StateAnswer& in, std::size_t frame_bytes) {
       const ByteView key = wire::view_of(leaf->key());
       const ByteView value = wire::view_of(leaf->value());
       bytes += key.size() + value.size();
-      if (bytes > frame_bytes) return refused(RejectReason::malformed);  // many references to one large leaf
+      if (bytes > frame_bytes) return refused(RejectReason::malformed);  // the frame refers to one leaf many times
       out.leaves.push_back({leaf->position(), Bytes(key.begin(), key.end()), Bytes(value.begin(), value.end())});
     }
   }

@@ -102,7 +102,7 @@ struct ChannelCallbacks {
     return method;
   }
 
-  // One for the whole process, because making it takes milliseconds. It holds no key.
+  // Returns the one TLS context of the process, because making one takes milliseconds. It holds no key.
   static SSL_CTX* context() {
     static SSL_CTX* const shared = [] {
       constexpr long kMaxCertificateBytes = 1024;         // parsing a long chain would be slow

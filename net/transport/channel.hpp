@@ -30,7 +30,7 @@ class TlsIdentity {
   std::unique_ptr<X509, OpenSslDeleter> certificate_;
 };
 
-// Appends a frame as Channel::write() takes it. The caller guarantees that the frame is not empty.
+// Appends a frame to `frames`, in the layout that Channel::write() takes. The frame must not be empty.
 void append_frame(Bytes& frames, ByteView frame, std::uint32_t settings_checksum = 0);
 
 // TLS 1.3 with a certificate on both sides (docs/adr/0010-tls-outside-libzmq.md). Inside it, the server first says
@@ -39,9 +39,8 @@ void append_frame(Bytes& frames, ByteView frame, std::uint32_t settings_checksum
 //   a frame        size u32 | settings checksum u32 | the frame | padding up to a multiple of 8
 //   a key change   0 u32    | 0 u32     | the new key, 32 | its signature, 64
 //
-// `settings_checksum` is 0 unless a member sends the frame. For key changes, see
-// docs/adr/0012-connections-outlive-a-reconfiguration.md. Anything else breaks the channel for good. No clock; one
-// thread.
+// The settings checksum covers the settings that the group must share, and is 0 unless a member sends the frame. Other
+// input breaks the channel for good. Key changes: docs/adr/0012-connections-outlive-a-reconfiguration.md. One thread.
 class Channel {
  public:
   enum class Role : std::uint8_t { client, server };
@@ -51,7 +50,7 @@ class Channel {
   Channel(const Channel&) = delete;
   Channel& operator=(const Channel&) = delete;
 
-  // Advances the handshake, and decrypts. Returns the work that this took, in bytes as in kBytesPerPoll.
+  // Takes received bytes: advances the handshake, and decrypts. Returns the work done, to count against kBytesPerPoll.
   std::size_t arrived(ByteView bytes);
   // Returns the bytes to send; after a failed handshake, an alert. The caller must send all of them, in this order.
   Bytes take_output() { return std::exchange(output_, {}); }
@@ -74,10 +73,10 @@ class Channel {
   const TransportPublicKey& claimed_key() const { return claimed_; }
   // True if the channel is open, and its next frames come from the holder of `key`. A false proof breaks the channel.
   bool is_from(const TransportPublicKey& key);
-  // The serial number of a program's certificate is its wire version. A peer with another one ignores all our frames
-  // without an answer, so only this can tell the user why.
+  // True if the peer's program has another wire version, which is the serial number of its certificate. Such a peer
+  // ignores all our frames without an answer, so only this can tell the user why.
   bool has_other_wire_version() const { return has_other_wire_version_; }
-  // The size of the frame that is arriving.
+  // The full size of the frame that has arrived only in part, or 0.
   std::size_t partial_bytes() const { return awaited_; }
 
  private:
@@ -95,11 +94,11 @@ class Channel {
   const std::size_t max_frame_bytes_;
   State state_ = State::handshake;
   TransportPublicKey claimed_, proven_;
-  Signature proof_;  // of `claimed_`, while that differs from `proven_`
+  Signature proof_;  // the signature that came with `claimed_`, while that differs from `proven_`
   int handshake_messages_ = 0;
   bool has_other_wire_version_ = false;
 
-  ByteView arriving_;  // during arrived()
+  ByteView arriving_;  // the received bytes that OpenSSL has not read yet; set only during arrived()
   std::size_t reads_ = 0;
   Bytes output_;
   std::unique_ptr<std::uint8_t[]> input_;  // decrypted; a vector would touch all its memory at once

@@ -16,7 +16,7 @@ namespace breakwater {
 class ClientIo {
  public:
   ClientIo() {
-    epoll_event event{EPOLLIN | EPOLLET, {.ptr = &interruption_}};  // each write is an edge, so nobody reads it
+    epoll_event event{EPOLLIN | EPOLLET, {.ptr = &interruption_}};  // edge-triggered, so no read is needed
     if (!epoll_.is_open() || !event_.is_open() || ::epoll_ctl(epoll_.get(), EPOLL_CTL_ADD, event_.get(), &event) != 0)
       throw std::system_error(errno, std::generic_category(), "a client cannot open a file");
   }
@@ -90,7 +90,6 @@ class ZmqClientTransport final : public ClientTransport {
     for (const auto& [id, link] : links_) closed.set(id.value, link->is_closed());
     return closed;
   }
-  // Advances the handshakes, and sends the queued frames.
   void maintain(Clock::time_point now) {
     for (const auto& [id, link] : links_) {
       link->maintain(now);
@@ -100,7 +99,7 @@ class ZmqClientTransport final : public ClientTransport {
   bool may_have_input() const {
     return std::ranges::any_of(links_, [](const auto& entry) { return entry.second->has_work(); });
   }
-  // The earlier of `time` and the next deadline of a link.
+  // Returns the earlier of `time` and the next deadline of any link; a time in the past if a link has work now.
   Clock::time_point due(Clock::time_point time) const {
     for (const auto& [id, link] : links_) time = std::min(time, link->has_work() ? Clock::time_point() : link->due());
     return time;
@@ -151,7 +150,7 @@ std::optional<TransportError> ZmqClientTransport::renew(std::map<ReplicaId, Clie
 std::size_t ZmqClientTransport::poll(std::chrono::milliseconds timeout, const FrameHandler& on_frame) {
   constexpr std::size_t kFramesPerPoll = 256;  // from each replica, so that one that floods cannot hide the others
   const Clock::time_point deadline = Clock::now() + timeout;
-  if (!may_have_input()) io_->wait({});  // for a caller that never waits
+  if (!may_have_input()) io_->wait({});  // notices new input even if `timeout` is 0
   for (;;) {
     const Clock::time_point now = Clock::now();
     maintain(now);

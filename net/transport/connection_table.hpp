@@ -10,9 +10,9 @@
 
 namespace breakwater {
 
-// A bounded table of connections, each with a holder: a key or an address. When it is full, the newest connection
-// stays, and the holder with the most loses its oldest. So a peer that returns after a crash always gets in, and one
-// that keeps opening connections cuts off only itself.
+// A bounded table of connections, each with a holder: a key or an address. When the table is full, the holder with the
+// most connections loses its oldest. So a peer that returns after a crash always gets in, and one that keeps opening
+// connections cuts off only itself.
 class ConnectionTable {
  public:
   using Id = std::uint64_t;  // rises with each connection
@@ -23,7 +23,7 @@ class ConnectionTable {
   std::optional<Id> add(Id id, const std::string& holder);
   void remove(Id id);
   bool empty() const { return holders_.empty(); }
-  // Removes the newest connection of the holder that has waited longest. The table must not be empty.
+  // Removes and returns the newest connection of the holder that has waited longest. The table must not be empty.
   Id take_turn();
 
  private:
@@ -37,7 +37,7 @@ class ConnectionTable {
   std::uint64_t turns_ = 0;
 };
 
-// The connections whose handshake has not begun. Their addresses share the table, and take turns at a limited rate.
+// The connections whose handshake has not begun. Handshakes start at a limited rate, and the addresses take turns.
 class HandshakeQuota {
  public:
   using Clock = std::chrono::steady_clock;
@@ -47,10 +47,10 @@ class HandshakeQuota {
 
   // As ConnectionTable::add(), but the caller must also remove() the connection that it closes.
   std::optional<Id> add(Id id, const std::string& address) { return waiting_.add(id, address); }
-  // The connection has sent its first bytes.
+  // Notes that the connection has sent its first bytes, so that take() may choose it.
   void set_ready(Id id, const std::string& address) { ready_.add(id, address); }
   void remove(Id id);
-  // Removes the connection whose handshake may begin now, if any.
+  // Removes and returns the connection whose handshake may begin now, if any.
   std::optional<Id> take(Clock::time_point now);
   Clock::time_point due() const { return ready_.empty() ? Clock::time_point::max() : due_; }
 

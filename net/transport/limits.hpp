@@ -7,16 +7,16 @@ namespace breakwater {
 
 struct ConnectionLimits {
   std::size_t admitted;          // connections of all admitted keys together
-  std::size_t per_key;           // of one key
-  std::size_t handshakes;        // open handshakes, in each of a listener's three tables
-  std::size_t handshakes_per_s;  // from members' addresses, and as many from all others; each takes 0.7 ms
+  std::size_t per_key;           // connections of one key
+  std::size_t handshakes;        // unfinished handshakes of each kind: queued for members, queued for others, running
+  std::size_t handshakes_per_s;  // for members' addresses, and as many again for all others; each takes 0.7 ms
 };
 // One key may have many connections, because all processes of a client share its key.
 inline constexpr ConnectionLimits kClientConnectionLimits{2048, 64, 512, 256};
 // Each peer needs one connection. After a crash, its old connection may look alive for a while.
 inline constexpr ConnectionLimits kReplicaConnectionLimits{128, 2, 64, 32};
 
-// All that a peer may send before it has proved a key of its own: a handshake, and an anonymous peer's questions.
+// The most that a peer may send without proving a key of its own. It fits a handshake and anonymous status queries.
 inline constexpr std::size_t kMaxUnauthenticatedBytes = std::size_t{16} << 10;
 // The bytes of incomplete frames that one port may hold. A peer's frame has up to 16 MiB.
 inline constexpr std::size_t kMaxPartialBytes = std::size_t{96} << 20;

@@ -36,7 +36,7 @@ std::expected<std::unique_ptr<Link>, TransportError> Link::open(const Shared& sh
 
 // --- connecting
 
-// An address that drops packets must not delay the next one for long, so the first timeouts are short (RFC 8305).
+// Tries the peer's next address. The first timeouts are short, so that a dead address delays no other (RFC 8305).
 void Link::connect(Clock::time_point now) {
   using std::chrono::milliseconds;
   constexpr milliseconds kLookupInterval{10}, kFirstConnectTimeout{250}, kConnectTimeout{3000};
@@ -123,7 +123,7 @@ void Link::renew(const TransportPublicKey& key, bool has_new_identity) {
   buffer_.drop();
   if (key == peer_.key && !has_new_identity) return;
   peer_.key = key;
-  if (until_ == Clock::time_point()) return;  // it has given up
+  if (until_ == Clock::time_point()) return;  // give_up() was called
   if (has_new_identity) channel_->change_key(shared_.identity);
   if (!buffer_.send_output(*channel_, socket_, route_)) return give_up();
   is_paused_ = false;
@@ -133,7 +133,7 @@ void Link::renew(const TransportPublicKey& key, bool has_new_identity) {
 
 // --- receiving
 
-// Takes one frame from the channel, or else one piece from the socket. Returns false if there was neither.
+// Takes one frame from the channel, or else one chunk of bytes from the socket. Returns false if there was neither.
 bool Link::read(std::optional<Channel::Frame>& frame, std::size_t& cost) {
   if (const std::optional<Channel::Frame> next = has_unread_ ? channel_->next_frame() : std::nullopt) {
     if (!next->is_key_change()) {
@@ -189,7 +189,7 @@ std::optional<Channel::Frame> Link::receive(std::size_t& cost) {
 // --- sending
 
 void Link::send(ByteView frame, std::uint32_t settings_checksum) {
-  constexpr std::size_t kMaxWaitingBytes = std::size_t{4} << 20;  // a pipeline of usual slots
+  constexpr std::size_t kMaxWaitingBytes = std::size_t{4} << 20;  // enough for a full pipeline of ordinary slots
   if (!is_connected() && (Clock::now() >= frames_wait_until_ || buffer_.bytes() >= kMaxWaitingBytes ||
                           std::cmp_greater_equal(buffer_.frames(), shared_.limits.high_water_mark))) {
     ++shared_.counters.dropped_sends;

@@ -43,7 +43,7 @@ class Link {
   bool was_ever_open() const { return was_ever_open_; }
   bool has_other_wire_version() const { return is_connected() && channel_->has_other_wire_version(); }
 
-  // Queues a frame, or drops and counts it. Until `time`, frames also wait for a link that is not connected.
+  // Queues a frame, or drops and counts it. Frames wait for an unconnected link only until let_frames_wait_until().
   void send(ByteView frame, std::uint32_t settings_checksum = 0);
   void let_frames_wait_until(Clock::time_point time) { frames_wait_until_ = time; }
   void flush();
@@ -52,8 +52,8 @@ class Link {
 
   // True if the handshake is over, so that the connection can go on under other keys.
   bool can_change_keys() const { return channel_ && channel_->is_open() && !has_ended_; }
-  // Drops the queued frames, and from now on expects `key` of the peer. If `has_new_identity`, it proves its own new
-  // key to the peer. The caller guarantees can_change_keys(), unless both keys stay the same.
+  // Drops the queued frames, and from now on expects the peer to have `key`. If `has_new_identity`, the link proves our
+  // new key to the peer. The caller guarantees can_change_keys(), unless both keys stay the same.
   void renew(const TransportPublicKey& key, bool has_new_identity);
   // Ends the connection, and makes no other before `time`.
   void suspend(Clock::time_point time);
@@ -61,7 +61,7 @@ class Link {
   std::optional<std::chrono::microseconds> round_trip() const {
     return is_connected() ? tcp_.round_trip() : std::nullopt;
   }
-  const std::vector<std::string>& addresses() const { return addresses_; }  // of the peer, as last resolved
+  const std::vector<std::string>& addresses() const { return addresses_; }  // the peer's, from the last name lookup
   StreamSocket& socket() { return socket_; }
 
  private:
@@ -85,15 +85,15 @@ class Link {
   std::optional<Channel> channel_;  // while there is a connection
   StreamSocket::Route route_ = 0;
   TcpConnection tcp_;
-  bool is_waiting_ = true;   // for the next attempt
+  bool is_waiting_ = true;   // no connection attempt is running; the next begins at `until_`
   bool is_open_ = false;     // the peer has proved the expected key
-  bool is_paused_ = false;   // nothing is read: the peer's key is ahead of ours, or the connection is about to end
+  bool is_paused_ = false;   // nothing is read: the peer changed its key before we did, or the link is about to close
   bool has_unread_ = false;  // the channel may hold frames
   bool has_ended_ = false;   // the peer has closed; disconnect after the unread frames, or at the next poll
-  bool has_failed_ = false;  // it has disconnected, and has not been open since
+  bool has_failed_ = false;  // the link has disconnected, and has not been open since
   bool was_ever_open_ = false;
   std::optional<Clock::time_point> opened_;
-  Clock::time_point until_;  // when the wait ends, or a connection that is not open times out
+  Clock::time_point until_;  // when the next attempt begins, or when a connection that is not open times out
   Clock::time_point next_poll_, suspended_until_, frames_wait_until_;
 };
 

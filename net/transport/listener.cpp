@@ -64,7 +64,7 @@ void Listener::refuse(std::uint32_t owner, Clock::time_point time) {
   counters_.displaced_connections += end_if([&](Id, const Connection& c) { return c.owner == owner; });
 }
 
-// While incomplete frames take too much memory, the owner that holds the most loses a connection.
+// While incomplete frames take too much memory, closes a connection of the owner whose frames take the most.
 void Listener::bound_partial_frames() {
   std::map<std::uint32_t, std::size_t> held;
   std::size_t all = 0;
@@ -112,7 +112,7 @@ void Listener::maintain(Clock::time_point now) {
 
 // --- admitting connections
 
-// All unknown peers in one IPv6 /64 network count as one holder.
+// Returns the address that a connection counts against. Non-members in one IPv6 /64 network share one.
 std::string Listener::holder_of(const Connection& connection) const {
   return connection.quota == &of_members_ ? connection.address : connection.address.substr(0, 8);
 }
@@ -164,8 +164,8 @@ std::optional<std::uint32_t> Listener::owner_of(const TransportPublicKey& key) c
   return entry->second;
 }
 
-// A connection is in use while its peer has proved an admitted key. A key change never changes the owner. Otherwise a
-// peer with two keys could make us check any number of proofs.
+// Puts the connection in use if its peer has proved an admitted key, and otherwise schedules its end. The peer's key
+// change never changes the owner, or a peer with two keys could make us check any number of proofs.
 void Listener::authorize(Id id, Connection& connection, bool may_change_owner) {
   const TransportPublicKey& key = connection.channel->claimed_key();
   const std::optional<std::uint32_t> owner = owner_of(key);
@@ -231,7 +231,7 @@ void Listener::on_piece(const StreamSocket::Piece& piece, std::size_t& cost) {
   }
 }
 
-// Rate-limits the frames of an anonymous peer. A correct one asks four times a second.
+// True if an anonymous peer's frame comes too soon, and must be dropped. A correct peer asks four times a second.
 bool Listener::is_early(Connection& connection) {
   if (!connection.is_anonymous()) return false;
   const Clock::time_point now = Clock::now();

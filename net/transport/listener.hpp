@@ -7,13 +7,13 @@
 
 namespace breakwater {
 
-// A new connection waits for its turn in a handshake quota, does the TLS handshake, and then belongs to the replica or
-// client that owns its key. A frame from receive() stays valid until the next receive() or maintain(). One thread.
+// A new connection waits for its turn, does the TLS handshake, and then belongs to its owner: the replica or client
+// whose key it proved. A frame from receive() stays valid until the next receive() or maintain(). One thread.
 class Listener {
  public:
   using Clock = std::chrono::steady_clock;
   using Id = ConnectionTable::Id;                                // never used twice
-  using Admitted = std::map<TransportPublicKey, std::uint32_t>;  // the owner of each key
+  using Admitted = std::map<TransportPublicKey, std::uint32_t>;  // by key: the id of its replica or client
   struct Options {
     ConnectionLimits connections;
     std::size_t max_frame_bytes;
@@ -26,7 +26,7 @@ class Listener {
   StreamSocket& socket() { return socket_; }
   // Frees the listener's address, and ends all its connections.
   void stop_listening();
-  // Replaces the admitted keys. If `has_new_identity`, it proves its own new key on every open connection.
+  // Replaces the admitted keys. If `has_new_identity`, the listener proves our new key on every open connection.
   void admit(Admitted admitted, bool has_new_identity);
   // Ends the owner's connections, and refuses its key until `time`.
   void refuse(std::uint32_t owner, Clock::time_point time);
@@ -47,7 +47,7 @@ class Listener {
   // The time at which receive() or maintain() next has work, if nothing more arrives.
   Clock::time_point due() const;
 
-  // These two count a dropped frame if the connection is not in use, or reads too slowly.
+  // takes() says whether `bytes` can be queued. It and send() count a drop if the peer is unauthorized or reads slowly.
   bool takes(Id id, std::size_t bytes);
   void send(Id id, ByteView frame, std::uint32_t settings_checksum);
   void send_to_all(ByteView frame, std::uint32_t settings_checksum);
@@ -59,7 +59,7 @@ class Listener {
     TcpConnection tcp;
     std::string address;  // from whole_address_of()
     HandshakeQuota* quota;
-    Clock::time_point until;  // when to close it if it is still not in use
+    Clock::time_point until;  // when to close it unless its peer proves an admitted key; max() once it has
     SendBuffer buffer;
     Bytes hello = {};  // what arrived before the handshake began
     std::unique_ptr<Channel> channel = {};
@@ -106,10 +106,10 @@ class Listener {
   Id last_id_ = 0;
   std::optional<Id> reading_;  // the connection whose channel may still hold frames
   std::vector<Id> unflushed_;
-  // Connections that we have ended. We shut them down after reading the round's input. By then we know which were
-  // already gone, so we leave a new connection with a reused descriptor alone.
+  // Connections that we have ended. maintain() shuts their sockets down after the pending input is read. By then we
+  // know which ones were already gone, so we leave a new connection with a reused descriptor alone.
   std::map<StreamSocket::Route, Connections::node_type> ended_;
-  std::map<StreamSocket::Route, Clock::time_point> shut_down_;  // since when; until ZeroMQ reports their end too
+  std::map<StreamSocket::Route, Clock::time_point> shut_down_;  // when we shut each down; until ZeroMQ reports its end
   Clock::time_point next_poll_;
   std::shared_ptr<UnreadBytes::Budget> budget_ = UnreadBytes::budget(kMaxUnreadByClients);
   std::map<std::uint32_t, std::shared_ptr<UnreadBytes>> unread_;  // by owner

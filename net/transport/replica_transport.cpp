@@ -14,7 +14,7 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-// The limits are lower if this process may not open enough descriptors.
+// Returns the limits of the client port, lowered if this process may not open enough descriptors.
 ConnectionLimits client_connection_limits() {
   constexpr std::size_t kReservedDescriptors = 512;  // for the peers, the store and the log
   ConnectionLimits limits = kClientConnectionLimits;
@@ -130,7 +130,7 @@ class ZmqReplicaTransport final : public ReplicaTransport {
   }
 
   ReplicaTransportConfig config_;  // without the secret key
-  TlsIdentity identity_;           // the only copy; listeners and links refer to it
+  TlsIdentity identity_;           // the only copy of the secret key; listeners and links refer to it
   TransportCounters counters_;
   // Clients have an I/O thread of their own, so that they never delay votes.
   zmq::context_t context_ = start_context(2);
@@ -213,7 +213,7 @@ void ZmqReplicaTransport::renew_links(const ReplicaTransportConfig& next, bool h
   }
 }
 
-// Behind NAT, a member connects from another address than the one at which it is reached.
+// Gives members' addresses their own handshake quota. Behind NAT, a member has a second address that it connects from.
 void ZmqReplicaTransport::reserve_for_members() {
   std::set<std::string> addresses;
   for (const auto& [id, link] : links_) {
@@ -267,7 +267,7 @@ bool ZmqReplicaTransport::has_same_settings(ReplicaId peer, const Channel::Frame
   return false;
 }
 
-// A handler may call renew(), so no iterator is kept across it.
+// Delivers the frames that a learner gets on its own links. A handler may call renew(), so no iterator outlives a call.
 std::size_t ZmqReplicaTransport::deliver_answers(std::size_t max_frames, const ReplicaHandler& on_replica) {
   std::size_t all = 0;
   for (auto entry = links_.begin(); entry != links_.end();) {
@@ -285,8 +285,8 @@ std::size_t ZmqReplicaTransport::deliver_answers(std::size_t max_frames, const R
   return all;
 }
 
-// Polls the descriptors every time. Clients can keep their listener busy forever, and the replicas' listener must still
-// be read. Returns true if a signal ended the wait.
+// Waits for input or `deadline`. It polls the descriptors even if work is pending, because clients can keep their
+// listener busy forever, and the replicas' listener must still be read. Returns true if a signal ended the wait.
 bool ZmqReplicaTransport::wait_until(Clock::time_point deadline) {
   std::vector<StreamSocket::Signal*> signals;
   signals.reserve(2 + 2 * links_.size());
@@ -320,7 +320,7 @@ std::size_t ZmqReplicaTransport::poll(std::chrono::microseconds timeout, std::si
     on_client({ClientId(arrival.owner), route_of(arrival.connection)}, arrival.frame.bytes);
   };
   for (;;) {
-    flush();  // also what has waited for a link to open
+    flush();  // also sends the frames that were queued while their link was not open
     const bool is_interrupted = wait_until(deadline);
     std::size_t frames = deliver_frames(replica_listener_, max_frames, from_replica);
     frames += deliver_answers(max_frames, on_replica);

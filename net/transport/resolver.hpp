@@ -25,8 +25,8 @@ std::vector<std::string> look_up_host(const std::string& host);
 // Returns the addresses that look_up_host() has last found in this process. It never blocks. Any thread.
 std::vector<std::string> known_addresses(const std::string& host);
 
-// We give ZeroMQ only addresses, because a lookup must never delay a connection to another host. Each name has one
-// lookup at a time, on a thread that nobody waits for. One calling thread.
+// Looks up host names in the background, so that a slow lookup never delays a connection to another host; ZeroMQ gets
+// only addresses. Each name has one lookup at a time, on a detached thread. One calling thread.
 class Resolver {
  public:
   using Clock = std::chrono::steady_clock;

@@ -7,7 +7,7 @@ namespace breakwater {
 
 namespace {
 
-// ZeroMQ destroys it on the I/O thread when it has written the bytes, or on any thread when it discards them.
+// The bytes of one write. ZeroMQ frees them on the I/O thread once they are written, or on any thread if it drops them.
 struct OutgoingBytes {
   Bytes bytes;
   std::shared_ptr<UnreadBytes> unread;

@@ -8,8 +8,8 @@
 
 namespace breakwater {
 
-// Counts the bytes that one receiver has not read, over all its connections. ZeroMQ limits only the number of writes,
-// and one may have 16 MiB. One thread sends, and the I/O thread calls remove().
+// Counts the bytes that we have queued for one receiver and it has not read, over all its connections. ZeroMQ limits
+// only the number of writes, and one write may have 16 MiB. One thread sends, and ZeroMQ's I/O thread calls remove().
 class UnreadBytes {
  public:
   // The limits that all receivers of one kind share.
@@ -22,8 +22,8 @@ class UnreadBytes {
   }
   explicit UnreadBytes(std::shared_ptr<Budget> budget) : budget_(std::move(budget)) {}
 
-  // A receiver never holds more than remains free for the others (Choudhury & Hahne, "Dynamic queue length thresholds
-  // for shared-memory packet switches", 1998). One that never reads gets half of the total, and two get a third each.
+  // True if, with `bytes` more, the receiver holds no more than stays free for the others (Choudhury & Hahne, "Dynamic
+  // queue length thresholds for shared-memory packet switches", 1998). So one that never reads gets half of the total.
   bool has_capacity(std::size_t bytes) const;
   void add(std::size_t bytes) {
     own_ += bytes;
@@ -39,14 +39,14 @@ class UnreadBytes {
   std::atomic<std::size_t> own_ = 0;
 };
 
-// Even a small write costs a hand-over to the I/O thread, an encryption and a system call, so frames leave together.
-// One thread. `counters` must outlive it.
+// Gathers frames and sends them together, because even a small write costs a switch to the I/O thread, an encryption
+// and a system call. One thread. `counters` must outlive it.
 class SendBuffer {
  public:
   explicit SendBuffer(TransportCounters& counters) : counters_(counters) {}
-  std::shared_ptr<UnreadBytes> unread;  // if null, only the high-water mark applies
+  std::shared_ptr<UnreadBytes> unread;  // if null, only ZeroMQ's limit on queued writes applies
 
-  // Whether that many more bytes may be queued. If the receiver has too much unread, counts a drop and returns false.
+  // Whether `bytes` more may be queued. If the receiver has too many unread bytes, counts a drop and returns false.
   bool takes(std::size_t bytes);
   void add(ByteView frame, std::uint32_t settings_checksum);
   std::size_t frames() const { return frames_; }
@@ -59,7 +59,7 @@ class SendBuffer {
   bool send_output(Channel& channel, StreamSocket& socket, StreamSocket::Route route);
   // Drops the frames that are not encrypted yet.
   void drop();
-  // Call it when the connection has ended.
+  // Forgets the write that the socket refused. Call it when the connection has ended.
   void discard_refused_write() { refused_.rebuild(); }
 
  private:

@@ -22,7 +22,7 @@ constexpr int kBacklog = 512;
 // Close a connection whose bytes are not acknowledged, so that a healed partition does not wait for TCP's back-off.
 constexpr int kUnacknowledgedMs = 10000;
 constexpr int kMinHighWaterMark = 4;  // a handshake must fit
-// A route is a zero byte followed by its number.
+// ZeroMQ's routing id is a zero byte followed by the connection's number.
 constexpr std::size_t kRouteBytes = 1 + sizeof(StreamSocket::Route);
 
 template <class Call>
@@ -209,9 +209,8 @@ TcpConnection StreamSocket::connection_of_last_piece() {
   return {zmq_msg_get(piece_.handle(), ZMQ_SRCFD), host_of_last_piece(), port_};
 }
 
-// If ZeroMQ accepts the route, it also accepts the next part, because it checks its capacity first. Nothing may happen
-// between the two: if the peer closes then, the bytes are never released
-// (findings/libzmq-stream-loses-message-of-closed-peer.sh).
+// ZeroMQ checks its capacity at the route, so it then accepts the bytes too. Do nothing between the two parts: if the
+// peer closes then, the bytes are never released (findings/libzmq-stream-loses-message-of-closed-peer.sh).
 bool StreamSocket::send(Route route, zmq::message_t& bytes) {
   wake();
   std::array<std::uint8_t, kRouteBytes> name{};

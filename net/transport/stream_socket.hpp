@@ -10,8 +10,8 @@ namespace breakwater {
 
 // How often deadlines are checked.
 inline constexpr std::chrono::milliseconds kPollInterval{100};
-// How long a connection stays open after one of its keys has stopped counting. Meanwhile the peer can read what was
-// sent, or prove its next key.
+// How long a connection stays open after the key at either end has been replaced or revoked. Meanwhile the peer can
+// read what was sent, or prove its next key.
 inline constexpr std::chrono::seconds kDrainTime{1};
 
 // Returns an error if `limits` is invalid. Call it before you create a socket with these limits.
@@ -30,15 +30,15 @@ class StreamSocket {
   struct Options {
     int pieces_ahead;         // how many 8 KiB pieces ZeroMQ reads ahead per connection; it drops none
     int kernel_buffer;        // bytes per connection and direction; Linux doubles it; -1: automatic
-    std::uint64_t io_thread;  // as a mask
+    std::uint64_t io_thread;  // which of ZeroMQ's I/O threads to use, as a bit mask
   };
   // Between replicas, ZeroMQ reads a whole batch ahead. Client connections get less, as there may be thousands.
   static constexpr Options kForReplicas{128, -1, 1}, kForClients{8, 256 * 1024, 2};
   StreamSocket(zmq::context_t& context, const TransportLimits& limits, Options options);
   ~StreamSocket();
 
-  // See ReplicaTransportConfig::bind_replicas. Does nothing if the socket listens already. Tries for `timeout` while
-  // the port is in use.
+  // Listens at `endpoint` (see ReplicaTransportConfig::bind_replicas), unless the socket listens already. While the
+  // port is in use, it retries for `timeout`.
   std::optional<TransportError> listen(const std::string& endpoint, std::chrono::milliseconds timeout = {});
   // True if the socket listens, and not at `endpoint`.
   bool listens_elsewhere(const std::string& endpoint) const { return !bound_.empty() && endpoint != asked_; }
@@ -47,7 +47,7 @@ class StreamSocket {
 
   // Prepares the socket for one outgoing connection at a time. Call it once. Throws zmq::error_t.
   void prepare_to_connect(zmq::context_t& context);
-  // `endpoint` must have an address as its host. The attempt is not repeated.
+  // Makes one attempt to connect. The host in `endpoint` must be an IP address, not a name.
   bool connect(const std::string& endpoint);
   void disconnect();
   // True if the connection from connect() has ended or failed since the last call.
@@ -63,11 +63,11 @@ class StreamSocket {
   std::string_view host_of_last_piece();  // empty when the peer was gone at once
   TcpConnection connection_of_last_piece();
 
-  // Sends `bytes`, which must not be empty. If the connection is gone or full, it returns false and leaves them.
+  // Sends `bytes`, which must not be empty. If the connection is gone or full, returns false and leaves `bytes` intact.
   bool send(Route route, zmq::message_t& bytes);
 
-  // The descriptor signals new events only once, and a send may consume the signal. So the caller calls wake() when it
-  // is readable, and waits on it only when there can be no input. Polling an empty socket would cost two system calls.
+  // A descriptor to poll, and whether input may be pending. ZeroMQ signals only once, and a send may consume the
+  // signal, so wait only while `is_set` is false. The flag saves the two system calls of reading an empty socket.
   struct Signal {
     int descriptor;
     bool is_set = true;  // the caller sets it when the descriptor is readable
@@ -85,10 +85,10 @@ class StreamSocket {
   zmq::socket_t socket_;
   zmq::socket_t events_;
   Signal input_, end_{-1};
-  std::string asked_, port_;                  // of listen() or connect(); only a listener has a port
-  std::map<std::string, std::string> bound_;  // as given to ZeroMQ, and as ZeroMQ names it
-  std::string abandoned_;                     // the endpoint of the previous connect(), if that was another
-  bool listens_ = false;                      // at all its addresses
+  std::string asked_, port_;                  // the endpoint given to listen() or connect(); a listener's port
+  std::map<std::string, std::string> bound_;  // each bound endpoint, mapped to ZeroMQ's own name for it
+  std::string abandoned_;                     // the endpoint of the previous connect(), unless it was `asked_`
+  bool listens_ = false;                      // listen() has bound all addresses
   zmq::message_t piece_;
 };
 

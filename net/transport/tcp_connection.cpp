@@ -19,8 +19,8 @@ std::uint64_t cookie_of(int descriptor) {
   return ::getsockopt(descriptor, SOL_SOCKET, SO_COOKIE, &cookie, &size) == 0 ? cookie : 0;
 }
 
-// Runs `action` on a duplicate of the descriptor, because a duplicate keeps referring to the same socket. If no
-// descriptor is free, it uses the original, because only closing connections can free one.
+// Runs `action` on the socket that has `cookie`, if `descriptor` still refers to it. It uses a duplicate, which no
+// other thread can close, or the original if no descriptor is free: only closing connections can free one.
 template <class Action>
 void to_socket(int descriptor, std::uint64_t cookie, const Action& action) {
   if (cookie == 0 || cookie_of(descriptor) != cookie) return;

@@ -17,9 +17,9 @@ class TcpConnection {
   // `own_port` matches any.
   TcpConnection(int descriptor, std::string_view peer_host, std::string_view own_port);
 
-  // The kernel's smoothed measurement. Nothing if the connection is gone.
+  // The round-trip time, as the kernel has smoothed it. Nothing if the connection is gone.
   std::optional<std::chrono::microseconds> round_trip() const;
-  // Shuts the socket down; this is our only way to end a connection. ZeroMQ cleans up after its last pieces are read.
+  // Shuts the socket down; this is our only way to end a connection. ZeroMQ cleans up once we have read its last bytes.
   void shut_down() const;
   // Makes the kernel drop unsent bytes when the socket closes. So a closed connection holds no memory.
   void discard_at_close() const;

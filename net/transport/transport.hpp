@@ -29,11 +29,11 @@ namespace breakwater {
 // An error of the environment (a port in use, a bad address), in one line that names the problem and the fix.
 struct TransportError {
   std::string message;
-  bool is_transient = false;  // it may pass: a missing address, a port in use, an unknown name, no free descriptor
+  bool is_transient = false;  // a retry may succeed, as after a port in use, an unknown name or a lack of descriptors
 };
 
-// The table [limits] of cluster.toml. Opening a transport fails if linger_ms is below 0, or one of the four values
-// before it is below 1. All processes of a cluster should use the same sizes.
+// The table [limits] of cluster.toml. Opening a transport fails if linger_ms is below 0, or one of the first four
+// fields is below 1. All processes of a cluster should use the same sizes.
 struct TransportLimits {
   int high_water_mark = 4096;                     // writes queued for sending, per connection; more are dropped
   std::int64_t replica_message_bytes = 16 << 20;  // the largest frame from a replica, to a peer or a client
@@ -144,20 +144,18 @@ class ReplicaTransport {
   // bytes and valid only during the call. A handler may call any function here except poll().
   using ReplicaHandler = std::function<void(ReplicaId, ByteView frame)>;
   using ClientHandler = std::function<void(const FromClient&, ByteView frame)>;
-  // Flushes, and waits until input arrives, a signal comes or `timeout` passes.
-  // A `timeout` of zero never waits. Then it reads up to `max_frames` from each socket, replicas first. Returns the
-  // number of frames that it read.
+  // Flushes, and waits until input arrives, a signal comes or `timeout` passes; a `timeout` of zero never waits. Then
+  // it reads up to `max_frames` from each socket, replicas first. Returns the number of frames that it read.
   virtual std::size_t poll(std::chrono::microseconds timeout, std::size_t max_frames, const ReplicaHandler& on_replica,
                            const ClientHandler& on_client) = 0;
   // The reference is valid as long as the transport, and shows the current counts.
   virtual const TransportCounters& counters() const = 0;
   // Moves to the next configuration; `limits`, `settings_checksum` and `anonymous` stay as they are. It flushes, and
-  // then sends `final_frame` (unless empty) on every open connection of the client port and every open link without
-  // `answers`.
+  // then sends `final_frame` (unless empty) to every connected client and every connected peer without `Peer::answers`.
   // - With new keys, it proves them on every open connection. A connection carries frames only while its peer has
   //   proved the key that `config` names. Otherwise it is closed a second later, so that the peer can read what was
   //   sent, or catch up.
-  // - For two seconds, frames wait for a link that is not open, because its peer may switch a moment later.
+  // - For two seconds, frames are queued for a link that is not open, because its peer may reconfigure a moment later.
   // - The old secret key is wiped. A listener whose address changes loses its connections, and may block briefly.
   // The errors are those of prepare() and listen(). After an error, the rest of `config` is in effect.
   virtual std::optional<TransportError> renew(ReplicaTransportConfig config, ByteView final_frame) = 0;
@@ -222,8 +220,8 @@ class ClientTransport {
   static std::vector<ClientTransport*> wait_any(const std::vector<ClientTransport*>& transports,
                                                 std::chrono::milliseconds timeout);
 
-  // Queues a frame for a server. While that server is not connected, frames wait, up to the high-water mark. A frame
-  // for an unknown server or above `client_message_bytes` is dropped silently.
+  // Queues a frame for a server. While that server is not connected, up to `high_water_mark` frames stay queued. A
+  // frame for an unknown server or above `client_message_bytes` is dropped silently.
   virtual void send(ReplicaId to, ByteView frame) = 0;
 
   // Sends the queued frames, and waits until a frame arrives or `timeout` passes. Returns the number of frames that it
@@ -237,7 +235,7 @@ class ClientTransport {
   virtual std::optional<TransportError> renew(std::map<ReplicaId, ClientTransportConfig::Server> servers) = 0;
   // The number of servers whose link has finished its handshake and has not ended, as of the last poll() or wait_any().
   virtual std::size_t open_links() const = 0;
-  // The servers whose last connection has ended, or could not be made, as of the same moment.
+  // The servers whose last connection has ended, or could not be made, as of the last poll() or wait_any().
   virtual ReplicaSet closed_links() const { return {}; }
   // The connected servers whose program has another wire version (net/codec/frame.hpp).
   virtual std::set<ReplicaId> with_other_wire_version() const { return {}; }

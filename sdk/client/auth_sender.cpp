@@ -7,7 +7,7 @@
 namespace breakwater {
 
 namespace {
-constexpr std::chrono::seconds kRepliersLifetime{5};       // of a choice of repliers
+constexpr std::chrono::seconds kRepliersLifetime{5};       // how long the choice of choose_repliers() lasts
 constexpr std::chrono::seconds kCrowdedAfterLargeSlot{1};  // how long relaying lasts after a large slot
 constexpr std::chrono::seconds kRelaySuspension{1};
 }  // namespace

@@ -1,4 +1,4 @@
-// How a client's request authenticators reach the backups, and which backups reply (docs/protocol.md, "A crowd").
+// Sends request authenticators: notes that tell a backup that the client sent a request (docs/protocol.md, "A crowd").
 #pragma once
 
 #include <chrono>
@@ -16,18 +16,18 @@ namespace breakwater {
 class AuthSender {
  public:
   using Clock = std::chrono::steady_clock;
-  static constexpr std::size_t kLargeSlot = 16;  // requests
+  static constexpr std::size_t kLargeSlot = 16;  // a slot with this many requests or more is large
 
   // `transport` must outlive this.
   AuthSender(ClientTransport& transport, const Quorums& quorums);
 
-  // Call one of these before the request is sent. relay() returns false if it has sent nothing.
+  // Call one of these before the request is sent. If relay() returns false, it sent nothing: call send_directly().
   void send_directly(const Request& request, ReplicaId primary);
   bool relay(const Request& request, ReplicaId primary, Clock::time_point now);
 
-  // Takes the replicas that agreed first on a request that all were asked to answer. Only they reply for a few seconds.
+  // Takes the first replicas to agree on a request that all could answer. For a few seconds, relay() asks only them.
   void choose_repliers(RequestNumber number, std::vector<ReplicaId> replicas, Clock::time_point now);
-  // A request has executed in a slot of so many requests.
+  // Notes that one of our requests has executed in a slot of `requests` requests.
   void note_slot(std::size_t requests, Clock::time_point now);
   // Stops relaying for a second, so that all replicas are asked to reply.
   void suspend(Clock::time_point now);
@@ -36,7 +36,7 @@ class AuthSender {
   ClientTransport& transport_;
   Quorums quorums_;
   std::map<ReplicaId, MacKey> keys_;
-  SessionId session_ = kSharedSession;  // for which the backups have the keys
+  SessionId session_ = kSharedSession;  // the session for which the backups have our MAC keys
   std::vector<ReplicaId> repliers_;
   Clock::time_point chosen_until_, crowded_until_, suspended_until_;
 };

@@ -1,4 +1,5 @@
-// Implements Client (breakwater/client.hpp). Calls wait in a queue, and one thread sends them in bundles.
+// Implements Client (breakwater/client.hpp). Calls wait in a queue, and one thread sends them in bundles: several calls
+// in one request. A header command before a call's own commands carries its idempotency key and its deadline.
 #include "breakwater/client.hpp"
 
 #include <algorithm>
@@ -28,7 +29,7 @@ static_assert(Call::kMaxKeyBytes == kMaxIdempotencyKeyBytes);
 
 namespace {
 
-thread_local bool is_in_callback = false;  // of any client
+thread_local bool is_in_callback = false;  // this thread is running a callback of some Client
 
 bool is_booking_read(const Bytes& bytes) {
   if (!booking::peek_names(bytes).booking.empty()) return false;  // the usual writes need no decoding
@@ -148,8 +149,8 @@ class Client::Inner {
       return attempt.complete({Status::not_sent, error});
     }
 
-    // The header is added only now, because under overload most calls are refused before. A read needs none: it may be
-    // repeated freely, and without a header an engine may answer it without a slot.
+    // The header is added only now, because under overload most calls are refused above. A read needs no header: it may
+    // be repeated freely, and without one an engine may answer it without a slot.
     attempt.has_header = !books_ || !std::ranges::all_of(attempt.commands, is_booking_read);
     if (attempt.has_header)
       attempt.commands.insert(attempt.commands.begin(), header_of(attempt.call, attempt.commands.size()));
@@ -162,7 +163,7 @@ class Client::Inner {
     wake_.notify_one();
   }
 
-  // An idle client ignores the report, because it has no request in flight.
+  // Takes an outcome that this process's own learner has seen. An idle client ignores it, as it has nothing in flight.
   void report_execution(OwnExecution execution) {
     const std::lock_guard lock(mutex_);
     if (is_idle_ || execution.client != id_ || io_ == nullptr) return;
@@ -172,7 +173,7 @@ class Client::Inner {
 
  private:
   using Clock = ClientProxy::Clock;
-  // What send() was given. A bundle of them becomes one signed request.
+  // One call, as send() was given it.
   struct Attempt {
     std::vector<Bytes> commands;  // its header comes first, if it has one
     Call call;
@@ -193,14 +194,14 @@ class Client::Inner {
   static constexpr std::chrono::seconds kReconnect{3};
   static constexpr std::size_t kBundleBytes = std::size_t{32} * 1024;
 
-  // An attempt whose deadline has passed only asks for the call's outcome, and gets the whole timeout for that.
+  // How long a call may take. One whose deadline has passed only asks for its outcome, and gets the full timeout.
   Clock::duration time_limit_of(const Call& call) const {
     const auto now = std::chrono::system_clock::now();
     if (!call.deadline || *call.deadline <= now) return options_.timeout;
     return std::min<Clock::duration>(*call.deadline - now, options_.timeout);
   }
 
-  // Deadlines are at most half the idempotency window ahead. The other half allows for a difference between clocks.
+  // Keeps deadlines within half the time for which the group remembers a call. The other half allows for clock skew.
   void note_window(const Configuration& latest) {
     longest_deadline_ = std::chrono::milliseconds(latest.protocol.service.get(kIdempotencyWindow) * 1000 / 2);
   }
@@ -226,7 +227,7 @@ class Client::Inner {
     end_all(ErrorCode::stopping);
   }
 
-  // An idle client still looks at its connections now and then, so that it follows a change of the group.
+  // Waits for work; false if the client is stopping. An idle client wakes now and then, to follow reconfigurations.
   bool await_work() {
     std::unique_lock lock(mutex_);
     const auto has_work = [&] { return is_stopping_ || !waiting_.empty() || !refused_.empty() || !in_flight_.empty(); };
@@ -237,7 +238,7 @@ class Client::Inner {
     return !is_stopping_;
   }
 
-  // The pause is short while a link is not open, because its handshake needs several turns of the loop.
+  // How long an idle client sleeps. Briefly while a link is not open, as a handshake needs several turns of the loop.
   std::chrono::milliseconds idle_pause() {
     const bool is_connected = client_->transport().open_links() >= client_->chain().latest().configuration.quorums().n;
     return std::chrono::milliseconds(is_connected ? 500 : 50);
@@ -300,7 +301,7 @@ class Client::Inner {
 
   bool bundles() const { return options_.bundling && !options_.wants_receipts; }
 
-  // Estimates the bundle's size from its first call. The caller holds the mutex.
+  // When to send the next bundle, whose size it estimates from the first call. The caller holds the mutex.
   Clock::time_point bundle_due() const {
     if (waiting_.empty()) return Clock::time_point::max();
     const Attempt& first = waiting_.front();
@@ -402,7 +403,7 @@ class Client::Inner {
     for (const Attempt& attempt : bundle) attempt.complete(answer);
   }
 
-  // Calls have different time limits, so this must look at every waiting call. It does so once in kMaxSleep.
+  // Refuses the calls that were queued too long. It must look at every call, so it runs only once in kMaxSleep.
   void refuse_late_calls() {
     const Clock::time_point now = Clock::now();
     if (now < next_refusals_) return;
@@ -452,7 +453,7 @@ class Client::Inner {
   ClientId id_;
   RandomKeys random_keys_;
   std::atomic<std::chrono::milliseconds> longest_deadline_;
-  std::mutex mutex_;  // guards the next seven
+  std::mutex mutex_;  // guards the next seven fields
   std::deque<Attempt> waiting_;
   Bundle refused_;  // calls that a callback made under overload; refuse_late_calls() answers them
   Linger linger_;

@@ -134,7 +134,7 @@ void ClientProxy::submit(RequestNumber number, const std::vector<Bytes>& command
   pending_.emplace(number, std::move(pending));
 }
 
-// Lists the answered requests as distances below `next`. A larger distance is outside the window, or another session.
+// Encodes the answered requests as distances below `next`. Skips those too far below it, or in another session.
 Bytes ClientProxy::take_acknowledgements(RequestNumber next) {
   Bytes distances;
   for (const RequestNumber number : std::exchange(to_acknowledge_, {})) {
@@ -217,7 +217,7 @@ void ClientProxy::on_reply(ReplicaId from, Reply reply, Clock::time_point now) {
   }
 }
 
-// Takes the smallest slot size among the agreeing replies. One of them is correct, so no replica can inflate it.
+// Tells the AuthSender who replied, and the smallest slot size that they report, which no liar can inflate.
 void ClientProxy::note_repliers(const Pending& pending, Clock::time_point now) {
   std::uint32_t requests = UINT32_MAX;
   for (const ReplicaId id : pending.outcome->replicas)
@@ -257,7 +257,7 @@ void ClientProxy::finish(const Pending& pending, RequestOutcome outcome, const R
   const RequestNumber number = outcome.number;
   if (SessionTable::are_long(results)) {
     to_acknowledge_.insert(number);
-    // Long results evict others from the session table, from which a backup that was not asked would have to reply.
+    // A backup that was not asked may have to reply later from its session table, where long results evict others.
     if (auth_sender_) auth_sender_->suspend(now);
   }
   if (number == first_outstanding()) timer_.stop(now, pending.was_broadcast);

@@ -23,10 +23,10 @@ namespace breakwater {
 struct RequestOutcome {
   RequestNumber number;
   std::optional<ReplyStatus> status;
-  ViewNumber view;  // a hint: a weak quorum has reached this view or term
+  ViewNumber view;  // a weak quorum has reached this view or term; only for routing
   SequenceNumber sequence;
   std::vector<Bytes> results;
-  std::vector<ReplicaId> replicas;      // the replicas that agreed; none for an OwnExecution
+  std::vector<ReplicaId> replicas;      // the replicas that agreed; none if our own learner saw the outcome
   std::chrono::microseconds latency{};  // until f+1 replicas agreed
   std::optional<Receipt> receipt{};     // set if a receipt was wanted and f+1 agreeing replicas signed
   std::size_t signed_replies = 0;       // how many agreeing replicas signed; counted only for a receipt
@@ -52,15 +52,14 @@ class ClientProxy {
   ClientProxy(ClientIdentity identity, std::unique_ptr<RoutingPolicy> routing_policy, ClientTransport& transport,
               Signer& signer);
 
-  // From now on, an executed request is done only when f+1 agreeing replies are validly signed. The client keeps asking
-  // for signatures until `timeout` after the outcome is known, or until the request's timeout. `roster` and `checker`
-  // must outlive the client. They apply to the slots after `base`, up to the `base` of a later call. Slots of an engine
-  // that does not sign have no receipts; `signers` is 0 for such an engine, and otherwise f+1.
+  // From now on, an executed request is done only when `signers` agreeing replies are validly signed: f+1, or 0 for an
+  // engine that does not sign. The client keeps asking for signatures until `timeout` after the outcome is known, or
+  // until the request's timeout. The arguments apply to the slots after `base`, up to the `base` of a later call.
+  // `roster` and `checker` must outlive the client.
   void want_receipts(const Roster& roster, const SignatureChecker& checker, Clock::duration timeout,
                      SequenceNumber base, std::size_t signers);
 
-  // Until the next follow(), the client sends the backups an authenticator for each request, if they would otherwise
-  // check its signature.
+  // Until the next follow(), tells the backups of each request (AuthSender), so that they need not check its signature.
   void enable_request_auths();
 
   // receive() calls these with what a replica says about later configurations. The content is not checked yet.
@@ -79,9 +78,9 @@ class ClientProxy {
   void announce_again();
   // How many replicas have answered since the last announce().
   std::size_t announce_replies() const { return last_requests_.size(); }
-  // Returns the position above which the session continues: a weak quorum knows of one at least that high. Returns
-  // nothing until a quorum has answered since the last announce(). If the caller `has_waited` for that, and no replica
-  // may lie, one answer is enough, because the client may reach only one replica.
+  // Returns the highest request position that the session has used, as far as a weak quorum confirms it. Returns
+  // nothing until a quorum has answered since the last announce(). If the caller `has_waited` for a quorum, and no
+  // replica may lie, one answer is enough, because the client may reach only one replica.
   std::optional<RequestNumber> spent(bool has_waited = false) const;
 
   // Sends the commands under `number`, which the caller has reserved (sdk/client/number_source.hpp). Every retry sends
@@ -109,7 +108,7 @@ class ClientProxy {
     Clock::time_point started, deadline;
     bool was_broadcast = false;
     bool asks_few = false;                                     // only f+1 replicas were asked to reply
-    Clock::time_point replies_due = Clock::time_point::max();  // when to ask all, if the others stay silent
+    Clock::time_point replies_due = Clock::time_point::max();  // when to ask all replicas, if those f+1 stay silent
     std::map<ReplicaId, Reply> replies;
     std::optional<RequestOutcome> outcome;  // once set, the request only waits for a receipt
     Reply agreed;                           // what f+1 said, once `outcome` is known
@@ -150,19 +149,19 @@ class ClientProxy {
   Quorums quorums_;
   ClientTransport& transport_;
   Signer& signer_;
-  std::map<SequenceNumber, ReceiptsWanted> receipts_wanted_;  // by base
+  std::map<SequenceNumber, ReceiptsWanted> receipts_wanted_;  // by the `base` of want_receipts()
   std::map<RequestNumber, Pending> pending_;
   std::set<RequestNumber> to_acknowledge_;  // answered with long results, since the last submit()
   std::map<ReplicaId, ViewNumber> claimed_views_;
-  ViewNumber highest_view_;                           // that current_view() has returned in this configuration
-  std::map<ReplicaId, RequestNumber> last_requests_;  // since the last announce()
+  ViewNumber highest_view_;                           // the highest current_view() in this configuration
+  std::map<ReplicaId, RequestNumber> last_requests_;  // each replica's answer since the last announce()
   std::optional<AuthSender> auth_sender_;
-  Clock::time_point next_replies_due_;  // no `replies_due` is earlier
+  Clock::time_point next_replies_due_;  // at or before the earliest `replies_due`
   RetransmissionTimer timer_;
   Clock::time_point next_leader_search_;
-  Clock::time_point next_deadline_;   // no request must be given up before this
+  Clock::time_point next_deadline_;   // at or before the earliest deadline of a request
   ReplicaSet closed_links_;           // at the last drive()
-  ReplicaSet sole_receivers_;         // each got a request that no other replica got, since its link last closed
+  ReplicaSet sole_receivers_;         // replicas that alone were sent some request since their link last closed
   Clock::time_point link_closed_at_;  // when any link last closed
 };
 

@@ -76,7 +76,7 @@ void ClusterClient::drive(ClientProxy::Clock::time_point now, bool may_discover)
   client_->drive(now);
 }
 
-// Liars alone must not stop a client, so a few members of another version do not count.
+// Throws if members with another wire version leave no quorum. Fewer do not count: liars alone must not stop a client.
 void ClusterClient::expect_same_wire_version() const {
   const std::set<ReplicaId> others = transport_->with_other_wire_version();
   if (others.empty()) return;

@@ -15,8 +15,8 @@ namespace breakwater {
 // saves new ones in cluster.toml when it is destroyed. It cannot be moved, because its members refer to each other.
 class ClusterClient {
  public:
-  // `numbers`: how many request numbers it takes from the client's directory at a time; kOne for commands that send one
-  // request. Throws UserError for an unknown client or an unreadable key.
+  // `numbers` is how many request numbers the client takes from its directory at a time; use kOne for a command that
+  // sends one request. Throws UserError for an unknown client or an unreadable key.
   static constexpr std::uint64_t kOne = 1, kMany = 64;
   ClusterClient(const ClusterDir& cluster, const std::string& name, const std::shared_ptr<ClientIo>& io = nullptr,
                 std::uint64_t numbers = kMany);
@@ -41,7 +41,7 @@ class ClusterClient {
   void drive(ClientProxy::Clock::time_point now, bool may_discover = true);
 
   const Chain& chain() const { return chain_; }
-  // Adopts reconfigurations that the caller has checked.
+  // Adopts the later configurations of `checked`, a chain that the caller has verified.
   void learn(const Chain& checked);
   void want_receipts(ClientProxy::Clock::duration timeout);
 
@@ -62,8 +62,8 @@ class ClusterClient {
   TransportLimits limits_;
   Chain chain_;
   Roster group_;
-  std::uint32_t followed_;        // the configuration that the connections lead to
-  bool must_save_chain_ = false;  // for cluster.toml
+  std::uint32_t followed_;        // the number of the configuration that we are connected to
+  bool must_save_chain_ = false;  // `chain_` has configurations that cluster.toml may lack
   std::optional<Discovery> discovery_;
   ClientProxy::Clock::time_point next_discovery_ = ClientProxy::Clock::now() + Discovery::kAfter;
   std::optional<ClientProxy::Clock::duration> receipt_timeout_;

@@ -8,9 +8,9 @@
 
 namespace breakwater {
 
-// Keeps the replicas' queues short, so that calls wait in the client, which can still refuse them. As in LEDBAT
-// (RFC 6817), the latency above the lowest one counts as queueing delay. The window grows while that is below a target,
-// and shrinks once in a round trip while it is above. Sizes are in commands. Not thread-safe.
+// Keeps the replicas' queues short, so that calls wait in the client, which can still refuse them. As in LEDBAT (RFC
+// 6817), latency above the base (the lowest seen) counts as queueing delay. The window grows while that delay is below
+// a target, and shrinks once per round trip while it is above. Sizes are in commands. Not thread-safe.
 class CongestionWindow {
  public:
   using Clock = std::chrono::steady_clock;
@@ -20,7 +20,7 @@ class CongestionWindow {
   struct Sent {
     std::size_t size;
     Clock::time_point at;
-    std::size_t in_flight;  // just after it left
+    std::size_t in_flight;  // the commands in flight just after it was sent
   };
 
   // `bundles`: whether the client joins several calls into one request. `timeout` is the timeout of its calls.
@@ -59,12 +59,12 @@ class CongestionWindow {
   }
 
  private:
-  static constexpr Clock::duration kTarget = std::chrono::milliseconds(400);  // or the base latency, if that is more
+  static constexpr Clock::duration kTarget = std::chrono::milliseconds(400);  // of queueing delay, on a fast network
   static constexpr double kSlowStartHeadroom = 0.875;  // the delay is below an eighth of the target
   static constexpr std::size_t kFirstLimit = std::size_t{4} * kMaxCommandsPerRequest;
 
   // If latency stays high even with the smallest window, the group is slower or further away, so raise the base. Load
-  // from other clients looks the same, so the base is bounded: otherwise clients would raise each other's for ever.
+  // from other clients looks the same, so the base is bounded: otherwise clients would drive each other's base up.
   void update_base_latency(Clock::duration latency) {
     constexpr int kLateRounds = 8;
     if (late_rounds_ >= kLateRounds) base_latency_ = std::max(base_latency_, std::min(2 * kTarget, max_target_));
@@ -95,7 +95,7 @@ class CongestionWindow {
   std::size_t in_flight_ = 0;  // the last request may take it beyond the limit
   Clock::duration base_latency_ = Clock::duration::max();
   Clock::time_point shrunk_at_;
-  int late_rounds_ = 0;  // in a row, with the smallest window
+  int late_rounds_ = 0;  // round trips in a row that were too slow even with the smallest window
   bool is_in_slow_start_ = true;
 };
 

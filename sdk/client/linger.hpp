@@ -6,8 +6,8 @@
 
 namespace breakwater {
 
-// Callers often call again when they get an answer. So a bundle waits for as many calls as were just answered, or else
-// for as many as are in flight. It waits for at most half of the last request's latency. Not thread-safe.
+// Callers often call again when they get an answer. So the client waits for as many calls as were just answered, or
+// else for as many as are in flight. It waits for at most half of the last request's latency. Not thread-safe.
 class Linger {
  public:
   using Clock = std::chrono::steady_clock;

@@ -18,13 +18,13 @@ class LoadShedder {
 
   // What the client's queue does when an answer comes.
   enum class Queue : std::uint8_t {
-    flows,       // no call waits for room in the window
+    flows,       // no call waits for room in the congestion window
     slow_start,  // calls wait, but the window still grows fast
     stands,      // calls wait, and the window has stopped growing fast: a standing queue
   };
 
-  // How long an admitted call may wait to be sent. If it left just before its `time_limit`, it would cost the group
-  // work, and still end as unknown. Under overload, this also clears the backlog from before the first refusal.
+  // How long an admitted call may wait to be sent. A call sent just before its `time_limit` would cost the group work,
+  // and still time out. Under overload, the limit is lower, which clears the backlog from before the first refusal.
   Clock::duration longest_wait(Clock::duration time_limit) const {
     return time_per_call_ ? std::min<Clock::duration>(time_limit / 2, 2 * kTargetWait) : time_limit * 3 / 4;
   }
@@ -36,7 +36,7 @@ class LoadShedder {
     return *time_per_call_ * static_cast<Clock::rep>(waiting) <= std::min<Clock::duration>(time_limit / 4, kTargetWait);
   }
 
-  // A request that left at `sent` has completed so many calls.
+  // Notes that a request, sent at `sent`, has completed `calls` calls.
   void answered(std::size_t calls, Clock::time_point sent, Queue queue, Clock::time_point now) {
     current_.answered += calls;
     has_stood_ |= queue == Queue::stands;
@@ -80,7 +80,7 @@ class LoadShedder {
     return sum.length / static_cast<Clock::rep>(sum.answered);
   }
 
-  std::deque<Interval> intervals_;  // the latest intervals with a standing queue, since it was last empty
+  std::deque<Interval> intervals_;  // the latest intervals with a standing queue, since calls last had no wait
   Interval current_;
   Clock::time_point begun_;                       // of `current_`
   bool has_waited_ = false, has_stood_ = false;   // in `current_`

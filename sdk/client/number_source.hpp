@@ -9,9 +9,9 @@
 
 namespace breakwater {
 
-// A group remembers a window of numbers for each session (core/sessions/sessions.hpp). A request whose number leaves
-// the window can no longer execute, and nobody can tell whether it did before. So a number is in use from take() to
-// release(), and take() never moves the window past a number that is in use. One thread.
+// A request number is a session and a position in it. A group remembers only a window of each session's latest numbers
+// (core/sessions/sessions.hpp); an older request cannot execute, and nobody can tell whether it did. So a number is in
+// use from take() to release(), and take() never moves the window past a number in use. One thread.
 class NumberSource {
  public:
   virtual ~NumberSource() = default;
@@ -23,7 +23,7 @@ class NumberSource {
   virtual std::expected<std::optional<RequestNumber>, std::string> take(RequestNumber spent) = 0;
   // Call this when the request is answered or given up. The caller guarantees that `number` is in use.
   virtual void release(RequestNumber number) = 0;
-  // Call this when the group says that `number` was used or spent by a process that this source does not know.
+  // Call this when the group says that a process unknown to this source has used `number`, or gone far beyond it.
   virtual void collided(RequestNumber number) = 0;
 };
 

@@ -1,5 +1,4 @@
-// Lets a program with an embedded learner pass outcomes straight to its Client
-// (docs/adr/0027-learners-count-commits.md).
+// Lets a program's embedded learner pass outcomes straight to its Client (docs/adr/0027-learners-count-commits.md).
 #pragma once
 
 #include "core/ids.hpp"
@@ -18,8 +17,7 @@ struct OwnExecution {
   Results results;
 };
 
-// If `client` waits for that request and needs no receipt, it takes this outcome as the answer. Never blocks; any
-// thread.
+// If `client` waits for that request and needs no receipt, this outcome becomes its answer. Never blocks; any thread.
 void report_execution(Client& client, OwnExecution execution);
 
 }  // namespace breakwater

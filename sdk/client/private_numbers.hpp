@@ -18,7 +18,7 @@ class PrivateNumbers final : public NumberSource {
   std::expected<std::optional<RequestNumber>, std::string> take(RequestNumber spent) override;
   void release(RequestNumber number) override { in_use_.erase(number); }
   void collided(RequestNumber number) override;
-  // Call this when all requests are given up at once. No number is taken again.
+  // Call this when all requests are given up at once. Their numbers are never handed out again.
   void release_all() { in_use_.clear(); }
 
  private:

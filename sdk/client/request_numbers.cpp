@@ -58,7 +58,7 @@ bool overwrite_durably(const std::filesystem::path& file, const std::string& tex
          ::fdatasync(out.get()) == 0;
 }
 
-// The client's own user must be able to write the files that root creates here. Does nothing for other users.
+// If we are root, gives the file to the directory's owner, who must be able to write it.
 void give_to_owner(const std::filesystem::path& directory, int fd) {
   struct stat owner{};
   if (fd < 0 || ::geteuid() != 0 || ::stat(directory.c_str(), &owner) != 0) return;
@@ -119,7 +119,7 @@ std::expected<std::optional<RequestNumber>, std::string> RequestNumbers::take(Re
     give_to_owner(directory_, lock_);
   }
   if (lock_ < 0 || !lock_counter()) {
-    if (lock_ >= 0 && (errno == EAGAIN || errno == EACCES)) return std::nullopt;  // its owner may be suspended
+    if (lock_ >= 0 && (errno == EAGAIN || errno == EACCES)) return std::nullopt;  // the lock's holder may be suspended
     if (errno == ENOSPC || errno == EDQUOT) return write_fault(lock_file, errno);
     return fault(lock_file,
                  fmt::format("{}; the user who books as this client must be able to write it", std::strerror(errno)));
@@ -177,7 +177,7 @@ void RequestNumbers::release(RequestNumber number) {
 }
 
 std::optional<std::uint64_t> RequestNumbers::oldest_in_use(std::uint64_t below) const {
-  const std::uint64_t window = below > kSessionWindow ? below - kSessionWindow : 1;  // lower numbers are already lost
+  const std::uint64_t window = below > kSessionWindow ? below - kSessionWindow : 1;  // lower ones left the window
   std::optional<std::uint64_t> others = lowest_locked(lock_, window, below);
   while (others && is_abandoned(*others)) others = lowest_locked(lock_, *others + 1, below);
   if (in_use_.empty()) return others;

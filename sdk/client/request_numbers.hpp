@@ -12,10 +12,9 @@
 
 namespace breakwater {
 
-// These are the numbers of the client's shared session. take() never moves the window past a number that any process
-// of this directory is using. A process that exits releases its numbers. A suspended process blocks the others for at
-// most kLongestUse; when it resumes, it learns that its request expired.
-// Only a process that is suspended while changing the counter blocks the others until it resumes.
+// The numbers belong to the session that the client's processes share. take() never moves the window past a number that
+// any of them is using. A process that exits releases its numbers. A suspended one blocks the others for at most
+// kLongestUse, and its request then expires. Only if it was changing the counter does it block them until it resumes.
 //
 // The directory holds `counter`, the last number taken, and `counter.lock`. A process locks byte 0 of `counter.lock` to
 // change the counter, and byte n to use number n. That file also records when each number of the window was taken. One

@@ -23,7 +23,7 @@ class RetransmissionTimer {
   // Starts the timer, unless it runs. Only an answer stops it, so that a caller who gives each request up early still
   // reaches the backups.
   void start(Clock::time_point now);
-  // The oldest request has its outcome. `was_broadcast` tells whether it ever went to all replicas.
+  // Stops the timer when the oldest request has its outcome. `was_broadcast`: that request has gone to all replicas.
   void stop(Clock::time_point now, bool was_broadcast);
 
   bool is_expired(Clock::time_point now) const { return started_ && now >= last_sent_ + length(); }
@@ -34,7 +34,7 @@ class RetransmissionTimer {
   void limit_back_off();
   // Call when another replica leads. The time spent waiting for the old leader says nothing about the new one.
   void forget_leader(Clock::time_point now);
-  // The next expiries come after an eighth, a quarter and a half of kMinTimeout. They do not make a request late.
+  // Makes the timer expire after 1/8, 1/4 and 1/2 of kMinTimeout. These early retries do not count as lateness.
   void retry_early(Clock::time_point now);
   bool is_early() const { return early_retries_left_ > 0; }
 
@@ -51,7 +51,7 @@ class RetransmissionTimer {
   Clock::time_point last_sent_;               // `started_`, or the last expiry
   int expiries_ = 0;                          // since `started_` or retry_early(), without the early ones
   int early_retries_left_ = 0;                // while there are any, `expiries_` is 0
-  Clock::duration mean_{}, deviation_{};      // SRTT and RTTVAR; zero before the first sample
+  Clock::duration mean_{}, deviation_{};      // of the waits, as SRTT and RTTVAR in RFC 6298; zero at first
   int retransmitted_in_a_row_ = 0;            // requests that were late, and answered after one broadcast
   // New requests go to all replicas until both this time and this count run out. Time alone would pass while idle.
   Clock::time_point broadcasts_until_;

@@ -5,7 +5,7 @@
 namespace breakwater {
 
 namespace {
-constexpr auto kQuestionPause = std::chrono::milliseconds(250);  // a question may be lost
+constexpr auto kQuestionPause = std::chrono::milliseconds(250);  // between status queries, which may be lost
 constexpr auto kWaitForQuorum = std::chrono::milliseconds(100);  // wait for more answers, as one replica may be behind
 }  // namespace
 
@@ -67,7 +67,7 @@ void ClientSession::send(RequestNumber number, Waiting waiting, Clock::time_poin
   work_in_flight_ += request->work;
   client_.submit(number, request->commands, now, request->deadline - now,
                  [this, number, queued, request](RequestOutcome outcome) {
-                   outcome.latency += queued;  // it counts from the caller's call
+                   outcome.latency += queued;  // latency counts from submit()
                    numbers_.release(number);
                    work_in_flight_ -= request->work;
                    const bool is_reused = outcome.status == ReplyStatus::number_reused;

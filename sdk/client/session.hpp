@@ -8,14 +8,13 @@
 
 namespace breakwater {
 
-// Before its first request, the session asks the group for the highest executed position, so that it needs no counter,
-// and a counter restored from a copy does no harm. It asks again whenever a number turns out to be spent. A request
-// with a reused number has not run and never will, so the session silently retries it with the next number. An expired
-// request may have run, so the caller gets "expired" as its outcome.
+// Before its first request, the session asks the group for the highest request number that it has executed, so a lost
+// or restored counter does no harm. It asks again whenever a number turns out to be used. A request with a reused
+// number has not run and never will, so the session silently retries it with the next number. A request whose number is
+// too old for the group to remember may have run, so the caller gets the outcome `expired`.
 //
-// A request waits here until the group has answered that question, and while its number would move the window past one
-// in use (sdk/client/number_source.hpp), or its work would exceed kCreditWindow. One thread. The ClientProxy and its
-// parts must outlive the session.
+// A request is queued here until the group has answered that question, while no number is available (NumberSource), and
+// while the work in flight would exceed kCreditWindow. One thread. `client` and `numbers` must outlive the session.
 class ClientSession {
  public:
   using Clock = ClientProxy::Clock;
@@ -43,7 +42,7 @@ class ClientSession {
     std::vector<Bytes> commands;
     Clock::time_point submitted, deadline;
     ClientProxy::Done done;
-    std::uint64_t work;  // at least work_of() the request
+    std::uint64_t work;  // an upper bound on work_of() this request
   };
   void ask_for_spent(Clock::time_point now);
   void give_up(Clock::time_point now, Clock::time_point latest_deadline);

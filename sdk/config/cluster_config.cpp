@@ -54,12 +54,12 @@ void read_bench(const toml::table& table, ClusterConfig& config, std::string& fi
   b.insecure_unsigned_requests = s.flag("insecure_unsigned_requests");
 }
 
-// If a group's id ends with this marker, its first byte has the group's switches.
+// If a group's id ends with this marker, the id's first byte holds ClusterConfig::switches().
 constexpr std::string_view kSwitchesMarker = "switches";
 constexpr std::uint8_t kFaultInjectionBit = 1;
 
-// The id of a restored group, or of one that version 2 has made, records no switches. Such a group has none of the
-// benchmark's. Its members compare `fault_injection` with each other instead (node/host/shared_settings.hpp).
+// Returns an error if the switches differ from those in the group's id. A group that was restored, or made by version
+// 2, records none. It must have no [bench], and its members compare `fault_injection` (node/host/shared_settings.hpp).
 std::string switches_error(const ClusterConfig& config) {
   const ByteView id = config.cluster.view();
   const bool is_recorded = as_text(id).ends_with(kSwitchesMarker);
@@ -75,8 +75,7 @@ std::string switches_error(const ClusterConfig& config) {
          "signatures or syncs; undo that edit, or take cluster.toml from another host";
 }
 
-// Reads [chain]: the first configuration, then each reconfiguration. They must lead to the file's present
-// configuration.
+// Reads [chain]: the first configuration, then each reconfiguration. They must lead to the file's own configuration.
 void read_chain(const toml::table& table, ClusterConfig& config, std::string& first_error) {
   TomlSection s(table, "chain", first_error);
   const std::vector<Bytes> links = s.blobs("links");
@@ -143,7 +142,7 @@ void read_replica(const toml::table& table, std::size_t index, ClusterConfig& co
   r.client_port = static_cast<std::uint16_t>(s.number("client_port", 1, 65535));
   r.key = s.hex<PublicKey>("key");
   r.transport_key = s.hex<TransportPublicKey>("transport_key");
-  if (config.number == 1) {  // the chain checks later members, which may be vacant
+  if (config.number == 1) {  // later configurations, which may have vacant places, are checked by the chain
     check_key(s, "key", r.key);
     check_key(s, "transport_key", {r.transport_key.bytes});
   }
@@ -182,7 +181,7 @@ void read_client(const toml::table& table, std::size_t index, ClusterConfig& con
     if (!in.finished()) s.report_error("earlier_keys", "is damaged; take cluster.toml from another host");
   }
   c.version = KeyVersion(static_cast<std::uint32_t>(s.number("key_version", 0, c.earlier.size() + 1, 0)));
-  if (c.version.value == 0) {  // later keys have entered through the group's commands
+  if (c.version.value == 0) {  // a later key came through a command, which the group has checked
     check_key(s, "key", c.key);
     check_key(s, "transport_key", {c.transport_key.bytes});
   }
@@ -464,7 +463,7 @@ std::string to_toml(const ClusterConfig& config) {
 }
 
 std::expected<void, ConfigError> save_cluster_config(const std::filesystem::path& file, const ClusterConfig& config) {
-  // The file is public, whatever the writer's umask is.
+  // The file is readable by all, whatever the writer's umask is.
   if (!write_durably(file, as_bytes(to_toml(config)), {.replaces = true, .mode = 0644, .ignores_umask = true}))
     return error_in(file, "cannot be written; check the directory's permissions and free space");
   return {};

@@ -43,19 +43,18 @@ struct LogSettings {
 // The content of cluster.toml. The base class is the latest configuration that the file knows.
 struct ClusterConfig : Configuration {
   Digest cluster;                        // the group's id: fixed at init, or by a restore
-  FirstState first_state;                // of a restored group
+  FirstState first_state;                // the state with which a restored group began
   std::string service{kBookingService};  // Program::service of the program that made the cluster
   bool fault_injection = false;
   LogSettings log;
   BenchSettings bench;
   TransportLimits limits;
   Clients clients;
-  std::optional<Chain> history;  // set once the group has changed
+  std::optional<Chain> history;  // all configurations; set once the group has been reconfigured
 
-  // `fault_injection` and `bench` are the group's switches, which let a replica skip checks. This is one bit for each.
+  // Returns the switches, one bit each: `fault_injection` and the `bench` settings, which let a replica skip checks.
   std::uint8_t switches() const;
-  // Records the switches in the id of a new group. Stores and signatures name that id, so no host can change them
-  // later.
+  // Records the switches in a new group's id. Stores and signatures name that id, so no host can change them later.
   void record_switches_in_id();
 
   const Configuration& present() const { return *this; }
@@ -68,7 +67,7 @@ struct ClusterConfig : Configuration {
 
 // Returns why the messages of this configuration might not fit the limits, or an empty string.
 std::string message_size_error(const Configuration& configuration, const TransportLimits& limits);
-// Halves the log window and the checkpoint interval until the messages fit, or as often as they allow.
+// Halves the log window and the checkpoint interval until the messages fit, or the interval is odd.
 void fit_log_window(Configuration& configuration, const TransportLimits& limits);
 
 // Errors name the file, the key and the fix. Unknown keys are refused.

@@ -8,7 +8,7 @@
 
 namespace breakwater {
 
-// It changes whenever a file's content or permissions do: it includes the ctime, which no tool can set back.
+// Changes whenever a file's content or permissions do, because it includes the ctime, which no tool can set back.
 struct FileStamp {
   std::uint64_t inode = 0;
   std::int64_t changed_s = 0, changed_ns = 0;

@@ -1,4 +1,4 @@
-// A replica's or a client's keys as files: `key` holds the current ones, and each `key.next-*` a spare.
+// A replica's or a client's keys as files: `key` holds the current ones, and each `key.next-*` a spare for later use.
 #pragma once
 
 #include <filesystem>
@@ -7,9 +7,9 @@
 
 namespace breakwater {
 
-// It reads the files each time, because an operator's command may add a spare. A file that cannot be read counts as
-// missing. Erased keys are overwritten, but a disk or a backup may still hold them. A key may be a link; it is
-// then replaced, and its target stays.
+// It reads the files each time, because an operator's command may add a spare. An unreadable file counts as missing.
+// Erased keys are overwritten, but a disk or a backup may still hold them. If a key file is a symbolic link, only the
+// link is replaced.
 class KeyFiles final : public KeyRing {
  public:
   explicit KeyFiles(std::filesystem::path directory) : directory_(std::move(directory)) {}
@@ -21,7 +21,7 @@ class KeyFiles final : public KeyRing {
   Changed erase(const SecretKeys& keys) override;
   std::string where() const override { return (directory_ / "key").string(); }
   bool has_spare(const PublicKeys& keys) const;
-  // Fails if the current key could not be replaced or erased. No spare is made then.
+  // Fails if the current key file cannot be replaced or erased. make_spare() then fails too.
   Changed can_change() const;
   // Erases the current keys, even if their file is damaged.
   Changed erase_current();

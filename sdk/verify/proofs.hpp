@@ -15,7 +15,7 @@ std::optional<EvidenceSummary> read_evidence(ByteView bytes);
 template <class Proof>
 struct DecodedProof {
   Proof proof;
-  const ChainEntry& chain_entry;  // the one that the file's reconfigurations lead to; it belongs to the reader's chain
+  const ChainEntry& chain_entry;  // the configuration that made the proof; an entry of the `trusted` chain
 };
 
 // These check the file's form and its reconfigurations, and add the new ones to `trusted`. Each error is a few words.
@@ -27,7 +27,7 @@ std::expected<void, std::string> verify(const DecodedProof<Receipt>& receipt, co
 std::expected<Conviction, std::string> verify(const DecodedProof<EvidenceSummary>& evidence, const Chain& trusted,
                                               const Clients& clients);
 
-// Opens and verifies a receipt, for `receipt verify` and verify_receipt(). `trusted` begins as config.chain().
+// Opens and verifies a receipt, for `receipt verify` and verify_receipt(). Pass config.chain() as `trusted`.
 std::expected<DecodedProof<Receipt>, Error> check_receipt(ByteView file, const ClusterConfig& config, Chain& trusted);
 
 struct CheckedEvidence {

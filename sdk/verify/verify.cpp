@@ -43,7 +43,7 @@ std::expected<VerifiedReceipt, Error> verify_receipt(ByteView receipt, const std
                          .results = {},
                          .details = {},
                          .signers = {}};
-  const auto commands = decode_commands(proof.body);  // a valid receipt has them
+  const auto commands = decode_commands(proof.body);  // a verified receipt always decodes
   for (const CommandOutcome& outcome : outcomes_of(commands.value(), proof.results)) {
     const bool is_repeat = outcome.status == CallStatus::repeated;
     if (outcome.status != CallStatus::executed && !is_repeat) continue;

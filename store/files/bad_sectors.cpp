@@ -16,19 +16,19 @@ namespace {
 
 constexpr std::size_t kMinSectorBytes = 512;
 
-// Besides EIO: a direct read passes on the device's own error, and some file systems have one for a wrong checksum.
+// True for the errors of a bad sector: EIO, a device's own error in a direct read, or a file system's wrong checksum.
 bool is_bad_sector_errno(int error) {
   return error == EIO || error == ENODATA || error == EILSEQ || error == EBADMSG || error == EUCLEAN;
 }
 
-// Each sector's header is zeroed, so that it points nowhere. The rest is not, as a valid value may consist of zeros.
+// Fills bad sectors. Each begins with zeros, so that it points nowhere. The rest is not zero, as zeros can be valid.
 void fill_as_damaged(std::span<std::uint8_t> bytes) {
   constexpr std::size_t kHeaderBytes = 16;
   for (std::size_t i = 0; i < bytes.size(); ++i)
     bytes[i] = i % kMinSectorBytes < kHeaderBytes ? 0 : static_cast<std::uint8_t>(0xA5 + 7 * i);
 }
 
-// Returns 0 or an errno.
+// Fills `into` from `offset`, up to the end of the file. Returns 0 or an errno.
 int read_range(int file, std::span<std::uint8_t> into, std::size_t offset, std::size_t file_bytes) {
   for (std::size_t done = 0; done < into.size() && offset + done < file_bytes;) {
     const ssize_t count = ::pread(file, into.data() + done, into.size() - done, static_cast<off_t>(offset + done));

@@ -8,7 +8,7 @@
 namespace breakwater {
 
 struct SectorRead {
-  std::size_t bytes = 0;  // fewer than were asked for only at the end of the file
+  std::size_t bytes = 0;  // fewer than were asked for only if the file has ended
   bool has_bad_sector = false;
 };
 

@@ -31,8 +31,8 @@ struct FileOptions {
 std::expected<void, int> write_durably(const std::filesystem::path& file, ByteView content,
                                        const FileOptions& options = {});
 
-// Creates a marker file, whose existence alone is a message to the next start. It must work on a failing disk: it tries
-// to write and sync `content`, but keeps the file even if that fails. Returns false only if there is no file.
+// Creates a marker file, whose mere existence tells the program something at its next start. Because the disk may be
+// failing, the file stays even if `content` cannot be written or synced. Returns false only if it cannot be created.
 bool write_mark(const std::filesystem::path& file, ByteView content = {});
 
 // Renames a file whose content is already synced, within one directory, and syncs that directory. It replaces `to`.

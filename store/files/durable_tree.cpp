@@ -8,7 +8,7 @@ namespace breakwater {
 
 namespace {
 
-// If the directory may be written but not read, this syncs everything. It ignores a file system that cannot sync.
+// Syncs `path`, or all file systems if we may not open it for reading. It ignores a file system that cannot sync.
 void sync_or_throw(const std::filesystem::path& path) {
   const FileDescriptor file(::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
   if (file.is_open() && (::fsync(file.get()) == 0 || errno == EINVAL)) return;
@@ -31,7 +31,7 @@ bool create_directories_durably(const std::filesystem::path& directory) {
     is_new = !exists(reached) && create_directory(reached);
     if (is_new) sync_name_of(reached);
   }
-  return create_directories(directory) || is_new;  // it fails if a file has that name
+  return create_directories(directory) || is_new;  // create_directories() throws if a file has that name
 }
 
 bool create_directories_durably(const std::filesystem::path& directory, std::error_code& error) try {

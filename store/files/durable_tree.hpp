@@ -10,8 +10,8 @@ namespace breakwater {
 bool create_directories_durably(const std::filesystem::path& directory);
 bool create_directories_durably(const std::filesystem::path& directory, std::error_code& error);
 
-// Copies a file, or a directory with all that is in it, and follows links. It keeps the files that `to` has already.
-// Each file appears whole or not at all, so a second call completes an interrupted one.
+// Copies a file, or a directory with all that is in it, and follows links. It never overwrites a file under `to`. Each
+// file appears whole or not at all, so a second call completes an interrupted one.
 void copy_durably(const std::filesystem::path& from, const std::filesystem::path& to);
 
 // Removes a file or an empty directory, if it exists.

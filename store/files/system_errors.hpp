@@ -13,7 +13,7 @@ inline bool is_transient_errno(int error) {
 
 inline bool is_no_space_errno(int error) { return error == ENOSPC || error == EDQUOT || error == EFBIG; }
 
-// Returns the fix for an errno, or `otherwise`. It keeps users from taking a ulimit for a fault of the disk.
+// Returns advice on how to fix an errno, or `otherwise`. It keeps users from mistaking a ulimit for a faulty disk.
 inline const char* fix_for_errno(int error, const char* otherwise = "check the disk and its permissions") {
   switch (error) {
     case ENOSPC:

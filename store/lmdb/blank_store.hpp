@@ -7,8 +7,8 @@
 
 namespace breakwater {
 
-// Writes a blank store (Store::make_blank) in place of `directory`/data.mdb. The file has a few pages and no
-// reserved space, and works on any host. It appears whole or not at all. The caller syncs the parent of `directory`.
+// Writes a store without an identity (Store::make_blank) as `directory`/data.mdb, replacing any other. The file is
+// small, works on any host, and appears whole or not at all. The caller syncs the parent of `directory`.
 std::expected<void, StoreError> create_blank_store(const std::filesystem::path& directory, ReplicaId replica,
                                                    std::vector<Record> records = {});
 

@@ -23,7 +23,7 @@ namespace {
 
 constexpr std::size_t kMaxIntactArchiveBytes = std::size_t{256} << 20;
 
-// Replaces the other meta page by a copy of page `kept`, which then counts as the newest.
+// Overwrites the other meta page with a copy of page `kept` at transaction 0, so that `kept` counts as the newest.
 void keep_one_meta_page(std::span<std::uint8_t> mapped, std::size_t kept) {
   constexpr std::size_t kTransactionOffset = 144;
   const auto page_bytes = static_cast<std::size_t>(::getpagesize());

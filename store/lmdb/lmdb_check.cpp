@@ -180,7 +180,7 @@ class TreeWalker {
   ContentChecker content_;
 };
 
-// Returns a sealed value of Table::meta from the tree of a meta page, or nothing if it has no such key.
+// Returns the value of `key` in Table::meta, with its checksum, as of this meta page; nothing if there is no such key.
 std::expected<std::optional<ByteView>, Damage> meta_value(const PageFile& file, const Meta& meta, ByteView key) {
   const auto table = file.find(meta, meta.main, as_bytes(name_of(Table::meta)));
   if (!table) return std::unexpected(table.error());
@@ -219,7 +219,7 @@ std::optional<Damage> check_meta_pages(const PageFile& file, std::optional<std::
   if (newest.transaction == last_good && !mutant(Mutant::failed_write_condemns)) return std::nullopt;
   const auto before = head_of(file, older);
   if (!before) return fmt::format("the state before the last transaction: {}", before.error());
-  if (!*before) return std::nullopt;  // so it is not a later state; LMDB's tools leave such a page
+  if (!*before) return std::nullopt;  // without a head, it is no later state; LMDB's tools leave such a page
   const std::optional<StoreHead> head = head_of(file, newest).value_or(std::nullopt);
   if (!head) return "the last transaction left no head";
   // The heads are equal after a transaction that changed no record (store/lmdb/lmdb_disk.cpp).
@@ -262,7 +262,6 @@ FileCheck check_file(ByteView bytes, std::optional<std::uint64_t> last_good, con
   TreeWalker walk(*file, meta, *log, check);
   check.fault = walk.run();
   check.content = walk.content();
-  // After a fault, the unread records do not count as missing. Only the fault is reported.
   if (!check.fault) check.fault = check_meta_pages(*file, last_good);
   return check;
 }

@@ -10,7 +10,7 @@ namespace breakwater {
 struct FileCheck {
   std::uint64_t pages = 0, free_pages = 0;  // up to LMDB's last page
   std::uint64_t transaction = 0;            // LMDB's transaction number
-  std::optional<std::string> fault;         // in the pages or the log; if set, the content was only partly read
+  std::optional<std::string> fault;         // damage in the pages or the write-ahead log; content is then partial
   ContentCheck content;
 
   bool sound() const { return !fault && content.sound(); }
@@ -29,10 +29,10 @@ struct FileCheck {
 //
 // `last_good` is the last transaction before a write that is known to have failed (store/lmdb/salvage.hpp). If the
 // write of a meta page fails, LMDB restores the old number in that page, so that nobody reads its new trees. So if the
-// newest transaction is still that one, only the number of the other meta page is checked.
+// newest transaction is `last_good`, only the number of the other meta page is checked.
 //
-// If the file has the manifest of a write-ahead log, `replay` returns that log's memtable, or says how it is damaged.
-// The content is then that of both.
+// If the file has a manifest (the record that names its write-ahead log), `replay` returns that log's records, or says
+// how the log is damaged. The content check then covers the file and the log together.
 using LogReplay = std::function<std::expected<Memtable, std::string>(ByteView manifest)>;
 FileCheck check_file(ByteView file, std::optional<std::uint64_t> last_good = std::nullopt,
                      const LogReplay& replay = {});

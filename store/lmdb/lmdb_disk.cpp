@@ -35,9 +35,9 @@ namespace {
 // The file keeps at least this much space after LMDB's last page.
 constexpr std::size_t kPreallocatedBytes = std::size_t{4} << 20;
 
-// How much of its store a process keeps mapped (store/lmdb/mapped_pages.hpp), and how often it checks this.
+// How many bytes of mapped files may stay resident in this process (store/lmdb/mapped_pages.hpp).
 constexpr std::size_t kMaxMappedBytes = std::size_t{32} << 20;
-// Reads trigger that check too, as peers may read an idle replica for ever. Even a short read maps kMinRead bytes.
+// That limit is checked after this much reading, as peers may read an idle replica. Each scan counts kMinRead extra.
 constexpr std::size_t kReadBetweenCleanups = std::size_t{8} << 20, kMinRead = std::size_t{64} << 10;
 
 // A read-only disk reads this much per transaction, so that it pins the writer's pages only briefly.
@@ -49,13 +49,13 @@ struct LmdbDisk::Environment {
   std::filesystem::path directory;  // as it was opened; for messages
   std::filesystem::path path;       // where check_in_place() expects the store
   MDB_env* env = nullptr;
-  int data_fd = -1;  // LMDB's; set for a writer, as are the next two
+  int data_fd = -1;  // LMDB's descriptor of data.mdb; set only for a writer, as are the next two fields
   std::optional<FileIdentity> identity;
-  std::uint64_t transaction = 0;     // the last one that this process has seen
+  std::uint64_t transaction = 0;     // the last LMDB transaction that this process has seen
   int lock_fd = -1;                  // held by a writer
   std::optional<SnapshotPins> pins;  // set for a writer, as is the next field
   std::optional<ExitOnUnreadablePage> exit_on_unreadable_page;
-  mutable std::multiset<std::uint64_t> locked_snapshots;  // of a read-only disk
+  mutable std::multiset<std::uint64_t> locked_snapshots;  // the transaction ids that a read-only disk is reading
   std::array<MDB_dbi, kTableCount> tables{};
   std::array<bool, kTableCount> present{};  // a reader may find that a table does not exist yet
   std::size_t map_bytes = 0;
@@ -63,13 +63,13 @@ struct LmdbDisk::Environment {
   std::array<std::uint64_t, kTableCount> changes{};  // committed changes, per table
   StoreSize size;
   Preallocator preallocator;      // for data.mdb: LMDB's pages and the space reserved after them
-  bool is_disk_full = false;      // the disk is full: the map ends where the file does
+  bool is_disk_full = false;      // the map then ends where the file does
   std::size_t wanted = 0;         // the most bytes that the last commit could need
   bool is_out_of_space = false;   // the last commit found no space, and none was freed since
   bool cannot_overwrite = false;  // the last commit found no space for copy-on-write
   bool failed = false;            // a commit failed: nothing more may be written
   std::optional<Salvaged> salvaged;
-  bool is_marked = false;    // nothing could be written since the salvage, so the mark of a failed write stays
+  bool is_marked = false;    // the marker file of a failed write still exists, as nothing could be written since
   std::set<Frozen*> frozen;  // the live snapshots
 
   ~Environment() {
@@ -80,7 +80,7 @@ struct LmdbDisk::Environment {
   std::multiset<std::uint64_t>* locks() const { return lock_fd >= 0 ? nullptr : &locked_snapshots; }
   ReadSnapshot snapshot() const { return {env, locks()}; }
   std::expected<void, StoreError> scan(MDB_txn* txn, Table table, ByteView from, const RecordVisitor& visit) const;
-  // These two return false if a reader must discard what it has visited (ReadSnapshot::is_intact).
+  // These two return false if a writer may have reused the pages, so that the visited records must be discarded.
   std::expected<bool, StoreError> scan_in(const ReadSnapshot& txn, Table table, ByteView from,
                                           const RecordVisitor& visit) const;
   std::expected<bool, StoreError> scan_at_once(Table table, ByteView from, const RecordVisitor& visit) const;
@@ -131,7 +131,7 @@ class LmdbDisk::Frozen final : public FrozenTable {
     environment_.is_out_of_space = false;  // the pages that it pinned can be reused
   }
   Table table() const { return table_; }
-  // Returns LMDB's status. After a failure, the snapshot is lost when the table changes, as if the disk had grown.
+  // Opens the read transaction, and returns LMDB's status. After a failure, the snapshot is lost at the next change.
   int pin() {
     if (txn_ != nullptr || changes_ != changes()) return 0;
     txn_ = std::make_unique<ReadSnapshot>(environment_.env, environment_.locks());
@@ -170,7 +170,7 @@ int LmdbDisk::Environment::reserve_space(std::size_t bytes) {
   return is_disk_full && map_bytes > allocated_bytes() ? set_map(allocated_bytes()) : 0;
 }
 
-// Returns 0 if the map has grown, or else MDB_MAP_FULL. Growing is costly for readers, so wait until the map is full.
+// Doubles the map, up to its limit; MDB_MAP_FULL at the limit. Growing is costly for readers, so only a full map grows.
 int LmdbDisk::Environment::grow() {
   const std::size_t limit = is_disk_full ? allocated_bytes() : size.max_map_bytes;
   return map_bytes >= limit ? MDB_MAP_FULL : set_map(std::min(2 * map_bytes, limit));
@@ -192,7 +192,7 @@ int LmdbDisk::Environment::write(std::span<const Record* const> records) {
       status = cursor.open_in(record.table);
       if (status == 0) status = cursor->put(key, value);
     } else {
-      cursor.close();  // its record may be deleted
+      cursor.close();  // the deletion may remove the record that the cursor is on
       status = mdb_del(txn.get(), tables[static_cast<std::size_t>(record.table)], &key, nullptr);
       if (status == MDB_NOTFOUND) status = 0;
     }
@@ -247,7 +247,7 @@ std::string LmdbDisk::where() const { return environment_->directory.string(); }
 void LmdbDisk::use_path(const std::filesystem::path& directory) { environment_->path = directory; }
 const std::filesystem::path& LmdbDisk::path() const { return environment_->path; }
 
-// A file that was overwritten keeps its inode. So this also checks its size and its last transaction.
+// An overwritten file keeps its inode. So this also checks the file's size and its last transaction.
 std::expected<void, StoreError> LmdbDisk::check_in_place() const {
   const Environment& e = *environment_;
   if (!e.identity) return {};
@@ -304,7 +304,7 @@ std::expected<std::unique_ptr<LmdbDisk>, StoreError> LmdbDisk::open(const std::f
   const bool writes = mode == OpenMode::read_write;
   std::error_code failure;
   const bool has_file = std::filesystem::exists(directory / kDataFile, failure);
-  // A new store must not inherit an old mark of a failed write: the check would then accept the loss of a transaction.
+  // A new store must not inherit the marker of a failed write: check_file() would then accept a lost transaction.
   if (writes && !has_file && !failure && std::filesystem::exists(write_failure_marker(directory), failure)) {
     return std::unexpected(StoreError{fmt::format(
         "{} marks a store that is not there; mount its disk, or remove this mark if that store is gone for good",
@@ -435,9 +435,9 @@ std::expected<void, StoreError> LmdbDisk::commit_all(std::span<const Record* con
   if (status == 0) {
     e.transaction = last_transaction(e.env);
     if (auto in_place = check_in_place(); !in_place) return in_place;  // after the sync, to cover the whole commit
-    // While the mark of a failed write exists, the check would accept the loss of this transaction. So remove it now.
+    // While the marker of a failed write exists, check_file() would accept the loss of this transaction.
     if (std::exchange(e.is_marked, false)) clear_write_failure(e.path);
-    limit_mapped_pages(e.data_fd, 0);  // the next checkpoint needs other pages
+    limit_mapped_pages(e.data_fd, 0);  // release all mapped pages: the next checkpoint needs others
     return {};
   }
   if (e.is_out_of_space) return std::unexpected(e.no_space());

@@ -24,7 +24,7 @@ struct StoreSize {
 //
 // Before each transaction, we reserve as much disk space as it can need. On a full disk, the map shrinks to the size of
 // the file. LMDB then refuses a transaction that does not fit before it writes anything, and the commit reports a lack
-// of space. Any other failure of a commit marks the store for salvage (store/lmdb/salvage.hpp).
+// of space. After any other failed commit, a marker file makes the next open() copy the store (store/lmdb/salvage.hpp).
 //
 // LMDB cannot reuse pages that a reader in another process holds. So a read-only disk reads piece by piece, and ends
 // each transaction before the caller sees the data. It writes nothing, and never waits for the writer
@@ -40,17 +40,16 @@ class LmdbDisk final : public Disk {
   ~LmdbDisk() override;
 
   std::expected<void, StoreError> commit(std::span<const Record> records) override;
-  // Like commit(), but takes pointers, so that a flush need not copy the memtable.
+  // Like commit(), but takes pointers, so that a flush of the write-ahead log need not copy its records.
   std::expected<void, StoreError> commit_all(std::span<const Record* const> records);
   bool may_have_space() override;
   std::expected<void, StoreError> check_in_place() const override;
-  // Makes check_in_place() look for the store at this path instead of the one that opened it. If the path is relative
-  // to the working directory, that directory may be moved.
+  // Makes check_in_place() look for the store at `directory` instead of the path given to open(). With a relative path,
+  // the working directory may be moved without failing that check.
   void use_path(const std::filesystem::path& directory);
   const std::filesystem::path& path() const;
   std::expected<std::optional<Bytes>, StoreError> get(Table table, ByteView key) const override;
-  // A read-only disk also returns an error if the record at which the scan would resume is gone. In that case the
-  // writer has overtaken the caller.
+  // A read-only disk also returns an error if the writer has erased the record at which the scan would resume.
   std::expected<void, StoreError> scan(Table table, ByteView from, const RecordVisitor& visit) const override;
   std::expected<void, StoreError> find_replaced(
       std::span<const Record> records,
@@ -60,12 +59,12 @@ class LmdbDisk final : public Disk {
   bool is_low_on_space() const override;
   std::expected<std::unique_ptr<FrozenTable>, StoreError> freeze(Table table) override;
   std::string where() const override;
-  // Writes a new, synced data.mdb into `directory`, as of the last commit. A writer in another process goes on
-  // meanwhile, but cannot reuse pages until the copy is done. Returns false if it may have reused some anyway.
+  // Writes a new, synced data.mdb into `directory`, as of the last commit. A writer in another process may go on
+  // meanwhile. Returns false if that writer may have reused pages during the copy, which is then unusable.
   std::expected<bool, StoreError> copy_to(const std::filesystem::path& directory) const;
-  // Writes a synced copy without the free pages to a new file of this user. After an error, a part of it may be left.
+  // Writes a synced copy without the free pages to a new, private file. After an error, a part of the file may be left.
   std::expected<void, StoreError> copy_compacted_to(const std::filesystem::path& file) const;
-  // Describes the salvage (store/lmdb/salvage.hpp) that open() did, if an earlier sync had failed.
+  // Describes the copy that open() made of the store (store/lmdb/salvage.hpp), if an earlier write or sync had failed.
   const std::optional<Salvaged>& salvaged() const;
 
  private:

@@ -24,7 +24,7 @@ StoreError store_in_use(const std::filesystem::path& directory) {
   return StoreError::transient(fmt::format("{} is in use by another process", directory.string()));
 }
 
-// LMDB looks for its data file and its lock file in one directory. So it gets a temporary one with a link to each.
+// LMDB wants its data file and its lock file in one directory. So we give it a temporary directory with a link to each.
 int open_with_private_lock_file(MDB_env* env, const std::filesystem::path& directory) {
   const FileDescriptor store(::open(directory.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
   if (!store.is_open()) return errno;

@@ -50,7 +50,7 @@ class Transaction {
   int status_;
 };
 
-// The map size for a reader: the file, plus space for the writer to extend it. The reader alone chooses it.
+// The map size for a reader: the file's length, plus room for the writer to extend the file.
 inline std::size_t reader_map_bytes(const std::filesystem::path& directory) {
   std::error_code failure;
   const std::uintmax_t length = std::filesystem::file_size(directory / kDataFile, failure);

@@ -62,7 +62,7 @@ using Damage = std::string;
 // The bytes must outlive this object and everything that it returns.
 class PageFile {
  public:
-  // Reads both meta pages. A fault in either page makes the whole file faulty.
+  // Reads both meta pages. Fails if either is damaged.
   static std::expected<PageFile, Damage> open(ByteView file);
 
   // The meta page with the higher transaction number, as LMDB chooses it.

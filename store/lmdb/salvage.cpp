@@ -1,4 +1,4 @@
-// After a failed write or sync, a mark file is left beside the store. The next open copies what the disk really holds.
+// After a failed write or sync, a marker is left beside the store. The next open copies what the disk really holds.
 #include "store/lmdb/salvage.hpp"
 
 #include <fcntl.h>
@@ -26,7 +26,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// A mark of a failed write that could not be written yet. These are global, so that they outlive the LmdbDisk.
+// A marker that could not be written yet. The list of them is global, so that it outlives the LmdbDisk.
 struct OwedMark {
   FileIdentity data_file;
   std::optional<std::uint64_t> last_good;
@@ -107,7 +107,7 @@ fs::path write_failure_marker(const fs::path& directory) {
   return whole.string() + ".doubtful";
 }
 
-// If the mark's content is lost, it names no transaction. That only makes the check of the store stricter.
+// If the marker's content is lost, it names no transaction. That only makes check_file() stricter.
 bool mark_write_failure(const fs::path& directory, std::optional<std::uint64_t> last_good) {
   const std::optional<FileIdentity> file = identity_of(AT_FDCWD, directory / kDataFile);
   const bool exists =
@@ -123,7 +123,7 @@ bool mark_write_failure(const fs::path& directory, std::optional<std::uint64_t> 
 
 std::optional<std::uint64_t> last_good_transaction(const fs::path& directory) {
   const FileDescriptor file =
-      open_file(write_failure_marker(directory), O_RDONLY | O_NONBLOCK);  // a foreign store's mark may be a pipe
+      open_file(write_failure_marker(directory), O_RDONLY | O_NONBLOCK);  // another host's marker may be a pipe
   std::uint64_t number = 0;
   if (!file.is_open() || ::read(file.get(), &number, sizeof number) != sizeof number) return std::nullopt;
   return number;

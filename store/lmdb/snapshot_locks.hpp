@@ -12,13 +12,13 @@ namespace breakwater {
 // A read transaction. One thread. It must not outlive `env` or `locked`.
 class ReadSnapshot {
  public:
-  // `locked` has the transaction ids of a reader's live snapshots. The writer passes nullptr: LMDB knows its snapshots.
+  // A reader passes the ids of its open snapshots as `locked`. The writer passes nullptr, as LMDB tracks its snapshots.
   ReadSnapshot(MDB_env* env, std::multiset<std::uint64_t>* locked);
   ~ReadSnapshot() { end(); }
   Transaction& operator*() const { return *txn_; }
   Transaction* operator->() const { return txn_.get(); }
-  // Returns false if the writer may have reused its pages, so that what was read must not be used. That happens only
-  // if the writer has restarted or ended meanwhile.
+  // Returns false if the writer may have reused this snapshot's pages, so that what was read must not be used. That
+  // happens if the writer has not pinned the snapshot, as when it has restarted or ended meanwhile.
   bool is_intact() const;
 
  private:
@@ -30,12 +30,12 @@ class ReadSnapshot {
   std::unique_ptr<Transaction> txn_;
 };
 
-// The read transactions that the writer keeps open for other processes. They never read a page, so the map may move.
-// One thread. It must not outlive `env`, or the descriptor of the store's directory.
+// Pins: read transactions that the writer keeps open on behalf of readers in other processes. They never read a page,
+// so the map may move. One thread. It must not outlive `env`, or the descriptor of the store's directory.
 class SnapshotPins {
  public:
   SnapshotPins(MDB_env* env, int directory) : env_(env), directory_(directory) {}
-  // Call it after each commit, with a read transaction that began just before that commit.
+  // Keeps `before`, begun just before the last commit, as a pin if a reader has locked it. Call it after each commit.
   void keep_if_locked(std::unique_ptr<Transaction> before);
   // Ends the pins whose readers have finished or died. Returns whether there were any.
   bool release_unlocked();

@@ -15,10 +15,10 @@ namespace breakwater {
 
 namespace {
 
-// With its checksum and LMDB's header, a page fills one page of LMDB. A longer record gets a page of its own.
+// With its checksum and LMDB's header, a table page fills one LMDB page. A longer record gets a table page of its own.
 constexpr std::size_t kTablePageBytes = 4096 - 16 - 16;
 constexpr unsigned kOffsetBits = 16;
-constexpr std::uint64_t kUnusedRow = UINT64_MAX;  // as a position
+constexpr std::uint64_t kUnusedRow = UINT64_MAX;  // the position of a row that holds no key
 
 }  // namespace
 
@@ -98,8 +98,8 @@ StateTable::Position StateTable::append(std::string_view key, std::optional<Byte
   return position;
 }
 
-// Frees the oldest pages by moving their live records. Each obsolete byte allows two bytes of that work, so no change
-// takes long. The record of an erased key is dropped, because all older records of that key are gone by then.
+// Frees the oldest pages by moving their live records to the log's end. Each obsolete byte earns two bytes of credit
+// for that work, so no change takes long. An erasure is dropped, as all older records of its key are gone by then.
 void StateTable::compact(std::size_t obsolete_bytes) {
   const std::uint64_t credit_before = credit_;
   credit_ = bytes_ > 2 * live_bytes_ && pages_.size() > 1 ? credit_ + 2 * obsolete_bytes : 0;

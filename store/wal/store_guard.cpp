@@ -257,7 +257,7 @@ std::expected<Compacted, StoreError> compact_store(const std::filesystem::path& 
   const std::filesystem::path data = directory / kDataFile, fresh = directory / kFreshDataFile;
   const std::uint64_t before = std::filesystem::file_size(data);
   const std::string advice = "; 'breakwater store check' lists the damage";
-  const auto opened = open_checked(directory, advice);  // it removes an unfinished copy, and holds the lock
+  const auto opened = open_checked(directory, advice);  // also removes an unfinished copy, and takes the lock
   if (!opened) return std::unexpected(opened.error());
   if (!opened->check.sound()) return std::unexpected(StoreError{damage_report(directory, opened->check) + advice});
   const auto replace = [&]() -> std::expected<Compacted, StoreError> {

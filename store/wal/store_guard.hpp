@@ -15,10 +15,10 @@ struct GuardVerdict {
   bool exists = false;  // the store's file exists
 };
 
-// Checks the store's files in `directory` (store/lmdb/lmdb_check.hpp) in a child process. An unreadable sector
-// is like a damaged one. A crash ends only the child and counts as damage. Refuses a store that a process has open, and
-// locks others out while it reads. The function forks, so this process must have no LMDB environment open, and no
-// thread but the one that logs. The child ends with this process.
+// Checks the store's files in `directory` (store/lmdb/lmdb_check.hpp) in a child process. An unreadable sector, or a
+// crash of the child, counts as damage. Refuses a store that a writer has open, and locks writers out while it reads.
+// It forks, so this process must have no LMDB environment open, and no other thread but the one that logs. The child
+// ends with this process.
 std::expected<GuardVerdict, StoreError> check_in_child(const std::filesystem::path& directory);
 
 // Reads the whole store of a running replica in a child process, before the caller reads it. The replica checked the
@@ -30,7 +30,7 @@ std::expected<GuardVerdict, StoreError> check_in_process(const std::filesystem::
 
 struct CheckedDisk {
   std::unique_ptr<WalDisk> disk;
-  FileCheck check;  // it may still name damaged records
+  FileCheck check;  // may still list damaged records, though the file's structure is sound
 };
 // Opens the file for writing, but only after a check like check_in_child(): the first write could erase the trace of a
 // lost transaction. The error for a damaged file ends with `advice`.
@@ -43,15 +43,14 @@ struct TrustedStore {
   std::vector<std::string> fixed;  // one warning for each repair, and for a missing log
 };
 
-// Prepares a store for its replica. First, if a write had failed, it copies what the disk really holds. Then it checks
-// the file like check_in_child() and opens it as the store of `identity`. Last, it drops
-// damaged data that the replica need not remember (store/repair.hpp). Other damage is an error. Then it starts
-// the write-ahead log, if there is space.
+// Prepares a store for its replica. If a write had failed, it copies what the disk really holds. It checks the file
+// like check_in_child(), opens it as the store of `identity`, and drops damaged data that the replica may forget
+// (store/repair.hpp). Other damage is an error. Last, it starts the write-ahead log, if there is space.
 std::expected<TrustedStore, StoreError> open_trusted(const std::filesystem::path& directory,
                                                      const StoreIdentity& identity);
 
 struct Compacted {
-  std::uint64_t bytes_before, bytes_after;  // of the file
+  std::uint64_t bytes_before, bytes_after;  // the size of data.mdb
 };
 // Replaces the store's file by a copy without free pages. It checks the store before, and the copy before it takes the
 // store's place in one rename. So after a crash or an error, the store is whole. It needs space for the copy.

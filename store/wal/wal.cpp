@@ -1,7 +1,7 @@
-// The write-ahead log's two layouts. A manifest: the log's key 16 | the previous generation u64, and its blocks u32 |
-// the retained keys of the journal, each as a blob. A transaction, for each record: table u8 | key blob | has a value
-// u8 | the value's beginning, as a blob | the length u32 of the end that it shares with a value of the journal | if
-// that is not 0, their last kTailBytes.
+// The write-ahead log, and its two layouts. A manifest: the checksum key 16 | the previous generation u64, and its
+// blocks u32 | the keys of the retained journal records, each as a blob. A transaction, for each record: table u8 | key
+// blob | has a value u8 | the value's beginning, as a blob | the length u32 of the suffix that it shares with an
+// earlier value of the journal | if that is not 0, the last kTailBytes of that suffix.
 #include "store/wal/wal.hpp"
 
 #include <algorithm>

@@ -1,4 +1,5 @@
-// The write-ahead log: the transactions since the last flush, in its file and in a memtable (docs/disk.md).
+// The write-ahead log: the transactions since the last flush to LMDB, in a file and in a memtable (docs/disk.md). Each
+// flush begins a generation of the log, and writes a manifest to LMDB: a record that says where a replay must start.
 #pragma once
 
 #include <map>
@@ -11,16 +12,16 @@ namespace breakwater {
 // One thread. The errors are those of WalFile.
 class Wal {
  public:
-  // Makes an empty log with a new key. It takes no transaction until a flush ends `generation`.
+  // Makes an empty log with a new checksum key. It takes no transaction until a flush ends `generation`.
   static std::expected<Wal, StoreError> create(const std::filesystem::path& directory, std::uint64_t generation);
-  // Replays the log that the sealed `manifest` names. The result accepts no appends, because its last generation may
-  // end in a torn record. For a writer, it also checks the end, and makes sure that the last record is durable.
+  // Replays the log that `manifest` (with its checksum) names. The result accepts no appends, because it may end in a
+  // torn record. For a writer, it also runs check_end(), and makes sure that the last record is durable.
   static std::expected<Wal, StoreError> replay(const std::filesystem::path& directory, ByteView manifest,
                                                OpenMode mode);
-  // What a damaged log still holds. No replica may start from it. A vote that is lost appears as erased.
+  // What a damaged log still holds. No replica may start from it. A lost vote (a journal record) appears as erased.
   struct Remains {
-    Memtable prefix;  // of the transactions before the first damaged one
-    Memtable all;     // of all intact transactions
+    Memtable prefix;  // the records of the transactions before the first damaged one
+    Memtable all;     // the records of all intact transactions
   };
   static Remains read_remains(const std::filesystem::path& directory, ByteView manifest);
   // Replays what another process has appended since.
@@ -29,11 +30,11 @@ class Wal {
   std::expected<void, StoreError> check_end() const { return file_.check_nothing_follows(end_); }
 
   bool has_room_for(std::span<const Record> records) const;
-  // Writes and syncs a transaction that is not empty and has room. After an error, the memtable is unchanged,
-  // and the caller must append no more.
+  // Writes and syncs a transaction, which must not be empty and must pass has_room_for(). After an error, the memtable
+  // is unchanged, and the caller must append no more.
   std::expected<void, StoreError> append(std::span<const Record> records);
 
-  // A flush to LMDB has three steps. First, choose the votes that stay in the log, if it also commits `records`.
+  // A flush has three steps. First, choose the journal records that stay in the log, given that it commits `records`.
   Memtable votes_to_retain(std::span<const Record> records) const;
   // Second, commit this record to LMDB, together with the rest of the memtable.
   Record next_manifest(const Memtable& retained) const;
@@ -55,10 +56,10 @@ class Wal {
   WalFile file_;
   ShortHashKey key_;
   WalPosition end_;
-  std::optional<WalPosition> last_;  // of this generation's last transaction
+  std::optional<WalPosition> last_;  // where this generation's last transaction begins
   bool may_append_ = false;
   Memtable memtable_;
-  Memtable retained_;  // what the last flush left in the previous generation
+  Memtable retained_;  // the journal records that the last flush left in the previous generation
   // This generation's batches in the journal, by their last bytes. A decided slot refers to one instead of copying it.
   std::map<std::string_view, RecordPtr> batches_;
 };

@@ -44,8 +44,8 @@ std::expected<std::unique_ptr<WalDisk>, StoreError> WalDisk::open(const std::fil
   return disk;
 }
 
-// Deletes a log that no manifest names, as a crash may leave. Each flush adds a transaction to LMDB, so a log's
-// generation is never above LMDB's count of transactions. If it is, data.mdb is an old copy, and the log must stay.
+// Deletes a log that LMDB does not name, as a crash may leave. Each flush adds a transaction to LMDB, so the log's
+// generation (its count of flushes) never exceeds LMDB's count. If it does, data.mdb is an old copy, and the log stays.
 std::expected<void, StoreError> WalDisk::delete_unnamed_log() {
   const std::uint64_t flushed = flushed_transactions();
   if (flushed > 0 && WalFile::newest_generation(lmdb_->path()) > flushed) {
@@ -58,7 +58,7 @@ std::expected<void, StoreError> WalDisk::delete_unnamed_log() {
   return {};
 }
 
-// Returns the count in LMDB's head, or 0 if it has no sound head.
+// Returns the number of transactions that the store's head in LMDB counts, or 0 if that head is missing or damaged.
 std::uint64_t WalDisk::flushed_transactions() const {
   const Bytes sealed = lmdb_->get(Table::meta, head_key()).value_or(std::nullopt).value_or(Bytes());
   return decode_head(unseal_value(Table::meta, head_key(), sealed).value_or(ByteView()))
@@ -113,7 +113,7 @@ std::expected<void, StoreError> WalDisk::write(std::span<const Record> records) 
   return flushed;
 }
 
-// Commits the memtable and `records` to LMDB. Our own log then begins a generation, and any other log is deleted.
+// Commits the log's records and `records` to LMDB. A log that we created starts afresh; a replayed one is deleted.
 std::expected<void, StoreError> WalDisk::flush(std::span<const Record> records) {
   if (!log_) return lmdb_->commit(records);
   // Votes stay in the log only at a checkpoint, because they are erased soon after one, and then need not reach LMDB.
@@ -255,7 +255,7 @@ std::expected<void, StoreError> WalDisk::find_replaced(
   });
 }
 
-// It scans from LMDB's last key, or the whole table if the log has erased that key.
+// The scan begins at LMDB's last key, and covers the whole table if the log has erased that key.
 std::expected<std::optional<Bytes>, StoreError> WalDisk::last_key(Table table) const {
   auto flushed = lmdb_->last_key(table);
   if (!flushed || is_checkpoint_table(table)) return flushed;

@@ -9,16 +9,16 @@
 
 namespace breakwater {
 
-// Reads see the log's memtable over LMDB. A read-only disk follows the log of a running writer, so each read shows
-// what was committed before it began. The rules of LmdbDisk apply.
+// A read looks in the log's records first, and then in LMDB. A read-only disk follows the log of a running writer, so
+// each read shows what was committed before it began. The rules of LmdbDisk apply.
 class WalDisk final : public Disk {
  public:
-  // Opens LMDB, and replays the log that its manifest names. Until start_log(), every commit goes to LMDB.
+  // Opens LMDB, and replays the write-ahead log that LMDB names, if any. Until start_log(), every commit goes to LMDB.
   static std::expected<std::unique_ptr<WalDisk>, StoreError> open(const std::filesystem::path& directory, OpenMode mode,
                                                                   const LmdbDisk::FileVerifier& verify = {});
   // Flushes the log to LMDB and deletes it, if this object started it. If that fails, the next open() replays the log.
   ~WalDisk() override;
-  // Flushes a replayed log, and creates a new one. A nearly full disk is no error: it tries again at each checkpoint.
+  // Flushes any replayed log to LMDB, and creates a new one. On a nearly full disk, it retries at each checkpoint.
   std::expected<void, StoreError> start_log();
   bool has_log() const { return own_log_.has_value(); }
 
@@ -33,7 +33,7 @@ class WalDisk final : public Disk {
   std::expected<std::optional<Bytes>, StoreError> last_key(Table table) const override;
   std::uint64_t bytes_in(Table table) const override { return lmdb_->bytes_in(table); }
   bool is_low_on_space() const override { return lmdb_->is_low_on_space(); }
-  // Only for the tables of a checkpoint, which never go to the log.
+  // Only for the tables `leaves`, `roots` and `staging`, which never go to the log.
   std::expected<std::unique_ptr<FrozenTable>, StoreError> freeze(Table table) override;
   std::string where() const override { return lmdb_->where(); }
 
@@ -58,7 +58,7 @@ class WalDisk final : public Disk {
   std::unique_ptr<LmdbDisk> lmdb_;
   OpenMode mode_;
   mutable std::optional<Wal> log_;
-  mutable std::optional<Bytes> manifest_;  // from which `log_` was replayed
+  mutable std::optional<Bytes> manifest_;  // LMDB's record that names the log, as of the replay of `log_`
   bool wants_log_ = false;
   std::optional<FileIdentity> own_log_;  // set if this process has created `log_`, and so may append to it
   bool has_failed_ = false;

@@ -131,7 +131,7 @@ std::expected<void, StoreError> WalFile::check_nothing_follows(WalPosition end) 
   return std::unexpected(damage(last, "follows a transaction that the store has lost"));
 }
 
-// Two sectors must agree, so that garbage does not count.
+// Two sectors must name the same generation, so that garbage does not count.
 std::uint64_t WalFile::newest_generation(const std::filesystem::path& directory) {
   const WalFile log(directory, {}, O_RDONLY);
   std::uint64_t newest = 0;

@@ -11,7 +11,7 @@
 
 namespace breakwater {
 
-// Where a record begins. Generations are above 0, and take turns in the two halves of the file.
+// Where a record begins. Each flush starts a generation, from 1 on. Generations alternate between the file's halves.
 struct WalPosition {
   std::uint64_t generation = 0;
   std::uint32_t block = 0;  // within the generation's half
@@ -31,7 +31,7 @@ class WalFile {
   static std::expected<WalFile, StoreError> create(const std::filesystem::path& directory, const ShortHashKey& key);
   static std::expected<WalFile, StoreError> open(const std::filesystem::path& directory, const ShortHashKey& key,
                                                  OpenMode mode);
-  // Returns the last generation that has a record, or 0, for a log whose key is not known.
+  // Returns the last generation that has a record, or 0. It checks no checksum, so it needs no key.
   static std::uint64_t newest_generation(const std::filesystem::path& directory);
   // Returns where the next record begins, after one of `bytes` at `at`; nothing if that one does not fit into its half.
   static std::optional<WalPosition> after(WalPosition at, std::size_t bytes);
