@@ -46,7 +46,6 @@ using PublicKey = FixedBytes<struct PublicKeyTag, 32>;
 std::string to_hex(ByteView bytes);
 std::optional<Bytes> from_hex(std::string_view text);
 
-// Converts between native and little-endian byte order.
 template <class U>
 constexpr U swapped_on_big_endian(U v) {
   return std::endian::native == std::endian::little ? v : std::byteswap(v);
@@ -63,7 +62,7 @@ class Writer {
   Writer& u16(std::uint16_t v) { return little_endian(v); }
   Writer& u32(std::uint32_t v) { return little_endian(v); }
   Writer& u64(std::uint64_t v) { return little_endian(v); }
-  // For keys. Big-endian, so that the bytes sort in the same order as the numbers.
+  // Writes a number for a database key: big-endian, so that the keys sort in the same order as the numbers.
   Writer& ordered_u64(std::uint64_t v) { return u64(__builtin_bswap64(v)); }
   // Seven bits in each byte, the lowest first. The highest bit says that another byte follows (LEB128).
   Writer& varint(std::uint64_t v) {
@@ -84,9 +83,9 @@ class Writer {
   }
   void reserve(std::size_t capacity);
   std::size_t size() const { return size_; }
-  // Valid until the next write.
+  // Returns what was written so far. The view is valid until the next write.
   ByteView bytes() const { return room_.first(size_); }
-  // Leaves the writer empty.
+  // Returns what was written, and leaves the writer empty.
   Bytes take();
 
  private:
@@ -113,7 +112,7 @@ class Reader {
   std::uint16_t u16() { return little_endian<std::uint16_t>(); }
   std::uint32_t u32() { return little_endian<std::uint32_t>(); }
   std::uint64_t u64() { return little_endian<std::uint64_t>(); }
-  // A byte that is 0 or 1.
+  // Reads a byte that must be 0 or 1.
   bool flag() {
     const std::uint8_t byte = u8();
     if (byte > 1) failed_ = true;

@@ -18,10 +18,10 @@ struct Quorums {
   std::uint32_t f;
   std::uint32_t quorum;
   std::uint32_t weak;
-  std::uint64_t members;  // a bit per id
+  std::uint64_t members;  // bit i is set if replica i is a member
   ReplicaId first;        // the member that leads in the first view
 
-  // These two give the ids 0 to n-1, and replica 0 leads first.
+  // These two make a group with the ids 0 to n-1, in which replica 0 leads first.
   static Quorums byzantine(std::uint32_t n);
   // Crash faults only: any two majorities overlap, and every answer is trusted.
   static Quorums crash(std::uint32_t n);
@@ -32,9 +32,9 @@ struct Quorums {
   std::vector<ReplicaId> ids() const;  // ascending
   // Returns the member that leads in this turn. Turn 0 belongs to `first`, and the others follow in cyclic id order.
   ReplicaId in_turn(std::uint64_t turn) const;
-  // The index in ids(). The caller guarantees a member.
+  // Returns the position of `id` in ids(). The caller guarantees that `id` is a member.
   std::uint32_t index_of(ReplicaId id) const;
-  // How many correct members are sure to make progress. An engine that tolerates no fault may need every member. The
+  // How many correct members are enough for progress. An engine that tolerates no fault may need every member. The
   // lab's group of three PBFT replicas is an exception: it tolerates no Byzantine fault, but does survive a crash.
   std::uint32_t live_quorum() const { return f == 0 && weak == 1 ? n : quorum; }
   // How many matching replies a client waits for.

@@ -1,5 +1,5 @@
-// The only source of randomness: a seeded generator, for simulations and for replicas that lie at random. An
-// engine uses it only as a hash, seeded from its state each time (raft/election_timer.cpp), so it stays deterministic.
+// The only source of randomness: a seeded generator, for simulations and for replicas that lie at random. An engine
+// seeds it from its own state or settings (as in raft/election_timer.cpp), so the engine stays deterministic.
 #pragma once
 
 #include <cstdint>

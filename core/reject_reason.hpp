@@ -7,8 +7,8 @@
 
 namespace breakwater {
 
-// Each name is what metrics, traces and tests print. Status reports carry the positions, so a change here needs a new
-// wire version.
+// Metrics, traces and tests print these names. Status reports identify a reason by its position in this list, so a
+// change here needs a new wire version.
 // clang-format off: it does not format this list consistently.
 #define BREAKWATER_REJECT_REASONS(X) \
   /* gate: before any signature is checked */ \

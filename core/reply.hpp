@@ -11,7 +11,7 @@ namespace breakwater {
 
 enum class ReplyStatus : std::uint8_t {
   executed = 0,       // `results` has one entry per command
-  expired = 1,        // the number is below the session window: never executed again, outcome unknown to us
+  expired = 1,        // the request is too old: it cannot execute now, and whether it did is no longer known
   number_reused = 2,  // the number was executed with another body
   overloaded = 3,     // not admitted now: try again later; not an outcome
   redirected = 4,     // another replica orders requests: `leader`, if known; not an outcome
@@ -26,8 +26,8 @@ struct Reply {
   RequestNumber number;
   Digest request;  // digest of the request's body
   ReplyStatus status;
-  ViewNumber view;          // the replica's view now: a hint of who is primary
-  SequenceNumber sequence;  // slot that decided it; 0 unless executed or number_reused
+  ViewNumber view;          // the replica's current view, from which the client guesses the primary
+  SequenceNumber sequence;  // the slot that executed the request; 0 unless `status` is executed
   Results results;
   std::optional<ReplicaId> leader;  // only when redirected
 

@@ -28,13 +28,12 @@ struct Request {
   Signature signature;
   Digest digest;
 
-  // Equal requests are equal in all bytes, signature included.
   bool operator==(const Request&) const = default;
 };
 using RequestPtr = std::shared_ptr<const Request>;
 
-// The key that a request is signed with. Version 0 is in the group's first roster, and `key` is then zero. Later keys
-// are in the replicated state; the request names such a key, so that its signature can be checked without that state.
+// The key that signs a request. For version 0, `key` is zero, because the group's first roster has that key. Later keys
+// are in the replicated state; a request carries such a key, so that its signature can be checked without that state.
 struct ClientKey {
   KeyVersion version = {};
   PublicKey key = {};
@@ -56,7 +55,7 @@ std::uint64_t nonce_of(ByteView body);  // `body` must be valid; returns 0 if it
 ClientKey client_key_of(ByteView body);
 inline KeyVersion key_version_of(ByteView body) { return client_key_of(body).version; }
 std::size_t count_commands(ByteView body);
-// The earlier requests of its session whose results the client no longer needs (ADR 28).
+// Returns the numbers of the earlier requests in this session whose results the client no longer needs (ADR 28).
 std::vector<RequestNumber> acknowledged_by(const Request& request);
 
 // A request authenticator: a short note with which a client tells a backup, over their authenticated channel, that it
@@ -77,7 +76,7 @@ struct Batch {
   std::vector<RequestPtr> requests;
   Bytes encoded;
   Digest digest;
-  std::vector<RequestKey> keys;  // of the requests; sorted, because each new request is looked up in every open slot
+  std::vector<RequestKey> keys;  // the requests' keys, sorted for quick lookups
 };
 using BatchPtr = std::shared_ptr<const Batch>;
 
@@ -99,7 +98,7 @@ inline constexpr std::uint64_t kCreditWindow = std::uint64_t{2} << 20;
 struct RequestHead {
   ClientId client;
   RequestNumber number;
-  std::uint64_t work;  // work_of() the request
+  std::uint64_t work;  // the request's work_of()
 
   RequestHead(ClientId from, RequestNumber n, std::size_t body_bytes)
       : client(from), number(n), work(kMinRequestWork + body_bytes) {}

@@ -25,7 +25,7 @@ class Results {
   ByteView encoded() const;
   std::size_t size() const { return Reader(encoded()).u32(); }
   bool empty() const { return encoded_ == nullptr; }
-  // The views are valid as long as any copy exists.
+  // Returns each result as a view, which is valid as long as any copy of this object exists.
   std::vector<ByteView> views() const;
   std::vector<Bytes> list() const;
   bool operator==(const Results& other) const { return as_text(encoded()) == as_text(other.encoded()); }

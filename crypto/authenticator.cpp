@@ -92,7 +92,7 @@ Authenticated SignatureAuthenticator::judge(MessagePtr message, ReplicaId channe
     if (has_unknown_key && !is_covered) break;
     if (verifies(item, signatures)) continue;
     if (is_covered && has_outer) return {.fault = mark_verified(Fault{std::move(message), true})};
-    if (is_covered) return dropped(RejectReason::bad_nested_signature, message);  // only the channel names the sender
+    if (is_covered) return dropped(RejectReason::bad_nested_signature, message);  // only the channel vouches for it
     if (checker_.knows(signer)) return dropped(RejectReason::bad_carried_signature, message);
     // Do not blame a sender for relaying a statement by a signer that we do not know. The sender may know more.
     return dropped(signer.role == SignerRole::client ? RejectReason::unknown_client : RejectReason::unknown_sender,

@@ -26,7 +26,7 @@ struct Authenticated {
 class GateAuthenticator : public Authenticator {
  public:
   virtual ~GateAuthenticator() = default;
-  // `channel_sender` is the replica that the authenticated channel names.
+  // Checks who sent a message. `channel_sender` is the replica whose authenticated channel it came over.
   virtual Authenticated authenticate(MessagePtr message, ReplicaId channel_sender) const = 0;
   // The caller guarantees that request.digest was recomputed, and that the request came over its client's channel.
   virtual std::expected<Verified<RequestPtr>, RejectReason> authenticate(RequestPtr request) const = 0;
@@ -41,7 +41,7 @@ class SignatureAuthenticator final : public GateAuthenticator {
   SignatureAuthenticator(const SignatureChecker& checker, Digest cluster, Soundness is_sound = nullptr)
       : checker_(checker), cluster_(cluster), is_sound_(std::move(is_sound)) {}
 
-  // A relayed message, whose sender() differs from the channel's, is allowed only if it has an outer signature.
+  // A message from another sender than the channel's peer is accepted only if that sender has signed it as a whole.
   Authenticated authenticate(MessagePtr message, ReplicaId channel_sender) const override;
   std::expected<Verified<RequestPtr>, RejectReason> authenticate(RequestPtr request) const override;
 

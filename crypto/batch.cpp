@@ -8,7 +8,6 @@ namespace breakwater {
 
 namespace {
 
-// This bit in the count means that no request carries a signature.
 constexpr std::uint32_t kUnsigned = 0x8000'0000;
 
 std::size_t min_bytes(bool is_signed) { return 4 + 8 + (is_signed ? Signature::kSize : 0) + 4; }

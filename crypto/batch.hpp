@@ -7,7 +7,6 @@
 namespace breakwater {
 
 Digest request_body_digest(ByteView body);
-// A request with its digest computed from `body`.
 Request make_request(ClientId client, RequestNumber number, Bytes body, Signature signature);
 
 RequestAuth request_auth_of(const Request& request);

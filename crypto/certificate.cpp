@@ -17,7 +17,6 @@ bool Certificate::has_distinct_signers(std::size_t min_signers, const Quorums& q
   if (entries.size() < min_signers) return false;
   for (std::size_t i = 0; i < entries.size(); ++i) {
     if (!quorums.has(entries[i].signer)) return false;
-    // Signers must be strictly ascending, so that none is counted twice.
     if (i > 0 && entries[i].signer <= entries[i - 1].signer) return false;
   }
   return true;

@@ -27,7 +27,7 @@ struct Certificate {
   auto operator<=>(const Certificate&) const = default;
 };
 
-// The statement with its signer zeroed, as certificates keep it.
+// Returns the statement with its signer set to zero, as a certificate stores it.
 Statement without_signer(Statement statement);
 // Layout: the statement, the number of entries u32, and for each: signer u32, zero u32, signature.
 void encode(Writer& out, const Certificate& certificate);

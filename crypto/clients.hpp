@@ -12,7 +12,7 @@
 
 namespace breakwater {
 
-inline constexpr ClientId kLastClient{0xFFFE'FFFF};  // the transport gives higher ids to learners and anonymous peers
+inline constexpr ClientId kLastClient{0xFFFE'FFFF};  // higher ids are for learners and anonymous peers
 inline constexpr std::size_t kMaxEarlierKeys = 1000;
 
 // The public keys of a client or a replica: one to sign with, and one for its connections.
@@ -28,7 +28,7 @@ std::string_view name_of(ClientRole role);
 std::optional<ClientRole> role_named(std::string_view name);
 ClientRole decode_role(Reader& in);
 
-// The initial clients are those that the group was created with. Only their first keys have version 0.
+// One client of the group. Only a client that the group was created with has keys of version 0: its first ones.
 struct ClientEntry {
   PublicKey key;
   ClientRole role;
@@ -36,7 +36,7 @@ struct ClientEntry {
   TransportPublicKey transport_key = {};
   KeyVersion version = {};
   bool is_revoked = false;
-  std::vector<PublicKeys> earlier = {};  // the versions just before this one, oldest first; they verify old requests
+  std::vector<PublicKeys> earlier = {};  // the keys of the preceding versions, oldest first; they verify old requests
 
   PublicKeys keys() const { return {key, transport_key}; }
   bool is_live_operator() const { return role == ClientRole::operator_role && !is_revoked; }

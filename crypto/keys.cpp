@@ -75,7 +75,7 @@ bool is_valid_key(const PublicKey& key) {
 }
 
 bool verify_ed25519(const PublicKey& key, ByteView message, const Signature& signature) {
-  if (key.is_zero()) return false;  // a vacant seat in the group has the zero key
+  if (key.is_zero()) return false;  // a member without keys has the zero key
   const auto name = [&] { return hash("recalled check", Writer().fixed(key).fixed(signature).bytes(), message); };
   return MemoizationScope::memoized(name, [&] {
     return is_canonical(signature) &&
@@ -129,7 +129,7 @@ bool Ed25519Checker::verifies_under(const PublicKey& key, const SignedStatement&
   const Digest remembered = cache_key(key, bytes, request.signature);
   if (cache_.contains(remembered)) return true;
   ++verifications_;
-  if (!is_key_of(statement.signer, key) && !is_valid_key(key)) return false;  // a request may name any key
+  if (!is_key_of(statement.signer, key) && !is_valid_key(key)) return false;  // a request may carry any key
   if (!verify_ed25519(key, bytes, request.signature)) return false;
   cache_.insert(remembered);
   return true;

@@ -48,7 +48,7 @@ struct SecretKeys {
 // True if the second half of the signature is a reduced scalar (RFC 8032, §5.1.7).
 bool is_canonical(const Signature& signature);
 // True if the key is the canonical encoding of a point that generates the curve's prime-order subgroup. This costs
-// about as much as a verification, so a key is checked where it enters (docs/protocol.md, "Public keys").
+// about as much as a verification, so a key is checked when it is read in (docs/protocol.md, "Public keys").
 bool is_valid_key(const PublicKey& key);
 inline bool are_valid(const PublicKeys& keys) {
   return is_valid_key(keys.key) && is_valid_key({keys.transport_key.bytes});
@@ -71,7 +71,7 @@ class Ed25519Signer final : public Signer {
   std::uint64_t signatures_ = 0;
 };
 
-// Checks against the roster. `roster` must outlive it. One thread; counts the signatures it really verified.
+// Checks signatures against `roster`, which must outlive it. Counts the checks that missed its cache. One thread.
 class Ed25519Checker final : public SignatureChecker {
  public:
   explicit Ed25519Checker(const Roster& roster) : roster_(roster) {}
@@ -86,7 +86,7 @@ class Ed25519Checker final : public SignatureChecker {
 
  private:
   const Roster& roster_;
-  mutable DigestCache cache_{65'536};  // of valid signatures
+  mutable DigestCache cache_{65'536};  // the signatures known to be valid
   mutable std::uint64_t verifications_ = 0;
 };
 

@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::string_view kMagic = "breakwater-receipt/1\n";
 constexpr std::size_t kMaxSiblings = 32;   // enough for 2^32 leaves
-constexpr std::uint32_t kMinReplicas = 3;  // as in the lab; any other group has four or more
+constexpr std::uint32_t kMinReplicas = 3;  // only the lab runs three; any other group has four or more
 
 Digest leaf_of(const Receipt& receipt) {
   return result_leaf(receipt.client, receipt.number, request_body_digest(receipt.body), receipt.results);

@@ -12,7 +12,7 @@
 
 namespace breakwater {
 
-// One leaf per request executed in a slot, in batch order.
+// Returns a request's leaf in the Merkle tree of its slot's results. Each executed request has one, in batch order.
 inline Digest result_leaf(ClientId client, RequestNumber number, const Digest& request, const Results& results) {
   return hash("result", Writer().u32(client.value).u64(number.value).fixed(request).raw(results.encoded()).bytes());
 }

@@ -2,7 +2,7 @@
 
 namespace breakwater {
 
-// Never learns version 0 of a key. Only add_client() sets that, because evidence against a primary depends on it.
+// Skips version 0 of each key. Only add_client() sets that, because evidence against a primary depends on it.
 void Roster::learn_keys(ClientId id, const ClientEntry& entry) {
   for (std::uint32_t i = 0; i <= entry.earlier.size(); ++i) {
     const KeyVersion version = entry.first_version().plus(i);

@@ -15,7 +15,7 @@ namespace breakwater {
 class Roster {
  public:
   Roster() : Roster(Digest{}) {}
-  // Makes the roster of the first configuration, whose name is also the group's id.
+  // Makes the roster of the first configuration, which the group's id identifies.
   explicit Roster(Digest cluster) : group_(cluster), cluster_(cluster) {}
 
   void add_replica(ReplicaId id, PublicKey key) { replicas_[id] = key; }
@@ -25,13 +25,13 @@ class Roster {
   // Returns a copy with only the clients' keys, for the configuration whose digest is `name`.
   Roster without_replicas(const Digest& name) const;
 
-  const Digest& cluster() const { return cluster_; }  // what members sign: the configuration's name
-  const Digest& group() const { return group_; }      // what clients sign
+  const Digest& cluster() const { return cluster_; }  // the digest that identifies the configuration; members sign it
+  const Digest& group() const { return group_; }      // the group's id, which clients sign
   std::uint32_t replicas() const { return static_cast<std::uint32_t>(replicas_.size()); }
   std::set<ReplicaId> replica_ids() const;
-  // Null for an unknown signer. The pointer is valid as long as the roster exists.
+  // Returns the signer's key, or null if it is unknown. The pointer is valid as long as the roster exists.
   const PublicKey* key_of(const Signatory& signer) const;
-  // As given to add_client(). Null for any other client.
+  // Returns the entry that add_client() was given, or null. Clients known only from learn_keys() have none.
   const ClientEntry* client(ClientId id) const;
   const Clients& clients() const { return clients_; }
 

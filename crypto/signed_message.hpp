@@ -8,7 +8,7 @@
 
 namespace breakwater {
 
-// How a signature in a message relates to the outer signature.
+// How a signature in a message relates to the outer signature, with which the sender signs the message itself.
 enum class SignatureScope : std::uint8_t {
   outer,    // the sender's own; the others are checked only if this one is valid
   covered,  // inside the bytes that the outer signature covers: if it fails, the sender signed a lie
@@ -18,7 +18,7 @@ enum class SignatureScope : std::uint8_t {
 struct CarriedSignature {
   SignatureScope carriage;
   SignedStatement signed_statement;
-  std::optional<PublicKey> key = {};  // the key that a request names (ClientKey), if it names one
+  std::optional<PublicKey> key = {};  // the public key that a request carries (ClientKey), if any
 
   // Checks the signature. It does not check that `key` belongs to the signer.
   bool verifies(const SignatureChecker& checker) const {
@@ -26,7 +26,7 @@ struct CarriedSignature {
   }
 };
 
-// `group` is the id that clients sign.
+// Returns a request's signature, ready to be checked. `group` is the group's id, which clients sign.
 inline CarriedSignature signature_of(const Request& request, const Digest& group,
                                      SignatureScope carriage = SignatureScope::beside) {
   const ClientKey named = client_key_of(request.body);
@@ -40,7 +40,7 @@ inline CarriedSignature signature_of(const Request& request, const Digest& group
 class SignedMessage : public Message {
  public:
   virtual void list_carried(std::vector<CarriedSignature>& out, const Digest& cluster) const = 0;
-  // True when the bodies carried hash to the digests that the statements name. Called once, before signatures.
+  // Whether each body in the message hashes to the digest in its statement. Called once, before any signature check.
   virtual bool digests_match() const = 0;
 };
 

@@ -21,8 +21,8 @@ class SignatureChecker {
   virtual ~SignatureChecker() = default;
   // Returns false for an unknown signer, another cluster, or an invalid signature.
   virtual bool verifies(const SignedStatement& signed_statement) const = 0;
-  // Like verifies(), but under the key that a request names (ClientKey), without checking who owns that key. The
-  // default suits only a checker that has no keys.
+  // Like verifies(), but under the public key that a request carries (ClientKey), without checking who owns that key.
+  // The default suits only a checker that has no keys.
   virtual bool verifies_under(const PublicKey&, const SignedStatement& request) const { return verifies(request); }
   // Whether `signer` is known to have this key.
   virtual bool is_key_of(const Signatory& signer, const PublicKey&) const { return knows(signer); }

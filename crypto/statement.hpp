@@ -47,7 +47,7 @@ struct Signatory {
 //   checkpoint: the state root                     view_change, new_view: the canonical body
 //   reply: the Merkle root of the slot's results
 //   end_vote: the next configuration's name        ready: the plan and the state root
-// `cluster` is the group's id in a request. In a member's statement it is the name of the configuration.
+// `cluster` is the group's id in a request. In a member's statement it is the digest that identifies the configuration.
 struct Statement {
   static constexpr std::size_t kBytes = 102;
 
@@ -60,7 +60,7 @@ struct Statement {
 
   auto operator<=>(const Statement&) const = default;
   std::array<std::uint8_t, kBytes> encode() const;
-  // Refuses a wrong length, tag, kind or role, and a replica with a key version.
+  // Returns nothing for a wrong length, tag, kind or role, and for a replica with a key version.
   static std::optional<Statement> decode(ByteView bytes);
 };
 
@@ -75,7 +75,6 @@ void encode(Writer& out, const SignedStatement& signed_statement);
 // Marks the reader as failed if the bytes are not a statement.
 SignedStatement decode_signed_statement(Reader& in);
 
-// What a client signs for `request`.
 Statement request_statement(const Digest& cluster, const Request& request);
 
 }  // namespace breakwater

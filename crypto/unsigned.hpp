@@ -8,7 +8,7 @@ namespace breakwater {
 
 // Selects the signatures that are neither made nor checked.
 struct WaivedSignatures {
-  bool votes = false;     // whatever replicas sign: pre-prepares, prepares, commits, checkpoints, replies, ...
+  bool votes = false;     // all that replicas sign: pre-prepares, prepares, commits, checkpoints, replies, ...
   bool requests = false;  // what clients sign
 };
 

@@ -55,10 +55,10 @@ std::expected<MessagePtr, RejectReason> PbftEngine::admit(MessagePtr message, st
   return lighter != nullptr ? lighter : message;
 }
 
-// A Byzantine replica may send a view-change for every view, each with thousands of genuine old certificates. One
-// signature check is enough to learn that a replica asks for a view. The body matters only if this replica is in that
-// view or is changing to it. So it checks one body per signer and view, and only after f+1 others or its own timer
-// brought it to that view.
+// Returns the part of a message that is worth a signature check. A Byzantine replica may send a view-change for every
+// view, each with thousands of genuine old certificates. The header alone shows that a replica asks for a view. The
+// body matters only if this replica is in that view or is changing to it. So this replica checks one body per signer
+// and view, and only after f+1 others or its own timer brought it to that view.
 MessagePtr PbftEngine::part_to_verify(MessagePtr message) const {
   if (const auto* body = as<BatchBody>(*message, MessageKind::batch_body)) {
     const MessagePtr proposal = catch_up_.as_proposal(*body);
@@ -115,7 +115,7 @@ std::optional<RejectReason> PbftEngine::refusal_of(const Message& message) const
   }
 }
 
-// Whether a message can be accepted only once. A message that changed the state is refused when it comes again.
+// Whether a message that was just handled would now be refused, so that its sender cannot repeat it at no cost.
 bool PbftEngine::is_single_use(const Message& message) const {
   if (!refusal_of(message)) return false;
   const auto* const proposal = as<PrePrepare>(message, MessageKind::pre_prepare);

@@ -51,7 +51,7 @@ void Checkpoints::on_checkpoint(const Checkpoint& m) {
     outbox_.reject(RejectReason::contradicts_vote, m);
   }
 
-  votes[m.sender()] = m.header;  // a new view never clears a false vote, so the later vote replaces it
+  votes[m.sender()] = m.header;  // view changes never clear checkpoint votes, so the later vote replaces the earlier
   make_stable_if_certified(m.sequence());
 }
 
@@ -89,7 +89,7 @@ std::optional<RejectReason> Checkpoints::refusal(const StableCheckpoint& m) cons
 
 void Checkpoints::on_stable_checkpoint(const StableCheckpoint& m) {
   Certificate certificate = m.votes;
-  certificate.entries.resize(config_.quorums.quorum);  // a view-change has room for only a quorum
+  certificate.entries.resize(config_.quorums.quorum);  // a view-change has room for only a quorum of votes
   const Slot::Votes held = votes_on(certificate.statement.sequence);
   for (const Certificate::Entry& entry : certificate.entries) {
     if (held.contains(entry.signer)) fault_detector_.report(held.at(entry.signer), certificate.signed_by(entry));

@@ -9,8 +9,8 @@
 
 namespace breakwater::pbft {
 
-// Its handlers get messages that have passed refusal(), and whose signatures hold. Every method that is not const may
-// move the watermarks, so its caller must hold no Slot&.
+// The handlers get messages that have passed refusal(), and whose signatures are valid. Every method that is not const
+// may move the watermarks, so its caller must hold no Slot&.
 class Checkpoints {
  public:
   Checkpoints(const Config& config, Mode& mode, const Decisions& decisions, SlotLog& log, Archive& archive,
@@ -33,14 +33,14 @@ class Checkpoints {
   void take_checkpoint(SequenceNumber n, const Digest& root);
   void on_checkpoint(const Checkpoint& m);
   void on_stable_checkpoint(const StableCheckpoint& m);
-  // The caller guarantees a valid certificate of a checkpoint above the low watermark.
+  // Moves the low watermark up to a checkpoint. The caller guarantees a valid certificate of one above that watermark.
   void make_stable(const Certificate& certificate);
-  // Quarantines this replica if its root differs from that of the stable checkpoint.
+  // Quarantines this replica (it stops voting) if its state's root differs from that of the stable checkpoint.
   void reconcile_with_stable();
   // Signs the checkpoints that this replica took while it was not allowed to sign.
   void resume_voting();
 
-  // Returns a checkpoint above `n` and between the watermarks whose root f+1 replicas have signed, the lowest first.
+  // Returns the lowest checkpoint above `n`, between the watermarks, whose root f+1 replicas have signed.
   std::optional<Statement> weakly_certified_above(SequenceNumber n) const;
   // Returns the votes of one peer on checkpoints above `n`.
   std::vector<SignedStatement> votes_of(ReplicaId peer, SequenceNumber above) const;

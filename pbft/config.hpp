@@ -21,7 +21,7 @@ struct Config {
   std::uint64_t log_window = 512;             // L, slots: a multiple of K, at least 2K, at most kMaxLogWindow
   std::uint64_t archive_retention = 1000000;  // decided slots kept
   std::uint32_t max_batch_requests = 64;
-  std::uint32_t pipeline = 8;  // outstanding sequence numbers of a primary; a node takes it from ProtocolSettings
+  std::uint32_t pipeline = 8;  // how many undecided slots a primary may have on a local network
   std::uint64_t tick_us = 10'000;
   std::uint64_t max_clock_skew_us = 5'000'000;
   // After a restart, how long the replica waits for peers to show it statements that it signed but its store lacks,
@@ -32,7 +32,7 @@ struct Config {
   std::uint64_t primary_term_ticks = 2000;
   std::uint64_t status_interval_ticks = 10;  // between status messages, while work is outstanding
   std::uint64_t idle_status_interval_ticks = 100;
-  std::uint64_t secret = 0;  // chooses which deferred signatures are checked; no other replica may know it
+  std::uint64_t secret = 0;  // seeds the choice of which client signatures to check later; no peer may know it
   bool checks_all_invariants = kIsDebugBuild;  // if false, only the cheap ones
 
   const Digest& signed_by_clients() const { return group ? *group : cluster; }

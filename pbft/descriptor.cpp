@@ -45,7 +45,7 @@ std::unique_ptr<EngineFactory> make_factory(const EngineContext& context) {
   config.archive_retention = p.archive_retention;
   config.pipeline = p.pipeline;
   config.max_clock_skew_us = std::uint64_t{p.max_clock_skew_ms} * 1000;
-  config.rollback_detection_ticks = context.trusts_store ? 0 : p.ticks(1200);  // idle peers report every second
+  config.rollback_detection_ticks = context.trusts_store ? 0 : p.ticks(1200);  // idle peers send a status each second
   config.tick_us = std::uint64_t{1000} * p.tick_ms;
   config.view_change_timeout_ticks = p.ticks(p.view_change_timeout_ms);
   config.view_change_timeout_cap_ticks = p.ticks(p.view_change_timeout_cap_ms);

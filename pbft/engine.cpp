@@ -118,7 +118,7 @@ void PbftEngine::on_fault(Verified<Fault> fault) {
 void PbftEngine::tick(AgreedTime wall_clock) {
   const std::uint64_t passed_ticks = clock_.tick(wall_clock);
   end_rollback_check_if_over();
-  if (peers_.tick()) statuses_.send_at_next_tick();  // a complaint may have begun or ended
+  if (peers_.tick()) statuses_.send_at_next_tick();  // a link has changed, so a complaint may begin or end
   pacemaker_.tick(passed_ticks);
   advance_view();
   deliver();
@@ -158,7 +158,6 @@ void PbftEngine::advance_view() {
   if (view_change_protocol_.lead_view(pacemaker_.is_new_view_late())) on_view_entered();
 }
 
-// Tells the parts that the replica is about to leave its view.
 void PbftEngine::close_view(ViewChangeReason reason) {
   pacemaker_.close_view(reason);
   fault_detector_.close_view();

@@ -19,7 +19,7 @@ class Invariants {
   };
   using Log = std::map<SequenceNumber, Slot>;
 
-  // Returns the rule that is broken, or null. It reads `log` only with Config::checks_all_invariants.
+  // Returns the rule that is broken, or null. It reads `log` only if Config::checks_all_invariants is set.
   const char* check(const Config& config, const State& now, const Log& log);
 
  private:

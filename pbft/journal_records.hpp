@@ -22,8 +22,8 @@ namespace breakwater::pbft::journal {
 struct View {
   ViewNumber view;
   bool is_changing;
-  ViewChangePtr own_view_change;  // its latest, or null
-  NewViewPtr new_view;            // null in view 0, and while it changes
+  ViewChangePtr own_view_change;  // the replica's latest view-change, or null
+  NewViewPtr new_view;            // null in view 0, and during a view change
 };
 struct Stable {
   Certificate votes;

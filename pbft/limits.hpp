@@ -19,13 +19,13 @@ struct BodyLimits {
 inline constexpr BodyLimits kMaxBodyLimits{kMaxViewChangeBodyBytes, 16 * 1024 * 1024};
 // The limits for a group with this quorum, assuming that every slot of its window is prepared.
 BodyLimits body_limits(std::size_t quorum, std::uint64_t log_window);
-inline constexpr std::size_t kMaxBodiesPerSlot = 8;  // batches in the journal that only a vote of an old view names
-inline constexpr std::size_t kMaxEvidencePerAccused = 16;      // pieces of evidence kept against one replica
-inline constexpr std::size_t kTranscriptsKept = 64;            // new-views on disk, for this many latest view numbers
+inline constexpr std::size_t kMaxBodiesPerSlot = 8;        // batches kept in the journal only for votes of old views
+inline constexpr std::size_t kMaxEvidencePerAccused = 16;  // pieces of evidence kept against one replica
+inline constexpr std::size_t kTranscriptsKept = 64;        // new-views on disk, for this many latest view numbers
 inline constexpr std::size_t kMaxProposalFraming = 64 * 1024;  // bytes of framing around a batch's requests
-// Bytes of proposals that a backup holds above its last delivered slot. The next few slots are always accepted.
+// Limits the bytes of proposals that a backup holds above its last delivered slot. The next few slots are exempt.
 inline constexpr std::size_t kMaxBytesAhead = 6 * 1024 * 1024;
-// How long a replica waits for a proposal that its peers have, on top of a round trip, before it asks a donor.
+// How long, beyond a round trip, a replica waits for a proposal that its peers have, before it asks one for it.
 inline constexpr std::uint64_t kProposalTicks = 5;
 inline constexpr std::uint64_t kIdleTicks = 10;        // after so long without a proposal, a replica counts as idle
 inline constexpr std::size_t kMaxCatchUpSlots = 4096;  // decided slots buffered above a gap

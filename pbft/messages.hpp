@@ -35,7 +35,7 @@ class PrePrepare final : public StatementMessage {
  public:
   PrePrepare(SignedStatement s, BatchPtr b) : StatementMessage(s), batch(std::move(b)) {}
   BatchPtr batch;
-  // For each request, whether its signature needs no check now; or empty. Only the receiver sets this, for itself.
+  // For each request, whether its client's signature is left unchecked for now; empty if none is. It is never sent.
   std::vector<bool> deferred_signatures;
   MessageKind kind() const override { return MessageKind::pre_prepare; }
   BatchPtr proposed_batch() const override { return batch; }
@@ -162,17 +162,17 @@ class Status final : public ChannelMessage {
   bool fetching = false;          // the sender is fetching a checkpoint's state
   bool suspects_primary = false;  // the sender wants the primary of `view` replaced
   bool declines_lead = false;     // the sender would lead badly, so the others should skip its turn
-  AgreedTime clock;               // its wall clock; 0 before its first tick
+  AgreedTime clock;               // the sender's wall clock; 0 before its first tick
   SequenceNumber stable_checkpoint;
   SequenceNumber decided;               // every slot up to here is decided and kept
-  std::vector<Slot> slots;              // slots above `decided` that are neither empty nor decided
-  std::vector<ReplicaId> view_changes;  // whose view-change for `view` the sender holds
+  std::vector<Slot> slots;              // the slots above `decided` that the sender's log holds
+  std::vector<ReplicaId> view_changes;  // the replicas whose view-change for `view` the sender holds
   std::vector<Digest> wanted_batches;
   std::uint64_t number = 0;  // grows with each status of the sender
   // The `number` of the last status that the sender got from the receiver. Anything that the receiver sent before that
   // status has arrived or is lost. The default means that no message is still in transit.
   std::uint64_t echo = UINT64_MAX;
-  // If not 0, asks the receiver to act as donor: to send up to this many bytes of slots and batches, then a status.
+  // If not 0, asks the receiver to send up to this many bytes of missing slots and batches, and then a status.
   std::uint32_t window = 0;
   MessageKind kind() const override { return MessageKind::status; }
 };
@@ -218,8 +218,8 @@ struct Decision {
 Bytes encode_archived(const Certificate& commits, const BatchPtr& batch);
 std::optional<Decision> decode_archived(ByteView bytes);
 
-// The certificate of the sender's stable checkpoint. It travels as a whole, because the receiver keeps only one vote of
-// each signer, and a Byzantine signer could displace its own vote with another.
+// The certificate of the sender's stable checkpoint. It is sent whole, not vote by vote, because the receiver keeps
+// only one vote of each signer, and a Byzantine signer could displace its own vote with another.
 class StableCheckpoint final : public ChannelMessage {
  public:
   StableCheckpoint(ReplicaId f, Certificate c) : ChannelMessage(f), votes(std::move(c)) {}

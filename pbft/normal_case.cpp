@@ -36,7 +36,7 @@ bool NormalCase::on_pre_prepare(const PrePrepare& m) {
     outbox_.reject(reason, m);
     return false;
   };
-  // The new-view fixes every slot up to max-s, even one not yet adopted here, so the primary may not propose there.
+  // The new-view fixes every slot up to max-s (its last), even if not adopted yet: the primary may not propose there.
   if (!view_.is_above_max_s(m.header.statement)) {
     if (const SignedStatement* repeated = view_.repeated_at(m.sequence())) fault_detector_.report(*repeated, m.header);
     return reject(RejectReason::equivocation);
@@ -86,7 +86,7 @@ void NormalCase::vote(Slot& slot) {
 }
 
 // Checks the batch's timestamp (section 4.6). The local clock decides only whether a backup prepares; it still counts
-// others' votes. The O set is exempt: a quorum prepared it, so a correct replica has checked its times.
+// others' votes. A batch that the new-view repeats is exempt: a quorum prepared it, so a correct replica checked it.
 bool NormalCase::is_timely(const Slot& slot) const {
   if (slot.batch == nullptr || mutant(Mutant::any_time)) return true;
   return clock_.is_within_skew(slot.batch->time) || view_.is_in_o_set(slot.pre_prepare->statement);

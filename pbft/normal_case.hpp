@@ -7,8 +7,8 @@
 
 namespace breakwater::pbft {
 
-// Its handlers get messages that have passed refusal(), and the authenticator. They never change the view or the
-// watermarks. Deviation: a batch of requests stands where the paper has one request (TOCS 2002, section 5.1.2).
+// The handlers get authenticated messages that have passed refusal(). They never change the view or the watermarks.
+// Deviation: a slot holds a batch of requests where the paper has one request (TOCS 2002, section 5.1.2).
 class NormalCase {
  public:
   NormalCase(const Config& config, const Clock& clock, Mode& mode, const ViewState& view, Decisions& decisions,
@@ -40,7 +40,7 @@ class NormalCase {
   void accept(const SignedStatement& pre_prepare, BatchPtr batch);
   // Supplies the missing batch of the proposal in slot `n`. The caller guarantees that it has the proposal's digest.
   void add_body(SequenceNumber n, BatchPtr batch);
-  // The caller guarantees a valid commit certificate of any view, whose digest is the batch's.
+  // Marks a slot as decided. The caller guarantees a valid commit certificate of any view, for the batch's digest.
   void decide(Decision decision);
   // Casts the votes that this replica skipped while it was not allowed to sign.
   void resume_voting();

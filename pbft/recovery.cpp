@@ -56,7 +56,7 @@ std::optional<std::string> PbftEngine::recover(const Recovered& recovered) {
   // The group may still need this replica's vote on the checkpoint at which it joins.
   if (const SnapshotPtr& joined = recovered.checkpoint; joined && config_.is_checkpoint(joined->sequence))
     checkpoints_.take_checkpoint(joined->sequence, joined->root);
-  // The journal lacks the proposals of the O set whose bodies were missing.
+  // The journal lacks the new-view's proposals whose batches were missing.
   view_change_protocol_.adopt_proposals_above(log_.low_watermark());
   return std::nullopt;
 }

@@ -6,8 +6,8 @@
 
 namespace breakwater::pbft {
 
-// Keeps each member's latest commit and latest batch for a slot. Views do not matter here: a quorum of matching commits
-// of any view decides, and their digest names the batch.
+// Keeps each member's latest commit and latest batch for a slot. The current view does not matter here: a quorum of
+// matching commits of any view decides the slot, and their digest identifies the batch.
 class PbftSlotAssembler final : public SlotAssembler {
  public:
   explicit PbftSlotAssembler(const Config& config) : config_(config) {}
@@ -20,7 +20,7 @@ class PbftSlotAssembler final : public SlotAssembler {
  private:
   struct Parts {
     Slot::Votes proposals, commits;
-    std::map<ReplicaId, BatchPtr> batches;  // of `proposals`; never null
+    std::map<ReplicaId, BatchPtr> batches;  // the batch of each entry in `proposals`; never null
   };
   std::size_t bytes_from(ReplicaId sender) const;
 

@@ -11,32 +11,32 @@ namespace breakwater::pbft {
 // Returns what is wrong with a proposed batch, whoever sent it, or nothing. The authenticator checks its signatures.
 std::optional<RejectReason> fault_of_batch(const Batch& batch, const Config& config);
 
-// A pre-prepare of the view's primary and quorum-1 matching prepares of distinct backups. Deviation: the paper's 2f
-// prepares, generalised to n != 3f+1. The authenticator checks the signatures.
+// Whether it has a pre-prepare of the view's primary and quorum-1 matching prepares of distinct backups. Deviation: the
+// paper's 2f prepares, generalised to n != 3f+1. The authenticator checks the signatures.
 bool is_valid(const PreparedCertificate& certificate, const Config& config);
 
-// A quorum of distinct commits for one (view, sequence, digest).
+// Whether the certificate has a quorum of distinct commits for one (view, sequence, digest).
 bool is_commit_certificate(const Certificate& certificate, const Config& config);
 
-// A quorum of distinct checkpoint statements for one sequence that is a multiple of K.
+// Whether it has a quorum of distinct checkpoint votes for one slot that is a multiple of the checkpoint interval.
 bool is_stable_certificate(const Certificate& certificate, const Config& config);
 
-// The view-change's low watermark is proved, and each prepared certificate is valid, of an earlier view, within the
-// log window above it, at most one per sequence, ascending.
+// Whether the view-change proves its low watermark, and each prepared certificate is valid, of an earlier view, and
+// within the log window above that watermark. The certificates must ascend by slot, at most one for each.
 bool is_valid(const ViewChange& view_change, const Config& config);
 
 // What the view-changes V determine (section 4.4): min-s, its certificate, and a digest per slot in (min-s, max-s].
 struct NewViewPlan {
   SequenceNumber min_s;
   std::optional<Certificate> stable_checkpoint;  // absent when min_s is the base of the configuration
-  std::vector<Digest> digests;                   // for min_s + 1 + index; kNullDigest for gaps
+  std::vector<Digest> digests;                   // digests[i] is for slot min_s + 1 + i; kNullDigest for gaps
 
   SequenceNumber max_s() const { return min_s.plus(digests.size()); }
 };
-// The caller guarantees that each view-change is valid.
+// Computes the plan of a new view. The caller guarantees that each view-change is valid.
 NewViewPlan plan_new_view(const std::vector<ViewChangePtr>& view_changes);
 
-// The pre-prepare statements of the O set, in order, unsigned.
+// Returns the O set: the pre-prepares that the new-view repeats from earlier views, in order, unsigned.
 std::vector<Statement> pre_prepares_of(const NewViewPlan& plan, ViewNumber view, const Config& config);
 
 // Valid if it is from the view's primary, V is a quorum of valid view-changes for that view, and O and min-s follow.

@@ -28,7 +28,7 @@ void ViewChangeProtocol::ask_for_view(ViewNumber next) {
   if (ViewChangePtr own = voter_.ask_for_view(next)) view_change_log_.add(std::move(own));
 }
 
-// For each signer, a replica keeps only the highest view that it asks for, and its view-change for the current view.
+// For each signer, a replica keeps only the highest view that the signer asks for, and its view-change for this view.
 std::optional<RejectReason> ViewChangeProtocol::refusal_of_view_change(const StatementMessage& m) const {
   if (const auto reason = refusal_of_view(m.view(), view_.number())) return reason;
   const bool has_body = m.kind() == MessageKind::view_change;
@@ -77,7 +77,7 @@ bool ViewChangeProtocol::lead_view(bool is_late) {
   return true;
 }
 
-// Any quorum is safe. Prefers one without the replicas whose batches were missing most recently. Empty: wait for more.
+// Any quorum is safe. Prefers one without the replicas that last claimed a missing batch. Empty: wait for more.
 std::vector<ViewChangePtr> ViewChangeProtocol::choose_quorum(bool is_late) const {
   std::vector<ViewChangePtr> chosen = view_change_log_.all_checked_for(view_.number());
   if (chosen.size() < config_.quorums.quorum) return {};
@@ -116,7 +116,7 @@ void ViewChangeProtocol::on_new_view(NewViewPtr m) {
   }
   if (!is_valid(*m, config_)) return fault_detector_.report_invalid(m);
 
-  // A signer may have sent the new primary another view-change than this replica got, or one that hides its votes.
+  // A view-change in the new-view may differ from the one that its signer sent here, or hide a prepared certificate.
   for (const ViewChangePtr& included : m->body.view_changes) {
     report_if_contradicting(*included);
     fault_detector_.report_hidden_certificates(*included);
@@ -138,7 +138,7 @@ void ViewChangeProtocol::adopt_new_view() {
   note_missing_bodies();
 }
 
-// A replica that is behind adopts some of them only later, when its window has reached them.
+// A replica that is behind adopts some proposals only later, when its log window has reached their slots.
 void ViewChangeProtocol::adopt_proposals_above(SequenceNumber n) {
   if (view_.new_view() == nullptr || max_s_of(*view_.new_view()) <= n) return;
   for (const SignedStatement& pre_prepare : view_.new_view()->body.pre_prepares) {

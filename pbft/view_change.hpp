@@ -26,7 +26,7 @@ class ViewChangeProtocol {
         checkpoints_(checkpoints),
         outbox_(outbox) {}
 
-  // --- Handlers. They get messages that have passed their refusal, and whose signatures hold. They change no view.
+  // --- Handlers. They get messages that were not refused, and whose signatures are valid. They never change the view.
 
   // These return why a message is not worth a signature check, or nothing. The first takes a ViewChange or its header.
   std::optional<RejectReason> refusal_of_view_change(const StatementMessage& m) const;
@@ -46,11 +46,11 @@ class ViewChangeProtocol {
   // Until `is_late`, it may wait for more view-changes, to leave out a replica that withheld a batch.
   bool lead_view(bool is_late);
 
-  // --- The O set
+  // --- The O set: the proposals that a new-view repeats from earlier views
 
   // Logs and votes on the proposals of the O set above slot `n` that are in the log window, and not adopted yet.
   void adopt_proposals_above(SequenceNumber n);
-  // Call when the current view decides a slot. No missing batch blocks the view then, so nobody stays under suspicion.
+  // Call when the current view decides a slot. No missing batch blocks the view then, so it clears owed_body_in_.
   void note_progress() { owed_body_in_.clear(); }
 
  private:
@@ -71,7 +71,7 @@ class ViewChangeProtocol {
   Checkpoints& checkpoints_;
   Outbox& outbox_;
   NewViewPtr received_;  // valid; null between two inputs
-  // For each peer, the last view that began with a batch missing here which that peer's view-change showed as prepared.
+  // For each peer, the last view in which its view-change showed a batch as prepared that this replica lacked.
   std::map<ReplicaId, ViewNumber> owed_body_in_;
 };
 

@@ -135,7 +135,6 @@ bool Voter::send_new_view(std::vector<ViewChangePtr> view_changes) {
 
 // --- the journal
 
-// Writes the current view to the journal. Every replica does so at each change of the view.
 void Voter::record_view() {
   const journal::View entry{view_.number(), view_.is_changing(), own_view_change_, view_.new_view()};
   outbox_.persist(journal::record_of(entry));
@@ -168,7 +167,7 @@ SignedStatement Voter::sign(StatementKind kind, ViewNumber view, SequenceNumber 
 }
 
 void Voter::send_after_persist(MessagePtr message) {
-  BW_ASSERT(outbox_.has_records());  // the record of this message's promise must be among them
+  BW_ASSERT(outbox_.has_records());  // the journal record that backs this message must be waiting
   outbox_.send_after_persist(std::move(message), std::nullopt);
 }
 

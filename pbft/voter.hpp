@@ -25,7 +25,7 @@ class Voter {
 
   // --- the normal case (OSDI '99, section 4.2)
 
-  // Returns the proposal for the caller to log, or null.
+  // Signs and sends a proposal. Returns it for the caller to log, or null if this replica may not propose in slot `n`.
   std::shared_ptr<const PrePrepare> propose(SequenceNumber n, BatchPtr batch);
   // These two vote for the slot's accepted proposal. They return whether they did.
   bool prepare(Slot& slot);
@@ -38,9 +38,9 @@ class Voter {
 
   // --- the view change (section 4.4)
 
-  // Leaves the current view, and signs and sends a view-change. Returns it, or null if the replica may not.
+  // Leaves the current view, and signs and sends a view-change. Returns that message, or null if it may not be signed.
   ViewChangePtr ask_for_view(ViewNumber view);
-  // The caller guarantees a valid new-view. Returns whether it has entered the view.
+  // Enters the view of a new-view that the caller has validated. Returns whether it did.
   bool enter_view(NewViewPtr new_view);
   // Builds, sends and enters its own new-view. The caller guarantees valid view-changes of this view, in signer order.
   bool send_new_view(std::vector<ViewChangePtr> view_changes);
@@ -85,8 +85,8 @@ class Voter {
   OwnCheckpoints& own_checkpoints_;
   Outbox& outbox_;
   ViewRecord view_record_ = ViewRecord::unrecorded;
-  SequenceNumber last_used_;       // the highest slot that it has proposed in this view, or that the O set covers
-  ViewChangePtr own_view_change_;  // its latest, or null; for no view above the current one
+  SequenceNumber last_used_;       // the highest slot proposed in this view, by this replica or in the new-view
+  ViewChangePtr own_view_change_;  // this replica's latest view-change, or null; never for a view above the current one
 };
 
 }  // namespace breakwater::pbft

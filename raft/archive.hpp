@@ -13,7 +13,6 @@ namespace breakwater::raft {
 // a later transaction. One thread.
 class Archive {
  public:
-  // It keeps the last `retention` slots.
   Archive(std::uint64_t retention, const Recovered& recovered)
       : retention_(retention),
         oldest_(recovered.oldest_archived),
@@ -23,14 +22,14 @@ class Archive {
 
   // Adds the next slot, and drops slots that are beyond the retention. The caller guarantees that there is no gap.
   void add(SequenceNumber n, const Entry& entry);
-  // A snapshot has replaced all slots. Only the snapshot's own slot `n` is on the disk.
+  // Call when a snapshot has replaced all slots. Only the snapshot's own slot `n` is on the disk.
   void restart_at(SequenceNumber n);
   // The store has dropped the slots before `start`, because it ran out of space.
   void note_dropped_before(SequenceNumber start) { first_ = std::max(first_, start); }
 
   // Puts the waiting records into the outbox's transaction.
   void write(Outbox& outbox);
-  // The same, but only if the outbox has a transaction anyway, and the records are due or many.
+  // Like write(), but only if the outbox has a transaction anyway, and the records are due or many.
   void join_transaction(Outbox& outbox);
   // Makes the records join the next transaction.
   void make_due() { is_due_ = true; }
@@ -43,12 +42,12 @@ class Archive {
 
  private:
   const std::uint64_t retention_;
-  // No slot on the disk is older. It may be before `first_`: a learner keeps the slots before a state that it installs.
+  // The oldest slot on the disk. It may be below `first_`: a learner keeps the slots below a state that it installs.
   SequenceNumber oldest_;
   SequenceNumber first_;           // no slot is missing from here to `last_added_`; 0 while the archive is empty
   SequenceNumber last_written_;    // the slots up to here are on the disk, or in a transaction under way
   SequenceNumber last_added_;      // at least `last_written_`
-  std::vector<Record> unwritten_;  // the slots after `last_written_`, and the erasure of those that they displace
+  std::vector<Record> unwritten_;  // the slots after `last_written_`, and the erasures of expired slots
   bool is_due_ = false;            // the next transaction or tick writes `unwritten_`
 };
 

@@ -37,7 +37,7 @@ void WallClocks::note_answer(ReplicaId whose, std::uint64_t round, AgreedTime re
 
 void WallClocks::set_now(AgreedTime reading) {
   const std::int64_t passed = ahead(reading, std::exchange(now_, reading));
-  if (!exceeds_max_skew(passed)) return;  // this time passed for the others too
+  if (!exceeds_max_skew(passed)) return;  // no jump: the same time has passed for the other clocks
   for (auto& [other, its] : offsets_us_) its -= passed;
   for (auto& [round, begun] : rounds_begun_) begun.value += static_cast<std::uint64_t>(passed);
 }

@@ -33,10 +33,10 @@ class WallClocks {
       : max_skew_us_(static_cast<std::int64_t>(config.max_clock_skew_us)), quorum_(config.quorums.quorum) {}
 
   AgreedTime now() const { return now_; }
-  // Takes this replica's own reading. A step beyond the allowed skew counts as a jump of this clock alone.
+  // Records this replica's own clock reading. A step beyond the allowed skew counts as a jump of this clock alone.
   void set_now(AgreedTime reading);
 
-  // Takes another replica's reading as if its message had no delay.
+  // Records another replica's clock reading, as if its message had no delay.
   void note_reading(ReplicaId whose, AgreedTime reading);
   // The leader begins a round of heartbeats now. The caller guarantees that rounds increase.
   void note_round(std::uint64_t round);
@@ -44,7 +44,7 @@ class WallClocks {
   void note_answer(ReplicaId whose, std::uint64_t round, AgreedTime reading);
   void forget_others() { offsets_us_.clear(); }
 
-  // A replica whose clock is not known does not agree.
+  // Whether the other replica's clock is known, and within the allowed skew of this one.
   bool agrees_with(ReplicaId other) const;
   bool agrees_with_majority() const;
   // If the clock keeps this replica from leading, returns the explanation. Otherwise returns an empty string.
@@ -59,7 +59,7 @@ class WallClocks {
   AgreedTime now_;  // the last own reading; 0 before the first
   // How far ahead of this clock each other clock was at its last reading, corrected for this clock's jumps since then.
   std::map<ReplicaId, std::int64_t> offsets_us_;
-  // The first round of each recent tick, and `now_` at that time, with the same correction. Its size is bounded.
+  // For each recent tick, its first round of heartbeats and `now_` at that time, corrected likewise. Bounded in size.
   std::map<std::uint64_t, AgreedTime> rounds_begun_;
 };
 

@@ -10,7 +10,7 @@ namespace breakwater::raft {
 struct Config {
   Quorums quorums = Quorums::crash(3);
   ReplicaId self;
-  SequenceNumber base;  // the last slot of the previous configuration; here it has term 0
+  SequenceNumber base;  // the last slot of the previous configuration; in this configuration it counts as term 0
 
   std::uint64_t checkpoint_interval = 128;    // slots between checkpoints
   std::uint64_t log_window = 512;             // entries kept in memory behind the last checkpoint, for slow followers
@@ -23,7 +23,7 @@ struct Config {
   // timeout steps down.
   std::uint64_t election_timeout_ticks = 100;
   std::uint64_t heartbeat_ticks = 10;
-  std::uint64_t max_clock_skew_us = 5'000'000;  // between a leader's clock and those of a majority: clocks.hpp
+  std::uint64_t max_clock_skew_us = 5'000'000;  // allowed between a leader's clock and a majority's (clocks.hpp)
   // A follower stops if its store lacks an entry that it has acknowledged. Off in simulations where replicas lie.
   bool detects_rollback = true;
   bool checks_all_invariants = kIsDebugBuild;  // if false, only the cheap ones

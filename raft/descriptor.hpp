@@ -8,8 +8,8 @@ namespace breakwater::raft {
 extern const EngineDescriptor kDescriptor;
 
 // Decides to which replicas a client sends its requests. A client does not sign them, and needs one answer. It learns
-// the leader from redirections and status reports. Until then, it guesses that the replica that answers is the leader.
-// It asks all replicas while it has not heard from the leader itself, and from a timeout until the leader's next reply.
+// the leader from redirections and status reports; until then, it takes any replica that answers for the leader. It
+// asks all replicas until it has heard from the leader itself, and again from a timeout until the leader's next reply.
 std::unique_ptr<RoutingPolicy> make_routing_policy(const Quorums& quorums);
 
 }  // namespace breakwater::raft

@@ -133,7 +133,7 @@ void Election::campaign(Role role) {
 
 void Election::on_request_vote_result(const RequestVoteResult& m) {
   if (campaigns()) clocks_.note_reading(m.sender(), m.clock);
-  const bool is_granted_pre_vote = m.pre_vote && m.granted;  // it names a term that nobody has entered
+  const bool is_granted_pre_vote = m.pre_vote && m.granted;  // its term is one that nobody has entered yet
   if (m.term > term_ && !is_granted_pre_vote) return step_down(m.term);
 
   const bool is_of_this_campaign =

@@ -33,7 +33,7 @@ class Election {
   void on_request_vote(const RequestVote& m);
   void on_request_vote_result(const RequestVoteResult& m);
   void on_timeout_now(const TimeoutNow& m);
-  // The leader of this term has sent a message.
+  // Call when the leader of this term has sent a message: follows that leader, and restarts the election timer.
   void follow(ReplicaId leader);
   // Becomes a follower without a leader. The caller guarantees that `term` is not below term().
   void step_down(ViewNumber term);
@@ -57,7 +57,7 @@ class Election {
   std::optional<ReplicaId> voted_for_;  // once set, it stays until the term changes
   Role role_ = Role::follower;
   std::optional<ReplicaId> leader_;  // of `term_`; this replica exactly if it leads, and absent while it campaigns
-  std::set<ReplicaId> votes_;        // of the current campaign, with its own; empty for a follower or a leader
+  std::set<ReplicaId> votes_;        // the voters in the current campaign, itself included; empty outside a campaign
   std::optional<ViewNumber> transfer_term_;  // the last term that a leadership transfer began
   ElectionTimer timer_{config_, clock_};
 };

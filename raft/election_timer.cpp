@@ -6,7 +6,7 @@ namespace breakwater::raft {
 
 // The deadline is one to two timeouts away. It differs for each election and replica, so that votes do not stay split.
 void ElectionTimer::restart(ViewNumber term) {
-  // After a reconfiguration, clients wait for the first leader. So one member campaigns at once, and again and again.
+  // After a reconfiguration, clients wait for the first leader. So one member campaigns at once, and at each heartbeat.
   if (config_.base.value > 0 && term.value == 0 && config_.self == config_.quorums.first) {
     deadline_ = clock_.now() + (campaigns_ == 0 ? 0 : config_.heartbeat_ticks);
     return;

@@ -29,10 +29,10 @@ class ElectionTimer {
   const TickClock& clock_;
 
   LinkMonitor links_{config_.quorums, config_.election_timeout_ticks};
-  std::uint64_t deadline_ = 0;               // a tick
+  std::uint64_t deadline_ = 0;               // the tick at which the timer expires
   std::uint64_t campaigns_ = 0;              // the pre-votes and votes that this replica has begun since it started
   std::optional<std::uint64_t> heard_tick_;  // when it last heard a leader
-  std::optional<std::pair<ViewNumber, ReplicaId>> last_leader_;  // the last one that it followed, and in which term
+  std::optional<std::pair<ViewNumber, ReplicaId>> last_leader_;  // the last leader followed, with its term
 };
 
 }  // namespace breakwater::raft

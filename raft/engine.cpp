@@ -84,7 +84,7 @@ void RaftEngine::dispatch_in_term(const RaftMessage& m) {
     adopt_role();
   }
 
-  // These two get an answer even if their term is lower, so that an old leader steps down.
+  // Appends and snapshot offers get an answer even if their term is lower, so that an old leader steps down.
   if (m.kind() == append_entries) return follower_.on_append_entries(static_cast<const AppendEntries&>(m));
   if (m.kind() == install_snapshot) return follower_.on_install_snapshot(static_cast<const InstallSnapshot&>(m));
   if (m.term < election_.term()) return outbox_.reject(RejectReason::stale_term, m);

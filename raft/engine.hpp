@@ -59,7 +59,7 @@ class RaftEngine final : public Engine {
   Follower follower_{config_, clocks_, incoming_, log_, election_, outbox_};
   Relay relay_{config_, clock_, log_, election_, outbox_};
   Leader::History leader_history_{Batcher(config_.max_batch_requests, config_.pipeline, config_.tick_us)};
-  std::optional<Leader> leader_;  // exactly while `election_` says that this replica leads
+  std::optional<Leader> leader_;  // set exactly while `election_` says that this replica leads
   Invariants invariants_;
 };
 

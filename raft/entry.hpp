@@ -13,7 +13,6 @@ struct Entry {
   BatchPtr batch;
 };
 
-// Digest of what the entry decides; kNullDigest without a batch.
 inline const Digest& digest_of(const Entry& entry) {
   return entry.batch == nullptr ? kNullDigest : entry.batch->digest;
 }

@@ -80,7 +80,7 @@ void Follower::answer_append(ReplicaId to, bool success, SequenceNumber index, S
 
 // --- committed slots, which the leader reads from its archive for a follower that is far behind
 
-// A pre-candidate takes the slot too: on a thin link, one slot may travel for longer than the election timeout.
+// A pre-candidate takes the slot too: on a slow link, one slot may travel for longer than the election timeout.
 void Follower::on_committed_slot(const CommittedSlot& m) {
   const auto& [sequence, entry] = m.archived;
   const bool is_next = sequence == log_.delivered().next() && log_.committed() == log_.delivered();
@@ -109,7 +109,7 @@ void Follower::on_install_snapshot(const InstallSnapshot& m) {
   if (election_.leads()) return outbox_.reject(RejectReason::unexpected_message, m);
   election_.follow(m.sender());
 
-  if (m.sequence <= log_.committed()) return answer_snapshot(m.sender(), m.sequence);  // it already has all of that
+  if (m.sequence <= log_.committed()) return answer_snapshot(m.sender(), m.sequence);  // it has all those entries
   const std::optional<ArchivedEntry> slot = decode_archived(m.slot);
   const bool is_sound = slot && slot->sequence == m.sequence && slot->entry.term <= m.term;
   if (!is_sound) return outbox_.reject(RejectReason::bad_snapshot, m);

@@ -13,7 +13,7 @@ class Follower {
            Outbox& outbox)
       : config_(config), clocks_(clocks), incoming_(incoming), log_(log), election_(election), outbox_(outbox) {}
 
-  // The caller guarantees that no snapshot is being installed, and that no message has a higher term than this replica.
+  // The handlers. The caller guarantees that no snapshot is being installed, and that `m.term` is not above its own.
   void on_append_entries(const AppendEntries& m);
   void on_committed_slot(const CommittedSlot& m);
   void on_install_snapshot(const InstallSnapshot& m);
@@ -25,7 +25,7 @@ class Follower {
 
   // Withdraws an installation that the store has not performed yet, if there is one.
   void cancel_install();
-  // An entry that this replica has acknowledged, and that its store lacks. The replica must then take no further part.
+  // Set if the store lacks an entry that this replica has acknowledged. The replica must then take no further part.
   std::optional<SequenceNumber> lost_entry() const { return lost_entry_; }
 
  private:

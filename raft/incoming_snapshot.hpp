@@ -18,7 +18,7 @@ class IncomingSnapshot {
  public:
   bool is_fetching() const { return state_ == State::fetching; }
   bool is_installing() const { return state_ == State::installing; }
-  // The caller guarantees that the state is not `none`.
+  // The snapshot in progress, and its term. The caller guarantees that one is being fetched or installed.
   const Snapshot& snapshot() const { return snapshot_; }
   ViewNumber term() const { return term_; }
 
@@ -37,7 +37,7 @@ class IncomingSnapshot {
   void change(State from, State to) {
     BW_ASSERT(state_ == from);
     state_ = to;
-    if (to == State::none) snapshot_ = {};  // its slot may be large
+    if (to == State::none) snapshot_ = {};  // frees the snapshot's archived slot, which may be large
   }
 
   State state_ = State::none;

@@ -27,7 +27,7 @@ class Invariants {
   State before_;
   SequenceNumber last_;  // the log's last index at the previous check
   ViewNumber last_term_;
-  std::optional<ViewNumber> committed_term_;  // of the entry at before_.commit_index
+  std::optional<ViewNumber> committed_term_;  // the term of the entry at before_.commit_index
 };
 
 }  // namespace breakwater::raft

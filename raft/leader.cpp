@@ -47,7 +47,7 @@ void Leader::on_relayed_request(const RelayedRequest& m) {
 }
 
 void Leader::propose() {
-  const bool knows_time = clocks_.now().value != 0;  // the first tick supplies it
+  const bool knows_time = clocks_.now().value != 0;  // the first tick supplies the time
   if (!knows_time || log_.has_ended()) return;
 
   for (;;) {

@@ -12,10 +12,10 @@ namespace breakwater::raft {
 // them again to the next leader.
 class Leader {
  public:
-  // All that a replica keeps from one term as the leader to its next.
+  // All that a replica remembers from one term as leader to its next such term.
   struct History {
     Batcher batcher;              // it remembers how long slots take
-    std::uint64_t round = 0;      // of heartbeats
+    std::uint64_t round = 0;      // counts the rounds of heartbeats
     std::uint64_t transfers = 0;  // the TimeoutNow messages so far, so that followers take turns
   };
 
@@ -27,9 +27,9 @@ class Leader {
   const RequestQueue& requests() const { return requests_; }
   std::size_t waiting_reads() const { return reads_.size(); }
 
-  // The caller guarantees that requests() does not refuse the request.
+  // Queues a request for a slot. The caller guarantees that requests() does not refuse it.
   void submit(RequestPtr request);
-  // Returns false if the read must go through the log. `asked` is the replica that will answer the client.
+  // Queues a read, or returns false if it must go through the log. `asked` is the replica that will answer the client.
   bool take_read(const RequestPtr& request, ReplicaId asked);
   void drop_reads() { reads_.clear(); }
 
@@ -41,7 +41,7 @@ class Leader {
  private:
   // An attempt to hand over to a follower.
   struct Transfer {
-    SequenceNumber began_after;  // the last entry at that time
+    SequenceNumber began_after;  // the index of the last entry when the attempt began
     std::uint64_t deadline;      // a tick; the leader proposes nothing until then
     bool has_asked = false;      // it has sent its one TimeoutNow
   };

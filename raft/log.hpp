@@ -9,7 +9,7 @@
 
 namespace breakwater::raft {
 
-// Holds the entries base+1 ... last, without gaps. It knows only the term of the base. One thread.
+// Holds the entries base+1 ... last, without gaps. Of the entry at the base, it keeps only the term. One thread.
 class Log {
  public:
   Log() = default;
@@ -20,10 +20,10 @@ class Log {
   SequenceNumber last() const { return base_.plus(entries_.size()); }
   ViewNumber last_term() const { return entries_.empty() ? base_term_ : entries_.back().term; }
   std::size_t size() const { return entries_.size(); }
-  std::size_t bytes() const { return bytes_; }  // of their batches
+  std::size_t bytes() const { return bytes_; }  // the size of the entries' batches
 
   bool holds(SequenceNumber n) const { return n > base_ && n <= last(); }
-  // The caller guarantees holds(n).
+  // Returns entry `n`. The caller guarantees holds(n).
   const Entry& at(SequenceNumber n) const { return entries_[n.value - base_.value - 1]; }
   // Returns the term of the base or of a held entry. Returns nothing if the entry was compacted or has not arrived.
   std::optional<ViewNumber> term_at(SequenceNumber n) const;

@@ -40,7 +40,7 @@ class RequestVote final : public RaftMessage {
   MessageKind kind() const override { return pre_vote ? MessageKind::pre_vote : MessageKind::request_vote; }
 };
 
-// A granted pre-vote names the term that was asked about. Every other result names the sender's own term.
+// A granted pre-vote carries the term that was asked about. Every other result carries the sender's own term.
 class RequestVoteResult final : public RaftMessage {
  public:
   RequestVoteResult(ReplicaId from, ViewNumber t, bool pre, bool grant, AgreedTime now)
@@ -51,8 +51,8 @@ class RequestVoteResult final : public RaftMessage {
   MessageKind kind() const override { return MessageKind::request_vote_result; }
 };
 
-// The entries that follow `previous_index`; none for a heartbeat. `round` lets the leader count who still follows it
-// (read-index, dissertation 6.4).
+// Carries the entries that follow `previous_index`; none for a heartbeat. The answer repeats `round`, the number of the
+// round of heartbeats, so the leader can count who still follows it (read-index, dissertation 6.4).
 class AppendEntries final : public RaftMessage {
  public:
   AppendEntries(ReplicaId from, ViewNumber t, SequenceNumber index, ViewNumber index_term, SequenceNumber commit,
@@ -94,8 +94,8 @@ class AppendEntriesResult final : public RaftMessage {
   bool success;
   SequenceNumber index;
   SequenceNumber committed;       // the sender's commit index: all logs are equal up to there
-  SequenceNumber previous_index;  // of the append that this answers
-  std::uint64_t round;            // of the same append
+  SequenceNumber previous_index;  // repeated from the append that this answers
+  std::uint64_t round;            // repeated from the same append
   AgreedTime clock;               // what the sender's wall clock reads
   bool is_fetching = false;       // the sender is fetching the state of a snapshot
   MessageKind kind() const override { return MessageKind::append_entries_result; }
@@ -104,8 +104,8 @@ class AppendEntriesResult final : public RaftMessage {
   }
 };
 
-// Offers a snapshot to a follower that needs entries which the leader's log no longer holds. Deviation: the message
-// only names the state by its root. The parts come by state transfer (core/engine/transfer_messages.hpp), from all
+// Offers a snapshot to a follower that needs entries which the leader's log no longer holds. Deviation: the message has
+// only the state's Merkle root. The state itself comes by state transfer (core/engine/transfer_messages.hpp), from all
 // members and not only from the leader.
 class InstallSnapshot final : public RaftMessage {
  public:

@@ -26,11 +26,11 @@ class PendingReads {
     std::uint64_t round = 0;    // the answers to this round confirm that the leader still led after the read came
   };
 
-  // Returns false, and keeps nothing, if the read would exceed one of the two limits.
+  // Queues a new read. Returns false, and keeps nothing, if it would exceed one of the two limits.
   bool add(RequestPtr request, ReplicaId asked);
   bool has_new() const { return !new_.empty(); }
-  // Lets all new reads wait. The caller guarantees that `round` began after they came, and that neither number is lower
-  // than in the last call since clear().
+  // Assigns this read index and round to all new reads. The caller guarantees that `round` began after they came, and
+  // that neither number is lower than in the last call since clear().
   void begin(SequenceNumber commit_index, std::uint64_t round);
   // Removes and returns the oldest read, if it may be answered now.
   std::optional<Read> take_confirmed(std::uint64_t confirmed_round, SequenceNumber executed);
@@ -39,8 +39,8 @@ class PendingReads {
 
  private:
   std::vector<Read> new_;                                  // in the order of arrival; no index and no round yet
-  std::deque<Read> waiting_;                               // the same order, so indexes and rounds never decrease
-  std::multiset<std::pair<ClientId, ReplicaId>> readers_;  // who asked whom: one element for each read above
+  std::deque<Read> waiting_;                               // in the same order, so indexes and rounds never decrease
+  std::multiset<std::pair<ClientId, ReplicaId>> readers_;  // for each read above: its client, and the replica asked
 };
 
 }  // namespace breakwater::raft

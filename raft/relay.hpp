@@ -7,7 +7,7 @@
 
 namespace breakwater::raft {
 
-// Requests wait for one leader only. Their clients send them again to the next one.
+// Requests wait for one leader only. When the leader changes, they are dropped, and their clients send them again.
 class Relay {
  public:
   Relay(const Config& config, const TickClock& clock, const ReplicatedLog& log, const Election& election,
@@ -18,7 +18,7 @@ class Relay {
   std::size_t waiting_reads() const { return reads_.size(); }
 
   void forget_if_leader_changed();
-  // The caller guarantees that another replica leads, and that requests() does not refuse the request.
+  // Relays a request. The caller guarantees that another replica leads, and that requests() does not refuse it.
   void submit(const RequestPtr& request);
   void on_read_index(const ReadIndex& m);
   void on_executed(const Committed& slot, const Execution& execution);

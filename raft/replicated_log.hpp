@@ -14,7 +14,7 @@ constexpr std::uint64_t max_uncommitted_entries(ViewNumber term) {
   return 4096 + std::min<std::uint64_t>(term.value, UINT32_MAX);
 }
 
-// It knows nothing of roles. Each change of the entries goes to the journal in the same round. Invariants:
+// The log knows nothing of roles. Each change of its entries goes to the journal in the same round. Invariants:
 // - base() <= checkpoint() <= executed() <= delivered() <= committed() <= last(), and only last() ever decreases.
 // - A committed entry never changes.
 // - While a snapshot is being installed, no slot is delivered and the base stays where it is.
@@ -41,7 +41,7 @@ class ReplicatedLog {
   // Hands out the committed slots that may execute now.
   void deliver();
 
-  // The journal's changes for a snapshot whose last entry has index `n` and this term.
+  // Returns the journal's changes for installing a snapshot whose last entry has index `n` and this term.
   std::vector<Record> records_to_install(SequenceNumber n, ViewNumber term) const;
   // The store has installed that snapshot, with those records.
   void on_installed(SequenceNumber n, ViewNumber term);
@@ -67,7 +67,7 @@ class ReplicatedLog {
   SequenceNumber committed_;        // the commit index
   SequenceNumber delivered_;        // the slots up to here were handed out for execution
   SequenceNumber executed_;         // the dissertation's lastApplied
-  SequenceNumber checkpoint_;       // the last one
+  SequenceNumber checkpoint_;       // the slot of the last checkpoint
   SequenceNumber may_end_;          // the last delivered slot that may end the configuration; later slots wait for it
   std::optional<SequenceNumber> end_;  // the configuration's last slot; once it is known, nothing more is delivered
 };

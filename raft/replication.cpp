@@ -8,7 +8,7 @@ namespace breakwater::raft {
 namespace {
 
 constexpr std::size_t kAppendWindowBytes = std::size_t{4} * kMaxWindowBytes;  // of entries under way to one follower
-constexpr std::size_t kUsualAppendBytes = 32 * 1024;  // short appends also serve as heartbeats on a thin link
+constexpr std::size_t kUsualAppendBytes = 32 * 1024;  // on a slow link, short appends also serve as heartbeats
 
 bool asks_before_offering_snapshot() { return !mutant(Mutant::raft_needless_snapshot); }
 bool leader_needs_agreeing_clocks() { return !mutant(Mutant::raft_any_clock_leads); }
@@ -44,8 +44,8 @@ void Replication::send_new_entries() {
   for (auto& [follower, progress] : progress_) send_entries(follower, progress);
 }
 
-// The leader sends entries before it has synced them itself. That is safe: they promise nothing, and its own log counts
-// only once it is durable (dissertation 10.2.1). It does not wait for answers, up to a window (10.2.2).
+// The leader sends entries before it has synced them itself. That is safe: its own copy counts only once it is durable
+// (dissertation 10.2.1). It sends up to kAppendWindowBytes without waiting for answers (10.2.2).
 void Replication::send_entries(ReplicaId to, Progress& progress) {
   if (progress.state != State::replicate) {
     if (clock_.now() >= progress.next_probe_tick) send_probe(to, progress);
@@ -69,8 +69,7 @@ void Replication::send_entries(ReplicaId to, Progress& progress) {
   }
 }
 
-// Sends an append without batches, because it is repeated until the follower answers. The answer shows whether the logs
-// match.
+// Sends an append without batches, as it is repeated until answered. The answer shows whether the logs match.
 void Replication::send_probe(ReplicaId to, Progress& progress) {
   progress.next_probe_tick = clock_.now() + config_.heartbeat_ticks;
   if (!progress.is_far_behind() && !log_.term_at(SequenceNumber(progress.next.value - 1)))
@@ -79,8 +78,8 @@ void Replication::send_probe(ReplicaId to, Progress& progress) {
   send_append(to, progress, begins_term ? std::vector{log_.entries().at(first_index_)} : std::vector<Entry>{});
 }
 
-// An append to a follower that is far behind names index 0, where all logs are equal, so it is never refused. For any
-// other follower, the caller guarantees that the term of next-1 is known.
+// An append to a follower that is far behind has previous index 0, where all logs are equal, so it is never refused.
+// For any other follower, the caller guarantees that the term of entry next-1 is known.
 void Replication::send_append(ReplicaId to, const Progress& progress, std::vector<Entry> entries) {
   const SequenceNumber previous(progress.is_far_behind() ? 0 : progress.next.value - 1);
   const ViewNumber previous_term = progress.is_far_behind() ? ViewNumber(0) : *log_.term_at(previous);
@@ -98,7 +97,7 @@ void Replication::on_append_entries_result(const AppendEntriesResult& m) {
   const bool has_committed_another =
       !m.success && m.previous_index <= m.committed && m.previous_index > log_.committed();
   if (!has_committed_another) progress.heard_tick = clock_.now();
-  progress.committed = m.committed;  // a restart may have set it back
+  progress.committed = m.committed;  // a restart may have lowered the follower's commit index
   progress.is_fetching = m.is_fetching;
   progress.match = std::max({progress.match, m.committed, m.success ? m.index : SequenceNumber(0)});
 
@@ -137,7 +136,7 @@ void Replication::advance_commit() {
   if (n <= log_.committed() || !may_commit_by_counting(log_.term_at(n), term_)) return;
   log_.commit_up_to(n);
 
-  // Clients wait at a follower that relays. So it learns of the commit at once, and the others at the next tick.
+  // Clients wait at a follower that relays their requests. So it learns of the commit at once, others at the next tick.
   for (auto& [follower, progress] : progress_) {
     if (clock_.now() < progress.relays_until_tick && progress.state == State::replicate) send_probe(follower, progress);
   }
@@ -230,8 +229,8 @@ void Replication::catch_up(ReplicaId to, Progress& progress) {
   outbox_.ready().load_snapshot |= !progress.is_fetching;
 }
 
-// Sends a heartbeat behind all that is under way. The follower gets more only when it has answered this heartbeat or a
-// later one. Its commit index then shows what it lacks.
+// Sends a heartbeat behind everything that is under way. The follower gets more only when it has answered this
+// heartbeat or a later one. The commit index in that answer shows what the follower lacks.
 void Replication::await_answer(ReplicaId to, Progress& progress) {
   progress.awaited_round = ++round_;
   clocks_.note_round(round_);

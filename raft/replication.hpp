@@ -27,16 +27,16 @@ class Replication {
   void advance_commit();
   void offer_snapshot(const Snapshot& snapshot);
 
-  // The two steps for an answer to an append. The first returns whether the follower has answered a later round.
+  // Call both for each answer to an append. note_round() returns whether the answer is to a newer round of heartbeats.
   bool note_round(const AppendEntriesResult& m);
   void on_append_entries_result(const AppendEntriesResult& m);
   void on_install_snapshot_result(const InstallSnapshotResult& m);
   void note_relayed_request(ReplicaId from);
 
   ViewNumber term() const { return term_; }
-  SequenceNumber first_index() const { return first_index_; }  // of this term
+  SequenceNumber first_index() const { return first_index_; }  // the index of this term's first entry
   bool hears_majority() const;
-  std::uint64_t confirmed_round() const;  // the last one that a majority has answered
+  std::uint64_t confirmed_round() const;  // the last round of heartbeats that a majority has answered
   std::set<ReplicaId> followers_without(SequenceNumber n) const;
   std::vector<ReplicaId> possible_successors() const;  // the followers that answer, and have every entry
 
@@ -52,13 +52,13 @@ class Replication {
     State state = State::probe;
     SequenceNumber match;                     // its log equals the leader's up to here
     SequenceNumber next;                      // the next entry to send; those between match and next are under way
-    std::optional<SequenceNumber> committed;  // as it reported; absent until it answers in this term
+    std::optional<SequenceNumber> committed;  // the commit index that it reported; absent until it answers in this term
     std::uint64_t heard_tick = 0;             // when it last answered
     std::uint64_t round = 0;                  // the last round that it answered
     std::uint64_t next_probe_tick = 0;        // one heartbeat interval after the last probe
-    std::uint64_t relays_until_tick = 0;      // until then, clients may wait for its answers
-    std::uint64_t awaited_round = 0;          // its answer to this round shows that no slots or snapshot are under way
-    bool is_fetching = false;                 // a snapshot, as it reported
+    std::uint64_t relays_until_tick = 0;      // until then, clients may be waiting for requests that it has relayed
+    std::uint64_t awaited_round = 0;          // once it answers this round, no slots or snapshot are on their way to it
+    bool is_fetching = false;                 // it has reported that it is fetching a snapshot
 
     bool is_far_behind() const { return state == State::archive || state == State::snapshot; }
     bool owes_answer() const { return round < awaited_round; }
@@ -83,12 +83,12 @@ class Replication {
   Outbox& outbox_;
 
   const ViewNumber term_;
-  std::uint64_t& round_;  // no Progress::round is higher
+  std::uint64_t& round_;  // the latest round of heartbeats; no Progress::round is higher
   const SequenceNumber first_index_ = log_.last().next();
   std::map<ReplicaId, Progress> progress_;  // of every other member
   SequenceNumber sent_commit_;              // the commit index in the last heartbeats
   std::uint64_t next_heartbeat_tick_ = 0;   // at most one heartbeat interval away
-  bool has_new_entries_ = false;            // since the last send_new_entries()
+  bool has_new_entries_ = false;            // whether entries were appended since the last send_new_entries()
 };
 
 }  // namespace breakwater::raft

@@ -15,13 +15,13 @@ class RaftRoutingPolicy final : public RoutingPolicy {
     return reaches_leader_ ? leader_ : std::nullopt;
   }
   bool is_searching_leader() const override { return is_searching_; }
-  // Only the replicas that get a request answer it. So the leader's reply shows that broadcasts can end.
+  // Only the replicas that get a request answer it. So after a timeout, send to all until the leader itself replies.
   void timed_out() override { reaches_leader_ = false; }
 
   bool heard(ReplicaId from, const Reply& reply) override {
     if (reply.status == ReplyStatus::redirected) return redirected(from, reply);
     reaches_leader_ |= from == leader_;
-    // Followers also answer the requests that they get, so this is only a guess.
+    // Followers also answer the requests that they get, so it is only a guess that `from` leads.
     const bool is_news = reply.view > term_ || (reply.view == term_ && known_ == Known::nothing);
     return reply.status == ReplyStatus::executed && is_news && learn(reply.view, Known::guess, from, from);
   }

@@ -1,4 +1,4 @@
-// The time that Raft's timers count in, and the host's latest measurements. raft/clocks.hpp has the wall clocks.
+// Counts the ticks for Raft's timers, and holds the measured round trip, disk speed and closed links.
 #pragma once
 
 #include "core/engine/timing.hpp"

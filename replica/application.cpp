@@ -32,7 +32,7 @@ struct Application::Execution {
   CommandContext context;
   SequenceNumber slot;
   Writer results;           // in the layout of Results
-  std::size_t charged = 0;  // commands, with the headers
+  std::size_t charged = 0;  // the commands handled so far, call headers included
   std::uint64_t work = 0;
   std::size_t ran = 0;  // commands that the service or the group has applied
 };
@@ -51,7 +51,7 @@ std::vector<Application::Answer> Application::apply(const Committed& slot) {
     if (const std::optional<std::size_t> bytes = cached_result_bytes(*request)) {
       // A Byzantine primary may repeat old requests in every slot. So long results go only to a client that asks again.
       const Answer without_results{request, SessionVerdict::duplicate, SequenceNumber(0), {}};
-      constexpr std::size_t kShortAnswerBytes = 4096, kBytesPerResult = 64;  // however short the result is
+      constexpr std::size_t kShortAnswerBytes = 4096, kBytesPerResult = 64;  // each result also costs 64 bytes
       const bool is_long =
           *bytes > 0 && *bytes + kBytesPerResult * decode_commands(request->body).value().size() > kShortAnswerBytes;
       answers.push_back(is_long ? without_results : *cached_answer(request));
@@ -78,7 +78,7 @@ std::vector<Application::Answer> Application::apply(const Committed& slot) {
 
 Application::Done Application::execute(const Request& request, const CommandContext& context, SequenceNumber slot) {
   const auto commands = decode_commands(request.body);
-  BW_ASSERT(commands);  // the gate and decode_batch refuse a body that is not a list of commands
+  BW_ASSERT(commands);  // the decoders of requests and batches refuse any other body
   Execution execution(context, slot, commands->size());
   if (commands->size() > (call_at(*commands) ? 2 : 1)) machine_.prefetch(*commands);
   while (execution.charged < commands->size()) {
@@ -93,7 +93,7 @@ Application::Done Application::execute(const Request& request, const CommandCont
   return execution.finish();
 }
 
-// Adds a result for the header, and one for each command.
+// Runs one call. Adds a result for its header, and one for each of its commands.
 void Application::execute_call(const CallHeader& header, std::span<const ByteView> commands, Execution& execution) {
   static const Bytes kExecuted = encode(CallResult{CallStatus::executed}), kBusy = encode(CallResult{CallStatus::busy});
   const auto skip_with = [&](const Applied& answer) {
@@ -111,7 +111,7 @@ void Application::execute_call(const CallHeader& header, std::span<const ByteVie
     for (const ByteView command : commands) work += machine_.extra_work(command, execution.context);
     if (work > execution.context.extra_work_left) return skip_with({kBusy});
   }
-  execution.charge(0);  // the header; its result depends on the first command
+  execution.charge(0);  // charges for the header, whose result depends on the first command
   const Applied first = execute_command(commands.front(), execution);
   const bool is_busy = first.is_over_budget && shares_budget && commands.size() == 1;
   const std::size_t own = execution.results.blob(is_busy ? kBusy : kExecuted).size();
@@ -245,7 +245,7 @@ void Application::refresh(const std::vector<Bytes>& changed) {
     const std::uint32_t bucket = state_bucket(key);
     std::optional<Bytes> value = leaf(key);
     if (value) tree_.put(key, *value, bucket);
-    else if (!tree_.erase(key, bucket)) continue;  // never saved, or erased since
+    else if (!tree_.erase(key, bucket)) continue;  // the tree has no such leaf, so there is nothing to save
     keep_unsaved(bucket, sealed({Table::leaves, stored_leaf_key(key, bucket), std::move(value)}));
   }
 }

@@ -36,14 +36,14 @@ class Application {
     SequenceNumber sequence;  // the slot that executed it
     Results results;
     std::uint64_t work = 0;    // the work done just now, in the units of breakwater/state_machine.hpp
-    std::size_t commands = 0;  // how many ran just now; call headers and repeated calls do not count
+    std::size_t commands = 0;  // the commands that ran just now, without call headers and repeated calls
   };
   // The caller guarantees that slots come in order, each once. Throws CommandFailure.
   std::vector<Answer> apply(const Committed& slot);
-  // What each client's lists and searches cost in the last slot.
+  // The extra work, such as lists and searches, that each client's commands cost in the last slot.
   const std::map<ClientId, std::uint64_t>& extra_work() const { return extra_work_; }
 
-  // Returns the answer if the request has executed or is spent, and so needs no ordering. Otherwise returns nothing.
+  // Returns the answer if the request has executed, or is too old to execute, and so needs no slot. Otherwise nothing.
   std::optional<Answer> cached_answer(const RequestPtr& request) const;
   // Like cached_answer(), but returns only the size of the results in bytes, because the answer may be long.
   std::optional<std::size_t> cached_result_bytes(const Request& request) const;
@@ -54,7 +54,7 @@ class Application {
     return sessions_.last_position(client, session);
   }
 
-  // See CallTable::usage().
+  // How full the idempotency table is, or the service's table of tombstones if that is fuller: from 0 to 1.
   double call_table_usage(AgreedTime clock) const {
     return std::max(calls_.usage(settings_, clock), machine_.tombstone_usage(settings_, clock));
   }
@@ -67,7 +67,7 @@ class Application {
   // True when a read-only request would give the same results at the agreed time `later`, which no slot has reached
   // yet. That is the case if no hold or lease that it reads ends before then.
   bool reads_same_at(const Request& request, AgreedTime later) const;
-  // The current results of a read-only request. Reading changes nothing, and does not spend the request number.
+  // The results of a request, with their cost. read() gives them for a read-only request, and changes nothing.
   struct Done {
     Results results;
     std::uint64_t work = 0;
@@ -75,7 +75,7 @@ class Application {
   };
   Done read(const Request& request) const { return read(request, now_); }
 
-  // Later slots execute under this configuration's settings and protocol version. No leaf changes.
+  // Makes later slots execute under this configuration's settings and protocol version. No leaf of the state changes.
   void enter(const ChainEntry& chain_entry);
   const GroupState& group() const { return group_; }
   std::vector<ClientId> take_invalidated_clients() { return group_.take_invalidated_clients(); }
@@ -121,7 +121,7 @@ class Application {
   std::uint64_t unhashed_work_ = 0;
   AgreedTime now_;  // the highest time that a slot has proposed; stored in leaf "t"
   bool now_changed_ = false;
-  std::vector<std::vector<Record>> unsaved_;  // per bucket, by key: leaves as they are in tree_, sealed
+  std::vector<std::vector<Record>> unsaved_;  // per bucket, sorted by key: the changed leaves, with checksums
 };
 
 }  // namespace breakwater

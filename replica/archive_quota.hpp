@@ -20,7 +20,7 @@ class ArchiveQuota {
   std::expected<std::vector<Record>, StoreError> reclaim_space(std::span<const Record> records);
 
  private:
-  // How often to check. If space is short, we drop twice as many slots as were added since the last check.
+  // How often the size is checked. If space is short, twice as many slots go as were added since the last check.
   static constexpr std::size_t kSlotsBetweenChecks = 64;
 
   const Store& store_;

@@ -60,7 +60,7 @@ std::optional<Applied> CallTable::admit(const Attempt& attempt, const StateMachi
                                         const CommandContext& context) {
   if (attempt.key) {
     records_.drop_expired_page(context.now);
-    // If both tables have the key, then repeat() has copied it from the reserve, with a later expiry.
+    // If both tables have the key, then renew() has copied the record from the reserve, with a later expiry.
     auto first = records_.find(*attempt.key, context.now);
     if (!first) first = reserve_.find(*attempt.key, context.now);
     if (first && !mutant(Mutant::call_forgotten)) return repeat(*first, attempt, context);
@@ -96,8 +96,8 @@ Applied CallTable::repeat(const ExpiringTable::Entry& first, const Attempt& atte
   return renew(std::move(answer), first, attempt, context);
 }
 
-// This attempt may have a later deadline than the first. The record must last for a window beyond it, or a copy of this
-// attempt would get deadline_passed. To refuse the attempt would not prevent that.
+// This attempt may have a later deadline than the first. The record must last for an idempotency window beyond that
+// deadline, or a copy of this attempt would get deadline_passed. Refusing the attempt would not prevent that.
 Applied CallTable::renew(Applied answer, const ExpiringTable::Entry& first, const Attempt& attempt,
                          const CommandContext& context) {
   if (is_beyond_any_window(attempt.deadline, context.now)) return refusal(CallStatus::deadline_too_far);
@@ -123,8 +123,8 @@ bool CallTable::was_too_far(const Attempt& attempt, AgreedTime now) const {
   return !far_deadlines_.is_empty() && far_deadlines_.find(key_with_deadline(attempt), now).has_value();
 }
 
-// A copy of this attempt must not execute when its deadline has come within the window. These records may last for
-// days. So they have a small table of their own, and a caller with a wrong clock takes no room from other calls.
+// Remembers the refusal, because a copy of this attempt must not execute once its deadline is near enough. Such records
+// may last for days. So they have a small table of their own, where they take no room from other calls.
 Applied CallTable::refuse_as_too_far(const Attempt& attempt, const CommandContext& context) {
   constexpr std::uint64_t kShareOfCapacity = 16;
   const bool is_kept = !is_beyond_any_window(attempt.deadline, context.now);

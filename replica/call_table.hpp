@@ -8,9 +8,9 @@
 
 namespace breakwater {
 
-// A record holds the fingerprint of the call's commands, then the CallResult that later attempts get. The leaves of the
-// records begin with "c", those of the reserve with "r", and those of refused deadlines with "d". "w" holds the
-// WindowHistory. Deterministic; one thread.
+// A record holds a digest of the call's commands, then the CallResult that later attempts get. A follow-up is a command
+// that continues or finishes earlier work; a reserve keeps its record if the table is full. Leaf keys begin with "c"
+// (records), "r" (reserve), "d" (refused deadlines) or "w" (the WindowHistory). Deterministic; one thread.
 class CallTable {
  public:
   // Longer results are not kept, so that no leaf grows large. A later attempt then learns only that the call executed.
@@ -20,14 +20,14 @@ class CallTable {
     Attempt(const CallHeader& header, std::span<const ByteView> of_call, const CommandContext& context);
     std::span<const ByteView> commands;
     AgreedTime deadline;
-    std::optional<Digest> key;  // of the client and its idempotency key
+    std::optional<Digest> key;  // the digest of the client's id and the idempotency key
     Digest fingerprint;
   };
 
   // Call it before each slot's requests. `before` is the previous slot's agreed time. The context's client is ignored.
   void begin_slot(AgreedTime before, const CommandContext& context);
-  // Returns the result of the attempt's header if its commands must not run. Otherwise the caller runs them, and then
-  // calls remember() if the attempt has a key and does not turn out to be `busy`.
+  // If the attempt's commands must not run, returns the result for its call header. Otherwise the caller runs them, and
+  // then calls remember() if the attempt has a key and does not turn out to be `busy`.
   std::optional<Applied> admit(const Attempt& attempt, const StateMachine& service, const CommandContext& context);
   // `result` is the encoded CallResult for later attempts.
   void remember(const Attempt& attempt, const CommandContext& context, ByteView result);
@@ -43,7 +43,7 @@ class CallTable {
 
  private:
   Applied repeat(const ExpiringTable::Entry& first, const Attempt& attempt, const CommandContext& context);
-  // Takes the first outcome, and returns it, or the refusal that replaces it.
+  // Extends the record's life to suit this attempt's deadline. Returns `answer`, or a refusal in its place.
   Applied renew(Applied answer, const ExpiringTable::Entry& first, const Attempt& attempt,
                 const CommandContext& context);
   bool was_too_far(const Attempt& attempt, AgreedTime now) const;

@@ -11,8 +11,8 @@
 
 namespace breakwater {
 
-// The state may be half changed, so the Application that threw it must not be used again. what() is one line with the
-// slot and the command. It does not allocate, because memory may have run out.
+// The state may be half changed, so the Application that threw this must not be used again. what() is one line with the
+// slot and the command. The exception allocates nothing, because memory may have run out.
 class CommandFailure : public std::exception {
  public:
   CommandFailure(SequenceNumber slot, ClientId client, ByteView command, std::string_view why,

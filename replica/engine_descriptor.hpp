@@ -20,8 +20,8 @@ struct MessageTrace;   // likewise
 
 // What a replica process or the simulator gives to the engine of one replica in one configuration.
 struct EngineContext {
-  Digest group;                   // the id that clients sign
-  const ChainEntry& chain_entry;  // valid only during the call
+  Digest group;                   // the group's id, which clients sign
+  const ChainEntry& chain_entry;  // the configuration; valid only during the call of make_factory
   ReplicaId self;
   Signer& signer;            // it outlives the factory and its engines
   std::uint64_t secret = 0;  // a random number that no other replica knows
@@ -39,7 +39,7 @@ struct EngineSetting {
 // `make_factory`, `encode`, `decode` and `proofs`. The defaults describe an engine with a leader and trusted members.
 struct EngineDescriptor {
   std::string_view name;   // for cluster.toml and --engine; at most 32 bytes
-  std::string_view title;  // for sentences
+  std::string_view title;  // the name as it is written in sentences
 
   // --- the fault model
 
@@ -53,7 +53,7 @@ struct EngineDescriptor {
 
   // --- roles and words
 
-  ReplicaRole leading_role = ReplicaRole::leader;      // of the replica that orders requests
+  ReplicaRole leading_role = ReplicaRole::leader;      // the role of the replica that orders requests
   ReplicaRole following_role = ReplicaRole::follower;  // of the other working replicas
   std::string_view view_word = "view";                 // what the engine calls a ViewNumber
   std::string_view slot_word = "slot";                 // what it calls a SequenceNumber
@@ -72,10 +72,10 @@ struct EngineDescriptor {
 
   // --- a replica
 
-  // Never returns null.
+  // Makes the factory of one replica's engines. Never returns null.
   std::unique_ptr<EngineFactory> (*make_factory)(const EngineContext&) = nullptr;
-  // The codec of the engine's own messages. Bytes 4 to 7 of a frame tell it from those of state transfer and of
-  // reconfiguration, so put a constant of the engine there. `decode` gets hostile input, and authenticates nothing.
+  // The codec of the engine's own messages. Put a constant of the engine in bytes 4 to 7 of each frame, to tell it from
+  // frames of state transfer and reconfiguration. `decode` gets hostile input, and authenticates nothing.
   Bytes (*encode)(const Message&) = nullptr;
   std::expected<MessagePtr, RejectReason> (*decode)(ByteView frame, const Configuration&) = nullptr;
 
@@ -86,7 +86,7 @@ struct EngineDescriptor {
 
   // --- the engine's normal case, from which `bench` derives its lower bounds, and the health check finds broken links
 
-  // How often the members vote on a slot; 0 if the leader decides alone. The leader's proposal is its first vote.
+  // How many rounds of votes a slot needs; 0 if the leader decides alone. A proposal counts as the leader's first vote.
   std::uint32_t vote_phases = 0;
   // If true, every member hears all others, counts the votes, and replies to clients. If false, only the leader does.
   bool broadcasts_votes = false;
@@ -125,12 +125,12 @@ struct EngineDescriptor {
   }
 };
 
-// The registered engines, the default first. A configuration names its engine in signed bytes, so this folder must
-// look names up. It only declares these three functions; sdk/engines.cpp defines them.
+// The registered engines, the default first. A configuration gives its engine by name, so code in replica/ must look
+// names up. These three functions are only declared here; sdk/engines.cpp defines them.
 std::span<const EngineDescriptor* const> engines();
 // Returns null for a name that no engine has.
 const EngineDescriptor* find_engine(std::string_view name);
-// Returns all names for a message, each between two `quote`s, joined by " or ".
+// Returns the names of all engines, for an error message: each between two `quote`s, joined by " or ".
 std::string engine_names(std::string_view quote = "\"");
 
 }  // namespace breakwater

@@ -1,4 +1,4 @@
-// The lab may run a group too small to survive a Byzantine replica, to show why. `init` and `group change` refuse one.
+// The smallest group that the lab may run. To show why, it may be too small to survive a liar; `init` refuses that.
 #pragma once
 
 #include "replica/engine_descriptor.hpp"

@@ -10,7 +10,7 @@ namespace breakwater {
 
 inline constexpr std::size_t kBucketPrefixBytes = 2;
 
-// The own key of the leaf with the agreed time, a u64 of microseconds.
+// The key, without the bucket prefix, of the leaf that holds the agreed time as a u64 of microseconds.
 inline const Bytes kTimeKey = to_bytes("t");
 
 inline Bytes bucket_prefix(std::uint32_t bucket) {

@@ -14,7 +14,7 @@ namespace breakwater {
 namespace {
 
 constexpr std::size_t kCheckpointsPerSource = 4;
-// Each answer costs the member time, and the learner a synced write. So a reader of a busy group asks less often.
+// Each answer costs the member time, and the learner a synced write. So above this rate, a reader asks less often.
 constexpr std::size_t kBusyBytesPerTick = 2048;
 
 bool learner_checks_slots() { return !mutant(Mutant::learner_believes); }
@@ -91,13 +91,13 @@ bool Learner::on_response(ReplicaId from, const CatchUpResponse& m) {
   }
   pull_.received(from, bytes);
   const bool is_new = pull_.answered(from, m.number);
-  // A Byzantine member may be the only one with the old slots, and send them slowly. Only a reader keeps waiting then.
+  // A liar may be the only member with the old slots, and send them slowly. Only a reader (no member) keeps waiting.
   if (taken() > before && (parts_.wants_every_slot || !are_slots_gone())) stuck_ticks_ = 0;
   consider_fetch();
   return is_new;
 }
 
-// A reader that installs a checkpoint loses the slots before it for good. So it waits until n-f members lack the slots.
+// Whether members have dropped the next slot. A reader that must see every slot believes that only of n-f members.
 bool Learner::are_slots_gone() const {
   const Quorums quorums = parts_.chain.latest().configuration.quorums();
   const auto lacking = std::ranges::count_if(sources_, [](const auto& other) { return other.second.lacks_next_slot; });
@@ -148,8 +148,8 @@ bool Learner::take_next(const Bytes& record) {
 }
 
 bool Learner::is_witnessed(ReplicaId from, SequenceNumber n, ByteView record) {
-  // A member that has left is trusted for its own configuration: without certificates, no member may lie. If one did,
-  // the state root in the reconfiguration will show it.
+  // A member that has left is trusted for the slots of its own configuration, because an engine without certificates
+  // assumes that no member lies. If one did, the state root in the reconfiguration will show it.
   if (sources_.at(from).has_left) return parts_.chain.reconfigurations().back().previous == chain_entry_.name;
   if (weak_ == 1) return true;
   if (n > taken().plus(kMaxSlotsPerAnswer)) return false;
@@ -189,7 +189,7 @@ void Learner::tick(AgreedTime) {
   const bool is_stalled = parts_.max_lag == kNever ? are_slots_gone() : !pull_.is_waiting();
   stuck_ticks_ = is_behind ? stuck_ticks_ + (is_stalled ? 1 : 0) : 0;
   if (wants_slots() && ticks_ >= next_request_at_) ask_for_slots();
-  // Polls take bandwidth from a learner that is catching up.
+  // Polls (requests for no data) take bandwidth, so a learner that is catching up sends fewer.
   const std::uint64_t pause = is_behind && !needs_checkpoint() ? 3 * Pull::kPollTicks : Pull::kPollTicks;
   for (const auto& [id, source] : sources_) {
     if (pull_.poll(id, requests_ + 1, pause)) ask(id, 0);
@@ -253,7 +253,7 @@ std::optional<Snapshot> Learner::best_checkpoint() const {
   return best;
 }
 
-// Whether the learner's state differs from one that the chain names. If it matched, its owner would have replaced it.
+// Whether only a fetched state can help. A state that matched its configuration's end would have ended this learner.
 bool Learner::has_diverged() const {
   if (executed_ < parts_.chain.first_state().slot) return true;  // no slots lead to the state of a restored group
   if (executed_ < parts_.chain.last_outdated_slot()) return true;

@@ -15,27 +15,27 @@
 
 namespace breakwater {
 
-// It accepts a slot that has a valid certificate or, under an engine without certificates, that a weak quorum sent. It
-// accepts a checkpoint that the chain of configurations names, or that a weak quorum names. It works in one
-// configuration; its owner replaces it at a reconfiguration. One thread.
+// A learner accepts a slot that has a valid certificate or, under an engine without certificates, that a weak quorum
+// sent. It accepts a checkpoint from the chain of configurations, or one that a weak quorum reports. It works in one
+// configuration; its owner replaces it at a reconfiguration. A reader is a learner that is no member. One thread.
 class Learner final : public Engine {
  public:
   static constexpr std::uint64_t kStuckTicks = 100;  // after so long without a slot, it fetches a checkpoint instead
   // A value for Parts::max_lag: fetch a checkpoint only if members have answered that they lack the needed slots.
   static constexpr std::uint64_t kNever = UINT64_MAX / 2;
 
-  // What it refers to must outlive the learner, and the chain must not grow while the learner gets input.
+  // Whatever Parts refers to must outlive the learner, and the chain must not grow while the learner gets input.
   struct Parts {
     ReplicaId self;
     const Chain& chain;
     MembershipRecord membership;
-    const EngineFactory& archive;                 // of the configuration in `membership`
+    const EngineFactory& archive;                 // decodes the slots of the configuration in `membership`
     std::function<bool(ByteView record)> proves;  // checks a slot's certificate; empty if that configuration has none
-    std::vector<ReplicaId> sources;               // members, and those who just left; empty if this replica has left
+    std::vector<ReplicaId> sources;  // whom to ask: members and recent leavers; empty if this replica has left
     bool joins_latest;  // it will vote in the latest configuration, so it must not execute that configuration's slots
-    std::uint64_t max_lag;          // in slots; further behind, it fetches a checkpoint, and doubles this limit
-    bool wants_every_slot = false;  // a reader: it takes slots however slowly they come
-    // For a reader: returns its own history digest of a slot. It ignores the members whose history differs.
+    std::uint64_t max_lag;          // if more slots behind, it fetches a checkpoint, and doubles this limit
+    bool wants_every_slot = false;  // set for a reader, which takes slots however slowly they come
+    // For a reader: returns a digest of its own log up to a slot. The reader ignores members whose digest differs.
     std::function<HistoryDigest(SequenceNumber)> history_digest = {};
   };
   Learner(Parts parts, const Recovered& recovered);
@@ -43,9 +43,9 @@ class Learner final : public Engine {
   // Differs from Parts::membership once a later configuration's checkpoint is installed. The learner is idle then.
   const MembershipRecord& membership() const { return parts_.membership; }
   struct Sources {
-    std::size_t heard = 0, not_ahead = 0;          // the members that answer; those of them that claim no later slot
-    std::size_t recent = 0;                        // those that have answered lately
-    std::optional<SequenceNumber> quorum_at_most;  // a quorum of those has executed no later slot
+    std::size_t heard = 0, not_ahead = 0;          // how many members answer; how many of them are not ahead
+    std::size_t recent = 0;                        // how many have answered within kStuckTicks
+    std::optional<SequenceNumber> quorum_at_most;  // a quorum of the recent ones has executed no slot above this
     bool contradict = false;                       // most members have another history than this reader
   };
   Sources sources() const;
@@ -71,7 +71,7 @@ class Learner final : public Engine {
     bool contradicts = false;          // its last history digest differed from this reader's
     bool lacks_next_slot = false;      // it is ahead, and has answered without the next slot
     bool has_left = false;             // it is not in the latest configuration, so it is never part of a weak quorum
-    std::deque<Snapshot> checkpoints;  // the last few that it named
+    std::deque<Snapshot> checkpoints;  // the last few that this member has reported
   };
   struct Taken {
     Committed slot;
@@ -113,12 +113,12 @@ class Learner final : public Engine {
   std::deque<Taken> waiting_;  // the slots after delivered_
   std::map<SequenceNumber, std::map<ReplicaId, Digest>> witnesses_;
   Pull pull_;
-  std::uint64_t requests_ = 0;  // sent so far
+  std::uint64_t requests_ = 0;  // how many requests were sent so far
   std::uint64_t ticks_ = 0, answered_at_ = 0, next_request_at_ = 0, next_fetch_at_ = 0;
   std::uint64_t stuck_ticks_ = 0;
   std::optional<Snapshot> fetching_;
   bool has_moved_ = false;
-  bool has_run_ = false;  // its owner has had the chance to replace it
+  bool has_run_ = false;  // a round has ended, so the owner has had a chance to replace this learner
 };
 
 }  // namespace breakwater

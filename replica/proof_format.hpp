@@ -53,15 +53,15 @@ class ContradictionFinder {
   virtual ~ContradictionFinder() = default;
   // Takes the verified certificate of a disputed slot, or of a checkpoint.
   virtual void add_certificate(const Certificate& certificate) = 0;
-  // Takes an unverified record that the engine wrote to Table::transcripts.
+  // Adds an unverified record of Table::transcripts, such as a new-view that a replica has stored.
   virtual void add_transcript(ByteView record) = 0;
   // Returns the number of distinct authentic transcripts.
   virtual std::uint64_t transcripts() const = 0;
-  // Returns at most one piece per signer, kind, view and slot, in order. The caller must verify them.
+  // Returns at most one piece of evidence per signer, kind, view and slot, in order. The caller must verify each.
   virtual std::vector<EvidenceSummary> contradictions() const = 0;
 };
 
-// Checks what the members of one configuration signed. No check has a default.
+// Checks what the members of one configuration signed. An engine must implement every check.
 class ProofChecker {
  public:
   virtual ~ProofChecker() = default;
@@ -98,19 +98,19 @@ struct ProofFormat {
   // Returns a record for each slot that these journal records vote for, in order. An engine that signs nothing uses the
   // layout of its archive.
   std::vector<Bytes> (*undecided_slots)(const JournalRecords& journal) = nullptr;
-  // If true, a new primary keeps the vote of the highest view in each slot. If false, it takes the newest log.
+  // How a restore picks undecided slots. True: each slot's vote of the highest view. False: the newest whole log.
   bool votes_per_slot = false;
 
   // An engine has the next three if and only if it signs. `group` is the group's id. `keys` must outlive the result.
   std::unique_ptr<ProofChecker> (*make_checker)(const SignatureChecker& keys, const Digest& group,
                                                 const ChainEntry& chain_entry) = nullptr;
-  // The journal's keys for the Certificate of the stable checkpoint, and for the replica's own SignedStatement on one.
+  // The journal's keys for the stable checkpoint's Certificate, and for the replica's own vote on a checkpoint.
   Bytes (*stable_checkpoint_key)() = nullptr;
   Bytes (*checkpoint_vote_key)(SequenceNumber checkpoint) = nullptr;
 
   // Returns nothing if the bytes are not evidence of this engine.
   std::optional<EvidenceSummary> (*read_evidence)(ByteView bytes) = nullptr;
-  // The most that a correct replica keeps. An audit reads no more than this from one store.
+  // How much evidence per accused, and how many transcripts, a correct replica keeps. An audit reads no more.
   std::size_t evidence_per_accused = 0;
   std::size_t transcripts_kept = 0;
 

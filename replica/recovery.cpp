@@ -11,7 +11,7 @@ namespace breakwater {
 
 namespace {
 
-// A key of Table::evidence begins with the member's id, and with four bytes of the configuration's name.
+// Whether evidence still counts. Its key begins with the member's id and four bytes of the configuration's digest.
 bool still_convicts(ByteView key, const Chain& chain) {
   Reader in(key);
   const ReplicaId id(in.u32());
@@ -72,7 +72,7 @@ std::expected<void, StoreError> Replica::restore() {
       decoded = damage_in(store, fmt::format("archived slot {} does not decode", to_hex(key)));
       return false;
     }
-    if (slot->sequence != executed_.next()) return false;  // no slot after a gap was delivered
+    if (slot->sequence != executed_.next()) return false;  // a slot after a gap was never executed
     const std::vector<Application::Answer> answers = application_.apply(*slot);
     notify(&ReplicaObserver::on_replay, *slot, answers);
     executed_ = slot->sequence;

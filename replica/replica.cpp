@@ -54,7 +54,7 @@ std::optional<RejectReason> Replica::admit(const RequestHead& request) const {
   return is_wasted ? refusal : std::nullopt;
 }
 
-// Any peer has correctly signed old requests, from batches. It must not be able to fill the queue by relaying them.
+// Any peer has correctly signed old requests, from batches. screen() keeps it from filling the queue by relaying them.
 std::expected<MessagePtr, RejectReason> Replica::admit(MessagePtr message, std::optional<ReplicaId> from) const {
   auto admitted = screen(message, from);
   const std::optional<RejectReason> refusal = admitted ? std::nullopt : std::optional(admitted.error());
@@ -75,7 +75,7 @@ std::expected<MessagePtr, RejectReason> Replica::screen(MessagePtr message, std:
 bool Replica::add_request_auth(ClientId client, KeyVersion key, const RequestAuth& request_auth) {
   const ClientEntry* const entry = is_paused() ? nullptr : group().client(client);
   if (entry == nullptr) return false;
-  // An operator's signature is always checked at once. So its authenticator is counted, but matches no request.
+  // An operator's signature is always checked at once. So the engine gets the authenticator without its digest.
   const bool may_defer = entry->role != ClientRole::operator_role || mutant(Mutant::operator_deferred);
   return engine_->add_request_auth(client, key, may_defer ? request_auth : RequestAuth{request_auth.number, {}});
 }
@@ -172,8 +172,8 @@ void Replica::resend_reply(const RequestPtr& request) {
   answer(*application_.cached_answer(request), status.view);
 }
 
-// A read without a slot sees the time of the last slot. So it needs its own slot if a hold or lease has ended since.
-// Long lists also need slots, because clients take turns for slots.
+// Whether a request may be answered without a slot. Such a read sees the time of the last slot, so it needs a slot if a
+// hold or lease has ended since. Long lists also need slots, because clients take turns for slots.
 bool Replica::may_be_read(const Request& request) const {
   return parts_->factory.serves_reads && application_.only_reads(request) && application_.is_cheap(request) &&
          application_.reads_same_at(request, wall_clock_);
@@ -215,7 +215,7 @@ void Replica::perform() {
   if (done) run_transfer();  // a fetch that the engine asked for begins at once
 }
 
-// Returns consecutive records of the archive, until they fill the window. A slot may not be archived yet, or any more.
+// Returns consecutive archived slots, until they reach `window` bytes. Stops at a slot that the archive lacks.
 std::vector<Bytes> Replica::read_slots(SequenceNumber first, SequenceNumber last, std::size_t window) {
   std::vector<Bytes> slots;
   std::size_t bytes = 0;
@@ -341,7 +341,7 @@ Execution Replica::execute(const Committed& slot) {
     execution.spent.emplace_back(id, SpentNumbers::all());
   std::set<ClientId> served;
   for (const Application::Answer& a : answers) {
-    if (a.verdict != SessionVerdict::fresh) continue;  // it moves no window and costs no work
+    if (a.verdict != SessionVerdict::fresh) continue;  // a request that did not execute now changes no session
     if (served.insert(a.request->client).second)
       execution.spent.emplace_back(a.request->client, application_.spent(a.request->client));
     execution.fresh.emplace_back(a.request->client, a.request->number);
@@ -415,7 +415,7 @@ void Replica::answer(const Application::Answer& a, ViewNumber view) {
 
 // Answers a read. The state includes everything decided before the read arrived. The request number stays unspent.
 void Replica::answer(const RequestPtr& read) {
-  if (!application_.only_reads(*read)) return count_rejected(RejectReason::bad_structure);  // a Byzantine leader
+  if (!application_.only_reads(*read)) return count_rejected(RejectReason::bad_structure);  // only a liar sends this
   const Application::Done done = application_.read(*read);
   notify(&ReplicaObserver::on_read, *read, done);
   answer({read, SessionVerdict::fresh, executed_, done.results}, engine_->status().view);
@@ -438,7 +438,7 @@ SnapshotPtr Replica::load_snapshot() {
   return std::make_shared<Snapshot>(Snapshot{*checkpoint, std::move(slot), Digest::from(*root).value_or(Digest{})});
 }
 
-// Erases the roots, and the archived slots that are not kept as past history (replica/superseded_history.hpp).
+// Erases the roots, and the archived slots that are not kept for audits (replica/superseded_history.hpp).
 std::expected<void, StoreError> Replica::supersede_history(const Install& install, std::vector<Record>& records) const {
   const SequenceNumber last = install.snapshot.sequence;
   const auto erase = [&](Table table, ByteView key) {
@@ -448,7 +448,7 @@ std::expected<void, StoreError> Replica::supersede_history(const Install& instal
     return install.keeps_slots_from && sequence_of_key(key) >= install.keeps_slots_from &&
            !mutant(Mutant::install_erases);
   };
-  // Stop at the first slot that is kept. Reading gigabytes of kept slots would let the group get a window ahead again.
+  // Stop at the first slot that is kept. Reading gigabytes of kept slots would put this replica far behind again.
   const auto expired = parts_->store.scan_keys(Table::archive, [&](ByteView key) {
     if (is_kept(key)) return false;
     erase(Table::archive, key);
@@ -473,13 +473,13 @@ std::expected<void, StoreError> Replica::supersede_history(const Install& instal
   if (!past) return past;
   auto checkpoints = installed_checkpoints(parts_->store);
   if (!checkpoints) return std::unexpected(checkpoints.error());
-  // Forget the boundaries between histories whose slots are no longer kept.
+  // Forget the installed checkpoints that lie below the first slot that is kept.
   checkpoints->erase(checkpoints->begin(), checkpoints->lower_bound(install.keeps_slots_from.value_or(last)));
   checkpoints->insert(last);
   records.push_back(installed_checkpoints_record(*checkpoints));
   auto states = installed_states(parts_->store);
   if (!states) return std::unexpected(states.error());
-  // Keep an installed root as long as a slot that executed on it. A superseded slot may have run on any earlier state.
+  // Keep an installed root while any slot that executed on it is kept. A moved slot may have run on any earlier state.
   const auto first_kept = states->lower_bound({install.keeps_slots_from.value_or(last), Digest{}});
   if (first_kept != states->begin() && !keeps_older_past) states->erase(states->begin(), std::prev(first_kept));
   states->emplace(last, install.snapshot.root);

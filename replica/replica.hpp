@@ -46,15 +46,15 @@ struct ReplicaParts {
   MessageSender& message_sender;
   EngineFactory& factory;
   ExecutionSettings execution = {};
-  // Fault injection: a decorator around the engine; empty for a correct replica.
+  // For fault injection: wraps the engine in a Byzantine one. Empty for a correct replica.
   std::function<std::unique_ptr<Engine>(std::unique_ptr<Engine>)> decorate = {};
   ReplicaObserver* observer = nullptr;  // the first observer, which also sees the recovery; enter() ignores it
   std::uint64_t archive_bytes = 0;      // the disk space limit for decided slots; 0 limits only their number
-  // These three come from a Reconfigurator. Without a configuration, the group cannot change.
+  // These three come from a Reconfigurator. If `chain_entry` is null, the group cannot change.
   const ChainEntry* chain_entry = nullptr;
   const Chain* chain = nullptr;                       // the chain that holds `chain_entry`
-  std::optional<std::vector<ReplicaId>> donors = {};  // of state; by default, the others in the roster
-  bool keys_are_new = false;                          // see Recovered
+  std::optional<std::vector<ReplicaId>> donors = {};  // whom to fetch state from; by default, the others in the roster
+  bool keys_are_new = false;                          // this process knows that its keys have never voted
 };
 
 struct ReplicaCounters {
@@ -68,7 +68,7 @@ struct ReplicaCounters {
 // One thread. The parts must outlive it.
 class Replica final : private EffectHandler {
  public:
-  static constexpr std::uint64_t kRetryTicks = 100;  // a second, by default
+  static constexpr std::uint64_t kRetryTicks = 100;  // ticks between retries on a full disk; a second, by default
 
   // Loads the last checkpoint, applies the archived slots after it, and creates the engine from its journal. An error
   // names the damage. The store then cannot be trusted, and the replica does not start.
@@ -86,9 +86,9 @@ class Replica final : private EffectHandler {
   // Answers from the session table, passes the request to the engine, or redirects the client.
   // Returns whether the engine took it.
   bool request(Verified<RequestPtr> request);
-  // `key` is the version of the key whose channel the authenticator came over. Returns whether it was useful.
+  // Passes on a client's request authenticator; see Engine::add_request_auth(). Returns whether it was useful.
   bool add_request_auth(ClientId client, KeyVersion key, const RequestAuth& request_auth);
-  // Checks the deferred signatures that the engine has asked for. Call it before each tick.
+  // Checks the client signatures that the engine had put off, and now wants checked. Call it before each tick.
   void verify_deferred(const GateAuthenticator& gate);
   void tick(AgreedTime wall_clock);
   void set_timing(const Timing& timing) { engine_->set_timing(timing); }
@@ -122,7 +122,7 @@ class Replica final : private EffectHandler {
   const Application& application() const { return application_; }
   // Returns what this replica knows of the slot's digests. For an old slot it reads the archive, and adds to `cost`.
   HistoryDigest history_digest(SequenceNumber slot, std::size_t* cost = nullptr);
-  std::uint64_t fetched_bytes() const { return transfer_.fetched_bytes(); }  // of state, in all
+  std::uint64_t fetched_bytes() const { return transfer_.fetched_bytes(); }  // the total of all state transfers
   // How far agreed time is ahead of this replica's clock. No hold or lease ends until the clock has caught up.
   std::uint64_t time_ahead_us() const {
     const std::uint64_t agreed = application_.now().value;
@@ -187,16 +187,16 @@ class Replica final : private EffectHandler {
   Application application_;
   std::unique_ptr<Engine> engine_;
   EffectLoop effects_;
-  std::optional<StoreError> out_of_space_;  // the no_space error of the pending transaction
+  std::optional<StoreError> out_of_space_;  // set while paused: the error of the transaction that found no space
   bool transfer_needs_space_ = false;       // that transaction belongs to state transfer
   std::uint64_t ticks_since_retry_ = 0;
   AgreedTime wall_clock_;  // at the last tick
   SequenceNumber executed_;
   RecentHistoryDigests history_digests_;
   StateTransfer transfer_;
-  DonorQuota quota_;                                 // limits what each peer may fetch: state, or slots for a learner
+  DonorQuota quota_;                                 // limits the bytes of state or slots that each peer may fetch
   std::map<ReplicaId, SequenceNumber> subscribers_;  // learners, with the last slot that each has
-  // The checkpoint that the next transaction saves: its sealed leaves and root, and the nodes of its tree.
+  // Records that join the next transaction: mainly a checkpoint's leaves and root, with their checksums.
   std::vector<Record> with_next_transaction_;
   struct UnsavedCheckpoint {
     SequenceNumber sequence;
@@ -204,12 +204,12 @@ class Replica final : private EffectHandler {
   };
   std::optional<UnsavedCheckpoint> unsaved_checkpoint_;
   std::map<SequenceNumber, SlotProof> proofs_;  // of the last kProofsKept slots
-  bool must_commit_ = false;                    // those records must not wait for the engine's next transaction
-  bool is_closed_ = false;                      // between close() and enter()
+  bool must_commit_ = false;  // with_next_transaction_ must not wait for the engine's next transaction
+  bool is_closed_ = false;    // between close() and enter()
   std::optional<Fetch> at_readiness_check_;
   std::optional<ArchiveQuota> archive_quota_;
-  SequenceNumber archive_start_;  // the quota has dropped the slots below this one
-  MessagePtr to_verify_;          // for the next verify_deferred()
+  SequenceNumber archive_start_;  // archive_quota_ has dropped the slots below this one
+  MessagePtr to_verify_;          // the proposal that the next verify_deferred() checks
   std::optional<StoreError> failure_;
   ReplicaCounters counters_;
   std::vector<ReplicaObserver*> observers_;

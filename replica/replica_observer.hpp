@@ -9,8 +9,8 @@
 
 namespace breakwater {
 
-// The replica calls it on its own thread, in the middle of a step. So an observer may read the replica, but must give
-// it no input. The arguments are valid only during the call. Transactions are numbered as in StoreHead.
+// The replica calls an observer on its own thread, in the middle of a step. So an observer may read the replica, but
+// must give it no input. The arguments are valid only during the call. Transactions are numbered as in StoreHead.
 class ReplicaObserver {
  public:
   using Answers = std::vector<Application::Answer>;
@@ -21,7 +21,7 @@ class ReplicaObserver {
   // A new engine has read the journal, or this observer was just added. It is not called without a configuration.
   virtual void on_start(const ChainEntry&, std::uint64_t /*transactions*/, SequenceNumber /*executed*/) {}
 
-  // Replica::admit() has admitted or refused a message whose channel it knows.
+  // Replica::admit() has admitted or refused a message, and knows whose channel the message came over.
   virtual void on_arrival(ReplicaId /*from*/, const Message&, std::optional<RejectReason>) {}
   // The authenticator or the engine has rejected a message that was admitted.
   virtual void on_refusal(const Message&, RejectReason) {}
@@ -29,7 +29,7 @@ class ReplicaObserver {
   virtual void on_deferred_verification_failed(const Message& /*proposal*/) {}
   virtual void on_evidence(const EvidenceFound&) {}
 
-  // Called before the commit. After a crash, only the next on_start() tells whether the records became durable.
+  // Called before a transaction commits. After a crash, only the next on_start() tells whether it became durable.
   virtual void on_write(std::span<const Record>, std::uint64_t /*transaction*/) {}
   virtual void on_durable() {}
   // Called before the message leaves.

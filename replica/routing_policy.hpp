@@ -19,7 +19,7 @@ class RoutingPolicy {
   virtual ~RoutingPolicy() = default;
 
   const Quorums& quorums() const { return quorums_; }
-  // Whether the replicas that do not order requests would check a request's signature.
+  // Whether the client sends authenticators: notes that let backups put off checking a request's signature.
   virtual bool sends_request_auths() const { return signs_requests; }
 
   // The replica that orders requests, as far as is known; `view` is what the client believes to be the view or term.
@@ -38,7 +38,7 @@ class RoutingPolicy {
   // The connection to this replica has ended, or could not be made.
   virtual void link_closed(ReplicaId) {}
 
-  bool signs_requests;  // replicas want a client's signature on its requests
+  bool signs_requests;  // whether the client must sign its requests
 
  private:
   Quorums quorums_;

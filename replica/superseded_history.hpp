@@ -13,8 +13,8 @@
 
 namespace breakwater {
 
-// This key in Table::meta lists the checkpoints whose states were installed, u64 each. The archive up to the last of
-// them is past history: it did not lead to the present state.
+// This key in Table::meta lists the checkpoints whose fetched states were installed, u64 each. The archived slots up to
+// the last of those checkpoints did not produce the present state, and are kept only for audits.
 inline Bytes installed_checkpoints_key() { return to_bytes("taken over"); }
 
 inline std::expected<std::set<SequenceNumber>, StoreError> installed_checkpoints(const Store& store) {
@@ -53,7 +53,7 @@ inline Record installed_states_record(const InstalledStates& states) {
   return {Table::meta, installed_states_key(), value.take()};
 }
 
-// In Table::transcripts: the slot, big-endian, and a digest of its record, since one slot may be superseded twice.
+// The key of a moved slot in Table::transcripts: its number, big-endian, and a digest, as a number may recur.
 inline Bytes superseded_slot_key(SequenceNumber sequence, ByteView record) {
   return Writer().ordered_u64(sequence.value).fixed(hash("past slot", record)).take();
 }

@@ -9,10 +9,10 @@
 
 namespace breakwater {
 
-// Enough to tell two digests apart, and the same as `log` shows.
+// The first 12 hex digits of a digest: enough to tell two apart, and what the command `log` shows.
 inline std::string short_hex(const Digest& digest) { return to_hex(digest.view().first(6)); }
 
-// Both ends are included.
+// The slots from `first` to `last`, both included.
 struct SlotRange {
   std::uint64_t first, last;
 };
@@ -36,14 +36,14 @@ struct MessageTrace {
 
   // Returns the batch that this message proposes, votes for, or reports as decided in `slot`, one of its slots.
   TracedBatch (*batch_at)(const Message&, std::uint64_t slot) = nullptr;
-  std::string_view vote = {};    // the phase in which it votes for its slots
-  std::string_view quorum = {};  // the kind of quorum that its author has, or it would not send this
+  std::string_view vote = {};    // the phase in which the message is a vote, such as "prepare"
+  std::string_view quorum = {};  // the quorum that the sender must have seen to send this, such as "prepared"
   std::string_view detail = {};  // a few words about the rest of the message
   bool is_about_view_change = false;
   bool is_from_elected_leader = false;
-  const Statement* lie = nullptr;           // the statement that it proves to be a lie
-  std::vector<std::uint32_t> signers = {};  // of the certificate that it carries
-  // The last slots that it takes into a new view, in their order.
+  const Statement* lie = nullptr;           // the statement that the message proves to be a lie
+  std::vector<std::uint32_t> signers = {};  // the signers of the certificate that the message carries
+  // The last kMaxCarriedSlots slots that the message carries into a new view, in order.
   std::vector<std::pair<SequenceNumber, Digest>> carried = {};
 };
 

@@ -18,7 +18,7 @@ inline constexpr std::size_t kMaxWaitingInputBytes = std::size_t{64} << 20;
 // A shorter input counts as this many bytes. That covers its bookkeeping, and limits how many inputs can wait.
 inline constexpr std::size_t kMinInputBytes = 8192;
 
-// All input from peers and clients enters here. A replica's process uses it like this:
+// All input enters here. A principal is the peer or client that sent it. A process uses the queue like this:
 //
 //   admits(), push()    each input as it arrives, undecoded, so that it costs little before its turn.
 //   take(), charge()    the next input in the fair order, and the time that it took to handle.
@@ -37,15 +37,14 @@ class AdmissionQueue {
   };
   using Entry = typename FairQueue<Principal, Input>::Entry;
 
-  // Called for each input that is dropped here.
   std::function<void(RejectReason)> on_drop = [](RejectReason) {};
-  // Called when a principal floods so fast that even dropping its input costs too much. Stop reading it for that time.
+  // Called when a principal floods so fast that even dropping its input costs too much: pause reading it that long.
   std::function<void(const Principal&, Time)> on_flood = [](const Principal&, Time) {};
-  // Set while this replica lags behind the group. It then rejects even correct messages, so a rejected input costs its
-  // sender tokens only if it was checked or answered.
+  // Set while this replica lags behind the group, and so rejects even correct messages. A rejected input then costs its
+  // sender tokens only if this replica checked a signature in it, or answered it.
   bool is_behind = false;
 
-  // Returns false, and drops the input, if the principal's bucket is empty. Call it before copying the input.
+  // Returns false, and drops the input, if the principal's token bucket is empty. Call it before copying the input.
   bool admits(const Principal& principal, std::size_t bytes, Time now) {
     if (!buckets_.is_empty(principal, now)) return true;
     dropped(principal, bytes, RejectReason::throttled, now);
@@ -75,7 +74,7 @@ class AdmissionQueue {
     charge(Principal::of(request.client), execution);
     buckets_.refill(Principal::of(request.client), 2 * InputWork{request.body.size(), 1}.price() + execution);
   }
-  // Call when a slot has executed. Each peer is credited tokens for a checkpoint vote, late votes and late relays.
+  // Call when a slot has executed. Each peer gets back the tokens for a checkpoint vote, late votes and late relays.
   void executed(const BatchPtr& batch, const Quorums& quorums) {
     Time tokens = InputWork{.signatures = 1}.price();
     if (batch != nullptr) {

@@ -26,7 +26,7 @@ void Batcher::end_slots(const RequestQueue& requests, std::uint64_t open, std::u
   for (; open_.size() > open; open_.pop_front()) {
     const auto& [opened_at_us, clients] = open_.front();
     if (now_us == opened_at_us) continue;
-    // Slots that were open at the same time end one after the other, so keep expecting the clients of the earlier ones.
+    // Slots that overlapped end one after the other, so keep expecting requests from the clients of the earlier ones.
     expected_ = std::max(requests.unproposed(), open_.back().opened_at_us < ended_at_us_ ? expected_ : 0);
     decided_slot_opened_us_ = opened_at_us;
     ended_at_us_ = now_us;
@@ -38,7 +38,7 @@ void Batcher::end_slots(const RequestQueue& requests, std::uint64_t open, std::u
   if (open == 0 && !lingers_since_us_ && now_us > ended_at_us_ + slot_time_us_) expected_ = 0;
 }
 
-// Returns how long the requests should wait for others, or nothing if they wait for an open slot.
+// Returns how long the queued requests should wait for more, or nothing if they must wait for a slot's decision.
 std::optional<std::uint64_t> Batcher::linger_time_us(const RequestQueue& requests, std::uint64_t open,
                                                      const Timing& timing) const {
   const std::size_t waiting = requests.unproposed(), in_flight = requests.size() - waiting;
@@ -48,7 +48,7 @@ std::optional<std::uint64_t> Batcher::linger_time_us(const RequestQueue& request
   const std::size_t expected = std::min(expected_ + (open > 0 && expected_ > 1 ? 1 : 0), max_batch_requests_ / 2);
   const bool is_far = timing.round_trip_ticks(tick_us_) > 0, is_complete = is_far || has(expected);
   if (open == 0) return is_complete ? 0 : std::min(slot_time_us_ / 2, tick_us_);
-  // A client with a backlog would fill every free slot with its quantum, and light clients would wait behind all these.
+  // A client with a backlog would put its share into every free slot, and light clients would wait behind all those.
   const auto has_backlog = [&](const auto& client) {
     return requests.unproposed_work_of(client.first) >= max_batch_requests_ * kMinRequestWork;
   };
@@ -58,8 +58,8 @@ std::optional<std::uint64_t> Batcher::linger_time_us(const RequestQueue& request
                   (active_.size() < max_batch_requests_ && std::ranges::any_of(active_, has_backlog)));
   if (is_complete && has(in_flight) && !is_held_back) return 0;
   if (!is_far) return std::nullopt;
-  // Distant clients send again only several slots later. So wait for all recent clients, unless the load is too light
-  // for them to share slots. Half of the pipeline is reserved for requests that have already waited.
+  // A distant client's next request arrives only several slots later. So wait for all recent clients, unless the load
+  // is too light for them to share slots. Half of the pipeline is reserved for requests that have already waited.
   const auto is_back = [&](const auto& client) { return requests.unproposed_of(client.first) > 0; };
   const bool are_all_back = in_flight <= open || std::ranges::all_of(active_, is_back);
   return are_all_back && !is_held_back && open < max_open(timing) / 2 ? 0 : tick_us_;

@@ -24,7 +24,7 @@ class Batcher {
   static std::uint64_t max_open(std::uint64_t pipeline, std::uint64_t round_trip_ticks) {
     return pipeline * (1 + round_trip_ticks);
   }
-  // Returns the requests for the next slot, or none if it should not open yet. `open` counts the undecided slots.
+  // Returns the requests for the next slot, or none if it is too early to propose. `open` counts the undecided slots.
   std::vector<RequestPtr> next_requests(RequestQueue& requests, std::uint64_t open, const Timing& timing);
   // When to call next_requests() again; 0 if only an input can change its answer.
   std::uint64_t wake_time_us(const Timing& timing) const { return wake_time_us_ > timing.now_us ? wake_time_us_ : 0; }
@@ -33,7 +33,7 @@ class Batcher {
  private:
   struct OpenSlot {
     std::uint64_t opened_at_us;
-    std::multiset<ClientId> clients;  // one for each request; none if the batch had no room for more
+    std::multiset<ClientId> clients;  // the client of each request; empty if requests were left in the queue
   };
   std::uint64_t max_open(const Timing& timing) const { return max_open(pipeline_, timing.round_trip_ticks(tick_us_)); }
   std::optional<std::uint64_t> quantum_for(const RequestQueue& requests) const;
@@ -46,11 +46,11 @@ class Batcher {
   std::deque<OpenSlot> open_;
   std::uint64_t wake_time_us_ = 0, ended_at_us_ = 0;
   std::uint64_t slot_time_us_ = 0;                       // from proposal to execution; a moving average
-  std::optional<std::uint64_t> decided_slot_opened_us_;  // of the slot that this round has decided, until it executes
+  std::optional<std::uint64_t> decided_slot_opened_us_;  // when the last decided slot was proposed, until it executes
   std::optional<std::uint64_t> lingers_since_us_;
-  std::size_t expected_ = 0;  // how many requests will wait once the answered clients have sent their next
+  std::size_t expected_ = 0;  // the queue length to expect once each client just answered has sent a new request
   std::uint64_t batches_ = 0;
-  std::map<ClientId, std::uint64_t> active_;  // the clients of the latest batches, and the last batch of each
+  std::map<ClientId, std::uint64_t> active_;  // each recently active client, and the number of its last batch
 };
 
 }  // namespace breakwater

@@ -59,7 +59,7 @@ class FairQueue {
   bool empty() const { return items_ == 0; }
 
  private:
-  using Items = std::deque<std::pair<Item, std::size_t>>;  // with their sizes
+  using Items = std::deque<std::pair<Item, std::size_t>>;  // each item with its size
   struct SubQueue {
     Items items;
     std::size_t size = 0;
@@ -76,7 +76,7 @@ class FairQueue {
   }
 
   const std::size_t capacity_;
-  std::map<Key, SubQueue> queues_;  // one for every key that ever waited, because most keys return
+  std::map<Key, SubQueue> queues_;  // entries are never erased, because most keys return
   FairScheduler<Key> order_;
   std::size_t items_ = 0, size_ = 0;
 };

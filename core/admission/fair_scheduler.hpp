@@ -57,11 +57,11 @@ class FairScheduler {
     if (account.waits) schedule(key, account);
   }
 
-  std::size_t waiting() const { return queue_.size(); }  // keys
+  std::size_t waiting() const { return queue_.size(); }  // the number of waiting keys
 
  private:
   struct Account {
-    std::uint64_t used = 0;  // on the scale of now_
+    std::uint64_t used = 0;  // the virtual time of the key's next turn
     bool waits = false;
   };
   using QueueEntry = std::pair<std::uint64_t, Key>;
@@ -75,7 +75,7 @@ class FairScheduler {
   std::map<Key, Account> accounts_;  // an account stays when its key leaves, because most keys return
   std::vector<QueueEntry> queue_;    // the waiting keys; the last one goes next
   std::uint64_t now_ = 0;            // virtual time
-  std::uint64_t max_used_ = 0;       // of all accounts
+  std::uint64_t max_used_ = 0;       // the highest `used` of all accounts
 };
 
 }  // namespace breakwater

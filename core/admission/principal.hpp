@@ -9,7 +9,7 @@
 
 namespace breakwater {
 
-// A peer or a client, as the key of its connections identifies it.
+// A peer or a client. The public key with which it connects determines which one it is.
 struct Principal {
   bool is_replica;
   std::uint32_t id;
@@ -30,7 +30,7 @@ class FairScheduler<Principal> {
   void charge(const Principal& principal, std::uint64_t cost);
 
  private:
-  using Side = std::optional<std::uint32_t>;  // one peer, or all clients
+  using Side = std::optional<std::uint32_t>;  // a peer's id, or kClients for all clients together
   static constexpr Side kClients = std::nullopt;
   static Side side_of(const Principal& principal) { return principal.is_replica ? Side(principal.id) : kClients; }
 

@@ -24,7 +24,6 @@ std::uint64_t RequestQueue::unproposed_work_of(ClientId client) const {
   return backlog == backlogs_.end() ? 0 : backlog->second.work;
 }
 
-// The caller guarantees that at least one request is unproposed.
 const RequestQueue::Backlogs::value_type& RequestQueue::largest_backlog() const {
   return *std::ranges::max_element(backlogs_, {}, [](const auto& entry) { return entry.second.work; });
 }
@@ -80,7 +79,7 @@ void RequestQueue::set_stage(Waiting& entry, Stage stage) {
 }
 
 std::vector<RequestPtr> RequestQueue::take_batch(std::size_t max_requests, std::optional<std::uint64_t> quantum) {
-  constexpr std::size_t kFraming = 4 + 8 + Signature::kSize + 4;  // of a request in a batch
+  constexpr std::size_t kFraming = 4 + 8 + Signature::kSize + 4;  // the bytes that a batch adds to each request
   constexpr std::size_t kBytesPerCommand = 64;  // otherwise ten thousand short commands would fit one slot
   const std::uint64_t end = quantum ? order_.next_turn() + *quantum : UINT64_MAX;
   std::vector<RequestPtr> batch;

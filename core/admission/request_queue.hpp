@@ -33,7 +33,7 @@ class RequestQueue {
  public:
   using Key = RequestKey;
 
-  // Returns why `request` is not admitted, or nothing.
+  // Returns why the queue would refuse `request`, or nothing if there is room for it.
   std::optional<RejectReason> refusal(const RequestHead& request) const;
   // The caller guarantees that refusal() returned nothing. Returns how many requests were dropped to make room.
   std::size_t add(RequestPtr request);
@@ -42,24 +42,24 @@ class RequestQueue {
   // in units of work_of(), limits each client's share of the batch. What a client's last request costs beyond that
   // share becomes its debt for later batches. A client that floods pays a whole quantum for each request.
   std::vector<RequestPtr> take_batch(std::size_t max_requests, std::optional<std::uint64_t> quantum = std::nullopt);
-  std::uint64_t least_debt() const { return order_.next_turn() - order_.now(); }  // of the clients that wait
-  void mark_proposed(const Key& key);  // it is in an accepted proposal: do not propose it again in this view
+  std::uint64_t least_debt() const { return order_.next_turn() - order_.now(); }  // among the waiting clients
+  void mark_proposed(const Key& key);  // the request is in an accepted proposal: do not propose it again in this view
   void forget_proposals();             // on leaving a view
   bool is_unproposed(const Key& key) const;
 
   // The request's slot is decided, so it no longer waits for a primary. It stays here until it executes, because only
   // then can the client's session recognise a repetition.
   void decided(const Key& key);
-  // Removes the requests of `batch`, which may be null, and those whose numbers the execution has spent.
+  // Removes the requests of `batch`, and those whose numbers can no longer execute. `batch` may be null.
   void executed(const BatchPtr& batch, const Execution& execution);
   // Removes the request only if it is this very object, not another with its key. Returns whether it was queued.
   bool remove(const Request& request);
 
   bool holds(const Key& key) const { return waiting_.contains(key); }
   RequestPtr find(const Key& key) const { return holds(key) ? waiting_.at(key).request : nullptr; }
-  // The requests that are not decided, proposed or not, by client and then by number.
+  // Returns the requests whose slot is not decided, whether proposed or not, sorted by client and then by number.
   std::vector<RequestPtr> undecided() const;
-  std::vector<ClientId> waiting_clients() const;  // those with such a request, ascending
+  std::vector<ClientId> waiting_clients() const;  // the clients that have an undecided request, ascending
   std::size_t size() const { return waiting_.size(); }
   std::size_t unproposed() const { return unproposed_; }
   std::size_t unproposed_of(ClientId client) const;
@@ -87,9 +87,9 @@ class RequestQueue {
   Requests::iterator erase(Requests::iterator it);
 
   Requests waiting_;
-  Backlogs backlogs_;              // none is empty
+  Backlogs backlogs_;              // only clients that have an unproposed request
   FairScheduler<ClientId> order_;  // the clients in `backlogs_`
-  // For each client, the cost of the searches and lists in its last slot. It is charged with the client's next request.
+  // The cost of the searches and lists in each client's last slot. It is charged with the client's next request.
   std::map<ClientId, std::uint64_t> deferred_cost_;
   std::uint64_t work_ = 0, arrivals_ = 0;
   std::size_t unproposed_ = 0;

@@ -18,8 +18,8 @@ struct InputWork {
   std::int64_t price() const;
 };
 
-// One token bucket for each principal. A token is a nanosecond of work. A bucket starts full, and the clock refills it
-// at a fixed rate. It can go into debt by as much as it holds. Bounded by the number of principals. Deterministic:
+// One token bucket for each principal (peer or client). A token is a nanosecond of work. A bucket starts full, refills
+// at a fixed rate, and can go into debt by as much as it holds. Bounded by the number of principals. Deterministic:
 // `now` is the caller's clock, real or modelled, and never goes back. One thread.
 class TokenBuckets {
  public:

@@ -56,14 +56,14 @@ class Engine {
   // Queues a client's request for a slot (OSDI '99, section 4.1; dissertation 6.2). `is_read` may be set only under
   // EngineFactory::serves_reads. The request may then appear in Ready::answer instead of a slot (dissertation 6.4).
   virtual void submit(Verified<RequestPtr> request, bool is_read) = 0;
-  // Records a request authenticator from the client's own channel, so that the request's signature check can be
-  // deferred (docs/protocol.md). `key` is the version of that channel's key. Returns whether it was useful.
+  // Records a request authenticator: a client's note, over its own channel, that it has sent a request. The check of
+  // that request's signature can then wait. `key` is the version of the channel's key. Returns whether it was useful.
   virtual bool add_request_auth(ClientId, KeyVersion /*key*/, const RequestAuth&) { return false; }
   // Advances all timers by one tick; they advance only here. Call it every Config::tick_us microseconds. `wall_clock`
   // is in microseconds since the Unix epoch. A primary proposes it as agreed time, and a backup checks proposals
   // against it (OSDI '99, section 4.6). After a pause, the caller drains its input and ticks once.
   virtual void tick(AgreedTime wall_clock) = 0;
-  // Passes the host's latest measurements. Optional. The caller repeats it before each round's effects.
+  // Passes what the process has measured: round trip, disk speed, closed links. Optional; repeated in each round.
   virtual void set_timing(const Timing&) {}
   // Ends the configuration at slot `last`, which is executing or has executed. No later slot is proposed, handed out,
   // archived or read from. The engine still votes and answers, and its next effects archive all slots up to `last`.
@@ -96,7 +96,7 @@ class Engine {
   // Whether this replica has forwarded the submitted request to the leader, and waits for its slot or its read index.
   // If so, this replica must answer the request, even if EngineStatus::answers is false.
   virtual bool has_relayed(const RequestKey&) const { return false; }
-  // The Timing::now_us at which a lingering primary needs another round, even without input; 0 if it needs none.
+  // The Timing::now_us at which a primary that waits to fill a batch needs a round, even without input; otherwise 0.
   virtual std::uint64_t wake_time_us() const { return 0; }
 };
 
@@ -106,12 +106,12 @@ struct Recovered {
   std::vector<std::pair<Bytes, Bytes>> journal;  // Table::journal, key and value, in key order
   SequenceNumber delivered;                      // the engine hands out the slot after this one next
   SequenceNumber archived_from;                  // the first slot in the archive; 0 when it is empty
-  SequenceNumber oldest_archived;                // the same, with the slots from before a state transfer
-  std::vector<Bytes> evidence;                   // values of Table::evidence, but none against a cleared member
-  // Set if the journal is empty: the replica may have joined its configuration at this checkpoint.
+  SequenceNumber oldest_archived;                // the same, but counting the slots kept from before a state transfer
+  std::vector<Bytes> evidence;  // values of Table::evidence, but none against a member pardoned or replaced since
+  // The store's last checkpoint, if the journal is empty: the replica may have joined its configuration there.
   SnapshotPtr checkpoint = nullptr;
   bool keys_are_new = false;      // this process knows that its keys have never voted
-  std::uint64_t state_bytes = 0;  // see Execution
+  std::uint64_t state_bytes = 0;  // about how large the state is on disk
 };
 
 class SlotAssembler;  // core/engine/slot_assembler.hpp
@@ -128,7 +128,7 @@ class EngineFactory {
   // check no signature, and return nothing or null if the record does not decode.
   virtual std::optional<Committed> read_archived(ByteView record) const = 0;
   virtual MessagePtr slot_message(ByteView record) const = 0;
-  // For a learner. Returns null if the votes of this engine prove nothing to others.
+  // Returns what lets a learner put decided slots together from votes, or null if votes prove nothing to others.
   virtual std::shared_ptr<SlotAssembler> make_assembler() const { return nullptr; }
   // For engines that sign; the caller checks the signatures. is_sound() says whether a correct replica could sign this
   // message. has_certificate() says whether a result of slot_message() has the votes that prove its slot.

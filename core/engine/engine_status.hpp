@@ -19,7 +19,7 @@ namespace breakwater {
 struct OpenSlot {
   SequenceNumber slot;
   std::string phase;            // "pre-prepare", "prepare", "commit", "view-change"; "replication"
-  std::set<ReplicaId> missing;  // whose message of that phase has not arrived
+  std::set<ReplicaId> missing;  // the replicas whose message of that phase has not arrived
 
   bool operator==(const OpenSlot&) const = default;
 };
@@ -41,14 +41,14 @@ struct EngineStatus {
   SequenceNumber chosen;             // highest sequence number known decided by a quorum
   SequenceNumber executed;           // every slot up to here is applied
   SequenceNumber stable_checkpoint;  // PBFT: the low watermark. Raft: its last checkpoint.
-  std::vector<ReplicaId> suspects;   // proved or believed faulty
+  std::vector<ReplicaId> suspects;   // the replicas that are proved or believed to be faulty
   bool answers = true;               // this replica sends results to clients; if false, another replica does
   WaitCause cause = WaitCause::none;
   std::string waiting_for;  // the cause in one line, empty when idle
   ViewChangeReason view_change_reason = ViewChangeReason::none;
   bool fetches_state = false;  // a state transfer is under way; the replica sets this, not the engine
-  // Who orders requests now, if that is known and the view does not determine it. A client is sent there if its request
-  // was relayed, or refused as `not_leader` (dissertation 6.2).
+  // The replica that orders requests now, if that is known and the view does not determine it. A client is redirected
+  // there if its request was relayed, or refused as `not_leader` (dissertation 6.2).
   std::optional<ReplicaId> redirect;
   // Only with Detail::full:
   std::optional<OpenSlot> open_slot;  // absent if no slot waits, or if this replica cannot tell

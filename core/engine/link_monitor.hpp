@@ -46,7 +46,7 @@ class LinkMonitor {
 
  private:
   struct History {
-    std::uint64_t closures = 0;      // since the link was last stable
+    std::uint64_t closures = 0;      // how often the link has closed since it was last stable
     std::uint64_t last_closed = 0;   // the last tick at which it was closed
     std::uint64_t counts_until = 0;  // the last tick at which its latest closure counts
   };

@@ -40,7 +40,7 @@ class EffectHandler {
   virtual void found(const EvidenceFound& evidence) = 0;
   // Counts an input that the engine ignored.
   virtual void rejected(const Rejected& rejected) = 0;
-  // Checks the deferred signatures of a message, now or soon.
+  // Checks the client signatures in a proposal that the engine accepted without checking them. It may do so later.
   virtual void verify(const MessagePtr& message) = 0;
 };
 

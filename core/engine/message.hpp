@@ -19,7 +19,7 @@ struct SlotPhase {
   SequenceNumber slot;  // the highest, if the message is about several
 };
 
-// A message between replicas. Each engine has its own kinds; everyone else passes them on unread.
+// A message between replicas. Each engine has its own kinds; code outside the engine passes them on unread.
 class Message {
  public:
   virtual ~Message() = default;
@@ -29,11 +29,11 @@ class Message {
   virtual std::string_view name() const { return name_of(kind()); }
   // The replica that the message names as its author. This is only a claim until the message is Verified.
   virtual ReplicaId sender() const = 0;
-  // If this message only relays a client's request, returns it. An executed request then need not reach the engine.
+  // If this message only relays a client's request, returns that request, so that one already executed can be dropped.
   virtual RequestPtr relayed_client_request() const { return nullptr; }
-  // If this is a proposal whose receivers can use request authenticators, returns its batch; otherwise null.
+  // If this is a proposal whose receivers may postpone checking its client signatures, returns its batch; else null.
   virtual BatchPtr proposed_batch() const { return nullptr; }
-  // Returns nothing unless the message is a proposal or a last vote.
+  // Returns the slot and phase of a proposal or a last vote (see SlotPhase), and nothing for any other message.
   virtual std::optional<SlotPhase> phase() const { return std::nullopt; }
 };
 using MessagePtr = std::shared_ptr<const Message>;

@@ -48,7 +48,7 @@ enum class MessageKind : std::uint8_t {
 // An engine that is not listed above numbers its own kinds from 0 to 127, and names them in Message::name().
 constexpr MessageKind custom_kind(std::uint8_t number) { return static_cast<MessageKind>(128 + number); }
 
-// As traces and metrics print it. The text lives as long as the program. It is empty for a custom kind.
+// Returns the name that traces and metrics print, or "" for a custom kind. The text lives as long as the program.
 constexpr std::string_view name_of(MessageKind kind) {
   switch (kind) {
     case MessageKind::pre_prepare: return "pre-prepare";

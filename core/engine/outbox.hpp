@@ -7,7 +7,7 @@
 
 namespace breakwater {
 
-inline constexpr std::size_t kMaxUnwrittenRecords = 64;  // archive records that wait for a transaction
+inline constexpr std::size_t kMaxUnwrittenRecords = 64;  // so many waiting records join the next transaction
 
 // It numbers the transactions, so that a message can wait until the records that back it are on disk. One thread.
 class Outbox {
@@ -17,7 +17,7 @@ class Outbox {
   void erase(Table table, Bytes key) { persist({table, std::move(key), std::nullopt}); }
   bool has_records() const { return !ready_.persist.empty(); }
 
-  // Without `to`, a message goes to all other replicas.
+  // Sends without waiting for the disk. Without `to`, the message goes to all other replicas.
   void send_now(MessagePtr message, std::optional<ReplicaId> to) {
     ready_.send.push_back({to, std::move(message), std::nullopt});
   }
@@ -30,7 +30,7 @@ class Outbox {
     const bool is_input = input_ != nullptr && input_->kind() == message.kind() && input_->sender() == message.sender();
     ready_.rejected.push_back({reason, is_input ? input_ : nullptr});
   }
-  // Names the message that the engine is handling, or null, for Rejected::input.
+  // Records which message the engine is handling, for Rejected::input. Pass null when the engine has finished.
   void set_input(MessagePtr input) { input_ = std::move(input); }
   // Direct access, for the effects that have no method here.
   Ready& ready() { return ready_; }

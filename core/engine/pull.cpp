@@ -11,8 +11,8 @@ bool Pull::is_waiting() const {
   return current_ && owes_answer(*current_) && ticks_ - donors_.at(*current_).asked_at < timeout_ticks();
 }
 
-// The timeout follows the fastest donor once most donors have sent data. One of those is correct, so Byzantine donors
-// cannot raise it. It also grows with each overdue donor, because the receiver's own link may be the cause.
+// Once most donors have sent data, the timeout follows the fastest. One of those is correct, so Byzantine donors cannot
+// raise it. The timeout also grows with each overdue donor, because the receiver's own link may be the cause.
 std::uint64_t Pull::timeout_ticks() const {
   std::uint64_t needed = UINT64_MAX, measured = 0, overdue = 0;
   for (const auto& [id, donor] : donors_) {
@@ -59,7 +59,7 @@ bool Pull::poll(ReplicaId donor, std::uint64_t number, std::uint64_t idle_ticks)
   return true;
 }
 
-// The window grows while an answer takes little more than a round trip. So votes never wait long behind an answer.
+// The window (bytes per request) grows while answers come in about a round trip. So votes never wait long behind one.
 bool Pull::answered(ReplicaId donor, std::uint64_t number) {
   Donor& it = donors_[donor];
   number = std::min(number, it.last_sent);

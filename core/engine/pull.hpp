@@ -12,7 +12,7 @@
 
 namespace breakwater {
 
-// A request names a window. The donor stops adding items to its answer when they have reached that many bytes.
+// Each request has a window, a number of bytes. The donor stops adding items once its answer has reached that size.
 inline constexpr std::uint32_t kMaxWindowBytes = 1024 * 1024;
 
 // Chooses the donor and the window of each request. The caller makes the messages, and numbers them in increasing
@@ -35,19 +35,19 @@ class Pull {
   std::optional<ReplicaId> choose(const std::vector<ReplicaId>& candidates) const;
   // Records a request, and returns its window in bytes.
   std::uint32_t ask(ReplicaId donor, std::uint64_t number);
-  // Returns true if the caller must now send a poll with this number: a request for no data. A donor that owes no
-  // answer gets one every `idle_ticks`.
+  // Returns true if the caller must now send `donor` a poll with this number. A poll is a request for no data. A donor
+  // that owes no answer gets one every `idle_ticks`.
   bool poll(ReplicaId donor, std::uint64_t number, std::uint64_t idle_ticks);
 
-  // Records data of an answer. Call it before answered().
+  // Records the bytes of data that an answer brought. Call it before answered().
   void received(ReplicaId donor, std::size_t bytes) { donors_[donor].bytes += bytes; }
-  // Records that the donor has answered all messages up to this number. Returns false if that was known.
+  // Records that the donor has answered all messages up to this number. Returns false if that was known already.
   bool answered(ReplicaId donor, std::uint64_t number);
 
  private:
   struct Donor {
     std::optional<std::uint64_t> unanswered;  // the number of its unanswered request
-    std::uint64_t asked_at = 0;               // ticks
+    std::uint64_t asked_at = 0;               // the tick of the last request to this donor
     std::size_t bytes = 0;                    // received since then
     std::uint64_t last_sent = 0, last_answered = 0, sent_at = 0, poll_pause = kPollTicks;
     std::uint64_t used_ticks = 0;
@@ -58,11 +58,11 @@ class Pull {
   std::map<ReplicaId, Donor> donors_;
   std::optional<ReplicaId> current_;
   std::uint64_t ticks_ = 0;
-  std::uint64_t least_used_ = 0;  // the least time charged to a donor, so that one cannot save up a share
+  std::uint64_t least_used_ = 0;  // a donor counts as used for at least so many ticks, so it cannot save up a share
   std::uint32_t window_ = kMinWindowBytes;
 };
 
-// A short request can have a long answer, and a Byzantine peer can ask for ever. So each gets kBytesPerTick on average.
+// Limits a donor's answers to each peer to kBytesPerTick on average, because a Byzantine peer can ask without end.
 class DonorQuota {
  public:
   static constexpr std::size_t kBytesPerTick = 256 * 1024;

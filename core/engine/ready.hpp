@@ -16,8 +16,8 @@
 
 namespace breakwater {
 
-// A message to `to`, or to all other replicas when absent. If it names a token it must not leave this process
-// before that token's transaction is synced.
+// A message to `to`, or to all other replicas if `to` is absent. If `after` is set, the message must not leave this
+// process until the transaction with that token is synced.
 struct Outbound {
   std::optional<ReplicaId> to;
   MessagePtr message;
@@ -28,7 +28,7 @@ struct Outbound {
 // that begins a Raft term (dissertation 6.4).
 struct Committed {
   SequenceNumber sequence;
-  ViewNumber view;  // in which this replica saw it decided; it may differ between replicas
+  ViewNumber view;  // the view in which this replica saw the slot decided; it may differ between replicas
   BatchPtr batch;
   bool checkpoint_due;  // the execution must report the state's root
 };
@@ -36,7 +36,7 @@ struct Committed {
 // The outcome of applying a slot.
 struct Execution {
   std::optional<Digest> state;  // the root after the slot; present exactly when a checkpoint was due
-  // For the clients in the slot: the request numbers that are now spent, whether they executed or not.
+  // For each client in the slot: the request numbers that can no longer execute, whether they have executed or not.
   std::vector<std::pair<ClientId, SpentNumbers>> spent;
   std::vector<RequestKey> fresh;  // the requests that had not executed before, in their order
   std::uint64_t state_bytes = 0;  // with `state`: about how large the state is on disk
@@ -49,13 +49,13 @@ struct ArchiveRead {
   ReplicaId to;
   SequenceNumber first;
   SequenceNumber last;   // inclusive
-  std::uint32_t window;  // it stops when the slots have reached this many bytes
+  std::uint32_t window;  // the handler stops once the slots that it has sent reach this many bytes
 };
 
-// Names a checkpoint, without its state (OSDI '99, section 4.3; dissertation, chapter 5).
+// Identifies a checkpoint, but does not hold its state (OSDI '99, section 4.3; dissertation, chapter 5).
 struct Snapshot {
   SequenceNumber sequence;
-  Bytes slot;   // the archive's record of slot `sequence`; empty when it is past its retention
+  Bytes slot;   // the archive's record of slot `sequence`; empty if the archive has dropped it
   Digest root;  // the Merkle root of the state after that slot
   bool operator==(const Snapshot&) const = default;
 };
@@ -67,12 +67,12 @@ struct Fetch {
   Digest root;
 };
 
-// Replaces the state by the fetched one, and the archive by what follows it, in one transaction with `records`.
+// Replaces the state by the fetched one, and drops old archived slots, in one transaction with `records`.
 struct Install {
   Snapshot snapshot;  // `slot` may be empty
   std::vector<Record> records;
-  // The store keeps the slots that this replica decided, from this one on, as history: their certificates may
-  // contradict the new state. If absent, the store keeps no slot.
+  // The store keeps the archived slots from this one on for audits, because their certificates may contradict the new
+  // state. If absent, the store keeps no slot.
   std::optional<SequenceNumber> keeps_slots_from = {};
 };
 
@@ -80,8 +80,8 @@ struct Install {
 struct EvidenceFound {
   ReplicaId accused;
   std::string kind;  // for example "conflicting_prepares"
-  Bytes key;         // where it is kept in Table::evidence; one bounded set per accused
-  Bytes bytes;       // also in `persist`
+  Bytes key;         // its key in Table::evidence
+  Bytes bytes;       // the evidence itself; Ready::persist also holds it
 };
 
 struct Rejected {
@@ -100,7 +100,7 @@ struct Rejected {
 //   EffectHandler checks that the state hashes to the root. If it does not, nothing changes, and the engine may ask
 //   for the same state again.
 struct Ready {
-  PersistToken token;                   // names `persist`, or the last transaction if there is nothing to persist;
+  PersistToken token;                   // identifies `persist`, or the last transaction if `persist` is empty;
                                         // Engine::persisted reports it back
   std::vector<Record> persist;          // one synced transaction
   std::vector<Outbound> send;           // each waits for the token it names, if it names one
@@ -112,8 +112,8 @@ struct Ready {
   std::optional<Fetch> fetch;           // asynchronous; replaces an earlier fetch; answered with Engine::fetched
   std::optional<Install> install;       // after `execute`; answered with Engine::installed
   std::vector<EvidenceFound> evidence;  // reported at once, before `persist`
-  std::vector<Rejected> rejected;       // counted, traced, tested
-  MessagePtr verify;                    // deferred signatures to check; a failure is reported with Engine::on_fault
+  std::vector<Rejected> rejected;       // the inputs that the engine ignored
+  MessagePtr verify;                    // a proposal with unchecked client signatures; see Engine::on_fault
 
   // Whether there is no effect. `token` alone is not an effect.
   bool empty() const {
@@ -122,9 +122,9 @@ struct Ready {
   }
 };
 
-// A transaction that is synced.
+// Tells the engine that a transaction is synced.
 struct Persisted {
-  PersistToken token;  // that of its Ready
+  PersistToken token;  // the Ready::token of that transaction
   // The store has dropped the archived slots below this one, because it ran out of space.
   SequenceNumber archive_start = {};
 };

@@ -7,7 +7,7 @@
 
 namespace breakwater {
 
-// The most old slots that are dropped for each new one. It exceeds 1 so that an archive shrinks to a lowered setting.
+// At most so many old slots are dropped for each new one. More than 1, so that a lowered retention takes effect.
 inline constexpr int kMaxExpiredAtOnce = 16;
 
 // Call it when the slot `newest` goes into the archive. No slot on the disk is older than `oldest`, which is 0 for an

@@ -22,7 +22,7 @@ std::uint64_t RoundTripEstimator::to_quorum(const Quorums& quorums, std::size_t 
     }
     return times;
   };
-  // A peer that has missed two echoes counts among the slowest, if the others are enough.
+  // A peer that has failed to return two pings counts among the slowest, if enough other peers have answered.
   constexpr std::uint64_t kTwoEchoPeriodsUs = 200'000;
   const std::size_t needed = others - quorums.f;
   std::vector<std::uint64_t> times = heard_within(std::min(kSilence, (others + 1) * kTwoEchoPeriodsUs));

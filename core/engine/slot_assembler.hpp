@@ -9,7 +9,7 @@
 
 namespace breakwater {
 
-// A member sends a subscribed learner its votes for at most this many slots beyond the last that the learner named.
+// A member pushes its votes to a subscribed learner for at most so many slots beyond the last that the learner has.
 inline constexpr std::uint64_t kMaxPushedSlots = 64;
 
 // Collects the proposals and last votes that members push to a learner, and puts decided slots together from them. The
@@ -20,8 +20,8 @@ class SlotAssembler {
   virtual ~SlotAssembler() = default;
   // Like Engine::admit(): returns the reason to drop the message, or what must be authenticated.
   virtual std::expected<MessagePtr, RejectReason> admit(MessagePtr message) const = 0;
-  // The caller guarantees that admit() accepts the message, and that it is authentic. Returns false if it only replaces
-  // one of an earlier view, which a Byzantine member could do without end.
+  // Keeps a message that admit() accepts and that is authentic. Returns false if the message only replaces one that its
+  // sender sent in an earlier view, which a Byzantine member could do without end.
   virtual bool add(const Message& message) = 0;
   // Returns the record of slot `n` as Table::archive holds it, or nothing while parts are missing.
   virtual std::optional<Bytes> assemble(SequenceNumber n) const = 0;

@@ -14,12 +14,12 @@ class SlowDiskDetector {
  public:
   explicit SlowDiskDetector(std::uint32_t quorum = 1) : quorum_(quorum) {}
 
-  // Takes the duration of a synced transaction of this replica.
+  // Records how long a synced transaction of this replica took.
   void synced(std::uint64_t us);
-  // Takes what another member reports as its last_sync().
+  // Records the last_sync() that another member has reported.
   void heard(ReplicaId peer, std::uint64_t us) { peers_[peer] = us; }
 
-  std::uint64_t last_sync() const { return last_sync_; }  // 0 before the first
+  std::uint64_t last_sync() const { return last_sync_; }  // how long the last sync took; 0 before the first
   // Becomes true after about 3 s of slow syncs, and at least eight of them. Eight normal syncs make it false again.
   bool is_slow() const { return is_slow_; }
 

@@ -12,12 +12,12 @@ namespace breakwater {
 struct Timing {
   std::uint64_t round_trip_us = 0;  // to a quorum; see round_trip_estimator.hpp
   bool has_slow_disk = false;       // this replica's syncs are far slower than those of a quorum, so it should not lead
-  std::uint64_t now_us = 0;         // on a steady clock; while it stands still, a primary does not linger
+  std::uint64_t now_us = 0;         // on a steady clock; if it stands still, a primary never waits to fill a batch
   ReplicaSet closed_links = {};     // the peers whose connection was open, and is closed now (link_monitor.hpp)
   bool is_stopping = false;         // the process will end in a moment, so a leader should hand over now
 
   bool should_not_lead() const { return has_slow_disk || is_stopping; }
-  // Rounded down, so it is 0 on a local network.
+  // The round trip in whole ticks, rounded down. So it is 0 on a local network.
   std::uint64_t round_trip_ticks(std::uint64_t tick_us) const { return round_trip_us / tick_us; }
 };
 

@@ -29,28 +29,28 @@ class TransferMessage : public Message {
 
 // Which level of the tree a request is about.
 enum class StatePart : std::uint8_t {
-  nodes = 1,   // of a node (heap index): the digests of the level six below it
-  bucket = 2,  // of a bucket: the digests of its leaves, in key order; or all leaves, if the asker has none
-  leaves = 3,  // of a bucket: the leaves at some positions of that order
+  nodes = 1,   // for a node (by heap index): the digests of its descendants six levels down
+  bucket = 2,  // for a bucket of leaves: their digests in key order, or the leaves themselves if the asker has none
+  leaves = 3,  // for a bucket: the leaves at the given positions in key order
 };
 
 class StateRequest final : public TransferMessage {
  public:
   struct Want {
     std::uint32_t index;                   // of the node or bucket
-    std::vector<std::uint32_t> positions;  // of leaves: ascending. {0} for a bucket: the asker has none of its leaves
+    std::vector<std::uint32_t> positions;  // the wanted leaves, ascending; in a `bucket` request, {0} asks for them all
     auto operator<=>(const Want&) const = default;
   };
   StateRequest(ReplicaId from, std::uint64_t request_id, SequenceNumber at, StatePart p, std::vector<Want> w)
       : TransferMessage(from, request_id, at), part(p), wants(std::move(w)) {}
   MessageKind kind() const override { return MessageKind::state_request; }
   StatePart part;
-  std::vector<Want> wants;  // none: it only asks whether the donor holds the checkpoint
+  std::vector<Want> wants;  // if empty, the request only asks whether the donor holds the checkpoint
   std::uint32_t window = kMaxWindowBytes;
 };
 
-// As many of the requested parts as fill the window, in the requested order. `held` is false if the sender does not
-// have that checkpoint (any more).
+// Holds the requested parts in the requested order, until they reach StateRequest::window bytes. `held` is false if the
+// sender does not have that checkpoint, or no longer has it.
 class StateAnswer final : public TransferMessage {
  public:
   struct Leaf {
@@ -60,7 +60,7 @@ class StateAnswer final : public TransferMessage {
   };
   struct Given {
     std::uint32_t index;
-    std::vector<Digest> digests;  // of nodes and buckets
+    std::vector<Digest> digests;  // in answers about nodes and buckets
     std::vector<Leaf> leaves;
     auto operator<=>(const Given&) const = default;
   };

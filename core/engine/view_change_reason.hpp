@@ -16,13 +16,12 @@ enum class ViewChangeReason : std::uint8_t {
   unusable_new_view,
   primary_lies,
   primary_overstays,
-  primary_left,  // it has asked for a later view
+  primary_left,  // the primary has asked for a later view
   primary_disconnected,
   others_left,
   election,  // Raft
 };
 
-// The words that logs, traces and metrics print.
 constexpr std::string_view name_of(ViewChangeReason reason) {
   switch (reason) {
     case ViewChangeReason::none: break;

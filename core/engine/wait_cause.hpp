@@ -18,7 +18,7 @@ enum class WaitCause : std::uint8_t {
   state_transfer,
   members,  // no member serves this learner, or this member hears no other
   full_disk,
-  file_size_limit,  // of its process
+  file_size_limit,  // the process has reached its limit on file size
   full_store,       // the store has reached its maximum size
   descriptors,
   host,  // it lacks an address, a port or another resource of its host

@@ -1,8 +1,8 @@
 // Calls: groups of commands in a request that execute at most once, under an idempotency key. A caller that retries
 // makes a new request with a new number, so a call needs an identity of its own. The rules: replica/call_table.hpp.
 //
-// A header is a command that stands before the commands of its call. It gets a result like any other command. If the
-// call's commands do not run in this slot, their results are empty.
+// A call header is a pseudo-command that precedes the commands of its call. It gets a result like any other command. If
+// the call's commands do not run in this slot, their results are empty.
 #pragma once
 
 #include <span>
@@ -19,7 +19,7 @@ inline constexpr std::size_t kMaxIdempotencyKeyBytes = 255;
 
 // Layout: 0x85 | commands u16 | deadline u64 | key as a blob.
 struct CallHeader {
-  std::uint16_t commands = 1;  // how many follow; at least one
+  std::uint16_t commands = 1;  // how many commands follow the header; at least one
   AgreedTime deadline = {};    // zero if there is none
   std::string key = {};        // the idempotency key; empty if there is none
   bool operator==(const CallHeader&) const = default;
@@ -36,15 +36,15 @@ enum class CallStatus : std::uint8_t {
   table_full,        // this attempt did nothing, and is not remembered
   busy,              // like table_full, but because the client has used up its work for this slot
   deadline_too_far,  // this attempt did nothing, because the key would have to be kept for too long
-  too_old,           // it did nothing, and the table no longer knows whether an earlier attempt executed
+  too_old,           // this attempt did nothing, and the table no longer knows whether an earlier one executed
 };
 std::string_view name_of(CallStatus status);
 
 // The result of a header. Layout: status u8, and for `repeated`: slot u64 | count u32 | each result as a blob.
 struct CallResult {
   CallStatus status = CallStatus::executed;
-  SequenceNumber slot = {};         // of the attempt that executed
-  std::vector<Bytes> results = {};  // of that attempt
+  SequenceNumber slot = {};         // the slot of the attempt that executed
+  std::vector<Bytes> results = {};  // the results of that attempt
   bool operator==(const CallResult&) const = default;
 };
 Bytes encode(const CallResult& result);
@@ -59,7 +59,7 @@ std::optional<CallHeader> call_at(std::span<const ByteView> commands);
 // A command of a request, with its outcome.
 struct CommandOutcome {
   ByteView command;
-  std::optional<CallHeader> call;  // the header that it stands under
+  std::optional<CallHeader> call;  // the header of the command's call, if it has one
   CallStatus status;               // `executed` if the command ran in this request's slot, with or without a header
   Bytes result;                    // for `repeated`, the result of the first attempt; empty for the other statuses
   SequenceNumber first_slot = {};  // for `repeated`, the slot of the first attempt

@@ -40,7 +40,7 @@ bool ExpiringTable::has_room(std::uint64_t capacity, const CommandContext& conte
   if (own + memory_ < capacity) return true;
   if (2 * own >= capacity) return false;
 
-  const std::uint64_t counted = sharing_ == Sharing::half ? capacity / 2 : own;  // of each owner, at most
+  const std::uint64_t counted = sharing_ == Sharing::half ? capacity / 2 : own;  // the most that counts per owner
   return own + counted * memory_of_.size() < capacity || own + memory_ - memory_above(counted) < capacity;
 }
 
@@ -73,7 +73,7 @@ double ExpiringTable::usage(std::uint64_t capacity, AgreedTime now) const {
 }
 
 std::uint64_t ExpiringTable::page_for(AgreedTime expiry, const Lookup& older, const CommandContext& context) {
-  // The record goes into one of `span` page numbers, from `first` on.
+  // The record goes into one of the `span` pages whose numbers begin at `first`.
   constexpr std::uint64_t kSpansPerWindow = 16;
   const std::uint64_t span = idempotency_window_us(context.settings) / kSpansPerWindow + 1;
   std::uint64_t first = (expiry.value / span + 1) * span;
@@ -116,7 +116,7 @@ void ExpiringTable::erase_superseded(const Location& location) {
   memory_to_change(erased.owner) -= erased.memory();
   memory_ -= erased.memory();
 
-  std::vector<std::pair<std::uint64_t, Location>> shifted;  // a lookup reads the page, so the index changes later
+  std::vector<std::pair<std::uint64_t, Location>> shifted;  // records that move; re-indexed after the scan
   page.expiry = AgreedTime();
   for (Reader in(page.records); in.remaining() > 0;) {
     const Location at{location.high, location.low, static_cast<std::uint32_t>(page.records.size() - in.remaining())};

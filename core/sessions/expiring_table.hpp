@@ -1,4 +1,4 @@
-// Replicated records that are kept for a time: the outcomes of calls, and the tombstones of a service.
+// Replicated records that expire: the outcomes of calls, and a service's tombstones (markers of cancelled ids).
 #pragma once
 
 #include <map>
@@ -29,9 +29,9 @@ class ExpiringTable {
   static constexpr std::size_t kPageBytes = 16'000;  // a page takes records until it has this size
   static constexpr std::size_t kIndexBytes = 80;     // the memory that a record is charged besides its bytes
 
-  // An owner may add a record while it holds fewer bytes than are free (Choudhury and Hahne, "Dynamic Queue Length
-  // Thresholds", 1998). So one owner gets half of the capacity. It can still come to hold more: add() never refuses,
-  // and the capacity may shrink. Only a part of its bytes then counts against another owner.
+  // How clients (the owners of records) share the capacity. An owner may add a record while it holds fewer bytes than
+  // are free (Choudhury and Hahne, "Dynamic Queue Length Thresholds", 1998), so one owner gets half. It can come to
+  // hold more: add() never refuses, and the capacity may shrink. So of its bytes, this many count against another:
   enum class Sharing : std::uint8_t {
     half,  // at most half of the capacity. So no single owner can fill the table.
     // At most as much as the other owner holds. So each of n owners gets 1/(n+1) of the capacity, whatever the others
@@ -39,7 +39,7 @@ class ExpiringTable {
     max_min,
   };
 
-  // `prefix` begins the keys of its leaves, and must have static storage.
+  // The keys of this table's leaves begin with `prefix`, which must have static storage.
   explicit ExpiringTable(std::string_view prefix, Sharing sharing = Sharing::half)
       : prefix_(prefix), sharing_(sharing) {}
 
@@ -58,7 +58,7 @@ class ExpiringTable {
   std::uint64_t demand() const;
   // The demand as a share of `capacity`. It is 1 only if some owner would find no room at `now`.
   double usage(std::uint64_t capacity, AgreedTime now) const;
-  // Adds a record of the context's client, also if it has no room.
+  // Adds a record that belongs to the context's client, even if that client has no room.
   void add(const Digest& key, ByteView value, AgreedTime expiry, const CommandContext& context);
   // Moves the newest record of `key`, which must exist, to a later expiry. Unlike add(), that takes no more memory, but
   // it rewrites the record's old page.
@@ -84,9 +84,9 @@ class ExpiringTable {
   };
   struct Page {
     Bytes records;
-    AgreedTime expiry;  // the latest of its records
+    AgreedTime expiry;  // the latest expiry of its records
   };
-  // A page's number, in halves so that an entry of the index has no padding, and an offset in that page.
+  // Where a record is: the page number, split in two to avoid padding in the index, and the offset in that page.
   struct Location {
     std::uint32_t high, low, offset;
     std::uint64_t page() const { return std::uint64_t{high} << 32 | low; }
@@ -115,7 +115,7 @@ class ExpiringTable {
   detail::HashIndex<Location> index_;  // the newest record of each key
   std::uint64_t memory_ = 0;
   std::map<ClientId, std::uint64_t> memory_of_;
-  // The owners by their memory, largest first. Only a full table reads it, so it is brought up to date only then.
+  // The owners by their memory, largest first. It is read, and brought up to date, only when the table is full.
   mutable std::set<std::pair<std::uint64_t, ClientId>, std::greater<>> by_memory_;
   mutable std::vector<ClientId> unranked_;  // the owners whose entry in by_memory_ is missing
   std::set<std::uint64_t> changed_;

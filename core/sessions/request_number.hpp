@@ -27,7 +27,7 @@ constexpr RequestNumber number_in(SessionId session, std::uint64_t position) {
 // The highest number of the session to which `number` belongs.
 constexpr RequestNumber end_of_session(RequestNumber number) { return RequestNumber(number.value | kMaxPosition); }
 
-// The numbers of one client that can no longer execute because they lie below a window.
+// The request numbers of one client that can no longer execute (are spent), because its sessions have moved on.
 struct SpentNumbers {
   std::vector<RequestNumber> floors;  // the highest spent number of each listed session, ascending
   std::uint64_t elsewhere = 0;        // the highest spent position in all other sessions

@@ -58,7 +58,7 @@ RequestNumber SessionTable::floor(const SessionKey& key) const {
   return number_in(key.second, key.second == kSharedSession ? 0 : evicted_position(key.first));
 }
 
-// A new session keeps the floor that it had before the eviction, because its first request was fresh under that floor.
+// A new session takes its floor before another is evicted, because its first request was fresh under that floor.
 SessionTable::Session& SessionTable::open(const SessionKey& key) {
   if (const auto known = sessions_.find(key); known != sessions_.end()) return known->second;
   Session session;
@@ -112,9 +112,9 @@ void SessionTable::discount(const RequestId& request_id, Session& session, const
   session.cached_bytes -= cached.bytes;
 }
 
-// Halves each session's share until half of kMaxLongBytes is free. It frees that much because it visits all sessions,
-// which is too slow to do for each result. It depends only on the state, so a replica that loads the state later drops
-// the same results.
+// Halves each session's allowance of result bytes until half of kMaxLongBytes is free. It frees so much because it
+// visits all sessions, which is too slow to do for each result. The outcome depends only on the state, so a replica
+// that loads the state later drops the same results.
 void SessionTable::limit_state_bytes() {
   if (long_bytes_ <= kMaxLongBytes) return;
   for (std::size_t share = kMaxCachedBytesPerSession / 2; long_bytes_ > kMaxLongBytes / 2; share /= 2) {
@@ -176,7 +176,7 @@ const SessionTable::Cached* SessionTable::held(ClientId client, RequestNumber nu
   const auto session = sessions_.find({client, session_of(number)});
   if (session == sessions_.end()) return nullptr;
   const auto& known = session->second.cached;
-  if (number > known.rbegin()->first) return nullptr;  // the common case
+  if (number > known.rbegin()->first) return nullptr;
   const auto cached = known.find(number);
   return cached == known.end() ? nullptr : &cached->second;
 }
@@ -342,7 +342,7 @@ bool SessionTable::load_long_results(const RequestId& request_id, ByteView value
   return early_.emplace(request_id, *results).second;
 }
 
-// Attaches long results to their session. Returns false if the session does not name them, or already has them.
+// Attaches long results to their session. Returns false if the session does not list them, or already has them.
 bool SessionTable::join(const RequestId& request_id, const Results& results) {
   Session& session = sessions_.at({request_id.first, session_of(request_id.second)});
   const auto cached = session.cached.find(request_id.second);

@@ -19,8 +19,8 @@ namespace breakwater {
 // not. Only this and the eviction of a session spend a number that has not executed. Otherwise a client could not know
 // which of its requests may still run.
 inline constexpr std::uint64_t kSessionWindow = 256;
-// The sessions kept for one client, besides the shared one. A new session evicts the least recently used. A client has
-// at most this many connections to a replica (net/transport/limits.hpp), so its running processes all fit.
+// How many sessions are kept for one client, besides its shared session 0. A new session evicts the least recently
+// used. A client has at most so many connections to a replica (net/transport/limits.hpp), so all its processes fit.
 inline constexpr std::size_t kMaxSessions = 64;
 // Encoded bytes of results kept for one session. Above this limit, the results of the oldest numbers are dropped, and a
 // repetition of those requests is answered as expired. The results of the newest number stay.
@@ -37,12 +37,12 @@ inline constexpr std::size_t kMaxLongBytes = 32 * 1024 * 1024;
 
 // The outcome of an executed request. It omits the view, because replicas may decide one slot in different views.
 struct CachedResult {
-  Digest request;  // of the body that executed
+  Digest request;  // the digest of the body that executed
   SequenceNumber sequence;
   Results results;  // one per command; none once they were dropped
 };
 
-// The session table never says `key_refused`; the application does, for a fresh request.
+// What the table knows of a request. Only the application gives `key_refused`, to a request that the table finds fresh.
 enum class SessionVerdict { fresh, duplicate, number_reused, expired, key_refused };
 
 // Requests are classified when they are applied, so all replicas agree, whatever they knew when they voted. The table
@@ -55,16 +55,15 @@ enum class SessionVerdict { fresh, duplicate, number_reused, expired, key_refuse
 class SessionTable {
  public:
   SessionVerdict classify(ClientId client, RequestNumber number, const Digest& request) const;
-  // Returns the record of an executed number that is still within the window.
+  // Returns the outcome of an executed request, if its number is still within its session's window.
   std::optional<CachedResult> find(ClientId client, RequestNumber number) const;
   std::size_t result_bytes(ClientId client, RequestNumber number) const;  // as encoded; 0 when none are kept
-  // The client's numbers that are permanently spent.
   SpentNumbers spent(ClientId client) const;
   // The position above which a new process must number its requests in `session`; 0 if the client is new. For the
   // shared session, that is its highest executed position. For any other, it is the highest position in all sessions
   // but the shared one, so that evicting one of them spends no new number.
   std::uint64_t last_position(ClientId client, SessionId session) const;
-  // The caller guarantees classify(...) == fresh.
+  // Records the outcome of a request. The caller guarantees that classify() finds it fresh.
   void remember(ClientId client, RequestNumber number, const CachedResult& result);
   // Like remember(), for a read-only request's long results. They stay outside the state, as losing them is harmless.
   void remember_locally(ClientId client, RequestNumber number, const CachedResult& result);
@@ -72,8 +71,8 @@ class SessionTable {
   void acknowledge(ClientId client, RequestNumber number);
   static bool are_long(const Results& results);
 
-  // As in StateMachine (breakwater/state_machine.hpp). A loaded leaf does not count as changed. A second load of one
-  // leaf is refused, and so are long results that their session does not name.
+  // As in StateMachine (breakwater/state_machine.hpp). A loaded leaf does not count as changed. load_leaf() refuses a
+  // leaf that is loaded already, and long results that their session's leaf does not list.
   std::vector<Bytes> take_changed();
   std::optional<Bytes> leaf(ByteView key) const;
   bool load_leaf(ByteView key, ByteView value);
@@ -84,13 +83,13 @@ class SessionTable {
     Digest request;
     SequenceNumber sequence;
     Results results;        // empty once dropped
-    std::size_t bytes = 0;  // their size in the state; also 0 if only this replica has them
+    std::size_t bytes = 0;  // the size of `results` in the state; 0 if only this replica keeps them
   };
   struct Session {
     RequestNumber floor;                     // numbers up to here are permanently spent
     std::map<RequestNumber, Cached> cached;  // above the floor; never empty
     std::size_t cached_bytes = 0;
-    std::deque<std::pair<RequestNumber, std::size_t>> local_results = {};  // with their sizes, oldest first
+    std::deque<std::pair<RequestNumber, std::size_t>> local_results = {};  // results outside the state, oldest first
     std::size_t local_bytes = 0;
   };
   using RequestId = std::pair<ClientId, RequestNumber>;
@@ -116,8 +115,8 @@ class SessionTable {
   bool join(const RequestId& request_id, const Results& results);
 
   Sessions sessions_;
-  std::map<ClientId, std::uint64_t> evicted_;     // see evicted_position()
-  std::size_t long_bytes_ = 0, local_bytes_ = 0;  // of all sessions
+  std::map<ClientId, std::uint64_t> evicted_;     // the highest position that executed in an evicted session
+  std::size_t long_bytes_ = 0, local_bytes_ = 0;  // totals over all sessions
   std::set<SessionKey> changed_;
   std::set<ClientId> changed_evicted_;
   std::set<RequestId> changed_long_;

@@ -10,7 +10,7 @@ namespace breakwater {
 // Returns the BLAKE2b-256 of the domain's length (u8), the domain (at most 255 bytes) and `bytes`. The domain keeps the
 // digests of different kinds of data apart. Pure; any thread; `crypto_init()` need not have run.
 Digest hash(std::string_view domain, ByteView bytes);
-// The same over the length of `first` (u64), `first`, `second`. A domain is used with one part or with two, never both.
+// Like hash() above, over the length of `first` (u64), `first` and `second`. Use each domain with only one of the two.
 Digest hash(std::string_view domain, ByteView first, ByteView second);
 
 // The 16-byte checksum of stored values: a digest over all parts, each with its length. A long part is first reduced

@@ -11,14 +11,14 @@
 
 namespace breakwater {
 
-// The digests of a state tree's nodes, in heap order: 1 is the root, kBuckets + b is bucket b. A copy is cheap and
-// shares what neither side changes. One thread.
+// The digests of a state tree's nodes, in heap order: 1 is the root, kBuckets + b is bucket b. A copy is cheap, because
+// pages are copied only when they change. One thread.
 class StateNodes {
  public:
   static constexpr std::uint32_t kBuckets = 4096;
   static constexpr std::uint32_t kCount = 2 * kBuckets;
 
-  StateNodes();  // of the empty state
+  StateNodes();  // the nodes of the empty state
   const Digest& operator[](std::uint32_t node) const { return (*pages_[node / kPage])[node % kPage]; }
   void set(std::uint32_t node, const Digest& digest);
 
@@ -38,7 +38,6 @@ class StateTree {
 
   StateTree();
   void put(ByteView key, ByteView value) { put(key, value, state_bucket(key)); }
-  // Returns false if there was no such leaf.
   bool erase(ByteView key) { return erase(key, state_bucket(key)); }
   // Faster forms of put() and erase(), for a caller that has already computed the key's bucket.
   void put(ByteView key, ByteView value, std::uint32_t bucket);
@@ -52,11 +51,11 @@ class StateTree {
     std::string key;  // a short key is stored inline, next to the digest
     Digest digest;
   };
-  // Where the key's leaf is, or would be.
+  // Returns where the key's leaf is in its bucket, or where it would be inserted.
   std::vector<Leaf>::iterator find(std::string_view key, std::uint32_t bucket);
   void mark(std::uint32_t bucket);
 
-  std::vector<std::vector<Leaf>> buckets_;  // in key order
+  std::vector<std::vector<Leaf>> buckets_;  // the leaves of each bucket, in key order
   StateNodes nodes_;
   std::vector<std::uint32_t> dirty_;
   std::vector<bool> is_dirty_;
@@ -83,7 +82,7 @@ class MerkleTree {
   // The caller guarantees fewer than 2^32 leaves.
   explicit MerkleTree(const std::vector<Digest>& leaves);
   Digest root() const;  // zero for no leaves
-  // The caller guarantees that there is such a leaf.
+  // Returns the proof for one leaf. The caller guarantees that there is a leaf with this index.
   MerklePath path(std::uint32_t index) const;
 
  private:

@@ -32,7 +32,7 @@ inline constexpr std::size_t kMaxNameBytes = 64;
 inline constexpr std::uint32_t kMaxSuitesPerClass = 10000, kMaxSuitesPerVoyage = 20000;
 // The most suites in the result of one Show.
 inline constexpr std::uint32_t kSuitesPerPage = 1000;
-// The most names in one Open or Extend.
+// The most suite names in one Open or Extend.
 inline constexpr std::size_t kMaxNamesPerOpen = 48;
 // The most voyages of one booking.
 inline constexpr std::size_t kMaxVoyagesPerBooking = 128;
@@ -60,7 +60,7 @@ struct Kind {
   std::uint8_t number;    // the first byte; never reuse one
   std::string_view name;  // the subcommand of `book`, and "kind" in JSON
   Effect effect;
-  std::string_view shown_by;  // the flag of `book show` that tells whether the command took effect; may be empty
+  std::string_view shown_by;  // the flag of `book show` that reveals whether the command took effect, or empty
   std::string_view help;
   std::uint32_t since_protocol_version = kOldestProtocolVersion;  // before that version it is `malformed`
 };
@@ -79,7 +79,7 @@ bool are_voyages(const std::vector<std::string>& names);
 
 }  // namespace detail
 
-// Names the lease of a job by the token that Acquire returned.
+// Identifies the lease of a job by the fencing token that Acquire returned.
 struct Fence {
   std::string job;
   Token token = 0;
@@ -91,7 +91,7 @@ struct Fence {
 struct Guard {
   std::optional<Fence> fence = {};  // the writer holds the lease of this job
   std::optional<Epoch> epoch = {};  // this is the cluster's epoch
-  bool unless_cancelled = false;    // no booking that the command makes has the id of a tombstone: see Cancel
+  bool unless_cancelled = false;    // no booking that the command makes has an id that Cancel::tombstone has blocked
   bool operator==(const Guard&) const = default;
 };
 
@@ -197,7 +197,7 @@ struct Prolong {
 struct Cancel {
   BookingId booking;
   Guard guard = {};
-  // Leaves a tombstone for the setting idempotency_window. It stops only commands with Guard::unless_cancelled.
+  // Blocks the id for the setting idempotency_window, but only against commands with Guard::unless_cancelled.
   bool tombstone = false;
 
   static constexpr detail::Kind kKind{5, "cancel", detail::Effect::needs_slot, "booking",
@@ -230,9 +230,9 @@ struct Show {
   bool operator==(const Show&) const = default;
 };
 
-// Moves a booking to a suite, or to the lowest free suite of a class; give one of the two. Without `voyages`, it
-// keeps its voyages. Its present suite counts as free. It stays as it is if it fits already, or if the command is
-// refused. Only the owner or an operator may send it. The result is a BookingView.
+// Moves a booking to a suite, or to the lowest free suite of a class; give one of the two. Without `voyages`, the
+// booking keeps its voyages. Its present suite counts as free. The booking is unchanged if it fits already, or if the
+// command is refused. Only the owner or an operator may send the command. The result is a BookingView.
 struct ChangeSuite {
   BookingId booking;
   std::vector<std::string> voyages;
@@ -383,8 +383,7 @@ struct Acquire {
   bool operator==(const Acquire&) const = default;
 };
 
-// Extends the running lease with this token, counted from now. Coordinators and operators only. The result is a
-// JobView.
+// Extends the running lease with this token, from now. Coordinators and operators only. The result is a JobView.
 struct Renew {
   std::string job;
   Token token = 0;
@@ -413,8 +412,8 @@ struct Release {
   bool operator==(const Release&) const = default;
 };
 
-// Is accepted if the token is valid now. The token may become stale right afterwards, so protect a write with a Guard.
-// The result is a JobView.
+// Checks that a fencing token is valid now. The token may become stale right afterwards, so protect a write with a
+// Guard. The result is a JobView.
 struct CheckFence {
   std::string job;
   Token token = 0;

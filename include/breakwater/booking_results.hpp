@@ -1,5 +1,4 @@
-// The results of booking commands. They are plain values, and any thread may call the functions. Part of all three
-// libraries.
+// The results of booking commands: plain values, with functions that any thread may call. Part of all three libraries.
 #pragma once
 
 #include <cstdint>
@@ -29,7 +28,7 @@ enum class Reason : std::uint8_t {
   none = 0,             // the command was accepted
   not_permitted,        // the client's role forbids it, or the booking belongs to another client
   malformed,            // the command does not decode, or exceeds a limit
-  expired_request,      // the request number left the client's window; the request may have executed
+  expired_request,      // the request is too old for its result to be kept; it may have executed
   number_reused,        // another request had this request number
   voyage_exists,        // the voyage has this class already, or the class has more suites than Extend asks for
   unknown_voyage,       // no such voyage was opened
@@ -51,8 +50,8 @@ enum class Reason : std::uint8_t {
   waitlist_full,        // the client's share of this voyage's waitlists is used up
   not_held,             // only a hold can be prolonged
   hold_is_longer,       // the hold lasts longer already
-  booking_cancelled,    // the id has a tombstone: see Guard::unless_cancelled
-  too_many_tombstones,  // the client's share of the tombstones is used up; try again later
+  booking_cancelled,    // a Cancel with `tombstone` has blocked this id: see Guard::unless_cancelled
+  too_many_tombstones,  // the client has blocked as many ids as it may; try again later
   no_single_suite,      // each voyage has room in the class, but only with a change of suite: see SplitView
 };
 // Returns the enumerator's name, such as "sold_out". The text is static. Never fails.
@@ -76,7 +75,7 @@ struct BookingView {
   BookingId booking;
   std::vector<std::string> voyages;  // at least one, in the order in which the command named them
   std::string suite;
-  std::string suite_class;  // of that suite on the first voyage
+  std::string suite_class;  // the class of that suite on the first voyage
   ClientId owner;
   SuiteState state = SuiteState::reserved;
   std::optional<std::uint64_t> hold_expires_us = {};  // set for a hold: agreed time, in microseconds since the epoch
@@ -118,7 +117,7 @@ struct LeaseView {
 struct JobView {
   std::string job;
   Token token = 0;                 // the highest token granted, or 0 if there is none
-  std::optional<LeaseView> lease;  // while it runs
+  std::optional<LeaseView> lease;  // absent unless a lease is running
   bool operator==(const JobView&) const = default;
 };
 
@@ -139,14 +138,14 @@ struct WaitView {
   BookingId booking;
   std::string voyage, suite_class;
   ClientId owner;
-  std::uint32_t place = 0;  // 1 is next
+  std::uint32_t place = 0;  // the position on the waitlist; 1 is next
   bool operator==(const WaitView&) const = default;
 };
 
 // A voyage after CloseVoyage.
 struct ClosedView {
   std::string voyage;
-  std::uint32_t bookings = 0;  // how many had a suite on it; 0 if the voyage was closed before
+  std::uint32_t bookings = 0;  // how many bookings had a suite on it; 0 if the voyage was closed before
   bool operator==(const ClosedView&) const = default;
 };
 
@@ -158,7 +157,7 @@ struct ClassesView {
   bool operator==(const ClassesView&) const = default;
 };
 
-// Comes with Reason::no_single_suite, and shows how the stay would fit with changes of suite. It holds no suite.
+// Comes with Reason::no_single_suite, and shows how the voyages would fit with changes of suite. It reserves nothing.
 struct SplitView {
   // A suite for some voyages that follow each other in the command.
   struct Part {
@@ -173,7 +172,7 @@ struct SplitView {
   bool operator==(const SplitView&) const = default;
 };
 
-// The result of one command. Each command names the view that it gives when it is accepted.
+// The result of one command. The comment on each command says which view an accepted one gives.
 struct Result {
   bool accepted = false;
   Reason reason = Reason::none;  // none exactly when accepted

@@ -44,12 +44,12 @@ struct ClientOptions {
 struct Call {
   static constexpr std::size_t kMaxKeyBytes = 255;
 
-  // All attempts of one client with the same key get the outcome of the first that the group orders, also a refusal.
-  // The group remembers that outcome until the deadline, and then for the setting idempotency_window. Empty: each
-  // attempt is a call of its own.
+  // All attempts of one client with the same key get the outcome of the first that the group orders, even if that is a
+  // refusal. The group remembers the outcome until the deadline, and then for the setting idempotency_window. If the
+  // key is empty, each attempt is a call of its own.
   std::string idempotency_key = {};
-  // The attempt does not execute in a slot whose agreed time is later. With a key, it may be at most
-  // idempotency_window ahead. Give all attempts the same deadline.
+  // The attempt does not execute in a slot whose agreed time is after this deadline. If the call has a key, the
+  // deadline may be at most idempotency_window ahead. Give all attempts the same deadline.
   std::optional<std::chrono::system_clock::time_point> deadline = {};
 };
 
@@ -88,7 +88,7 @@ class Client {
     // The input for verify_receipt(), or the content of a file for `receipt verify`. Empty if no receipt was wanted, if
     // the engine does not sign (Raft), or if too few replicas signed within three seconds.
     Bytes receipt = {};
-    // The identity under which the commands were sent.
+    // The idempotency key and the deadline with which the commands were sent.
     Call call = {};
     // True if an earlier attempt had executed. `slot` and `results` are then those of that attempt. They are
     // empty if its results had more than 256 KiB, because the group does not keep those.
@@ -127,7 +127,7 @@ class Client {
   // the last page. Each page is read at its own slot. A client that wants receipts gets only one page.
   Answer execute(const booking::Command& command);
   Answer execute(const booking::Command& command, const Call& call);
-  // execute() for one booking command, with a shorter timeout than ClientOptions::timeout. It is also the deadline.
+  // execute() for one booking command, with a timeout below ClientOptions::timeout. Its end is the call's deadline.
   Answer execute(const booking::Command& command, std::chrono::milliseconds timeout);
 
  private:

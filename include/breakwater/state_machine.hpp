@@ -47,7 +47,7 @@ struct ServiceSetting {
 
 // For how many seconds of agreed time the group remembers the outcome of a call with an idempotency key, and how many
 // bytes of memory it spends on that. One client gets at most half of those bytes. When they are used up, a reserve of
-// the same size takes follow-ups (FollowUp). Both settings apply to every service.
+// the same size takes commands that continue or finish earlier work (FollowUp). Both settings apply to every service.
 inline constexpr ServiceSetting kIdempotencyWindow{"idempotency_window", 15 * 60};
 inline constexpr ServiceSetting kIdempotencyTableBytes{"idempotency_table_bytes", std::uint64_t{512} << 20};
 // The largest value of idempotency_window, in seconds.
@@ -129,14 +129,14 @@ class StateMachine {
   // nothing and get a result that says so: health checks send such a command.
   virtual Applied apply(ByteView command, const CommandContext& context) = 0;
 
-  // A hint that apply() is about to get these commands, or some of them. With a large state, most of a command's time
-  // is a wait for memory. A service may begin those reads here, for all commands at once. It must change nothing.
+  // Announces that apply() is about to get these commands, or some of them. With a large state, most of a command's
+  // time is a wait for memory. A service may begin those reads here, for all commands at once. It must change nothing.
   virtual void prefetch(std::span<const ByteView>) const {}
 
   // Returns the units that apply() would cost beyond kWorkPerCommand, without doing the work.
   virtual std::uint64_t extra_work(ByteView command, const CommandContext& context) const = 0;
 
-  // Returns what apply() would do to accepted work in the present state. It must be quick.
+  // Returns whether the command would continue or finish earlier work in the present state. It must be quick.
   virtual FollowUp follow_up(ByteView, const CommandContext&) const { return FollowUp::none; }
 
   // Returns true for a command that changes nothing in any state. An engine may then answer it without a slot.
@@ -163,7 +163,7 @@ class StateMachine {
 
   // Returns how much of its capacity the state uses, in percent. It is shown to operators, and affects nothing.
   virtual std::uint64_t capacity_used_percent(const ServiceSettings&) const { return 0; }
-  // The share, from 0 to 1, of idempotency_table_bytes that the service uses for tombstones, which stop late attempts.
+  // The share, from 0 to 1, of idempotency_table_bytes that the service uses to remember cancelled ids (tombstones).
   virtual double tombstone_usage(const ServiceSettings&, AgreedTime /*now*/) const { return 0; }
 };
 

@@ -51,7 +51,7 @@ class HashIndex {
     const std::vector<Entry>& entries = shards_[shard_of(hash)].entries;
     if (!entries.empty()) __builtin_prefetch(&entries[tag_of(hash) & (entries.size() - 1)]);
   }
-  // The caller guarantees that the value is absent.
+  // Adds a value, which the caller guarantees is absent.
   void insert(std::uint64_t hash, const Value& value) {
     Shard& shard = shards_[shard_of(hash)];
     if (const std::size_t size = shard.entries.size(); 4 * ++shard.used > 3 * size) {
@@ -61,8 +61,8 @@ class HashIndex {
     }
     shard.insert({tag_of(hash), value});
   }
-  // The caller guarantees that the value is present. Later entries move into the gap, unless it lies before their first
-  // choice (Knuth, TAOCP §6.4, Algorithm R).
+  // Removes a value, which the caller guarantees is present. Later entries move into the gap, unless it lies before
+  // their home position (Knuth, TAOCP §6.4, Algorithm R).
   void erase(std::uint64_t hash, const Value& value) {
     auto& [entries, used] = shards_[shard_of(hash)];
     const std::size_t mask = entries.size() - 1;
@@ -81,7 +81,7 @@ class HashIndex {
     Value value = {};
   };
   struct Shard {
-    std::vector<Entry> entries;  // none, or a power of two
+    std::vector<Entry> entries;  // its size is 0 or a power of two
     std::size_t used = 0;
     void insert(const Entry& entry) {
       std::size_t at = entry.tag;
@@ -112,7 +112,7 @@ class StateTable {
   using Row = std::uint32_t;
   static constexpr Row kNoRow = UINT32_MAX;
 
-  // All keys of its leaves begin with `prefix`. No other leaf's key may.
+  // The keys of this table's leaves begin with `prefix`. No other leaf's key may begin with it.
   explicit StateTable(std::string prefix) : prefix_(std::move(prefix)) {}
 
   // The number of keys.
@@ -161,7 +161,7 @@ class StateTable {
   std::string prefix_;
   std::deque<Bytes> pages_;
   std::uint64_t first_page_ = 0;
-  std::uint64_t bytes_ = 0, live_bytes_ = 0;  // of all records, and of those in use
+  std::uint64_t bytes_ = 0, live_bytes_ = 0;  // the size of all records, and of those not yet obsolete
   std::uint64_t credit_ = 0;                  // how many bytes compaction may still move from the oldest pages
   std::set<std::uint64_t> changed_pages_;
   bool is_credit_changed_ = false;
@@ -169,7 +169,7 @@ class StateTable {
 
   KeyedHash hash_of_;
   detail::HashIndex<Row> index_;
-  std::deque<Position> positions_;  // by row: of the key's newest record
+  std::deque<Position> positions_;  // for each row, where its key's newest record is
   std::deque<Row> unused_rows_;
 };
 

@@ -20,9 +20,9 @@ namespace breakwater {
 struct VerifiedReceipt {
   // Where one command executed, its idempotency key, and its booking's owner.
   struct Detail {
-    SequenceNumber slot;          // where it executed
+    SequenceNumber slot;          // the slot in which the command executed
     bool is_repeat;               // an earlier attempt of its call executed it; this request only got that outcome
-    std::string idempotency_key;  // of its call; empty if it had none
+    std::string idempotency_key;  // the key of the command's call; empty if it had none
     std::string owner;            // the name of the client that owns the booking in its result; empty if there is none
   };
 
@@ -30,7 +30,7 @@ struct VerifiedReceipt {
   std::uint32_t configuration;  // the number of the configuration that signed; the first is 1
   SequenceNumber slot;          // where the first command executed; for a repeat, the slot of the first attempt
   ClientId client;              // who sent the request
-  std::string client_name;      // names come from the cluster.toml; one that it lacks is "client ID"
+  std::string client_name;      // from the cluster.toml; "client ID" for a client that the file lacks
   RequestNumber request;        // its number among that client's requests
   // The caller's commands in their order, at least one; see booking::decode_command(). It leaves out a command whose
   // result the receipt does not have, such as one whose deadline had passed.

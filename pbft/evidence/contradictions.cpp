@@ -10,7 +10,7 @@ namespace breakwater::pbft {
 
 namespace {
 
-// Two statements on one Subject can convict. Keep two for each of the three kinds of votes, as kinds can conflict too.
+// Statements with the same signer, view and slot can convict. Keep two of each of the three kinds of votes.
 constexpr std::size_t kKeptPerSubject = 6;
 
 // Collects the statements from stores that can prove who caused a conflict:
@@ -60,7 +60,7 @@ class StatementCollector final : public ContradictionFinder {
         for (auto b = std::next(a); b != statements.end(); ++b) note(contradiction(*a, *b, {}));
       }
     }
-    std::set<std::pair<Signatory, SequenceNumber>> hidden;  // one proof each is enough, and a proof is large
+    std::set<std::pair<Signatory, SequenceNumber>> hidden;  // one proof per signer and slot is enough; proofs are large
     for (const auto& [statement, m] : view_change_log_) {
       if (!is_sound(*m, config_)) {
         note(Evidence{EvidenceKind::bad_view_change, m->header, std::nullopt, m->encoded_body});

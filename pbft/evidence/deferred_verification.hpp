@@ -1,5 +1,5 @@
-// Deferred verification: a backup postpones the signature check of a request whose client sent it a request
-// authenticator (docs/protocol.md).
+// Deferred verification: a backup postpones the signature check of a request if the client has sent it a request
+// authenticator, a digest of that request over the client's own authenticated channel (docs/protocol.md).
 #pragma once
 
 #include <deque>
@@ -18,11 +18,11 @@ namespace breakwater::pbft {
 // The latest request authenticators of each client. An authenticator starts no timer and is never relayed. One thread.
 class RequestAuthTable {
  public:
-  // `key` is the version of the key whose channel the authenticator came over. Returns false if the client sends far
-  // more authenticators than it has requests executed.
+  // Stores an authenticator. `key` is the version of the client key that authenticated the channel. Returns false if
+  // the client sends far more authenticators than it has requests executed.
   bool add(ClientId client, KeyVersion key, const RequestAuth& request_auth);
   void executed(ClientId client);
-  // Whether its client named exactly this request, signature included, over the channel of the key that it names.
+  // Whether the client sent an authenticator for exactly this request and signature, under the request's key version.
   bool covers(const Request& request) const;
 
  private:
@@ -45,7 +45,7 @@ class DeferredVerificationQueue {
 
   explicit DeferredVerificationQueue(std::uint64_t secret) : random_(secret) {}
 
-  // `new_view` began the proposal's view; evidence needs it. Does nothing if the proposal has no such signatures.
+  // Queues a proposal, if it has unchecked signatures. `new_view` began the proposal's view; evidence needs it.
   void add(const PrePrepare& proposal, NewViewPtr new_view);
   bool contains(const SignedStatement& proposal) const { return find(proposal) != entries_.end(); }
   void forget(const SignedStatement& proposal);
@@ -66,8 +66,8 @@ class DeferredVerificationQueue {
   Entries::const_iterator find(const SignedStatement& proposal) const;
   void erase(const Entries::const_iterator& entry);
 
-  Random random_;               // from the secret
-  Entries entries_;             // by view and slot; each has a deferred signature
+  Random random_;               // seeded with the secret, so that a primary cannot foresee the checks
+  Entries entries_;             // sorted by view and slot; each has an unchecked signature
   std::optional<Entry> taken_;  // the entry that take() chose last
   std::size_t bytes_ = 0;       // of all entries; at most kMaxBytes
 };
@@ -79,7 +79,6 @@ class DeferredVerification {
                        Outbox& outbox)
       : config_(config), clock_(clock), view_(view), log_(log), outbox_(outbox), queue_(config.secret) {}
 
-  // See Engine::add_request_auth().
   bool add_request_auth(ClientId client, KeyVersion key, const RequestAuth& request_auth) {
     return request_auths_.add(client, key, request_auth);
   }
@@ -88,22 +87,22 @@ class DeferredVerification {
   // null if none can.
   MessagePtr defer(const PrePrepare& m) const;
 
-  // The first is called when a proposal arrives, even too early, and the second when it enters the log.
+  // Call note_received() when a proposal arrives, even too early, and note_accepted() when it enters the log.
   void note_received(const PrePrepare& m);
   void note_accepted(const PrePrepare& m);
-  // Call after a restart. Marks the proposals that this replica has prepared as unchecked, because they may be.
+  // Call after a restart. Marks the proposals that this replica has prepared as unchecked, since some may be.
   void restore();
   // Puts some deferred signatures into Ready::verify, for the engine's caller to check.
   void tick();
 
-  // A backup that finds a bad signature passes the proposal on. The receiver then checks it again, in full.
+  // Whether `m` repeats a proposal with unchecked signatures. A backup that finds a bad one forwards the proposal.
   bool is_recheck(const PrePrepare& m) const;
   // Call when all client signatures of the proposal have been checked, and are valid.
   void note_checked(const PrePrepare& m);
   bool was_last_recheck(const PrePrepare& m) const { return m.header.statement == last_recheck_; }
   void forget(const SignedStatement& proposal);
 
-  // The new-view that began the proposal's view, if it was kept, and otherwise the current one. It may be null.
+  // Returns the new-view that began the proposal's view if that was kept, or else the current one, or null in view 0.
   NewViewPtr new_view_of(const SignedStatement& proposal) const;
   std::vector<ResourceUsage> resource_usage() const;
 
@@ -116,11 +115,11 @@ class DeferredVerification {
   const SlotLog& log_;
   Outbox& outbox_;
   RequestAuthTable request_auths_;   // each came over its client's own channel
-  DeferredVerificationQueue queue_;  // it outlasts views and checkpoints
+  DeferredVerificationQueue queue_;  // its proposals stay through view changes and checkpoints
   // For each slot, the last proposal that came with deferred signatures, until it is checked in full. None is more than
   // a checkpoint interval above the high watermark.
   std::map<SequenceNumber, Statement> unchecked_;
-  std::optional<Statement> last_recheck_;  // given to note_checked()
+  std::optional<Statement> last_recheck_;  // the proposal of the last note_checked()
   std::uint64_t last_proposal_at_ = 0;     // the tick at which a proposal was last received
 };
 

@@ -26,11 +26,10 @@ enum class EvidenceKind : std::uint8_t {
 };
 std::string_view name_of(EvidenceKind kind);
 
-// `second` is absent for the kinds that `body` alone proves (10 to 12). `body` is the canonical body that a digest
-// names: a batch, a view-change body (also for `second` in hidden_prepared) or a new-view body. Otherwise it is empty.
-// `new_view` is set for a forged_request after view 0, and holds the transcript of the signer's new-view. It is needed
-// because a new primary repeats prepared batches by digest without seeing them, and a Byzantine quorum may claim to
-// have prepared anything.
+// `second` is absent for the kinds that `body` alone proves (10 to 12). `body` is the batch, view-change body or
+// new-view body whose digest `first` signs (`second`, in hidden_prepared); for other kinds it is empty. `new_view` is
+// set for a forged_request after view 0, and holds the signer's encoded new-view. It is needed because a new primary
+// repeats prepared batches by digest without seeing them, and a Byzantine quorum may claim to have prepared anything.
 struct Evidence {
   EvidenceKind kind;
   SignedStatement first;
@@ -55,14 +54,14 @@ std::optional<Evidence> contradiction(const SignedStatement& a, const SignedStat
 // Canonical file layout: "breakwater-evidence/1\n", kind u8, first, u8 has-second, second, body blob.
 Bytes encode(const Evidence& evidence);
 std::optional<Evidence> decode_evidence(ByteView bytes);
-// The key in the store: accused, the first four bytes of the configuration's name, kind, view, sequence. One piece of
-// each kind per slot is enough.
+// Returns the key in the store: accused, the first four bytes of the configuration's digest, kind, view, sequence. One
+// piece of each kind per slot is enough.
 Bytes evidence_key(const Evidence& evidence);
 EvidenceSummary summary_of(const Evidence& evidence);
 
-// Decides from signatures and contents alone. The error says why the evidence convicts nobody. Only a member's
+// Verifies evidence from its signatures and contents alone. The error says why it convicts nobody. Only a member's
 // statement convicts a member: clients are numbered like replicas, but sign with their own keys. `config` supplies the
-// group (cluster, members, K, L).
+// group's digest, members, checkpoint interval and log window.
 std::expected<Conviction, std::string> verify(const Evidence& evidence, const SignatureChecker& checker,
                                               const Config& config);
 

@@ -17,7 +17,7 @@ class EvidencePool {
  public:
   explicit EvidencePool(const Config& config);
 
-  // Returns false if the evidence is known, or there is no capacity for it.
+  // Counts new evidence. Returns false if the evidence is known, or its signer's quota is full.
   bool add(const Evidence& evidence);
   // Counts evidence that the store already holds, after a restart.
   void restore(const Evidence& evidence);

@@ -69,7 +69,7 @@ void FaultDetector::report_invalid(const MessagePtr& message) {
 
 // After view 0, the evidence needs the new-view, to show that the primary chose this batch itself.
 void FaultDetector::report_forged_request(const PrePrepare& m) {
-  // Only suspect: peers may refuse the proposal unchecked, and this replica must not be the only one to leave the view.
+  // Only suspect the primary: peers may refuse the proposal unchecked, and this replica must not leave the view alone.
   blame(m.sender(), m.view(), PrimaryFault::suspected);
   const NewViewPtr new_view = deferred_.new_view_of(m.header);
   deferred_.forget(m.header);

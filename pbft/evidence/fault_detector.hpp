@@ -10,12 +10,12 @@
 
 namespace breakwater::pbft {
 
-// What a replica knows against the primary of its current view. Within a view it only rises.
+// What a replica knows against the primary of its current view. Within a view, the value never decreases.
 enum class PrimaryFault : std::uint8_t {
   none,
   suspected,          // the primary has lied, but the others may not know
   proved,             // this replica has sent the proof to all
-  unusable_new_view,  // as `proved`, and the proof is its new-view, which no correct replica can follow
+  unusable_new_view,  // as `proved`, but the proof is the primary's new-view, which no correct replica can follow
 };
 
 // Message handlers report suspicious statements here, and continue. The detector changes neither the log nor the view:
@@ -32,7 +32,7 @@ class FaultDetector {
   void report(const SignedStatement& a, const SignedStatement& b, ByteView view_change_body = {});
   // Compares a prepare or commit with the earlier votes of its signer in that slot.
   void report_against_votes(const Slot& slot, const StatementMessage& vote);
-  // Looks for commits of the sender whose prepared certificate is missing from its view-change.
+  // Reports each slot that the sender has committed, but whose prepared certificate its view-change lacks.
   void report_hidden_certificates(const ViewChange& m);
   // For a validly signed message whose body, or a signature inside it, is invalid. Also counts the rejection.
   void report_invalid(const MessagePtr& message);
@@ -42,7 +42,6 @@ class FaultDetector {
 
   // Loads a record of Table::evidence, after a restart.
   void restore(ByteView record);
-  // The replica is about to move to another view.
   void close_view() { in_view_ = {}; }
 
   PrimaryFault primary_fault() const { return in_view_.primary_fault; }
@@ -65,7 +64,7 @@ class FaultDetector {
   struct InView {
     PrimaryFault primary_fault = PrimaryFault::none;
     std::set<ReplicaId> bad_bodies;  // the signers of an invalid view-change or new-view
-  } in_view_;                        // seen since the view number last changed
+  } in_view_;                        // reset whenever the view number changes
 };
 
 }  // namespace breakwater::pbft

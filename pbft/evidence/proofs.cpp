@@ -39,8 +39,8 @@ std::vector<Bytes> prepared_slots(const JournalRecords& stored) {
   return records;
 }
 
-// A request that names no key would look forged if its client is missing from the roster. Returns such a client,
-// unless the batch also holds a request that is certainly forged.
+// A request that carries no public key would look forged if its client is missing from the roster. Returns such a
+// client, unless the batch also holds a request that is certainly forged.
 std::optional<ClientId> unknown_client_in(const Evidence& evidence, const Roster& roster) {
   const BatchPtr batch = evidence.kind == EvidenceKind::forged_request ? decode_batch(evidence.body) : nullptr;
   if (batch == nullptr) return std::nullopt;

@@ -7,9 +7,9 @@ namespace breakwater::pbft {
 
 extern const ProofFormat kProofFormat;
 
-// `keys` must outlive the result.
+// Returns the checker of one configuration's certificates and evidence. `keys` must outlive it.
 std::unique_ptr<ProofChecker> make_proof_checker(const SignatureChecker& keys, const Config& config);
-// `keys` and `config` must outlive the result.
+// Returns a finder of contradicting statements about the `disputed` slots. `keys` and `config` must outlive it.
 std::unique_ptr<ContradictionFinder> make_finder(const SignatureChecker& keys, const Config& config,
                                                  std::set<SequenceNumber> disputed);
 

@@ -13,7 +13,7 @@ namespace breakwater::pbft {
 
 // --- asking
 
-// Some peer is nearly always a little ahead. So a replica asks only if votes decide no slot, or it is far behind.
+// Some peer is nearly always a little ahead. So a replica asks only if votes have decided no slot, or it is far behind.
 std::optional<ReplicaId> CatchUp::tick() {
   constexpr std::uint64_t kFarBehindSlots = 32;
   pull_.tick();
@@ -78,7 +78,7 @@ std::vector<Digest> CatchUp::wanted_batches() const {
 
 // --- answers
 
-// Only a proposal of the O set is accepted without its body.
+// Whether `batch` is the missing body of an accepted proposal. Only proposals from a new-view are accepted without one.
 bool CatchUp::repeats_without_body(const Slot& slot, const BatchPtr& batch) {
   return batch != nullptr && slot.pre_prepare && !slot.has_body() &&
          slot.pre_prepare->statement.digest == batch->digest;

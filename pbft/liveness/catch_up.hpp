@@ -1,5 +1,5 @@
-// A replica that lacks decided slots, batches or a new-view asks one donor at a time for them (core/engine/pull.hpp).
-// The request is a status with a window. The donor's next status ends the answer.
+// A replica that lacks decided slots, batches or a new-view asks one peer at a time, its donor (core/engine/pull.hpp).
+// The request is a status message with a byte limit in Status::window. The donor's next status ends the answer.
 #pragma once
 
 #include "core/engine/pull.hpp"
@@ -39,10 +39,10 @@ class CatchUp {
   std::optional<RejectReason> refusal(const BatchBody& m) const;
   std::optional<RejectReason> refusal(const DecidedSlot& m) const;
   // Wraps a fetched batch in the proposal that this replica knows from a vote, so that it is checked as a proposal.
-  // Returns null if no slot wants the batch, or if it is of the O set, where a prepared certificate vouches for it.
+  // Returns null if no slot wants the batch, or if a new-view repeats it, since a prepared certificate then vouches.
   MessagePtr as_proposal(const BatchBody& m) const;
   void on_batch_body(const BatchBody& m);
-  // A commit certificate of any view decides its slot, even during a view change. The view-change is not signed again.
+  // A commit certificate of any view decides its slot. If this replica has sent a view-change, that stays as it is.
   void on_decided_slot(const DecidedSlot& m);
   void on_status(const Status& m) { pull_.answered(m.sender(), m.echo); }
 
@@ -63,7 +63,7 @@ class CatchUp {
   const StateFetch& state_fetch_;
   Pull pull_;                       // its request numbers are those of this replica's statuses
   std::uint64_t next_pull_at_ = 0;  // no donor is asked before this tick
-  SequenceNumber accounted_for_;    // only slots delivered above this one show that votes make progress
+  SequenceNumber accounted_for_;    // slots up to here were counted at the last tick, or came from a donor
 };
 
 }  // namespace breakwater::pbft

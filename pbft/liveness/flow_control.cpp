@@ -20,10 +20,10 @@ void Proposer::propose_batches() {
   }
 }
 
-// Leaves the last checkpoint interval of the window unused, because the backups' windows may move later than this one.
+// Leaves the last checkpoint interval of the log window unused, because the backups' watermarks may move later.
 std::optional<SequenceNumber> Proposer::next_slot() const {
   SequenceNumber n = std::max({voter_.first_unused(), log_.low_watermark().next(), decisions_.delivered().next()});
-  while (log_.find(n) != nullptr && log_.find(n)->pre_prepare) n = n.next();  // if it did not resign after a restart
+  while (log_.find(n) != nullptr && log_.find(n)->pre_prepare) n = n.next();  // only if it did not resign at restart
 
   const SequenceNumber last = log_.low_watermark().plus(config_.log_window - config_.checkpoint_interval);
   return n <= std::min(last, decisions_.last()) && log_.in_window(n) ? std::optional(n) : std::nullopt;

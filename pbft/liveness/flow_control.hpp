@@ -22,9 +22,9 @@ class Proposer {
         requests_(requests),
         batcher_(config.max_batch_requests, config.pipeline, config.tick_us) {}
 
-  // Does nothing unless this replica may propose.
+  // Proposes as many slots as are due, if this replica may propose.
   void propose_batches();
-  // A view has begun, and nothing is proposed in it yet.
+  // Call when a view begins.
   void forget_proposals() { batcher_.forget_proposals(); }
   std::uint64_t wake_time_us() const { return batcher_.wake_time_us(clock_.timing()); }
 
@@ -60,9 +60,9 @@ class EarlyProposals {
   bool may_vote_on(SequenceNumber n) const;
   // Returns why an otherwise valid proposal cannot be held, or nothing.
   std::optional<RejectReason> refusal(const PrePrepare& m) const;
-  // Returns false, and reports the primary, if another proposal is held for that slot.
+  // Keeps a proposal for later. Returns false, and reports the primary, if another one is held for that slot.
   bool hold(const PrePrepare& m);
-  // Returns the lowest proposal whose turn has come, or null.
+  // Removes and returns the held proposal with the lowest slot, if this replica may vote on it now; otherwise null.
   std::shared_ptr<const PrePrepare> take_due();
   void clear() { held_.clear(); }
   ResourceUsage resource_usage() const;
@@ -76,7 +76,7 @@ class EarlyProposals {
   const SlotLog& log_;
   FaultDetector& fault_detector_;
   Outbox& outbox_;
-  // Of the current view, and at most a checkpoint interval above the high watermark. Bounded by kMaxBytesAhead.
+  // Proposals of the current view, at most a checkpoint interval above the high watermark, and within kMaxBytesAhead.
   std::map<SequenceNumber, std::shared_ptr<const PrePrepare>> held_;
 };
 

@@ -9,8 +9,8 @@ namespace breakwater::pbft {
 
 // --- timers
 
-// The tenure also counts the ticks that this replica was too busy to take, because a Byzantine primary could keep its
-// backups busy. The request timers count only real ticks.
+// The tenure also counts the ticks that this replica missed because it was busy, since a Byzantine primary could keep
+// its backups busy. The request timers count only the calls of tick().
 void Pacemaker::tick(std::uint64_t passed_ticks) {
   stable_at_last_tick_ = log_.low_watermark();
   if (view_.is_changing()) return;
@@ -72,8 +72,8 @@ std::optional<Departure> Pacemaker::departure() const {
   if (const std::optional<ViewNumber> joined = view_change_log_.view_to_join(view_.number()))
     return Departure{is_hand_over_planned() ? planned_hand_over : others_left, std::max(*joined, next_eligible_view())};
 
-  // The primary has resigned, so the view can decide nothing. A Byzantine primary could tell only one backup, so each
-  // backup passes the resignation on. The view that it names is ignored, so a primary cannot choose its successor.
+  // The primary has resigned (asked for a later view), so this view can decide nothing. A liar could tell only one
+  // backup, so each passes the resignation on. The view asked for is ignored, so a primary cannot choose its successor.
   const bool lacks_quorum_for_view = view_.is_changing() && !tenure_.new_view_deadline;
   if (view_change_log_.has_left(view_.primary(), view_.number()) && !lacks_quorum_for_view) {
     return Departure{is_hand_over_planned() ? planned_hand_over : primary_left, next_eligible_view(),
@@ -159,8 +159,8 @@ bool Pacemaker::has_work() const {
          std::ranges::any_of(view_change_log_.records(), waits_ahead);
 }
 
-// A primary also leaves after a restart, or when f+1 backups have left; earlier statuses show both as complaints. If
-// its resignation has not arrived yet, the hand-over counts as planned when the tenure is nearly over.
+// A primary also leaves after a restart, or when f+1 backups have left; earlier status messages show both cases as
+// complaints. If the primary's view-change has not arrived yet, a hand-over counts as planned near the tenure's end.
 bool Pacemaker::is_hand_over_planned() const {
   if (view_.is_changing() || fault_detector_.primary_fault() != PrimaryFault::none || timers_.has_expired())
     return false;
@@ -218,7 +218,7 @@ bool Pacemaker::is_barred_from_leading(ReplicaId id) const {
   return is_convicted(id) && std::ranges::count_if(config_.quorums.ids(), is_faulty) <= config_.quorums.f;
 }
 
-// The last test: if the clocks of f+1 peers differ from this one, too few backups would accept its proposals.
+// The last condition: if the clocks of f+1 peers differ from this one, too few backups would accept its proposals.
 bool Pacemaker::is_unfit_to_lead() const {
   const auto has_other_clock = [](const Peers::Peer& peer) { return peer.has_other_clock; };
   return clock_.timing().should_not_lead() || mode_.needs_repair() || state_fetch_.is_fetching() ||

@@ -1,6 +1,6 @@
 // Decides when a view ends, and who leads next (docs/protocol.md, "Judging the primary"). Deviations from OSDI '99,
-// sections 4.4 and 4.5.2: a backup leaves only if f others complain too, and a primary leads for one tenure, as in
-// SmartBFT (Barger et al., 2021).
+// sections 4.4 and 4.5.2: a backup leaves only if f others complain too, and a primary leads only for a limited time,
+// its tenure, as in SmartBFT (Barger et al., 2021).
 #pragma once
 
 #include "pbft/liveness/request_timers.hpp"
@@ -14,7 +14,7 @@ namespace breakwater::pbft {
 struct Departure {
   ViewChangeReason reason;
   ViewNumber next;                                  // above the current view
-  std::optional<SignedStatement> resignation = {};  // the primary's view-change, to pass on, if that is the reason
+  std::optional<SignedStatement> resignation = {};  // the primary's own view-change, to pass on, if that is the reason
 };
 
 // Runs the timers, relays waiting requests again, and says when to leave a view. It never changes the view itself.
@@ -44,11 +44,10 @@ class Pacemaker {
   // `passed_ticks` is what Clock::tick() has returned.
   void tick(std::uint64_t passed_ticks);
   void note_execution(const Execution& execution);
-  // The current view has decided a slot.
+  // Call when the current view decides a slot.
   void note_progress() { tenure_.decided_at = clock_.ticks(); }
   // Starts the timer for the new-view, once a quorum asks for the view that this replica is changing to.
   void await_new_view();
-  // The replica is about to move to another view.
   void close_view(ViewChangeReason reason);
   // For fault injection only: lets a Byzantine primary keep leading after the end of its tenure.
   void set_overstays(bool overstays) { overstays_ = overstays; }
@@ -56,11 +55,11 @@ class Pacemaker {
   // --- decisions
 
   std::optional<Departure> departure() const;
-  // Whether the view ends as planned, as far as this replica can tell.
+  // Whether the view ends because the primary hands over, not because it failed, as far as this replica can tell.
   bool is_hand_over_planned() const;
   // Whether a quarter of the time for the new-view has passed.
   bool is_new_view_late() const;
-  // Both go into the status message. Peers cannot see for themselves that this replica does not hear a quorum.
+  // Both go into the status message: whether this replica wants another primary, and whether it would lead badly.
   bool complains() const { return voter_.must_resign() || complaint() != ViewChangeReason::none; }
   bool declines_lead() const { return is_unfit_to_lead() || !peers_.hears_quorum(); }
 

@@ -14,8 +14,8 @@ namespace breakwater::pbft {
 class Peers {
  public:
   struct Peer {
-    std::uint64_t number = 0;             // of that status
-    std::uint64_t heard_at = 0;           // the tick at which it came
+    std::uint64_t number = 0;             // the number of the peer's last status
+    std::uint64_t heard_at = 0;           // the tick at which that status came
     SequenceNumber decided;               // the peer has every slot up to here
     std::optional<ViewNumber> entered;    // the view that it works in; absent during its view change
     std::optional<ViewNumber> suspected;  // the view whose primary it complains about
@@ -28,11 +28,10 @@ class Peers {
 
   // Returns whether the set of disconnected peers has changed.
   bool tick() { return links_.tick(clock_.timing().closed_links); }
-  // Returns whether the peer has come back: it was not heard for a while, or one of the two has restarted.
+  // Stores a status. Returns whether the peer has come back: it was silent for a while, or either side restarted.
   bool record(const Status& m);
 
   const std::map<ReplicaId, Peer>& all() const { return peers_; }
-  // Returns null if the peer has sent no status.
   const Peer* find(ReplicaId id) const;
   std::size_t count(const auto& predicate) const {
     return std::ranges::count_if(peers_, [&](const auto& entry) { return predicate(entry.second); });
@@ -44,7 +43,7 @@ class Peers {
   // Whether the peer has sent a status recently. A peer that has sent none counts as heard when this replica started.
   bool is_heard(ReplicaId id) const;
   bool hears_quorum() const;
-  // True for a while after its link closes. When that time ends, is_heard() is false for a dead peer.
+  // True for a while after the peer's link closes. By the end of that time, is_heard() is false for a dead peer.
   bool is_disconnected(ReplicaId id) const { return id != config_.self && links_.is_disconnected(id); }
   // Whether a backup of `view` has entered that view or a later one. One is enough: a Byzantine primary may give its
   // new-view to a single correct replica, which must then be able to bring in the others.

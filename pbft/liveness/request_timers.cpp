@@ -25,7 +25,7 @@ void RequestTimers::close_view(bool has_failed) {
 }
 
 std::uint64_t RequestTimers::timeout() const {
-  constexpr std::uint64_t kRoundTripsPerTimeout = 8;  // a request needs up to three, and so does a view change
+  constexpr std::uint64_t kRoundTripsPerTimeout = 8;  // a request needs up to three round trips, as does a view change
   return std::max(backed_off_, std::min(kRoundTripsPerTimeout * clock_.round_trip_ticks(), longest_));
 }
 

@@ -20,10 +20,10 @@ class RequestTimers {
   RequestTimers(const Config& config, const Clock& clock)
       : clock_(clock), shortest_(config.view_change_timeout_ticks), longest_(config.view_change_timeout_cap_ticks) {}
 
-  // `waiting`: the clients that have an undecided request, ascending.
+  // Advances the timers. `waiting` lists the clients that have an undecided request, in ascending order.
   void tick(std::span<const ClientId> waiting);
   void served(ClientId client) { waited_.erase(client); }
-  // Stops all timers. A view has also failed if some client waited through all of it.
+  // Stops all timers, and doubles the timeout if the view has failed, or some client waited through all of it.
   void close_view(bool has_failed);
 
   std::uint64_t timeout() const;
@@ -38,7 +38,7 @@ class RequestTimers {
   std::uint64_t backed_off_ = shortest_;      // the current timeout, between those bounds
   std::uint64_t in_view_ = 0;                 // ticks since the last close_view()
   std::uint64_t without_long_wait_ = 0;       // ticks since a timer was last at a quarter of the timeout
-  std::map<ClientId, std::uint64_t> waited_;  // for the waiting clients; at most in_view_
+  std::map<ClientId, std::uint64_t> waited_;  // the ticks that each waiting client has waited; at most in_view_
 };
 
 }  // namespace breakwater::pbft

@@ -18,7 +18,7 @@ class Requests {
   // Queues a request that a peer has relayed, and that the queue does not refuse. Any replica takes it, because it may
   // be the next primary without knowing it yet.
   void enqueue(RequestPtr request);
-  // Relays the undecided requests of `clients`, which are ascending.
+  // Relays the undecided requests of `clients` to the primary. `clients` is in ascending order.
   void relay_all_of(std::span<const ClientId> clients);
   void relay_all() { relay_all_of(queue_.waiting_clients()); }
 
@@ -26,7 +26,7 @@ class Requests {
   void note_proposals();
   void note_decided(const BatchPtr& batch);
   void note_executed(const BatchPtr& batch, const Execution& execution) { queue_.executed(batch, execution); }
-  // Call when a fetched state is installed. The waiting requests may have executed in it; if not, clients resend them.
+  // Call when a fetched state is installed. That state may include the waiting requests; if not, clients resend them.
   void clear() { queue_.clear(); }
   // Call when a view begins: all requests count as unproposed again.
   void forget_proposals();

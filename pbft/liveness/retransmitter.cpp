@@ -11,7 +11,7 @@ namespace breakwater::pbft {
 
 namespace {
 
-constexpr std::size_t kStatusCost = 8 * 1024, kVoteCost = 1024;  // processor time, counted as so many bytes sent
+constexpr std::size_t kStatusCost = 8 * 1024, kVoteCost = 1024;  // processor time, as an equivalent in bytes sent
 
 std::size_t cost_of_sending(const Message& m) {
   const auto bytes_in = [](const BatchPtr& batch) { return batch == nullptr ? 0 : batch->encoded.size(); };
@@ -55,7 +55,7 @@ void Retransmitter::on_status(const Status& m, bool has_come_back) {
 void Retransmitter::resend_view_changes(const Status& m, Sent& sent) {
   if (!view_.is_changing()) return;
   const ViewNumber view = view_.number();
-  // The new primary may have ignored a view-change that came before its own, so resend it without waiting for an echo.
+  // The new primary may have ignored a view-change that came before its own. So resend it once, with no sign of loss.
   const bool is_new_primary = m.view == view && m.sender() == view_.primary();
   const bool is_urgent = is_new_primary && std::exchange(sent.view_change_repeated, view) < view;
   if (!is_urgent && (m.echo < statuses_.first_in_view() || m.echo <= sent.before_retransmission)) return;
@@ -66,7 +66,7 @@ void Retransmitter::resend_view_changes(const Status& m, Sent& sent) {
   const ViewChangePtr own = view_change_log_.checked_for(config_.self, view);
   if (own != nullptr && lacks(config_.self)) send(own, m.sender());
 
-  // A peer in an earlier view gets the headers that may have moved this replica: a resignation, or those of f+1 others.
+  // A peer in an earlier view gets the view-change headers that may have moved this replica to its later view.
   for (const auto& [signer, record] : view_change_log_.records()) {
     if (m.view < view && record.highest.statement.view > m.view)
       forward(std::make_shared<ViewChangeHeader>(record.highest), m.sender());
@@ -79,9 +79,9 @@ void Retransmitter::resend_view_changes(const Status& m, Sent& sent) {
   }
 }
 
-// A peer that has not reached the stable checkpoint gets the slots first, if the archive has them. With only the votes,
-// it would fetch the state instead. If the slots are gone, or the peer is already fetching a state, it needs the votes
-// of a quorum. It gets the whole certificate, because a Byzantine voter may send the peer nothing.
+// A peer that has not reached the stable checkpoint gets the slots first, if the archive has them: with only the
+// checkpoint votes, it would fetch the state instead. If the slots are gone, or the peer is fetching a state, it needs
+// a quorum's votes. It gets the whole certificate, because a Byzantine voter may send the peer nothing.
 void Retransmitter::resend_checkpoints(const Status& m) {
   const SequenceNumber stable = log_.low_watermark();
   const bool needs_no_slots = m.decided >= stable || m.decided.next() < archive_.first_served() || m.fetching;
@@ -109,7 +109,7 @@ void Retransmitter::resend_slots(const Status& m) {
     if ((has & Status::kDecided) || m.echo < marks.after_prepare) continue;
 
     if (!(has & Status::kHasPrePrepare)) {
-      // Skip executed slots, which the peer gets from its donor, and far slots, whose proposal it may be holding back.
+      // Skip executed slots, which the peer gets by catch-up, and slots too far ahead for the peer to vote on yet.
       if (n <= decisions_.executed() || n > m.decided.plus(clock_.max_open_slots())) continue;
       if (view_.is_primary() && slot.batch != nullptr)
         send(std::make_shared<PrePrepare>(*slot.pre_prepare, slot.batch), peer);
@@ -128,7 +128,7 @@ void Retransmitter::resend_slots(const Status& m) {
   }
 }
 
-// A peer that was unreachable may have missed evidence. Resend it once its echo shows that messages arrive again.
+// A peer that was unreachable may have missed evidence. Resend it once the peer confirms a newer status (Status::echo).
 void Retransmitter::resend_evidence(const Status& m, Sent& sent) {
   if (!sent.before_return || m.echo <= *sent.before_return) return;
   sent.before_return.reset();
@@ -155,7 +155,7 @@ void Retransmitter::donate(const Status& m) {
   std::set<Digest> wanted(m.wanted_batches.begin(), m.wanted_batches.end());
   std::size_t bytes = 0;
   for (auto it = log_.slots().begin(); it != log_.slots().end() && !wanted.empty() && bytes < window; ++it) {
-    if (has_slots && it->first > m.decided && it->first <= executed) continue;  // the slot brings its batch
+    if (has_slots && it->first > m.decided && it->first <= executed) continue;  // the archived slot includes its batch
     for (const BatchPtr& body : it->second.all_bodies()) {
       if (body == nullptr || wanted.erase(body->digest) == 0) continue;
       send(std::make_shared<BatchBody>(config_.self, body), m.sender());
@@ -171,7 +171,7 @@ void Retransmitter::forward(MessagePtr message, ReplicaId to) {
   if (is_of_third && !mutant(Mutant::votes_not_forwarded)) send(std::move(message), to);
 }
 
-// Every message waits for the last transaction, because it may carry an own statement that is not yet durable.
+// Every message waits for the last transaction, because it may carry a statement of this replica that is not durable.
 void Retransmitter::send(MessagePtr message, ReplicaId to) {
   quota_.charge(to, cost_of_sending(*message));
   outbox_.send_after_persist(std::move(message), to);

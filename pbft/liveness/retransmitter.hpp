@@ -35,11 +35,11 @@ class Retransmitter {
   void on_status(const Status& m, bool has_come_back);
 
  private:
-  // What was sent to one peer. The first two are numbers of this replica's statuses.
+  // What was sent to one peer. The first two fields are numbers of this replica's status messages.
   struct Sent {
     std::uint64_t before_retransmission = 0;     // the last status before the latest retransmission to the peer
-    std::optional<std::uint64_t> before_return;  // the last status before the peer came back, until it has the evidence
-    ViewNumber view_change_repeated;  // the last view for which the peer, as its primary, got the view-change again
+    std::optional<std::uint64_t> before_return;  // the last status before the peer came back, until evidence is resent
+    ViewNumber view_change_repeated;  // the last view whose primary was this peer, and got our view-change again
   };
 
   void resend_view_changes(const Status& m, Sent& sent);

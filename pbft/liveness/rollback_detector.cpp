@@ -44,7 +44,7 @@ std::optional<RejectReason> RollbackDetector::refusal(const PbftMessage& m) cons
 // Each kind of statement below was durable before it was sent. The store does not remember single votes of earlier
 // views, or anything below the stable checkpoint.
 bool RollbackDetector::is_missing_from_store(const Statement& s) const {
-  if (!remembers_view()) return false;  // every store would look like an old copy
+  if (!remembers_view()) return false;  // with that mutant, every store would look like an old copy
   switch (s.kind) {
     case StatementKind::checkpoint:  // the repair of a wrong state takes execution back, but keeps later votes
       return s.sequence > decisions_.executed() && own_checkpoints_.find(s.sequence) == nullptr &&

@@ -15,10 +15,10 @@ class RollbackDetector {
                    const OwnCheckpoints& own_checkpoints, const ViewChangeLog& view_change_log,
                    const Checkpoints& checkpoints, const Peers& peers);
 
-  // Whether the peers have had enough time since the start to send statements back. Once true, it stays true.
+  // Whether the check has ended: the peers have had time since the start to send statements back. It then stays true.
   bool is_over() const;
 
-  // For a message that names this replica as its sender. It matters only if it is a statement that the store lacks.
+  // For a message in this replica's own name: returns why to drop it, unless it is a statement that the store lacks.
   std::optional<RejectReason> refusal(const PbftMessage& m) const;
   void on_own_statement(const StatementMessage& m);
   // Returns the statements that the sender of this status has signed, but that its status shows it has forgotten.
@@ -38,7 +38,7 @@ class RollbackDetector {
   const ViewChangeLog& view_change_log_;
   const Checkpoints& checkpoints_;
   const Peers& peers_;
-  const bool may_have_voted_;  // before this start, with these keys
+  const bool may_have_voted_;  // whether these keys may have voted before this start
 };
 
 }  // namespace breakwater::pbft

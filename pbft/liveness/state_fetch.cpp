@@ -12,8 +12,8 @@ constexpr std::uint64_t kStateBytesPerSlot = 8192;
 }  // namespace
 
 // A replica that is not far behind waits for the slots. But its peers may have lost them, after a repair of their
-// archives for example. So it counts how long it waits in vain while it hears a peer that is ahead. The time that an
-// answer takes does not count, because the link may be thin.
+// archives for example. So it counts the ticks in which it hears a peer that is ahead, and gets no slot. The wait for a
+// donor's answer does not count, because the link may be slow.
 void StateFetch::tick(bool is_waiting_for_donor) {
   const SequenceNumber stable = log_.low_watermark();
   const auto is_ahead = [&](const Peers::Peer& peer) { return peer.decided >= stable && peers_.is_recent(peer, 1); };
@@ -88,7 +88,7 @@ void StateFetch::installed(bool ok) {
 
   decisions_.skip_to(checkpoint_.sequence);
   archive_.restart_after(checkpoint_.sequence);
-  own_checkpoints_.forget_below(checkpoint_.sequence.next());  // one of them may have been signed since fetched()
+  own_checkpoints_.forget_below(checkpoint_.sequence.next());  // a vote may have been signed since fetched()
   if (own_vote) own_checkpoints_.restore(*own_vote);
   if (mode_.state() == Mode::State::quarantined) mode_.end_quarantine();
 }

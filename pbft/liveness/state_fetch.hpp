@@ -1,6 +1,6 @@
 // A replica that fell behind the log window, or whose state is wrong, takes the state of a certified checkpoint from
-// its peers instead of executing what led there (OSDI '99, section 4.3; TOCS 2002, section 5.3). This part decides when
-// to fetch, and which checkpoint. The engine's caller fetches and installs the state.
+// its peers instead of executing the slots up to it (OSDI '99, section 4.3; TOCS 2002, section 5.3). This part decides
+// when to fetch, and which checkpoint. The engine's caller fetches and installs the state.
 #pragma once
 
 #include "pbft/checkpoints.hpp"
@@ -62,12 +62,12 @@ class StateFetch {
   const Peers& peers_;
   Outbox& outbox_;
   Stage stage_ = Stage::idle;
-  Statement checkpoint_{};                   // unless idle: the one that is wanted; a correct replica has signed it
-  std::optional<SignedStatement> own_vote_;  // only while installing: the unsigned vote that goes in with the state
+  Statement checkpoint_{};                   // unless idle: the wanted checkpoint; a correct replica has signed it
+  std::optional<SignedStatement> own_vote_;  // while installing: this replica's unsigned vote on that checkpoint
   SequenceNumber without_donor_;             // the checkpoint of the last fetch that failed
   std::uint64_t next_fetch_at_ = 0;          // no fetch begins before this tick
-  std::uint64_t stuck_ticks_ = 0;            // spent behind the stable checkpoint, while no peer sent the next slot
-  std::uint64_t state_bytes_;                // the size of the state at the last checkpoint, roughly
+  std::uint64_t stuck_ticks_ = 0;  // ticks spent behind the stable checkpoint while no peer sent the next slot
+  std::uint64_t state_bytes_;      // the size of the state at the last checkpoint, roughly
 };
 
 }  // namespace breakwater::pbft

@@ -36,7 +36,7 @@ bool StatusExchange::is_busy() const {
          std::ranges::any_of(log_.slots(), is_open);
 }
 
-// A peer that lags gets a status soon, because its echo of that status will show which messages it has lost.
+// A peer that lags gets a status soon. The peer's reply repeats that status's number, and so shows what it has lost.
 void StatusExchange::on_status(const Status& m) {
   const bool lags =
       m.decided < decisions_.delivered() || m.view < view_.number() || m.stable_checkpoint < log_.low_watermark();

@@ -1,5 +1,5 @@
-// Sends this replica's status messages, which tell peers what it has and lacks. Each status echoes the number of the
-// last status from its receiver, so the receiver can tell a lost message from one that is still in transit.
+// Sends this replica's status messages, which tell peers what it has and lacks. Each status repeats (echoes) the number
+// of the last status from its receiver, so the receiver can tell a lost message from one that is still in transit.
 #pragma once
 
 #include "pbft/liveness/catch_up.hpp"
@@ -12,7 +12,7 @@ class StatusExchange {
   // For one slot, the number of the first status that this replica sent after each of its votes in the current view. A
   // peer that echoes that number has either received the vote or lost it.
   struct SlotMarks {
-    std::uint64_t after_prepare = UINT64_MAX;  // or after the primary's proposal
+    std::uint64_t after_prepare = UINT64_MAX;  // for the primary: after its proposal
     std::uint64_t after_commit = UINT64_MAX;
   };
 
@@ -36,12 +36,11 @@ class StatusExchange {
 
   void tick();
   void on_status(const Status& m);
-  // Without `to`, to all peers.
+  // Sends a status now: to `to`, or else to all peers.
   void send(std::optional<ReplicaId> to = std::nullopt) { send(make_status(), to); }
   void send_at_next_tick() { next_at_ = clock_.ticks(); }
   // Sends the peer a status as soon as one status interval has passed since the last one to it.
   void send_soon(ReplicaId to) { sent_[to].is_due = true; }
-  // The replica is about to move to another view.
   void close_view() { in_view_ = {}; }
 
   std::uint64_t last_number() const { return number_; }
@@ -68,18 +67,18 @@ class StatusExchange {
   CatchUp& catch_up_;
   const Pacemaker& pacemaker_;
   Outbox& outbox_;
-  std::uint64_t number_ = 0;   // of the last status; it only grows
+  std::uint64_t number_ = 0;   // the number of the last status; it only grows
   std::uint64_t next_at_ = 0;  // the tick of the next status to all
   struct Sent {
     std::uint64_t number = 0, at = 0;  // the last status to one peer, and its tick
-    bool is_due = false;               // the peer gets the next one early
+    bool is_due = false;               // the peer gets its next status early
   };
   std::map<ReplicaId, Sent> sent_;  // for the other members
   struct InView {
     std::uint64_t first = UINT64_MAX;           // see first_in_view()
-    std::map<SequenceNumber, SlotMarks> slots;  // at most those that the log held at the last status
-    bool has_complained = false;                // at the last tick
-  } in_view_;                                   // since the view number last changed
+    std::map<SequenceNumber, SlotMarks> slots;  // only slots that the log held at the last status
+    bool has_complained = false;                // whether this replica wanted another primary at the last tick
+  } in_view_;                                   // reset whenever the view number changes
 };
 
 }  // namespace breakwater::pbft

@@ -9,8 +9,8 @@
 
 namespace breakwater::pbft {
 
-// Nothing waits for these records, because the journal holds what decided their slots. So they are written in groups,
-// with a transaction that happens anyway.
+// A delivered slot is one that the engine has handed out for execution. No message waits for its record, because the
+// journal holds the votes. So records are written in groups, with a transaction that happens anyway.
 class Archive {
  public:
   Archive(const Config& config, const Recovered& recovered, const Decisions& decisions, const SlotLog& log,
@@ -22,9 +22,9 @@ class Archive {
         first_served_(recovered.archived_from),
         oldest_(recovered.oldest_archived) {}
 
-  // Takes the slot that was just delivered. Drops the oldest slots, including those from before a state transfer.
+  // Adds the slot that was just delivered, and drops the slots beyond the retention, even from before a state transfer.
   void add(const Decision& decision);
-  // Call when the next transaction holds a checkpoint or erases slots from the journal: it must archive them too.
+  // Makes the waiting records join the next transaction. Call it if that holds a checkpoint, or erases journal slots.
   void join_next_transaction() { is_due_ = true; }
   // Records that have waited for a whole tick get a transaction of their own.
   void tick();
@@ -40,7 +40,7 @@ class Archive {
 
  private:
   struct Unwritten {
-    SequenceNumber slot;  // whose delivery caused the record
+    SequenceNumber slot;  // the slot whose delivery caused the record
     Record record;
   };
   void write();
@@ -51,7 +51,7 @@ class Archive {
   const SlotLog& log_;
   Outbox& outbox_;
   std::vector<Unwritten> unwritten_;  // in the order of their slots
-  bool is_due_ = false;               // they go with the next transaction
+  bool is_due_ = false;               // whether unwritten_ goes with the next transaction
   SequenceNumber first_served_;       // the archive has every delivered slot from here on; 0 if it has none
   SequenceNumber oldest_;             // no older slot is on the disk
 };

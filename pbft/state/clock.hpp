@@ -29,14 +29,14 @@ class Clock {
   }
   const Timing& timing() const { return timing_; }
   std::uint64_t round_trip_ticks() const { return timing_.round_trip_ticks(config_.tick_us); }
-  // How many slots a correct primary keeps open at this round trip.
+  // How many undecided slots a correct primary may have, given the measured round trip.
   std::uint64_t max_open_slots() const { return Batcher::max_open(config_.pipeline, round_trip_ticks()); }
 
  private:
   const Config& config_;
   std::uint64_t ticks_ = 0;  // since the start; it only grows
   AgreedTime now_;           // the wall clock at the last tick, which may go back; 0 before the first
-  Timing timing_;            // the host's last measurement; safety never depends on it
+  Timing timing_;            // the last measured round trip, disk speed and closed links; safety never depends on them
 };
 
 }  // namespace breakwater::pbft

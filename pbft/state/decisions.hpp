@@ -16,14 +16,13 @@ class Decisions {
   Decisions(const Config& config, SequenceNumber executed)
       : config_(config), delivered_(executed), executed_(executed) {}
 
-  // The caller guarantees a valid commit certificate, whose digest is the batch's. Ignores a slot that it has.
+  // Adds a decided slot, unless it is known. The caller guarantees a valid commit certificate for the batch's digest.
   void add(Decision decision);
   // Returns the next slot, if it is decided and may execute now.
   std::optional<Decision> deliver_next();
   void note_executed(SequenceNumber n);
-  // The state is now that of checkpoint `n`. Later slots are delivered again.
+  // Call when the state of checkpoint `n` is installed. Delivery continues with slot n+1, even if that is a step back.
   void skip_to(SequenceNumber n);
-  // See Engine::end_at().
   void end_at(SequenceNumber last) { last_ = last; }
 
   SequenceNumber delivered() const { return delivered_; }

@@ -44,7 +44,7 @@ class Mode {
   Outbox& outbox_;
   State state_ = State::rollback_check;     // only become() writes it
   std::string reason_;                      // why the replica may not sign, for operators; empty unless needs_repair()
-  std::optional<SequenceNumber> wrong_at_;  // absent unless quarantined
+  std::optional<SequenceNumber> wrong_at_;  // the checkpoint at which the state was found wrong; only if quarantined
 };
 
 }  // namespace breakwater::pbft

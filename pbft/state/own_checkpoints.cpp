@@ -6,8 +6,8 @@ SignedStatement OwnCheckpoints::unsigned_vote(SequenceNumber n, const Digest& ro
   return {{StatementKind::checkpoint, config_.cluster, config_.signatory(config_.self), ViewNumber(0), n, root}, {}};
 }
 
-// A replica that catches up passes many checkpoints before it sees one certified. If the group had needed the older
-// votes, its window would not have moved this far.
+// A replica that catches up passes many checkpoints before it sees one certified. Dropping the older votes is safe: if
+// the group had needed them, its log window would not have moved this far.
 void OwnCheckpoints::keep(const SignedStatement& vote) {
   restore(vote);
   outbox_.persist(journal::record_of(journal::OwnCheckpoint{vote}));

@@ -20,14 +20,13 @@ class OwnCheckpoints {
       : config_(config), log_(log), outbox_(outbox) {}
 
   SignedStatement unsigned_vote(SequenceNumber n, const Digest& root) const;
-  // Writes the vote to the journal, and drops the oldest if there are too many.
+  // Keeps the vote and writes it to the journal. Drops the oldest vote if there are too many.
   void keep(const SignedStatement& vote);
   // Like keep(), for a vote that the journal holds already.
   void restore(const SignedStatement& vote) { votes_[vote.statement.sequence] = vote; }
   void forget_below(SequenceNumber n);
 
   const Votes& votes() const { return votes_; }
-  // Returns null if there is no vote.
   const SignedStatement* find(SequenceNumber n) const;
   // Whether a vote for `n` may have been dropped. A replica with a wrong state goes back to a certified one, and
   // executes later checkpoints again. It must not sign one of them twice, even if it has dropped its first vote.
@@ -38,8 +37,8 @@ class OwnCheckpoints {
   const Config& config_;
   const SlotLog& log_;
   Outbox& outbox_;
-  // At most capacity(). Only the oldest are dropped, and those below the stable checkpoint. Peers need no such vote:
-  // they get the stable certificate, or vote on a later checkpoint.
+  // At most capacity() votes. Only the oldest are dropped, and those below the stable checkpoint. Peers need no such
+  // vote: they get the stable certificate, or vote on a later checkpoint.
   Votes votes_;
 };
 

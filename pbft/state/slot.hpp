@@ -21,7 +21,7 @@ struct Slot {
   // prepared certificate, and the SlotLog writes `bodies`.
 
   // Of the current view.
-  std::optional<SignedStatement> claimed;      // the first proposal of its primary that was seen, perhaps in a prepare
+  std::optional<SignedStatement> claimed;      // the primary's first proposal seen here, perhaps only in a prepare
   std::optional<SignedStatement> pre_prepare;  // the accepted proposal; equal to `claimed` if present
   BatchPtr batch;                              // the body of `pre_prepare`; null for a null request, or while missing
   std::shared_ptr<const Prepare> own_prepare;  // for `pre_prepare`, or null
@@ -29,13 +29,13 @@ struct Slot {
 
   // Of any view.
   Votes prepares, commits;                      // including this replica's own
-  std::optional<PreparedCertificate> prepared;  // of the highest view in which this replica has committed
+  std::optional<PreparedCertificate> prepared;  // from the highest view in which this replica has sent a commit
   BatchPtr prepared_batch;                      // its body; null only for a null request
-  std::optional<Digest> decided;                // it never changes once it is set
-  ViewNumber decided_in;                        // the view of those commits
-  BatchPtr decided_batch;                       // its body; null only for a null request
-  // Every body in the journal, oldest first. Another replica may build a certificate from this replica's vote, and name
-  // a body long after its view ended. Of the bodies that no field above names, at most kMaxBodiesPerSlot stay.
+  std::optional<Digest> decided;                // the decided digest; it never changes once it is set
+  ViewNumber decided_in;                        // the view of the commits that decided the slot
+  BatchPtr decided_batch;                       // the decided batch; null only for a null request
+  // Every batch (body) in the journal, oldest first. Another replica may build a certificate from this replica's vote,
+  // and need the batch long after its view ended. Of those that no field above refers to, kMaxBodiesPerSlot stay.
   std::vector<BatchPtr> bodies;
 
   bool proposes_null() const { return pre_prepare && pre_prepare->statement.digest == kNullDigest; }
@@ -74,7 +74,7 @@ struct Slot {
   }
 };
 
-// Replaces the signer's earlier vote.
+// Stores `vote` in place of its signer's earlier vote.
 void keep_vote(Slot::Votes& votes, const SignedStatement& vote);
 
 // Returns a certificate of `signers` votes for the view and digest of `subject`, if there are that many.

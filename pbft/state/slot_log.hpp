@@ -30,20 +30,19 @@ class SlotLog {
   SequenceNumber highest_decided() const { return std::max(decisions_.highest(), low_watermark_); }
 
   const Slots& slots() const { return slots_; }
-  // Returns null if nothing is known about the slot.
   const Slot* find(SequenceNumber n) const;
-  // The caller guarantees that the slot is in the window, or exists.
+  // Returns the slot, which it creates if needed. The caller guarantees that the slot is in the window, or exists.
   Slot& find_or_add(SequenceNumber n) { return slots_[n]; }
 
-  // Writes the slot's accepted proposal to the journal, with its body and the own prepare.
+  // Writes the slot's accepted proposal to the journal, with its batch and this replica's prepare.
   void journal_accepted(Slot& slot);
   // Forgets the proposals of the current view. Certificates, decisions and votes stay.
   void forget_proposals();
-  // Garbage collection. The caller guarantees a valid certificate of a checkpoint above the low watermark.
+  // Discards the slots up to a stable checkpoint. The caller guarantees a valid certificate above the low watermark.
   void discard_up_to(const Certificate& stable);
 
-  // Takes a record of the journal, and ignores those of other parts. The view must be restored already, and the
-  // entries must come in the order of their kinds.
+  // Restores one record of the journal, and ignores those of other parts. The view must be restored already, and the
+  // entries must come in the order of the types in journal::Entry.
   void restore(const journal::Entry& entry, const ViewState& view);
 
  private:

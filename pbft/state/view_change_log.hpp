@@ -13,14 +13,14 @@ class ViewChangeLog {
  public:
   struct Record {
     SignedStatement highest;  // the header with the highest view that the signer has asked for
-    ViewChangePtr checked;    // the last one whose body was checked, or null; valid, and for no view above `highest`
+    ViewChangePtr checked;    // the last view-change whose body was found valid, or null; never above `highest`
   };
   using Records = std::map<ReplicaId, Record>;
 
   explicit ViewChangeLog(const Config& config) : config_(config) {}
 
   void add_header(const SignedStatement& header);
-  // The caller guarantees a valid body.
+  // Stores a whole view-change. The caller guarantees that its body is valid.
   void add(ViewChangePtr view_change);
 
   const Records& records() const { return records_; }

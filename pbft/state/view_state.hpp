@@ -33,9 +33,9 @@ class ViewState {
   bool is_primary() const { return primary_ == config_.self; }
   const NewViewPtr& new_view() const { return new_view_; }
 
-  // Returns why the replica does not work in `view`, or nothing if it does.
+  // Returns why messages of `view` are refused now, or nothing if the replica is in that view and has entered it.
   std::optional<RejectReason> refusal(ViewNumber view) const;
-  // Returns the pre-prepare for slot `n` in the O set of this view, or null.
+  // Returns the pre-prepare for slot `n` in the O set (the proposals that this view's new-view repeats), or null.
   const SignedStatement* repeated_at(SequenceNumber n) const;
   bool is_in_o_set(const Statement& proposal) const;
   // Whether the proposal's slot lies above the new-view's O set, so that the primary may choose its batch.
@@ -45,7 +45,7 @@ class ViewState {
   const Config& config_;
   ViewNumber number_;  // it only grows
   Phase phase_ = Phase::normal;
-  ReplicaId primary_;    // of number_
+  ReplicaId primary_;    // the primary of view number_
   NewViewPtr new_view_;  // valid, and for number_; null exactly in view 0 and during a view change
 };
 

@@ -1,5 +1,5 @@
-// Reads frames between Raft replicas. The verifier runs before any field is read, and each function checks sizes before
-// it copies or decodes. Members are trusted to follow the protocol, but their input is still bounded.
+// Reads frames between Raft replicas. FlatBuffers' verifier runs before any field is read, and each function checks
+// sizes before it copies or decodes. Members are trusted to follow the protocol, but their input is still bounded.
 #include "net/codec/frame.hpp"
 #include "raft/codec/codec.hpp"
 #include "schema/raft_generated.h"

@@ -1,5 +1,5 @@
-// Writes frames between Raft replicas. Each offset is created in its own statement. Otherwise the bytes would depend on
-// the order in which arguments are evaluated.
+// Writes frames between Raft replicas. Each FlatBuffers offset is created in its own statement. Otherwise the bytes
+// would depend on the order in which arguments are evaluated.
 #include "core/assert.hpp"
 #include "net/codec/frame.hpp"
 #include "raft/codec/codec.hpp"

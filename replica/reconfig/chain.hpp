@@ -18,9 +18,9 @@ Signatures decode_signatures(Reader& in);
 
 // Where one configuration ends and the next begins.
 struct Reconfiguration {
-  Digest previous;      // the name of the configuration that ends
+  Digest previous;      // the name (see name()) of the configuration that ends
   SequenceNumber slot;  // its last slot
-  Digest root;          // of the state after that slot
+  Digest root;          // the Merkle root of the state after that slot
   Configuration next;
   Signatures votes = {};  // the end certificate: the ending configuration's members sign statement()
 
@@ -40,7 +40,7 @@ Statement end_statement(const Digest& configuration, ReplicaId signer, SequenceN
 // A configuration in its place in the log. It decides the slots after `base`.
 struct ChainEntry {
   Configuration configuration;
-  Digest name;  // members sign it in every statement; the first configuration has the group's id as its name
+  Digest name;  // a digest that identifies it in its members' statements; the group's id for the first configuration
   SequenceNumber base;
 
   // Returns the keys of this configuration's members, and the clients of `group`.
@@ -69,15 +69,15 @@ class Chain {
   bool is_cleared_after(std::uint32_t number, ReplicaId id, std::uint32_t up_to = UINT32_MAX) const;
   const std::vector<Reconfiguration>& reconfigurations() const { return reconfigurations_; }
 
-  // The last slot of the outdated configurations with which the chain begins, or 0 if it has none.
+  // The last slot of the first configurations, whose protocol version this program no longer runs; 0 if there is none.
   SequenceNumber last_outdated_slot() const;
-  // Null for a name that is not in this chain.
+  // Returns the configuration with this name, or null.
   const ChainEntry* named(const Digest& name) const;
   // The configuration that decides slot `n`.
   const ChainEntry& of_slot(SequenceNumber n) const;
   // Returns the reconfigurations that follow the configuration `name`. Empty for the latest, or for an unknown name.
   std::span<const Reconfiguration> after(const Digest& name) const;
-  // Null for the latest configuration. The pointer is valid until the chain grows.
+  // Returns the reconfiguration that ends a configuration, or null for the latest. Valid until the chain grows.
   const Reconfiguration* end_of(const ChainEntry& chain_entry) const;
   // Returns the latest configuration in which a member has this key, or null.
   const ChainEntry* entry_with_key(const TransportPublicKey& key) const;

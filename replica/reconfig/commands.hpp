@@ -16,9 +16,9 @@ bool is_client_name(std::string_view name);
 
 // The configuration that is to follow. Once it is approved, its newcomers may follow the group as learners.
 struct PlannedChange {
-  Digest ends;  // the name of the present configuration
+  Digest ends;  // the digest that identifies the present configuration
   Configuration next;
-  std::set<ReplicaId> absent;  // members of `next` that need not be ready; they count among its f
+  std::set<ReplicaId> absent;  // members of `next` that need not be ready; they count as faults of `next`
 
   Digest digest() const;
   bool operator==(const PlannedChange&) const = default;
@@ -55,7 +55,7 @@ std::string describe(const Proposal& proposal);
 
 // --- The commands. Only an operator may give them.
 
-// A proposal takes effect when `operators_needed` operators have approved it. An operator has one open approval.
+// Approves a proposal, which takes effect at `operators_needed` approvals. It replaces the operator's last approval.
 struct Approve {
   Proposal proposal;
 };
@@ -65,8 +65,8 @@ struct ReadinessCheck {};
 struct Reconfigure {
   Digest plan;
   SequenceNumber readiness_check;
-  Digest root;       // after the slot of the readiness check
-  Signatures ready;  // on ready_statement(), under each member's next key
+  Digest root;       // the state's root after the slot of the readiness check
+  Signatures ready;  // each member's signature on ready_statement(), under its key in the next configuration
 };
 using GroupCommand = std::variant<Approve, ReadinessCheck, Reconfigure>;
 
@@ -94,12 +94,12 @@ std::string_view name_of(GroupReason reason);
 
 struct GroupResult {
   GroupReason reason = GroupReason::none;
-  std::uint32_t approvals = 0;       // with approvals_missing: how many there are
-  std::set<ReplicaId> missing = {};  // with not_ready
+  std::uint32_t approvals = 0;       // with approvals_missing: how many operators have approved so far
+  std::set<ReplicaId> missing = {};  // with not_ready: the members that are not ready
   bool operator==(const GroupResult&) const = default;
 };
 
-// Canonical bytes. They begin with a byte that no command or result of a service begins with.
+// Both return canonical bytes, which begin with a byte that no command or result of a service begins with.
 Bytes encode(const GroupCommand& command);
 Bytes encode(const GroupResult& result);
 // Checks only the first byte, so the command may still be malformed.

@@ -35,7 +35,7 @@ struct Member {
     key = keys.key;
     transport_key = keys.transport_key;
   }
-  // A member that was absent from a reconfiguration could not make new keys. Its seat is vacant until a later one.
+  // True for a member without keys, because it was absent from a reconfiguration. A later one can give it keys.
   bool is_vacant() const { return key.is_zero(); }
   bool operator==(const Member&) const = default;
 };
@@ -54,23 +54,20 @@ struct Configuration {
   ExecutionSettings execution_settings() const {
     return {protocol.checkpoint_interval, protocol.service, protocol_version};
   }
-  // This program lacks the rules of such a configuration, and must never execute its slots. A chain may begin with
-  // some.
+  // True if this program no longer runs the protocol version, and so must never execute this configuration's slots.
   bool is_outdated() const { return protocol_version < kOldestProtocolVersion; }
-  // Null if there is no such member.
   const Member* member(ReplicaId id) const;
   std::set<ReplicaId> with_standing(Standing standing) const;
   bool operator==(const Configuration&) const = default;
 };
 
-// For messages: "0, 1, 4".
+// Both format ids for error messages: "0, 1, 4". ids_of() gives "0 to 3" if there is no gap.
 std::string listed(const std::set<ReplicaId>& ids);
 std::string ids_of(const Configuration& configuration);
 
-// Returns the line that refuses a file of a version below kOldestProtocolVersion. The caller puts the file's name
-// first.
+// Returns the error for a file whose version is below kOldestProtocolVersion. The caller prefixes the file's name.
 std::string protocol_version_error(std::uint32_t protocol_version);
-// Returns the line about replicas whose program has another wire version.
+// Returns the error message about replicas whose program has another wire version.
 std::string wire_version_error(const std::set<ReplicaId>& replicas);
 
 // Returns the first setting that is out of range or contradicts another, as "NAME must ...". Nothing if all are valid.

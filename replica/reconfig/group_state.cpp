@@ -242,7 +242,7 @@ void GroupState::apply_proposal(const RevokeClient& revoke) {
   put(id, entry);
 }
 
-// An operator's key may have been stolen. What it approved must not take effect later.
+// An operator's key may have been stolen. So its open approval and the approved plan are dropped with its key.
 void GroupState::invalidate_client(ClientId id) {
   invalidated_clients_.push_back(id);
   if (clients_.at(id).role != ClientRole::operator_role) return;

@@ -8,13 +8,13 @@
 namespace breakwater {
 
 inline constexpr std::size_t kMaxClients = 10'000;  // including revoked clients
-// How long a readiness check counts. It must expire, because a member that was ready long ago may be down now.
+// How long a readiness check stays valid. It must expire, because a member that was ready long ago may be down now.
 inline constexpr std::uint64_t kReadinessLifetimeUs = 30'000'000;
 
 // The changes that were proposed or approved, but have not happened yet.
 struct PendingChanges {
   std::map<ClientId, Proposal> approvals;  // each operator's open approval
-  std::optional<PlannedChange> plan;       // approved
+  std::optional<PlannedChange> plan;       // the change that enough operators have approved
 
   // The keys that the open proposals and the plan name for this member.
   std::vector<PublicKeys> planned_keys_of(ReplicaId member) const;
@@ -23,16 +23,16 @@ struct PendingChanges {
 void encode(Writer& out, const PendingChanges& pending_changes);
 PendingChanges decode_pending_changes(Reader& in);
 
-// Deterministic: it depends only on the executed commands, the founding clients and the configuration. Entering a
-// configuration changes no leaf, so it begins with exactly the root that the last one ended with. One thread.
+// Deterministic: the state depends only on the executed commands, the founding clients and the configuration. enter()
+// changes no leaf, so a configuration begins with exactly the root that the previous one ended with. One thread.
 class GroupState {
  public:
-  // Takes the founding clients from `roster`, and tells it of each later key.
+  // Takes the founding clients from `roster`, and adds each later client key to that roster.
   explicit GroupState(Roster roster);
 
-  // Later slots belong to this configuration.
+  // Makes the slots that execute from now on belong to this configuration.
   void enter(const ChainEntry& chain_entry) { chain_entry_ = chain_entry; }
-  // The caller guarantees is_group_command(command). `is_first`: it is the first command of its request.
+  // Executes a command for which is_group_command() holds. `is_first` says that no command precedes it in its request.
   GroupResult apply(ByteView command, const CommandContext& context, SequenceNumber slot, bool is_first);
 
   const Clients& clients() const { return clients_; }
@@ -41,14 +41,14 @@ class GroupState {
   bool accepts(ClientId id, const ClientKey& key) const;
   // Whether a request under this key can never execute again.
   bool is_outdated(ClientId id, KeyVersion version) const;
-  // Leaves out the changes that were meant for an earlier configuration.
+  // Returns the pending changes, without those that were meant for an earlier configuration.
   PendingChanges pending_changes() const;
-  // Null unless a change of this configuration was approved.
+  // Returns the approved change of this configuration, or null if there is none.
   const PlannedChange* plan() const;
   SequenceNumber readiness_check() const { return readiness_check_; }
-  // The last slot of this configuration, once it has executed. plan() then names what follows.
+  // Returns this configuration's last slot, once that has executed. plan() then gives the next configuration.
   std::optional<SequenceNumber> end() const;
-  // Returns the clients whose keys stopped counting since the last call.
+  // Returns the clients whose keys were revoked or replaced since the last call.
   std::vector<ClientId> take_invalidated_clients() { return std::exchange(invalidated_clients_, {}); }
   // Grows whenever the clients or the pending changes may have changed.
   std::uint64_t changes() const { return changes_; }
@@ -66,7 +66,7 @@ class GroupState {
   GroupResult approve(const Proposal& proposal, ClientId by);
   GroupResult reconfigure(const Reconfigure& command, AgreedTime now, SequenceNumber slot);
 
-  // Each kind of proposal has these three methods. A client that missed the answer may repeat what is in effect.
+  // Each kind of proposal has these three methods. A proposal that is in effect already succeeds, so a retry is safe.
   bool is_in_effect(const PlannedChange& plan) const;
   bool is_in_effect(const DropPlan& drop) const;
   bool is_in_effect(const AddClient& add) const;

@@ -10,11 +10,11 @@ namespace breakwater {
 // Equal on all correct replicas and learners that have executed `slot`. A digest is zero if its maker does not know it.
 struct HistoryDigest {
   SequenceNumber slot;
-  Digest batch = {};    // of that slot alone
-  Digest history = {};  // of the state at the last checkpoint, and of all batches since
+  Digest batch = {};    // the digest of that slot's batch
+  Digest history = {};  // a hash chain over the last checkpoint's root and all batches since
 
   static HistoryDigest of_batch(const Committed& slot);
-  // The caller guarantees that both are of one slot.
+  // Whether the two histories differ. The caller guarantees that both digests are for the same slot.
   bool contradicts(const HistoryDigest& other) const;
 };
 

@@ -25,7 +25,7 @@ class KeyRing {
   // Says where the current keys are kept, for error messages.
   virtual std::string where() const = 0;
 
-  // Returns a spare that no configuration of the chain has used.
+  // Returns a spare that no configuration of the chain has used, if there is one.
   std::optional<SecretKeys> next(const Chain& chain) const {
     for (const SecretKeys& keys : spares()) {
       if (chain.entry_with_key(keys.public_keys().transport_key) == nullptr) return keys;

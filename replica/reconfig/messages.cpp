@@ -5,7 +5,7 @@ namespace breakwater {
 namespace {
 
 constexpr std::size_t kMaxRecordBytes = 2 * kMaxBatchBytes;
-constexpr std::size_t kMaxAnswerBytes = 63 * 1024;  // of reconfigurations; an anonymous peer may have 64 KiB unread
+constexpr std::size_t kMaxAnswerBytes = 63 * 1024;  // the reconfigurations in one answer; a peer may have 64 KiB unread
 constexpr std::size_t kMaxReasonBytes = 1024;
 
 Bytes read_record(Reader& in) {

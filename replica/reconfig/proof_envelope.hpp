@@ -6,7 +6,7 @@
 
 namespace breakwater {
 
-inline constexpr std::size_t kMaxEnvelopeBytes = 8 * 1024 * 1024;  // of the reconfigurations
+inline constexpr std::size_t kMaxEnvelopeBytes = 8 * 1024 * 1024;  // the limit on the reconfigurations in one file
 
 // Returns the file's content. A proof from the first configuration needs no reconfigurations, and stays as it is.
 // Otherwise: "breakwater-chain/1\n" | the reconfigurations from the first configuration to `chain_entry` | the proof.
@@ -14,7 +14,7 @@ Bytes with_reconfigurations(const Chain& chain, const ChainEntry& chain_entry, B
 
 struct ProofEnvelope {
   ByteView proof;  // within the file
-  Digest made_in;  // the name of the configuration that the file's reconfigurations lead to
+  Digest made_in;  // the digest that identifies the last configuration that the file's reconfigurations reach
 };
 // Checks the file's reconfigurations, and adds to `trusted` those that continue it. The error says what is wrong.
 std::expected<ProofEnvelope, std::string> open_proof_envelope(ByteView file, Chain& trusted);

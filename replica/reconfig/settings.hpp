@@ -17,7 +17,7 @@ struct ProtocolSettings {
   std::uint64_t checkpoint_interval = 128;  // K, in slots
   std::uint64_t log_window = 512;           // L, in slots: a multiple of K, at least 2K
   std::uint32_t max_batch_requests = 64;
-  std::uint32_t pipeline = 2;  // open slots of the primary or leader, on a local network
+  std::uint32_t pipeline = 2;  // how many undecided slots a primary or leader may have, on a local network
   std::uint32_t tick_ms = 10;
   std::uint64_t archive_retention = 1000000;  // decided slots kept, at least 100,000
   std::uint64_t archive_mib = 16384;          // the most disk space that those slots may take
@@ -26,7 +26,7 @@ struct ProtocolSettings {
   // These six are optional: each keeps its default unless EngineDescriptor::settings lists it.
   std::uint32_t view_change_timeout_ms = 2000;
   std::uint32_t view_change_timeout_cap_ms = 30000;
-  std::uint32_t primary_term_ms = 20000;  // a primary's tenure; idle time does not count
+  std::uint32_t primary_term_ms = 20000;  // how long a primary leads; idle time does not count
   std::uint32_t verify_threads = 0;       // workers that verify requests; 0: each replica chooses by its cores
   std::uint32_t election_timeout_ms = 1000;
   std::uint32_t heartbeat_ms = 100;

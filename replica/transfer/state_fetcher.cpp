@@ -16,14 +16,14 @@ namespace {
 constexpr std::size_t kMaxEarlierBuckets = std::size_t{4} * StateTree::kBuckets;
 constexpr std::size_t kLeavesPerStep = 16384;  // how many leaves one step searches for locally, in about 30 ms
 constexpr std::uint32_t kRoot = 1;
-constexpr std::uint32_t kMiddle = kStateNodesPerWant;  // the level between the root and the buckets
+constexpr std::uint32_t kMiddle = kStateNodesPerWant;  // the first node of the middle level, and its width
 static_assert(kMiddle * kStateNodesPerWant == StateTree::kBuckets);
 
 bool checks_each_part() { return !mutant(Mutant::one_donor_trusted); }
 
 constexpr std::uint32_t node_of_bucket(std::uint32_t bucket) { return StateTree::kBuckets + bucket; }
 
-// Whether no leaf of the bucket is here, so that its digests are of no use. find_locally() reports a damaged store.
+// Whether this replica has no leaf of the bucket, so that digests would save nothing. find_locally() reports damage.
 bool has_no_leaf_of(std::uint32_t bucket, const FrozenCheckpoint* local, const Store& store) {
   if (local != nullptr && local->nodes[node_of_bucket(bucket)] != Digest{}) return false;
   bool is_staged = false;
@@ -247,7 +247,7 @@ std::expected<StateFetcher::State, StoreError> StateFetcher::advance(LocalCheckp
   return State::working;
 }
 
-// Polls find out which donors hold the target, and make them keep it.
+// Asks one donor for data, and polls the others: empty requests find out who holds the target, and make them keep it.
 void StateFetcher::send_requests(LocalCheckpoint local, const Store& store) {
   const auto empty_request = [&] {
     return std::make_shared<StateRequest>(self_, next_id_++, target_->sequence, StatePart::nodes,
@@ -273,8 +273,8 @@ std::vector<ReplicaId> StateFetcher::donors_that(Donor answer) const {
   return ids;
 }
 
-// If one donor lacks the target, the group may have moved on, and the other donors may be silent or send one leaf a
-// second. So give up after a while, and let the engine choose again. The time doubles, so that one donor can finish.
+// If one donor lacks the target, the group may have moved on, and the other donors may be silent or very slow. So give
+// up after a while, and let the engine choose again. The time doubles with each attempt, so that one donor can finish.
 bool StateFetcher::should_give_up() {
   const bool is_disputed = !donors_that(Donor::lacks).empty();
   if (donors_that(Donor::holds).empty())
@@ -297,7 +297,7 @@ bool StateFetcher::is_complete(LocalCheckpoint local) const {
 }
 
 // Asks for the highest level of the tree that has gaps, and for about as many parts as the window holds. It begins
-// after the last request, because the answer to that may still be under way.
+// after the last bucket of the previous request, because the answer to that request may still be under way.
 void StateFetcher::fill(StateRequest& request, LocalCheckpoint local, const Store& store) {
   std::vector<StateRequest::Want>& wants = request.wants;
   const auto want_node = [&](std::uint32_t node) {
@@ -311,7 +311,7 @@ void StateFetcher::fill(StateRequest& request, LocalCheckpoint local, const Stor
   std::ranges::rotate(order, std::ranges::upper_bound(order, last_asked_));
   const bool has_digests = std::ranges::all_of(order, [&](std::uint32_t index) { return buckets_.contains(index); });
   request.part = has_digests ? StatePart::leaves : StatePart::bucket;
-  std::size_t room = request.window / (kMaxWindowBytes / kMaxStateLeaves);  // in leaves
+  std::size_t room = request.window / (kMaxWindowBytes / kMaxStateLeaves);  // how many leaves fit the window
   for (const std::uint32_t index : order) {
     if (room == 0 || wants.size() == kMaxStateWants) break;
     const auto bucket = buckets_.find(index);

@@ -20,7 +20,7 @@ bool checks_whole_state();
 // One thread. Fetched data is kept in Table::staging, so it is not fetched again after a crash or a newer checkpoint.
 class StateFetcher {
  public:
-  // The interval between polls of an idle donor. Also how long donors have to report that they hold the target.
+  // The ticks between polls of an idle donor. Also how long donors have to report that they hold the wanted checkpoint.
   static constexpr std::uint64_t kDonorPollTicks = 100;
 
   // `donors` may include `self`, which is never asked.
@@ -29,7 +29,7 @@ class StateFetcher {
   const std::optional<Fetch>& target() const { return target_; }
   void start(const Fetch& target);
   void stop();
-  // Stops the fetch. A learner may have the same id as a donor, if it replaces that member.
+  // Replaces the donors, and stops the fetch. A donor may have the id `self`, if this learner replaces that member.
   void change_donors(const std::vector<ReplicaId>& donors);
 
   std::optional<RejectReason> admit(const StateAnswer& answer) const;
@@ -67,7 +67,7 @@ class StateFetcher {
     std::vector<LeafStatus> statuses;
     std::size_t missing = 0;  // leaves that are neither staged nor local
   };
-  enum class Donor : std::uint8_t { unknown, holds, lacks, lied };  // since the last start()
+  enum class Donor : std::uint8_t { unknown, holds, lacks, lied };  // what each donor has shown since the last start()
   using LocalCheckpoint = const FrozenCheckpoint*;
 
   bool differs(LocalCheckpoint local, std::uint32_t node) const {
@@ -90,21 +90,21 @@ class StateFetcher {
   const ReplicaId self_;
   std::map<ReplicaId, Donor> donors_;
   Pull pull_;
-  std::uint64_t next_id_ = 1, first_id_ = 1;  // of requests; the first for this target
+  std::uint64_t next_id_ = 1, first_id_ = 1;  // the id of the next request, and of the first for this target
   std::uint64_t ticks_ = 0;                   // since the last start()
   std::uint64_t disputed_targets_ = 0;        // how many targets were given up although a donor held them
 
   std::optional<Fetch> target_;
   std::vector<Digest> nodes_;  // the target's nodes, as far as known
-  std::vector<bool> known_;    // per requested inner node: whether the level below is known
+  std::vector<bool> known_;    // for each inner node: whether its descendants six levels down are known
   // In index order: the target's buckets that have leaves, and are known to differ from the local ones.
   std::optional<std::vector<std::uint32_t>> wanted_buckets_;
   std::uint32_t last_asked_ = 0;             // the bucket with which the last request ended
-  std::map<std::uint32_t, Bucket> buckets_;  // those that differ, once their leaves' digests are known
+  std::map<std::uint32_t, Bucket> buckets_;  // the buckets that differ, once their leaves' digests are known
   std::set<std::uint32_t> to_search_;        // buckets whose leaves we must still look for locally
   // The buckets of earlier targets, by their digests. `statuses` is empty if their leaves were not searched for yet.
   std::map<Digest, Bucket> earlier_buckets_;
-  // The digest of each bucket's latest version. Older statuses are stale: it may have overwritten their staged leaves.
+  // The digest of each bucket's latest version. Its staged leaves may have overwritten those of older versions.
   std::map<std::uint32_t, Digest> last_opened_;
   SequenceNumber local_sequence_;
   std::vector<Outgoing> requests_;

@@ -21,15 +21,15 @@ struct FrozenCheckpoint {
   const Digest& root() const { return nodes[1]; }
 };
 
-// One thread. Bounded: kRecent checkpoints, and one for each peer.
+// One thread. It holds at most kRecent checkpoints, and one more for each peer.
 class StateSource {
  public:
-  // Each kept checkpoint stops LMDB from reusing pages. So a replica keeps one, and this many only for kPinTicks after
-  // a request for state. A peer's first request may therefore miss its checkpoint; its retry finds a newer one.
+  // Each kept checkpoint stops LMDB from reusing pages. So a replica keeps only the last one, and kRecent for kPinTicks
+  // after a request for state. A peer's first request may therefore miss its checkpoint; its retry finds a newer one.
   static constexpr std::size_t kRecent = 3;
   // An older checkpoint stays while a peer fetches it: each peer pins the one that it last asked for.
-  static constexpr std::uint64_t kPinTicks = 500;      // since the peer last asked
-  static constexpr std::uint64_t kMaxPinTicks = 6000;  // in total, because the store grows while a snapshot is held
+  static constexpr std::uint64_t kPinTicks = 500;      // how long a pin lasts after the peer's last request
+  static constexpr std::uint64_t kMaxPinTicks = 6000;  // the limit on any pin, as the store grows meanwhile
 
   explicit StateSource(ReplicaId self) : self_(self) {}
 
@@ -44,7 +44,7 @@ class StateSource {
 
   struct Answer {
     MessagePtr message;
-    std::size_t cost;  // bytes read and given
+    std::size_t cost;  // the bytes read from the disk, plus the bytes sent
   };
   // The caller guarantees that admit() accepted the request. An error means a damaged value, which is never served.
   // Without `with_parts`, the answer says only whether the checkpoint is held.
@@ -53,11 +53,11 @@ class StateSource {
  private:
   struct ServedCheckpoint {
     FrozenCheckpoint checkpoint;
-    std::uint64_t since = 0;  // ticks
+    std::uint64_t since = 0;  // the tick at which it was added
   };
   struct LastRequest {
     SequenceNumber checkpoint;
-    std::uint64_t at;  // ticks
+    std::uint64_t at;  // the tick of the request
   };
   bool is_wanted(const ServedCheckpoint& held) const;
   void prune();
@@ -68,7 +68,7 @@ class StateSource {
                                               const StateRequest::Want& want, StateAnswer::Given& given, Spent& spent);
 
   const ReplicaId self_;
-  std::deque<ServedCheckpoint> served_;     // by sequence
+  std::deque<ServedCheckpoint> served_;     // in ascending order
   std::map<ReplicaId, LastRequest> asked_;  // per peer, its last request for a checkpoint that we hold
   std::uint64_t ticks_ = 0, in_demand_until_ = 0;
 };

@@ -38,7 +38,7 @@ class StateTransfer {
   // Saves the parts that arrived, and asks for more. Returns the outcome of the fetch only once. After a no_space
   // error nothing is lost, and the caller may try again.
   std::expected<std::optional<FetchResult>, StoreError> run();
-  // Call this after the state with this root was fetched completely. See StateFetcher::installation.
+  // Returns the writes that install the completely fetched state with this root. See StateFetcher::installation.
   std::expected<std::optional<std::vector<Record>>, StoreError> installation(const Digest& root) const {
     if (!fetcher_.target() || fetcher_.target()->root != root) return std::nullopt;
     return fetcher_.installation(source_.latest(), store_);
@@ -46,7 +46,7 @@ class StateTransfer {
   // Call when the fetched state is installed. Ends the fetch, and drops the checkpoints that were being served.
   void installed();
 
-  // Returns one line during a fetch, otherwise an empty string.
+  // Describes the progress of the fetch in one line. Returns an empty string if no fetch is under way.
   std::string progress() const { return is_over_ ? "" : fetcher_.progress(); }
   std::uint64_t fetched_bytes() const { return fetcher_.bytes(); }
 

@@ -39,7 +39,7 @@ void Discovery::poll(Clock::time_point now, std::chrono::milliseconds timeout,
     for (const ReplicaId id : asked_) transport_->send(id, question_);
     next_question_ = now + kQuestionInterval;
   }
-  std::set<ReplicaId> heard;  // one answer each, so that no peer can keep the caller checking signatures
+  std::set<ReplicaId> heard;  // take one answer per peer, so that none can keep the caller checking signatures
   transport_->poll(timeout, [&](ReplicaId from, ByteView frame) {
     if (!heard.insert(from).second) return;
     const auto body = decode_chain_frame(frame);

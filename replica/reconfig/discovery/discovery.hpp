@@ -25,8 +25,8 @@ class Discovery {
   enum class Asks : std::uint8_t { anybody, members };
   Discovery(const Chain& chain, Asks whom, const TransportLimits& limits, std::shared_ptr<ClientIo> io = nullptr);
 
-  // Repeats the question if that is due, and hands over the answers that come within `timeout`. It asks about the
-  // latest configuration that the chain had at the beginning.
+  // Repeats the question if that is due, and passes the answers that come within `timeout` to `on_answer`. The question
+  // is about the configuration that was the chain's latest when this object was made.
   void poll(Clock::time_point now, std::chrono::milliseconds timeout,
             const std::function<void(ReplicaId, const ChainResponse&)>& on_answer);
 

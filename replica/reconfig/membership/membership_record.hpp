@@ -8,8 +8,8 @@ namespace breakwater {
 
 // A store without this record has voted in the first configuration from the beginning.
 struct MembershipRecord {
-  Digest chain_entry;  // the name of the configuration that decides the slot after the store's state
-  bool votes;          // the journal holds all that this replica has promised in that configuration
+  Digest chain_entry;  // the digest that identifies the configuration of the next slot to execute
+  bool votes;          // whether the replica votes there; the journal then holds all its promises
   // The replica has taken part in deciding the slots from this one on; it got earlier ones from others. 0: none yet.
   SequenceNumber votes_from;
   bool operator==(const MembershipRecord&) const = default;
@@ -21,9 +21,8 @@ Record reconfiguration_record(const Reconfiguration& reconfiguration);
 // Returns the store's reconfigurations in order, unchecked.
 std::expected<std::vector<Reconfiguration>, StoreError> reconfigurations_of(const Store& store);
 
-// Returns an error if `store` has a state from before the chain's switch to a protocol version that this program runs.
-// To load that state and go on would execute slots under the wrong rules. A store without a state can fetch a later
-// one.
+// Returns an error if `store` has a state of a protocol version that this program no longer runs. Continuing from that
+// state would execute slots under the wrong rules. A store without a state passes: it can fetch a newer one.
 std::expected<void, StoreError> refuse_outdated_state(const Store& store, const Chain& chain);
 
 }  // namespace breakwater

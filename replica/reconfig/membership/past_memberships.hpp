@@ -10,13 +10,13 @@ namespace breakwater {
 
 inline constexpr std::string_view kVotedInKey = "voted in ";  // followed by the name of a configuration
 
-// Goes into the transaction in which the store stops voting in that configuration.
+// Returns the record that the replica voted in a configuration. Write it in the transaction that ends that voting.
 inline Record voted_in_record(const Digest& chain_entry) {
   return {Table::meta, Writer().raw(as_bytes(kVotedInKey)).fixed(chain_entry).take(), Bytes{1}};
 }
 
-// Returns the names of the configurations in which the replica voted with this store. In between, its id may have voted
-// on another host.
+// Returns the digests that identify the configurations in which the replica voted with this store. In the
+// configurations between those, the same replica id may have voted on another host.
 inline std::expected<std::set<Digest>, StoreError> voted_in(const Store& store, const MembershipRecord& membership,
                                                             const Chain& chain) {
   std::set<Digest> entries;

@@ -1,4 +1,4 @@
-// The Reconfigurator's signed votes: that a replica is ready for the next configuration, and that its own has ended.
+// The Reconfigurator's signed votes: that a replica is ready for the next configuration, and that the present one ends.
 #include <fmt/format.h>
 #include <algorithm>
 #include <utility>
@@ -10,8 +10,8 @@
 
 namespace breakwater {
 
-// The caller guarantees that all executed slots are durable. The vote follows from the state alone, so a replica that
-// restarts signs the same again.
+// Signs and sends the vote to end the configuration. The caller guarantees that all executed slots are durable. The
+// vote follows from the state alone, so a replica that restarts signs the same vote again.
 void Reconfigurator::vote_for_end() {
   const GroupState& group = replica_->group();
   if (member_role_ != MemberRole::votes || !group.end() || ticks_ < next_vote_tick_ || replica_->status().quarantined)
@@ -98,14 +98,13 @@ std::expected<SecretKeys, std::string> Reconfigurator::keys_to_offer(const Group
   if (!question.challenge || !is_member_) return parts_.keys.next_or_new(chain_);
   const auto known = std::ranges::find(offers_, *question.challenge, &Offer::challenge);
   if (known != offers_.end()) return known->keys;
-  // A plan may be approved again, with the old signature of readiness. So a key that signed one is kept until the
-  // change.
+  // A plan may be approved again, with the old signature of readiness. So keep each key that has signed one.
   const auto is_unused = [&](const Offer& offer) {
     const PublicKeys keys = offer.keys.public_keys();
     return std::ranges::count(planned, keys) == 0 && !ready_keys_.contains(keys.key);
   };
   if (std::cmp_greater_equal(std::ranges::count_if(offers_, is_unused), kMaxOffers)) {
-    // A plan with the oldest offer may still arrive, so keep it. An operator that asks too often gets the latest again.
+    // A plan with the oldest offer may still arrive, so keep it. An operator that asks too often gets the newest again.
     const auto oldest = std::ranges::find_if(offers_, is_unused);
     if (wall_clock_ < oldest->made.plus(kOfferLifetimeUs)) return offers_.back().keys;
     if (const auto erased = parts_.keys.erase(oldest->keys); !erased) return std::unexpected(erased.error());

@@ -1,5 +1,4 @@
-// Decides in which configuration and role a replica belongs, and moves it there. Its votes are in
-// reconfiguration_votes.cpp.
+// Decides in which configuration and role a replica belongs, and moves it there. See also reconfiguration_votes.cpp.
 #include "replica/reconfig/membership/reconfigurator.hpp"
 
 #include <fmt/format.h>
@@ -51,8 +50,7 @@ class LearnerFactory final : public EngineFactory {
 std::expected<std::unique_ptr<Reconfigurator>, StoreError> Reconfigurator::recover(Parts parts, Chain known) {
   std::unique_ptr<Reconfigurator> self(new Reconfigurator(std::move(parts), std::move(known)));
   if (auto read = self->read_store(); !read) return std::unexpected(read.error());
-  // The state is not loaded yet, so start in the store's configuration. If the replica has no vote there, run() moves
-  // it on.
+  // The state is not loaded yet, so start in the store's configuration. run() moves a replica without a vote on.
   Store& store = self->parts_.store;
   auto transition = self->choose(self->membership_);
   if (!transition) return std::unexpected(transition.error());
@@ -98,7 +96,7 @@ std::expected<void, StoreError> Reconfigurator::read_store() {
   return refuse_outdated_state(store, chain_);
 }
 
-// `membership` names the configuration of the replica's state.
+// Chooses the role and keys that the replica should have. `membership` gives the configuration of its state.
 std::expected<Reconfigurator::Transition, StoreError> Reconfigurator::choose(MembershipRecord membership) const {
   const ChainEntry& latest = learned_chain_.latest();
   const std::string who = fmt::format("replica {}", parts_.self.value);

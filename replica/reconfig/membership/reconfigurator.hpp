@@ -11,14 +11,14 @@ namespace breakwater {
 
 enum class MemberRole : std::uint8_t {
   votes,   // in the latest configuration
-  learns,  // a newcomer, a member that has not yet executed up to the reconfiguration, or a reader
+  learns,  // a newcomer, a member that has not yet executed up to the reconfiguration, or a reader (no member)
   leaves,  // a former member: it serves its slots and state until the latest configuration has begun
 };
 
 // A replica's current configuration, role and keys.
 struct Assignment {
   const Chain& chain;
-  const ChainEntry& chain_entry;  // decides the slot after its state; the latest configuration if it votes
+  const ChainEntry& chain_entry;  // the configuration of its next slot; the latest one if it votes
   MemberRole member_role;
   SecretKeys keys;  // for its connections. Only a replica that votes signs with them.
   // For a member that has not yet executed up to the last reconfiguration: the members that left at it. Only they may
@@ -30,17 +30,17 @@ struct Assignment {
 struct EngineParts {
   const Roster& roster;
   EngineFactory& factory;                       // the configuration's engine; for a learner, it only reads the archive
-  Signer* signer;                               // of replies; null if they are unsigned, or the replica has no vote
-  std::function<bool(ByteView record)> proves;  // see Learner::Parts
-  std::function<std::unique_ptr<Engine>(std::unique_ptr<Engine>)> decorate = {};  // only used with a vote
+  Signer* signer;                               // signs replies; null if they are unsigned, or the replica has no vote
+  std::function<bool(ByteView record)> proves;  // checks the certificate of an archived slot, for a learner
+  std::function<std::unique_ptr<Engine>(std::unique_ptr<Engine>)> decorate = {};  // injects faults; not for a learner
 };
 
 // What a Reconfigurator needs from its host: a real process, or the simulator.
 class ReplicaHost {
  public:
   virtual ~ReplicaHost() = default;
-  // Called at the start and whenever the assignment changes. Nothing refers to the earlier parts any more. From now
-  // on, the host must deliver only what was sent to the assignment's keys, by the keys of the latest configuration.
+  // Makes the parts at the start, and whenever the assignment changes; the earlier parts are no longer in use. From now
+  // on, the host must deliver only messages that keys of the latest configuration sent to the assignment's keys.
   virtual std::expected<EngineParts, std::string> make_parts(const Assignment& assignment) = 0;
   // The highest protocol version that this program can run.
   virtual std::uint32_t latest_protocol_version() const = 0;
@@ -51,7 +51,7 @@ class ReplicaHost {
 // Owns a Replica, and replaces its engine and keys at each reconfiguration. One thread. The parts must outlive it.
 class Reconfigurator {
  public:
-  static constexpr std::uint64_t kVoteTicks = 5;  // between two copies of an end vote
+  static constexpr std::uint64_t kVoteTicks = 5;  // the ticks between two sendings of an end vote
 
   struct Parts {
     ReplicaId self;
@@ -69,8 +69,8 @@ class Reconfigurator {
   // founding member: the caller must then find out whether the group is new. An error is one line.
   static std::expected<std::unique_ptr<Reconfigurator>, StoreError> recover(Parts parts, Chain known);
 
-  // The same object in every configuration. It takes all input except the messages below. Call tick() and run() on the
-  // reconfigurator, not on the replica.
+  // Returns the replica, which is the same object in every configuration. It takes all input except the messages below.
+  // Call tick() and run() on the reconfigurator, not on the replica.
   Replica& replica() { return *replica_; }
   const Replica& replica() const { return *replica_; }
   const Chain& chain() const { return chain_; }
@@ -79,15 +79,15 @@ class Reconfigurator {
     return learned_chain_.latest().configuration.protocol_version > parts_.host.latest_protocol_version();
   }
   MemberRole member_role() const { return member_role_; }
-  const Learner* learner() const { return learner_; }  // null while it votes
+  const Learner* learner() const { return learner_; }  // the replica's engine while it has no vote; otherwise null
   const ChainEntry& chain_entry() const { return *chain_.named(membership_.chain_entry); }
 
-  // From a member of the latest configuration, over its authenticated channel. Returns whether it was useful.
+  // Takes a vote to end the configuration, from a member's authenticated channel. Returns whether it was useful.
   bool take(ReplicaId from, const EndVote& vote);
-  // From anybody. Set `from` only if the channel has authenticated that member of the latest configuration.
+  // Takes reconfigurations from anybody. Set `from` only for an authenticated member of the latest configuration.
   bool take(const ChainResponse& answer, std::optional<ReplicaId> from = std::nullopt);
   ChainResponse answer(const ChainRequest& question) const;
-  // The caller clears `with_next_keys` unless an operator asks.
+  // Reports on the group. The caller must clear `with_next_keys` unless the question comes from an operator.
   GroupReport answer(const GroupQuery& question);
 
   void tick(AgreedTime wall_clock);
@@ -132,19 +132,19 @@ class Reconfigurator {
   std::expected<void, StoreError> release();
 
   Parts parts_;
-  Chain chain_;          // as the engine knows it
-  Chain learned_chain_;  // the same, or longer until the next transition
+  Chain chain_;          // the chain that the current engine works with
+  Chain learned_chain_;  // chain_, and any reconfigurations learned since the last transition
   std::size_t saved_reconfigurations_ = 0;
   MembershipRecord membership_{};
   MemberRole member_role_ = MemberRole::learns;
   SecretKeys keys_{};
-  bool is_member_ = false;                // these keys are in the latest configuration
-  std::optional<Transition> transition_;  // its records wait for the disk
+  bool is_member_ = false;                // whether keys_ belong to a member of the latest configuration
+  std::optional<Transition> transition_;  // the transition under way; its records wait for the disk
   std::unique_ptr<EngineFactory> learner_factory_;
   Learner* learner_ = nullptr;  // the replica's engine, unless it votes
   std::unique_ptr<Replica> replica_;
 
-  std::optional<Reconfiguration> ending_;  // the reconfiguration that it voted for, with the matching votes
+  std::optional<Reconfiguration> ending_;  // the reconfiguration that this replica has voted for
   std::map<ReplicaId, EndVote> end_votes_;
   std::uint64_t ticks_ = 0, next_vote_tick_ = 0;
   AgreedTime wall_clock_;

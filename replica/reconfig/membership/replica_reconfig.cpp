@@ -51,7 +51,7 @@ HistoryDigest Replica::history_digest(SequenceNumber slot, std::size_t* cost) {
 
 // Answers a learner's request for slots or a checkpoint. Returns the bytes of data in the answer.
 std::size_t Replica::answer_learner(ReplicaId learner, const CatchUpRequest& question, bool with_data) {
-  // Subscribe only with an answer that has the history digest, which the learner needs before it takes pushed slots.
+  // Begin a subscription only if the answer has the history digest, by which the learner checks that both logs agree.
   const bool may_subscribe = subscribers_.contains(learner) || (with_data && question.after <= executed_);
   if (question.subscribes && may_subscribe) subscribers_[learner] = question.after;
   const EngineStatus status = engine_->status();
