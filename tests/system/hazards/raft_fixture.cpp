@@ -110,7 +110,7 @@ std::uint64_t first_seed_that_violates(const std::string& property, const Strate
 }
 
 void expect_worlds_hold(const std::set<FaultKind>& kinds, std::uint32_t replicas, bool bad_network) {
-  const std::uint64_t seeds = testing::by_tier(20, 60);
+  const std::uint64_t seeds = testing::by_tier(30, 60);
   std::uint64_t took_effect = 0;
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
     Plan plan = make_plan(seed, raft_worlds(replicas, Profile::brutal));
