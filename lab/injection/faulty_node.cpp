@@ -6,18 +6,36 @@
 #include <algorithm>
 
 #include "core/mutant.hpp"
-#include "lab/injection/faulty_ingress.hpp"
 #include "lab/injection/scenario_progress.hpp"
 #include "lab/live/fault_commands.hpp"
 #include "lab/scenario/file.hpp"
 #include "lab/scenario/mutants.hpp"
 #include "lab/trace/step_recorder.hpp"
+#include "net/codec/hint.hpp"
+#include "net/codec/transfer.hpp"
 #include "node/monitoring/injected_faults.hpp"
+#include "node/node.hpp"
+#include "replica/reconfig/codec/codec.hpp"
 #include "store/files/durable_file.hpp"
 
 namespace breakwater {
 
 namespace {
+
+constexpr std::size_t kMaxEarlyFrames = 16;
+
+// Returns the client's request in `frame`, or null if it is any other frame.
+RequestPtr request_in(ByteView frame) {
+  const auto decoded = decode_client_frame(frame);
+  return decoded && std::holds_alternative<RequestPtr>(*decoded) ? std::get<RequestPtr>(*decoded) : nullptr;
+}
+
+// Whether link faults apply to this frame. They spare the operator's queries, or a cut link could not be healed.
+bool meets_link_faults(ByteView frame) {
+  if (is_transfer_frame(frame) || decode_hint_frame(frame)) return true;
+  if (const auto body = decode_chain_frame(frame)) return std::holds_alternative<CatchUpRequest>(*body);
+  return request_in(frame) != nullptr;
+}
 
 // Makes a new group's first member campaign at once, as in the simulator, so that a scenario knows who will lead.
 void campaign_if_first(const NodeParts& parts) {
@@ -93,8 +111,9 @@ std::expected<int, ConfigError> FaultyNode::run(Node& node, const NodeParts& par
   if (faults_.strategy()) log_fault(fmt::format("this replica is Byzantine and plays '{}'", played_strategy()));
   if (!mutant_notice_.empty()) log_fault(mutant_notice_);
   watch(node, parts);
-  FaultyIngress ingress(*this, node, parts);
-  transport_->ingress = &ingress;
+  node_ = &node;
+  parts_ = &parts;
+  const FaultyTransport::ScopedFilter filter(*transport_, *this);
 
   for (; awaits_rules_; node.answer_queries()) {
     if (parts.stop_signal()) return 0;
@@ -164,6 +183,89 @@ void FaultyNode::reply(const Reply& reply) {
       else links().delayed_replies.hold(route, frame, due_time(delivery));
     }
   }
+}
+
+// --- what arrives at the replica
+
+void FaultyNode::count_rejected(RejectReason reason) { parts_->reconfigurator.replica().count_rejected(reason); }
+
+void FaultyNode::receive(ReplicaId from, ByteView frame, const ReplicaHandler& next) {
+  if (awaits_rules_) {
+    const Configuration& group = parts_->host.latest();
+    const bool may_ask_for_vote = group.descriptor().elects_leader && from == group.first && parts_->store.was_blank();
+    if (may_ask_for_vote && !decode_hint_frame(frame) && early_frames_.size() < kMaxEarlyFrames)
+      early_frames_.emplace_back(frame.begin(), frame.end());
+    return;
+  }
+  if (links().is_cut(from)) {
+    if (!decode_hint_frame(frame)) count_rejected(RejectReason::partitioned);
+    return;
+  }
+  // Drop a Byzantine replica's own lies when peers relay them: its store lacks them, and would look like an old copy.
+  if (was_byzantine_ && parts_->reconfigurator.member_role() == MemberRole::votes) {
+    const auto message = parts_->host.engine().decode(frame, from);
+    if (message && (*message)->sender() == self_) return count_rejected(RejectReason::from_self);
+  }
+  next(from, frame);
+}
+
+void FaultyNode::receive(const FromClient& from, ByteView frame, const ClientHandler& next) {
+  if (take_setting(from, frame)) return;
+  if (links().is_faulty(LinkFaults::Direction::from_clients) && meets_link_faults(frame))
+    return links().hold(LinkFaults::Direction::from_clients, from, frame, clocks_.steady());
+  const RequestPtr request = faults_.has_rules() || client_tracer_ ? request_in(frame) : nullptr;
+  if (request == nullptr) return pass_on(from, frame, next);
+
+  const adversary::Delivery delivery = faults_.delivery_of_request(from.client);
+  if (client_tracer_) client_tracer_->request(*request, delivery);
+  const auto due = due_time(delivery);
+  for (std::uint32_t copy = 0; copy < delivery.copies; ++copy) {
+    if (delivery.delay_ms == 0) pass_on(from, frame, next);
+    else links().delayed_requests.hold(from, frame, due);
+  }
+}
+
+void FaultyNode::pass_on(const FromClient& from, ByteView frame, const ClientHandler& next) {
+  const RequestPtr early = awaits_rules_ ? request_in(frame) : nullptr;
+  if (early == nullptr) return next(from, frame);
+  parts_->host.routes().asked(from.client, early->number, from.route);
+  count_rejected(RejectReason::overloaded);  // the client asks again
+}
+
+// Returns false if the frame is not a fault setting of an operator.
+bool FaultyNode::take_setting(const FromClient& from, ByteView frame) {
+  if (!parts_->host.has_role(from.client, ClientRole::operator_role)) return false;
+  if (parts_->reconfigurator.member_role() == MemberRole::leaves) return false;  // the node sends its configurations
+  const auto skip_request = [](const RequestHead&) { return RejectReason::unexpected_message; };
+  const auto decoded = decode_client_frame(frame, skip_request);
+  if (!decoded || std::holds_alternative<StatusQuery>(*decoded)) return false;
+
+  if (const auto* link_faults = std::get_if<SetLinkFaults>(&*decoded)) {
+    set(*link_faults);
+  } else if (!set(std::get<SetFaults>(*decoded))) {
+    count_rejected(RejectReason::malformed);
+    return true;
+  }
+  node_->send_fresh_status(from);  // this confirms the change
+  return true;
+}
+
+bool FaultyNode::release(LinkFaults::Clock::time_point now, const ReplicaHandler& next_of_replica,
+                         const ClientHandler& next_of_client) {
+  bool has_released = false;
+  if (is_running_ && !early_frames_.empty()) {
+    for (const Bytes& frame : std::exchange(early_frames_, {}))
+      receive(parts_->host.latest().first, frame, next_of_replica);
+    has_released = true;
+  }
+
+  const auto arrive = [&](const FromClient& from, ByteView frame) {
+    pass_on(from, frame, next_of_client);
+    has_released = true;
+  };
+  links().release(LinkFaults::Direction::from_clients, now, arrive);
+  links().delayed_requests.release(now, arrive);
+  return has_released;
 }
 
 // --- the operator's requests

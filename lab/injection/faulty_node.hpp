@@ -14,7 +14,7 @@ struct Scenario;
 }
 
 // All calls must come from one thread.
-class FaultyNode final : public NodePlugin, private MessageSender {
+class FaultyNode final : public NodePlugin, private MessageSender, private FrameFilter {
  public:
   // `mutant_notice` is the line for the log, or empty if no mutant is on.
   FaultyNode(ProcessHost& host, spdlog::logger& log, const FaultOptions& options, std::string mutant_notice);
@@ -27,22 +27,6 @@ class FaultyNode final : public NodePlugin, private MessageSender {
   void add_to(StatusReport& report) const override;
   std::expected<int, ConfigError> run(Node& node, const NodeParts& parts) override;
 
-  // The rest is for FaultyIngress.
-
-  // These carry out an operator's request; a repeated one changes nothing. The first returns false if it is malformed.
-  bool set(const SetFaults& request);
-  void set(const SetLinkFaults& request);
-
-  adversary::ReplicaFaults& faults() { return faults_; }
-  LinkFaults& links() { return transport_->links(); }
-  // Null unless the replica traces every slot.
-  events::ClientTracer* client_tracer() { return client_tracer_ ? &*client_tracer_ : nullptr; }
-  // True while a replica that a scenario controls has no rules yet. Until then it gets no request and no peer's frame.
-  bool awaits_rules() const { return awaits_rules_; }
-  bool is_running() const { return is_running_; }
-  // True once the replica was told to lie in this configuration, by a strategy or a scenario. It outlasts a restart.
-  bool was_byzantine() const { return was_byzantine_; }
-
  private:
   // As a MessageSender, this class drops, delays or duplicates each message and reply, as the scenario's rules say.
   void send(std::optional<ReplicaId> to, const MessagePtr& message) override;
@@ -54,6 +38,20 @@ class FaultyNode final : public NodePlugin, private MessageSender {
   void send_by_rules(ReplicaId to, const Message& message, ByteView frame);
   LinkFaults::Clock::time_point due_time(const adversary::Delivery& delivery) const;
 
+  // As a FrameFilter, it takes an operator's fault settings, and drops, delays or repeats the other frames.
+  void receive(ReplicaId from, ByteView frame, const ReplicaHandler& next) override;
+  void receive(const FromClient& from, ByteView frame, const ClientHandler& next) override;
+  bool release(LinkFaults::Clock::time_point now, const ReplicaHandler& next_of_replica,
+               const ClientHandler& next_of_client) override;
+  void pass_on(const FromClient& from, ByteView frame, const ClientHandler& next);
+  bool take_setting(const FromClient& from, ByteView frame);
+  void count_rejected(RejectReason reason);
+
+  // These carry out an operator's request; a repeated one changes nothing. The first returns false if it is malformed.
+  bool set(const SetFaults& request);
+  void set(const SetLinkFaults& request);
+
+  LinkFaults& links() { return transport_->links(); }
   void watch(Node& node, const NodeParts& parts);
   void apply_strategy();
   void apply_rules(const scenario::Scenario& rules);
@@ -69,15 +67,21 @@ class FaultyNode final : public NodePlugin, private MessageSender {
   const std::string mutant_notice_;
 
   std::string strategy_, scenario_;  // the texts that were last set
-  bool awaits_rules_ = is_controlled_, is_running_ = false;
+  // True while a replica that a scenario controls has no rules yet. Until then it gets no request and no peer's frame.
+  bool awaits_rules_ = is_controlled_;
+  std::vector<Bytes> early_frames_;  // vote requests of the first leader that came before the scenario's rules
+  bool is_running_ = false;          // Node::run() has begun
+  // Whether the replica was told to lie, or ran a mutant, in this configuration. Both outlast a restart.
   bool was_byzantine_ = false, was_mutant_ = false;
   adversary::ReplicaFaults faults_{self_};
   const std::unique_ptr<MessageSender> byzantine_sender_ = faults_.decorate(*this);
   FaultyTransport* transport_ = nullptr;  // the host owns it
 
   // run() sets these. They refer to the node, so the replica must do nothing more after run().
+  Node* node_ = nullptr;
+  const NodeParts* parts_ = nullptr;
   events::MessageTracer* message_tracer_ = nullptr;
-  std::optional<events::ClientTracer> client_tracer_;
+  std::optional<events::ClientTracer> client_tracer_;  // only if the replica traces every slot
   std::unique_ptr<ReplicaObserver> step_recorder_;
 };
 

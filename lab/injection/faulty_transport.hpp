@@ -7,7 +7,19 @@
 
 namespace breakwater {
 
-class FaultyIngress;
+// Gets the frames that arrive, and decides which of them the handler `next` gets, and when.
+class FrameFilter {
+ public:
+  using ReplicaHandler = ReplicaTransport::ReplicaHandler;
+  using ClientHandler = ReplicaTransport::ClientHandler;
+
+  virtual ~FrameFilter() = default;
+  virtual void receive(ReplicaId from, ByteView frame, const ReplicaHandler& next) = 0;
+  virtual void receive(const FromClient& from, ByteView frame, const ClientHandler& next) = 0;
+  // Passes on the frames that it has held back until `now`. Returns whether there were any.
+  virtual bool release(LinkFaults::Clock::time_point now, const ReplicaHandler& next_of_replica,
+                       const ClientHandler& next_of_client) = 0;
+};
 
 // The answers to an operator's queries always pass. Otherwise nobody could heal a cut. One thread.
 class FaultyTransport final : public ReplicaTransport {
@@ -20,8 +32,18 @@ class FaultyTransport final : public ReplicaTransport {
   // From now on, the twin of `peer` (a second process with its key, on `port`) gets the same frames as `peer` does.
   std::optional<TransportError> add_twin(const Member& peer, std::uint16_t port);
 
-  // If set, this filter gets the frames that arrive, and decides which of them the handlers of poll() get, and when.
-  FaultyIngress* ingress = nullptr;
+  // While this object lives, poll() passes the frames that arrive through `filter`.
+  class ScopedFilter {
+   public:
+    ScopedFilter(FaultyTransport& transport, FrameFilter& filter) : transport_(transport) {
+      transport.filter_ = &filter;
+    }
+    ScopedFilter(const ScopedFilter&) = delete;
+    ~ScopedFilter() { transport_.filter_ = nullptr; }
+
+   private:
+    FaultyTransport& transport_;
+  };
 
   void send(ReplicaId to, ByteView frame) override;
   void reply(const ClientRoute& route, ByteView frame) override;
@@ -50,6 +72,7 @@ class FaultyTransport final : public ReplicaTransport {
   ReplicaTransportConfig config_;  // the latest that `inner_` has got
   Clocks clocks_;
   LinkFaults links_{random_u64()};
+  FrameFilter* filter_ = nullptr;
 };
 
 }  // namespace breakwater
