@@ -17,12 +17,7 @@ constexpr std::size_t kMaxPathDigests = 32;  // a path under 2^32 leaves
 constexpr std::size_t kMaxLongTextBytes = 4096;
 constexpr std::uint32_t kMaxTables = 8;
 
-template <class T>
-Bytes seal(FlatBufferBuilder& builder, flatbuffers::Offset<T> message) {
-  const auto kind = wire::client::MessageTraits<T>::enum_value;
-  FinishEnvelopeBuffer(builder, CreateEnvelope(builder, wire::kWireVersion, kind, message.Union()));
-  return wire::take_frame(builder);
-}
+constexpr wire::Seal<wire::client::MessageTraits> seal;
 
 flatbuffers::Offset<wire::client::ReplyProof> put_proof(FlatBufferBuilder& builder, const Reply& reply) {
   const auto path_at = wire::put_digests(builder, reply.path);

@@ -59,6 +59,18 @@ std::invoke_result_t<Read, const Envelope&> read_frame(ByteView frame, const cha
 
 Bytes take_frame(const flatbuffers::FlatBufferBuilder& builder);
 
+// Puts a message into the envelope of its schema, and returns the frame. flatc generates MessageTraits and the two
+// envelope functions in each schema's namespace.
+template <template <class> class MessageTraits>
+struct Seal {
+  template <class T>
+  Bytes operator()(flatbuffers::FlatBufferBuilder& builder, flatbuffers::Offset<T> message) const {
+    const auto kind = MessageTraits<T>::enum_value;
+    FinishEnvelopeBuffer(builder, CreateEnvelope(builder, kWireVersion, kind, message.Union()));
+    return take_frame(builder);
+  }
+};
+
 // The bytes (as a view into the frame) or the size of a vector that may be absent.
 ByteView view_of(const flatbuffers::Vector<std::uint8_t>* bytes);
 template <class T>

@@ -12,12 +12,7 @@ namespace {
 constexpr std::size_t kShortBytes = 144;  // enough for an Echo or a DirectAuth
 constexpr std::size_t kMaxBytes = kShortBytes + kMaxRequestsPerBatch * sizeof(wire::hint::RelayedAuth);
 
-template <class T>
-Bytes seal(flatbuffers::FlatBufferBuilder& builder, flatbuffers::Offset<T> message) {
-  const auto kind = wire::hint::MessageTraits<T>::enum_value;
-  FinishEnvelopeBuffer(builder, CreateEnvelope(builder, wire::kWireVersion, kind, message.Union()));
-  return wire::take_frame(builder);
-}
+constexpr wire::Seal<wire::hint::MessageTraits> seal;
 
 DirectAuth read(const wire::hint::RequestAuth& in) {
   return {{RequestNumber(in.number()), wire::from_wire(*in.fingerprint())},

@@ -16,12 +16,7 @@ constexpr std::uint32_t kMaxTables = 8 + kMaxStateWants + kMaxStateLeaves;
 
 Decoded refused(RejectReason reason) { return std::unexpected(reason); }
 
-template <class T>
-Bytes seal(FlatBufferBuilder& builder, flatbuffers::Offset<T> message) {
-  const auto kind = wire::transfer::MessageTraits<T>::enum_value;
-  FinishEnvelopeBuffer(builder, CreateEnvelope(builder, wire::kWireVersion, kind, message.Union()));
-  return wire::take_frame(builder);
-}
+constexpr wire::Seal<wire::transfer::MessageTraits> seal;
 
 Bytes write(const StateRequest& m) {
   FlatBufferBuilder builder(wire::kTableOverheadBytes + m.wants.size() * wire::kElementOverheadBytes);

@@ -12,12 +12,7 @@ namespace {
 using flatbuffers::FlatBufferBuilder;
 using wire::put_bytes;
 
-template <class T>
-Bytes seal(FlatBufferBuilder& builder, flatbuffers::Offset<T> message) {
-  const auto kind = wire::pbft::MessageTraits<T>::enum_value;
-  FinishEnvelopeBuffer(builder, CreateEnvelope(builder, wire::kWireVersion, kind, message.Union()));
-  return wire::take_frame(builder);
-}
+constexpr wire::Seal<wire::pbft::MessageTraits> seal;
 
 Bytes write(const pbft::PrePrepare& m) {
   FlatBufferBuilder builder(wire::kTableOverheadBytes + (m.batch == nullptr ? 0 : m.batch->encoded.size()));
