@@ -174,9 +174,6 @@ target_link_libraries(breakwater PRIVATE bw_internal breakwater::server ${alloca
 breakwater_optimize(breakwater -Og)
 
 if(BUILD_TESTING)
-  add_executable(bench_smoke EXCLUDE_FROM_ALL bench/smoke/main.cpp)
-  target_link_libraries(bench_smoke PRIVATE bw_internal breakwater::server)
-  breakwater_optimize(bench_smoke -O2)
   enable_testing()
   add_subdirectory(tests)
 endif()

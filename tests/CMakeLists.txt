@@ -126,6 +126,9 @@ endif()
 
 # Instructions per command, against the committed figure, which holds for one compiler and one set of flags.
 # `prices` compares the worst command of each kind with what its client pays.
+add_executable(bench_smoke EXCLUDE_FROM_ALL bench/smoke/main.cpp)
+target_link_libraries(bench_smoke PRIVATE bw_internal breakwater::server)
+breakwater_optimize(bench_smoke -O2)
 if(CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo")
   add_test(NAME instructions COMMAND Python3::Interpreter -B ${PROJECT_SOURCE_DIR}/scripts/dev/bench-smoke --build ${PROJECT_BINARY_DIR})
   add_executable(price_rows EXCLUDE_FROM_ALL booking/prices/rows.cpp)
