@@ -13,7 +13,6 @@
 #include "node/old_copy.hpp"
 #include "node/os/scheduling.hpp"
 #include "node/os/signals.hpp"
-#include "node/outdated_store.hpp"
 #include "node/restore_marks.hpp"
 #include "replica/command_failure.hpp"
 #include "sdk/config/key_files.hpp"

@@ -3,7 +3,6 @@
 #include "pbft/codec/codec.hpp"
 #include "pbft/evidence/proofs.hpp"
 #include "pbft/factory.hpp"
-#include "pbft/tracing.hpp"
 #include "replica/reconfig/chain.hpp"
 
 namespace breakwater::pbft {

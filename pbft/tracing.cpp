@@ -1,5 +1,6 @@
-#include "pbft/tracing.hpp"
-
+// Explains the messages of PBFT to the dashboard and to scenarios. See EngineDescriptor::scope_of and trace_of.
+#include "replica/tracing.hpp"
+#include "pbft/descriptor.hpp"
 #include "pbft/messages.hpp"
 
 namespace breakwater::pbft {

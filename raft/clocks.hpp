@@ -1,4 +1,4 @@
-// Decides whose wall clock may set the group's time.
+// Raft's clocks. TickClock drives the timers, and WallClocks decides whose wall clock may set the group's time.
 //
 // A leader proposes its clock's reading as agreed time. The state adopts that time, but never goes back. Holds and
 // leases expire by it, so one clock that is a year ahead would end all of them permanently. Therefore a member leads
@@ -21,6 +21,7 @@
 #include <map>
 #include <string>
 
+#include "core/engine/timing.hpp"
 #include "raft/config.hpp"
 
 namespace breakwater::raft {
@@ -61,6 +62,26 @@ class WallClocks {
   std::map<ReplicaId, std::int64_t> offsets_us_;
   // For each recent tick, its first round of heartbeats and `now_` at that time, corrected likewise. Bounded in size.
   std::map<std::uint64_t, AgreedTime> rounds_begun_;
+};
+
+// Counts the ticks for Raft's timers, and holds the measured round trip, disk speed and closed links.
+class TickClock {
+ public:
+  explicit TickClock(const Config& config) : config_(config) {}
+
+  void tick() { ++now_; }
+  void set_timing(const Timing& timing) { timing_ = timing; }
+
+  std::uint64_t now() const { return now_; }  // ticks since the start
+  const Timing& timing() const { return timing_; }
+  std::uint64_t round_trip() const { return timing_.round_trip_ticks(config_.tick_us); }
+  // An election takes two round trips, so a slow network lengthens the timeout.
+  std::uint64_t election_timeout() const { return std::max(config_.election_timeout_ticks, 4 * round_trip()); }
+
+ private:
+  const Config& config_;
+  std::uint64_t now_ = 0;
+  Timing timing_;
 };
 
 }  // namespace breakwater::raft

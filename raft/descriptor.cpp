@@ -3,7 +3,6 @@
 #include "raft/codec/codec.hpp"
 #include "raft/entry.hpp"
 #include "raft/factory.hpp"
-#include "raft/tracing.hpp"
 #include "replica/reconfig/chain.hpp"
 
 namespace breakwater::raft {

@@ -12,4 +12,8 @@ extern const EngineDescriptor kDescriptor;
 // asks all replicas until it has heard from the leader itself, and again from a timeout until the leader's next reply.
 std::unique_ptr<RoutingPolicy> make_routing_policy(const Quorums& quorums);
 
+// The descriptor's scope_of and trace_of. raft/tracing.cpp defines them.
+std::optional<MessageScope> message_scope(const Message& message);
+std::optional<MessageTrace> message_trace(const Message& message);
+
 }  // namespace breakwater::raft

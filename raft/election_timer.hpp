@@ -2,7 +2,7 @@
 #pragma once
 
 #include "core/engine/link_monitor.hpp"
-#include "raft/tick_clock.hpp"
+#include "raft/clocks.hpp"
 
 namespace breakwater::raft {
 

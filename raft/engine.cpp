@@ -106,7 +106,8 @@ bool RaftEngine::step_read(Verified<MessagePtr> relayed) {
 
 void RaftEngine::submit(Verified<RequestPtr> request, bool is_read) {
   if (is_read && leader_ && leader_->take_read(*request, config_.self)) return;
-  if (admit(**request)) return;  // the state may have changed since the first admit()
+  const std::optional<RejectReason> refusal = admit(**request);  // the state may have changed since the first admit()
+  if (refusal) return;
   if (leader_) leader_->submit(*request);
   else relay_.submit(*request);
 }

@@ -7,7 +7,6 @@
 #include "raft/clocks.hpp"
 #include "raft/messages.hpp"
 #include "raft/replicated_log.hpp"
-#include "raft/tick_clock.hpp"
 
 namespace breakwater::raft {
 

@@ -1,5 +1,6 @@
-#include "raft/tracing.hpp"
-
+// Explains the messages of Raft to the dashboard and to scenarios. See EngineDescriptor::scope_of and trace_of.
+#include "replica/tracing.hpp"
+#include "raft/descriptor.hpp"
 #include "raft/messages.hpp"
 
 namespace breakwater::raft {

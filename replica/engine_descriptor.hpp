@@ -133,4 +133,9 @@ const EngineDescriptor* find_engine(std::string_view name);
 // Returns the names of all engines, for an error message: each between two `quote`s, joined by " or ".
 std::string engine_names(std::string_view quote = "\"");
 
+// The smallest group that the lab may run. To show why, it may be too small to survive a liar; `init` refuses that.
+inline std::uint32_t min_lab_replicas(const EngineDescriptor& engine) {
+  return engine.quorums == Quorums::byzantine ? 3 : engine.min_replicas;
+}
+
 }  // namespace breakwater

@@ -11,7 +11,7 @@
 #include "admin/interrupts.hpp"
 #include "admin/process/hosts.hpp"
 #include "admin/process/process.hpp"
-#include "node/outdated_store.hpp"
+#include "node/old_copy.hpp"
 #include "sdk/client/client_proxy.hpp"
 #include "sdk/config/key_files.hpp"
 

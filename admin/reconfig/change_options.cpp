@@ -12,7 +12,7 @@
 #include "admin/stores/proof_file.hpp"
 #include "core/text/whole_number.hpp"
 #include "crypto/hash/digest.hpp"
-#include "sdk/config/host_name.hpp"
+#include "sdk/config/cluster_config.hpp"
 #include "sdk/config/key_files.hpp"
 
 namespace breakwater {

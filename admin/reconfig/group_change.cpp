@@ -11,7 +11,6 @@
 #include "admin/reconfig/data_dirs.hpp"
 #include "admin/reconfig/key_request.hpp"
 #include "admin/reconfig/resume_file.hpp"
-#include "admin/reconfig/timeouts.hpp"
 #include "core/text/named_replicas.hpp"
 #include "replica/reconfig/proof_of_possession.hpp"
 #include "sdk/config/key_files.hpp"

@@ -1,6 +1,7 @@
 // Changes a group's configuration: the steps of `group change` (docs/protocol.md, "Configurations").
 #pragma once
 
+#include "admin/health/group_status.hpp"
 #include "admin/reconfig/change_options.hpp"
 #include "admin/reconfig/operator_session.hpp"
 
@@ -37,5 +38,10 @@ ChangeResult wait_until_begun(OperatorSession& session, const Digest& ended,
 
 // Stops the processes on this machine that only wait to become members by this plan.
 void stop_newcomers(const ClusterDir& cluster, const PlannedChange& plan);
+
+// Checks the timeouts of a planned configuration against the latencies that the replicas measure.
+// Throws GroupCommandError if `next` has a timeout that is too short: such a group decides nothing, so it could not
+// undo the change. Checks only new or lowered timeouts, so that a slow group can still make other changes.
+void expect_timeouts_to_fit(const Configuration& present, const Configuration& next, const GroupStatus& status);
 
 }  // namespace breakwater

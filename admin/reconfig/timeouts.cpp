@@ -1,4 +1,5 @@
-#include "admin/reconfig/timeouts.hpp"
+// Checks the timeouts of a planned configuration against the disk and network latencies that the replicas measure.
+#include "admin/reconfig/group_change.hpp"
 
 #include <fmt/format.h>
 

@@ -10,7 +10,7 @@
 #include "lab/plugins.hpp"
 #include "node/os/signals.hpp"
 #include "node/replica_process.hpp"
-#include "sdk/config/host_name.hpp"
+#include "sdk/config/cluster_config.hpp"
 #include "sdk/config/key_files.hpp"
 #include "store/files/durable_tree.hpp"
 

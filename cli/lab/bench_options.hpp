@@ -3,7 +3,7 @@
 
 #include "bench/live/run.hpp"
 #include "cli/commands/commands.hpp"
-#include "cli/lab/output/result_files.hpp"
+#include "cli/lab/output/bench_output.hpp"
 #include "cli/lab/region_options.hpp"
 
 namespace breakwater::cli {

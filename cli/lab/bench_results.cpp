@@ -2,7 +2,7 @@
 #include "bench/report/comparison.hpp"
 #include "bench/report/figure.hpp"
 #include "cli/commands/commands.hpp"
-#include "cli/lab/output/result_files.hpp"
+#include "cli/lab/output/bench_output.hpp"
 
 namespace breakwater::cli {
 

@@ -290,7 +290,7 @@ class EmbeddedLearner::Worker final : public ReplicaObserver {
     const std::optional<AgreedTime> expiry = bookings().next_expiry();
     const bool ends_hold = keeps_running_ && sync_.status().has_caught_up && sync_.status().is_connected && expiry &&
                            *expiry < kSystemClocks.wall_time();
-    if (!ends_hold && now - sync_.confirmed_at() <= kRetryInterval) return;
+    if (!ends_hold && now - sync_.ahead_since() <= kRetryInterval) return;
 
     next_try_ = now + kRetryInterval;
     if (!client_) open_client();

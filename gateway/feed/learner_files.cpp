@@ -9,7 +9,7 @@
 #include "admin/stores/local_stores.hpp"
 #include "core/text/printable.hpp"
 #include "node/host/shared_settings.hpp"
-#include "node/outdated_store.hpp"
+#include "node/old_copy.hpp"
 #include "store/files/durable_file.hpp"
 #include "store/files/durable_tree.hpp"
 #include "store/files/system_errors.hpp"

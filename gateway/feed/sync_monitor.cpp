@@ -10,7 +10,7 @@ constexpr auto kConfirmationTimeout = std::chrono::seconds(10);
 void SyncMonitor::on_recovered(std::uint64_t slot, Clock::time_point now) {
   heard_at_ = advanced_at_ = now;
   recovered_slot_ = slot;
-  unconfirmed_ = {slot, now};
+  ahead_mark_ = {slot, now};
 }
 
 void SyncMonitor::update(const Observation& seen, Clock::time_point now) {
@@ -23,9 +23,9 @@ void SyncMonitor::update(const Observation& seen, Clock::time_point now) {
 
   // A learner that stays ahead of a quorum may hold slots that the group has lost.
   const std::uint64_t confirmed = members.quorum_at_most ? members.quorum_at_most->value : UINT64_MAX;
-  const bool is_ahead = confirmed < unconfirmed_.slot;
-  if (!is_ahead) unconfirmed_ = {seen.executed_slot, now};
-  const bool is_confirmed = status_.hears_quorum && now - unconfirmed_.time <= kConfirmationTimeout;
+  const bool is_ahead = confirmed < ahead_mark_.slot;
+  if (!is_ahead) ahead_mark_ = {seen.executed_slot, now};
+  const bool is_confirmed = status_.hears_quorum && now - ahead_mark_.time <= kConfirmationTimeout;
   status_.is_stalled = !is_confirmed && now - advanced_at_ > kIsolationTimeout;
 
   // A liar can claim any slot. So the learner has caught up when n-f members claim no higher one. If fewer answer, it

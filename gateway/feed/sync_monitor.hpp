@@ -1,7 +1,7 @@
 // Judges from the members' answers whether an embedded learner has caught up with its group, and how old its state is.
 #pragma once
 
-#include "gateway/feed/learner_progress.hpp"
+#include "gateway/feed/published_state.hpp"
 #include "replica/learner.hpp"
 
 namespace breakwater::feed {
@@ -31,8 +31,10 @@ class SyncMonitor {
 
   const SyncStatus& status() const { return status_; }
   Clock::time_point connected_at() const { return connected_at_; }
-  Clock::time_point confirmed_at() const { return unconfirmed_.time; }  // when it was last not ahead of a quorum
-  Clock::time_point current_at() const { return current_at_; }          // when the state was last up to date
+  // Since this time, a quorum of members has lacked the last slot that the learner had then. If no quorum lacks that
+  // slot, it is the time of the last update().
+  Clock::time_point ahead_since() const { return ahead_mark_.time; }
+  Clock::time_point current_at() const { return current_at_; }  // when the state was last up to date
 
  private:
   struct SlotAtTime {
@@ -43,7 +45,7 @@ class SyncMonitor {
   SyncStatus status_;
   Clock::time_point heard_at_, connected_at_, advanced_at_, current_at_;
   std::uint64_t recovered_slot_ = 0;
-  SlotAtTime unconfirmed_;              // the learner's last slot at a time; frozen while a quorum is behind that slot
+  SlotAtTime ahead_mark_;               // the learner's last slot then; it stays while a quorum lacks that slot
   std::optional<SlotAtTime> age_mark_;  // a slot that the group had at a time, and the learner lacks
   bool was_current_ = false;            // the learner has reached an `age_mark_` before
 };

@@ -23,7 +23,7 @@
 #include "core/text/whole_number.hpp"
 #include "gateway/http/wire.hpp"
 #include "net/transport/resolver.hpp"
-#include "sdk/config/host_name.hpp"
+#include "sdk/config/cluster_config.hpp"
 #include "sdk/config/user_error.hpp"
 #include "store/files/system_errors.hpp"
 

@@ -10,7 +10,6 @@
 #include "lab/scenario/file/parts.hpp"
 #include "lab/scenario/mutants.hpp"
 #include "replica/engine_descriptor.hpp"
-#include "replica/lab_group_size.hpp"
 
 namespace breakwater::scenario {
 

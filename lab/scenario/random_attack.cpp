@@ -1,4 +1,5 @@
-#include "lab/scenario/random_attack.hpp"
+// Draws small attacks at random. This code knows the messages of the protocols, but nothing of any mutant.
+#include "lab/scenario/search.hpp"
 
 #include "core/random.hpp"
 

@@ -5,7 +5,6 @@
 #include <thread>
 
 #include "core/random.hpp"
-#include "lab/scenario/random_attack.hpp"
 #include "lab/scenario/shrink.hpp"
 #include "lab/scenario/simulate.hpp"
 #include "lab/sim/workers.hpp"

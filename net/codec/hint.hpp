@@ -6,7 +6,7 @@
 #include <variant>
 
 #include "core/request.hpp"
-#include "crypto/hash/mac.hpp"
+#include "crypto/hash/keyed_hash.hpp"
 
 namespace breakwater {
 

@@ -1,6 +1,7 @@
 // Parses, checks and writes cluster.toml and the files of secret keys.
 #include "sdk/config/cluster_config.hpp"
 
+#include <arpa/inet.h>
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -17,8 +18,7 @@
 #include "core/text/printable.hpp"
 #include "crypto/certificate.hpp"
 #include "crypto/keys.hpp"
-#include "replica/lab_group_size.hpp"
-#include "sdk/config/host_name.hpp"
+#include "replica/engine_descriptor.hpp"
 #include "sdk/config/toml_section.hpp"
 #include "store/files/durable_file.hpp"
 #include "store/files/file_descriptor.hpp"
@@ -529,6 +529,15 @@ std::expected<void, ConfigError> write_secret_keys(const std::filesystem::path& 
       fmt::format("ed25519 {}\ntransport {}\n", to_hex(keys.seed.view()), to_hex(keys.transport.view()));
   if (write_durably(file, as_bytes(text))) return {};
   return error_in(file, "cannot be written; check the directory's permissions and free space");
+}
+
+bool is_host(const std::string& host) {
+  constexpr std::string_view kInNames = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._";
+  if (!host.contains(':')) return !host.empty() && host.find_first_not_of(kInNames) == std::string::npos;
+  const bool is_bracketed = host.starts_with('[') && host.ends_with(']');
+  const std::string address = is_bracketed ? host.substr(1, host.size() - 2) : host;
+  in6_addr parsed;
+  return ::inet_pton(AF_INET6, address.substr(0, address.find('%')).c_str(), &parsed) == 1;  // % starts an interface
 }
 
 }  // namespace breakwater

@@ -90,4 +90,7 @@ std::expected<SecretKeys, ConfigError> load_secret_keys(const std::filesystem::p
 // Creates a new file, which is durable when this returns.
 std::expected<void, ConfigError> write_secret_keys(const std::filesystem::path& file, const SecretKeys& keys);
 
+// True if `host` has the form of a host name or an IP address, without a port. It looks nothing up. Any thread.
+bool is_host(const std::string& host);
+
 }  // namespace breakwater

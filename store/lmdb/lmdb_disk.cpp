@@ -22,10 +22,8 @@
 #include "store/layout.hpp"
 #include "store/lmdb/lmdb_files.hpp"
 #include "store/lmdb/lmdb_handles.hpp"
-#include "store/lmdb/mapped_pages.hpp"
 #include "store/lmdb/preallocator.hpp"
 #include "store/lmdb/snapshot_locks.hpp"
-#include "store/lmdb/transaction_size.hpp"
 #include "store/mapping_faults.hpp"
 
 namespace breakwater {
@@ -35,7 +33,7 @@ namespace {
 // The file keeps at least this much space after LMDB's last page.
 constexpr std::size_t kPreallocatedBytes = std::size_t{4} << 20;
 
-// How many bytes of mapped files may stay resident in this process (store/lmdb/mapped_pages.hpp).
+// How many bytes of mapped files may stay resident in this process (see limit_mapped_pages()).
 constexpr std::size_t kMaxMappedBytes = std::size_t{32} << 20;
 // That limit is checked after this much reading, as peers may read an idle replica. Each scan counts kMinRead extra.
 constexpr std::size_t kReadBetweenCleanups = std::size_t{8} << 20, kMinRead = std::size_t{64} << 10;

@@ -1,4 +1,5 @@
-// Scoped wrappers for LMDB's transactions and cursors, used by store/lmdb/lmdb_disk.cpp. One thread each.
+// What store/lmdb/lmdb_disk.cpp builds on: scoped wrappers for LMDB's transactions and cursors (one thread each), and
+// functions that estimate or limit the disk space and memory that LMDB uses.
 #pragma once
 
 #include <lmdb.h>
@@ -8,6 +9,7 @@
 #include <filesystem>
 #include <memory>
 #include <optional>
+#include <span>
 #include <utility>
 
 #include "core/engine/record.hpp"
@@ -105,5 +107,20 @@ class TableCursor {
   Table table_{};
   std::optional<Cursor> cursor_;
 };
+
+std::size_t page_bytes(MDB_env* env);
+// The bytes up to LMDB's last page.
+std::size_t used_bytes(MDB_env* env);
+
+// Estimates how many bytes a transaction can add to the file if no freed page is reused. If the estimate is ever too
+// low, LMDB extends the file itself. Call it only between transactions.
+std::size_t max_bytes_of(MDB_env* env, const std::array<MDB_dbi, kTableCount>& tables,
+                         std::span<const Record* const> records);
+
+// A mapped page counts as resident after its first use, although it belongs to the shared page cache. So a process that
+// reads all of a large store looks as large as the store. If this process has mapped more than `max_bytes` of files,
+// this function releases every shared page of `file`, an open descriptor. The next access maps the page again. No data
+// changes, and pages that are still cached are not read from the disk again.
+void limit_mapped_pages(int file, std::size_t max_bytes);
 
 }  // namespace breakwater

@@ -1,4 +1,5 @@
-#include "store/lmdb/mapped_pages.hpp"
+// Limits how much of a mapped file counts towards the resident memory of a process.
+#include "store/lmdb/lmdb_handles.hpp"
 
 #include <sys/mman.h>
 #include <sys/stat.h>

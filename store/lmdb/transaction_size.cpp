@@ -1,4 +1,5 @@
-#include "store/lmdb/transaction_size.hpp"
+// Estimates how much disk space an LMDB transaction can need. Internal to store/lmdb/.
+#include "store/lmdb/lmdb_handles.hpp"
 
 #include <algorithm>
 

@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "core/bytes.hpp"
-#include "crypto/hash/short_hash.hpp"
+#include "crypto/hash/keyed_hash.hpp"
 
 namespace breakwater {
 

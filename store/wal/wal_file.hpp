@@ -4,7 +4,7 @@
 
 #include <filesystem>
 
-#include "crypto/hash/short_hash.hpp"
+#include "crypto/hash/keyed_hash.hpp"
 #include "store/disk.hpp"
 #include "store/files/file_descriptor.hpp"
 #include "store/layout.hpp"

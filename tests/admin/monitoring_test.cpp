@@ -3,8 +3,8 @@
 
 #include "admin/health/diagnosis.hpp"
 #include "admin/progress.hpp"
+#include "admin/reconfig/group_change.hpp"
 #include "admin/reconfig/operator_session.hpp"
-#include "admin/reconfig/timeouts.hpp"
 #include "crypto/batch.hpp"
 #include "gateway/http/shared_bodies.hpp"
 #include "gateway/metrics.hpp"

@@ -5,7 +5,7 @@
 #include "audit/models/permissions.hpp"
 #include "booking/booking_machine.hpp"
 #include "booking/results.hpp"
-#include "lab/sim/plan/plan_commands.hpp"
+#include "lab/sim/plan/plan.hpp"
 #include "tests/support/assertions.hpp"
 #include "tests/support/occupied_suites.hpp"
 

@@ -1,4 +1,4 @@
-#include "cli/lab/output/result_files.hpp"
+#include "cli/lab/output/bench_output.hpp"
 
 #include <fstream>
 

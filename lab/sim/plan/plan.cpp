@@ -11,7 +11,6 @@
 #include "booking/limits.hpp"
 #include "lab/sim/cluster/rosters.hpp"
 #include "lab/sim/plan/plan_changes.hpp"
-#include "lab/sim/plan/plan_commands.hpp"
 
 namespace breakwater::sim {
 

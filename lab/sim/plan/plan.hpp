@@ -68,4 +68,14 @@ struct PlanOptions {
 // A seed gives the same plan on every machine. At most f replicas lie or lose their disk, unless is_beyond_budget.
 Plan make_plan(std::uint64_t seed, const PlanOptions& options);
 
+// --- the steps of make_plan() that replace or extend a plan's commands (lab/sim/plan/plan_commands.cpp)
+
+inline constexpr std::uint64_t kSitesEvery = 3;  // in Profile::mixed, one seed in this many gets plan_site()
+
+// Plans the wider range of commands that a booking website sends. The suites are few, so that waitlists form.
+void plan_site(Plan& plan);
+// Adds callers whose first attempt comes late. In some plans the group forgets idempotency keys soon, or keeps few.
+void plan_late_attempts(Plan& plan, std::uint64_t phase_ms);
+void plan_own_service(Plan& plan, const OwnService& service);
+
 }  // namespace breakwater::sim

@@ -1,4 +1,5 @@
-#include "lab/sim/plan/plan_commands.hpp"
+// Replaces or extends the client commands of a simulator's plan. The rest of the plan stays as it is.
+#include "lab/sim/plan/plan.hpp"
 
 #include <fmt/format.h>
 

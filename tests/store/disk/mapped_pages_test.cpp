@@ -1,4 +1,4 @@
-// A process does not grow with its store (store/lmdb/mapped_pages.hpp).
+// A process does not grow with its store (store/lmdb/mapped_pages.cpp).
 #include <boost/test/unit_test.hpp>
 #include <fstream>
 
