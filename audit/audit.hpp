@@ -17,7 +17,7 @@ struct AuditedStore {
 };
 
 enum class Verdict {
-  safe,           // nothing was decided, executed or sold twice, and these stores would have shown it
+  safe,           // the stores show that nothing was decided twice; nor sold twice, if Report::sales_are_known
   violated,       // the stores prove that a guarantee was broken
   indeterminate,  // neither is proven: missing data may hide a violation
 };

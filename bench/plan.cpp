@@ -8,6 +8,7 @@
 #include "bench/headline.hpp"
 #include "bench/report/figure.hpp"
 #include "bench/workload.hpp"
+#include "replica/reconfig/configuration.hpp"
 
 namespace breakwater::bench {
 

@@ -189,7 +189,6 @@ std::expected<void, StoreError> read_leaves(Store& store, SequenceNumber checkpo
 
 // Starts an export from the group's first state, in place of a checkpoint. Returns nothing if that state is unusable.
 std::optional<ExportFile> from_first_state(const Store& store, const Chain& chain) {
-  if (chain.entries().front().configuration.is_outdated()) return std::nullopt;
   std::optional<Leaves> leaves = first_leaves_in(store, chain.first_state());
   if (!leaves) return std::nullopt;
   return ExportFile{.sequence = chain.first_state().slot, .root = {}, .leaves = std::move(*leaves)};
@@ -360,7 +359,12 @@ std::optional<std::string> refusal_of(const ExportFile& file, const Chain& trust
   if (file.sequence.value > INT64_MAX / 4) return "its slot number is impossibly high";
   const auto carried = carried_chain(file, trusted);
   if (!carried) return carried.error();
-  if (const Chain known = chain_with(file, trusted); file.sequence < known.last_outdated_slot())
+  // This program cannot execute slots on a state from before the group's switch to our protocol version. But if such an
+  // export also holds later slots, a restore can execute those on the state of another export.
+  const Chain known = chain_with(file, trusted);
+  const bool has_slots_for_restore =
+      uncertified == Uncertified::accept && file.last_held() > known.last_outdated_slot();
+  if (file.sequence < known.last_outdated_slot() && !has_slots_for_restore)
     return protocol_version_error(known.of_slot(file.sequence).configuration.protocol_version) +
            ", then export it again";
   const std::string& engine = carried->of_slot(file.sequence).configuration.engine;
@@ -379,7 +383,7 @@ std::optional<std::string> refusal_of(const ExportFile& file, const Chain& trust
   } else if (auto refusal = refusal_of_proof(file, group.of_slot(file.sequence), needs_slot)) {
     return refusal;
   }
-  if (uncertified == Uncertified::refuse && lacks_certificate(file, chain_with(file, trusted)))
+  if (uncertified == Uncertified::refuse && lacks_certificate(file, known))
     return "it carries no certificate for its state; only 'group restore' can check it, against other exports";
   return refusal_of_slots(file, group);
 }
@@ -400,7 +404,8 @@ std::expected<ExportFile, StoreError> make_export(Store& store, Chain trusted, U
     if (uncertified == Uncertified::refuse)
       return std::unexpected(
           StoreError{fmt::format("{} has no certificate for checkpoint {}", store.where(), checkpoint->value)});
-    if (has_small_whole_archive(store, trusted)) file = from_first_state(store, trusted).value_or(file);
+    const bool can_replay = trusted.last_outdated_slot().value == 0;
+    if (can_replay && has_small_whole_archive(store, trusted)) file = from_first_state(store, trusted).value_or(file);
   }
   if (auto read = read_content(store, trusted, *checkpoint, file); !read) return std::unexpected(read.error());
   return file;
@@ -417,7 +422,8 @@ std::optional<ExportFile> make_incomplete_export(Store& store, Chain trusted) {
 
   std::optional<ExportFile> best;
   const auto rank = [&](const ExportFile& file) {
-    return std::pair(file.last_decided(), !lacks_certificate(file, trusted));
+    return std::tuple(file.sequence >= trusted.last_outdated_slot(), file.last_decided(),
+                      !lacks_certificate(file, trusted));
   };
   for (ExportFile& file : beginnings) {
     if (!read_content(store, trusted, checkpoint, file) || !has_all_leaves(file, store, trusted)) continue;

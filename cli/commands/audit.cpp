@@ -211,9 +211,9 @@ void add_store_checks(Lines& text, const audit::Report& report) {
 void add_not_covered(Lines& text, const audit::Report& report) {
   if (const SequenceNumber last = report.chain->last_outdated_slot(); last.value > 0) {
     text.add(
-        "  not covered: slots 1 to {}, because they ran under a protocol version below {}; Breakwater 2.1.0 audits "
+        "  not covered: slots {} to {}, because they ran under a protocol version below {}; Breakwater 2.1.0 audits "
         "them",
-        last.value, kOldestProtocolVersion);
+        report.chain->first_state().slot.next().value, last.value, kOldestProtocolVersion);
   }
   for (const audit::CoverageGap& gap : report.coverage_gaps) {
     text.add(

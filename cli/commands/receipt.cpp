@@ -101,6 +101,7 @@ CommandResult proved_result(const OpenedReceipt& opened, const std::vector<Prove
   }
 
   std::vector<std::uint32_t> signers;
+  signers.reserve(receipt.replies.entries.size());
   for (const Certificate::Entry& reply : receipt.replies.entries) signers.push_back(reply.signer.value);
   const Configuration& configuration = opened.chain_entry.configuration;
   const bool has_changed = config.number > 1 || configuration.number > 1;

@@ -119,7 +119,7 @@ void check_combination(const std::set<std::string_view>& given) {
   }
 }
 
-void check(const bench::BenchCase& c) {
+void check_case(const bench::BenchCase& c) {
   const EngineDescriptor& engine = *c.kind.engine;
   if (c.round_trip_ms % 2 != 0)
     throw user_error("a round trip of {} ms is not possible; give --round-trip-ms and --vary even numbers",
@@ -248,7 +248,7 @@ BenchRun BenchOptions::checked_run(Subcommand command, const GlobalOptions& opti
                      all.points.front().cases.back().name());
   }
 
-  for (const bench::Point& point : run.plan.points) std::ranges::for_each(point.cases, check);
+  for (const bench::Point& point : run.plan.points) std::ranges::for_each(point.cases, check_case);
   const EngineDescriptor& last = *run.plan.points.front().cases.back().kind.engine;
   if (chosen.fault && !chosen.fault->is_possible_under(last))
     throw user_error("--only leaves only {}, which has no such strategy; leave --only out", last.title);

@@ -134,7 +134,7 @@ class EmbeddedLearner::Worker final : public ReplicaObserver {
     fault_on_error_ = Fault::no_key;
     SecretKeys keys = keys_of_client(cluster, client_name_);
     fault_on_error_ = Fault::no_storage;
-    return {std::move(cluster), std::move(keys)};
+    return {std::move(cluster), keys};
   }
 
   void open_files() {

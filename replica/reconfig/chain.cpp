@@ -136,6 +136,8 @@ std::expected<void, std::string> Chain::add(const Reconfiguration& reconfigurati
   }
   if (const auto fault = validation_error(reconfiguration.next))
     return std::unexpected(fmt::format("{} is not valid: {}", name, *fault));
+  if (reconfiguration.next.is_outdated() && !ending.configuration.is_outdated())
+    return std::unexpected(fmt::format("{} goes back to an outdated protocol version", name));
   if (!is_end_certificate(reconfiguration, ending.configuration)) {
     return std::unexpected(fmt::format("{} lacks a valid end certificate of configuration {}", name, before));
   }

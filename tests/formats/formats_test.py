@@ -4,6 +4,7 @@ Those groups have signed their ports. So where it may, the suite runs in a netwo
 """
 
 import pathlib
+import re
 import shutil
 import subprocess
 import unittest
@@ -123,6 +124,10 @@ class SwitchedGroup(SavedGroup):
         self.expect_both_bookings()
         gateway = Gateway(self.cluster, "--no-auth")
         wait_until(lambda: get(gateway.url + "/v1/bookings/before")[0] == 200, "the gateway has fetched the state")
+        audited = wait_until(
+            lambda: re.search(r'.*"audited".*"safe".*', get(gateway.url + "/dashboard/events?after=0")[1]), "it audits"
+        )
+        self.assertNotIn("sold_twice", audited[0])  # or the dashboard would say that no suite was sold twice
 
         self.cluster.run("stop", "--id", 1)
         load_store(self.cluster.dir / "before/store.dump", self.cluster.replica_dir(1) / "store")
@@ -138,6 +143,25 @@ class SwitchedGroup(SavedGroup):
         self.cluster.start()
         self.expect_both_bookings()
 
+    @runs_replicas
+    def test_the_slots_of_a_store_with_a_damaged_state_extend_an_older_export(self):
+        cluster, backup = self.cluster, self.saved("export")
+        cluster.start()
+        cluster.reserve("late")
+        cluster.wait_for_agreement()
+        cluster.stop()
+        store = cluster.replica_dir(1) / "store"
+        records = re.findall(r"(?m)^ (\w+)$", subprocess.check_output(["mdb_dump", "-s", "leaves", store], text=True))
+        leaf, data = bytes.fromhex(max(records[1::2], key=len)), store / "data.mdb"
+        data.write_bytes(data.read_bytes().replace(leaf, bytes([leaf[0] ^ 1]) + leaf[1:]))
+
+        slots_only = cluster.tmp / "slots-only"
+        cluster.run("store", "export", "--id", 1, slots_only, expect=None)
+        self.expect_refusal("group", "restore", "plan", slots_only, cluster.tmp / "plan", "--into", cluster.tmp / "new")
+        cluster.restore([backup, slots_only])
+        cluster.start()
+        self.assertIn("suite C-3", self.book("show", "--booking", "late"))
+
     def test_a_cluster_file_from_before_the_switch_is_refused(self):
         shutil.copy(self.cluster.dir / "before/cluster.toml", self.cluster.dir)
         for words in ("start --detach", "replica --id 1", "gateway", "audit", "status", "store compact --id 1"):
@@ -148,6 +172,7 @@ class SwitchedGroup(SavedGroup):
         self.expect_refusal("start", "--detach")
         self.expect_refusal("replica", "--id", 1)
         self.expect_refusal("store", "export", "--id", 1, self.cluster.tmp / "new")
+        self.expect_refusal("store", "compact", "--id", 1)
 
         load_store(self.cluster.dir / "before/store.dump", self.cluster.dir / "followers/changes-1/store")
         (self.cluster.dir / "followers/changes-1/lock").touch()

@@ -58,6 +58,7 @@ void add_rules_and_steps(CommandResult& result, const scenario::Scenario& scenar
 void add_audit_findings(Lines& text, const audit::Report& report) {
   list_first(text, report.conflicts, kListedFindings, "slot", [](const audit::Conflict& conflict) {
     std::vector<std::string> sides;
+    sides.reserve(conflict.replicas.size());
     for (const auto& [digest, holders] : conflict.replicas)
       sides.push_back(fmt::format("{} at {}", to_hex(digest.view()).substr(0, 6), named_replicas(holders)));
     return fmt::format("slot {} was decided in {} ways: {}", conflict.sequence.value, sides.size(),

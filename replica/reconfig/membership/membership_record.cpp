@@ -67,7 +67,7 @@ std::expected<void, StoreError> refuse_outdated_state(const Store& store, const 
   if (!has_state || has_switched) return {};
   return std::unexpected(StoreError::not_of_the_store(
       fmt::format("{}: this store has missed its group's switch from protocol version {}; run it with Breakwater "
-                  "2.1.0 until it has caught up, or replace it",
+                  "2.1.0 until it has caught up, or else replace a member, and remove a follower's directory",
                   store.where(), chain.of_slot(*checkpoint).configuration.protocol_version)));
 }
 
