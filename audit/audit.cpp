@@ -6,7 +6,6 @@
 #include <list>
 
 #include "audit/blame.hpp"
-#include "audit/convictions.hpp"
 #include "audit/models/sales.hpp"
 #include "audit/state_comparator.hpp"
 #include "audit/store_report.hpp"

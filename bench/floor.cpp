@@ -1,6 +1,19 @@
 #include "bench/floor.hpp"
 
+#include <time.h>
+
 #include <algorithm>
+#include <future>
+#include <latch>
+#include <thread>
+
+#include "admin/files.hpp"
+#include "core/assert.hpp"
+#include "crypto/keys.hpp"
+#include "crypto/statement.hpp"
+#include "sdk/config/user_error.hpp"
+#include "store/store.hpp"
+#include "store/wal/wal_disk.hpp"
 
 namespace breakwater::bench {
 
@@ -17,6 +30,110 @@ SignatureCounts votes_per_slot(const GroupKind& kind, double checkpoint_interval
   const double replaced = kind.engine->vote_phases > 0 ? 1 : 0;  // the leader's vote that the proposal replaces
   return {.signs = 1 + (phases * n - replaced) + counters,
           .verifies = (n - 1) + phases * counters * (kind.quorums().quorum - 1) - replaced * (counters - 1)};
+}
+
+using Clock = std::chrono::steady_clock;
+
+constexpr auto kSignatureTime = std::chrono::milliseconds(100);
+constexpr auto kCommitTime = std::chrono::milliseconds(200);
+constexpr std::size_t kRecordBytes = 256;  // about the size of a vote's record
+constexpr std::size_t kMinCommits = 8;
+
+// The processor time of this thread. It excludes the time that others take on a shared machine.
+double thread_cpu_us() {
+  timespec now{};
+  ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &now);
+  return static_cast<double>(now.tv_sec) * 1e6 + static_cast<double>(now.tv_nsec) / 1e3;
+}
+
+// A set of distinct statements with their signatures, on which signing and verifying are timed.
+class Signatures {
+ public:
+  Signatures() : key_(SigningKey::from_seed(Seed{{7}})), public_key_(key_.public_key()) {
+    messages_.reserve(kMessages);
+    for (std::uint8_t i = 0; i < kMessages; ++i) {
+      messages_.emplace_back(Statement::kBytes, i);
+      signatures_.push_back(key_.sign(messages_.back()));
+    }
+  }
+  void sign() { key_.sign(messages_[next()]); }
+  void verify() {
+    const std::size_t i = next();
+    BW_ASSERT(verify_ed25519(public_key_, messages_[i], signatures_[i]));
+  }
+
+ private:
+  static constexpr std::uint8_t kMessages = 64;
+  std::size_t next() { return next_++ % kMessages; }
+  SigningKey key_;
+  PublicKey public_key_;
+  std::vector<Bytes> messages_;
+  std::vector<Signature> signatures_;
+  std::size_t next_ = 0;
+};
+
+double median_of(std::vector<double> values) {
+  std::ranges::sort(values);
+  return values.at(values.size() / 2);
+}
+
+using Operation = void (Signatures::*)();
+
+// The processor time of one operation, in microseconds. It is the median of several rounds.
+double time_of(Operation operation, std::latch& ready) {
+  constexpr int kRounds = 5, kCallsPerClockRead = 16;
+  Signatures signatures;
+  ready.arrive_and_wait();
+  std::vector<double> rounds;
+  for (int round = 0; round < kRounds; ++round) {
+    const auto from = Clock::now();
+    const double before = thread_cpu_us();
+    std::uint64_t calls = 0;
+    while (Clock::now() - from < kSignatureTime / kRounds) {
+      for (int i = 0; i < kCallsPerClockRead; ++i) (signatures.*operation)();
+      calls += kCallsPerClockRead;
+    }
+    rounds.push_back((thread_cpu_us() - before) / static_cast<double>(calls));
+  }
+  return median_of(std::move(rounds));
+}
+
+// The mean of time_of() over `threads` threads that run at the same time.
+double mean_time_of(Operation operation, std::uint32_t threads) {
+  std::latch ready(threads);
+  std::vector<std::future<double>> times(threads);
+  for (auto& time : times) time = std::async(std::launch::async, time_of, operation, std::ref(ready));
+  double sum = 0;
+  for (auto& time : times) sum += time.get();
+  return sum / threads;
+}
+
+// Returns the duration of each transaction, in microseconds.
+std::vector<double> commit_for_a_while(const std::filesystem::path& directory) {
+  std::filesystem::create_directories(directory);
+  const auto disk = or_throw(WalDisk::open(directory, OpenMode::read_write));
+  or_throw(disk->start_log());
+  Store store = or_throw(Store::open(*disk, {Digest{{1}}, ReplicaId(0)}));
+  or_throw(store.claim());
+  std::vector<double> times;
+  const auto from = Clock::now();
+  while (Clock::now() - from < kCommitTime || times.size() < kMinCommits) {
+    const Record record{Table::journal, Writer().ordered_u64(times.size()).take(), Bytes(kRecordBytes, 0x5a)};
+    const auto begun = Clock::now();
+    or_throw(store.commit({&record, 1}));
+    times.push_back(std::chrono::duration<double, std::micro>(Clock::now() - begun).count());
+  }
+  return times;
+}
+
+double median_commit_us(const std::filesystem::path& directory, std::uint32_t writers) {
+  const TemporaryDirectory scratch(directory / "calibration");
+  std::vector<std::future<std::vector<double>>> each(writers);
+  for (std::uint32_t i = 0; i < writers; ++i)
+    each[i] = std::async(std::launch::async, commit_for_a_while, scratch.path() / std::to_string(i));
+  std::vector<double> all;
+  for (auto& times : each) std::ranges::copy(times.get(), std::back_inserter(all));
+  return median_of(std::move(all));
 }
 
 }  // namespace
@@ -56,6 +173,31 @@ Floor floor_of(const BenchCase& bench_case, Batching batching, double checkpoint
   floor.latency_us = path.signatures.cost_us(unit) + (bench_case.durable ? path.commits * unit.commit_us : 0) +
                      1000 * (path.round_trips * bench_case.round_trip_ms + bench_case.region_bound_ms());
   return floor;
+}
+
+void Calibration::improve(const Calibration& other) {
+  for (double Calibration::* figure :
+       {&Calibration::sign_us, &Calibration::verify_us, &Calibration::sign_busy_us, &Calibration::verify_busy_us}) {
+    this->*figure = std::min(this->*figure, other.*figure);
+  }
+  for (auto& [writers, us] : commit_us) {
+    const auto again = other.commit_us.find(writers);
+    if (again != other.commit_us.end()) us = std::min(us, again->second);
+  }
+}
+
+Calibration calibrate(const std::filesystem::path& directory, std::vector<std::uint32_t> writers) {
+  Calibration c;
+  c.cores = std::max(1u, std::thread::hardware_concurrency());
+  c.sign_us = mean_time_of(&Signatures::sign, 1);
+  c.verify_us = mean_time_of(&Signatures::verify, 1);
+  c.sign_busy_us = mean_time_of(&Signatures::sign, c.cores);
+  c.verify_busy_us = mean_time_of(&Signatures::verify, c.cores);
+  writers.push_back(1);
+  for (const std::uint32_t count : writers) {
+    if (!c.commit_us.contains(count)) c.commit_us[count] = median_commit_us(directory, count);
+  }
+  return c;
 }
 
 }  // namespace breakwater::bench

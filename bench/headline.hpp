@@ -2,7 +2,7 @@
 // which engines `bench` compares.
 #pragma once
 
-#include "bench/cost.hpp"
+#include "bench/result.hpp"
 #include "pbft/descriptor.hpp"
 #include "raft/descriptor.hpp"
 

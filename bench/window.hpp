@@ -4,7 +4,7 @@
 #include <optional>
 #include <string>
 
-#include "bench/histogram.hpp"
+#include "bench/statistics.hpp"
 
 namespace breakwater::bench {
 

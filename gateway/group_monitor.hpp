@@ -1,10 +1,15 @@
-// Polls the replicas and keeps the group's health verdict, for /metrics, /readyz and the dashboard.
+// Polls the replicas and keeps the group's health verdict, for /metrics, /readyz and the dashboard. A probe runs such a
+// slow check on a thread of its own, so that the HTTP server never waits for a replica.
 #pragma once
 
 #include <atomic>
+#include <condition_variable>
 #include <mutex>
+#include <thread>
+#include <vector>
 
 #include "admin/health/health_check.hpp"
+#include "gateway/http/server.hpp"
 
 namespace breakwater::gateway {
 
@@ -36,6 +41,31 @@ class GroupMonitor {
   std::optional<std::uint32_t> forked_in_;  // the number of the configuration that forked
   std::mutex refresh_mutex_;                // so that callers share one poll
   std::chrono::steady_clock::time_point fresh_until_;
+};
+
+// The answer of /readyz when all is well.
+HttpResponse ready_response(std::optional<std::uint64_t> slot = {});
+
+// Each caller gets the result of a check that began after it asked. All waiting callers share one check, and there is a
+// pause between two checks, so many callers load the group no more than a few do. Any thread may ask.
+class HealthProbe {
+ public:
+  static constexpr std::chrono::milliseconds kMinInterval{100};
+  static constexpr std::size_t kMaxWaiting = 2 * HttpServer::kMaxConnections;  // some waiters' callers have hung up
+
+  explicit HealthProbe(std::function<HttpResponse()> measure);
+
+  void ask(HttpServer::Respond respond);
+
+ private:
+  void work(const std::stop_token& stop);
+  HttpResponse measure() const;
+
+  const std::function<HttpResponse()> measure_;
+  std::mutex mutex_;  // for `waiting_`
+  std::vector<HttpServer::Respond> waiting_;
+  std::condition_variable_any wakeup_;
+  std::jthread thread_;  // when it ends, waiting callers are told that the gateway stops
 };
 
 }  // namespace breakwater::gateway

@@ -3,9 +3,8 @@
 
 #include <atomic>
 
-#include "gateway/gateway_metrics.hpp"
 #include "gateway/group_monitor.hpp"
-#include "gateway/health_probe.hpp"
+#include "gateway/metrics.hpp"
 
 namespace breakwater::gateway {
 

@@ -6,8 +6,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "admin/file_lock.hpp"
-#include "admin/ownership.hpp"
+#include "admin/files.hpp"
 #include "admin/stores/local_stores.hpp"
 #include "admin/stores/proof_file.hpp"
 #include "admin/stores/store_files.hpp"

@@ -4,7 +4,7 @@
 #include <thread>
 
 #include "admin/health/group_status.hpp"
-#include "admin/reconfig/discovery.hpp"
+#include "admin/reconfig/operator_session.hpp"
 #include "node/monitoring/health.hpp"
 #include "sdk/config/key_files.hpp"
 

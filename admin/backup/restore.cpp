@@ -8,9 +8,9 @@
 
 #include "admin/backup/backup.hpp"
 #include "admin/backup/freshness.hpp"
+#include "admin/files.hpp"
 #include "admin/health/health_check.hpp"
 #include "admin/init.hpp"
-#include "admin/ownership.hpp"
 #include "admin/reconfig/data_dirs.hpp"
 #include "admin/reconfig/key_request.hpp"
 #include "admin/reconfig/operator_session.hpp"

@@ -4,7 +4,7 @@
 #include <future>
 #include <thread>
 
-#include "admin/health/conflict_search.hpp"
+#include "admin/health/disputes.hpp"
 #include "admin/health/local_findings.hpp"
 #include "admin/interrupts.hpp"
 #include "admin/process/hosts.hpp"

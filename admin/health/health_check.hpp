@@ -1,10 +1,22 @@
-// Gathers the facts for a diagnosis: the replicas' status reports, and optionally the outcome of a test command.
+// Gathers the facts for a diagnosis: the replicas' status reports, the findings on this machine, and optionally the
+// outcome of a test command.
 #pragma once
 
-#include "admin/health/finding.hpp"
+#include <optional>
+#include <string>
+
 #include "admin/health/group_status.hpp"
+#include "core/ids.hpp"
 
 namespace breakwater {
+
+// One problem that `doctor` has found, and how to fix it.
+struct Finding {
+  std::string cause;  // one word for scripts; docs/operations.md, "When something is wrong", lists them
+  std::optional<ReplicaId> replica;
+  std::string what;  // the problem; the dashboard shows it to any viewer, so put paths only in `fix`
+  std::string fix;
+};
 
 // The outcome of the probe: a harmless command that releases a lease which nobody can hold. Unlike a read, it needs a
 // slot and disk writes, as a booking does. With `not_tried`, only the reports say whether the group works.

@@ -6,8 +6,8 @@
 #include <filesystem>
 #include <vector>
 
-#include "admin/file_lock.hpp"
-#include "admin/health/finding.hpp"
+#include "admin/files.hpp"
+#include "admin/health/health_check.hpp"
 #include "sdk/config/cluster_dir.hpp"
 
 namespace breakwater {

@@ -4,7 +4,7 @@
 #include <unistd.h>
 #include <thread>
 
-#include "admin/file_lock.hpp"
+#include "admin/files.hpp"
 #include "admin/process/process.hpp"
 #include "core/text/named_replicas.hpp"
 #include "sdk/config/user_error.hpp"

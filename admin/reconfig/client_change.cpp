@@ -4,9 +4,9 @@
 
 #include <algorithm>
 
+#include "admin/files.hpp"
 #include "admin/reconfig/data_dirs.hpp"
 #include "admin/reconfig/key_request.hpp"
-#include "admin/temporary_directory.hpp"
 #include "sdk/config/key_files.hpp"
 #include "store/files/durable_tree.hpp"
 

@@ -7,8 +7,8 @@
 #include <algorithm>
 #include <cstring>
 
+#include "admin/files.hpp"
 #include "admin/init.hpp"
-#include "admin/ownership.hpp"
 #include "admin/process/process.hpp"
 #include "admin/process/stop.hpp"
 #include "admin/reconfig/change_options.hpp"

@@ -1,7 +1,7 @@
 // Prepares a replica's directory, keys and store for joining a later configuration. All functions throw UserError.
 #pragma once
 
-#include "admin/file_lock.hpp"
+#include "admin/files.hpp"
 #include "sdk/config/cluster_dir.hpp"
 
 namespace breakwater {

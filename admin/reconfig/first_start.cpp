@@ -2,12 +2,12 @@
 
 #include <fmt/format.h>
 
+#include "admin/files.hpp"
 #include "admin/init.hpp"
-#include "admin/ownership.hpp"
 #include "admin/reconfig/change_options.hpp"
 #include "admin/reconfig/data_dirs.hpp"
-#include "admin/reconfig/discovery.hpp"
 #include "admin/reconfig/key_request.hpp"
+#include "admin/reconfig/operator_session.hpp"
 #include "admin/reconfig/published_file.hpp"
 #include "node/host_waiter.hpp"
 #include "node/monitoring/log.hpp"

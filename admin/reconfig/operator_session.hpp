@@ -1,4 +1,5 @@
-// An operator's connection to the group: it sends requests, and asks the members about pending changes.
+// An operator's connection to the group: it sends requests, asks the members about pending changes, and finds out why
+// the group does not answer.
 #pragma once
 
 #include <ostream>
@@ -73,5 +74,12 @@ std::string short_name(const Proposal& proposal);
 std::optional<PublicKeys> client_keys_in(const Proposal& proposal);
 // Like describe(), plus the fingerprint of the keys that the proposal gives a client.
 std::string describe_with_keys(const Proposal& proposal);
+
+// Queries the group without a client key, for when the group may no longer accept the keys on this machine.
+// Whether a quorum votes, or the group has moved to a later configuration, which is then written to cluster.toml.
+bool answers_anonymous_query(const ClusterDir& cluster, std::chrono::milliseconds timeout);
+
+// Replicas ignore revoked and replaced keys. If that is why the session gets no answer, returns advice on the fix.
+std::optional<std::string> explain_no_answer(OperatorSession& session);
 
 }  // namespace breakwater

@@ -5,7 +5,7 @@
 
 #include <thread>
 
-#include "admin/ownership.hpp"
+#include "admin/files.hpp"
 #include "admin/process/process.hpp"
 #include "admin/stores/local_stores.hpp"
 #include "admin/stores/proof_file.hpp"

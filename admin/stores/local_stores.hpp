@@ -1,4 +1,5 @@
-// Finds the stores in a cluster directory, including former ones and those of gateways, and the last slot of each.
+// Finds the stores in a cluster directory, including former ones and those of gateways, and the last slot of each. It
+// also copies a replica's stores, so that one machine can audit a group that runs on several hosts.
 #pragma once
 
 #include <filesystem>
@@ -41,5 +42,10 @@ bool is_unreadable_copy(const ClusterDir& cluster, ReplicaId id, const std::file
 
 // Whether this replica's store is on this machine, and has committed more than `transactions` transactions.
 bool has_written_since(const ClusterDir& cluster, ReplicaId id, std::uint64_t transactions);
+
+// Writes the replica's store and its former stores to `to`/replica-N, and cluster.toml to `to`. So `to` becomes a
+// cluster directory without keys. The replica may run: the copy shows the state after one of its transactions. The
+// copy is marked, so that no replica starts on it. Throws UserError, also if `to`/replica-N exists.
+void copy_stores(const ClusterDir& cluster, ReplicaId id, const std::filesystem::path& to);
 
 }  // namespace breakwater

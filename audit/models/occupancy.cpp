@@ -43,14 +43,6 @@ void OccupancyModel::free(const booking::BookingId& booking) {
   for (const SuiteId& suite : suites.mapped()) vacate(suite);
 }
 
-std::map<SuiteId, booking::BookingId> OccupancyModel::occupied() const {
-  std::map<SuiteId, booking::BookingId> all;
-  for (const auto& [voyage, suites] : occupied_) {
-    for (const auto& [suite, booking] : suites) all[{voyage, suite}] = booking;
-  }
-  return all;
-}
-
 const booking::BookingId* OccupancyModel::occupant_of(const SuiteId& suite) const {
   const auto voyage = occupied_.find(suite.voyage);
   if (voyage == occupied_.end()) return nullptr;

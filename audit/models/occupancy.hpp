@@ -40,7 +40,6 @@ class OccupancyModel {
   // Records a result. Returns the double sales that it causes, one for each voyage and suite.
   std::vector<DoubleSale> note(const booking::Command& command, const booking::Result& result);
 
-  std::map<SuiteId, booking::BookingId> occupied() const;
   // Called with each suite that a booking gets (true) or gives back.
   std::function<void(const SuiteId&, const booking::BookingId&, bool gets)> on_change;
 

@@ -5,14 +5,29 @@
 #include <map>
 #include <mutex>
 #include <set>
+#include <string>
 
-#include "bench/load_totals.hpp"
+#include "bench/statistics.hpp"
 #include "bench/window.hpp"
 #include "bench/workload.hpp"
 #include "breakwater/client.hpp"
 #include "sdk/config/cluster_dir.hpp"
 
 namespace breakwater {
+
+// What happened to the commands that a load has sent.
+struct LoadTotals {
+  std::uint64_t commands = 0;  // accepted, refused or unknown
+  std::uint64_t accepted = 0, unknown = 0;
+  std::map<std::string, std::uint64_t> refused, not_sent;  // by reason
+  bench::Histogram latency_us;                             // from each call to its answer; once for each command
+
+  // Counts `sent` commands as having an unknown outcome, because nobody waits for them any longer.
+  void give_up(std::uint64_t sent) {
+    commands += sent;
+    unknown += sent;
+  }
+};
 
 inline constexpr const char* kNothingToCleanUp = "Nothing was booked, and nothing stays in the group.";
 

@@ -3,7 +3,7 @@
 
 #include <csignal>
 
-#include "admin/temporary_directory.hpp"
+#include "admin/files.hpp"
 #include "bench/live/attack.hpp"
 #include "bench/live/work_meter.hpp"
 

@@ -1,8 +1,8 @@
 // Sends a booking trace to a live group, and counts the outcomes. Progress and warnings go to stderr.
 #pragma once
 
-#include "bench/live/trace_queue.hpp"
-#include "bench/load_totals.hpp"
+#include "bench/live/booking_trace.hpp"
+#include "bench/live/load.hpp"
 #include "sdk/client/cluster_client.hpp"
 
 namespace breakwater {

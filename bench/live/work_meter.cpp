@@ -7,6 +7,7 @@
 #include <fstream>
 #include <thread>
 
+#include "admin/health/group_status.hpp"
 #include "admin/interrupts.hpp"
 #include "admin/process/live_group.hpp"
 
@@ -51,6 +52,22 @@ void add_counts(bench::Work& work, const StatusReport& before, const StatusRepor
 }
 
 }  // namespace
+
+StatusSampler::StatusSampler(const ClusterDir& cluster)
+    : replicas_(cluster.quorums().ids()), client_(cluster, asking_client(cluster)) {}
+
+void StatusSampler::ask() {
+  latest_.clear();
+  const Bytes question = encode_frame(StatusQuery{false});
+  for (const ReplicaId id : replicas_) client_.transport().send(id, question);
+}
+
+void StatusSampler::receive() {
+  if (latest_.size() == replicas_.size()) return;
+  constexpr auto kNoWait = std::chrono::milliseconds(0);
+  if (ClientTransport::wait_any({&client_.transport()}, kNoWait).empty()) return;
+  for (auto& [id, report] : poll_reports(client_, kNoWait)) latest_[id] = std::move(report);
+}
 
 WorkMeter::WorkMeter(const ClusterDir& cluster)
     : cluster_(cluster), sampler_(cluster), reporting_(cluster.config.replicas.size()) {}

@@ -1,5 +1,4 @@
-#include "bench/report/chart_section.hpp"
-
+// Picks and draws the chart of a benchmark's report.
 #include <fmt/format.h>
 
 #include <algorithm>

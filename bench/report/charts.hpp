@@ -1,9 +1,12 @@
-// The two kinds of drawing in a report: bars, and curves. Each is drawn below `top`, and returns its lower edge.
+// The charts of a benchmark's report: its two kinds of drawing, bars and curves, and the choice among them. Each
+// drawing begins below `top`, and its function returns its lower edge. `result` is the document of `bench --json`.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "bench/report/result_json.hpp"
 #include "bench/report/svg.hpp"
 
 namespace breakwater::bench {
@@ -44,5 +47,15 @@ struct Plot {
   double height = 200;  // in pixels
 };
 double draw_plot(Svg& svg, double top, const Plot& plot);
+
+// One section of the report. A section with neither a chart nor HTML is left out.
+struct ReportSection {
+  std::string heading, text;  // plain text
+  std::optional<Svg> chart = {};
+  std::string html = {};  // follows the chart
+};
+
+// A timeline for a run with a fault, curves for a run over an axis, and otherwise bars. Empty if nothing was measured.
+ReportSection chart_section(const Json& result);
 
 }  // namespace breakwater::bench

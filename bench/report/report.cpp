@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "bench/report/chart_section.hpp"
+#include "bench/report/charts.hpp"
 #include "bench/report/figure.hpp"
 #include "bench/report/report_style.hpp"
 #include "bench/report/table.hpp"

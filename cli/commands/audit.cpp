@@ -7,7 +7,7 @@
 #include "admin/progress.hpp"
 #include "admin/stores/cluster_audit.hpp"
 #include "admin/stores/store_files.hpp"
-#include "audit/convictions.hpp"
+#include "audit/blame.hpp"
 #include "cli/commands/commands.hpp"
 #include "core/text/printable.hpp"
 #include "node/events/event.hpp"

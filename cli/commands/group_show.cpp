@@ -2,8 +2,8 @@
 #include <fmt/ranges.h>
 
 #include "admin/health/group_status.hpp"
-#include "admin/reconfig/discovery.hpp"
 #include "admin/reconfig/key_request.hpp"
+#include "admin/reconfig/operator_session.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/output/group_output.hpp"
 #include "sdk/config/key_files.hpp"

@@ -1,7 +1,7 @@
 // health: checks the replicas of this host, for container probes and monitoring. It needs no client's key.
 #include "node/monitoring/health.hpp"
-#include "admin/health/conflict_search.hpp"
 #include "admin/health/diagnosis.hpp"
+#include "admin/health/disputes.hpp"
 #include "admin/process/process.hpp"
 #include "cli/commands/commands.hpp"
 #include "core/text/printable.hpp"

@@ -1,7 +1,7 @@
 // start: starts the local replicas of the cluster that are not running.
 #include <thread>
 
-#include "admin/file_lock.hpp"
+#include "admin/files.hpp"
 #include "admin/init.hpp"
 #include "admin/interrupts.hpp"
 #include "admin/process/hosts.hpp"

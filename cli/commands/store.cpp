@@ -2,8 +2,8 @@
 #include <unistd.h>
 #include <iostream>
 
-#include "admin/ownership.hpp"
-#include "admin/stores/store_copy.hpp"
+#include "admin/files.hpp"
+#include "admin/stores/local_stores.hpp"
 #include "admin/stores/store_files.hpp"
 #include "audit/store_report.hpp"
 #include "cli/commands/commands.hpp"

@@ -3,10 +3,10 @@
 #include <fmt/ranges.h>
 #include <future>
 
+#include "admin/files.hpp"
 #include "admin/interrupts.hpp"
 #include "admin/process/live_group.hpp"
 #include "admin/progress.hpp"
-#include "admin/temporary_directory.hpp"
 #include "bench/report/figure.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/replica_arguments.hpp"

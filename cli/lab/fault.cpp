@@ -10,7 +10,6 @@
 #include "core/text/named_replicas.hpp"
 #include "lab/adversary/strategies.hpp"
 #include "lab/live/fault_commands.hpp"
-#include "lab/live/fault_reset.hpp"
 #include "node/events/event.hpp"
 
 namespace breakwater::cli {

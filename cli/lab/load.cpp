@@ -1,17 +1,60 @@
 // load: sends bookings to a running group until Ctrl-C.
+// replay: sends the bookings of a CSV file (a trace) to the group, and sums up the outcomes.
 #include "bench/live/load.hpp"
 
 #include <algorithm>
 
+#include "admin/health/group_status.hpp"
 #include "admin/interrupts.hpp"
 #include "admin/process/live_group.hpp"
 #include "admin/progress.hpp"
+#include "bench/live/replay.hpp"
 #include "cli/commands/commands.hpp"
-#include "cli/lab/output/load_output.hpp"
+#include "cli/output/printer.hpp"
+#include "core/text/plural.hpp"
+#include "node/os/scheduling.hpp"
 
 namespace breakwater::cli {
 
 namespace {
+
+void add_by_reason(Lines& text, std::string_view what, const std::map<std::string, std::uint64_t>& counts) {
+  std::uint64_t all = 0;
+  for (const auto& [reason, count] : counts) all += count;
+  text.add("  {:<8} {}", what, all);
+  for (const auto& [reason, count] : counts) text.add("    {} {}", reason, count);
+}
+
+// How many commands were accepted or refused, and how fast. `cleanup` tells the user which voyages and bookings the
+// load has left in the group. It may be empty.
+CommandResult load_result(const LoadTotals& totals, double seconds, const std::string& cleanup = "") {
+  const bench::Histogram& latency = totals.latency_us;
+  const auto p50 = latency.percentile(0.5), p95 = latency.percentile(0.95), p99 = latency.percentile(0.99);
+  const double rate = seconds > 0 ? static_cast<double>(totals.commands) / seconds : 0;
+  Json json = {{"commands", totals.commands},
+               {"accepted", totals.accepted},
+               {"refused", totals.refused},
+               {"unknown", totals.unknown},
+               {"not_sent", totals.not_sent},
+               {"seconds", seconds},
+               {"throughput_per_s", rate},
+               {"latency_us", {{"p50", p50}, {"p95", p95}, {"p99", p99}, {"max", latency.max()}}}};
+
+  Lines text("{} in {:.1f} s: {:.1f} per second", plural(totals.commands, "command"), seconds, rate);
+  text.add("  accepted {}", totals.accepted);
+  add_by_reason(text, "refused", totals.refused);
+  text.add("  unknown  {}", totals.unknown);
+  if (!totals.not_sent.empty()) add_by_reason(text, "not sent", totals.not_sent);
+  const auto ms = [](auto us) { return static_cast<double>(us) / 1000; };
+  if (latency.count() > 0)
+    text.add("  latency  p50 {:.1f} ms, p95 {:.1f} ms, p99 {:.1f} ms", ms(p50), ms(p95), ms(p99));
+
+  if (!cleanup.empty()) {
+    json["cleanup"] = cleanup;
+    text.add("{}", cleanup);
+  }
+  return {json, text};
+}
 
 struct LoadArguments {
   double rate = 100;
@@ -75,6 +118,47 @@ int load_command(const GlobalOptions& options, const LoadArguments& a) {
   return failure.empty() && totals.unknown == 0 && totals.not_sent.empty() ? kDone : kUnknown;
 }
 
+int replay(const GlobalOptions& options, const ReplayArguments& arguments) {
+  const std::vector<TraceEvent> events = read_trace(arguments.trace);
+  parse_capacities(arguments.capacity);  // report a mistake before anything is sent
+  const ClusterDir cluster = open_cluster(options.cluster());
+  std::uint32_t desks = 0;
+  for (const auto& [id, client] : cluster.config.clients) desks += client.role != ClientRole::operator_role;
+  if (arguments.desks > desks) {
+    throw user_error("--desks {}: this cluster has {}; create a larger one with 'breakwater init --desks N'",
+                     arguments.desks, plural(desks, "desk"));
+  }
+
+  catch_interrupts();
+  if (is_stopped(cluster)) {
+    warn("no replica runs; start them with: {}", start_command(cluster));
+    options.printer().print(load_result({}, 0));
+    return kUnknown;
+  }
+
+  prefer_throughput();
+  TraceReplay run(cluster, options.timeout_or(60), arguments);
+  const std::string status = command_for(cluster.dir, "status");
+  bool can_go_on = true;
+  if (run.open_voyages(events)) {
+    try {
+      run.run(events);
+    } catch (const UserError& error) {  // one desk cannot continue; still report the results so far
+      warn("{}; unsent commands are left out", error.what());
+      can_go_on = false;
+    }
+  } else if (!was_interrupted()) {
+    warn("the group did not answer in time when the voyages were opened; see: {}", status);
+    can_go_on = false;
+  }
+
+  const LoadTotals& totals = run.settle();
+  if (totals.commands < events.size() && !was_interrupted() && can_go_on)
+    warn("the group has stopped answering; unsent commands are left out; see: {}", status);
+  options.printer().print(load_result(totals, run.seconds()));
+  return totals.commands < events.size() || totals.unknown > 0 ? kUnknown : kDone;
+}
+
 }  // namespace
 
 void add_load_command(Subcommand app, const GlobalOptions& options) {
@@ -84,6 +168,25 @@ void add_load_command(Subcommand app, const GlobalOptions& options) {
   command.add_option("--rate", a->rate, "how many bookings to send each second").range(0.01, 1e6).show_default();
   command.add_option("--seconds", a->seconds, "stop after this time").range(0.001, 1e8);
   command.runs([&options, a] { return load_command(options, *a); });
+}
+
+void add_replay_command(Subcommand app, const GlobalOptions& options) {
+  Subcommand command = app.add_subcommand("replay", "send the bookings of a CSV file (a trace) to the group");
+  const auto a = std::make_shared<ReplayArguments>();
+  command
+      .add_option(
+          "trace", a->trace,
+          "a CSV file with the columns date,action,voyage,class,booking or the columns booked,arrival,nights,class")
+      .required();
+  command.add_option("--desks", a->desks, "how many clients send the trace").range(1, 100000).show_default();
+  command.add_option("--bundle", a->bundle, "how many commands a client sends in one request")
+      .range(1u, kMaxCommandsPerRequest)
+      .show_default();
+  command.add_option("--outstanding", a->outstanding, "how many requests each client has in flight at once")
+      .range(1, 128)
+      .show_default();
+  command.add_option("--capacity", a->capacity, "suites per class: CLASS=N,...,default=N (default: 10 of each)");
+  command.runs([&options, a] { return replay(options, *a); });
 }
 
 }  // namespace breakwater::cli

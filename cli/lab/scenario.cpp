@@ -11,7 +11,6 @@
 #include "core/text/named_replicas.hpp"
 #include "lab/live/live_testbed.hpp"
 #include "lab/pages/report.hpp"
-#include "lab/scenario/lesson.hpp"
 #include "lab/scenario/mutants.hpp"
 #include "lab/scenario/search.hpp"
 #include "lab/scenario/shipped.hpp"

@@ -1,8 +1,8 @@
 #include "cli/output/group_output.hpp"
 
 #include "admin/reconfig/data_dirs.hpp"
-#include "admin/reconfig/discovery.hpp"
 #include "admin/reconfig/key_request.hpp"
+#include "admin/reconfig/operator_session.hpp"
 #include "core/text/printable.hpp"
 #include "node/events/event.hpp"
 #include "sdk/config/key_files.hpp"

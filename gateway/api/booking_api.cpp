@@ -11,7 +11,7 @@
 #include "admin/stores/proof_file.hpp"
 #include "gateway/api/reads.hpp"
 #include "gateway/dashboard/page.hpp"
-#include "gateway/health_probe.hpp"
+#include "gateway/group_monitor.hpp"
 
 namespace breakwater::gateway {
 

@@ -5,7 +5,7 @@
 
 #include "gateway/api/reads.hpp"
 #include "gateway/api/request_fields.hpp"
-#include "gateway/feed/snapshot_cache.hpp"
+#include "gateway/feed/state_snapshot.hpp"
 
 namespace breakwater::gateway {
 

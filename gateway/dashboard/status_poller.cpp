@@ -3,7 +3,7 @@
 #include <tuple>
 
 #include "admin/health/diagnosis.hpp"
-#include "gateway/dashboard/audit_runner.hpp"
+#include "gateway/dashboard/jobs.hpp"
 #include "gateway/dashboard/report_reader.hpp"
 #include "gateway/http/server.hpp"
 #include "node/events/tracer.hpp"

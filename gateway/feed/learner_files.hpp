@@ -1,7 +1,7 @@
 // The files of an embedded learner: its store, its journal of events, and a note of the slots that it has discarded.
 #pragma once
 
-#include "admin/file_lock.hpp"
+#include "admin/files.hpp"
 #include "gateway/feed/journal.hpp"
 #include "sdk/config/cluster_dir.hpp"
 #include "store/store.hpp"

@@ -1,4 +1,5 @@
-// Keeps the SQL tables of gateway/feed/tables.hpp up to date, through outages of the database.
+// Voyages, suites and bookings as SQL tables: what each event does to them, and how they stay up to date through
+// outages of the database. docs/booking-site.md describes the tables.
 #pragma once
 
 #include <chrono>
@@ -6,6 +7,15 @@
 #include "gateway/feed/database.hpp"
 
 namespace breakwater::feed {
+
+// Raise this version whenever the tables change.
+inline constexpr const char* kTablesVersion = "3";
+
+// For these three functions, the caller has begun a transaction. They throw UserError.
+void create_tables(Database& database);
+void empty_tables(Database& database);
+// `json` is a line of the feed. `index` orders the events of one slot.
+void apply_event(Database& database, std::string_view json, std::size_t index);
 
 // Each transaction holds whole slots, and advances the slot in the table `progress` only from the expected value. So no
 // event is lost or applied twice: not when the process is killed, not when the outcome of a commit is unknown, and not

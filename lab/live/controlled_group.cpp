@@ -9,7 +9,7 @@
 #include "admin/interrupts.hpp"
 #include "admin/process/live_group.hpp"
 #include "admin/process/process.hpp"
-#include "admin/stores/store_copy.hpp"
+#include "admin/stores/local_stores.hpp"
 #include "lab/live/fault_commands.hpp"
 #include "lab/pages/report.hpp"
 #include "lab/scenario/file.hpp"

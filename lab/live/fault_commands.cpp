@@ -2,7 +2,17 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <csignal>
+#include <cstdlib>
+
+#include "admin/health/diagnosis.hpp"
 #include "admin/health/group_status.hpp"
+#include "admin/process/process.hpp"
+#include "admin/process/start.hpp"
+#include "admin/reconfig/group_change.hpp"
+#include "admin/stores/cluster_audit.hpp"
+#include "core/text/named_replicas.hpp"
 #include "lab/adversary/strategies.hpp"
 #include "sdk/client/cluster_client.hpp"
 #include "sdk/config/key_files.hpp"
@@ -32,6 +42,126 @@ std::set<ReplicaId> send_to_running(const ClusterDir& cluster, std::map<ReplicaI
     if (!confirmed.contains(id)) unconfirmed.insert(id);
   }
   return unconfirmed;
+}
+
+// Whether the member has lost its keys or its store, perhaps in an interrupted change.
+bool must_be_replaced(const ClusterDir& cluster, const Member& member) {
+  return member.is_vacant() || (has_local_data_dir(cluster, member) && has_lost_keys_or_store(cluster, member));
+}
+
+void resume_replicas(const ClusterDir& cluster) {
+  for (const ReplicaId id : cluster.quorums().ids()) {
+    if (const auto pid = replica_pid(cluster, id); pid && is_suspended(*pid)) ::kill(*pid, SIGCONT);
+  }
+}
+
+// Stops the local replicas that run a mutant, because only a restart removes one.
+void stop_mutants(OperatorSession& session) {
+  const ClusterDir& cluster = session.cluster();
+  std::vector<pid_t> pids;
+  for (const auto& [id, report] : ask_group(cluster, std::chrono::seconds(3), false).reports) {
+    if (report.mutant.empty()) continue;
+    const std::optional<pid_t> pid = replica_pid(cluster, id);
+    if (!pid) throw refused(named_replicas({id}) + " runs a mutant; restart it without BW_MUTANT, and run this again");
+    pids.push_back(*pid);
+  }
+  stop_processes(std::move(pids), session.timeout());
+}
+
+void start_stopped_replicas(OperatorSession& session) {
+  const ClusterDir& cluster = session.cluster();
+  std::set<ReplicaId> stopped;
+  for (const auto& [id, member] : cluster.config.replicas) {
+    if (process_of(cluster, member) == ReplicaProcess::gone && !must_be_replaced(cluster, member)) stopped.insert(id);
+  }
+  if (stopped.empty()) return;
+  session.progress() << "starting " << named_replicas(stopped) << std::endl;
+  StartedReplicas started(cluster, stopped, {});
+  std::vector<std::string> exit_messages;
+  // Wait only briefly: a replica that missed a reconfiguration cannot answer until the links are healed.
+  wait_for_answers(cluster, started, std::chrono::seconds(3), exit_messages);
+  if (!exit_messages.empty()) throw UserError(exit_messages.front());
+}
+
+// Heals all links and ends all strategies. Returns the replicas that did not confirm that.
+std::set<ReplicaId> end_faults(const ClusterDir& cluster) {
+  constexpr std::chrono::seconds kTimeout{3};
+  const std::vector<ReplicaId> ids = cluster.quorums().ids();
+  std::set<ReplicaId> unconfirmed = set_links(cluster, {}, kTimeout);
+  unconfirmed.merge(set_strategies(cluster, {ids.begin(), ids.end()}, "", kTimeout));
+  std::erase_if(unconfirmed, [&](ReplicaId id) { return must_be_replaced(cluster, *cluster.config.member(id)); });
+  return unconfirmed;
+}
+
+GroupCommandError fork_error(const ClusterDir& cluster) {
+  return refused(fmt::format(
+      "the faults have ended, but the group has forked, and no reset can undo that; see '{}', and start a new cluster",
+      command_for(cluster.dir, "audit")));
+}
+
+// Audits the stores for a fork, because the replicas' status reports show only forks of the current configuration.
+void expect_no_fork_in_stores(OperatorSession& session, const Program& program) {
+  const ClusterDir& cluster = session.cluster();
+  if (std::ranges::none_of(cluster.quorums().ids(), [&](ReplicaId id) { return cluster.has_store(id); })) return;
+  session.progress() << "auditing the stores" << std::endl;
+  if (audit_stores(cluster, [](ReplicaId, audit::Progress) {}, program).violated()) throw fork_error(cluster);
+}
+
+// Repeats `attempt` until it returns true. Returns false after the timeout. `what` says what it waits for.
+bool retry_until(OperatorSession& session, std::string_view what, const std::function<bool()>& attempt) {
+  session.progress() << "waiting until " << what
+                     << fmt::format(" (at most {} s)",
+                                    std::chrono::ceil<std::chrono::seconds>(session.timeout()).count())
+                     << std::endl;
+  for (const auto deadline = OperatorSession::Clock::now() + session.timeout(); !attempt();
+       session.wait(std::chrono::milliseconds(200))) {
+    if (OperatorSession::Clock::now() >= deadline) return false;
+  }
+  return true;
+}
+
+GroupCommandError unfinished_reset(const ClusterDir& cluster) {
+  return GroupCommandError(GroupCommandError::Reason::no_quorum,
+                           fmt::format("the reset has not finished in time; see '{}', and run this command again",
+                                       command_for(cluster.dir, "doctor")));
+}
+
+// Whether the member must be replaced, as after a quarantine for a conflicting decision, which never ends by itself.
+bool needs_new_store(const HealthCheck& check, const Member& member) {
+  const auto report = check.group.reports.find(member.id);
+  const bool is_quarantined = report != check.group.reports.end() && report->second.role == ReplicaRole::quarantined;
+  return must_be_replaced(check.cluster, member) || (is_quarantined && has_local_data_dir(check.cluster, member));
+}
+
+// The members that cannot vote before the next configuration.
+std::set<ReplicaId> stranded_members(const HealthCheck& check) {
+  std::set<ReplicaId> ids = check.group.far_ahead;
+  for (const auto& [id, member] : check.cluster.config.replicas) {
+    if (needs_new_store(check, member)) ids.insert(id);
+  }
+  return ids;
+}
+
+// Waits until the group decides slots, and all members vote except stranded_members(). Returns the last check.
+HealthCheck wait_for_all_votes(OperatorSession& session, std::string_view what) {
+  std::optional<HealthCheck> check;
+  const auto do_all_vote = [&] {
+    check = run_health_check(session.cluster().dir, std::chrono::seconds(5));
+    if (diagnose(*check).verdict == Diagnosis::Verdict::forked) throw fork_error(check->cluster);
+    std::set<ReplicaId> accounted_for = check->group.voting();
+    accounted_for.merge(stranded_members(*check));
+    return check->probe == ProbeResult::answered && accounted_for.size() == check->cluster.quorums().n;
+  };
+  if (retry_until(session, what, do_all_vote)) return std::move(*check);
+
+  const std::set<ReplicaId> stranded = stranded_members(*check);
+  const Quorums quorums = check->cluster.quorums();
+  if (quorums.n - stranded.size() >= quorums.quorum) throw unfinished_reset(check->cluster);
+  throw GroupCommandError(
+      GroupCommandError::Reason::no_quorum,
+      fmt::format("{} cannot vote again in this configuration, and the others are too few to change it; start a new "
+                  "cluster, or keep the bookings with 'breakwater group restore'",
+                  named_replicas(stranded)));
 }
 
 }  // namespace
@@ -103,6 +233,30 @@ std::set<ReplicaId> set_links(const ClusterDir& cluster, LinkFault fault, std::c
   std::set<ReplicaId> all{kAllClients};
   for (const ReplicaId id : cluster.quorums().ids()) all.insert(id);
   return set_links(cluster, all, all, fault, timeout);
+}
+
+std::set<ReplicaId> reset_faults(OperatorSession& session, const Program& program) {
+  const ClusterDir& cluster = session.cluster();
+  ::unsetenv("BW_MUTANT");  // the replicas that start here would inherit it
+  const auto have_faults_ended = [&] {
+    resume_replicas(cluster);
+    stop_mutants(session);
+    start_stopped_replicas(session);
+    return end_faults(cluster).empty();
+  };
+  if (!retry_until(session, "all lies have ended, and all links are healed", have_faults_ended))
+    throw unfinished_reset(cluster);
+  expect_no_fork_in_stores(session, program);
+  const HealthCheck before = wait_for_all_votes(session, "the group decides, and all replicas vote");
+
+  ChangeOptions change;
+  for (const auto& [id, member] : cluster.config.replicas)
+    (needs_new_store(before, member) ? change.replace : change.pardon).push_back(id.value);
+  if (!change.pardon.empty()) change.lead = change.pardon.front();
+  forget_change(cluster);  // replicas may have lied again since an interrupted reset
+  change_group(session, change, [](const PlannedChange&) { return true; });
+  wait_for_all_votes(session, "all replicas vote in the new configuration");
+  return before.group.convicted(before.cluster.config);
 }
 
 }  // namespace breakwater

@@ -1,9 +1,12 @@
-// Fault injection into running replicas: cuts, slows and heals their links, and sets their strategies.
+// Fault injection into running replicas: cuts, slows and heals their links, sets their strategies, and undoes all
+// injected faults for `fault reset`.
 #pragma once
 
 #include <set>
 
+#include "admin/reconfig/operator_session.hpp"
 #include "net/codec/client.hpp"
+#include "node/program.hpp"
 #include "sdk/config/cluster_dir.hpp"
 
 namespace breakwater {
@@ -32,5 +35,13 @@ void expect_fault_injection(const ClusterDir& cluster, std::string_view what);
 // `keeps_waiting` returns false. Returns the reports. Throws UserError.
 std::map<ReplicaId, StatusReport> send_faults(const ClusterDir& cluster, const std::map<ReplicaId, Bytes>& frames,
                                               const std::function<bool()>& keeps_waiting);
+
+// Starts the stopped replicas of this machine, restarts its mutants, ends all lies, and heals all links. Then it begins
+// a new configuration, which replaces quarantined members, pardons the others, and is led by the first pardoned member.
+// Returns the members that were convicted.
+//
+// The caller holds the ClusterLock, and has no store open. Throws UserError or GroupCommandError. It refuses a group
+// that has forked, and then pardons nobody. After any error, it may be called again.
+std::set<ReplicaId> reset_faults(OperatorSession& session, const Program& program);
 
 }  // namespace breakwater

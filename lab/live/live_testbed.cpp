@@ -4,11 +4,11 @@
 
 #include <algorithm>
 
+#include "admin/files.hpp"
 #include "admin/interrupts.hpp"
 #include "admin/process/live_group.hpp"
 #include "admin/stores/cluster_audit.hpp"
 #include "admin/stores/store_files.hpp"
-#include "admin/temporary_directory.hpp"
 #include "booking/fields.hpp"
 #include "core/text/plural.hpp"
 #include "gateway/dashboard/event_buffer.hpp"

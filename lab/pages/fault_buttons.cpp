@@ -9,7 +9,7 @@
 #include <thread>
 
 #include "admin/health/group_status.hpp"
-#include "gateway/dashboard/job.hpp"
+#include "gateway/dashboard/jobs.hpp"
 #include "lab/adversary/strategies.hpp"
 #include "lab/pages/web_files.hpp"
 #include "lab/plugins.hpp"

@@ -8,7 +8,6 @@
 #include "crypto/transport_key.hpp"
 #include "gateway/routes.hpp"
 #include "lab/pages/web_files.hpp"
-#include "lab/scenario/lesson.hpp"
 #include "lab/scenario/mutants.hpp"
 #include "lab/scenario/shipped.hpp"
 #include "lab/scenario/shrink.hpp"

@@ -1,10 +1,12 @@
-// The attacks and lessons that are part of the program, by the names that users write.
+// The attacks and the course's lessons (docs/lab.md) that are part of the program, by the names that users write, and
+// the runs that derive from them. A lesson's file is its solution's scenario, with a table [lesson].
 #pragma once
 
 #include <string>
 #include <vector>
 
 #include "lab/scenario/file.hpp"
+#include "lab/scenario/scenario.hpp"
 
 namespace breakwater::scenario {
 
@@ -20,5 +22,13 @@ struct ShippedFile {
 std::vector<ShippedFile> shipped_files();
 // Finds an attack or lesson by its name, which may have '_' for '-'.
 std::optional<ShippedFile> find_shipped(std::string_view name);
+
+// Returns what a student begins with: the lesson's `book` steps, its first `given_rules` rules, and no liar.
+Scenario start_of(Scenario lesson);
+
+// Returns the control run: the same attack against the protocol that should survive it. That is the scenario's own
+// protocol without its mutant, or else PBFT with enough replicas for the Byzantine ones. Returns nothing if the
+// scenario has neither a mutant nor too many Byzantine replicas, or if PBFT cannot play its steps.
+std::optional<Scenario> control_of(const Scenario& scenario);
 
 }  // namespace breakwater::scenario

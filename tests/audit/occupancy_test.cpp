@@ -34,6 +34,12 @@ booking::BookingView view_of(std::uint64_t number, const std::string& suite, con
 // The model reads only the kind of these commands.
 class Fixture {
  public:
+  Fixture() {
+    occupancy.on_change = [this](const SuiteId& suite, const booking::BookingId& id, bool gets) {
+      if (gets) occupied[suite] = id;
+      else occupied.erase(suite);
+    };
+  }
   void at(std::uint64_t second) { occupancy.at_time(AgreedTime(second * kSecond)); }
   std::string reserve(std::uint64_t number, const std::string& suite, const Voyages& voyages = {"V"}) {
     return note(booking::Reserve{}, view_of(number, suite, voyages));
@@ -51,6 +57,7 @@ class Fixture {
     return sales(occupancy.note(command, {true, booking::Reason::none, view}));
   }
   OccupancyModel occupancy;
+  std::map<SuiteId, booking::BookingId> occupied;  // as the model has reported it
 };
 
 BOOST_AUTO_TEST_SUITE(occupancy)
@@ -62,8 +69,8 @@ BOOST_AUTO_TEST_CASE(a_second_sale_is_seen) {
   BOOST_TEST(fixture.reserve(3, "C-1", {"W"}) == "");
   BOOST_TEST(fixture.reserve(4, "C-1") == "V/C-1: 1 4;");
   BOOST_TEST(fixture.hold(5, "C-2", 10) == "V/C-2: 2 5;");
-  BOOST_TEST(fixture.occupancy.occupied().size() == 3u);
-  BOOST_TEST(fixture.occupancy.occupied().at({"V", "C-1"}) == "1");  // the first sale stands
+  BOOST_TEST(fixture.occupied.size() == 3u);
+  BOOST_TEST(fixture.occupied.at({"V", "C-1"}) == "1");  // the first sale stands
 }
 
 BOOST_AUTO_TEST_CASE(cancel_frees_its_own_suite_alone) {
@@ -112,7 +119,7 @@ BOOST_AUTO_TEST_CASE(what_was_refused_or_only_shown_sells_nothing) {
   BOOST_TEST(fixture.occupancy.note(booking::Reserve{}, exists).empty());
   fixture.note(booking::Show{}, view);
   fixture.note(booking::Confirm{}, view);
-  BOOST_TEST(fixture.occupancy.occupied().empty());
+  BOOST_TEST(fixture.occupied.empty());
   // The view of a refusal tells a customer that the suite is theirs.
   fixture.reserve(2, "C-1");
   BOOST_TEST(sales(fixture.occupancy.note(booking::Reserve{}, exists)) == "V/C-1: 1 2;");
@@ -135,7 +142,7 @@ BOOST_AUTO_TEST_CASE(a_booking_has_its_suite_on_each_of_its_voyages) {
   BOOST_TEST(fixture.note(booking::ChangeSuite{}, view_of(1, "C-1", {"W", "X", "Y"})) == "");
   BOOST_TEST(fixture.reserve(3, "C-1", {"V", "Y"}) == "Y/C-1: 1 3;");
   fixture.occupancy.note(booking::CloseVoyage{"W"}, {true, booking::Reason::none, booking::ClosedView{"W", 1}});
-  BOOST_TEST(!fixture.occupancy.occupied().contains({"W", "C-1"}));
+  BOOST_TEST(!fixture.occupied.contains({"W", "C-1"}));
   BOOST_TEST(fixture.reserve(4, "C-1", {"X"}) == "X/C-1: 1 4;");
   fixture.cancel(1, "C-1");
   BOOST_TEST(fixture.reserve(5, "C-1", {"X", "Y"}) == "");

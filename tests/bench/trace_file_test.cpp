@@ -1,5 +1,5 @@
 // Booking traces: what is read, and that each fault is named by file and line.
-#include "bench/live/trace_file.hpp"
+#include "bench/live/booking_trace.hpp"
 
 #include <boost/test/data/monomorphic.hpp>
 #include <boost/test/data/test_case.hpp>

@@ -128,13 +128,19 @@ BOOST_AUTO_TEST_CASE(the_machine_and_the_model_agree_after_every_random_command)
     sim::Plan plan = sim::make_plan(seed, {.commands = 300, .profile = sim::Profile::calm, .byzantine = {}});
     sim::plan_site(plan);
     Site site;
+    std::map<audit::SuiteId, BookingId> modelled;
+    site.occupancy.on_change = [&](const audit::SuiteId& suite, const BookingId& id, bool gets) {
+      if (gets) modelled[suite] = id;
+      else modelled.erase(suite);
+    };
+
     for (const sim::PlannedCommand& planned : plan.commands) {
       site.now = AgreedTime(1000 * planned.at_ms);
       site.execute(planned.command, planned.client);
       if (planned.at_ms % 8 == 0) site.reload(planned.at_ms % 16 == 0);
       std::map<audit::SuiteId, BookingId> occupied;
       for (const auto& one : occupied_suites(site.machine)) occupied[{one.voyage, one.suite}] = one.booking;
-      BOOST_REQUIRE(occupied == site.occupancy.occupied());
+      BOOST_REQUIRE(occupied == modelled);
     }
   }
 }

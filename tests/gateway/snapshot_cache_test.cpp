@@ -1,5 +1,5 @@
 // How many copies of the state the readers of /v1/checkpoint keep alive.
-#include "gateway/feed/snapshot_cache.hpp"
+#include "gateway/feed/state_snapshot.hpp"
 
 #include <boost/test/unit_test.hpp>
 

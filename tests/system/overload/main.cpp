@@ -7,8 +7,8 @@
 #include <csignal>
 #include <iostream>
 
+#include "admin/files.hpp"
 #include "admin/interrupts.hpp"
-#include "admin/temporary_directory.hpp"
 #include "node/os/scheduling.hpp"
 #include "node/program.hpp"
 #include "tests/system/overload/run_attack.hpp"

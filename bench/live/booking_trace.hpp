@@ -1,16 +1,35 @@
-// The commands of a booking trace that one client still has to send.
+// Reads a booking trace, and queues its commands for sending. A trace is a CSV file, and its header tells its format:
+// - date,action,voyage,class,booking: each line reserves, confirms or cancels a booking.
+// - booked,arrival,nights,class: each line reserves one suite for a stay. Each night is a voyage, named by its
+//   ISO date. The booking's id is the number of the line after the header, from 1.
 #pragma once
 
 #include <algorithm>
+#include <filesystem>
+#include <istream>
 #include <list>
+#include <string>
 #include <unordered_set>
 #include <vector>
 
-#include "bench/live/trace_file.hpp"
 #include "booking/limits.hpp"
+#include "breakwater/booking.hpp"
 
 namespace breakwater {
 
+struct TraceEvent {
+  booking::Command command;
+  std::vector<std::string> voyages;
+  std::string suite_class;
+  booking::BookingId booking;
+};
+
+// Throws UserError that names the file, the line and what is wrong with it.
+std::vector<TraceEvent> read_trace(const std::filesystem::path& file);
+// The same from any stream; `name` stands for the file in error messages.
+std::vector<TraceEvent> read_trace(std::istream& in, const std::string& name);
+
+// The commands of a booking trace that one client still has to send.
 // The group may order concurrent requests in any way. So each command waits for the previous command of its booking;
 // otherwise a cancelled booking could stay reserved. A command also waits while the commands in flight could use up
 // kMaxExtraWork, the work that a client may cause in one slot. One thread.

@@ -1,13 +1,42 @@
-// Runs `breakwater audit` in the background from time to time, and turns its verdicts into events for the dashboard.
+// Runs commands of this program as child processes, so that the dashboard does exactly what a user could type. One of
+// them is `breakwater audit`, which runs in the background from time to time.
 #pragma once
 
+#include <sys/types.h>
+
+#include <chrono>
+#include <optional>
+#include <vector>
+
+#include "admin/files.hpp"
 #include "gateway/dashboard/event_buffer.hpp"
-#include "gateway/dashboard/job.hpp"
 #include "sdk/config/cluster_dir.hpp"
 
 namespace breakwater::gateway {
 
-// One thread. `event_buffer` must outlive it.
+// The destructor interrupts a running command, and waits for it. The command also ends if the gateway is killed.
+class Job {
+ public:
+  // Throws UserError.
+  explicit Job(std::vector<std::string> words);
+  ~Job();
+
+  void lower_priority() const;  // so that the replicas get the processors first
+  struct End {
+    int code;
+    std::string last_line;  // of its output; with --json, the answer
+    std::chrono::steady_clock::duration took;
+  };
+  // Returns how the command ended, or nothing while it runs. Do not call it again once it has returned a value.
+  std::optional<End> end();
+
+ private:
+  TemporaryDirectory scratch_;
+  std::chrono::steady_clock::time_point begun_ = std::chrono::steady_clock::now();
+  std::optional<pid_t> pid_;
+};
+
+// Runs the audits, and turns their verdicts into events for the dashboard. One thread. `event_buffer` must outlive it.
 class AuditRunner {
  public:
   // An audit reads the whole log. While the group is busy, the pause after an audit is this many times its duration.

@@ -1,4 +1,4 @@
-#include "bench/live/trace_file.hpp"
+#include "bench/live/booking_trace.hpp"
 
 #include <fmt/format.h>
 
