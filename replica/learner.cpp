@@ -197,10 +197,11 @@ void Learner::tick(AgreedTime) {
   consider_fetch();
 }
 
-// A member that keeps sending slots gets no polls. So a learner that is far behind asks for checkpoints with the slots.
-// A reader never counts as far behind, and needs a checkpoint only if no slots can help it.
+// A member that keeps getting requests for slots gets no polls. So those requests also ask for its checkpoint, if the
+// member lacks the slots or the learner is far behind. A reader never counts as far behind, so it always may ask.
 void Learner::ask(ReplicaId source, std::uint32_t window) {
-  const bool may_ask_for_checkpoint = window == 0 || is_far_behind() || parts_.max_lag == kNever;
+  const bool may_ask_for_checkpoint =
+      window == 0 || sources_.at(source).lacks_next_slot || is_far_behind() || parts_.max_lag == kNever;
   const CatchUpRequest request{taken(), window, needs_checkpoint() && may_ask_for_checkpoint, ++requests_,
                                subscribes()};
   outbox_.send_now(std::make_shared<ChainMessage>(parts_.self, request), source);
