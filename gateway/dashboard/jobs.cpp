@@ -89,9 +89,9 @@ void AuditRunner::emit_audit(const Job::End& end) {
   event.fields = {{"verdict", report.at("verdict").get<std::string>()},
                   {"from", report.at("from").get<std::uint64_t>()},
                   {"to", to},
-                  {"accused", report.at("accused").get<events::Numbers>()}};
-  const std::uint64_t sold_twice = report.at("double_sold").size();
-  if (sold_twice > 0 || report.at("sales_are_known").get<bool>()) event.fields["sold_twice"] = sold_twice;
+                  {"accused", report.at("accused").get<events::Numbers>()},
+                  {"sold_twice", std::uint64_t{report.at("double_sold").size()}}};
+  if (!report.at("sales_are_known").get<bool>()) event.fields["detail"] = "the audit cannot recompute the sales";
   event_buffer_.add(event);
 }
 

@@ -82,7 +82,7 @@ function aboutSales(model) {
   if (audit.verdict !== "safe" || model.verdict?.verdict === "compromised")
     return "The audit cannot tell if a suite was sold twice.";
   if (audit.to < audit.from) return "";
-  if (audit.sold_twice === undefined) return "The stores agree, but the audit cannot recompute the sales.";
+  if (audit.detail) return `The stores agree, but ${audit.detail}.`;
   if (audit.from > 1 && audit.from === audit.to) return `No suite was sold twice in slot ${number(audit.to)}.`;
   if (audit.from > 1) return `No suite was sold twice in slots ${number(audit.from)} to ${number(audit.to)}.`;
   return audit.to >= model.believed("executed")

@@ -127,7 +127,7 @@ class SwitchedGroup(SavedGroup):
         audited = wait_until(
             lambda: re.search(r'.*"audited".*"safe".*', get(gateway.url + "/dashboard/events?after=0")[1]), "it audits"
         )
-        self.assertNotIn("sold_twice", audited[0])  # or the dashboard would say that no suite was sold twice
+        self.assertIn("cannot recompute the sales", audited[0])  # or the page would say that none was sold twice
 
         self.cluster.run("stop", "--id", 1)
         load_store(self.cluster.dir / "before/store.dump", self.cluster.replica_dir(1) / "store")
@@ -157,7 +157,8 @@ class SwitchedGroup(SavedGroup):
 
         slots_only = cluster.tmp / "slots-only"
         cluster.run("store", "export", "--id", 1, slots_only, expect=None)
-        self.expect_refusal("group", "restore", "plan", slots_only, cluster.tmp / "plan", "--into", cluster.tmp / "new")
+        plan = "group", "restore", "plan", slots_only, cluster.tmp / "plan", "--into", cluster.tmp / "new"
+        self.assertIn("no export has a state of slot", cluster.run(*plan, expect=1).stderr)
         cluster.restore([backup, slots_only])
         cluster.start()
         self.assertIn("suite C-3", self.book("show", "--booking", "late"))
