@@ -72,8 +72,8 @@ std::unique_ptr<StateMachine> AuditedGroup::make_service() const {
 }
 
 void follow_reconfigurations_in(const Store& store, Chain& chain) {
-  static_cast<void>(chain.follow(reconfigurations_of(store).value_or(
-      std::vector<Reconfiguration>{})));  // the reconfigurations before an invalid one stay
+  // An error does not matter here: the chain keeps the valid reconfigurations that came before the invalid one.
+  static_cast<void>(chain.follow(reconfigurations_of(store).value_or(std::vector<Reconfiguration>{})));
 }
 
 void note_foreign_reconfigurations(const AuditedGroup& group, const Store& store, Findings& findings) {

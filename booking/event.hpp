@@ -25,7 +25,7 @@ struct Event {
     waitlisted,
     suite_closed,
     suite_reopened,
-    closed,  // a booking loses this voyage, and ends if it has no other
+    closed,  // the one voyage in `voyages` is closed: each booking loses it, and ends if it has no other voyage
     prolonged,
   };
   Type type;

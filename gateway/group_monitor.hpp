@@ -1,5 +1,5 @@
-// Polls the replicas and keeps the group's health verdict, for /metrics, /readyz and the dashboard. A probe runs such a
-// slow check on a thread of its own, so that the HTTP server never waits for a replica.
+// Polls the replicas and keeps the group's health verdict, for /metrics, /readyz and the dashboard. HealthProbe runs a
+// poll on a thread of its own, so that the HTTP server never waits for a replica.
 #pragma once
 
 #include <atomic>

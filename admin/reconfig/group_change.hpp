@@ -30,7 +30,7 @@ struct PlanContext {
   bool names_leader = false;  // the operator chose the first leader, so it must not be marked absent
 };
 
-// The second half of a change: it approves a plan, and carries out the reconfiguration.
+// Carries out a planned change: sends this operator's approval to the group, and then drives the reconfiguration.
 ChangeResult execute_plan(OperatorSession& session, PlannedChange plan, const PlanContext& context = {});
 // Waits until the configuration that follows the one with the digest `ended` decides slots.
 ChangeResult wait_until_begun(OperatorSession& session, const Digest& ended,

@@ -55,7 +55,7 @@ void Retransmitter::on_status(const Status& m, bool has_come_back) {
 void Retransmitter::resend_view_changes(const Status& m, Sent& sent) {
   if (!view_.is_changing()) return;
   const ViewNumber view = view_.number();
-  // The new primary may have ignored a view-change that came before its own. So resend it once, with no sign of loss.
+  // The new primary may have ignored our view-change if it came early. So resend ours once, even if nothing seems lost.
   const bool is_new_primary = m.view == view && m.sender() == view_.primary();
   const bool is_urgent = is_new_primary && std::exchange(sent.view_change_repeated, view) < view;
   if (!is_urgent && (m.echo < statuses_.first_in_view() || m.echo <= sent.before_retransmission)) return;

@@ -31,7 +31,7 @@ bool differs_from_first(std::map<Key, Value>& seen, const Key& key, const Value&
   return seen.try_emplace(key, value).first->second != value;
 }
 
-// Checks the invariants that are common to all engines, at each sent message, transaction, execution, answer and tick.
+// Checks the invariants that are common to all engines, as the simulated replicas and clients report their steps.
 // It keeps the first violation. One thread.
 class Oracles : public Observer {
  public:
