@@ -133,5 +133,6 @@ class AnotherHistory(ApiTest):
             for number in range(7):
                 self.cluster.reserve(f"{turn}-{number}")
                 self.wait_for(200, f"{turn}-{number}")
-        self.assertEqual(len(self.events("/v1/changes?follow=false&after=1")[-28:]), 28)
+        # A read sees a slot a moment before the feed does.
+        wait_until(lambda: len(self.events("/v1/changes?follow=false&after=1")) >= 28, "the feed has every booking")
         self.assertEqual(list(self.cluster.dir.glob("followers/*/discarded*")), [])
