@@ -1,4 +1,4 @@
-# Sets `allocator` to what links jemalloc, which takes a tenth less CPU per command than glibc's allocator.
+# Sets `allocator` to what links jemalloc, with which a group books about a tenth more than with glibc's allocator.
 # It stays empty if there is no usable jemalloc, and under sanitizers, which bring their own allocator.
 set(allocator "")
 find_library(BREAKWATER_JEMALLOC jemalloc)
