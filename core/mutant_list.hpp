@@ -104,6 +104,10 @@
   X(work_is_free, "nobody is charged for the work that it causes")                      \
   X(latecomer_refused, "a full queue refuses the latest client, not the greediest")     \
   X(bucket_not_drained, "useless input takes no tokens from its sender")                \
+  X(client_reads_all, "a client has no budget for what a replica sends it")             \
+  X(relays_unbounded, "a backup relays any amount of requests to the primary")          \
+  X(stalled_link_kept, "an open connection is kept although its peer never answers")    \
+  X(priced_by_hand, "a frame is charged for one signature, whatever it has caused")     \
   X(proposal_not_forwarded, "backups do not pass on a proposal that some of them lack") \
   X(votes_not_forwarded, "nobody passes on the messages that the primary lacks")        \
   X(votes_far_ahead, "backups vote on a whole window behind a gap")                     \

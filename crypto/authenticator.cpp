@@ -30,9 +30,8 @@ bool is_signed_by(const SignedStatement& outer, ReplicaId sender) {
 
 }  // namespace
 
-bool SignatureAuthenticator::verifies(const CarriedSignature& item, std::size_t& signatures) const {
+bool SignatureAuthenticator::verifies(const CarriedSignature& item) const {
   const SignedStatement& s = item.signed_statement;
-  ++signatures;
   if (!needs_signature(s.statement.kind)) return true;
   if (!signature_names_kind(s.statement.kind)) {
     SignedStatement as_prepare = s;  // as if both kinds signed the same bytes
@@ -47,14 +46,6 @@ bool SignatureAuthenticator::has_its_signers_key(const CarriedSignature& item) c
 }
 
 Authenticated SignatureAuthenticator::authenticate(MessagePtr message, ReplicaId channel_sender) const {
-  std::size_t signatures = 0;
-  Authenticated result = judge(std::move(message), channel_sender, signatures);
-  result.signatures = signatures;
-  return result;
-}
-
-Authenticated SignatureAuthenticator::judge(MessagePtr message, ReplicaId channel_sender,
-                                            std::size_t& signatures) const {
   BW_ASSERT(message != nullptr);
   const auto* signed_message = dynamic_cast<const SignedMessage*>(message.get());
   if (signed_message == nullptr) {
@@ -75,7 +66,7 @@ Authenticated SignatureAuthenticator::judge(MessagePtr message, ReplicaId channe
   if (has_outer) {
     const SignedStatement& outer = rest.front().signed_statement;
     if (!is_signed_by(outer, message->sender())) return dropped(RejectReason::sender_mismatch, message);
-    if (!verifies(rest.front(), signatures)) return unprovable_fault(RejectReason::bad_signature);
+    if (!verifies(rest.front())) return unprovable_fault(RejectReason::bad_signature);
     rest = rest.subspan(1);
     if (is_sound_ && !is_sound_(*message)) return {.fault = mark_verified(Fault{std::move(message), true})};
   } else if (message->sender() != channel_sender) {
@@ -90,7 +81,7 @@ Authenticated SignatureAuthenticator::judge(MessagePtr message, ReplicaId channe
     const bool is_covered = item.carriage == SignatureScope::covered;
     has_unknown_key = has_unknown_key || !has_its_signers_key(item);
     if (has_unknown_key && !is_covered) break;
-    if (verifies(item, signatures)) continue;
+    if (verifies(item)) continue;
     if (is_covered && has_outer) return {.fault = mark_verified(Fault{std::move(message), true})};
     if (is_covered) return dropped(RejectReason::bad_nested_signature, message);  // only the channel vouches for it
     if (checker_.knows(signer)) return dropped(RejectReason::bad_carried_signature, message);

@@ -17,7 +17,6 @@ struct Authenticated {
   std::optional<Verified<Fault>> fault = {};  // set together with `dropped` if the fault is not provable
   std::optional<RejectReason> dropped = {};
   MessagePtr dropped_message = nullptr;  // for traces; set with `dropped`
-  std::size_t signatures = 0;            // how many were checked
 
   bool convicts() const { return fault && (*fault)->is_provable; }
 };
@@ -46,8 +45,7 @@ class SignatureAuthenticator final : public GateAuthenticator {
   std::expected<Verified<RequestPtr>, RejectReason> authenticate(RequestPtr request) const override;
 
  private:
-  Authenticated judge(MessagePtr message, ReplicaId channel_sender, std::size_t& signatures) const;
-  bool verifies(const CarriedSignature& item, std::size_t& signatures) const;
+  bool verifies(const CarriedSignature& item) const;
   bool has_its_signers_key(const CarriedSignature& item) const;
 
   const SignatureChecker& checker_;

@@ -7,6 +7,7 @@
 #include "core/assert.hpp"
 #include "crypto/hash/digest.hpp"
 #include "crypto/memoization.hpp"
+#include "core/work_meter.hpp"
 
 namespace breakwater {
 
@@ -55,6 +56,7 @@ PublicKey SigningKey::public_key() const {
 }
 
 Signature SigningKey::sign(ByteView message) const {
+  WorkMeter::count_curve_operation();
   Signature signature;
   crypto_sign_detached(signature.bytes.data(), nullptr, message.data(), message.size(), secret_.data());
   return signature;
@@ -70,12 +72,14 @@ bool is_canonical(const Signature& signature) {
 }
 
 bool is_valid_key(const PublicKey& key) {
+  WorkMeter::count_curve_operation();
   return MemoizationScope::memoized([&] { return hash("recalled key", key.view()); },
                                     [&] { return crypto_core_ed25519_is_valid_point(key.bytes.data()) == 1; });
 }
 
 bool verify_ed25519(const PublicKey& key, ByteView message, const Signature& signature) {
   if (key.is_zero()) return false;  // a member without keys has the zero key
+  WorkMeter::count_curve_operation();
   const auto name = [&] { return hash("recalled check", Writer().fixed(key).fixed(signature).bytes(), message); };
   return MemoizationScope::memoized(name, [&] {
     return is_canonical(signature) &&
@@ -83,10 +87,18 @@ bool verify_ed25519(const PublicKey& key, ByteView message, const Signature& sig
   });
 }
 
+Signature SignatureScheme::sign(const SigningKey& key, const Statement& statement) const {
+  return key.sign(statement.encode());
+}
+
+bool SignatureScheme::verify(const PublicKey& key, const SignedStatement& signed_statement) const {
+  return verify_ed25519(key, signed_statement.statement.encode(), signed_statement.signature);
+}
+
 Signature Ed25519Signer::sign(const Statement& statement) {
   BW_ASSERT(statement.signer == identity_);
   ++signatures_;
-  return key_.sign(statement.encode());
+  return scheme_->sign(key_, statement);
 }
 
 bool Ed25519Checker::knows(const Signatory& signer) const { return roster_.key_of(signer) != nullptr; }
@@ -125,12 +137,12 @@ bool Ed25519Checker::verifies_under(const PublicKey& key, const SignedStatement&
   const Statement& statement = request.statement;
   const bool is_of_client = statement.signer.role == SignerRole::client;
   if (statement.cluster != (is_of_client ? roster_.group() : roster_.cluster())) return false;
-  const auto bytes = statement.encode();
-  const Digest remembered = cache_key(key, bytes, request.signature);
+  const Digest remembered = cache_key(key, statement.encode(), request.signature);
+  WorkMeter::count_cached_signature();
   if (cache_.contains(remembered)) return true;
   ++verifications_;
   if (!is_key_of(statement.signer, key) && !is_valid_key(key)) return false;  // a request may carry any key
-  if (!verify_ed25519(key, bytes, request.signature)) return false;
+  if (!scheme_.verify(key, request)) return false;
   cache_.insert(remembered);
   return true;
 }

@@ -57,10 +57,22 @@ inline bool are_valid(const PublicKeys& keys) {
 // True if the signature is canonical, and `key` signed `message`. The caller guarantees a valid key. Any thread.
 bool verify_ed25519(const PublicKey& key, ByteView message, const Signature& signature);
 
+// The arithmetic that makes and verifies the signature of a statement. The simulator derives a faster substitute, which
+// must count its operations on the WorkMeter as Ed25519 does.
+class SignatureScheme {
+ public:
+  virtual ~SignatureScheme() = default;
+  virtual Signature sign(const SigningKey& key, const Statement& statement) const;
+  virtual bool verify(const PublicKey& key, const SignedStatement& signed_statement) const;
+  virtual std::size_t cache_entries() const { return 65'536; }  // how many valid signatures a checker remembers
+};
+inline const SignatureScheme kEd25519;
+
 // Signs with an Ed25519 key, and counts its signatures for the statistics.
 class Ed25519Signer final : public Signer {
  public:
-  Ed25519Signer(SigningKey key, Signatory identity) : key_(std::move(key)), identity_(identity) {}
+  Ed25519Signer(SigningKey key, Signatory identity, const SignatureScheme& scheme = kEd25519)
+      : key_(std::move(key)), identity_(identity), scheme_(&scheme) {}
   Signature sign(const Statement& statement) override;
   Signatory identity() const override { return identity_; }
   std::uint64_t signatures() const { return signatures_; }
@@ -68,13 +80,15 @@ class Ed25519Signer final : public Signer {
  private:
   SigningKey key_;
   Signatory identity_;
+  const SignatureScheme* scheme_;
   std::uint64_t signatures_ = 0;
 };
 
 // Checks signatures against `roster`, which must outlive it. Counts the checks that missed its cache. One thread.
 class Ed25519Checker final : public SignatureChecker {
  public:
-  explicit Ed25519Checker(const Roster& roster) : roster_(roster) {}
+  explicit Ed25519Checker(const Roster& roster, const SignatureScheme& scheme = kEd25519)
+      : roster_(roster), scheme_(scheme) {}
   bool verifies(const SignedStatement& signed_statement) const override;
   bool verifies_under(const PublicKey& key, const SignedStatement& request) const override;
   bool is_key_of(const Signatory& signer, const PublicKey& key) const override;
@@ -86,7 +100,8 @@ class Ed25519Checker final : public SignatureChecker {
 
  private:
   const Roster& roster_;
-  mutable DigestCache cache_{65'536};  // the signatures known to be valid
+  const SignatureScheme& scheme_;
+  mutable DigestCache cache_{scheme_.cache_entries()};  // the signatures known to be valid
   mutable std::uint64_t verifications_ = 0;
 };
 

@@ -96,7 +96,7 @@ void ChainService::tick() {
 void ChainService::run_discovery(Clock::time_point now) {
   Reconfigurator& reconfigurator = parts_.reconfigurator;
   const std::size_t reached =
-      parts_.host.transport().open_links() + (reconfigurator.member_role() == MemberRole::votes ? 1 : 0);
+      parts_.host.transport().open_links().count() + (reconfigurator.member_role() == MemberRole::votes ? 1 : 0);
   // Keep asking at a configuration's end: a liar may have sent its end vote to one member only, which has moved on.
   const bool waits_at_reconfiguration =
       reconfigurator.member_role() == MemberRole::votes && reconfigurator.replica().group().end();

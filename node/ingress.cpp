@@ -126,9 +126,10 @@ Node::Handled Node::on_replica_frame(ReplicaId from, ByteView frame) {
   const std::expected<MessagePtr, RejectReason> admitted = replica_.admit(*message, from);
   if (!admitted) return reject(admitted.error());
   if ((*message)->sender() == from) parts_.metrics.note_proposal(**message);
+  WorkMeter meter;
   Authenticated checked = parts_.host.engine().authenticator().authenticate(*admitted, from);
   peer_was_heard_ |= checked.good && (**checked.good)->relayed_client_request() == nullptr;
-  const std::size_t signatures = checked.signatures;
+  const std::size_t signatures = meter.take().curve_operations;
   return {signatures, replica_.step(std::move(checked))};
 }
 

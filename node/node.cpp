@@ -163,7 +163,7 @@ std::expected<int, ConfigError> Node::run_until_stopped() {
 
 // Called in each round after a stop signal. A leader stays until another replica leads, if the others are a quorum.
 bool Node::is_ready_to_stop() {
-  if (!votes() || replica_.is_paused() || transport().open_links() < quorums_.live_quorum()) return true;
+  if (!votes() || replica_.is_paused() || transport().open_links().count() < quorums_.live_quorum()) return true;
   const EngineStatus status = replica_.status();
   const Clock::time_point now = parts_.clocks.steady();
   if (!hand_over_at_) {
@@ -211,7 +211,11 @@ std::size_t Node::read_sockets(bool may_wait) {
   const bool waits = may_wait && !has_input();
   return transport().poll(
       waits ? std::max(left, none) : none, kMaxFramesAtOnce,
-      [this](ReplicaId from, ByteView frame) { enqueue(Principal::of(from), frame, {}); },
+      [this](const FromReplica& from, ByteView frame) {
+        if (from.settings_checksum != settings_checksum_) return void(parts_.host.with_other_settings.insert(from.replica));
+        parts_.host.with_other_settings.erase(from.replica);
+        enqueue(Principal::of(from.replica), frame, {});
+      },
       [this](const FromClient& from, ByteView frame) { enqueue(Principal::of(from.client), frame, from.route); });
 }
 
@@ -379,7 +383,7 @@ std::optional<ConfigError> Node::check_peer_versions() {
 // Stops this replica if too few peers share its settings for a quorum. Replicas with different settings ignore each
 // other, because the same slots would give different results, and a suite could be sold twice.
 std::optional<ConfigError> Node::check_peer_settings() {
-  const std::set<ReplicaId> others = members_among(transport().with_other_settings());
+  const std::set<ReplicaId> others = members_among(parts_.host.with_other_settings);
   const bool is_reported = std::ranges::includes(with_other_settings_, others);
   const bool is_isolated = others.size() > quorums_.n - quorums_.quorum;
   if (is_reported && !is_isolated) return std::nullopt;

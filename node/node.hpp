@@ -14,6 +14,7 @@
 #include "node/monitoring/trace_buffer.hpp"
 #include "node/timing_estimator.hpp"
 #include "node/verification/pool.hpp"
+#include "node/host/shared_settings.hpp"
 
 namespace breakwater {
 
@@ -147,6 +148,7 @@ class Node final : private ReplicaObserver {
   bool peer_was_heard_ = false;                    // in this round, a peer sent something that may have effects
   std::optional<Clock::time_point> hand_over_at_;  // set if the replica led when it was told to stop
   AuthRelay auth_relay_;
+  const std::uint32_t settings_checksum_ = checksum_for_peers(parts_.cluster);
 };
 
 }  // namespace breakwater

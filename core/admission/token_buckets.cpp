@@ -6,9 +6,17 @@
 
 namespace breakwater {
 
+InputWork InputWork::measured(std::size_t bytes, WorkMeter& meter, std::size_t answer_bytes) {
+  const WorkMeter::Counts counts = meter.take();
+  if (mutant(Mutant::priced_by_hand)) return {bytes, std::min<std::size_t>(counts.curve_operations, 1), answer_bytes};
+  return {bytes, counts.curve_operations, answer_bytes, counts.cached_signatures};
+}
+
 std::int64_t InputWork::price() const {
-  constexpr std::size_t kPerInput = 2000, kPerSignature = 50'000, kPerAnswerByte = 8;  // a received byte costs 1
-  return static_cast<std::int64_t>(kPerInput + bytes + kPerSignature * signatures + kPerAnswerByte * answer_bytes);
+  // A received byte costs 1.
+  constexpr std::size_t kPerInput = 2000, kPerSignature = 50'000, kPerAnswerByte = 8, kPerCachedSignature = 1000;
+  return static_cast<std::int64_t>(kPerInput + bytes + kPerSignature * signatures + kPerAnswerByte * answer_bytes +
+                                   kPerCachedSignature * cached_signatures);
 }
 
 bool TokenBuckets::is_empty(const Principal& principal, Time now) const {

@@ -5,14 +5,19 @@
 #include <map>
 
 #include "core/admission/principal.hpp"
+#include "core/work_meter.hpp"
 
 namespace breakwater {
 
-// What a replica did for one input. It counts operations, not time, so a slow or suspended host overcharges nobody.
+// What a reader did for one input. It counts operations, not time, so a slow or suspended host overcharges nobody.
 struct InputWork {
-  std::size_t bytes = 0;         // received
-  std::size_t signatures = 0;    // checked
-  std::size_t answer_bytes = 0;  // sent back at once
+  std::size_t bytes = 0;              // received
+  std::size_t signatures = 0;         // made or checked; the check of a public key counts as one
+  std::size_t answer_bytes = 0;       // sent back at once
+  std::size_t cached_signatures = 0;  // found in a cache
+
+  // Returns the work for `bytes` of input, with what `meter` has counted since it was last read.
+  static InputWork measured(std::size_t bytes, WorkMeter& meter, std::size_t answer_bytes = 0);
 
   // The price in tokens: the nanoseconds that this work takes on a usual processor.
   std::int64_t price() const;

@@ -189,21 +189,21 @@ void FaultyNode::reply(const Reply& reply) {
 
 void FaultyNode::count_rejected(RejectReason reason) { parts_->reconfigurator.replica().count_rejected(reason); }
 
-void FaultyNode::receive(ReplicaId from, ByteView frame, const ReplicaHandler& next) {
+void FaultyNode::receive(const FromReplica& from, ByteView frame, const ReplicaHandler& next) {
   if (awaits_rules_) {
     const Configuration& group = parts_->host.latest();
-    const bool may_ask_for_vote = group.descriptor().elects_leader && from == group.first && parts_->store.was_blank();
+    const bool may_ask_for_vote = group.descriptor().elects_leader && from.replica == group.first && parts_->store.was_blank();
     if (may_ask_for_vote && !decode_hint_frame(frame) && early_frames_.size() < kMaxEarlyFrames)
-      early_frames_.emplace_back(frame.begin(), frame.end());
+      early_frames_.emplace_back(from, Bytes(frame.begin(), frame.end()));
     return;
   }
-  if (links().is_cut(from)) {
+  if (links().is_cut(from.replica)) {
     if (!decode_hint_frame(frame)) count_rejected(RejectReason::partitioned);
     return;
   }
   // Drop a Byzantine replica's own lies when peers relay them: its store lacks them, and would look like an old copy.
   if (was_byzantine_ && parts_->reconfigurator.member_role() == MemberRole::votes) {
-    const auto message = parts_->host.engine().decode(frame, from);
+    const auto message = parts_->host.engine().decode(frame, from.replica);
     if (message && (*message)->sender() == self_) return count_rejected(RejectReason::from_self);
   }
   next(from, frame);
@@ -254,8 +254,7 @@ bool FaultyNode::release(LinkFaults::Clock::time_point now, const ReplicaHandler
                          const ClientHandler& next_of_client) {
   bool has_released = false;
   if (is_running_ && !early_frames_.empty()) {
-    for (const Bytes& frame : std::exchange(early_frames_, {}))
-      receive(parts_->host.latest().first, frame, next_of_replica);
+    for (const auto& [from, frame] : std::exchange(early_frames_, {})) receive(from, frame, next_of_replica);
     has_released = true;
   }
 

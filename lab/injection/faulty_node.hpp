@@ -39,7 +39,7 @@ class FaultyNode final : public NodePlugin, private MessageSender, private Frame
   LinkFaults::Clock::time_point due_time(const adversary::Delivery& delivery) const;
 
   // As a FrameFilter, it takes an operator's fault settings, and drops, delays or repeats the other frames.
-  void receive(ReplicaId from, ByteView frame, const ReplicaHandler& next) override;
+  void receive(const FromReplica& from, ByteView frame, const ReplicaHandler& next) override;
   void receive(const FromClient& from, ByteView frame, const ClientHandler& next) override;
   bool release(LinkFaults::Clock::time_point now, const ReplicaHandler& next_of_replica,
                const ClientHandler& next_of_client) override;
@@ -69,7 +69,7 @@ class FaultyNode final : public NodePlugin, private MessageSender, private Frame
   std::string strategy_, scenario_;  // the texts that were last set
   // True while a replica that a scenario controls has no rules yet. Until then it gets no request and no peer's frame.
   bool awaits_rules_ = is_controlled_;
-  std::vector<Bytes> early_frames_;  // vote requests of the first leader that came before the scenario's rules
+  std::vector<std::pair<FromReplica, Bytes>> early_frames_;  // vote requests of the first leader that came before the scenario's rules
   bool is_running_ = false;          // Node::run() has begun
   // Whether the replica was told to lie, or ran a mutant, in this configuration. Both outlast a restart.
   bool was_byzantine_ = false, was_mutant_ = false;

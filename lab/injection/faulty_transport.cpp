@@ -53,7 +53,7 @@ std::size_t FaultyTransport::poll(std::chrono::microseconds timeout, std::size_t
   const microseconds until_due = std::chrono::ceil<microseconds>(std::clamp(links_.due(), now, now + timeout) - now);
   return inner_->poll(
       has_input ? microseconds(0) : until_due, max_frames,
-      [&](ReplicaId from, ByteView frame) { filter_->receive(from, frame, on_replica); },
+      [&](const FromReplica& from, ByteView frame) { filter_->receive(from, frame, on_replica); },
       [&](const FromClient& from, ByteView frame) { filter_->receive(from, frame, on_client); });
 }
 

@@ -14,7 +14,7 @@ class FrameFilter {
   using ClientHandler = ReplicaTransport::ClientHandler;
 
   virtual ~FrameFilter() = default;
-  virtual void receive(ReplicaId from, ByteView frame, const ReplicaHandler& next) = 0;
+  virtual void receive(const FromReplica& from, ByteView frame, const ReplicaHandler& next) = 0;
   virtual void receive(const FromClient& from, ByteView frame, const ClientHandler& next) = 0;
   // Passes on the frames that it has held back until `now`. Returns whether there were any.
   virtual bool release(LinkFaults::Clock::time_point now, const ReplicaHandler& next_of_replica,
@@ -58,9 +58,9 @@ class FaultyTransport final : public ReplicaTransport {
   void disconnect(ReplicaId id, std::chrono::milliseconds duration) override { inner_->disconnect(id, duration); }
   void flush() override { inner_->flush(); }
   const TransportCounters& counters() const override { return inner_->counters(); }
-  std::size_t open_links() const override { return inner_->open_links(); }
+  ReplicaSet open_links() const override { return inner_->open_links(); }
   std::map<ReplicaId, std::chrono::microseconds> round_trips() const override { return inner_->round_trips(); }
-  const std::set<ReplicaId>& with_other_settings() const override { return inner_->with_other_settings(); }
+  void replace_link(ReplicaId peer) override { inner_->replace_link(peer); }
   std::set<ReplicaId> with_other_wire_version() const override { return inner_->with_other_wire_version(); }
   ReplicaSet closed_links() const override { return inner_->closed_links(); }
 

@@ -81,9 +81,12 @@ class ZmqClientTransport final : public ClientTransport {
   }
   std::size_t poll(std::chrono::milliseconds timeout, const FrameHandler& on_frame) override;
   std::optional<TransportError> renew(std::map<ReplicaId, ClientTransportConfig::Server> servers) override;
-  std::size_t open_links() const override {
-    return std::ranges::count_if(links_, [](const auto& entry) { return entry.second->is_connected(); });
+  void replace_link(ReplicaId server, std::chrono::milliseconds pause) override {
+    if (!links_.contains(server)) return;
+    if (pause.count() > 0) links_.at(server)->suspend(Clock::now() + pause);
+    else links_.at(server)->replace();
   }
+  ReplicaSet open_links() const override { return peers_with_open_link(links_); }
   std::set<ReplicaId> with_other_wire_version() const override { return peers_with_other_wire_version(links_); }
   ReplicaSet closed_links() const override {
     ReplicaSet closed;

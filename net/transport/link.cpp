@@ -55,10 +55,13 @@ void Link::disconnect(Clock::time_point now) {
   socket_.disconnect();
   channel_.reset();
   buffer_.discard_refused_write();
-  is_waiting_ = has_failed_ = true;
+  const bool is_replaced = std::exchange(is_replaced_, false);
+  is_waiting_ = true;
+  has_failed_ = !is_replaced;
   is_open_ = is_paused_ = has_unread_ = has_ended_ = false;
   until_ = now;
   const std::optional<Clock::time_point> opened = std::exchange(opened_, std::nullopt);
+  if (is_replaced) return;
   if (!opened && ++attempt_ % addresses_.size() != 0) return;
   if (opened && now - *opened >= std::chrono::milliseconds(kMaxPauseMs)) failures_ = 0;
   // The pause grows slowly, so that it adds little to the time that a peer needs to restart.
@@ -72,6 +75,13 @@ void Link::give_up() {
   is_open_ = false;
   is_paused_ = true;
   until_ = {};
+}
+
+void Link::replace() {
+  if (!is_connected()) return;
+  is_replaced_ = true;
+  frames_wait_until_ = std::max(frames_wait_until_, Clock::now() + kDrainTime);
+  give_up();
 }
 
 void Link::suspend(Clock::time_point time) {
@@ -201,6 +211,12 @@ void Link::send(ByteView frame, std::uint32_t settings_checksum) {
 
 void Link::flush() {
   if (is_connected() && channel_->is_open()) buffer_.flush(*channel_, socket_, route_);
+}
+
+ReplicaSet peers_with_open_link(const std::map<ReplicaId, std::unique_ptr<Link>>& links) {
+  ReplicaSet open;
+  for (const auto& [id, link] : links) open.set(id.value, link->is_connected());
+  return open;
 }
 
 std::set<ReplicaId> peers_with_other_wire_version(const std::map<ReplicaId, std::unique_ptr<Link>>& links) {

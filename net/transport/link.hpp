@@ -57,6 +57,8 @@ class Link {
   void renew(const TransportPublicKey& key, bool has_new_identity);
   // Ends the connection, and makes no other before `time`.
   void suspend(Clock::time_point time);
+  // Ends an open connection, and makes the next at once. Until that attempt fails, the link is not is_closed().
+  void replace();
 
   std::optional<std::chrono::microseconds> round_trip() const {
     return is_connected() ? tcp_.round_trip() : std::nullopt;
@@ -92,11 +94,14 @@ class Link {
   bool has_ended_ = false;   // the peer has closed; disconnect after the unread frames, or at the next poll
   bool has_failed_ = false;  // the link has disconnected, and has not been open since
   bool was_ever_open_ = false;
+  bool is_replaced_ = false;  // replace() has ended the connection, and disconnect() has yet to run
   std::optional<Clock::time_point> opened_;
   Clock::time_point until_;  // when the next attempt begins, or when a connection that is not open times out
   Clock::time_point next_poll_, suspended_until_, frames_wait_until_;
 };
 
+// Returns the replicas whose link is_connected().
+ReplicaSet peers_with_open_link(const std::map<ReplicaId, std::unique_ptr<Link>>& links);
 // Returns the replicas whose link has_other_wire_version().
 std::set<ReplicaId> peers_with_other_wire_version(const std::map<ReplicaId, std::unique_ptr<Link>>& links);
 

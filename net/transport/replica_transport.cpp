@@ -81,6 +81,9 @@ class ZmqReplicaTransport final : public ReplicaTransport {
     replica_listener_.refuse(peer.value, Clock::now() + duration);
     if (links_.contains(peer) && config_.peers.at(peer).answers) links_.at(peer)->suspend(Clock::now() + duration);
   }
+  void replace_link(ReplicaId peer) override {
+    if (links_.contains(peer)) links_.at(peer)->replace();
+  }
   void flush() override {
     for (const auto& [id, link] : links_) link->flush();
     client_listener_.flush();
@@ -94,9 +97,7 @@ class ZmqReplicaTransport final : public ReplicaTransport {
     config_.clients = clients;
     client_listener_.admit(keys_of_clients(config_), false);
   }
-  std::size_t open_links() const override {
-    return std::ranges::count_if(links_, [](const auto& entry) { return entry.second->is_connected(); });
-  }
+  ReplicaSet open_links() const override { return peers_with_open_link(links_); }
   std::map<ReplicaId, std::chrono::microseconds> round_trips() const override {
     std::map<ReplicaId, std::chrono::microseconds> times;
     for (const auto& [id, link] : links_) {
@@ -104,7 +105,6 @@ class ZmqReplicaTransport final : public ReplicaTransport {
     }
     return times;
   }
-  const std::set<ReplicaId>& with_other_settings() const override { return with_other_settings_; }
   std::set<ReplicaId> with_other_wire_version() const override { return peers_with_other_wire_version(links_); }
   ReplicaSet closed_links() const override {
     ReplicaSet closed;
@@ -123,7 +123,6 @@ class ZmqReplicaTransport final : public ReplicaTransport {
   template <class Deliver>
   std::size_t deliver_frames(Listener& listener, std::size_t max_frames, const Deliver& deliver);
   std::size_t deliver_answers(std::size_t max_frames, const ReplicaHandler& on_replica);
-  bool has_same_settings(ReplicaId peer, const Channel::Frame& frame);
   void count_in(ByteView frame) {
     ++counters_.frames_in;
     counters_.bytes_in += frame.size();
@@ -142,7 +141,6 @@ class ZmqReplicaTransport final : public ReplicaTransport {
   std::multimap<Clock::time_point, std::unique_ptr<Link>> retired_;  // old links that finish writing, by their deadline
   bool listens_ = false;
   Clock::time_point next_reservation_;
-  std::set<ReplicaId> with_other_settings_;
 };
 
 // --- configurations
@@ -203,7 +201,6 @@ void ZmqReplicaTransport::renew_links(const ReplicaTransportConfig& next, bool h
     const auto after = next.peers.find(id);
     const auto link = links_.find(id);
     if (link == links_.end() || (!has_new_keys && after != next.peers.end() && after->second == before)) continue;
-    with_other_settings_.erase(id);
     if (after != next.peers.end() && after->second.endpoint == before.endpoint &&
         after->second.answers == before.answers && link->second->can_change_keys()) {
       link->second->renew(after->second.key, has_new_keys);
@@ -257,16 +254,6 @@ std::size_t ZmqReplicaTransport::deliver_frames(Listener& listener, std::size_t 
   return frames;
 }
 
-bool ZmqReplicaTransport::has_same_settings(ReplicaId peer, const Channel::Frame& frame) {
-  if (frame.settings_checksum == config_.settings_checksum) {
-    with_other_settings_.erase(peer);
-    return true;
-  }
-  with_other_settings_.insert(peer);
-  ++counters_.frames_with_other_settings;
-  return false;
-}
-
 // Delivers the frames that a learner gets on its own links. A handler may call renew(), so no iterator outlives a call.
 std::size_t ZmqReplicaTransport::deliver_answers(std::size_t max_frames, const ReplicaHandler& on_replica) {
   std::size_t all = 0;
@@ -277,7 +264,7 @@ std::size_t ZmqReplicaTransport::deliver_answers(std::size_t max_frames, const R
       const std::optional<Channel::Frame> frame = links_.at(id)->receive(cost);
       if (!frame) break;
       count_in(frame->bytes);
-      if (has_same_settings(id, *frame)) on_replica(id, frame->bytes);
+      on_replica({id, frame->settings_checksum}, frame->bytes);
     }
     all += frames;
     entry = links_.upper_bound(id);
@@ -313,8 +300,7 @@ std::size_t ZmqReplicaTransport::poll(std::chrono::microseconds timeout, std::si
                                       const ReplicaHandler& on_replica, const ClientHandler& on_client) {
   const Clock::time_point deadline = Clock::now() + timeout;
   const auto from_replica = [&](const Listener::Arrival& arrival) {
-    const ReplicaId peer(arrival.owner);
-    if (has_same_settings(peer, arrival.frame)) on_replica(peer, arrival.frame.bytes);
+    on_replica({ReplicaId(arrival.owner), arrival.frame.settings_checksum}, arrival.frame.bytes);
   };
   const auto from_client = [&](const Listener::Arrival& arrival) {
     on_client({ClientId(arrival.owner), route_of(arrival.connection)}, arrival.frame.bytes);

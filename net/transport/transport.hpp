@@ -54,6 +54,12 @@ struct FromClient {
   ClientRoute route;
 };
 
+// The replica that sent a frame, as its connection's key proves, and the checksum of the settings that it claims.
+struct FromReplica {
+  ReplicaId replica;
+  std::uint32_t settings_checksum = 0;  // see ReplicaTransportConfig
+};
+
 // A replica's traffic, and what its transport dropped before decoding. Each count starts at 0 and only grows. The sizes
 // leave out the overhead of TLS.
 struct TransportCounters {
@@ -65,7 +71,6 @@ struct TransportCounters {
   std::uint64_t unread_sends = 0;                // frames dropped because the receiver reads too slowly
   std::uint64_t displaced_connections = 0;       // closed by disconnect(), or to stay within a limit
   std::uint64_t early_anonymous_frames = 0;      // dropped because an anonymous peer asked too often
-  std::uint64_t frames_with_other_settings = 0;  // see with_other_settings()
 };
 
 // Returns "tcp://host:port", with an IPv6 address in brackets. It does not check `host`. Any thread.
@@ -95,7 +100,7 @@ struct ReplicaTransportConfig {
   std::map<ReplicaId, Peer> peers;                 // every other replica
   std::map<ClientId, TransportPublicKey> clients;  // who may connect to the client port
   TransportLimits limits;
-  std::uint32_t settings_checksum = 0;  // a checksum of the settings that the whole group must share
+  std::uint32_t settings_checksum = 0;  // of the settings that the whole group must share; each frame carries it
   // A key that everybody has. The client listener admits it as client kAnonymousClient. Each anonymous peer has small
   // limits of its own, and never displaces a client's connection.
   std::optional<TransportPublicKey> anonymous;
@@ -137,12 +142,16 @@ class ReplicaTransport {
   virtual void disconnect(ClientId client, std::chrono::milliseconds duration) = 0;
   virtual void disconnect(ReplicaId peer, std::chrono::milliseconds duration) = 0;
 
+  // Ends the link to `peer`, and opens it again at once. What was sent over it may be lost. The link counts among
+  // closed_links() only if the new attempt fails. The transport never does this by itself; see LinkWatch.
+  virtual void replace_link(ReplicaId peer) = 0;
+
   // Hands all queued frames to the I/O threads, without waiting. Call it before you block anywhere but in poll().
   virtual void flush() = 0;
 
   // Each handler gets one frame. The sender is authenticated, but the content may be hostile. `frame` is aligned to 8
   // bytes and valid only during the call. A handler may call any function here except poll().
-  using ReplicaHandler = std::function<void(ReplicaId, ByteView frame)>;
+  using ReplicaHandler = std::function<void(const FromReplica&, ByteView frame)>;
   using ClientHandler = std::function<void(const FromClient&, ByteView frame)>;
   // Flushes, and waits until input arrives, a signal comes or `timeout` passes; a `timeout` of zero never waits. Then
   // it reads up to `max_frames` from each socket, replicas first. Returns the number of frames that it read.
@@ -161,13 +170,10 @@ class ReplicaTransport {
   virtual std::optional<TransportError> renew(ReplicaTransportConfig config, ByteView final_frame) = 0;
   // Flushes, and replaces the list of clients. A connection whose key is no longer admitted ends as in renew().
   virtual void admit_clients(const std::map<ClientId, TransportPublicKey>& clients) = 0;
-  // The number of peers whose link has finished its handshake and has not ended, as of the last poll().
-  virtual std::size_t open_links() const = 0;
+  // The peers whose link has finished its handshake and has not ended, as of the last poll().
+  virtual ReplicaSet open_links() const = 0;
   // Returns the smoothed TCP round trip of each open link, as the kernel measures it. It includes no queue of ours.
   virtual std::map<ReplicaId, std::chrono::microseconds> round_trips() const = 0;
-  // The peers whose latest frame had another `settings_checksum`. Such frames are not delivered. The reference is
-  // valid as long as the transport; poll() and renew() change the set.
-  virtual const std::set<ReplicaId>& with_other_settings() const = 0;
   // The connected peers whose program has another wire version (net/codec/frame.hpp).
   virtual std::set<ReplicaId> with_other_wire_version() const = 0;
   // The peers whose link was open, has ended, and is not open again, as of the last poll(). A peer that has yet to
@@ -233,12 +239,20 @@ class ClientTransport {
   // heard until it has proved that key. The errors are those of open(); after one, the other servers are in effect.
   // Never call it from the handler of poll().
   virtual std::optional<TransportError> renew(std::map<ReplicaId, ClientTransportConfig::Server> servers) = 0;
-  // The number of servers whose link has finished its handshake and has not ended, as of the last poll() or wait_any().
-  virtual std::size_t open_links() const = 0;
+  // Ends the link to `server`, and opens it again after `pause`. Nothing more is delivered from the old connection.
+  // Without a pause, the link counts among closed_links() only if the new attempt fails. The handler may call this.
+  virtual void replace_link(ReplicaId server, std::chrono::milliseconds pause) = 0;
+
+  // The servers whose link has finished its handshake and has not ended, as of the last poll() or wait_any().
+  virtual ReplicaSet open_links() const = 0;
   // The servers whose last connection has ended, or could not be made, as of the last poll() or wait_any().
   virtual ReplicaSet closed_links() const { return {}; }
   // The connected servers whose program has another wire version (net/codec/frame.hpp).
   virtual std::set<ReplicaId> with_other_wire_version() const { return {}; }
 };
+
+// Opens a client's connections: ClientTransport::open() in a process, or those of a simulated network.
+using OpenClientTransport =
+    std::function<std::expected<std::unique_ptr<ClientTransport>, TransportError>(ClientTransportConfig)>;
 
 }  // namespace breakwater

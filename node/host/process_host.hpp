@@ -61,6 +61,7 @@ class ProcessHost final : public ReplicaHost {
 
   // Called once the engine and the connections are those of the next configuration.
   std::function<void()> on_reconfigure;
+  std::set<ReplicaId> with_other_settings;
 
  private:
   ReplicaTransportConfig transport_config() const;

@@ -45,7 +45,6 @@ void add_counts(StatusReport& report, const ReplicaCounters& replica, const Tran
                            {"unread_sends", transport.unread_sends},
                            {"displaced_connections", transport.displaced_connections},
                            {"early_anonymous_frames", transport.early_anonymous_frames},
-                           {"frames_under_other_rules", transport.frames_with_other_settings},
                            {"dropped_log_lines", dropped_log_lines()}};
 }
 
@@ -96,7 +95,7 @@ StatusReport make_status_report(const NodeParts& parts, bool with_state_digest) 
   const ReplicaTransport& transport = parts.host.transport();
   add_counts(report, replica.counters(), transport.counters());
   for (const auto& [peer, time] : transport.round_trips()) report.round_trips_us[peer] = time.count();
-  report.with_other_settings = transport.with_other_settings();
+  report.with_other_settings = parts.host.with_other_settings;
   parts.metrics.report(report);
   return report;
 }

@@ -88,15 +88,18 @@ void ClusterClient::discover(ClientProxy::Clock::time_point now) {
   constexpr std::chrono::seconds kDiscoveryInterval{5};
   const Quorums quorums = chain_.latest().configuration.quorums();
   // A correct member announces each reconfiguration. While one is connected, give links to new members time to open.
-  const bool hears_correct = quorums.weak > 1 && transport_->open_links() >= quorums.weak;
+  const bool hears_correct = quorums.weak > 1 && transport_->open_links().count() >= quorums.weak;
   const std::chrono::milliseconds timeout(hears_correct ? 800 : 0);
-  if (transport_->open_links() >= quorums.quorum) {
+  if (transport_->open_links().count() >= quorums.quorum) {
     discovery_.reset();
     next_discovery_ = now + Discovery::kAfter;
   } else if (now >= next_discovery_ + timeout) {
     // Read cluster.toml again: only it can reveal a restore, or a group that has moved away from all known hosts.
     if (const auto file = load_cluster_config(cluster_file_)) learn(file->chain());
-    discovery_.emplace(chain_, Discovery::Asks::anybody, limits_, io_);
+    discovery_.emplace(chain_, Discovery::Asks::anybody, limits_, [this](ClientTransportConfig config) {
+      config.io = io_;
+      return ClientTransport::open(std::move(config));
+    });
     next_discovery_ = now + kDiscoveryInterval;
   }
   if (discovery_)

@@ -18,17 +18,17 @@ std::map<ReplicaId, ClientTransportConfig::Server> servers_of(const Configuratio
   return servers;
 }
 
-Discovery::Discovery(const Chain& chain, Asks whom, const TransportLimits& limits, std::shared_ptr<ClientIo> io)
+Discovery::Discovery(const Chain& chain, Asks whom, const TransportLimits& limits, const OpenClientTransport& open)
     : question_(encode_chain_frame(ChainRequest{chain.latest().name})) {
   constexpr int kQuestionsQueued = 16;
   const Configuration& latest = chain.latest().configuration;
-  ClientTransportConfig config{std::move(io), anonymous_keys(chain.group()), servers_of(latest), limits};
+  ClientTransportConfig config{nullptr, anonymous_keys(chain.group()), servers_of(latest), limits};
   config.limits.high_water_mark = kQuestionsQueued;
   for (auto& [id, server] : config.servers) {
     server.accepts_any_key = whom == Asks::anybody;
     asked_.push_back(id);
   }
-  transport_ = ClientTransport::open(std::move(config)).value_or(nullptr);
+  transport_ = open(std::move(config)).value_or(nullptr);
 }
 
 void Discovery::poll(Clock::time_point now, std::chrono::milliseconds timeout,

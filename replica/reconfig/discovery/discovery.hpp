@@ -23,7 +23,7 @@ class Discovery {
   // Who may answer. `anybody`: any process at a member's address, because reconfigurations are signed. `members`: only
   // a process that still has the member's keys of that configuration.
   enum class Asks : std::uint8_t { anybody, members };
-  Discovery(const Chain& chain, Asks whom, const TransportLimits& limits, std::shared_ptr<ClientIo> io = nullptr);
+  Discovery(const Chain& chain, Asks whom, const TransportLimits& limits, const OpenClientTransport& open = ClientTransport::open);
 
   // Repeats the question if that is due, and passes the answers that come within `timeout` to `on_answer`. The question
   // is about the configuration that was the chain's latest when this object was made.
