@@ -34,11 +34,16 @@ void Node::on_hint(ReplicaId peer, const Hint& hint) {
 void Node::on_echo(ReplicaId peer, const Echo& echo) {
   timing_estimator_.take(peer, echo, parts_.clocks.steady());
   if (echo.state && quorums_.has(peer)) states_.heard(peer, *echo.state, replica_.executed());
-  SlowDiskDetector& disk = parts_.metrics.disk();
-  if (quorums_.has(peer)) disk.heard(peer, echo.sync_us);
-  if (echo.is_answer) return;
-  const Echo answer{echo.sent, true, states_.latest_root(), disk.last_sync()};
-  parts_.host.message_sender().send_frame(peer, encode_frame(answer));
+  if (quorums_.has(peer)) parts_.metrics.disk().heard(peer, echo.sync_us);
+  twins_.heard(peer, echo, parts_.clocks.steady());
+  if (!echo.is_answer) send_echo(peer, {echo.sent, true, states_.latest_root()});
+}
+
+void Node::send_echo(ReplicaId peer, Echo echo) {
+  echo.sync_us = parts_.metrics.disk().last_sync();
+  echo.process = parts_.process;
+  echo.sees_twins = twins_.sees_twins(peer, parts_.clocks.steady());
+  parts_.host.message_sender().send_frame(peer, encode_frame(echo));
 }
 
 void Node::on_hint(const FromClient& from, const Hint& hint) {
@@ -245,6 +250,7 @@ StatusReport& Node::report_of_this_tick(bool with_state_digest) {
   if (report_ && (!with_state_digest || report_->state_digest != Digest{})) return *report_;
   report_ = make_status_report(parts_, with_state_digest);
   report_->silent_peers = silent_peers();
+  report_->twinned = twins_.twinned(parts_.clocks.steady());
   states_.report(*report_);
   report_->first_event = trace_buffer_.first();
   report_->quorum_round_trip_us = timing_estimator_.round_trip_us();

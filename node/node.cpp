@@ -82,6 +82,7 @@ void Node::enter_configuration() {
   std::vector<ReplicaId> peers;
   std::ranges::remove_copy(quorums_.ids(), std::back_inserter(peers), parts_.self);
   timing_estimator_ = TimingEstimator(quorums_, peers);
+  twins_ = TwinDetector(parts_.self, quorums_, timing_estimator_.echo_period(tick_length_));
   parts_.metrics.disk() = SlowDiskDetector(quorums_.quorum);
   parts_.metrics.begin_configuration(std::move(peers), replica_.executed());
   trace_buffer_.tracer().begin_configuration(replica_.executed());
@@ -212,7 +213,8 @@ std::size_t Node::read_sockets(bool may_wait) {
   return transport().poll(
       waits ? std::max(left, none) : none, kMaxFramesAtOnce,
       [this](const FromReplica& from, ByteView frame) {
-        if (from.settings_checksum != settings_checksum_) return void(parts_.host.with_other_settings.insert(from.replica));
+        if (from.settings_checksum != settings_checksum_)
+          return void(parts_.host.with_other_settings.insert(from.replica));
         parts_.host.with_other_settings.erase(from.replica);
         enqueue(Principal::of(from.replica), frame, {});
       },
@@ -280,9 +282,8 @@ std::expected<void, StoreError> Node::tick() {
   chain_service_.tick();
   if (auto kept = save_settings(); !kept) return kept;
   if (auto echo = timing_estimator_.tick(parts_.clocks.steady()); echo && votes()) {
-    echo->second.sync_us = parts_.metrics.disk().last_sync();
     echo->second.state = states_.next_root(replica_.executed());
-    parts_.host.message_sender().send_frame(echo->first, encode_frame(echo->second));
+    send_echo(echo->first, echo->second);
   }
   replica_.verify_deferred(parts_.host.engine().authenticator());
   parts_.reconfigurator.tick(parts_.clocks.wall_time());
@@ -320,6 +321,7 @@ void Node::report_health() {
   // If votes are not broadcast, only the leader hears everybody, and a new leader has not heard them for a long time.
   if (parts_.host.latest().descriptor().broadcasts_votes) report.silent_peers = silent_peers();
   states_.report(report);
+  report.twinned = twins_.twinned(now);
   report.chosen = std::max(report.chosen, states_.reached_by(quorums_.weak));
   const bool hears_nobody = last_heard_.empty() || now - member_heard_at_ > kIsolationTimeout;
   if (votes() && hears_nobody && report.cause <= WaitCause::clock)  // a higher cause already means "not ready"

@@ -8,13 +8,14 @@
 #include "core/admission/admission_queue.hpp"
 #include "node/chain_service.hpp"
 #include "node/host/auth_relay.hpp"
+#include "node/host/shared_settings.hpp"
 #include "node/monitoring/event_log.hpp"
 #include "node/monitoring/state_comparison.hpp"
 #include "node/monitoring/status_report.hpp"
 #include "node/monitoring/trace_buffer.hpp"
+#include "node/monitoring/twin_detector.hpp"
 #include "node/timing_estimator.hpp"
 #include "node/verification/pool.hpp"
-#include "node/host/shared_settings.hpp"
 
 namespace breakwater {
 
@@ -68,6 +69,7 @@ class Node final : private ReplicaObserver {
   void on_hint(ReplicaId peer, const Hint& hint);
   void on_hint(const FromClient& from, const Hint& hint);
   void on_echo(ReplicaId peer, const Echo& echo);
+  void send_echo(ReplicaId peer, Echo echo);
   void on_relayed_auth(const RelayedAuth& auth);
   void relay_auths(const Batch& proposed);
   void enqueue(const Principal& principal, ByteView frame, ClientRoute route);
@@ -145,6 +147,7 @@ class Node final : private ReplicaObserver {
   Clock::time_point charged_to_;  // the time before this is already charged to a sender, or is charged to nobody
   Clock::duration wasted_{};      // the time spent on useless input in this round
   TimingEstimator timing_estimator_;
+  TwinDetector twins_;
   bool peer_was_heard_ = false;                    // in this round, a peer sent something that may have effects
   std::optional<Clock::time_point> hand_over_at_;  // set if the replica led when it was told to stop
   AuthRelay auth_relay_;

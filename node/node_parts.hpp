@@ -20,6 +20,7 @@ struct NodeParts {
   spdlog::logger& log;
   Metrics& metrics;
   const StateMachine& machine;
+  std::uint64_t process = 0;         // a random number that tells this process from any other with the same key
   HealthListener* health = nullptr;  // null if the process is not only a replica; the node then tells systemd nothing
   std::chrono::steady_clock::time_point started = clocks.steady();
 

@@ -127,9 +127,9 @@ RunResult run_with_store(const Inputs& in, const HostParts& parts, Store& store,
   }
   if (in.cluster.bench.in_memory) mark_old_copy(in.data_dir / "store");  // it will lack all votes from now on
   announce(log, in, host, (*reconfigurator)->replica());
-  const NodeParts node_parts{options.id, in.cluster,       "./cluster.toml", store,
-                             host,       **reconfigurator, options.clocks,   noted_stop_signal,
-                             log,        metrics,          *machine,         &parts.health};
+  const NodeParts node_parts{options.id,       in.cluster,     "./cluster.toml",  store, host,
+                             **reconfigurator, options.clocks, noted_stop_signal, log,   metrics,
+                             *machine,         random_u64(),   &parts.health};
   Node node(node_parts);
   parts.starting.reset();
   const auto code = host.plugin() != nullptr ? host.plugin()->run(node, node_parts) : node.run();

@@ -1,5 +1,7 @@
 #include "node/timing_estimator.hpp"
 
+#include <algorithm>
+
 namespace breakwater {
 
 namespace {
@@ -16,6 +18,10 @@ std::optional<std::pair<ReplicaId, Echo>> TimingEstimator::tick(Clock::time_poin
   const std::uint64_t us = in_microseconds(now);
   round_trip_ = round_trips_.to_quorum(quorums_, peers_.size(), us);
   return std::pair(peers_[turn_++ % peers_.size()], Echo{us});
+}
+
+TimingEstimator::Clock::duration TimingEstimator::echo_period(Clock::duration tick_length) const {
+  return std::max<Clock::duration>(kEchoInterval, tick_length) * std::ssize(peers_);
 }
 
 void TimingEstimator::take(ReplicaId from, const Echo& echo, Clock::time_point now) {

@@ -9,7 +9,7 @@ namespace breakwater {
 
 namespace {
 
-constexpr std::size_t kShortBytes = 144;  // enough for an Echo or a DirectAuth
+constexpr std::size_t kShortBytes = 160;  // enough for an Echo or a DirectAuth
 constexpr std::size_t kMaxBytes = kShortBytes + kMaxRequestsPerBatch * sizeof(wire::hint::RelayedAuth);
 
 constexpr wire::Seal<wire::hint::MessageTraits> seal;
@@ -37,7 +37,7 @@ std::expected<Hint, RejectReason> read_hint(const wire::hint::Envelope& in) {
   if (const auto* auths = in.message_as_RelayedAuths()) return read(*auths);
   const auto* echo = in.message_as_Echo();
   if (echo == nullptr) return std::unexpected(RejectReason::unexpected_message);
-  Echo read{echo->sent(), echo->is_answer(), std::nullopt, echo->sync_us()};
+  Echo read{echo->sent(), echo->is_answer(), std::nullopt, echo->sync_us(), echo->process(), echo->sees_twins()};
   if (echo->root() != nullptr) read.state = StateRoot{SequenceNumber(echo->slot()), wire::from_wire(*echo->root())};
   return read;
 }
@@ -48,8 +48,9 @@ Bytes encode_frame(const Echo& echo) {
   flatbuffers::FlatBufferBuilder builder(kShortBytes);
   const StateRoot state = echo.state.value_or(StateRoot{});
   const wire::Digest32 root = wire::to_wire(state.root);
-  return seal(builder, wire::hint::CreateEcho(builder, echo.sent, echo.is_answer, state.slot.value,
-                                              echo.state ? &root : nullptr, echo.sync_us));
+  return seal(builder,
+              wire::hint::CreateEcho(builder, echo.sent, echo.is_answer, state.slot.value, echo.state ? &root : nullptr,
+                                     echo.sync_us, echo.process, echo.sees_twins));
 }
 
 Bytes encode_frame(const DirectAuth& auth) {

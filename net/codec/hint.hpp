@@ -19,6 +19,8 @@ struct Echo {
   bool is_answer = false;
   std::optional<StateRoot> state = {};  // a recent state of the replica that sends it; only monitoring uses it
   std::uint64_t sync_us = 0;            // how long the sending replica's last disk sync took; 0 if there was none
+  std::uint64_t process = 0;            // the identity of the sending process; see NodeParts
+  bool sees_twins = false;              // the sender hears two processes with the receiver's key
 };
 // A request authenticator that the client sends straight to a backup, so that its channel authenticates it.
 struct DirectAuth {

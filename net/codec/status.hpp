@@ -22,6 +22,7 @@ struct Durations {
 // Claims about other replicas are sets and maps, so that each counts once, however often a report repeats it.
 struct StatusReport {
   ReplicaId replica;
+  std::uint64_t process = 0;  // the identity of the process that answers; 0 while it waits for its host
   std::string engine, version;
   std::uint32_t configuration = 0;  // the number of the latest configuration that the replica knows
   ReplicaRole role = ReplicaRole::rollback_check;
@@ -45,6 +46,8 @@ struct StatusReport {
   std::set<ReplicaId> silent_peers;                   // the peers that have sent nothing for some seconds
   std::map<ReplicaId, std::uint64_t> round_trips_us;  // by peer; a peer is listed exactly if its link is open
   std::uint64_t quorum_round_trip_us = 0;
+  // The peers whose key two processes use at once. It has this replica if a weak quorum of peers says so about it.
+  std::set<ReplicaId> twinned;
   // For each peer, the first slot after which its state differed. For this replica, the slot where it was quarantined.
   std::map<ReplicaId, SequenceNumber> mismatches;
 

@@ -54,6 +54,7 @@ StatusReport make_brief_report(const NodeParts& parts) {
   EngineStatus status = parts.reconfigurator.replica().status();
   StatusReport report;
   report.replica = parts.self;
+  report.process = parts.process;
   report.engine = parts.host.latest().engine;
   report.configuration = parts.host.latest().number;
   report.role = status.role;

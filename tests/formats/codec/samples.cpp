@@ -170,6 +170,8 @@ StatusReport report() {
   report.stable_checkpoint = SequenceNumber(128);
   report.state_digest = filled(11);
   report.suspects = {ReplicaId(3)};
+  report.process = 0x1234'5678'9abc'def0;
+  report.twinned = {ReplicaId(2)};
   report.byzantine = "equivocate";
   report.mutant = "drop-p";
   report.is_marked_as_byzantine = true;

@@ -1,0 +1,57 @@
+// Detects twins: two processes that use one member's key at once, as after a directory was copied. Only monitoring uses
+// it. Nothing here is signed, so it convicts nobody. See docs/protocol.md, "Two processes with one key".
+#pragma once
+
+#include <chrono>
+#include <map>
+#include <set>
+#include <vector>
+
+#include "core/quorum.hpp"
+#include "net/codec/hint.hpp"
+
+namespace breakwater {
+
+// Each echo names the process that sent it. Two processes are twins if both went on sending for kMinOverlap after both
+// had been heard. It counts when an echo was sent, not when it arrived, so late frames from before a restart add
+// nothing. A peer can cause only a claim about itself. For one configuration. Memory is bounded. No I/O; one thread.
+class TwinDetector {
+ public:
+  using Clock = std::chrono::steady_clock;
+  static constexpr std::chrono::seconds kMinOverlap{2};
+
+  TwinDetector() = default;
+  // A correct peer sends this replica an echo in each `echo_period`.
+  TwinDetector(ReplicaId self, const Quorums& quorums, Clock::duration echo_period);
+
+  void heard(ReplicaId peer, const Echo& echo, Clock::time_point now);
+
+  // Whether two processes of `peer` have run at once, and both still did a few seconds ago.
+  bool sees_twins(ReplicaId peer, Clock::time_point now) const;
+  // The peers for which sees_twins() holds, and this replica if a weak quorum of peers says so about it.
+  std::set<ReplicaId> twinned(Clock::time_point now) const;
+
+ private:
+  // All time points are on this replica's clock.
+  struct Process {
+    std::uint64_t identity = 0;
+    Clock::time_point first_heard;
+    Clock::time_point ran_at = {};     // the latest time at which it is known to have run
+    std::uint64_t last_ping_us = 0;    // on the process's own clock; 0 before its first ping
+    Clock::time_point pinged_at = {};  // when it sent that ping
+
+    void note_ping(std::uint64_t sent_us, Clock::time_point now);
+    void note_answer(std::uint64_t asked_us, Clock::time_point now);
+  };
+  struct Peer {
+    std::vector<Process> processes;
+    Clock::time_point accuses_until;  // it has said that this replica has a twin
+  };
+
+  ReplicaId self_;
+  Quorums quorums_;
+  Clock::duration lasts_{};  // how long a claim outlives the echo that supports it
+  std::map<ReplicaId, Peer> peers_;
+};
+
+}  // namespace breakwater
