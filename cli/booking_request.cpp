@@ -310,7 +310,7 @@ SendResult Sender::send(Bytes command, ClientProxy::Clock::duration timeout) {
   bool has_checked = false;
   while (!answer.outcome && !was_interrupted()) {
     poll_clients({&client_});
-    answer.sent = std::max(answer.sent, client_.client().first_outstanding());
+    answer.sent = std::max(answer.sent, client_.proxy().first_outstanding());
     if (has_checked || ClientProxy::Clock::now() < check_at) continue;
     has_checked = true;
     if (!answer.is_sent() && answering_replicas() == 0 && is_stopped(cluster_)) break;

@@ -29,7 +29,7 @@ class Sender {
 
   // Sends, and waits for an outcome, an interrupt, or the end of all replicas. Without an outcome, do not send again.
   SendResult send(Bytes command, ClientProxy::Clock::duration timeout);
-  std::size_t answering_replicas() { return client_.client().announce_replies(); }
+  std::size_t answering_replicas() { return client_.proxy().announce_replies(); }
   // If a receipt is wanted, writes it atomically, and names it in `text`. Returns whether it wrote one.
   bool save_receipt(const RequestOutcome& outcome, Lines& text);
   // If save_receipt() failed, explains why on stderr, and turns kDone into kUnknown. Returns the exit code.

@@ -101,17 +101,18 @@ void ChainService::run_discovery(Clock::time_point now) {
   const bool waits_at_reconfiguration =
       reconfigurator.member_role() == MemberRole::votes && reconfigurator.replica().group().end();
   if (reached >= parts_.host.latest().quorums().live_quorum() && !waits_at_reconfiguration) reset_discovery();
-  if (!any_discovery_ && now - reached_quorum_at_ >= Discovery::kAfter) {
-    any_discovery_.emplace(reconfigurator.chain(), Discovery::Asks::anybody, parts_.cluster.limits);
-  }
-  if (!member_discovery_ && reconfigurator.member_role() == MemberRole::leaves) {
-    member_discovery_.emplace(reconfigurator.chain(), Discovery::Asks::members, parts_.cluster.limits);
-  }
-  if (any_discovery_)
-    any_discovery_->poll(now, {}, [&](ReplicaId, const ChainResponse& answer) { reconfigurator.take(answer); });
-  if (member_discovery_)
-    member_discovery_->poll(now, {},
-                            [&](ReplicaId from, const ChainResponse& answer) { reconfigurator.take(answer, from); });
+  if (!any_discovery_.is_running() && now - reached_quorum_at_ >= Discovery::kAfter)
+    any_discovery_.start(reconfigurator.chain(), now);
+  if (!member_discovery_.is_running() && reconfigurator.member_role() == MemberRole::leaves)
+    member_discovery_.start(reconfigurator.chain(), now);
+
+  using enum ReplicaLinks::Outcome;
+  any_discovery_.poll(now, {}, [&](ReplicaId, const ChainResponse& answer) {
+    return reconfigurator.take(answer) ? progress : no_progress;
+  });
+  member_discovery_.poll(now, {}, [&](ReplicaId from, const ChainResponse& answer) {
+    return reconfigurator.take(answer, from) ? progress : no_progress;
+  });
 }
 
 void ChainService::save() {

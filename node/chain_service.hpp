@@ -18,8 +18,8 @@ class ChainService {
   void tick();
   // Stops asking for missed reconfigurations, until the replica again lacks a quorum. Call it when its role changes.
   void reset_discovery() {
-    any_discovery_.reset();
-    member_discovery_.reset();
+    any_discovery_.stop();
+    member_discovery_.stop();
     reached_quorum_at_ = parts_.clocks.steady();
   }
   // Writes the reconfigurations and clients that cluster.toml lacks. A failure is only logged.
@@ -38,7 +38,8 @@ class ChainService {
   const NodeParts& parts_;
   std::map<ReplicaId, std::uint64_t> catch_up_requests_;  // by newcomer (a replica that is about to join)
   std::string why_no_keys_;                               // why this replica offers no next keys, as last logged
-  std::optional<Discovery> any_discovery_, member_discovery_;
+  Discovery any_discovery_{Discovery::Asks::anybody, parts_.cluster.limits};
+  Discovery member_discovery_{Discovery::Asks::members, parts_.cluster.limits};
   Clock::time_point reached_quorum_at_ = parts_.clocks.steady(), next_save_;
   std::pair<std::size_t, std::uint64_t> saved_{};  // the counts of reconfigurations and state changes at the last save
 };

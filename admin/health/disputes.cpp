@@ -31,25 +31,34 @@ CertificatesBySlot fetch_certificates(ClusterClient& client, const audit::Period
   CertificatesBySlot certificates;
   std::map<ReplicaId, SequenceNumber> asked;
   const auto ask = [&](ReplicaId id, SequenceNumber from) {
-    client.transport().send(id, encode_chain_frame(CatchUpRequest{asked[id] = from, kMaxWindowBytes}));
+    client.send(id, encode_chain_frame(CatchUpRequest{asked[id] = from, kMaxWindowBytes}));
   };
   for (const ReplicaId id : period.signatures->quorums().ids()) ask(id, after);
+  // Returns whether the answer has brought the next slots.
+  const auto take = [&](ReplicaId from, const CatchUpResponse& answer) {
+    if (!answer.slots) {  // the replica was over its quota
+      ask(from, asked[from]);
+      return false;
+    }
+    SequenceNumber slot = asked.extract(from).mapped();
+    for (const Bytes& record : *answer.slots) {
+      slot = slot.next();
+      const std::optional<StoredSlot> decided = period.replay.format.decode_slot(record);
+      if (!decided || !decided->commits || decided->commits->statement.sequence != slot) return false;
+      certificates[slot].emplace(from, *decided->commits);
+    }
+    if (!answer.slots->empty() && slot < last) ask(from, slot);
+    return !answer.slots->empty();
+  };
+
   const auto deadline = ClientProxy::Clock::now() + timeout;
   while (!asked.empty() && ClientProxy::Clock::now() < deadline && !was_interrupted()) {
-    client.transport().poll(std::chrono::milliseconds(20), [&](ReplicaId from, ByteView frame) {
-      if (!asked.contains(from) || !is_chain_frame(frame)) return;
+    client.links().poll(ClientProxy::Clock::now(), std::chrono::milliseconds(20), [&](ReplicaId from, ByteView frame) {
+      using enum ReplicaLinks::Outcome;
+      if (!asked.contains(from) || !is_chain_frame(frame)) return no_progress;
       const auto body = decode_chain_frame(frame);
       const auto* const answer = body ? std::get_if<CatchUpResponse>(&*body) : nullptr;
-      if (answer == nullptr) return;
-      if (!answer->slots) return ask(from, asked[from]);  // the replica was over its quota, so ask again
-      SequenceNumber slot = asked.extract(from).mapped();
-      for (const Bytes& record : *answer->slots) {
-        slot = slot.next();
-        const std::optional<StoredSlot> decided = period.replay.format.decode_slot(record);
-        if (!decided || !decided->commits || decided->commits->statement.sequence != slot) return;
-        certificates[slot].emplace(from, *decided->commits);
-      }
-      if (!answer->slots->empty() && slot < last) ask(from, slot);
+      return answer != nullptr && take(from, *answer) ? progress : no_progress;
     });
   }
   return certificates;

@@ -296,11 +296,12 @@ std::optional<std::uint32_t> GroupStatus::spare(const Quorums& quorums, const st
 
 std::map<ReplicaId, StatusReport> poll_reports(ClusterClient& client, std::chrono::milliseconds timeout) {
   std::map<ReplicaId, StatusReport> reports;
-  client.transport().poll(timeout, [&](ReplicaId from, ByteView frame) {
-    if (is_chain_frame(frame)) return client.client().handle_chain_frame(from, frame);
+  client.links().poll(ClientProxy::Clock::now(), timeout, [&](ReplicaId from, ByteView frame) {
+    if (is_chain_frame(frame)) return client.proxy().handle_chain_frame(from, frame);
     auto answer = decode_answer_frame(frame);
     auto* const report = answer ? std::get_if<StatusReport>(&*answer) : nullptr;
     if (report != nullptr && report->replica == from) reports[from] = std::move(*report);
+    return ReplicaLinks::Outcome::no_progress;
   });
   return reports;
 }
@@ -312,7 +313,7 @@ GroupStatus ask_group(const ClusterDir& cluster, std::chrono::milliseconds timeo
   const Bytes question = encode_frame(StatusQuery{with_state_digest});
   GroupStatus group;
   for (const auto& [id, replica] : cluster.config.replicas) {
-    client.transport().send(id, question);
+    client.send(id, question);
     if (may_answer(cluster, replica)) group.late.insert(id);
   }
   auto deadline = ClientProxy::Clock::now() + timeout;

@@ -58,7 +58,7 @@ OperatorSession::OperatorSession(ClusterDir cluster, const std::string& client, 
       client_(cluster_, client, nullptr, ClusterClient::kOne),
       timeout_(timeout),
       progress_(progress) {
-  client_.client().on_report = [this](ReplicaId from, const GroupReport& report) {
+  client_.proxy().on_report = [this](ReplicaId from, const GroupReport& report) {
     if (on_report) on_report(from, report);
   };
 }
@@ -99,7 +99,7 @@ bool OperatorSession::approve_unless_ended(const Proposal& proposal) {
 }
 
 void OperatorSession::send(ReplicaId to, const GroupQuery& question) {
-  client_.transport().send(to, encode_chain_frame(question));
+  client_.send(to, encode_chain_frame(question));
 }
 
 GroupReports OperatorSession::ask(const GroupQuery& question, std::chrono::milliseconds timeout) {
@@ -170,13 +170,14 @@ void OperatorSession::save(const Clients& clients) {
 
 bool answers_anonymous_query(const ClusterDir& cluster, std::chrono::milliseconds timeout) {
   Chain chain = cluster.config.chain();
-  Discovery discovery(chain, Discovery::Asks::anybody, cluster.config.limits);
+  Discovery discovery(Discovery::Asks::anybody, cluster.config.limits);
+  discovery.start(chain, Discovery::Clock::now());
   std::set<ReplicaId> voting;
   for (const auto deadline = Discovery::Clock::now() + timeout; Discovery::Clock::now() < deadline;) {
     discovery.poll(Discovery::Clock::now(), std::chrono::milliseconds(20),
                    [&](ReplicaId from, const ChainResponse& answer) {
-                     std::ignore = chain.follow(answer.reconfigurations);  // an invalid reconfiguration is ignored
                      if (answer.votes_in != 0) voting.insert(from);
+                     return follow_answer(chain, answer);
                    });
     if (chain.latest().configuration.number != cluster.config.number) {
       std::ignore = update_cluster_config(cluster.cluster_file(), chain);  // the next attempt asks the later members

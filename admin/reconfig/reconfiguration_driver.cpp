@@ -52,7 +52,9 @@ class ReconfigurationDriver {
     const TransportKeyPair keys = keys_of_client(cluster, session.name()).channel();
     TransportLimits limits = cluster.config.limits;
     limits.reconnect_ms = 5;  // retry often: a newcomer opens its port only after catching up
-    to_newcomers_ = or_throw(ClientTransport::open({nullptr, keys, std::move(servers), limits}));
+    const Bytes ping = chain_question(session.chain().latest());
+    if (const auto error = to_newcomers_.open({nullptr, keys, std::move(servers), limits}, ping, Clock::now()))
+      throw UserError(error->message).passing_if(error->is_transient);
   }
 
   // Drives the change. Returns the time at which it requested the reconfiguration, or nothing if another operator did.
@@ -119,13 +121,14 @@ class ReconfigurationDriver {
     for (Clock::time_point next; !is_done() && !has_ended() && Clock::now() < end;) {
       if (Clock::now() >= next) {
         for (const auto& [id, member] : session_.cluster().config.replicas) session_.send(id, kQuestion);
-        for (const ReplicaId id : newcomers_) to_newcomers_->send(id, encode_chain_frame(kQuestion));
+        for (const ReplicaId id : newcomers_) to_newcomers_.send(id, encode_chain_frame(kQuestion));
         next = Clock::now() + kQueryInterval;
       }
       session_.wait(milliseconds(2));
-      to_newcomers_->poll({}, [&](ReplicaId from, ByteView frame) {
+      to_newcomers_.poll(Clock::now(), {}, [&](ReplicaId from, ByteView frame) {
         const auto body = decode_chain_frame(frame);
         if (const auto* report = body ? std::get_if<GroupReport>(&*body) : nullptr) record_report(from, *report);
+        return ReplicaLinks::Outcome::no_progress;
       });
     }
     session_.on_report = nullptr;
@@ -228,7 +231,7 @@ class ReconfigurationDriver {
   std::set<ReplicaId> newcomers_;  // future members that the present configuration has no connection to
   const bool names_leader_;
   std::map<ReplicaId, pid_t> started_;
-  std::unique_ptr<ClientTransport> to_newcomers_;
+  ReplicaLinks to_newcomers_;
   GroupReports reports_;
   std::map<ReplicaId, Readiness> ready_;  // with verified signatures
   NewcomerProgress progress_{newcomers_, session_.cluster().config.quorums().weak};

@@ -59,7 +59,7 @@ StatusSampler::StatusSampler(const ClusterDir& cluster)
 void StatusSampler::ask() {
   latest_.clear();
   const Bytes question = encode_frame(StatusQuery{false});
-  for (const ReplicaId id : replicas_) client_.transport().send(id, question);
+  for (const ReplicaId id : replicas_) client_.send(id, question);
 }
 
 void StatusSampler::receive() {

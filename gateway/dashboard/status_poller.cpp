@@ -108,12 +108,11 @@ class StatusPoller {
   }
 
   std::set<ReplicaId> ask() {
-    // Renewing the connections drops the queries that are queued for a replica that is down.
-    if (const auto error = client_->transport().renew(servers_of(cluster_.config))) throw UserError(error->message);
+    client_->drop_unsent();
     std::set<ReplicaId> asked;
     const std::optional<ReplicaId> for_suites = most_trusted();
     for (const auto& [id, polled] : replicas_) {
-      client_->transport().send(id, encode_frame(StatusQuery{true, polled.report_reader.question(id == for_suites)}));
+      client_->send(id, encode_frame(StatusQuery{true, polled.report_reader.question(id == for_suites)}));
       asked.insert(id);
     }
     return asked;

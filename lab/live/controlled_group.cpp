@@ -321,7 +321,7 @@ void ControlledGroup::poll() {
     next_poll_ = std::chrono::steady_clock::now() + kStatusInterval;
     forget_ended();
     for (const ProcessId process_id : running())
-      directory_of(process_id).poller->transport().send(process_id.replica, encode_frame(StatusQuery{false}));
+      directory_of(process_id).poller->send(process_id.replica, encode_frame(StatusQuery{false}));
   }
   for (const Directory& directory : directories_) {
     for (auto& [from, report] : poll_reports(*directory.poller, {})) {

@@ -183,7 +183,7 @@ std::map<ReplicaId, StatusReport> send_faults(const ClusterDir& cluster, const s
   for (auto next = ClientProxy::Clock::now(); reports.size() < frames.size() && keeps_waiting();) {
     if (ClientProxy::Clock::now() >= next) {
       for (const auto& [id, frame] : frames) {
-        if (!reports.contains(id)) client.transport().send(id, frame);
+        if (!reports.contains(id)) client.send(id, frame);
       }
       next = ClientProxy::Clock::now() + kPause;
     }

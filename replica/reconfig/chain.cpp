@@ -13,8 +13,9 @@ namespace {
 
 bool is_end_certificate(const Reconfiguration& reconfiguration, const Configuration& ending) {
   const std::size_t needed = mutant(Mutant::begins_uncertified) ? 1 : ending.quorums().quorum;
+  if (reconfiguration.votes.size() < needed) return false;
   const Digest name = reconfiguration.name();
-  return reconfiguration.votes.size() >= needed && std::ranges::all_of(reconfiguration.votes, [&](const auto& vote) {
+  return std::ranges::all_of(reconfiguration.votes, [&](const auto& vote) {
            const Member* const signer = ending.member(ReplicaId(vote.first));
            if (signer == nullptr) return false;
            const Statement statement = end_statement(reconfiguration.previous, signer->id, reconfiguration.slot, name);
@@ -134,13 +135,14 @@ std::expected<void, std::string> Chain::add(const Reconfiguration& reconfigurati
   if (reconfiguration.previous != ending.name || reconfiguration.slot <= ending.base || !is_next) {
     return std::unexpected(fmt::format("{} does not follow configuration {}", name, before));
   }
+  // The certificate comes first. Anybody can claim a configuration, and checking all its keys is dear.
+  if (!is_end_certificate(reconfiguration, ending.configuration)) {
+    return std::unexpected(fmt::format("{} lacks a valid end certificate of configuration {}", name, before));
+  }
   if (const auto fault = validation_error(reconfiguration.next))
     return std::unexpected(fmt::format("{} is not valid: {}", name, *fault));
   if (reconfiguration.next.is_outdated() && !ending.configuration.is_outdated())
     return std::unexpected(fmt::format("{} goes back to an outdated protocol version", name));
-  if (!is_end_certificate(reconfiguration, ending.configuration)) {
-    return std::unexpected(fmt::format("{} lacks a valid end certificate of configuration {}", name, before));
-  }
   entries_.push_back({reconfiguration.next, reconfiguration.name(), reconfiguration.slot});
   reconfigurations_.push_back(reconfiguration);
   return {};

@@ -12,25 +12,30 @@ constexpr std::chrono::seconds kCrowdedAfterLargeSlot{1};  // how long relaying 
 constexpr std::chrono::seconds kRelaySuspension{1};
 }  // namespace
 
-AuthSender::AuthSender(ClientTransport& transport, const Quorums& quorums) : transport_(transport), quorums_(quorums) {
-  for (const ReplicaId id : quorums.ids()) keys_[id] = *MacKey::from(random_bytes(MacKey::kSize));
+AuthSender::AuthSender(ReplicaLinks& links, const Quorums& quorums, const std::function<std::uint64_t()>& random)
+    : links_(links), quorums_(quorums) {
+  for (const ReplicaId id : quorums.ids()) {
+    Writer key;
+    while (key.bytes().size() < MacKey::kSize) key.u64(random());
+    keys_[id] = *MacKey::from(key.bytes());
+  }
 }
 
 // Skips a replica whose link is closed, so that authenticators do not pile up while it is down.
 void AuthSender::send_directly(const Request& request, ReplicaId primary) {
   DirectAuth auth{request_auth_of(request)};
-  const ReplicaSet closed = transport_.closed_links();
+  const ReplicaSet closed = links_.closed_links();
   for (const ReplicaId id : quorums_.ids()) {
     if (id == primary || closed[id.value]) continue;
     auth.key = keys_.at(id);
-    transport_.send(id, encode_frame(auth));
+    links_.send(id, encode_frame(auth));
   }
 }
 
 // Never relays in the shared session: several processes use it, and each would replace the MAC keys of the others.
 bool AuthSender::relay(const Request& request, ReplicaId primary, Clock::time_point now) {
   const bool have_keys = session_ != kSharedSession && session_of(request.number) == session_;
-  if (!have_keys || now >= std::min(chosen_until_, crowded_until_) || transport_.closed_links()[primary.value])
+  if (!have_keys || now >= std::min(chosen_until_, crowded_until_) || links_.closed_links()[primary.value])
     return false;
 
   const RequestAuth request_auth = request_auth_of(request);
@@ -43,7 +48,7 @@ bool AuthSender::relay(const Request& request, ReplicaId primary, Clock::time_po
     RelayedAuth& auth = auths.emplace_back(RelayedAuth{request.client, backup, request_auth, replies});
     auth.mac = auth.expected_mac(key);
   }
-  transport_.send(primary, encode_frame(auths));
+  links_.send(primary, encode_frame(auths));
   return true;
 }
 

@@ -7,7 +7,7 @@
 #include "core/quorum.hpp"
 #include "core/sessions/request_number.hpp"
 #include "net/codec/hint.hpp"
-#include "net/transport/transport.hpp"
+#include "net/transport/replica_links.hpp"
 
 namespace breakwater {
 
@@ -18,8 +18,8 @@ class AuthSender {
   using Clock = std::chrono::steady_clock;
   static constexpr std::size_t kLargeSlot = 16;  // a slot with this many requests or more is large
 
-  // `transport` must outlive this.
-  AuthSender(ClientTransport& transport, const Quorums& quorums);
+  // `links` must outlive this. The MAC keys are drawn from `random`.
+  AuthSender(ReplicaLinks& links, const Quorums& quorums, const std::function<std::uint64_t()>& random);
 
   // Call one of these before the request is sent. If relay() returns false, it sent nothing: call send_directly().
   void send_directly(const Request& request, ReplicaId primary);
@@ -33,7 +33,7 @@ class AuthSender {
   void suspend(Clock::time_point now);
 
  private:
-  ClientTransport& transport_;
+  ReplicaLinks& links_;
   Quorums quorums_;
   std::map<ReplicaId, MacKey> keys_;
   SessionId session_ = kSharedSession;  // the session for which the backups have our MAC keys

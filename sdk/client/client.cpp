@@ -211,7 +211,7 @@ class Client::Inner {
       try {
         if (!client_) connect();
         poll_clients({&*client_}, sleep_time());
-        for (const OwnExecution& execution : take_executions()) client_->client().on_execution(execution, Clock::now());
+        for (const OwnExecution& execution : take_executions()) client_->proxy().on_execution(execution, Clock::now());
         note_window(client_->chain().latest().configuration);
         if (has_quorum()) had_quorum_at_ = Clock::now();
         if (!reaches_quorum()) probe_through_relay();
@@ -240,7 +240,7 @@ class Client::Inner {
 
   // How long an idle client sleeps. Briefly while a link is not open, as a handshake needs several turns of the loop.
   std::chrono::milliseconds idle_pause() {
-    const bool is_connected = client_->transport().open_links().count() >= client_->chain().latest().configuration.quorums().n;
+    const bool is_connected = client_->links().open_links().count() >= client_->quorums().n;
     return std::chrono::milliseconds(is_connected ? 500 : 50);
   }
 
@@ -281,14 +281,14 @@ class Client::Inner {
   // Without a quorum, requests are not sent at all. Their callers then know for sure that nothing has happened.
   bool has_quorum() { return reaches_quorum() || Clock::now() < probe_answered_at_ + 2 * kProbeInterval; }
   bool reaches_quorum() {
-    return client_->transport().open_links().count() >= client_->chain().latest().configuration.quorums().quorum;
+    return client_->links().open_links().count() >= client_->quorums().quorum;
   }
 
   // Under Raft, one replica is enough if it relays to a quorum. A request without effect tests whether it does.
   void probe_through_relay() {
     const Clock::time_point now = Clock::now();
     if (now < next_probe_ || (!has_quorum() && now < had_quorum_at_ + kOpenLinks)) return;
-    if (client_->transport().open_links().count() == 0 || client_->chain().latest().configuration.quorums().weak > 1) return;
+    if (client_->links().open_links().count() == 0 || client_->quorums().weak > 1) return;
     if (const std::lock_guard lock(mutex_); waiting_.empty()) return;
     next_probe_ = now + kProbeInterval;
     std::vector<Bytes> probe{booking::encode(booking::ShowEpoch{})};

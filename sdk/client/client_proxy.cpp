@@ -10,6 +10,8 @@
 namespace breakwater {
 
 namespace {
+using Outcome = ReplicaLinks::Outcome;
+
 constexpr auto kLeaderSearchPause = std::chrono::milliseconds(100);  // between two searches for the leader
 constexpr auto kShortestWaitForRepliers = std::chrono::milliseconds(50);
 
@@ -49,11 +51,11 @@ std::optional<Receipt> make_receipt(const Request& request, const std::vector<Re
 }  // namespace
 
 ClientProxy::ClientProxy(ClientIdentity identity, std::unique_ptr<RoutingPolicy> routing_policy,
-                         ClientTransport& transport, Signer& signer)
+                         ReplicaLinks& links, Signer& signer)
     : identity_(identity),
       routing_policy_(std::move(routing_policy)),
       quorums_(routing_policy_->quorums()),
-      transport_(transport),
+      links_(links),
       signer_(signer) {}
 
 void ClientProxy::want_receipts(const Roster& roster, const SignatureChecker& checker, Clock::duration timeout,
@@ -80,6 +82,7 @@ void ClientProxy::follow(std::unique_ptr<RoutingPolicy> routing_policy, Clock::t
   for (auto& [number, pending] : pending_) {
     sign_and_encode(pending);
     pending.replies.clear();
+    pending.proved.reset();
     broadcast(pending);
   }
   timer_.forget_leader(now);
@@ -91,6 +94,7 @@ void ClientProxy::sign_and_encode(Pending& pending) {
     pending.request.signature = signer_.sign(request_statement(identity_.cluster, pending.request));
   }
   pending.frame = encode_frame(pending.request);
+  if (on_request) on_request(pending.request);
 }
 
 // Returns the highest number that a weak quorum claims or exceeds, or 0 if fewer replicas have made a claim.
@@ -111,7 +115,10 @@ void ClientProxy::announce() {
   announce_again();
 }
 
-void ClientProxy::announce_again() { send_to_all(encode_frame(StatusQuery{false, {}, session_})); }
+void ClientProxy::announce_again() {
+  is_announced_ = true;
+  send_to_all(encode_frame(StatusQuery{false, {}, session_}));
+}
 
 std::optional<RequestNumber> ClientProxy::spent(bool has_waited) const {
   const bool trusts_one = has_waited && quorums_.weak == 1;
@@ -144,8 +151,8 @@ Bytes ClientProxy::take_acknowledgements(RequestNumber next) {
   return distances;
 }
 
-void ClientProxy::enable_request_auths() {
-  if (routing_policy_->sends_request_auths()) auth_sender_.emplace(transport_, quorums_);
+void ClientProxy::enable_request_auths(const std::function<std::uint64_t()>& random) {
+  if (routing_policy_->sends_request_auths()) auth_sender_.emplace(links_, quorums_, random);
 }
 
 void ClientProxy::send_first_time(Pending& pending, Clock::time_point now) {
@@ -160,18 +167,21 @@ void ClientProxy::send_first_time(Pending& pending, Clock::time_point now) {
 }
 
 void ClientProxy::receive(Clock::time_point now) {
-  transport_.poll(std::chrono::milliseconds(0), [&](ReplicaId from, ByteView frame) {
-    if (is_chain_frame(frame)) return handle_chain_frame(from, frame);
-    auto answer = decode_answer_frame(frame);
-    if (!answer) return;  // ignore a malformed answer
-    if (Reply* reply = std::get_if<Reply>(&*answer)) {
-      on_reply(from, std::move(*reply), now);
-    } else if (const auto* report = std::get_if<StatusReport>(&*answer); report != nullptr && report->replica == from) {
-      note_view(from, report->view, now);
-      last_requests_[from] = report->last_request;
-      if (routing_policy_->heard(from, *report)) redirect();
-    }
-  });
+  links_.poll(now, {}, [this, now](ReplicaId from, ByteView frame) { return on_frame(from, frame, now); });
+}
+
+Outcome ClientProxy::on_frame(ReplicaId from, ByteView frame, Clock::time_point now) {
+  if (is_chain_frame(frame)) return handle_chain_frame(from, frame);
+  auto answer = decode_answer_frame(frame);
+  if (!answer) return Outcome::no_progress;
+  if (Reply* reply = std::get_if<Reply>(&*answer)) return on_reply(from, std::move(*reply), now);
+
+  if (const auto* report = std::get_if<StatusReport>(&*answer); report != nullptr && report->replica == from) {
+    note_view(from, report->view, now);
+    last_requests_[from] = report->last_request;
+    if (routing_policy_->heard(from, *report)) redirect();
+  }
+  return Outcome::no_progress;
 }
 
 void ClientProxy::note_view(ReplicaId from, ViewNumber view, Clock::time_point now) {
@@ -183,38 +193,46 @@ void ClientProxy::note_view(ReplicaId from, ViewNumber view, Clock::time_point n
   timer_.forget_leader(now);
 }
 
-void ClientProxy::handle_chain_frame(ReplicaId from, ByteView frame) {
+Outcome ClientProxy::handle_chain_frame(ReplicaId from, ByteView frame) {
   const auto body = decode_chain_frame(frame);
-  if (!body) return;
-  if (const auto* chain = std::get_if<ChainResponse>(&*body); chain && on_reconfigurations) on_reconfigurations(*chain);
+  if (!body) return Outcome::no_progress;
   if (const auto* report = std::get_if<GroupReport>(&*body); report != nullptr && on_report) on_report(from, *report);
+  const auto* chain = std::get_if<ChainResponse>(&*body);
+  return chain != nullptr && on_reconfigurations ? on_reconfigurations(*chain) : Outcome::no_progress;
 }
 
-void ClientProxy::on_reply(ReplicaId from, Reply reply, Clock::time_point now) {
+Outcome ClientProxy::on_reply(ReplicaId from, Reply reply, Clock::time_point now) {
   // The connection authenticates the sender, so ignore a reply that names another replica.
-  if (reply.replica != from || reply.client != identity_.id) return;
+  if (reply.replica != from || reply.client != identity_.id) return Outcome::no_progress;
   note_view(from, reply.view, now);
   if (routing_policy_->heard(from, reply)) redirect();
   const auto it = pending_.find(reply.number);
-  if (it == pending_.end()) return;
+  if (it == pending_.end()) return Outcome::no_progress;
   Pending& pending = it->second;
   const bool is_outcome = reply.status != ReplyStatus::overloaded && reply.status != ReplyStatus::redirected;
-  if (reply.request != pending.request.digest || !is_outcome) return;
+  if (reply.request != pending.request.digest || !is_outcome) return Outcome::no_progress;
   const auto previous = pending.replies.find(from);
   // A restarted replica may repeat its reply without the proof. Keep the earlier reply, which has the proof.
   const bool adds_nothing = previous != pending.replies.end() && agree(previous->second, reply) &&
                             previous->second.signed_reply && !reply.signed_reply;
-  if (adds_nothing) return;
+  if (adds_nothing) return Outcome::no_progress;
+
+  // The proof is checked now and only once, so that its sender pays for the check.
+  const ReceiptsWanted* const wanted = receipt_for(reply);
+  pending.proved.set(from.value, wanted != nullptr && has_good_proof(reply, wanted->roster, wanted->checker));
   const Reply last = pending.replies.insert_or_assign(from, std::move(reply)).first->second;
 
   if (is_complete(pending, last, now)) {
     if (auth_sender_) note_repliers(pending, now);
     finish(pending, std::move(*pending.outcome), last.results, now);
-  } else if (pending.asks_few && !pending.was_broadcast) {
+    return Outcome::progress;
+  }
+  if (pending.asks_few && !pending.was_broadcast) {
     const auto wait = std::max<Clock::duration>(now - pending.started, kShortestWaitForRepliers);
     pending.replies_due = std::min(pending.replies_due, now + wait);
     next_replies_due_ = std::min(next_replies_due_, pending.replies_due);
   }
+  return Outcome::no_progress;
 }
 
 // Tells the AuthSender who replied, and the smallest slot size that they report, which no liar can inflate.
@@ -261,9 +279,20 @@ void ClientProxy::finish(const Pending& pending, RequestOutcome outcome, const R
     if (auth_sender_) auth_sender_->suspend(now);
   }
   if (number == first_outstanding()) timer_.stop(now, pending.was_broadcast);
+  std::size_t result_bytes = 0;
+  for (const Bytes& result : outcome.results) result_bytes += sizeof(std::uint32_t) + result.size();
+  refund_replies(result_bytes);
+
   pending.done(std::move(outcome));
   pending_.erase(number);
   if (!pending_.empty()) timer_.start(now);
+}
+
+// Call when a request has ended. Each replica gets back the tokens for its reply, which may yet come, and for one copy.
+void ClientProxy::refund_replies(std::size_t result_bytes) {
+  constexpr std::size_t kMostBytesBesideResults = 1024;
+  const InputWork reply{kMostBytesBesideResults + result_bytes, receipts_wanted_.empty() ? 0U : 1U};
+  links_.refund(2 * reply.price());
 }
 
 // True if the request has its outcome now, and its receipt if one is wanted.
@@ -276,7 +305,7 @@ bool ClientProxy::is_complete(Pending& pending, const Reply& last, Clock::time_p
   for (const auto& [replica, reply] : pending.replies) {
     if (!agree(reply, pending.agreed)) continue;
     pending.outcome->replicas.push_back(replica);
-    if (has_good_proof(reply, wanted->roster, wanted->checker)) proved.push_back(reply);
+    if (pending.proved[replica.value]) proved.push_back(reply);
   }
   pending.outcome->signed_replies = proved.size();
   pending.outcome->receipt = make_receipt(pending.request, proved, wanted->signers, wanted->roster);
@@ -317,6 +346,13 @@ void ClientProxy::drive(Clock::time_point now) {
   if (timer_.is_expired(now)) on_timer(now);
 }
 
+ClientProxy::Clock::time_point ClientProxy::due() const {
+  if (links_.closed_links() != closed_links_) return {};
+  if (pending_.empty()) return links_.due();
+  const Clock::time_point search = routing_policy_->is_searching_leader() ? next_leader_search_ : next_deadline_;
+  return std::min({links_.due(), next_deadline_, next_replies_due_, timer_.expiry(), search});
+}
+
 void ClientProxy::on_timer(Clock::time_point now) {
   const Pending& oldest = pending_.begin()->second;
   if (!oldest.outcome && !timer_.is_early()) routing_policy_->timed_out();
@@ -333,6 +369,7 @@ void ClientProxy::give_up_late_requests(Clock::time_point now) {
   }
   for (const RequestNumber number : given_up) {
     const auto node = pending_.extract(number);
+    refund_replies(0);
     RequestOutcome unknown;
     unknown.number = number;
     unknown.view = current_view();
@@ -346,13 +383,16 @@ void ClientProxy::send_to_leader(Pending& pending) {
   const std::optional<ReplicaId> choice = routing_policy_->presumed_leader(current_view());
   if (!choice || closed_links_[choice->value]) return broadcast(pending);
   sole_receivers_.set(choice->value);
-  transport_.send(*choice, pending.frame);
+  links_.send(*choice, pending.frame);
 }
 
 // A request that went to only one replica may be lost when that link closes, so resend it without waiting for the
 // timer. A backup never gets such a request, so it cannot cause retransmissions by closing its link again and again.
 void ClientProxy::watch_links(Clock::time_point now) {
-  const ReplicaSet before = std::exchange(closed_links_, transport_.closed_links());
+  links_.watch(now);
+  if (const ReplicaSet reopened = links_.take_reopened(); reopened.any()) resume_on(reopened);
+
+  const ReplicaSet before = std::exchange(closed_links_, links_.closed_links());
   const ReplicaSet newly_closed = closed_links_ & ~before;
   if (newly_closed.none()) return;
 
@@ -363,6 +403,15 @@ void ClientProxy::watch_links(Clock::time_point now) {
   if ((sole_receivers_ & newly_closed).none()) return;
   sole_receivers_ &= ~newly_closed;
   broadcast_pending();
+}
+
+// Tells each of these replicas on which connection to reply, and repeats what the old connection may have lost.
+void ClientProxy::resume_on(const ReplicaSet& reopened) {
+  for (const ReplicaId id : quorums_.ids()) {
+    if (!reopened[id.value]) continue;
+    if (is_announced_) links_.send(id, encode_frame(StatusQuery{false, {}, session_}));
+    for (const auto& [number, pending] : pending_) links_.send(id, pending.frame);
+  }
 }
 
 // The election after a closed link takes only a few ticks, so the first pauses are short.
@@ -384,7 +433,7 @@ void ClientProxy::broadcast_pending() {
 }
 
 void ClientProxy::send_to_all(const Bytes& frame) {
-  for (const ReplicaId id : quorums_.ids()) transport_.send(id, frame);
+  for (const ReplicaId id : quorums_.ids()) links_.send(id, frame);
 }
 
 }  // namespace breakwater

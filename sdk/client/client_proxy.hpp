@@ -10,7 +10,7 @@
 #include "crypto/receipt.hpp"
 #include "crypto/signer.hpp"
 #include "net/codec/client.hpp"
-#include "net/transport/transport.hpp"
+#include "net/transport/replica_links.hpp"
 #include "replica/reconfig/codec/codec.hpp"
 #include "replica/routing_policy.hpp"
 #include "sdk/client/auth_sender.hpp"
@@ -42,14 +42,14 @@ struct ClientIdentity {
 // Sends one client's requests; several may be outstanding. A request goes to the presumed primary or leader. When the
 // RetransmissionTimer expires, all waiting requests go to all replicas (OSDI '99, section 4.1).
 //
-// The caller passes in the time. One thread. The transport and the signer must outlive the client.
+// The caller passes in the time. One thread. The links and the signer must outlive the client.
 class ClientProxy {
  public:
   using Clock = std::chrono::steady_clock;
   using Done = std::function<void(RequestOutcome)>;
 
   // `routing_policy` must match the group's engine and size.
-  ClientProxy(ClientIdentity identity, std::unique_ptr<RoutingPolicy> routing_policy, ClientTransport& transport,
+  ClientProxy(ClientIdentity identity, std::unique_ptr<RoutingPolicy> routing_policy, ReplicaLinks& links,
               Signer& signer);
 
   // From now on, an executed request is done only when `signers` agreeing replies are validly signed: f+1, or 0 for an
@@ -60,13 +60,16 @@ class ClientProxy {
                      SequenceNumber base, std::size_t signers);
 
   // Until the next follow(), tells the backups of each request (AuthSender), so that they need not check its signature.
-  void enable_request_auths();
+  void enable_request_auths(const std::function<std::uint64_t()>& random);
 
   // receive() calls these with what a replica says about later configurations. The content is not checked yet.
-  std::function<void(const ChainResponse&)> on_reconfigurations;
+  std::function<ReplicaLinks::Outcome(const ChainResponse&)> on_reconfigurations;
   std::function<void(ReplicaId, const GroupReport&)> on_report;
-  void handle_chain_frame(ReplicaId from, ByteView frame);  // for callers that poll the transport themselves
-  // Continues in another configuration, and resends all waiting requests. The transport must be switched already.
+  // For callers that poll the links themselves.
+  ReplicaLinks::Outcome handle_chain_frame(ReplicaId from, ByteView frame);
+  // Optional. Called whenever a request has been made and signed, before it is sent.
+  std::function<void(const Request&)> on_request;
+  // Continues in another configuration, and resends all waiting requests. The links must be switched already.
   void follow(std::unique_ptr<RoutingPolicy> routing_policy, Clock::time_point now);
 
   // Makes this client known to all replicas, so that each can answer it, and asks them for their view and for spent().
@@ -94,11 +97,12 @@ class ClientProxy {
   void on_execution(const OwnExecution& execution, Clock::time_point now);
   // Resends waiting requests and gives up those that timed out. It is cheap; call it every few milliseconds.
   void drive(Clock::time_point now);
+  // When drive() next has work, if nothing arrives. The time may be in the past.
+  Clock::time_point due() const;
 
   std::size_t outstanding() const { return pending_.size(); }
   // The lowest number of an outstanding request, or 0.
   RequestNumber first_outstanding() const { return pending_.empty() ? RequestNumber() : pending_.begin()->first; }
-  ClientTransport& transport() { return transport_; }
 
  private:
   struct Pending {
@@ -110,6 +114,7 @@ class ClientProxy {
     bool asks_few = false;                                     // only f+1 replicas were asked to reply
     Clock::time_point replies_due = Clock::time_point::max();  // when to ask all replicas, if those f+1 stay silent
     std::map<ReplicaId, Reply> replies;
+    ReplicaSet proved;  // the replicas whose entry in `replies` has a good proof; kept only for a receipt
     std::optional<RequestOutcome> outcome;  // once set, the request only waits for a receipt
     Reply agreed;                           // what f+1 said, once `outcome` is known
   };
@@ -122,9 +127,11 @@ class ClientProxy {
   const ReceiptsWanted* receipt_for(const Reply& agreed) const;
   Bytes take_acknowledgements(RequestNumber next);
   void sign_and_encode(Pending& pending);
-  void on_reply(ReplicaId from, Reply reply, Clock::time_point now);
+  ReplicaLinks::Outcome on_frame(ReplicaId from, ByteView frame, Clock::time_point now);
+  ReplicaLinks::Outcome on_reply(ReplicaId from, Reply reply, Clock::time_point now);
   bool is_complete(Pending& pending, const Reply& last, Clock::time_point now);
   void finish(const Pending& pending, RequestOutcome outcome, const Results& results, Clock::time_point now);
+  void refund_replies(std::size_t result_bytes);
   bool is_agreed(Pending& pending, const Reply& last, Clock::time_point now);
   void give_up_late_requests(Clock::time_point now);
   void on_timer(Clock::time_point now);
@@ -137,6 +144,7 @@ class ClientProxy {
   void send_to_leader(Pending& pending);
   void redirect();
   void watch_links(Clock::time_point now);
+  void resume_on(const ReplicaSet& reopened);
   Clock::duration leader_search_pause(Clock::time_point now) const;
   template <class Number>
   Number weak_quorum_value(const std::map<ReplicaId, Number>& claimed) const;
@@ -145,9 +153,10 @@ class ClientProxy {
 
   ClientIdentity identity_;
   SessionId session_ = kSharedSession;
+  bool is_announced_ = false;
   std::unique_ptr<RoutingPolicy> routing_policy_;
   Quorums quorums_;
-  ClientTransport& transport_;
+  ReplicaLinks& links_;
   Signer& signer_;
   std::map<SequenceNumber, ReceiptsWanted> receipts_wanted_;  // by the `base` of want_receipts()
   std::map<RequestNumber, Pending> pending_;

@@ -26,7 +26,8 @@ class RetransmissionTimer {
   // Stops the timer when the oldest request has its outcome. `was_broadcast`: that request has gone to all replicas.
   void stop(Clock::time_point now, bool was_broadcast);
 
-  bool is_expired(Clock::time_point now) const { return started_ && now >= last_sent_ + length(); }
+  Clock::time_point expiry() const { return started_ ? last_sent_ + length() : Clock::time_point::max(); }
+  bool is_expired(Clock::time_point now) const { return now >= expiry(); }
   // The caller has sent its requests again, because the timer expired. The timeout doubles, up to twice
   // kMaxFirstTimeout. `was_broadcast` tells whether the oldest had gone to all replicas before.
   void back_off(Clock::time_point now, bool was_broadcast);

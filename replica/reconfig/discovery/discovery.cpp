@@ -1,5 +1,7 @@
 #include "replica/reconfig/discovery/discovery.hpp"
 
+#include <tuple>
+
 #include "crypto/hash/digest.hpp"
 #include "replica/reconfig/codec/codec.hpp"
 
@@ -18,32 +20,40 @@ std::map<ReplicaId, ClientTransportConfig::Server> servers_of(const Configuratio
   return servers;
 }
 
-Discovery::Discovery(const Chain& chain, Asks whom, const TransportLimits& limits, const OpenClientTransport& open)
-    : question_(encode_chain_frame(ChainRequest{chain.latest().name})) {
-  constexpr int kQuestionsQueued = 16;
-  const Configuration& latest = chain.latest().configuration;
-  ClientTransportConfig config{nullptr, anonymous_keys(chain.group()), servers_of(latest), limits};
-  config.limits.high_water_mark = kQuestionsQueued;
-  for (auto& [id, server] : config.servers) {
-    server.accepts_any_key = whom == Asks::anybody;
-    asked_.push_back(id);
-  }
-  transport_ = open(std::move(config)).value_or(nullptr);
+Bytes chain_question(const ChainEntry& known) { return encode_chain_frame(ChainRequest{known.name}); }
+
+ReplicaLinks::Outcome follow_answer(Chain& chain, const ChainResponse& answer) {
+  const std::size_t before = chain.entries().size();
+  std::ignore = chain.follow(answer.reconfigurations);
+  return chain.entries().size() > before ? ReplicaLinks::Outcome::progress : ReplicaLinks::Outcome::no_progress;
 }
 
-void Discovery::poll(Clock::time_point now, std::chrono::milliseconds timeout,
-                     const std::function<void(ReplicaId, const ChainResponse&)>& on_answer) {
+void Discovery::start(const Chain& chain, Clock::time_point now) {
+  constexpr int kQuestionsQueued = 16;
+  ClientTransportConfig config{nullptr, anonymous_keys(chain.group()), servers_of(chain.latest().configuration), limits_};
+  config.limits.high_water_mark = kQuestionsQueued;
+  asked_.clear();
+  for (auto& [id, server] : config.servers) {
+    server.accepts_any_key = whom_ == Asks::anybody;
+    asked_.push_back(id);
+  }
+
+  question_ = chain_question(chain.latest());
+  next_question_ = now;
+  std::ignore = links_.open(std::move(config), question_, now);  // the owner tries again later
+}
+
+void Discovery::poll(Clock::time_point now, std::chrono::milliseconds timeout, const OnAnswer& on_answer) {
   constexpr std::chrono::milliseconds kQuestionInterval{250};
-  if (transport_ == nullptr) return;
+  if (!is_running()) return;
   if (now >= next_question_) {
-    for (const ReplicaId id : asked_) transport_->send(id, question_);
+    for (const ReplicaId id : asked_) links_.send(id, question_);
     next_question_ = now + kQuestionInterval;
   }
-  std::set<ReplicaId> heard;  // take one answer per peer, so that none can keep the caller checking signatures
-  transport_->poll(timeout, [&](ReplicaId from, ByteView frame) {
-    if (!heard.insert(from).second) return;
+  links_.poll(now, timeout, [&](ReplicaId from, ByteView frame) {
     const auto body = decode_chain_frame(frame);
-    if (const auto* answer = body ? std::get_if<ChainResponse>(&*body) : nullptr) on_answer(from, *answer);
+    const auto* answer = body ? std::get_if<ChainResponse>(&*body) : nullptr;
+    return answer != nullptr ? on_answer(from, *answer) : ReplicaLinks::Outcome::no_progress;
   });
 }
 

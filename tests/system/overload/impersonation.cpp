@@ -95,15 +95,15 @@ class FarBehind final : public Impersonator {
   // Each request has the maximum size and changes nothing. Returns the slot of the first request.
   static SequenceNumber fill_slots(const ClusterDir& cluster, const std::string& name) {
     ClusterClient desk(cluster, name);
-    desk.client().announce();
+    desk.proxy().announce();
     const std::vector<Bytes> commands(kCommands, bench::Workload{kCommandBytes}.command(0));
     SequenceNumber first(UINT64_MAX);
     for (std::uint64_t i = 1; i <= kLargeRequests; ++i) {
-      desk.client().submit(RequestNumber(i), commands, ClientProxy::Clock::now(), kPatience,
+      desk.proxy().submit(RequestNumber(i), commands, ClientProxy::Clock::now(), kPatience,
                            [&](const RequestOutcome& outcome) {
                              if (outcome.status) first = std::min(first, outcome.sequence);
                            });
-      while (desk.client().outstanding() > 0) poll_clients({&desk});
+      while (desk.proxy().outstanding() > 0) poll_clients({&desk});
     }
     if (first.value == UINT64_MAX) throw UserError("the group did not take the attacker's requests");
     return first;

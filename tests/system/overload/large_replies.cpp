@@ -11,7 +11,7 @@ const std::string kListedVoyage = "Leviathan";
 // Opens a voyage whose suites have such long names that a page of its listing has 130 KB.
 void open_large_voyage(const ClusterDir& cluster) {
   ClusterClient client(cluster, "operator");
-  client.client().announce();
+  client.proxy().announce();
   const booking::Open open{kListedVoyage, std::string(58, 'C'), booking::kSuitesPerPage, {}};
   bool is_open = false;
   client.submit({booking::encode(open)}, kPatience,
