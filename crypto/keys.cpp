@@ -5,9 +5,9 @@
 #include <algorithm>
 
 #include "core/assert.hpp"
+#include "core/work_meter.hpp"
 #include "crypto/hash/digest.hpp"
 #include "crypto/memoization.hpp"
-#include "core/work_meter.hpp"
 
 namespace breakwater {
 

@@ -98,9 +98,7 @@ bool OperatorSession::approve_unless_ended(const Proposal& proposal) {
                   command_for(cluster_.dir, fmt::format("group approve {} --as NAME", short_name(proposal)))));
 }
 
-void OperatorSession::send(ReplicaId to, const GroupQuery& question) {
-  client_.send(to, encode_chain_frame(question));
-}
+void OperatorSession::send(ReplicaId to, const GroupQuery& question) { client_.send(to, encode_chain_frame(question)); }
 
 GroupReports OperatorSession::ask(const GroupQuery& question, std::chrono::milliseconds timeout) {
   constexpr std::chrono::milliseconds kGraceAfterQuorum{1500}, kQueryInterval{500};

@@ -93,7 +93,7 @@ void MeasuredGroup::take_turn(bench::Measurement& measured) {
     slow_down_links(cluster_, bench_case);
   }
   if (is_first) load_->open_first_voyage();
-  meter_.start(replicas_ ? replicas_->processes() : WorkMeter::Processes());
+  meter_.start(replicas_ ? replicas_->processes() : GroupMeter::Processes());
   if (is_placed_now) placed_in_ = latest_view(meter_.reports());
   const std::uint64_t booked = load_->expected_answers();
 

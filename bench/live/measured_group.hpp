@@ -51,7 +51,7 @@ class MeasuredGroup {
   const ClusterDir cluster_;
   std::optional<LiveGroup> replicas_;  // of a fresh group
   std::optional<BenchLoad> load_;
-  WorkMeter meter_{cluster_};
+  GroupMeter meter_{cluster_};
   std::optional<ViewNumber> placed_in_;  // with regions: the view whose leader was put in the first region
 };
 

@@ -69,11 +69,11 @@ void StatusSampler::receive() {
   for (auto& [id, report] : poll_reports(client_, kNoWait)) latest_[id] = std::move(report);
 }
 
-WorkMeter::WorkMeter(const ClusterDir& cluster)
+GroupMeter::GroupMeter(const ClusterDir& cluster)
     : cluster_(cluster), sampler_(cluster), reporting_(cluster.config.replicas.size()) {}
 
 // Reads all counters. It waits only for as many replicas as answered last time, so a dead one costs one timeout.
-WorkMeter::Reading WorkMeter::read() {
+GroupMeter::Reading GroupMeter::read() {
   using namespace std::chrono_literals;
   const auto deadline = std::chrono::steady_clock::now() + 5s;
   sampler_.ask();
@@ -99,13 +99,13 @@ WorkMeter::Reading WorkMeter::read() {
   return reading;
 }
 
-void WorkMeter::start(Processes processes) {
+void GroupMeter::start(Processes processes) {
   processes_ = std::move(processes);
   if (!processes_.empty()) reporting_ = std::min(reporting_, processes_.size());
   before_ = read();
 }
 
-bench::Work WorkMeter::stop() {
+bench::Work GroupMeter::stop() {
   after_ = read();
   bench::Work work{.own_us = after_.clients_us - before_.clients_us,
                    .machine_us = after_.machine_us - before_.machine_us,
@@ -124,7 +124,7 @@ bench::Work WorkMeter::stop() {
   return work;
 }
 
-bench::GroupHealth WorkMeter::health() const {
+bench::GroupHealth GroupMeter::health() const {
   bench::GroupHealth health{.unreported_replicas = cluster_.config.replicas.size()};
   std::set<std::uint64_t> executed;
   for (const auto& [id, report] : after_.reports) {

@@ -28,12 +28,12 @@ class StatusSampler {
 };
 
 // One thread. Its functions throw ExperimentFailed when interrupted.
-class WorkMeter {
+class GroupMeter {
  public:
   using Processes = std::map<ReplicaId, pid_t>;  // the replicas' process ids, if the benchmark started them
 
   // `cluster` must outlive it. Throws UserError.
-  explicit WorkMeter(const ClusterDir& cluster);
+  explicit GroupMeter(const ClusterDir& cluster);
 
   // Call these two while nothing is in flight. stop() returns the work since start(), without `bookings`.
   void start(Processes processes);

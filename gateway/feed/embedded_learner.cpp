@@ -121,8 +121,7 @@ class EmbeddedLearner::Worker final : public ReplicaObserver {
     const auto code = node.run();
 
     if (code && *code == Node::kOpenStoreAgain) files_.note_write_failed();
-    if (reconfigurator.lacks_protocol_version() ||
-        host.with_other_settings.size() > host.latest().quorums().f)
+    if (reconfigurator.lacks_protocol_version() || host.with_other_settings.size() > host.latest().quorums().f)
       fault_on_error_ = Fault::other_settings;
     if (!code) throw UserError(code.error().message + "; trying again");
     if (*code != 0) throw UserError("the learner has stopped, and starts again");

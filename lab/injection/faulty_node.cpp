@@ -192,7 +192,8 @@ void FaultyNode::count_rejected(RejectReason reason) { parts_->reconfigurator.re
 void FaultyNode::receive(const FromReplica& from, ByteView frame, const ReplicaHandler& next) {
   if (awaits_rules_) {
     const Configuration& group = parts_->host.latest();
-    const bool may_ask_for_vote = group.descriptor().elects_leader && from.replica == group.first && parts_->store.was_blank();
+    const bool may_ask_for_vote =
+        group.descriptor().elects_leader && from.replica == group.first && parts_->store.was_blank();
     if (may_ask_for_vote && !decode_hint_frame(frame) && early_frames_.size() < kMaxEarlyFrames)
       early_frames_.emplace_back(from, Bytes(frame.begin(), frame.end()));
     return;

@@ -69,8 +69,9 @@ class FaultyNode final : public NodePlugin, private MessageSender, private Frame
   std::string strategy_, scenario_;  // the texts that were last set
   // True while a replica that a scenario controls has no rules yet. Until then it gets no request and no peer's frame.
   bool awaits_rules_ = is_controlled_;
-  std::vector<std::pair<FromReplica, Bytes>> early_frames_;  // vote requests of the first leader that came before the scenario's rules
-  bool is_running_ = false;          // Node::run() has begun
+  std::vector<std::pair<FromReplica, Bytes>>
+      early_frames_;         // vote requests of the first leader that came before the scenario's rules
+  bool is_running_ = false;  // Node::run() has begun
   // Whether the replica was told to lie, or ran a mutant, in this configuration. Both outlast a restart.
   bool was_byzantine_ = false, was_mutant_ = false;
   adversary::ReplicaFaults faults_{self_};

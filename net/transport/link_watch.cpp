@@ -37,7 +37,8 @@ LinkWatch::Actions LinkWatch::check(const ReplicaSet& open, Clock::time_point no
         ++link.unanswered;
       } else {
         actions.replace.set(peer.value);
-        link = {.next_ping = now + kFirstPingAfter, .replaced_at = now, .allowed = std::min(2 * link.allowed, kMostPings)};
+        link = {
+            .next_ping = now + kFirstPingAfter, .replaced_at = now, .allowed = std::min(2 * link.allowed, kMostPings)};
       }
     }
     due_ = std::min(due_, link.next_ping);

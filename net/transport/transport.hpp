@@ -64,13 +64,13 @@ struct FromReplica {
 // leave out the overhead of TLS.
 struct TransportCounters {
   std::uint64_t frames_in = 0, frames_out = 0, bytes_in = 0, bytes_out = 0;
-  std::uint64_t writes = 0;                      // socket writes; each carries one or more frames
-  std::uint64_t refused_handshakes = 0;          // not TLS 1.3, no certificate, or a key that is not admitted
-  std::uint64_t malformed_frames = 0;            // too large, or not authentic; each ended its connection
-  std::uint64_t dropped_sends = 0;               // frames: too large, no connection, or at the high-water mark
-  std::uint64_t unread_sends = 0;                // frames dropped because the receiver reads too slowly
-  std::uint64_t displaced_connections = 0;       // closed by disconnect(), or to stay within a limit
-  std::uint64_t early_anonymous_frames = 0;      // dropped because an anonymous peer asked too often
+  std::uint64_t writes = 0;                  // socket writes; each carries one or more frames
+  std::uint64_t refused_handshakes = 0;      // not TLS 1.3, no certificate, or a key that is not admitted
+  std::uint64_t malformed_frames = 0;        // too large, or not authentic; each ended its connection
+  std::uint64_t dropped_sends = 0;           // frames: too large, no connection, or at the high-water mark
+  std::uint64_t unread_sends = 0;            // frames dropped because the receiver reads too slowly
+  std::uint64_t displaced_connections = 0;   // closed by disconnect(), or to stay within a limit
+  std::uint64_t early_anonymous_frames = 0;  // dropped because an anonymous peer asked too often
 };
 
 // Returns "tcp://host:port", with an IPv6 address in brackets. It does not check `host`. Any thread.

@@ -16,11 +16,11 @@ bool is_end_certificate(const Reconfiguration& reconfiguration, const Configurat
   if (reconfiguration.votes.size() < needed) return false;
   const Digest name = reconfiguration.name();
   return std::ranges::all_of(reconfiguration.votes, [&](const auto& vote) {
-           const Member* const signer = ending.member(ReplicaId(vote.first));
-           if (signer == nullptr) return false;
-           const Statement statement = end_statement(reconfiguration.previous, signer->id, reconfiguration.slot, name);
-           return verify_ed25519(signer->key, statement.encode(), vote.second);
-         });
+    const Member* const signer = ending.member(ReplicaId(vote.first));
+    if (signer == nullptr) return false;
+    const Statement statement = end_statement(reconfiguration.previous, signer->id, reconfiguration.slot, name);
+    return verify_ed25519(signer->key, statement.encode(), vote.second);
+  });
 }
 
 void encode_content(Writer& out, const Reconfiguration& reconfiguration) {

@@ -280,9 +280,7 @@ class Client::Inner {
 
   // Without a quorum, requests are not sent at all. Their callers then know for sure that nothing has happened.
   bool has_quorum() { return reaches_quorum() || Clock::now() < probe_answered_at_ + 2 * kProbeInterval; }
-  bool reaches_quorum() {
-    return client_->links().open_links().count() >= client_->quorums().quorum;
-  }
+  bool reaches_quorum() { return client_->links().open_links().count() >= client_->quorums().quorum; }
 
   // Under Raft, one replica is enough if it relays to a quorum. A request without effect tests whether it does.
   void probe_through_relay() {

@@ -50,8 +50,8 @@ std::optional<Receipt> make_receipt(const Request& request, const std::vector<Re
 }
 }  // namespace
 
-ClientProxy::ClientProxy(ClientIdentity identity, std::unique_ptr<RoutingPolicy> routing_policy,
-                         ReplicaLinks& links, Signer& signer)
+ClientProxy::ClientProxy(ClientIdentity identity, std::unique_ptr<RoutingPolicy> routing_policy, ReplicaLinks& links,
+                         Signer& signer)
     : identity_(identity),
       routing_policy_(std::move(routing_policy)),
       quorums_(routing_policy_->quorums()),

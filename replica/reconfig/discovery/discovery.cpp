@@ -30,7 +30,8 @@ ReplicaLinks::Outcome follow_answer(Chain& chain, const ChainResponse& answer) {
 
 void Discovery::start(const Chain& chain, Clock::time_point now) {
   constexpr int kQuestionsQueued = 16;
-  ClientTransportConfig config{nullptr, anonymous_keys(chain.group()), servers_of(chain.latest().configuration), limits_};
+  ClientTransportConfig config{nullptr, anonymous_keys(chain.group()), servers_of(chain.latest().configuration),
+                               limits_};
   config.limits.high_water_mark = kQuestionsQueued;
   asked_.clear();
   for (auto& [id, server] : config.servers) {

@@ -100,9 +100,9 @@ class FarBehind final : public Impersonator {
     SequenceNumber first(UINT64_MAX);
     for (std::uint64_t i = 1; i <= kLargeRequests; ++i) {
       desk.proxy().submit(RequestNumber(i), commands, ClientProxy::Clock::now(), kPatience,
-                           [&](const RequestOutcome& outcome) {
-                             if (outcome.status) first = std::min(first, outcome.sequence);
-                           });
+                          [&](const RequestOutcome& outcome) {
+                            if (outcome.status) first = std::min(first, outcome.sequence);
+                          });
       while (desk.proxy().outstanding() > 0) poll_clients({&desk});
     }
     if (first.value == UINT64_MAX) throw UserError("the group did not take the attacker's requests");
