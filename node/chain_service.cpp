@@ -84,16 +84,7 @@ void ChainService::note_refused_keys(const GroupReport& report) {
 void ChainService::refuse(RejectReason reason) { parts_.reconfigurator.replica().count_rejected(reason); }
 
 void ChainService::tick() {
-  constexpr std::chrono::milliseconds kSaveInterval{250};
   const Clock::time_point now = parts_.clocks.steady();
-  if (now >= next_save_) {
-    next_save_ = now + kSaveInterval;
-    save();
-  }
-  run_discovery(now);
-}
-
-void ChainService::run_discovery(Clock::time_point now) {
   Reconfigurator& reconfigurator = parts_.reconfigurator;
   const std::size_t reached =
       parts_.host.transport().open_links().count() + (reconfigurator.member_role() == MemberRole::votes ? 1 : 0);
@@ -113,18 +104,6 @@ void ChainService::run_discovery(Clock::time_point now) {
   member_discovery_.poll(now, {}, [&](ReplicaId from, const ChainResponse& answer) {
     return reconfigurator.take(answer, from) ? progress : no_progress;
   });
-}
-
-void ChainService::save() {
-  const Chain& chain = parts_.reconfigurator.chain();
-  const std::pair known(chain.reconfigurations().size(), parts_.reconfigurator.replica().group().changes());
-  if (saved_ == known) return;
-
-  constexpr std::chrono::seconds kLockTimeout{0};  // votes must not wait for another writer of the file
-  const auto saved = update_cluster_config(parts_.cluster_file, chain, parts_.host.clients(), kLockTimeout);
-  if (!saved && saved.error().is_transient) return;
-  saved_ = known;
-  if (!saved) parts_.log.warn("{}; this replica goes on, because its store holds the chain", saved.error().message);
 }
 
 }  // namespace breakwater

@@ -1,5 +1,5 @@
-// Serves the chain of configurations in a replica process. It answers queries, looks for reconfigurations that the
-// replica has missed, and keeps cluster.toml up to date.
+// Serves the chain of configurations in a node. It answers queries, and looks for reconfigurations that the replica has
+// missed.
 #pragma once
 
 #include "node/node_parts.hpp"
@@ -22,8 +22,6 @@ class ChainService {
     member_discovery_.stop();
     reached_quorum_at_ = parts_.clocks.steady();
   }
-  // Writes the reconfigurations and clients that cluster.toml lacks. A failure is only logged.
-  void save();
 
  private:
   using Clock = std::chrono::steady_clock;
@@ -33,15 +31,14 @@ class ChainService {
   void count_newcomer_request(ClientId learner);
   void note_refused_keys(const GroupReport& report);
   void refuse(RejectReason reason);
-  void run_discovery(Clock::time_point now);
 
   const NodeParts& parts_;
   std::map<ReplicaId, std::uint64_t> catch_up_requests_;  // by newcomer (a replica that is about to join)
   std::string why_no_keys_;                               // why this replica offers no next keys, as last logged
-  Discovery any_discovery_{Discovery::Asks::anybody, parts_.cluster.limits};
-  Discovery member_discovery_{Discovery::Asks::members, parts_.cluster.limits};
-  Clock::time_point reached_quorum_at_ = parts_.clocks.steady(), next_save_;
-  std::pair<std::size_t, std::uint64_t> saved_{};  // the counts of reconfigurations and state changes at the last save
+  const OpenClientTransport open_ = std::bind_front(&Environment::open, &parts_.environment);
+  Discovery any_discovery_{Discovery::Asks::anybody, parts_.cluster.limits, open_};
+  Discovery member_discovery_{Discovery::Asks::members, parts_.cluster.limits, open_};
+  Clock::time_point reached_quorum_at_ = parts_.clocks.steady();
 };
 
 }  // namespace breakwater

@@ -14,12 +14,6 @@ namespace {
 // The time that a sender is charged for one signature check on a worker thread.
 std::chrono::nanoseconds verification_time() { return std::chrono::nanoseconds(InputWork{.signatures = 1}.price()); }
 
-InputWork work_for_hint(const Hint& hint, std::size_t bytes) {
-  constexpr std::size_t kBytesPerMac = 1000;  // receiving this many bytes costs as much as one MAC
-  if (const auto* auths = std::get_if<RelayedAuths>(&hint)) return {.bytes = bytes + kBytesPerMac * auths->size()};
-  return {.bytes = bytes, .answer_bytes = std::holds_alternative<Echo>(hint) ? bytes : 0};
-}
-
 }  // namespace
 
 // Hints are echoes (pings that measure the round trip) and request authenticators (MACs that spare a signature check).
@@ -33,6 +27,7 @@ void Node::on_hint(ReplicaId peer, const Hint& hint) {
 
 void Node::on_echo(ReplicaId peer, const Echo& echo) {
   timing_estimator_.take(peer, echo, parts_.clocks.steady());
+  if (echo.is_answer) link_watch_.answered(peer, parts_.clocks.steady());
   if (echo.state && quorums_.has(peer)) states_.heard(peer, *echo.state, replica_.executed());
   if (quorums_.has(peer)) parts_.metrics.disk().heard(peer, echo.sync_us);
   twins_.heard(peer, echo, parts_.clocks.steady());
@@ -83,24 +78,48 @@ void Node::on_relayed_auth(const RelayedAuth& auth) {
   if (!auth.must_reply) parts_.host.routes().waive(auth.client, auth.request.number);
 }
 
-void Node::enqueue(const Principal& principal, ByteView frame, ClientRoute route) {
+// Handles the frame, and charges its sender, if it is a hint.
+template <class Sender>
+bool Node::take_hint(const Sender& sender, const Principal& principal, ByteView frame, std::int64_t now_ns) {
+  const std::optional<Hint> hint = decode_hint_frame(frame);
+  if (!hint) return false;
+
+  WorkMeter meter;
+  on_hint(sender, *hint);
+  const std::size_t answer_bytes = std::holds_alternative<Echo>(*hint) ? frame.size() : 0;
+  admission_queue_.drain(principal, InputWork::measured(frame.size(), meter, answer_bytes), now_ns);
+  return true;
+}
+
+void Node::enqueue(const FromReplica& from, ByteView frame) {
+  const Principal peer = Principal::of(from.replica);
   const Clock::time_point arrival = parts_.clocks.steady();
-  if (principal.is_replica && quorums_.has(ReplicaId(principal.id))) member_heard_at_ = arrival;
   const std::int64_t now = nanoseconds(arrival.time_since_epoch());
-  if (!admission_queue_.admits(principal, frame.size(), now)) return;
-  if (const std::optional<Hint> hint = decode_hint_frame(frame)) {
-    if (principal.is_replica) on_hint(ReplicaId(principal.id), *hint);
-    else on_hint(FromClient{ClientId(principal.id), std::move(route)}, *hint);
-    return admission_queue_.drain(principal, work_for_hint(*hint, frame.size()), now);
+  if (!votes()) link_watch_.answered(from.replica, arrival);
+  if (!admission_queue_.admits(peer, frame.size(), now)) return;
+  if (!parts_.host.has_same_settings(from)) {
+    replica_.count_rejected(RejectReason::wrong_cluster);
+    return admission_queue_.drain(peer, {frame.size()}, now);
   }
+
+  if (quorums_.has(from.replica)) member_heard_at_ = arrival;
+  if (take_hint(from.replica, peer, frame, now)) return;
+
   // Drop votes that this replica cannot use yet, at no charge: the sender cannot know that it has not reconfigured.
   const bool expects_votes = votes() || parts_.reconfigurator.learner()->subscribes();
-  if (principal.is_replica && !expects_votes && !is_chain_frame(frame) && !is_transfer_frame(frame)) return;
-  admission_queue_.push(principal, {Bytes(frame.begin(), frame.end()), std::move(route)}, frame.size(), now);
+  if (!expects_votes && !is_chain_frame(frame) && !is_transfer_frame(frame))
+    return admission_queue_.waive({frame.size()});
+  admission_queue_.push(peer, {Bytes(frame.begin(), frame.end()), {}}, frame.size(), now);
+}
+
+void Node::enqueue(const FromClient& from, ByteView frame) {
+  const Principal client = Principal::of(from.client);
+  const std::int64_t now = nanoseconds(parts_.clocks.steady().time_since_epoch());
+  if (!admission_queue_.admits(client, frame.size(), now) || take_hint(from, client, frame, now)) return;
+  admission_queue_.push(client, {Bytes(frame.begin(), frame.end()), from.route}, frame.size(), now);
 }
 
 void Node::on_flood(const Principal& principal, std::int64_t time_ns) {
-  if (principal == Principal::of(kAnonymousClient)) return;  // the transport limits each such connection
   const auto seconds = std::chrono::ceil<std::chrono::seconds>(std::chrono::nanoseconds(time_ns));
   parts_.log.warn("{} {} floods this replica with useless input; it is disconnected for {} s",
                   principal.is_replica ? "replica" : "client", principal.id, seconds.count());
@@ -109,47 +128,44 @@ void Node::on_flood(const Principal& principal, std::int64_t time_ns) {
 }
 
 void Node::on_frame(const Principal& principal, const Input& input) {
-  const std::uint64_t answered = parts_.host.message_sender().answer_bytes();
-  const auto [signatures, was_useful] = principal.is_replica
-                                            ? on_replica_frame(ReplicaId(principal.id), input.frame)
-                                            : on_client_frame({ClientId(principal.id), input.route}, input.frame);
-  account(principal, {input.frame.size(), signatures, parts_.host.message_sender().answer_bytes() - answered},
-          was_useful);
+  const NetSender& sender = parts_.host.message_sender();
+  const std::uint64_t answered = sender.answer_bytes();
+  WorkMeter meter;
+  const bool was_useful = principal.is_replica ? on_replica_frame(ReplicaId(principal.id), input.frame)
+                                               : on_client_frame({ClientId(principal.id), input.route}, input.frame);
+  account(principal, InputWork::measured(input.frame.size(), meter, sender.answer_bytes() - answered), was_useful);
 }
 
-Node::Handled Node::reject(RejectReason reason) {
+bool Node::reject(RejectReason reason) {
   replica_.count_rejected(reason);
-  return {};
+  return false;
 }
 
-Node::Handled Node::on_replica_frame(ReplicaId from, ByteView frame) {
+bool Node::on_replica_frame(ReplicaId from, ByteView frame) {
   last_heard_[from] = parts_.clocks.steady();
   const std::expected<MessagePtr, RejectReason> message = parts_.host.engine().decode(frame, from);
   if (!message) return reject(message.error());
-  if (handle_chain_frame(from, **message)) return {};
+
+  const auto* const end_vote = chain_body<EndVote>(**message);
+  const auto* const chain = chain_body<ChainResponse>(**message);
+  if (end_vote != nullptr || chain != nullptr) {
+    const bool was_useful = chain ? parts_.reconfigurator.take(*chain) : parts_.reconfigurator.take(from, *end_vote);
+    peer_was_heard_ |= was_useful;
+    return was_useful;
+  }
+
   parts_.metrics.note_vote(from, **message);  // before the engine, which drops votes after a decision
   const std::expected<MessagePtr, RejectReason> admitted = replica_.admit(*message, from);
   if (!admitted) return reject(admitted.error());
   if ((*message)->sender() == from) parts_.metrics.note_proposal(**message);
-  WorkMeter meter;
+
   Authenticated checked = parts_.host.engine().authenticator().authenticate(*admitted, from);
   peer_was_heard_ |= checked.good && (**checked.good)->relayed_client_request() == nullptr;
-  const std::size_t signatures = meter.take().curve_operations;
-  return {signatures, replica_.step(std::move(checked))};
+  return replica_.step(std::move(checked));
 }
 
-bool Node::handle_chain_frame(ReplicaId from, const Message& message) {
-  bool was_useful = false;
-  if (const auto* vote = chain_body<EndVote>(message)) was_useful = parts_.reconfigurator.take(from, *vote);
-  else if (const auto* answer = chain_body<ChainResponse>(message)) was_useful = parts_.reconfigurator.take(*answer);
-  else return false;
-  peer_was_heard_ |= was_useful;
-  account(Principal::of(from), {.signatures = 1}, was_useful);
-  return true;
-}
-
-Node::Handled Node::on_client_frame(const FromClient& from, ByteView frame) {
-  if (chain_service_.take(from, frame)) return {};
+bool Node::on_client_frame(const FromClient& from, ByteView frame) {
+  if (chain_service_.take(from, frame)) return false;
   std::expected<ClientFrame, RejectReason> decoded =
       decode_client_frame(frame, [&](const RequestHead& request) { return refusal_of(from, request); });
   if (!decoded && decoded.error() == RejectReason::other_wire_version &&
@@ -161,7 +177,7 @@ Node::Handled Node::on_client_frame(const FromClient& from, ByteView frame) {
   if (!decoded) return reject(decoded.error());
   if (const auto* query = std::get_if<StatusQuery>(&*decoded)) {
     on_status_query(from, *query);
-    return {};
+    return false;
   }
   RequestPtr* const request = std::get_if<RequestPtr>(&*decoded);
   if (request == nullptr) return reject(RejectReason::not_permitted);
@@ -169,14 +185,16 @@ Node::Handled Node::on_client_frame(const FromClient& from, ByteView frame) {
 }
 
 // Charges the client for the verification before a worker begins it, so that no client gets more than its budget.
-Node::Handled Node::on_request(RequestPtr request) {
+bool Node::on_request(RequestPtr request) {
   const bool uses_workers = pool_.threads() > 0 && is_leading(replica_.status().role);
-  if (!uses_workers && pool_.empty()) return {1, submit({std::move(request), std::nullopt})};
+  if (!uses_workers && pool_.empty()) return submit({std::move(request), std::nullopt});
 
-  admission_queue_.charge(Principal::of(request->client), verification_time().count());
+  const Principal client = Principal::of(request->client);
+  admission_queue_.charge(client, verification_time().count());
+  admission_queue_.drain(client, {.signatures = 1}, nanoseconds(charged_to_.time_since_epoch()));
   const std::optional<SignatureCheck> check = parts_.host.engine().check_for(*request);
   pool_.push({std::move(request), check});
-  return {.signatures = 1, .was_useful = true};  // submit_verified() charges for a failure
+  return true;  // submit_verified() charges for a failure
 }
 
 // Authenticates the request and gives it to the replica. Returns whether the replica took it.

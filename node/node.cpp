@@ -1,16 +1,12 @@
-// The event loop of a replica process: reads input in rounds, performs its effects, ticks, and stops in order.
+// The rounds of a node: it reads input, performs its effects, ticks, and stops in order.
 #include "node/node.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 
-#include "core/text/printable.hpp"
 #include "node/host/shared_settings.hpp"
-#include "node/monitoring/systemd.hpp"
-#include "node/old_copy.hpp"
-#include "node/os/scheduling.hpp"
-#include "sdk/config/suggested_commands.hpp"
+#include "replica/reconfig/codec/codec.hpp"
 
 namespace breakwater {
 
@@ -35,23 +31,22 @@ constexpr auto kIsolationTimeout = std::chrono::seconds(5);
 constexpr auto kHandOverDelay = std::chrono::milliseconds(50), kHandOverTimeout = std::chrono::milliseconds(450);
 constexpr int kRoundTripsOfHandOver = 4;
 
-constexpr auto kHealthCheckInterval = std::chrono::milliseconds(100);
-
 }  // namespace
 
-Node::Node(NodeParts parts)
+Node::Node(NodeParts parts, std::ostream* trace_file)
     : parts_(std::move(parts)),
       replica_(parts_.reconfigurator.replica()),
       chain_service_(parts_),
       events_(parts_.log),
-      trace_buffer_(parts_.self, parts_.clocks, parts_.machine,
-                    parts_.cluster.fault_injection ? parts_.data_dir() / TraceBuffer::kFileName : "") {
+      trace_buffer_(parts_.self, parts_.clocks, parts_.machine, trace_file) {
   parts_.host.on_reconfigure = [this] {
     // Forget the replicas' budgets, because an id may belong to another machine in the new configuration.
     for (ReplicaId id; id.value < kMaxReplicas; id = id.next()) admission_queue_.forget(Principal::of(id));
     enter_configuration();
   };
   admission_queue_.on_drop = [this](RejectReason reason) { replica_.count_rejected(reason); };
+  // All anonymous peers share one key, so a bucket would let one of them shut out the others. The transport limits each.
+  admission_queue_.unlimited = Principal::of(kAnonymousClient);
   admission_queue_.on_flood = std::bind_front(&Node::on_flood, this);
   parts_.host.message_sender().on_send = [this](const Message& message) {
     if (const BatchPtr batch = message.proposed_batch()) relay_auths(*batch);
@@ -77,6 +72,7 @@ void Node::enter_configuration() {
   tick_length_ = std::chrono::milliseconds(protocol.tick_ms);
   configuration_since_ = parts_.clocks.steady();
   last_heard_.clear();
+  link_watch_ = {};
   report_.reset();
   chain_service_.reset_discovery();
   std::vector<ReplicaId> peers;
@@ -93,7 +89,7 @@ void Node::enter_configuration() {
 void Node::resize_pool() {
   const bool verifies = parts_.host.engine().verifies_requests();
   const std::uint32_t setting = parts_.host.latest().protocol.verify_threads;
-  const std::size_t wanted = verifies ? verification_threads(setting, usable_cores()) : 0;
+  const std::size_t wanted = verifies ? parts_.environment.worker_threads(setting) : 0;
   if (wanted == pool_.threads()) return;
 
   pool_.resize(wanted);
@@ -120,49 +116,21 @@ void Node::on_deferred_verification_failed(const Message& proposal) {
 }
 
 void Node::answer_queries() {
-  next_tick_ = parts_.clocks.steady() + tick_length_;
   report_.reset();
-  take_input();
+  receive(tick_length_);
 }
 
-std::expected<int, ConfigError> Node::run() {
-  report_to_systemd("READY=1");  // now, not when the group works: hosts start one by one
-  const auto code = run_until_stopped();
-  report_to_systemd("STOPPING=1");
-  chain_service_.save();
-  return code;
-}
-
-std::expected<int, ConfigError> Node::run_until_stopped() {
+std::optional<NodeEnd> Node::start() {
   next_tick_ = parts_.clocks.steady();
-  if (auto done = tick(); !done) return stop_after(done.error());  // an engine needs the time before it can propose
-  for (;;) {
-    if (const std::optional<int> signal = parts_.stop_signal(); signal && is_ready_to_stop()) {
-      parts_.log.info("stopping on signal {} at slot {}", *signal, replica_.executed().value);
-      return 0;
-    }
-    if (parts_.reconfigurator.is_released()) {
-      parts_.log.info("configuration {} has begun without this process; its keys are erased, and it stops at slot {}",
-                      parts_.host.latest().number, replica_.executed().value);
-      return 0;
-    }
-    const bool drained = take_input();
-    // A batch gets the time of the last tick. So a primary that was paused ticks before it proposes; otherwise a call
-    // would execute although its deadline has passed during the pause. One tick cannot make it suspect a peer.
-    const bool was_paused = parts_.clocks.steady() - next_tick_ > kPauseTicks * tick_length_;
-    const bool ticks_first = was_paused && is_leading(replica_.status().role);
-    if (!ticks_first) {
-      if (auto done = perform(); !done) return stop_after(done.error());
-    }
-    if (!tick_is_due(drained || ticks_first)) continue;
-    if (auto done = tick(); !done) return stop_after(done.error());
-    if (std::optional<ConfigError> refusal = check_rollback()) return std::unexpected(std::move(*refusal));
-    if (std::optional<ConfigError> refusal = check_peer_versions()) return std::unexpected(std::move(*refusal));
-    if (std::optional<ConfigError> refusal = check_peer_settings()) return std::unexpected(std::move(*refusal));
-  }
+  const auto done = tick();  // an engine needs the time before it can propose
+  return done ? std::nullopt : std::optional(end_after(done.error()));
 }
 
-// Called in each round after a stop signal. A leader stays until another replica leads, if the others are a quorum.
+std::optional<NodeEnd> Node::stop() {
+  return is_ready_to_stop() ? std::optional(NodeEnd{NodeEnd::Cause::stopped}) : std::nullopt;
+}
+
+// A leader stays until another replica leads, if the others are a quorum.
 bool Node::is_ready_to_stop() {
   if (!votes() || replica_.is_paused() || transport().open_links().count() < quorums_.live_quorum()) return true;
   const EngineStatus status = replica_.status();
@@ -182,11 +150,17 @@ bool Node::is_ready_to_stop() {
 
 // --- one round
 
-// Reads and serves the input of one round. Returns true if no input is left for another round.
-bool Node::take_input() {
+Node::Clock::time_point Node::wake_time() const {
+  if (has_input()) return {};
+  const std::chrono::microseconds of_engine(replica_.wake_time_us());
+  return std::min({next_tick_, transport().due(), of_engine.count() > 0 ? Clock::time_point(of_engine) : next_tick_});
+}
+
+void Node::receive(Clock::duration timeout) {
   peer_was_heard_ = false;
   wasted_ = {};
-  std::size_t taken = read_sockets(true);
+  std::size_t taken = read_frames(timeout);
+
   const Clock::time_point end = parts_.clocks.steady() + kMaxRoundTime;
   for (;;) {
     charged_to_ = parts_.clocks.steady();
@@ -196,29 +170,41 @@ bool Node::take_input() {
     if (!may_go_on || peer_was_heard_ || wasted_ >= kMaxWastedTime) break;
 
     if (!pool_.empty()) wait_for_pool();
-    taken = read_sockets(false);  // requests that arrived meanwhile join the same batch
+    taken = read_frames({});  // requests that arrived meanwhile join the same batch
     if (!has_input()) break;
   }
-  return taken < kMaxFramesAtOnce && !has_input();
+  is_drained_ = taken < kMaxFramesAtOnce && !has_input();
 }
 
-// Moves frames into the admission queue, and counts them. With `may_wait`, an idle node blocks until a timer is due.
-std::size_t Node::read_sockets(bool may_wait) {
-  const Clock::time_point now = parts_.clocks.steady();
-  const std::chrono::microseconds wake_time(replica_.wake_time_us());
-  const Clock::time_point wake = wake_time.count() > 0 ? Clock::time_point(wake_time) : next_tick_;
-  const auto left = std::chrono::ceil<std::chrono::microseconds>(std::min(next_tick_, wake) - now);
-  const std::chrono::microseconds none(0);
-  const bool waits = may_wait && !has_input();
+std::optional<NodeEnd> Node::act() {
+  // A batch gets the time of the last tick. So a primary that was paused ticks before it proposes; otherwise a call
+  // would execute although its deadline has passed during the pause. One tick cannot make it suspect a peer.
+  const bool was_paused = parts_.clocks.steady() - next_tick_ > kPauseTicks * tick_length_;
+  const bool ticks_first = was_paused && is_leading(replica_.status().role);
+  if (!ticks_first) {
+    if (auto done = perform(); !done) return end_after(done.error());
+  }
+
+  if (tick_is_due(is_drained_ || ticks_first)) {
+    if (auto done = tick(); !done) return end_after(done.error());
+    if (auto end = check_rollback()) return end;
+    if (auto end = check_peer_versions()) return end;
+    if (auto end = check_peer_settings()) return end;
+  }
+
+  if (!parts_.reconfigurator.is_released()) return std::nullopt;
+  return NodeEnd{
+      NodeEnd::Cause::released,
+      fmt::format("configuration {} has begun without this process; its keys are erased, and it stops at slot {}",
+                  parts_.host.latest().number, replica_.executed().value)};
+}
+
+// Moves frames into the admission queue, and counts them.
+std::size_t Node::read_frames(Clock::duration timeout) {
   return transport().poll(
-      waits ? std::max(left, none) : none, kMaxFramesAtOnce,
-      [this](const FromReplica& from, ByteView frame) {
-        if (from.settings_checksum != settings_checksum_)
-          return void(parts_.host.with_other_settings.insert(from.replica));
-        parts_.host.with_other_settings.erase(from.replica);
-        enqueue(Principal::of(from.replica), frame, {});
-      },
-      [this](const FromClient& from, ByteView frame) { enqueue(Principal::of(from.client), frame, from.route); });
+      std::chrono::ceil<std::chrono::microseconds>(std::max(timeout, {})), kMaxFramesAtOnce,
+      [this](const FromReplica& from, ByteView frame) { enqueue(from, frame); },
+      [this](const FromClient& from, ByteView frame) { enqueue(from, frame); });
 }
 
 // Handles inputs from the admission queue, at most until `end`. Returns true if the round may go on.
@@ -244,8 +230,8 @@ void Node::charge(const Principal& principal, bool was_useful) {
 // Like charge(). It also takes tokens, except for a replica's useful input. Executing a request refunds its tokens.
 void Node::account(const Principal& principal, const InputWork& work, bool was_useful) {
   charge(principal, was_useful);
-  if (!was_useful || !principal.is_replica)
-    admission_queue_.drain(principal, work, nanoseconds(charged_to_.time_since_epoch()));
+  if (was_useful && principal.is_replica) admission_queue_.waive(work);
+  else admission_queue_.drain(principal, work, nanoseconds(charged_to_.time_since_epoch()));
 }
 
 std::expected<void, StoreError> Node::perform() {
@@ -278,13 +264,14 @@ bool Node::tick_is_due(bool drained) {
 std::expected<void, StoreError> Node::tick() {
   if (auto in_place = parts_.store.check_in_place(); !in_place) return in_place;
   report_.reset();
-  report_health();
   chain_service_.tick();
   if (auto kept = save_settings(); !kept) return kept;
   if (auto echo = timing_estimator_.tick(parts_.clocks.steady()); echo && votes()) {
     echo->second.state = states_.next_root(replica_.executed());
     send_echo(echo->first, echo->second);
   }
+  watch_links();
+
   replica_.verify_deferred(parts_.host.engine().authenticator());
   parts_.reconfigurator.tick(parts_.clocks.wall_time());
   auto done = perform();
@@ -299,6 +286,24 @@ std::expected<void, StoreError> Node::tick() {
   return states_.save(parts_.store);
 }
 
+// A member's links only send, so only the answer to an echo proves one. A learner's links also receive, and every
+// replica answers a request for the chain.
+void Node::watch_links() {
+  const LinkWatch::Actions actions = link_watch_.check(transport().open_links(), parts_.clocks.steady());
+  if (actions.ping.none() && actions.replace.none()) return;
+
+  for (const ReplicaId peer : parts_.host.message_sender().peers()) {
+    if (actions.replace[peer.value]) {
+      parts_.log.warn("replica {} does not answer on an open connection; connecting to it again", peer.value);
+      transport().replace_link(peer);
+    } else if (actions.ping[peer.value] && votes()) {
+      send_echo(peer, TimingEstimator::echo_at(parts_.clocks.steady()));
+    } else if (actions.ping[peer.value]) {
+      transport().send(peer, encode_chain_frame(ChainRequest{parts_.reconfigurator.chain().latest().name}));
+    }
+  }
+}
+
 std::set<ReplicaId> Node::silent_peers() const {
   std::set<ReplicaId> peers;
   for (const ReplicaId peer : quorums_.ids()) {
@@ -309,14 +314,8 @@ std::set<ReplicaId> Node::silent_peers() const {
   return peers;
 }
 
-void Node::report_to_systemd(const std::string& text) const {
-  if (parts_.health != nullptr) notify_systemd(text);
-}
-
-void Node::report_health() {
+StatusReport Node::check_health() {
   const Clock::time_point now = parts_.clocks.steady();
-  if (now < next_health_) return;
-  next_health_ = now + kHealthCheckInterval;
   StatusReport report = make_brief_report(parts_);
   // If votes are not broadcast, only the leader hears everybody, and a new leader has not heard them for a long time.
   if (parts_.host.latest().descriptor().broadcasts_votes) report.silent_peers = silent_peers();
@@ -328,40 +327,26 @@ void Node::report_health() {
     std::tie(report.cause, report.waiting_for) = std::pair(WaitCause::members, "a message from another member");
   events_.observe_silence(report.silent_peers);
   events_.observe_host(report.has_host_problem() ? report.waiting_for : "");
-  if (parts_.health != nullptr) parts_.health->answer(report);
-  if (now >= next_connect_) {
-    next_connect_ = now + std::chrono::seconds(1);
-    parts_.host.retry_connecting();
-  }
-  std::string line = describe_replica(report);
-  if (!report.waiting_for.empty()) line += "; waits for " + printable(report.waiting_for);
-  if (now < next_systemd_status_ || line == last_systemd_status_) return;
-  next_systemd_status_ = now + std::chrono::seconds(1);
-  last_systemd_status_ = line;
-  report_to_systemd("STATUS=" + line);
+  return report;
 }
 
-std::expected<int, ConfigError> Node::stop_after(const StoreError& failure) {
-  if (failure.is_transient) {
-    parts_.log.error("{}", failure.message);
-    return kOpenStoreAgain;
-  }
-  if (failure.store_is_sound || !votes()) return std::unexpected(ConfigError{failure.message});
-  return std::unexpected(
-      ConfigError{fmt::format("{}; this replica stops at slot {}: it must not vote on a store that it cannot trust",
-                              failure.message, replica_.executed().value)});
+NodeEnd Node::end_after(const StoreError& failure) const {
+  if (failure.is_transient) return {NodeEnd::Cause::transient_failure, failure.message};
+  if (failure.store_is_sound || !votes()) return {NodeEnd::Cause::failure, failure.message};
+  return {NodeEnd::Cause::failure,
+          fmt::format("{}; this replica stops at slot {}: it must not vote on a store that it cannot trust",
+                      failure.message, replica_.executed().value)};
 }
 
 // --- who may vote
 
-std::optional<ConfigError> Node::check_rollback() const {
+std::optional<NodeEnd> Node::check_rollback() const {
   const EngineStatus status = replica_.status();
   if (!status.old_copy) return std::nullopt;
-  mark_old_copy(parts_.data_dir() / "store");
-  mark_lost_store(parts_.data_dir(), std::nullopt);
-  return ConfigError{fmt::format(
-      "{} is an old copy (it needs {}): a replica that forgot what it promised must not vote again; run: {}",
-      parts_.store.where(), status.waiting_for, lost_store_command(parts_.store.where(), parts_.self))};
+  return NodeEnd{
+      NodeEnd::Cause::old_copy,
+      fmt::format("{} is an old copy (it needs {}): a replica that forgot what it promised must not vote again",
+                  parts_.store.where(), status.waiting_for)};
 }
 
 // Keeps only present members. Former ones do not count among the f faults, so they must not be able to stop this one.
@@ -374,25 +359,25 @@ std::set<ReplicaId> Node::members_among(std::set<ReplicaId> ids) const {
 }
 
 // Replicas with different wire versions ignore each other. Stops this one if no quorum can share its version.
-std::optional<ConfigError> Node::check_peer_versions() {
+std::optional<NodeEnd> Node::check_peer_versions() {
   const std::set<ReplicaId> others = members_among(transport().with_other_wire_version());
-  if (others.size() > quorums_.n - quorums_.quorum) return ConfigError{wire_version_error(others)};
+  if (others.size() > quorums_.n - quorums_.quorum) return NodeEnd{NodeEnd::Cause::failure, wire_version_error(others)};
   if (!std::ranges::includes(with_other_wire_version_, others)) parts_.log.warn("{}", wire_version_error(others));
   with_other_wire_version_.insert(others.begin(), others.end());
   return std::nullopt;
 }
 
-// Stops this replica if too few peers share its settings for a quorum. Replicas with different settings ignore each
-// other, because the same slots would give different results, and a suite could be sold twice.
-std::optional<ConfigError> Node::check_peer_settings() {
-  const std::set<ReplicaId> others = members_among(parts_.host.with_other_settings);
+// Stops this replica if too few peers share its settings for a quorum.
+std::optional<NodeEnd> Node::check_peer_settings() {
+  const std::set<ReplicaId> others = members_among(parts_.host.with_other_settings());
   const bool is_reported = std::ranges::includes(with_other_settings_, others);
   const bool is_isolated = others.size() > quorums_.n - quorums_.quorum;
   if (is_reported && !is_isolated) return std::nullopt;
   with_other_settings_.insert(others.begin(), others.end());
   const std::string names = listed(others);
   if (is_isolated) {
-    return ConfigError{
+    return NodeEnd{
+        NodeEnd::Cause::failure,
         fmt::format("cluster.toml has other settings than that of replicas {}; copy theirs: the values under 'Settings "
                     "that stay' in docs/operations.md must be the same everywhere, and so must the programs' engines",
                     names)};

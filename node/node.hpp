@@ -1,4 +1,5 @@
-// The event loop of a replica process. node/ runs one replica (replica/) with real sockets, clocks and a configuration.
+// One replica with its connections, budgets and timers, as a state machine: frames and time go in, and frames and
+// writes come out. It has two drivers: a process (node/process_driver.hpp) and the simulator.
 #pragma once
 
 #include <chrono>
@@ -6,9 +7,9 @@
 #include <optional>
 
 #include "core/admission/admission_queue.hpp"
+#include "net/transport/link_watch.hpp"
 #include "node/chain_service.hpp"
 #include "node/host/auth_relay.hpp"
-#include "node/host/shared_settings.hpp"
 #include "node/monitoring/event_log.hpp"
 #include "node/monitoring/state_comparison.hpp"
 #include "node/monitoring/status_report.hpp"
@@ -19,36 +20,64 @@
 
 namespace breakwater {
 
-// Each round reads a bounded amount from the sockets into the admission queue, and serves that queue, starting with the
+// Why a node cannot or need not go on.
+struct NodeEnd {
+  enum class Cause : std::uint8_t {
+    stopped,            // it was told to stop
+    released,           // it has left its group, and is no longer needed
+    transient_failure,  // a write failed, but the store may be opened again
+    old_copy,           // its store lacks what it has promised
+    failure,            // of its store, or of its settings; nothing that depended on a failed write was sent
+  };
+  Cause cause;
+  std::string message = {};  // one line
+};
+
+// A driver calls start(), and then repeats a round: receive() and act(). It does so whenever input has arrived, and at
+// wake_time(). After a NodeEnd it may only destroy the node.
+//
+// A round reads a bounded amount from the transport into the admission queue, and serves that queue, starting with the
 // sender that was served least. The node checks each input cheaply, authenticates it and passes it to the replica. Then
 // it performs all effects of the round at once, so that a burst of requests forms one batch and one transaction. Last,
 // it ticks if a tick is due. A round stops reading after a peer's message, because the peers wait for the response, and
-// also once useless input has wasted some time. One thread, apart from the workers of the verification pool, which go
-// on while the round performs its effects.
+// also once useless input has wasted some time.
+//
+// It reaches the world only through its parts. One thread, apart from the workers that its environment allows.
 class Node final : private ReplicaObserver {
  public:
   using Clock = std::chrono::steady_clock;
-  static constexpr int kOpenStoreAgain = 75;  // an exit code, as EX_TEMPFAIL in sysexits(3)
 
-  explicit Node(NodeParts parts);
+  // For `trace_file`, see TraceBuffer.
+  explicit Node(NodeParts parts, std::ostream* trace_file = nullptr);
   ~Node() override {
     parts_.host.on_reconfigure = nullptr;
     parts_.host.message_sender().on_send = nullptr;
     parts_.host.message_sender().on_transmit = nullptr;
   }
 
-  // Runs until SIGTERM or SIGINT, or until the replica has left its group, then returns 0. A durability failure is an
-  // error; nothing that depended on the failed write was sent. A store that turns out to be an old copy is an error
-  // too. It returns kOpenStoreAgain if a write failed for a temporary cause. After a signal, a leader first hands over,
-  // for at most half a second and four round trips.
-  std::expected<int, ConfigError> run();
+  std::optional<NodeEnd> start();
+  // Reads and serves the input of one round. If none has arrived, the transport may wait for it up to `timeout`.
+  void receive(Clock::duration timeout = {});
+  // Performs the effects of the round, and ticks if that is due.
+  std::optional<NodeEnd> act();
+  // When the next round is due even without new input. It is in the past while input waits in the node.
+  Clock::time_point wake_time() const;
+  // Call it before each round, once the node should stop. A leader first hands over, for at most half a second and four
+  // round trips.
+  std::optional<NodeEnd> stop();
 
-  // The other public functions are for a NodePlugin.
+  // Returns a brief report, and logs what has changed in it. Call it several times a second, or never.
+  StatusReport check_health();
+
+  // The other public members are for a NodePlugin, and for the simulator's oracles.
   TraceBuffer& trace_buffer() { return trace_buffer_; }
-  // Takes input for at most a tick, but neither ticks nor performs effects. Call it only before run().
+  // Takes input for at most a tick, but neither ticks nor performs effects. Call it only before start().
   void answer_queries();
   // Sends a status report that also shows what has changed since the last tick.
   void send_fresh_status(const FromClient& to);
+  bool has_input() const { return !admission_queue_.empty() || !pool_.empty(); }
+  const InputWork& accounted_work() const { return admission_queue_.accounted(); }
+  void on_throttle(std::function<void(const Principal&)> call) { admission_queue_.on_throttle = std::move(call); }
 
  private:
   static std::int64_t nanoseconds(std::chrono::nanoseconds time) { return time.count(); }
@@ -59,12 +88,6 @@ class Node final : private ReplicaObserver {
     ClientRoute route;  // the connection, if the sender is a client
   };
 
-  // How many signature checks an input has cost, and whether the replica could use it.
-  struct Handled {
-    std::size_t signatures = 0;
-    bool was_useful = false;
-  };
-
   // The handling of incoming frames, in ingress.cpp.
   void on_hint(ReplicaId peer, const Hint& hint);
   void on_hint(const FromClient& from, const Hint& hint);
@@ -72,15 +95,18 @@ class Node final : private ReplicaObserver {
   void send_echo(ReplicaId peer, Echo echo);
   void on_relayed_auth(const RelayedAuth& auth);
   void relay_auths(const Batch& proposed);
-  void enqueue(const Principal& principal, ByteView frame, ClientRoute route);
+  void enqueue(const FromReplica& from, ByteView frame);
+  void enqueue(const FromClient& from, ByteView frame);
+  template <class Sender>
+  bool take_hint(const Sender& sender, const Principal& principal, ByteView frame, std::int64_t now_ns);
   void on_flood(const Principal& principal, std::int64_t time_ns);
   void on_frame(const Principal& principal, const Input& input);
-  Handled on_replica_frame(ReplicaId from, ByteView frame);
-  bool handle_chain_frame(ReplicaId from, const Message& message);
-  Handled reject(RejectReason reason);
-  Handled on_client_frame(const FromClient& from, ByteView frame);
+  // These return whether the replica could use the frame.
+  bool on_replica_frame(ReplicaId from, ByteView frame);
+  bool reject(RejectReason reason);
+  bool on_client_frame(const FromClient& from, ByteView frame);
   std::optional<RejectReason> refusal_of(const FromClient& from, const RequestHead& request);
-  Handled on_request(RequestPtr request);
+  bool on_request(RequestPtr request);
   bool submit(VerificationPool::Entry entry);
   void submit_verified();
   void wait_for_pool();
@@ -89,8 +115,6 @@ class Node final : private ReplicaObserver {
   StatusReport& recent_report_with_digest();
 
   std::set<ReplicaId> silent_peers() const;
-  void report_health();
-  void report_to_systemd(const std::string& text) const;
 
   void on_execute(const Committed& slot, const Answers& answers) override;
   void on_read(const Request& read, const Application::Done& done) override;
@@ -99,26 +123,24 @@ class Node final : private ReplicaObserver {
 
   void enter_configuration();
   void resize_pool();
-  std::expected<int, ConfigError> run_until_stopped();
   bool is_ready_to_stop();
   bool votes() const { return parts_.reconfigurator.member_role() == MemberRole::votes; }
   ReplicaTransport& transport() const { return parts_.host.transport(); }
 
-  bool take_input();
-  bool has_input() const { return !admission_queue_.empty() || !pool_.empty(); }
-  std::size_t read_sockets(bool may_wait);
+  std::size_t read_frames(Clock::duration timeout);
   bool serve(Clock::time_point end);
   void charge(const Principal& principal, bool was_useful);
   void account(const Principal& principal, const InputWork& work, bool was_useful);
   bool tick_is_due(bool drained);
   std::expected<void, StoreError> tick();
+  void watch_links();
   std::expected<void, StoreError> perform();
-  std::optional<ConfigError> check_rollback() const;
+  std::optional<NodeEnd> check_rollback() const;
   std::set<ReplicaId> members_among(std::set<ReplicaId> ids) const;
-  std::optional<ConfigError> check_peer_versions();
-  std::optional<ConfigError> check_peer_settings();
+  std::optional<NodeEnd> check_peer_versions();
+  std::optional<NodeEnd> check_peer_settings();
   std::expected<void, StoreError> save_settings();
-  std::expected<int, ConfigError> stop_after(const StoreError& failure);
+  NodeEnd end_after(const StoreError& failure) const;
 
   NodeParts parts_;
   Replica& replica_;
@@ -127,12 +149,11 @@ class Node final : private ReplicaObserver {
   Clock::time_point configuration_since_;
   Clock::duration tick_length_;
   Clock::time_point next_tick_;
+  bool is_drained_ = true;  // the last receive() has left no input for another round
   std::uint32_t drain_rounds_ = 0;
   EventLog events_;
   TraceBuffer trace_buffer_;
   StateComparison states_{[this] { return replica_.state_digest(); }};
-  Clock::time_point next_health_, next_connect_, next_systemd_status_;
-  std::string last_systemd_status_;
   std::optional<StatusReport> report_;  // cached for this tick: building it costs more than sending it
   StatusReport digest_report_;          // the cached report with a state digest, for clients other than operators
   Clock::time_point next_digest_;
@@ -151,7 +172,7 @@ class Node final : private ReplicaObserver {
   bool peer_was_heard_ = false;                    // in this round, a peer sent something that may have effects
   std::optional<Clock::time_point> hand_over_at_;  // set if the replica led when it was told to stop
   AuthRelay auth_relay_;
-  const std::uint32_t settings_checksum_ = checksum_for_peers(parts_.cluster);
+  LinkWatch link_watch_;
 };
 
 }  // namespace breakwater

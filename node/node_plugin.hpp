@@ -1,4 +1,4 @@
-// The one place where the lab plugs into a replica process, to inject faults. An ordinary replica has no plug-in.
+// The one place where the lab plugs into a node, to inject faults. An ordinary replica has no plug-in.
 #pragma once
 
 #include <spdlog/logger.h>
@@ -25,16 +25,20 @@ class NodePlugin {
   virtual std::unique_ptr<ReplicaTransport> decorate(std::unique_ptr<ReplicaTransport> transport,
                                                      const ReplicaTransportConfig& config) = 0;
   // Called for each new engine, before the engine is built from `parts`.
-  virtual void decorate(EngineParts& parts, const ChainEntry& chain_entry) = 0;
+  virtual void decorate(EngineParts& parts, const Assignment& assignment) = 0;
   // The replica sends through this, in place of ProcessHost::message_sender().
   virtual MessageSender& sender() = 0;
 
   // See EngineContext::trusts_store.
-  virtual bool trusts_store() const = 0;
+  virtual bool trusts_store() const { return false; }
   // Adds the injected faults to the replica's status.
   virtual void add_to(StatusReport& report) const = 0;
-  // The process calls this in place of Node::run(). Afterwards it destroys the node, the replica and the host.
-  virtual std::expected<int, ConfigError> run(Node& node, const NodeParts& parts) = 0;
+
+  // The driver calls attach() once, before the node gets any input. The replica does nothing more when the node is
+  // gone.
+  virtual void attach(Node& node, const NodeParts& parts) = 0;
+  // The driver calls Node::answer_queries() until this returns true, and then Node::start().
+  virtual bool lets_start() { return true; }
 };
 
 // The host is still under construction during this call, and outlives the result.

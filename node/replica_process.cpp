@@ -9,10 +9,11 @@
 #include "node/last_error.hpp"
 #include "node/monitoring/log.hpp"
 #include "node/monitoring/systemd.hpp"
-#include "node/node.hpp"
 #include "node/old_copy.hpp"
 #include "node/os/scheduling.hpp"
 #include "node/os/signals.hpp"
+#include "node/os/system_environment.hpp"
+#include "node/process_driver.hpp"
 #include "node/restore_marks.hpp"
 #include "replica/command_failure.hpp"
 #include "sdk/config/key_files.hpp"
@@ -110,7 +111,7 @@ RunResult run_with_store(const Inputs& in, const HostParts& parts, Store& store,
   const std::unique_ptr<StateMachine> machine = options.program.make_service();
   KeyFiles keys(in.lasting_data_dir());
   ProcessHost host(in.cluster,
-                   {options.id, options.program.latest_protocol_version, in.data_dir, store, options.clocks,
+                   {options.id, options.program.latest_protocol_version, system_environment(), store, options.clocks,
                     options.listen, options.make_plugin},
                    log);
   notify_systemd("STATUS=loading its state");
@@ -127,12 +128,9 @@ RunResult run_with_store(const Inputs& in, const HostParts& parts, Store& store,
   }
   if (in.cluster.bench.in_memory) mark_old_copy(in.data_dir / "store");  // it will lack all votes from now on
   announce(log, in, host, (*reconfigurator)->replica());
-  const NodeParts node_parts{options.id,       in.cluster,     "./cluster.toml",  store, host,
-                             **reconfigurator, options.clocks, noted_stop_signal, log,   metrics,
-                             *machine,         random_u64(),   &parts.health};
-  Node node(node_parts);
   parts.starting.reset();
-  const auto code = host.plugin() != nullptr ? host.plugin()->run(node, node_parts) : node.run();
+  const auto code = run_node({options.id, in.cluster, store, host, **reconfigurator, log, metrics, *machine},
+                             {"./cluster.toml", noted_stop_signal, &parts.health});
   return code ? RunResult(*code) : std::unexpected(RunFailure{code.error().message, false, true});
 }
 
@@ -173,8 +171,7 @@ RunResult run_on_disk(const Inputs& in, const HostParts& parts) {
   opened->disk->on_commit = [&](std::chrono::nanoseconds time) { metrics.synced(time); };
   RunResult code = run_with_store(in, parts, opened->store, metrics);
   if (opened->disk->check_in_place()) return code;
-  if (options.reader)
-    return !noted_stop_signal() && std::filesystem::exists(in.data_dir) ? Node::kOpenStoreAgain : code;
+  if (options.reader) return !noted_stop_signal() && std::filesystem::exists(in.data_dir) ? kOpenStoreAgain : code;
   if (!mark_lost_store(in.lasting_data_dir(), opened->store.head().transactions))
     log.error("cannot mark the store in {} as lost; never start this replica on a copy of it", in.data_dir.string());
   // If only the write-ahead log's file is lost, WalDisk saves the log's content in the database when it closes.
@@ -226,7 +223,7 @@ std::expected<int, ConfigError> run_locked(const Inputs& in, spdlog::logger& log
   clear_last_error(in.lasting_data_dir());
   for (;;) {
     const RunResult code = attempt(in, {log, waiter, health, starting});
-    if (code && *code != Node::kOpenStoreAgain) return *code;
+    if (code && *code != kOpenStoreAgain) return *code;
     if (!code && !code.error().is_transient) {
       save_last_error(in.lasting_data_dir(), code.error().message);
       if (!code.error().has_run) return std::unexpected(ConfigError{code.error().message});

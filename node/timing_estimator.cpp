@@ -24,6 +24,8 @@ TimingEstimator::Clock::duration TimingEstimator::echo_period(Clock::duration ti
   return std::max<Clock::duration>(kEchoInterval, tick_length) * std::ssize(peers_);
 }
 
+Echo TimingEstimator::echo_at(Clock::time_point now) { return {in_microseconds(now)}; }
+
 void TimingEstimator::take(ReplicaId from, const Echo& echo, Clock::time_point now) {
   if (echo.is_answer && quorums_.has(from)) round_trips_.returned(from, echo.sent, in_microseconds(now));
 }

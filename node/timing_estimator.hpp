@@ -19,6 +19,7 @@ class TimingEstimator {
 
   // Call it at each tick. Returns the echo to send now, if any. The peers take turns.
   std::optional<std::pair<ReplicaId, Echo>> tick(Clock::time_point now);
+  static Echo echo_at(Clock::time_point now);  // for a ping out of turn
   void take(ReplicaId from, const Echo& echo, Clock::time_point now);
   Clock::duration echo_period(Clock::duration tick_length) const;  // the time between two echoes to one peer
   std::uint64_t round_trip_us() const { return round_trip_; }

@@ -23,6 +23,7 @@ inline constexpr std::size_t kMinInputBytes = 8192;
 //   admits(), push()    each input as it arrives, undecoded, so that it costs little before its turn.
 //   take(), charge()    the next input in the fair order, and the time that it took to handle.
 //   drain()             the work for a peer's input that was useless, and for every input of a client.
+//   waive()             the work for any other input.
 //   executed()          each slot and request. Only now is a request known to be useful, so its tokens come back.
 //
 // Times are nanoseconds of the caller's clock. Inputs of one principal keep their order.
@@ -38,15 +39,18 @@ class AdmissionQueue {
   using Entry = typename FairQueue<Principal, Input>::Entry;
 
   std::function<void(RejectReason)> on_drop = [](RejectReason) {};
+  std::function<void(const Principal&)> on_throttle = [](const Principal&) {};  // with each drop as `throttled`
   // Called when a principal floods so fast that even dropping its input costs too much: pause reading it that long.
   std::function<void(const Principal&, Time)> on_flood = [](const Principal&, Time) {};
   // Set while this replica lags behind the group, and so rejects even correct messages. A rejected input then costs its
   // sender tokens only if this replica checked a signature in it, or answered it.
   bool is_behind = false;
+  std::optional<Principal> unlimited;  // it takes its turns like the others, but has no token bucket
 
   // Returns false, and drops the input, if the principal's token bucket is empty. Call it before copying the input.
   bool admits(const Principal& principal, std::size_t bytes, Time now) {
     if (!buckets_.is_empty(principal, now)) return true;
+    on_throttle(principal);
     dropped(principal, bytes, RejectReason::throttled, now);
     return false;
   }
@@ -63,9 +67,19 @@ class AdmissionQueue {
   void charge(const Principal& principal, Time time) { waiting_.charge(principal, static_cast<std::uint64_t>(time)); }
 
   void drain(const Principal& principal, const InputWork& work, Time now) {
-    if (is_behind && work.signatures == 0 && work.answer_bytes == 0) return;
+    waive(work);
+    if (principal == unlimited) return;
+    if (is_behind && work.signatures + work.cached_signatures + work.answer_bytes == 0) return;
     if (buckets_.drain(principal, work.price(), now)) on_flood(principal, TokenBuckets::kRefillTime);
   }
+  // Notes work that costs its sender no tokens.
+  void waive(const InputWork& work) {
+    accounted_.bytes += work.bytes;
+    accounted_.signatures += work.signatures;
+  }
+  // The bytes and signatures of all drain() and waive() so far. The simulator compares them with the work done.
+  const InputWork& accounted() const { return accounted_; }
+
   // Call when a request has executed for the first time, or was answered as a read. `work` is in the state machine's
   // units. The client is charged for the execution, and refunded the tokens for the request and one late copy.
   void executed(const Request& request, std::uint64_t work) {
@@ -98,6 +112,7 @@ class AdmissionQueue {
 
   FairQueue<Principal, Input> waiting_{kMaxWaitingInputBytes};
   TokenBuckets buckets_;
+  InputWork accounted_;
 };
 
 }  // namespace breakwater

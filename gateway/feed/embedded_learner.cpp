@@ -12,7 +12,8 @@
 #include "gateway/feed/sync_monitor.hpp"
 #include "node/host/shared_settings.hpp"
 #include "node/monitoring/log.hpp"
-#include "node/node.hpp"
+#include "node/os/system_environment.hpp"
+#include "node/process_driver.hpp"
 #include "node/program.hpp"
 #include "node/replica_process.hpp"
 #include "sdk/config/key_files.hpp"
@@ -97,7 +98,7 @@ class EmbeddedLearner::Worker final : public ReplicaObserver {
     KeyFiles no_keys(files_.dir());
     Store& store = files_.store();
     ProcessHost host(cluster_.config,
-                     {kSelf, this_program().latest_protocol_version, files_.dir(), store, kSystemClocks}, *log);
+                     {kSelf, this_program().latest_protocol_version, system_environment(), store, kSystemClocks}, *log);
     const auto recovered = Reconfigurator::recover(
         {kSelf, store, bookings(), host.message_sender(), no_keys, host, keys_, "", Learner::kNever, this},
         cluster_.config.chain());
@@ -116,12 +117,11 @@ class EmbeddedLearner::Worker final : public ReplicaObserver {
     // Execute their slots.
     Metrics metrics(kSystemClocks);
     const auto stop_signal = [&] { return after_round(reconfigurator) ? std::nullopt : std::optional(0); };
-    Node node({kSelf, cluster_.config, cluster_.cluster_file(), store, host, reconfigurator, kSystemClocks, stop_signal,
-               *log, metrics, bookings()});
-    const auto code = node.run();
+    const auto code = run_node({kSelf, cluster_.config, store, host, reconfigurator, *log, metrics, bookings()},
+                               {cluster_.cluster_file(), stop_signal});
 
-    if (code && *code == Node::kOpenStoreAgain) files_.note_write_failed();
-    if (reconfigurator.lacks_protocol_version() || host.with_other_settings.size() > host.latest().quorums().f)
+    if (code && *code == kOpenStoreAgain) files_.note_write_failed();
+    if (reconfigurator.lacks_protocol_version() || host.with_other_settings().size() > host.latest().quorums().f)
       fault_on_error_ = Fault::other_settings;
     if (!code) throw UserError(code.error().message + "; trying again");
     if (*code != 0) throw UserError("the learner has stopped, and starts again");

@@ -45,16 +45,15 @@ void FaultyTransport::send_held_frames(LinkFaults::Clock::time_point until) {
 std::size_t FaultyTransport::poll(std::chrono::microseconds timeout, std::size_t max_frames,
                                   const ReplicaHandler& on_replica, const ClientHandler& on_client) {
   using std::chrono::microseconds;
-  if (filter_ == nullptr) return inner_->poll(timeout, max_frames, on_replica, on_client);
 
   const LinkFaults::Clock::time_point now = clocks_.steady();
   send_held_frames(now);
-  const bool has_input = filter_->release(now, on_replica, on_client);
+  const bool has_input = filter_.release(now, on_replica, on_client);
   const microseconds until_due = std::chrono::ceil<microseconds>(std::clamp(links_.due(), now, now + timeout) - now);
   return inner_->poll(
       has_input ? microseconds(0) : until_due, max_frames,
-      [&](const FromReplica& from, ByteView frame) { filter_->receive(from, frame, on_replica); },
-      [&](const FromClient& from, ByteView frame) { filter_->receive(from, frame, on_client); });
+      [&](const FromReplica& from, ByteView frame) { filter_.receive(from, frame, on_replica); },
+      [&](const FromClient& from, ByteView frame) { filter_.receive(from, frame, on_client); });
 }
 
 // A frame of one configuration must not go out under the keys of the next, and the next configuration has no twins.

@@ -25,25 +25,18 @@ class FrameFilter {
 class FaultyTransport final : public ReplicaTransport {
  public:
   // `config` is what `inner` was prepared with.
-  FaultyTransport(std::unique_ptr<ReplicaTransport> inner, ReplicaTransportConfig config, Clocks clocks)
-      : inner_(std::move(inner)), config_(std::move(config)), clocks_(clocks) {}
+  // `filter` gets the frames that arrive, and must outlive the last poll().
+  FaultyTransport(std::unique_ptr<ReplicaTransport> inner, ReplicaTransportConfig config, FrameFilter& filter,
+                  Clocks clocks, std::uint64_t seed)
+      : inner_(std::move(inner)),
+        config_(std::move(config)),
+        filter_(filter),
+        clocks_(std::move(clocks)),
+        links_(seed) {}
 
   LinkFaults& links() { return links_; }
   // From now on, the twin of `peer` (a second process with its key, on `port`) gets the same frames as `peer` does.
   std::optional<TransportError> add_twin(const Member& peer, std::uint16_t port);
-
-  // While this object lives, poll() passes the frames that arrive through `filter`.
-  class ScopedFilter {
-   public:
-    ScopedFilter(FaultyTransport& transport, FrameFilter& filter) : transport_(transport) {
-      transport.filter_ = &filter;
-    }
-    ScopedFilter(const ScopedFilter&) = delete;
-    ~ScopedFilter() { transport_.filter_ = nullptr; }
-
-   private:
-    FaultyTransport& transport_;
-  };
 
   void send(ReplicaId to, ByteView frame) override;
   void reply(const ClientRoute& route, ByteView frame) override;
@@ -57,6 +50,7 @@ class FaultyTransport final : public ReplicaTransport {
   void disconnect(ClientId id, std::chrono::milliseconds duration) override { inner_->disconnect(id, duration); }
   void disconnect(ReplicaId id, std::chrono::milliseconds duration) override { inner_->disconnect(id, duration); }
   void flush() override { inner_->flush(); }
+  LinkFaults::Clock::time_point due() const override { return links_.due(); }
   const TransportCounters& counters() const override { return inner_->counters(); }
   ReplicaSet open_links() const override { return inner_->open_links(); }
   std::map<ReplicaId, std::chrono::microseconds> round_trips() const override { return inner_->round_trips(); }
@@ -70,9 +64,9 @@ class FaultyTransport final : public ReplicaTransport {
 
   const std::unique_ptr<ReplicaTransport> inner_;
   ReplicaTransportConfig config_;  // the latest that `inner_` has got
+  FrameFilter& filter_;
   Clocks clocks_;
-  LinkFaults links_{random_u64()};
-  FrameFilter* filter_ = nullptr;
+  LinkFaults links_;
 };
 
 }  // namespace breakwater

@@ -157,6 +157,9 @@ class ReplicaTransport {
   // it reads up to `max_frames` from each socket, replicas first. Returns the number of frames that it read.
   virtual std::size_t poll(std::chrono::microseconds timeout, std::size_t max_frames, const ReplicaHandler& on_replica,
                            const ClientHandler& on_client) = 0;
+  // When poll() has frames to pass on or to send although none arrives. Only a transport that delays frames has any.
+  virtual std::chrono::steady_clock::time_point due() const { return std::chrono::steady_clock::time_point::max(); }
+
   // The reference is valid as long as the transport, and shows the current counts.
   virtual const TransportCounters& counters() const = 0;
   // Moves to the next configuration; `limits`, `settings_checksum` and `anonymous` stay as they are. It flushes, and

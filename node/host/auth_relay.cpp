@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/sessions/sessions.hpp"
+#include "core/work_meter.hpp"
 
 namespace breakwater {
 
@@ -35,6 +36,7 @@ AuthRelay::Verdict AuthRelay::check(const RelayedAuth& auth, KeyVersion version)
   if (keys == keys_.end()) return Verdict::no_key;
   const auto key = keys->second.find({session_of(auth.request.number), version});
   if (key == keys->second.end()) return Verdict::no_key;
+  WorkMeter::count_cached_signature();  // a MAC costs about as much
   return are_equal_macs(auth.mac, auth.expected_mac(key->second)) ? Verdict::authentic : Verdict::bad_mac;
 }
 

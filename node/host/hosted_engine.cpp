@@ -1,22 +1,22 @@
 #include "node/host/hosted_engine.hpp"
 
-#include "crypto/transport_key.hpp"
 #include "net/codec/transfer.hpp"
 #include "replica/reconfig/codec/codec.hpp"
 
 namespace breakwater {
 
-HostedEngine::HostedEngine(const ClusterConfig& cluster, const ChainEntry& chain_entry, ReplicaId self,
-                           const Seed& seed, const Roster& roster, bool trusts_store)
+HostedEngine::HostedEngine(Environment& environment, const ClusterConfig& cluster, const ChainEntry& chain_entry,
+                           ReplicaId self, const Seed& seed, const Roster& roster, bool trusts_store)
     : configuration_(chain_entry.configuration),
       roster_(roster),
       verifies_requests_(descriptor_.signs ? !cluster.bench.insecure_unsigned_requests : cluster.bench.signed_requests),
-      ed25519_signer_(SigningKey::from_seed(seed), {SignerRole::replica, self.value}),
-      ed25519_checker_(roster),
+      ed25519_signer_(SigningKey::from_seed(seed), {SignerRole::replica, self.value}, environment.signature_scheme()),
+      ed25519_checker_(roster, environment.signature_scheme()),
       signer_(cluster.bench.insecure_unsigned_votes ? static_cast<Signer&>(placeholder_) : caching_signer_),
       waiving_checker_(ed25519_checker_,
                        {cluster.bench.insecure_unsigned_votes, cluster.bench.insecure_unsigned_requests}),
-      factory_(descriptor_.make_factory({cluster.cluster, chain_entry, self, signer_, random_u64(), trusts_store})) {
+      factory_(
+          environment.make_factory({cluster.cluster, chain_entry, self, signer_, environment.random(), trusts_store})) {
   if (cluster.bench.signed_requests && !descriptor_.signs) {
     authenticator_ = std::make_unique<SignedRequestAuthenticator>(ed25519_checker_, cluster.cluster);
   } else if (cluster.bench.insecure_unsigned_votes || cluster.bench.insecure_unsigned_requests) {

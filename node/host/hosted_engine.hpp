@@ -1,7 +1,8 @@
-// What a replica process builds around its engine for one configuration: signer, authenticator and codec.
+// What a node builds around its engine for one configuration: signer, authenticator and codec.
 #pragma once
 
 #include "crypto/unsigned.hpp"
+#include "node/environment.hpp"
 #include "node/verification/signature_check.hpp"
 #include "sdk/config/cluster_config.hpp"
 
@@ -10,9 +11,9 @@ namespace breakwater {
 // It signs and checks what the engine's descriptor asks for, unless the BenchSettings say otherwise. One thread.
 class HostedEngine {
  public:
-  // `roster` must outlive it. For `trusts_store`, see EngineContext.
-  HostedEngine(const ClusterConfig& cluster, const ChainEntry& chain_entry, ReplicaId self, const Seed& seed,
-               const Roster& roster, bool trusts_store = false);
+  // `environment` and `roster` must outlive it. For `trusts_store`, see EngineContext.
+  HostedEngine(Environment& environment, const ClusterConfig& cluster, const ChainEntry& chain_entry, ReplicaId self,
+               const Seed& seed, const Roster& roster, bool trusts_store = false);
 
   const EngineDescriptor& descriptor() const { return descriptor_; }
   EngineFactory& factory() { return *factory_; }

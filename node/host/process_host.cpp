@@ -14,6 +14,7 @@ ProcessHost::ProcessHost(const ClusterConfig& cluster, Options options, spdlog::
       options_(std::move(options)),
       log_(log),
       group_(cluster.roster()),
+      settings_checksum_(checksum_for_peers(cluster)),
       clients_(cluster.clients),
       plugin_(options_.make_plugin ? options_.make_plugin(*this, log) : nullptr) {}
 
@@ -23,7 +24,10 @@ std::expected<EngineParts, std::string> ProcessHost::make_parts(const Assignment
   const Bytes final_frame =
       has_reconfigured ? encode_chain_frame(answer_from(assignment.chain, latest_.name)) : Bytes();
   const std::optional<MemberRole> before = std::exchange(member_role_, assignment.member_role);
-  if (has_reconfigured) newcomers_.clear();
+  if (has_reconfigured) {
+    newcomers_.clear();
+    with_other_settings_.clear();
+  }
   latest_ = latest;
   leavers_ = assignment.leavers;
   keys_ = assignment.keys.channel();
@@ -35,13 +39,13 @@ std::expected<EngineParts, std::string> ProcessHost::make_parts(const Assignment
 
   engine_.reset();
   roster_.emplace(assignment.chain_entry.roster(group_));
-  engine_ = std::make_unique<HostedEngine>(cluster_, assignment.chain_entry, options_.self, assignment.keys.seed,
-                                           *roster_, plugin_ && plugin_->trusts_store());
+  engine_ = std::make_unique<HostedEngine>(options_.environment, cluster_, assignment.chain_entry, options_.self,
+                                           assignment.keys.seed, *roster_, plugin_ && plugin_->trusts_store());
   std::vector<ReplicaId> peers;
   for (const auto& [id, peer] : transport_config().peers) peers.push_back(id);
   sender_.connect(*transport_, *engine_, std::move(peers));
   EngineParts engine_parts{*roster_, engine_->factory(), engine_->reply_signer(), engine_->slot_checker()};
-  if (plugin_) plugin_->decorate(engine_parts, assignment.chain_entry);
+  if (plugin_) plugin_->decorate(engine_parts, assignment);
 
   announce(assignment, before, has_reconfigured);
   if (on_reconfigure) on_reconfigure();
@@ -68,7 +72,7 @@ std::expected<void, std::string> ProcessHost::connect(ByteView final_frame) {
     return {};
   }
   const ReplicaTransportConfig config = transport_config();
-  auto transport = ReplicaTransport::prepare(config);
+  auto transport = options_.environment.prepare(config);
   if (!transport && transport.error().is_transient) transport_error_ = transport.error();
   if (!transport) return std::unexpected(transport.error().message);
   transport_ = plugin_ ? plugin_->decorate(std::move(*transport), config) : std::move(*transport);
@@ -100,7 +104,7 @@ ReplicaTransportConfig ProcessHost::transport_config() const {
   }
   config.clients = admitted();
   config.limits = cluster_.limits;
-  config.settings_checksum = checksum_for_peers(cluster_);
+  config.settings_checksum = settings_checksum_;
   return config;
 }
 
@@ -132,6 +136,13 @@ std::expected<void, std::string> ProcessHost::admit(const GroupState& group) {
   return {};
 }
 
+bool ProcessHost::has_same_settings(const FromReplica& from) {
+  const bool is_same = from.settings_checksum == settings_checksum_;
+  if (is_same) with_other_settings_.erase(from.replica);
+  else with_other_settings_.insert(from.replica);
+  return is_same;
+}
+
 bool ProcessHost::has_role(ClientId id, ClientRole role) const {
   const auto client = clients_.find(id);
   return client != clients_.end() && client->second.role == role && !client->second.is_revoked;
@@ -147,7 +158,7 @@ std::string ProcessHost::refusal_to_host(const Member& self, const Configuration
     const std::uint16_t port = of_clients ? self.client_port : self.replica_port;
     const bool is_own_port = address_ && port == (of_clients ? address_->client_port : address_->replica_port);
     if (is_own_port && present_host == host) continue;
-    if (!can_listen(host, is_own_port && may_overlap ? 0 : port)) {
+    if (!options_.environment.can_listen(host, is_own_port && may_overlap ? 0 : port)) {
       return fmt::format("it cannot listen on {}, port {}", host, port);
     }
   }

@@ -1,4 +1,4 @@
-// The parts of a replica process that change with its configuration: the engine and the connections.
+// The parts of a node that change with its configuration: the engine and the connections.
 #pragma once
 
 #include <spdlog/logger.h>
@@ -20,7 +20,7 @@ class ProcessHost final : public ReplicaHost {
   struct Options {
     ReplicaId self;
     std::uint32_t latest_protocol_version;
-    std::filesystem::path data_dir;
+    Environment& environment;
     const Store& store;  // the replica's; it must outlive this object
     Clocks clocks;
     std::string listen = {};  // see ReplicaOptions
@@ -41,6 +41,11 @@ class ProcessHost final : public ReplicaHost {
   void retry_connecting() {
     if (transport_error_) static_cast<void>(connect({}));
   }
+  // Whether a peer's frame carries this group's checksum of the shared settings. Replicas with different settings
+  // ignore each other, because the same slots would give different results, and a suite could be sold twice.
+  bool has_same_settings(const FromReplica& from);
+  const std::set<ReplicaId>& with_other_settings() const { return with_other_settings_; }  // by their latest frames
+
   // The clients that the replicated state or cluster.toml knows.
   const Clients& clients() const { return clients_; }
   bool has_role(ClientId id, ClientRole role) const;
@@ -61,7 +66,6 @@ class ProcessHost final : public ReplicaHost {
 
   // Called once the engine and the connections are those of the next configuration.
   std::function<void()> on_reconfigure;
-  std::set<ReplicaId> with_other_settings;
 
  private:
   ReplicaTransportConfig transport_config() const;
@@ -73,6 +77,8 @@ class ProcessHost final : public ReplicaHost {
   const Options options_;
   spdlog::logger& log_;
   const Roster group_;  // from cluster.toml; all rosters of this process share the keys added to it later
+  const std::uint32_t settings_checksum_;
+  std::set<ReplicaId> with_other_settings_;
   Clients clients_;
   std::optional<std::uint64_t> changes_;  // GroupState::changes() at the last admit()
   std::map<ReplicaId, Member> newcomers_;

@@ -1,27 +1,10 @@
 #include "node/monitoring/status_report.hpp"
 
-#include <fcntl.h>
-#include <fmt/format.h>
-#include <unistd.h>
-
-#include <fstream>
-
-#include "breakwater/version.hpp"
 #include "node/host/shared_settings.hpp"
-#include "node/monitoring/log_queue.hpp"
-#include "store/files/system_errors.hpp"
 
 namespace breakwater {
 
 namespace {
-
-// Returns this process's resident memory in bytes, or 0 if the system does not report it.
-std::uint64_t resident_bytes() {
-  std::ifstream statm("/proc/self/statm");
-  std::uint64_t total_pages = 0, resident_pages = 0;
-  if (!(statm >> total_pages >> resident_pages)) return 0;
-  return resident_pages * static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE));
-}
 
 void add_counts(StatusReport& report, const ReplicaCounters& replica, const TransportCounters& transport) {
   report.slots = replica.slots;
@@ -44,8 +27,7 @@ void add_counts(StatusReport& report, const ReplicaCounters& replica, const Tran
                            {"malformed_frames", transport.malformed_frames},
                            {"unread_sends", transport.unread_sends},
                            {"displaced_connections", transport.displaced_connections},
-                           {"early_anonymous_frames", transport.early_anonymous_frames},
-                           {"dropped_log_lines", dropped_log_lines()}};
+                           {"early_anonymous_frames", transport.early_anonymous_frames}};
 }
 
 }  // namespace
@@ -65,10 +47,8 @@ StatusReport make_brief_report(const NodeParts& parts) {
   report.suspects = {status.suspects.begin(), status.suspects.end()};
   if (const NodePlugin* const plugin = parts.host.plugin()) plugin->add_to(report);
   report.settled = parts.metrics.settled();
-  if (!FileDescriptor(::fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0)).is_open() && errno == EMFILE)
-    status.wait_for(WaitCause::descriptors,
-                    fmt::format("its host: it can open no connection; {}", fix_for_errno(EMFILE)));
-  else if (const auto& error = parts.host.transport_error())
+  parts.environment.add_problems_to(status);
+  if (const auto& error = parts.host.transport_error(); error && status.cause != WaitCause::descriptors)
     status.wait_for(WaitCause::host, "its host: " + error->message);
   report.cause = status.cause;
   report.waiting_for = std::move(status.waiting_for);
@@ -78,14 +58,12 @@ StatusReport make_brief_report(const NodeParts& parts) {
 StatusReport make_status_report(const NodeParts& parts, bool with_state_digest) {
   StatusReport report = make_brief_report(parts);
   Replica& replica = parts.reconfigurator.replica();
-  report.version = version();
   report.open = replica.status(Detail::full).open_slot;
   if (with_state_digest) {
     report.state_digest = replica.state_digest();
     report.settings.merge(shared_settings(parts.cluster, parts.host.latest()));
   }
   report.uptime_s = (parts.clocks.steady() - parts.started) / std::chrono::seconds(1);
-  report.rss_bytes = resident_bytes();
   report.clock_ms = parts.clocks.wall_ms();
   report.agreed_time_ahead_ms = replica.time_ahead_us() / 1000;
   report.capacity_used_percent = replica.application().capacity_used_percent();
@@ -96,8 +74,9 @@ StatusReport make_status_report(const NodeParts& parts, bool with_state_digest) 
   const ReplicaTransport& transport = parts.host.transport();
   add_counts(report, replica.counters(), transport.counters());
   for (const auto& [peer, time] : transport.round_trips()) report.round_trips_us[peer] = time.count();
-  report.with_other_settings = parts.host.with_other_settings;
+  report.with_other_settings = parts.host.with_other_settings();
   parts.metrics.report(report);
+  parts.environment.add_figures_to(report);
   return report;
 }
 

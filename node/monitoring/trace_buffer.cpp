@@ -2,21 +2,21 @@
 
 namespace breakwater {
 
-TraceBuffer::TraceBuffer(ReplicaId self, Clocks clocks, const StateMachine& machine, const std::filesystem::path& file)
+TraceBuffer::TraceBuffer(ReplicaId self, Clocks clocks, const StateMachine& machine, std::ostream* file)
     : self_(self),
       clocks_(clocks),
       bookings_(dynamic_cast<const booking::BookingMachine*>(&machine)),
       first_(clocks_.wall_ms() * 1000),
       ring_({.usual = kMaxEventsInReport * 3 / 4, .notable = kMaxEventsInReport / 8, .bytes = kMaxEventBytes / 3}),
-      file_(file, std::ios::in | std::ios::ate),  // this mode creates no file
+      file_(file),
       tracer_(
-          self, file_.is_open() ? events::Tracer::Slots::all : events::Tracer::Slots::one_a_second,
+          self, file_ != nullptr ? events::Tracer::Slots::all : events::Tracer::Slots::one_a_second,
           [this] { return clocks_.wall_ms(); }, [this](const events::Event& event) { add(event); }) {}
 
 // Flushes each line at once, because a scenario may kill the process.
 void TraceBuffer::add(const events::Event& event) {
   ring_.add(event, ++last_);
-  if (file_.is_open()) file_ << events::line_of(event, last_) << std::endl;
+  if (file_ != nullptr) *file_ << events::line_of(event, last_) << std::endl;
 }
 
 // The `suites` event is built for each query, and has the number 0.

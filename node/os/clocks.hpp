@@ -1,16 +1,17 @@
-// The clocks of a replica process. The caller of run_replica() chooses them; nothing in node/ reads a clock directly.
+// The clocks of a node. Its driver chooses them; nothing in node/ reads a clock directly.
 #pragma once
 
 #include <chrono>
+#include <functional>
 
 #include "core/ids.hpp"
 
 namespace breakwater {
 
-// Any thread may call these.
+// Any thread may call those of the system.
 struct Clocks {
-  std::chrono::steady_clock::time_point (*steady)();
-  std::chrono::system_clock::time_point (*wall)();
+  std::function<std::chrono::steady_clock::time_point()> steady;
+  std::function<std::chrono::system_clock::time_point()> wall;
 
   AgreedTime wall_time() const {
     return AgreedTime(std::chrono::duration_cast<std::chrono::microseconds>(wall().time_since_epoch()).count());
@@ -18,7 +19,7 @@ struct Clocks {
   std::uint64_t wall_ms() const { return wall_time().value / 1000; }  // since 1970
 };
 
-inline constexpr Clocks kSystemClocks{[] { return std::chrono::steady_clock::now(); },
-                                      [] { return std::chrono::system_clock::now(); }};
+inline const Clocks kSystemClocks{[] { return std::chrono::steady_clock::now(); },
+                                  [] { return std::chrono::system_clock::now(); }};
 
 }  // namespace breakwater

@@ -20,7 +20,7 @@ using Verdict = Diagnosis::Verdict;
 BOOST_AUTO_TEST_SUITE(watch)
 
 std::chrono::steady_clock::time_point steady_now;
-constexpr Clocks kManualClocks{[] { return steady_now; }, nullptr};
+const Clocks kManualClocks{[] { return steady_now; }, nullptr};
 
 struct PhaseMessage final : Message {
   PhaseMessage(SlotPhase::Kind kind, std::uint64_t slot) : phase_{kind, SequenceNumber(slot)} {}

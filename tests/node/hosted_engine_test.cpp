@@ -7,6 +7,7 @@
 
 #include "crypto/batch.hpp"
 #include "lab/adversary/strategies.hpp"
+#include "node/os/system_environment.hpp"
 #include "pbft/messages.hpp"
 #include "raft/messages.hpp"
 #include "store/memory_disk.hpp"
@@ -32,7 +33,8 @@ struct Bench {
   explicit Bench(const std::string& engine, const BenchSettings& settings = {})
       : cluster(with(cluster_of(engine), settings)),
         roster(cluster.roster()),
-        hosted(std::make_unique<HostedEngine>(cluster, cluster.chain().latest(), ReplicaId(1), Seed{{1}}, roster)) {}
+        hosted(std::make_unique<HostedEngine>(system_environment(), cluster, cluster.chain().latest(), ReplicaId(1),
+                                              Seed{{1}}, roster)) {}
   MessagePtr message() const {
     if (cluster.engine == "pbft") return std::make_shared<pbft::Status>(ReplicaId(1));
     return std::make_shared<raft::InstallSnapshotResult>(ReplicaId(1), ViewNumber(0), SequenceNumber(0));

@@ -6,6 +6,7 @@
 #include "crypto/batch.hpp"
 #include "node/host/hosted_engine.hpp"
 #include "node/os/scheduling.hpp"
+#include "node/os/system_environment.hpp"
 #include "tests/support/assertions.hpp"
 #include "tests/support/scratch.hpp"
 
@@ -47,7 +48,7 @@ struct PoolRig {
   const SigningKey key = SigningKey::from_seed(Seed{{7}}), other_key = SigningKey::from_seed(Seed{{8}});
   ClusterConfig cluster = four_replicas();
   Roster roster = cluster.roster();
-  HostedEngine engine{cluster, cluster.chain().latest(), ReplicaId(1), Seed{{1}}, roster};
+  HostedEngine engine{system_environment(), cluster, cluster.chain().latest(), ReplicaId(1), Seed{{1}}, roster};
   VerificationPool pool;
 };
 

@@ -9,6 +9,7 @@
 #include "booking/booking_machine.hpp"
 #include "crypto/hash/digest.hpp"
 #include "node/host/shared_settings.hpp"
+#include "node/os/system_environment.hpp"
 #include "replica/replica.hpp"
 #include "store/lmdb/lmdb_disk.hpp"
 #include "store/repair.hpp"
@@ -109,7 +110,7 @@ Restart::Restart(const std::filesystem::path& cluster, ReplicaId id, std::filesy
       roster_(chain_entry_.roster(cluster_.roster())),
       scratch_(std::move(scratch)) {
   const SecretKeys keys = load_secret_keys(cluster / ("replica-" + std::to_string(id.value)) / "key").value();
-  engine_ = std::make_unique<HostedEngine>(cluster_, chain_entry_, id, keys.seed, roster_);
+  engine_ = std::make_unique<HostedEngine>(system_environment(), cluster_, chain_entry_, id, keys.seed, roster_);
 }
 
 bool Restart::RecoveredState::like(const RecoveredState& sound) const {

@@ -1,0 +1,26 @@
+// Drives a Node in a real process. The other driver of the same Node is the simulator (lab/sim/cluster/host/host.hpp).
+#pragma once
+
+#include <filesystem>
+
+#include "node/monitoring/health.hpp"
+#include "node/node_parts.hpp"
+
+namespace breakwater {
+
+struct ProcessParts {
+  std::filesystem::path cluster_file;
+  std::function<std::optional<int>()> stop_signal;  // called once in each round
+  HealthListener* health = nullptr;  // null if the process is not only a replica; it then tells systemd nothing
+};
+
+inline constexpr int kOpenStoreAgain = 75;  // an exit code, as EX_TEMPFAIL in sysexits(3)
+
+// Makes a Node, and runs its rounds on the calling thread. Meanwhile it answers the health socket and systemd, and
+// keeps cluster.toml up to date.
+//
+// Returns 0 after a stop signal, or when the replica has left its group, and kOpenStoreAgain if a write failed for a
+// temporary cause. Any other end of the node is an error. A store that is an old copy is also marked as such.
+std::expected<int, ConfigError> run_node(const NodeParts& parts, const ProcessParts& process);
+
+}  // namespace breakwater
