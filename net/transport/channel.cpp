@@ -260,7 +260,7 @@ std::optional<Channel::Frame> Channel::next_frame() {
   if (size != 0) return Frame{in.raw(size), settings_checksum};
   claimed_ = in.fixed<TransportPublicKey>();
   proof_ = in.fixed<Signature>();
-  if (claimed_ == proven_) return fail();
+  if (claimed_ == proven_ || ++key_changes_ > kMaxKeyChanges) return fail();
   return Frame{};
 }
 

@@ -95,7 +95,7 @@ class Channel {
   State state_ = State::handshake;
   TransportPublicKey claimed_, proven_;
   Signature proof_;  // the signature that came with `claimed_`, while that differs from `proven_`
-  int handshake_messages_ = 0;
+  int handshake_messages_ = 0, key_changes_ = 0;
   bool has_other_wire_version_ = false;
 
   ByteView arriving_;  // the received bytes that OpenSSL has not read yet; set only during arrived()

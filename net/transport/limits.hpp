@@ -16,6 +16,10 @@ inline constexpr ConnectionLimits kClientConnectionLimits{2048, 64, 512, 256};
 // Each peer needs one connection. After a crash, its old connection may look alive for a while.
 inline constexpr ConnectionLimits kReplicaConnectionLimits{128, 2, 64, 32};
 
+// Key changes reach no token bucket, so one connection may carry only so many. A correct peer sends one for each
+// reconfiguration, and then connects again.
+inline constexpr int kMaxKeyChanges = 64;
+
 // The most that a peer may send without proving a key of its own. It fits a handshake and anonymous status queries.
 inline constexpr std::size_t kMaxUnauthenticatedBytes = std::size_t{16} << 10;
 // The bytes of incomplete frames that one port may hold. A peer's frame has up to 16 MiB.

@@ -5,6 +5,7 @@
 
 #include <boost/test/unit_test.hpp>
 
+#include "net/transport/limits.hpp"
 #include "tests/support/assertions.hpp"
 #include "tests/support/channel_pair.hpp"
 
@@ -189,6 +190,17 @@ BOOST_AUTO_TEST_CASE(a_key_is_not_proved_twice) {
   pair.client.change_key(ChannelPair::identity(false));
   deliver(pair.server, pair.client.take_output());
   BOOST_TEST(pair.server.is_broken());
+}
+
+BOOST_AUTO_TEST_CASE(a_connection_carries_only_so_many_key_changes) {
+  ChannelPair pair;
+  const TlsIdentity next(new_transport_secret_key());
+  for (int change = 1; change <= kMaxKeyChanges + 1; ++change) {
+    pair.client.change_key(next);
+    deliver(pair.server, pair.client.take_output());
+    const bool is_too_many = change > kMaxKeyChanges;
+    BOOST_TEST(pair.server.is_broken() == is_too_many);
+  }
 }
 
 BOOST_AUTO_TEST_SUITE_END()
