@@ -35,13 +35,18 @@ BenchLoad::BenchLoad(const ClusterDir& cluster, LoadOptions options) : cluster_(
   if (is_silent) throw ExperimentFailed("the group did not answer in time; see: " + command_for(cluster.dir, "status"));
 }
 
-std::unique_ptr<Client> BenchLoad::client_named(const std::string& name) const {
+std::unique_ptr<Client> BenchLoad::client_named(const std::string& name) {
+  const auto on_error = [this](const Error& error) {
+    const std::lock_guard lock(mutex_);
+    client_error_.emplace(error.what(), error.code());
+  };
   try {
     return std::make_unique<Client>(ClientOptions{.dir = cluster_.dir,
                                                   .client = name,
                                                   .timeout = options_.timeout,
                                                   .bundling = options_.bundling,
-                                                  .cluster_id = cluster_.id()});
+                                                  .cluster_id = cluster_.id(),
+                                                  .on_error = on_error});
   } catch (const Error& error) {
     throw UserError(error.what(), error.code());
   }
@@ -63,10 +68,11 @@ void BenchLoad::receive(Clock::time_point until) {
   std::unique_lock lock(mutex_);
   has_answers_.wait_until(lock, std::min(until, Clock::now() + kMaxWait), [&] { return !answers_.empty(); });
   const auto answers = std::exchange(answers_, {});
+  if (client_error_) failure_ = std::exchange(client_error_, std::nullopt);
   lock.unlock();
   for (const auto& [handler, answer] : answers) {
     --awaited_;
-    if (answer.error == ErrorCode::no_key) {
+    if (answer.error == ErrorCode::no_key && !failure_) {
       failure_.emplace(fmt::format("the group does not accept a key under {}; see: {}",
                                    (cluster_.dir / "clients").string(), command_for(cluster_.dir, "client list")));
     }

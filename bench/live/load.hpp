@@ -90,7 +90,7 @@ class BenchLoad {
     std::uint32_t in_flight = 0;
   };
 
-  std::unique_ptr<Client> client_named(const std::string& name) const;
+  std::unique_ptr<Client> client_named(const std::string& name);
   // Like Client::send(), but `handler` runs inside receive().
   void call(Client& client, std::vector<Bytes> commands, Handler handler);
   void receive(Clock::time_point until);
@@ -119,7 +119,8 @@ class BenchLoad {
   Clock::time_point window_begun_ = Clock::now();
   LoadTotals totals_;
 
-  std::mutex mutex_;  // guards `answers_`, which the clients' threads fill
+  std::mutex mutex_;  // guards the next two fields, which the clients' threads fill
+  std::optional<UserError> client_error_;
   std::vector<std::pair<Handler, Client::Answer>> answers_;
   std::condition_variable has_answers_;
   // The clients come last, so that their threads end first.

@@ -116,6 +116,8 @@ HttpResponse BookingApi::readiness() {
     monitor_.note_answer(answer);
     if (answer.error == ErrorCode::no_key)
       return unavailable("no_key", "the gateway's desk was revoked, or its key cannot be used; see its log");
+    if (answer.error == ErrorCode::bad_config || answer.error == ErrorCode::environment)
+      return unavailable(std::string(name_of(answer.error)), "the gateway cannot use a file or a socket; see its log");
     if (answer.status != Client::Status::executed)
       return unavailable(std::string(name_of(answer.error)),
                          "a command of the gateway's desk was not answered; run 'breakwater doctor'");

@@ -192,7 +192,9 @@ HttpResponse failure_response(const Client::Answer& answer) {
     case ErrorCode::idempotency_table_full: return not_now("the group cannot remember another Idempotency-Key now");
     case ErrorCode::overloaded: return not_now("too many requests wait");
     case ErrorCode::stopping: return not_now("the gateway is stopping");
-    case ErrorCode::no_key: return not_now("the gateway's key or its cluster directory cannot be used");
+    case ErrorCode::no_key: return not_now("the gateway's key cannot be used");
+    case ErrorCode::bad_config: return not_now("the gateway's cluster.toml cannot be used; its log says why");
+    case ErrorCode::environment: return not_now("the gateway cannot use a file or a socket; its log says why");
     default: return not_now("too few replicas answer");
   }
 }

@@ -80,6 +80,10 @@ class EmbeddedLearner::Worker final : public ReplicaObserver {
         last_error = failure.what();
 
         fault_ = fault_on_error_ == Fault::no_storage && files_.is_disk_full() ? Fault::disk_full : fault_on_error_;
+        // A lack of descriptors says nothing about the key or cluster.toml.
+        const auto* const own = dynamic_cast<const UserError*>(&failure);
+        const bool was_reading_files = fault_on_error_ == Fault::cluster_file || fault_on_error_ == Fault::no_key;
+        if (was_reading_files && own != nullptr && own->is_transient) fault_ = Fault::no_network;
         clear_state();  // the bookings may hold half of a slot
         for (int i = 0; i < 10 && !is_stopping_; ++i) std::this_thread::sleep_for(std::chrono::milliseconds(100));
       }

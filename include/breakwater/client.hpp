@@ -35,8 +35,8 @@ struct ClientOptions {
   // If this is not empty, the constructor refuses a cluster with another id: the 64 hex digits of `id` in cluster.toml.
   // In any case, a client never sends to another cluster than the one that its constructor found.
   std::string cluster_id = {};
-  // Explains why requests fail with ErrorCode::no_key. The client's thread calls it once for each new message. It must
-  // not throw.
+  // Explains why requests fail with ErrorCode::no_key, bad_config or environment, if the cause is on this machine. The
+  // client's thread calls it once for each new message. It must not throw.
   std::function<void(const Error&)> on_error = {};
 };
 
@@ -76,8 +76,8 @@ class Client {
   // The answer to one request. It is a plain value.
   struct Answer {
     Status status;
-    // `none` if the request has executed. Otherwise malformed, overloaded, no_quorum, no_key, stopping,
-    // idempotency_key_reused, idempotency_table_full, deadline_too_far, deadline_passed or call_too_old.
+    // `none` if the request has executed. Otherwise malformed, overloaded, no_quorum, no_key, bad_config, environment,
+    // stopping, idempotency_key_reused, idempotency_table_full, deadline_too_far, deadline_passed or call_too_old.
     // deadline_passed is final for all attempts of the call. call_too_old comes with Status::unknown, and a repeat
     // cannot tell more: read the state instead.
     ErrorCode error = ErrorCode::none;

@@ -9,6 +9,7 @@
 #include "core/assert.hpp"
 #include "net/transport/link.hpp"
 #include "store/files/file_descriptor.hpp"
+#include "store/files/system_errors.hpp"
 
 namespace breakwater {
 
@@ -18,7 +19,8 @@ class ClientIo {
   ClientIo() {
     epoll_event event{EPOLLIN | EPOLLET, {.ptr = &interruption_}};  // edge-triggered, so no read is needed
     if (!epoll_.is_open() || !event_.is_open() || ::epoll_ctl(epoll_.get(), EPOLL_CTL_ADD, event_.get(), &event) != 0)
-      throw std::system_error(errno, std::generic_category(), "a client cannot open a file");
+      throw std::system_error(errno, std::generic_category(),
+                              std::string("a client cannot open a file; ") + fix_for_errno(errno, "check this host"));
   }
 
   // `socket` must not move until remove().

@@ -23,6 +23,7 @@
 #include "store/files/durable_file.hpp"
 #include "store/files/file_descriptor.hpp"
 #include "store/files/file_modes.hpp"
+#include "store/files/system_errors.hpp"
 
 namespace breakwater {
 
@@ -203,6 +204,15 @@ std::unexpected<ConfigError> error_in(const std::filesystem::path& file, const s
   return std::unexpected(ConfigError{fmt::format("{}: {}", file.string(), what)});
 }
 
+// Call it right after opening `file` has failed. `usual_cause` applies unless the host has run out of something.
+std::unexpected<ConfigError> cannot_open(const std::filesystem::path& file, const char* usual_cause) {
+  const int error = errno;
+  if (!is_transient_errno(error)) return error_in(file, usual_cause);
+  const std::string cause = std::generic_category().message(error);
+  return std::unexpected(
+      ConfigError{fmt::format("{}: cannot be opened ({}); {}", file.string(), cause, fix_for_errno(error)), true});
+}
+
 }  // namespace
 
 std::string BenchSettings::warning() const {
@@ -335,8 +345,8 @@ std::expected<ClusterConfig, ConfigError> load_cluster_config(const std::filesys
   if (std::filesystem::is_directory(file, none)) return error_in(file, "is a directory; name the file in it");
   std::ifstream in(file);
   if (!in)
-    return error_in(file,
-                    "cannot be read; check the path (--dir or --roster), or make a cluster with 'breakwater init'");
+    return cannot_open(file,
+                       "cannot be read; check the path (--dir or --roster), or make a cluster with 'breakwater init'");
   std::string text;
   for (char block[65536]; in && text.size() <= kMaxClusterFileBytes;) {
     in.read(block, sizeof block);
@@ -512,7 +522,7 @@ std::expected<SecretKeys, ConfigError> load_secret_keys(const std::filesystem::p
     return error_in(file, "the key is open to others; run: chmod 600 " + file.string());
   }
   std::ifstream in(file);
-  if (!in) return error_in(file, "the key cannot be read by this user; run this as its owner");
+  if (!in) return cannot_open(file, "the key cannot be read by this user; run this as its owner");
   std::string word1, seed_hex, word2, transport_hex, rest;
   in >> word1 >> seed_hex >> word2 >> transport_hex;
   const auto seed = from_hex(seed_hex);

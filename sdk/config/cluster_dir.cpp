@@ -12,6 +12,11 @@ namespace breakwater {
 namespace {
 UserError config_error(const std::string& message) { return UserError(message, ErrorCode::bad_config); }
 UserError key_error(const std::string& message) { return UserError(message, ErrorCode::no_key); }
+
+// A transient error comes from the host, such as a lack of descriptors, and says nothing about the file.
+UserError file_error(const ConfigError& error, ErrorCode code) {
+  return UserError(error.message, error.is_transient ? ErrorCode::environment : code).passing_if(error.is_transient);
+}
 }  // namespace
 
 std::set<ReplicaId> ClusterDir::data_dir_ids() const {
@@ -48,7 +53,7 @@ ClusterDir open_cluster(const std::filesystem::path& dir, const std::string& id)
   if (!std::filesystem::is_regular_file(file))  // reading a pipe could block forever
     throw config_error(fmt::format("{} is not a file; put the cluster's cluster.toml there", file.string()));
   auto config = load_cluster_config(file);
-  if (!config) throw config_error(config.error().message);
+  if (!config) throw file_error(config.error(), ErrorCode::bad_config);
   ClusterDir cluster{dir, std::move(*config)};
   if (!id.empty() && cluster.id() != id) {
     throw config_error(
@@ -80,7 +85,7 @@ SecretKeys keys_of_client(const ClusterDir& cluster, const std::string& name) {
     return spare;
   }
   const auto keys = load_secret_keys(files.where());
-  if (!keys) throw key_error(keys.error().message);
+  if (!keys) throw file_error(keys.error(), ErrorCode::no_key);
   if (keys->public_keys() != client->second.keys()) {
     throw key_error(
         fmt::format("{} is not the key that cluster.toml names for {}; restore the right one", files.where(), name));

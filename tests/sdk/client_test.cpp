@@ -1,6 +1,8 @@
 // The public client, while no replica runs. live_client_test.cpp uses it with a running cluster.
 #include "breakwater/client.hpp"
 
+#include <sys/resource.h>
+
 #include <boost/test/unit_test.hpp>
 #include <future>
 
@@ -65,6 +67,22 @@ BOOST_AUTO_TEST_CASE(a_directory_that_cannot_be_examined_is_an_error_with_a_code
   options.dir = scratch.path() / "loop";
   std::filesystem::create_symlink("loop", options.dir);
   BOOST_CHECK_THROW(const Client client(options), Error);
+}
+
+BOOST_AUTO_TEST_CASE(a_lack_of_descriptors_is_not_blamed_on_the_key) {
+  std::string message;
+  options.on_error = [&](const Error& error) { message = error.what(); };
+  Client client(options);
+
+  rlimit before{};
+  ::getrlimit(RLIMIT_NOFILE, &before);
+  const rlimit none{0, before.rlim_max};
+  ::setrlimit(RLIMIT_NOFILE, &none);
+  const Client::Answer answer = client.execute({Bytes{1}});
+  ::setrlimit(RLIMIT_NOFILE, &before);
+
+  BOOST_TEST(name_of(answer.error) == "environment");
+  BOOST_TEST(message.contains("ulimit -n"), message);
 }
 
 BOOST_AUTO_TEST_SUITE_END()
