@@ -68,7 +68,7 @@ BOOST_AUTO_TEST_CASE(a_link_comes_back_after_any_answer_but_less_and_less_often)
   BOOST_TEST(Clock::now() - begun >= 750ms);
   other.close();
   BOOST_REQUIRE(group.until([&] { return group.start(1); }));
-  BOOST_TEST(group.until([&] { return group.nodes[0].transport->open_links() == 1; }));
+  BOOST_TEST(group.until([&] { return group.nodes[0].transport->open_links().count() == 1; }));
 }
 
 BOOST_AUTO_TEST_CASE(a_handshake_has_a_deadline) {
@@ -96,7 +96,7 @@ BOOST_AUTO_TEST_CASE(a_member_gets_in_while_other_addresses_flood_the_port) {
   BOOST_REQUIRE(group.until([&] { return zero.transport->counters().displaced_connections > 1000; }, flood));
   group.nodes[1].transport.reset();
   BOOST_REQUIRE(group.until([&] { return group.start(1); }));
-  BOOST_TEST(group.until([&] { return group.nodes[1].transport->open_links() == 1; }, flood));
+  BOOST_TEST(group.until([&] { return group.nodes[1].transport->open_links().count() == 1; }, flood));
 }
 
 BOOST_AUTO_TEST_CASE(a_member_gets_in_from_another_address_than_its_own) {
@@ -158,7 +158,7 @@ BOOST_AUTO_TEST_CASE(a_name_and_every_interface_are_listened_on_in_both_families
     for (const std::string& host : hosts) {
       const auto client = group.client(group.client_keys[0], port);
       BOOST_REQUIRE(!client->renew({{ReplicaId(0), {tcp_endpoint(host, port), zero.config.keys.public_key}}}));
-      BOOST_TEST(group.until([&] { return client->open_links() == 1; }), listens << " from " << host);
+      BOOST_TEST(group.until([&] { return client->open_links().count() == 1; }), listens << " from " << host);
     }
   }
 }

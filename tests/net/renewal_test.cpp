@@ -34,7 +34,8 @@ struct Reconfiguration : Group {
       nodes[id].config.settings_checksum = 7;
       BOOST_REQUIRE(until([&] { return start(id); }));
     }
-    BOOST_REQUIRE(until([&] { return zero.transport->open_links() == 1 && one.transport->open_links() == 1; }));
+    BOOST_REQUIRE(
+        until([&] { return zero.transport->open_links().count() == 1 && one.transport->open_links().count() == 1; }));
   }
 
   TestClient& call(const TransportKeyPair& keys, const TransportPublicKey& server) {
@@ -46,7 +47,7 @@ struct Reconfiguration : Group {
   }
   TestClient& connected(const TransportKeyPair& keys, const TransportPublicKey& server) {
     TestClient& caller = call(keys, server);
-    BOOST_REQUIRE(soon([&] { return caller.transport->open_links() == 1; }));
+    BOOST_REQUIRE(soon([&] { return caller.transport->open_links().count() == 1; }));
     return caller;
   }
   TestClient& connect_client(std::size_t which) { return connected(client_keys[which], key_of(zero)); }
@@ -101,9 +102,10 @@ BOOST_FIXTURE_TEST_CASE(old_keys_are_refused_in_both_directions, Reconfiguration
   zero.transport->send(kOne, as_bytes("new"));
   one.transport->send(kZero, as_bytes("old"));
   BOOST_TEST(refuses_more(one));
-  BOOST_TEST(soon([&] { return one.transport->open_links() == 0 && late.transport->open_links() == 0; }));
+  BOOST_TEST(
+      soon([&] { return one.transport->open_links().count() == 0 && late.transport->open_links().count() == 0; }));
   BOOST_TEST(refuses_more(zero));
-  BOOST_TEST(zero.transport->open_links() == 0u);
+  BOOST_TEST(zero.transport->open_links().count() == 0u);
   BOOST_TEST(zero.from_replicas.empty());
   BOOST_TEST(one.from_replicas.empty());
 }
@@ -174,7 +176,7 @@ BOOST_FIXTURE_TEST_CASE(connections_go_on_under_new_keys, Reconfiguration) {
     zero.transport->reply(route, as_bytes(round));
     zero.transport->send(kOne, as_bytes(round));
     one.transport->send(kZero, as_bytes(round));
-    BOOST_REQUIRE(soon([&] { return caller.transport->open_links() == 0; }));
+    BOOST_REQUIRE(soon([&] { return caller.transport->open_links().count() == 0; }));
     BOOST_TEST(caller.heard.back() == "end " + round);
     follow(caller, zero.config.bind_clients);
     BOOST_TEST(soon([&] { return caller.has_heard(round) && zero.heard_replica(round) && one.heard_replica(round); }));
@@ -199,7 +201,7 @@ BOOST_FIXTURE_TEST_CASE(a_client_that_is_revoked_after_the_key_change_does_not_c
   follow(caller, zero.config.bind_clients);
   caller.say("request");
   BOOST_TEST(refuses_more(zero));
-  BOOST_TEST(soon([&] { return caller.transport->open_links() == 0; }));
+  BOOST_TEST(soon([&] { return caller.transport->open_links().count() == 0; }));
   BOOST_TEST(zero.from_clients.empty());
 }
 
@@ -228,8 +230,8 @@ BOOST_FIXTURE_TEST_CASE(what_is_unchanged_stays_connected, Reconfiguration) {
   BOOST_REQUIRE(soon([&] { return zero.heard_client("before"); }));
   renew(zero);
   follow(caller, zero.config.bind_clients);
-  BOOST_TEST(zero.transport->open_links() == 1);
-  BOOST_TEST(caller.transport->open_links() == 1);
+  BOOST_TEST(zero.transport->open_links().count() == 1u);
+  BOOST_TEST(caller.transport->open_links().count() == 1u);
   one.transport->send(kZero, as_bytes("vote"));
   zero.transport->reply(zero.from_clients.front().route, as_bytes("after"));
   BOOST_TEST(soon([&] { return zero.heard_replica("vote") && caller.has_heard("after"); }));
@@ -245,16 +247,17 @@ BOOST_FIXTURE_TEST_CASE(a_revoked_client_gets_its_answer_and_is_heard_no_more, R
     zero.transport->reply(from.route, as_bytes("done"));
     zero.transport->admit_clients({{ClientId(11), client_keys[1].public_key}});
   };
-  BOOST_TEST(zero.transport->poll(kTimeout, 64, [](ReplicaId, ByteView) {}, revoke) == 1u);
+  BOOST_TEST(zero.transport->poll(kTimeout, 64, [](const FromReplica&, ByteView) {}, revoke) == 1u);
   revoked.say("later");
   other.say("still here");
-  BOOST_TEST(soon([&] { return revoked.transport->open_links() == 0; }));
+  BOOST_TEST(soon([&] { return revoked.transport->open_links().count() == 0; }));
   BOOST_TEST(refuses_more(zero));
   BOOST_TEST(revoked.has_heard("done"));
   BOOST_TEST(zero.from_clients.size() == 1);
   BOOST_TEST(zero.heard_client("still here"));
   zero.transport->admit_clients({{ClientId(12), client_keys[0].public_key}});
-  BOOST_TEST(soon([&] { return revoked.transport->open_links() == 1 && other.transport->open_links() == 0; }));
+  BOOST_TEST(
+      soon([&] { return revoked.transport->open_links().count() == 1 && other.transport->open_links().count() == 0; }));
 }
 
 BOOST_FIXTURE_TEST_CASE(an_anonymous_peer_needs_no_key_of_the_replica, Reconfiguration) {
@@ -316,7 +319,7 @@ BOOST_FIXTURE_TEST_CASE(the_anonymous_key_does_not_open_the_replica_port, Reconf
   follow(caller, zero.config.bind_replicas);
   caller.say("let me in");
   BOOST_TEST(refuses_more(zero));
-  BOOST_TEST(caller.transport->open_links() == 0);
+  BOOST_TEST(caller.transport->open_links().count() == 0u);
   BOOST_TEST(zero.from_replicas.empty());
 }
 
@@ -350,7 +353,7 @@ BOOST_FIXTURE_TEST_CASE(a_learner_asks_at_the_client_listener_and_hears_the_answ
   }
   BOOST_TEST(one.poll(kTimeout, 1) == 1u);
   one.config = as_member;
-  const auto become_member = [&](ReplicaId, ByteView) { renew(one); };
+  const auto become_member = [&](const FromReplica&, ByteView) { renew(one); };
   BOOST_TEST(one.transport->poll(kTimeout, 64, become_member, [](const FromClient&, ByteView) {}) == 1u);
   one.transport->send(kZero, as_bytes("vote"));
   BOOST_TEST(until([&] { return zero.heard_replica("vote") && one.heard_replica("welcome"); },
@@ -378,7 +381,7 @@ BOOST_FIXTURE_TEST_CASE(listeners_move, Reconfiguration) {
   zero.poll(100ms);
   BOOST_TEST(soon([&] { return zero.heard_replica("vote"); }));
   BOOST_TEST(!TcpSocket().try_to_connect(zero.replica_port));
-  BOOST_TEST(soon([&] { return caller.transport->open_links() == 0; }));
+  BOOST_TEST(soon([&] { return caller.transport->open_links().count() == 0; }));
   follow(caller, "tcp://127.0.0.2:" + std::to_string(zero.client_port));
   caller.say("found you");
   BOOST_TEST(soon([&] { return zero.heard_client("found you"); }));
@@ -396,8 +399,9 @@ BOOST_FIXTURE_TEST_CASE(a_port_in_use_is_reported_and_can_be_tried_again, Reconf
 
 BOOST_FIXTURE_TEST_CASE(many_clients_and_anonymous_peers_follow_at_once, Reconfiguration) {
   for (int i = 0; i < 64; ++i) call(client_keys[0], key_of(zero));
-  BOOST_REQUIRE(
-      soon([&] { return std::ranges::all_of(callers, [](TestClient& c) { return c.transport->open_links() == 1; }); }));
+  BOOST_REQUIRE(soon([&] {
+    return std::ranges::all_of(callers, [](TestClient& c) { return c.transport->open_links().count() == 1; });
+  }));
   plan_new_keys();
   for (TestClient& caller : callers) follow(caller, zero.config.bind_clients);
   pass(50ms);

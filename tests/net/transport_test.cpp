@@ -125,7 +125,8 @@ BOOST_AUTO_TEST_CASE(a_disconnected_key_is_refused_for_its_time) {
   Group group;
   auto& [zero, one] = group.nodes;
   const auto client = group.client(group.client_keys[0], zero.client_port);
-  BOOST_REQUIRE(group.until([&] { return client->open_links() == 1 && one.transport->open_links() == 1; }));
+  BOOST_REQUIRE(
+      group.until([&] { return client->open_links().count() == 1 && one.transport->open_links().count() == 1; }));
   for (const char* text : {"first", "second"}) client->send(ReplicaId(0), as_bytes(text));
   let_go(*client);
   const auto disconnect = [&](const FromClient& from, ByteView frame) {
@@ -133,7 +134,7 @@ BOOST_AUTO_TEST_CASE(a_disconnected_key_is_refused_for_its_time) {
     zero.transport->disconnect(ReplicaId(1), 1h);
     BOOST_TEST(as_text(frame) == "first");
   };
-  BOOST_TEST(zero.transport->poll(kTimeout, 64, [](ReplicaId, ByteView) {}, disconnect) == 1u);
+  BOOST_TEST(zero.transport->poll(kTimeout, 64, [](const FromReplica&, ByteView) {}, disconnect) == 1u);
   const auto knock = [&] {
     client->send(ReplicaId(0), as_bytes("again"));
     let_go(*client);
@@ -190,7 +191,8 @@ BOOST_AUTO_TEST_CASE(unfinished_frames_are_bounded_in_total) {
   BOOST_TEST(group.until([&] { return zero.heard_client("the rest"); }));
 }
 
-BOOST_AUTO_TEST_CASE(replicas_that_go_by_other_settings_do_not_hear_each_other) {
+// The node judges the checksum, after it has charged the sender for the frame.
+BOOST_AUTO_TEST_CASE(a_frame_comes_with_the_checksum_of_its_senders_settings) {
   Group group;
   Node& zero = group.nodes[0];
   Node& one = group.nodes[1];
@@ -204,13 +206,12 @@ BOOST_AUTO_TEST_CASE(replicas_that_go_by_other_settings_do_not_hear_each_other) 
     BOOST_REQUIRE(group.start(1));
     word = "with settings " + std::to_string(settings_checksum);
   };
-  restart_with(7);
-  BOOST_TEST(group.until([&] { return zero.transport->with_other_settings() == std::set{ReplicaId(1)}; }, say));
-  BOOST_TEST(!is_heard());
+  for (const std::uint32_t settings_checksum : {7U, 0U}) {
+    restart_with(settings_checksum);
+    BOOST_REQUIRE(group.until(is_heard, say));
+    BOOST_TEST(zero.from_replicas.back().settings_checksum == settings_checksum);
+  }
   BOOST_TEST(zero.transport->counters().malformed_frames == 0u);
-  restart_with(0);
-  BOOST_TEST(group.until(is_heard, say));
-  BOOST_TEST(zero.transport->with_other_settings().empty());
 }
 
 BOOST_AUTO_TEST_CASE(a_handshake_over_the_limit_ends_its_connection) {

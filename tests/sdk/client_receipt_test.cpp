@@ -6,6 +6,7 @@
 #include "replica/engine_descriptor.hpp"
 #include "sdk/client/client_proxy.hpp"
 #include "tests/support/assertions.hpp"
+#include "tests/support/fake_transport.hpp"
 
 namespace breakwater::client_receipt_test {
 namespace {
@@ -15,22 +16,6 @@ using namespace std::chrono_literals;
 const ClientId kSelf(5);
 const Digest kCluster{{7}};
 const std::vector<Bytes> kCommands = {to_bytes("reserve")};
-
-class FakeTransport final : public ClientTransport {
- public:
-  void send(ReplicaId, ByteView) override { ++sent; }
-  std::size_t poll(std::chrono::milliseconds, const std::function<void(ReplicaId, ByteView frame)>& on_frame) override {
-    const auto arrived = std::exchange(inbox, {});
-    for (const auto& [from, frame] : arrived) on_frame(from, frame);
-    return arrived.size();
-  }
-  std::optional<TransportError> renew(std::map<ReplicaId, ClientTransportConfig::Server>) override {
-    return std::nullopt;
-  }
-  std::size_t open_links() const override { return 4; }
-  std::size_t sent = 0;
-  std::vector<std::pair<ReplicaId, Bytes>> inbox;
-};
 
 SigningKey key_of(std::uint32_t replica) {
   Seed seed;
@@ -76,7 +61,7 @@ struct ClientRig {
     return out;
   }
   void hear(const Reply& reply) {
-    transport.inbox.emplace_back(reply.replica, encode_frame(reply));
+    transport.inbox.emplace_back(reply.replica.value, encode_frame(reply));
     client.receive(now);
   }
   void after(ClientProxy::Clock::duration time) {
@@ -89,11 +74,12 @@ struct ClientRig {
            outcomes[0].receipt->results == std::vector<Bytes>{to_bytes("done")};
   }
 
-  FakeTransport transport;
+  testing::FakeLinks fake;
+  testing::FakeTransport& transport = *fake.latest;
   Ed25519Signer signer{SigningKey::from_seed(Seed{{5}}), {SignerRole::client, kSelf.value}};
   Roster roster{kCluster};
   Ed25519Checker checker{roster};
-  ClientProxy client{{kSelf, kCluster}, find_engine("pbft")->routing_policy(Quorums::byzantine(4)), transport, signer};
+  ClientProxy client{{kSelf, kCluster}, find_engine("pbft")->routing_policy(Quorums::byzantine(4)), fake.links, signer};
   ClientProxy::Clock::time_point now{1h};
   std::vector<RequestOutcome> outcomes;
 };
@@ -114,9 +100,9 @@ BOOST_AUTO_TEST_CASE(the_outcome_waits_for_more_signed_replies_and_asks_for_them
   rig.hear(rig.unsigned_reply(0));
   rig.hear(rig.signed_reply(1));
   BOOST_TEST(rig.outcomes.empty());
-  const std::size_t sent = rig.transport.sent;
+  const std::size_t sent = rig.transport.sent.size();
   rig.after(500ms);
-  BOOST_TEST(rig.transport.sent == sent + 4);  // every replica was asked again
+  BOOST_TEST(rig.transport.sent.size() == sent + 4);  // every replica was asked again
   rig.hear(rig.signed_reply(3));
   BOOST_TEST(rig.has_receipt());
 }
@@ -189,6 +175,19 @@ BOOST_AUTO_TEST_CASE(what_was_not_executed_has_no_receipt_and_is_not_waited_for)
   }
   BOOST_REQUIRE(rig.outcomes.size() == 1u);
   BOOST_TEST(!rig.outcomes[0].receipt.has_value());
+}
+
+BOOST_AUTO_TEST_CASE(a_reply_costs_the_check_of_its_own_proof_only) {
+  ClientRig rig;
+  Reply forged = rig.signed_reply(3);
+  forged.signature = rig.signed_reply(2).signature;
+  rig.hear(forged);
+  rig.hear(rig.unsigned_reply(0));
+  const Reply correct = rig.signed_reply(1);
+
+  WorkMeter meter;
+  rig.hear(correct);
+  BOOST_TEST(meter.take().curve_operations == 1u);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

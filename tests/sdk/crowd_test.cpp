@@ -16,7 +16,7 @@ const std::string kDirect = "1 2 3 0 ", kRelayed = "0 0 ";  // who gets the auth
 
 struct Crowd : ClientRig {
   explicit Crowd(SessionId session = SessionId(9)) : number(number_in(session, 0).value) {
-    client.enable_request_auths();
+    client.enable_request_auths(random_u64);
   }
 
   // Returns the receivers.

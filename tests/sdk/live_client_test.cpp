@@ -128,7 +128,7 @@ BOOST_AUTO_TEST_CASE(a_request_leaves_in_the_first_pump) {
     desk.submit({booking::encode(command)}, 1min, [](const RequestOutcome&) {});
   };
   submit(booking::ShowEpoch{});
-  while (desk.outstanding() > 0 || desk.transport().open_links() < cluster.config.replicas.size())
+  while (desk.outstanding() > 0 || desk.transport().open_links().count() < cluster.config.replicas.size())
     poll_clients({&desk});
   submit(reserve("pumped", "f"));
   poll_clients({&desk});

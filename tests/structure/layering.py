@@ -51,6 +51,8 @@ IMPURE_HEADERS = re.compile(
 # These get their clocks from outside.
 NO_CLOCK = (*PURE, "replica/", "node/")
 READS_CLOCK = re.compile(r"[cC]lock::now\(|\b(?:clock_gettime|gettimeofday|kSystemClocks)\b|\btime\((?:nullptr|0|&)")
+# Only ReplicaLinks reads a client's transport, because it charges each frame to its sender.
+READS_CLIENT_TRANSPORT = re.compile(r"(?:links|client)\S*transport\(\)\.poll\(|<ClientTransport> \w+;")
 BOOKING_WORD = re.compile(r"(?i)(?<![a-z])(?:booking|desk|suite|voyage)")
 INCLUDE = re.compile(r'^\s*#\s*include\s+["<]([^">]+)[">]', re.MULTILINE)
 
@@ -87,6 +89,8 @@ def violations(root):
         name, text = file.relative_to(root).as_posix(), file.read_text(encoding="utf-8")
         if name.startswith(NO_CLOCK) and file.name != "clocks.hpp" and READS_CLOCK.search(text):
             found.append(f"{name} reads a clock: use node/os/clocks.hpp")
+        if not name.startswith("net/") and READS_CLIENT_TRANSPORT.search(text):
+            found.append(f"{name} reads a client's transport without a budget: use ReplicaLinks")
         if name.startswith("core/") and file.name != "mutant_list.hpp" and (word := BOOKING_WORD.search(text)):
             found.append(f"{name} says '{word[0]}': core/ knows nothing of bookings")
         found += [

@@ -9,6 +9,7 @@
 #include "replica/engine_descriptor.hpp"
 #include "sdk/client/client_proxy.hpp"
 #include "tests/support/assertions.hpp"
+#include "tests/support/fake_transport.hpp"
 
 namespace breakwater::testing {
 
@@ -16,41 +17,13 @@ inline const ClientId kSelf(5);
 inline const Digest kCluster{{7}};
 inline const std::vector<Bytes> kCommands = {to_bytes("first"), to_bytes("second")};
 
-// Keeps what is sent, and hands over what the test puts in.
-class FakeTransport final : public ClientTransport {
- public:
-  void send(ReplicaId to, ByteView frame) override { sent.emplace_back(to.value, Bytes(frame.begin(), frame.end())); }
-  std::size_t poll(std::chrono::milliseconds timeout,
-                   const std::function<void(ReplicaId, ByteView frame)>& on_frame) override {
-    BOOST_TEST(timeout.count() == 0);  // receive() promises not to wait
-    const auto arrived = std::exchange(inbox, {});
-    for (const auto& [from, frame] : arrived) on_frame(ReplicaId(from), frame);
-    return arrived.size();
-  }
-  std::optional<TransportError> renew(std::map<ReplicaId, ClientTransportConfig::Server> next) override {
-    servers = std::move(next);
-    return std::nullopt;
-  }
-  std::size_t open_links() const override { return links; }
-  ReplicaSet closed_links() const override { return closed; }
-  std::string receivers() {
-    std::string out;
-    for (const auto& [to, frame] : sent) out += std::to_string(to) + " ";
-    return out;
-  }
-  std::vector<std::pair<std::uint32_t, Bytes>> sent, inbox;
-  std::map<ReplicaId, ClientTransportConfig::Server> servers;  // from the last renew()
-  std::size_t links = SIZE_MAX;                                // all are open
-  ReplicaSet closed;
-};
-
 // A client whose clock the test controls. It talks to a PBFT group of `replicas`, or to the group of its routing
 // policy.
 struct ClientRig {
   explicit ClientRig(std::uint32_t replicas = 4)
       : ClientRig(find_engine("pbft")->routing_policy(Quorums::byzantine(replicas))) {}
   explicit ClientRig(std::unique_ptr<RoutingPolicy> routing_policy)
-      : client({kSelf, kCluster}, std::move(routing_policy), transport, signer) {}
+      : client({kSelf, kCluster}, std::move(routing_policy), fake.links, signer) {}
 
   void submit(std::uint64_t number = 3, ClientProxy::Clock::duration timeout = std::chrono::seconds(30)) {
     client.submit(RequestNumber(number), kCommands, now, timeout,
@@ -82,7 +55,8 @@ struct ClientRig {
   }
   bool concluded() const { return !outcomes.empty(); }
 
-  FakeTransport transport;
+  FakeLinks fake;
+  FakeTransport& transport = *fake.latest;
   Ed25519Signer signer{SigningKey::from_seed(Seed{{5}}), {SignerRole::client, kSelf.value}};
   ClientProxy client;
   ClientProxy::Clock::time_point now{std::chrono::hours(1)};

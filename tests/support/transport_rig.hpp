@@ -94,7 +94,8 @@ inline std::vector<int> free_ports(std::size_t count) {
 struct Received {
   std::uint32_t from;
   Bytes frame;
-  ClientRoute route;  // of a client's frame
+  ClientRoute route;                    // of a client's frame
+  std::uint32_t settings_checksum = 0;  // of a replica's frame
 };
 
 struct Node {
@@ -106,8 +107,8 @@ struct Node {
   std::size_t poll(std::chrono::milliseconds timeout, std::size_t max_frames = 64) {
     return transport->poll(
         timeout, max_frames,
-        [&](ReplicaId from, ByteView frame) {
-          from_replicas.push_back({from.value, Bytes(frame.begin(), frame.end()), {}});
+        [&](const FromReplica& from, ByteView frame) {
+          from_replicas.push_back({from.replica.value, Bytes(frame.begin(), frame.end()), {}, from.settings_checksum});
         },
         [&](const FromClient& from, ByteView frame) {
           from_clients.push_back({from.client.value, Bytes(frame.begin(), frame.end()), from.route});

@@ -60,7 +60,8 @@ class Impersonator : public Attacker {
     const auto deadline = ClientProxy::Clock::now() + kPatience;
     std::set<ReplicaId> connected;
     while (connected.size() < peers_.size() && ClientProxy::Clock::now() < deadline) {
-      listen(std::chrono::milliseconds(10), 1, [&](ReplicaId from, ByteView) { connected.insert(from); });
+      listen(std::chrono::milliseconds(10), 1,
+             [&](const FromReplica& from, ByteView) { connected.insert(from.replica); });
     }
     if (connected.size() < peers_.size()) throw UserError("the other replicas did not connect to the attacker");
   }
@@ -121,7 +122,7 @@ class StuffedViewChanges final : public Impersonator {
       : Impersonator(cluster), cluster_(cluster.config.cluster), log_window_(cluster.config.protocol.log_window) {}
 
   void wait_for_start() override {
-    listen(std::chrono::milliseconds(10), 128, [this](ReplicaId, ByteView frame) { collect(frame); });
+    listen(std::chrono::milliseconds(10), 128, [this](const FromReplica&, ByteView frame) { collect(frame); });
   }
 
   void attack_step() override {
