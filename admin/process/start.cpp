@@ -6,12 +6,17 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <future>
 #include <thread>
 
 #include "admin/interrupts.hpp"
 #include "admin/process/hosts.hpp"
 #include "admin/process/process.hpp"
+#include "core/text/printable.hpp"
+#include "net/transport/resolver.hpp"
+#include "node/monitoring/health.hpp"
 #include "node/old_copy.hpp"
+#include "node/os/ports.hpp"
 #include "sdk/client/client_proxy.hpp"
 #include "sdk/config/key_files.hpp"
 
@@ -20,6 +25,36 @@ namespace breakwater {
 namespace {
 
 constexpr std::chrono::seconds kRemainingReplicasTimeout{3};  // once a quorum answers
+constexpr std::chrono::seconds kHostTimeout{1};  // for a port or another resource that may be about to become free
+constexpr std::chrono::milliseconds kHealthTimeout{300};
+
+// Returns an address of a local member at which some process listens.
+std::optional<std::string> taken_address(const Member& member) {
+  for (const std::string& address : known_addresses(member.host)) {
+    if (!can_listen(address, 0)) continue;  // an address of another machine
+    for (const std::uint16_t port : {member.replica_port, member.client_port}) {
+      if (!can_listen(address, port) && can_connect(address, port)) return fmt::format("port {} of {}", port, address);
+    }
+  }
+  return std::nullopt;
+}
+
+// Checks all ports before any replica starts. If this directory is a copy, and its original runs, a replica whose own
+// ports are free would vote in the original's group.
+void expect_free_ports(const ClusterDir& cluster, const std::set<ReplicaId>& ids) {
+  const auto deadline = std::chrono::steady_clock::now() + kHostTimeout;
+  for (const ReplicaId id : ids) {
+    while (const std::optional<std::string> address = taken_address(*cluster.config.member(id))) {
+      if (std::chrono::steady_clock::now() >= deadline) {
+        throw UserError(fmt::format(
+            "replica {} cannot start, because another process listens on {}; nothing was started. Stop that process, "
+            "or make a new cluster with another --base-port. Never start a copy of a cluster that is in use",
+            id.value, *address));
+      }
+      std::this_thread::sleep_for(std::chrono::milliseconds(20));
+    }
+  }
+}
 
 // Returns stopped replicas that the last reconfiguration removed, but that died before they could erase their keys.
 std::set<ReplicaId> stopped_leavers(const ClusterDir& cluster) {
@@ -77,6 +112,7 @@ StartedReplicas::StartedReplicas(const ClusterDir& cluster, const std::set<Repli
       found_running_.insert(id);
     }
   }
+  expect_free_ports(cluster, to_start);
   try {
     for (const ReplicaId id : to_start)
       pids_[id] = spawn_replica(cluster, id, byzantine.contains(id) ? byzantine.at(id) : "");
@@ -93,15 +129,61 @@ void StartedReplicas::supervise_start(const GroupStatus& group) {
     pids_[id] = spawn_replica(cluster_, id, "");
     return true;
   });
-  for (const auto& [id, pid] : pids_) {
-    if (group.reports.contains(id)) continue;
-    const std::optional<std::string> problem = host_problem_of(cluster_, id);
+
+  for (const auto& [id, health] : ask_health_of_unknown(group)) {
+    if (health.process != 0) identities_[id] = health.process;
+    const bool answers = group.reports.contains(id);
+    if (!health.has_host_problem() || (answers && is_own(group.reports.at(id)))) continue;
     const auto now = std::chrono::steady_clock::now();
-    if (!problem || now - waits_since_.try_emplace(id, now).first->second < std::chrono::seconds(1)) continue;
-    given_up_[id] = *problem;
-    failed_.insert(id);
-    stop_processes({pid}, std::chrono::seconds(10));
+    if (now - waits_since_.try_emplace(id, now).first->second >= kHostTimeout)
+      give_up(id, printable(health.waiting_for), answers);
   }
+}
+
+// Asks the running replicas that `group` does not show to be up. It asks all at once, because each answer takes a
+// while.
+std::map<ReplicaId, StatusReport> StartedReplicas::ask_health_of_unknown(const GroupStatus& group) const {
+  std::map<ReplicaId, std::future<std::optional<StatusReport>>> questions;
+  for (const ReplicaId id : local_) {
+    const bool is_unknown = group.reports.contains(id) ? !is_own(group.reports.at(id)) : pids_.contains(id);
+    if (runs(id) && is_unknown) questions[id] = std::async(ask_health, cluster_.replica_dir(id), kHealthTimeout);
+  }
+
+  std::map<ReplicaId, StatusReport> answers;
+  for (auto& [id, question] : questions) {
+    if (std::optional<StatusReport> answer = question.get()) answers[id] = std::move(*answer);
+  }
+  return answers;
+}
+
+// Ends the start of a replica that waits for its host. Another process may have taken its port since the first check.
+void StartedReplicas::give_up(ReplicaId id, const std::string& problem, bool has_stranger) {
+  given_up_[id] = problem;
+  failed_.insert(id);
+  if (pids_.contains(id)) stop_processes({pids_.at(id)}, std::chrono::seconds(10));
+  if (!has_stranger && !taken_address(*cluster_.config.member(id))) return;
+  stop();
+  throw UserError(describe_exit(id));
+}
+
+bool StartedReplicas::is_own(const StatusReport& report) const {
+  const ReplicaId id = report.replica;
+  if (identities_.contains(id)) return identities_.at(id) == report.process;
+  // A replica that runs in another container has no health socket here, so nothing can be compared.
+  return found_running_.contains(id) && !health_listener_pid(cluster_.replica_dir(id));
+}
+
+bool StartedReplicas::may_have_stranger(const GroupStatus& group) const {
+  return std::ranges::any_of(group.reports,
+                             [&](const auto& entry) { return runs(entry.first) && !is_own(entry.second); });
+}
+
+std::set<ReplicaId> StartedReplicas::still_starting() const {
+  std::set<ReplicaId> ids;
+  for (const auto& [id, pid] : pids_) {
+    if (!identities_.contains(id)) ids.insert(id);
+  }
+  return ids;
 }
 
 std::vector<ReplicaId> StartedReplicas::reap_exited() {
@@ -148,7 +230,8 @@ std::string StartedReplicas::describe_exit(ReplicaId id) const {
 
 std::string StartedReplicas::advice() const {
   if (pids_.empty() && local_.empty()) return "start the members on their hosts";
-  const ReplicaId id = pids_.empty() ? *local_.begin() : pids_.begin()->first;
+  const std::set<ReplicaId> starting = still_starting();
+  const ReplicaId id = !starting.empty() ? *starting.begin() : pids_.empty() ? *local_.begin() : pids_.begin()->first;
   return "see " + (cluster_.replica_dir(id) / "log").string();
 }
 
@@ -160,7 +243,7 @@ static GroupStatus poll_starting_group(const ClusterDir& cluster, StartedReplica
   GroupStatus group = ask_group(cluster, std::clamp(2 * waited, 250ms, 2000ms), false, 250ms);
   started.supervise_start(group);
   for (const ReplicaId id : started.reap_exited()) exit_messages.push_back(started.describe_exit(id));
-  return group;
+  return started.may_have_stranger(group) ? GroupStatus() : group;
 }
 
 std::set<ReplicaId> wait_for_remaining_replicas(const ClusterDir& cluster, StartedReplicas& started,
@@ -189,9 +272,9 @@ bool wait_for_answers(const ClusterDir& cluster, StartedReplicas& started, std::
       throw UserError(exit_messages[0]);
     }
     const auto is_settled = [&](ReplicaId id) { return group.reports.contains(id) || !started.runs(id); };
-    if (started.only().empty() ? group.voting().size() >= quorums.quorum
-                               : std::ranges::all_of(started.only(), is_settled))
-      return true;
+    const bool have_enough_answered = started.only().empty() ? group.voting().size() >= quorums.quorum
+                                                             : std::ranges::all_of(started.only(), is_settled);
+    if (have_enough_answered && started.still_starting().empty()) return true;
     std::this_thread::sleep_for(std::chrono::milliseconds(20));
   }
   return false;

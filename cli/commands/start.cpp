@@ -148,7 +148,8 @@ int start(const GlobalOptions& options, const StartArguments& arguments) {
   for (const std::string& message : exit_messages) warn("{}", message);
   if (!have_answered) {
     if (!arguments.detach || was_interrupted()) started.stop();
-    const std::string who = only.empty() ? "no quorum answered" : named_replicas(only) + " did not answer";
+    const std::set<ReplicaId> silent = started.still_starting().empty() ? only : started.still_starting();
+    const std::string who = silent.empty() ? "no quorum answered" : named_replicas(silent) + " did not answer";
     if (was_interrupted()) warn("interrupted; the started replicas were stopped");
     else warn("{} in time; {}", who, started.advice());
     options.printer().print({.json = started_json(cluster, started, false)});
@@ -174,7 +175,8 @@ void add_start_command(Subcommand app, const GlobalOptions& options) {
   command
       .add_option("--id", a->ids, "start only this replica, and succeed even without a quorum; repeat it for several")
       .comma_separated();
-  command.add_flag("--detach", a->detach, "leave the replicas in the background, and return when a quorum answers");
+  command.add_flag("--detach", a->detach,
+                   "leave the replicas in the background, and return when they are up and a quorum answers");
   if (kHasLab) {
     command.add_repeatable(
         "--byzantine", a->byzantine,
