@@ -1,10 +1,13 @@
 #include "admin/backup/freshness.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <thread>
 
 #include "admin/health/group_status.hpp"
 #include "admin/reconfig/operator_session.hpp"
+#include "core/text/named_replicas.hpp"
 #include "node/monitoring/health.hpp"
 #include "sdk/config/key_files.hpp"
 
@@ -42,11 +45,23 @@ std::optional<StatusReport> ask_settled_health(const std::filesystem::path& data
 }  // namespace
 
 // Unauthenticated peers may crowd out an anonymous query, so this also asks with a client's key.
-bool group_still_answers(const ClusterDir& cluster) {
-  if (is_stopped(cluster)) return false;
-  if (answers_anonymous_query(cluster, kFreshnessTimeout)) return true;
-  return local_client_name(cluster.dir, cluster.config.clients) &&
-         !ask_group(cluster, kFreshnessTimeout, false).reports.empty();
+std::optional<std::string> who_still_answers(const ClusterDir& cluster, const std::set<ReplicaId>& convicted) {
+  constexpr const char* kUnnamed = "replicas of the old group still answer";
+  if (is_stopped(cluster)) return std::nullopt;
+  if (answers_anonymous_query(cluster, kFreshnessTimeout)) return kUnnamed;
+  if (!local_client_name(cluster.dir, cluster.config.clients)) return std::nullopt;
+
+  const GroupStatus group = ask_group(cluster, kFreshnessTimeout, false);
+  if (group.later) {  // `convicted` is not about these members; the next attempt knows their configuration
+    std::ignore = update_cluster_config(cluster.cluster_file(), *group.later);
+    return kUnnamed;
+  }
+  std::set<ReplicaId> ids;
+  for (const auto& [id, report] : group.reports) {
+    if (!convicted.contains(id) || group.reports.size() >= cluster.quorums().quorum) ids.insert(id);
+  }
+  if (ids.empty()) return std::nullopt;
+  return fmt::format("{} of the old group still {}", named_replicas(ids), ids.size() == 1 ? "answers" : "answer");
 }
 
 Freshness ask_freshness(const ClusterDir& cluster, ReplicaId owner, bool runs) {

@@ -15,7 +15,9 @@ struct Freshness {
 // before reading the store, or a busy group would always seem to be ahead. It learns less without a local client key.
 Freshness ask_freshness(const ClusterDir& cluster, ReplicaId owner, bool runs);
 
-// Whether any replica answers, or a quorum if this machine has no client's key. It waits a few seconds at most.
-bool group_still_answers(const ClusterDir& cluster);
+// Says who answers, if that shows that the group may still run: a quorum, or any member that is not `convicted`.
+// Without a client's key, it can see only a quorum. It waits a few seconds at most. See docs/protocol.md, "While old
+// replicas run".
+std::optional<std::string> who_still_answers(const ClusterDir& cluster, const std::set<ReplicaId>& convicted);
 
 }  // namespace breakwater

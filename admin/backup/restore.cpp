@@ -122,16 +122,24 @@ std::map<ReplicaId, Member> requested_members(const std::vector<std::string>& re
   return members;
 }
 
-void expect_old_group_stopped(const ClusterDir& old) {
-  if (!group_still_answers(old)) return;
-  throw refused(
-      "replicas of the old group still answer, and two groups would sell the same suites; stop them all first");
+// The convictions are about the latest configuration. In an older one, the same id may be another member's.
+std::optional<std::string> ask_old_group(const MergedExports& merged, const ClusterDir& old) {
+  const bool is_latest = old.config.number == merged.known.number;
+  return who_still_answers(old, is_latest ? merged.survivors.convicted : std::set<ReplicaId>());
+}
+
+void expect_old_group_stopped(const MergedExports& merged, const ClusterDir& old) {
+  const std::optional<std::string> answers = ask_old_group(merged, old);
+  if (!answers) return;
+  throw refused(*answers +
+                ", and two groups would sell the same suites; stop them all first. If you cannot stop one, see "
+                "docs/operations.md, 'Restore after a disaster'");
 }
 
 // Like report_loss(). If that finds no loss, it also asks whether the old group still runs, which takes seconds.
 LossReport report_loss_after_asking(MergedExports& merged, const ClusterDir& old, const Digest& own_id = {}) {
   const LossReport loss = report_loss(merged, old, own_id);
-  merged.group_answers = loss.is_nothing_lost && group_still_answers(old);
+  merged.group_answers = loss.is_nothing_lost && ask_old_group(merged, old).has_value();
   return merged.group_answers ? report_loss(merged, old, own_id) : loss;
 }
 
@@ -273,7 +281,7 @@ RestorePlan sign_restore(const ClusterDir& old, const RestoreInput& input, const
   const SecretKeys keys = keys_of_client(old, as);
   const auto& [id, signer] = *old.config.client_named(as);
   if (!signer.is_live_operator()) throw UserError(fmt::format("--as {}: only an operator can sign a restore", as));
-  expect_old_group_stopped(old);
+  expect_old_group_stopped(merged, old);
   manifest.signatures[id.value] = SigningKey::from_seed(keys.seed).sign(manifest.statement(id).encode());
   if (!write_durably(input.manifest, as_bytes(manifest.text()), {.replaces = true, .mode = 0644}))
     throw UserError(input.manifest + " cannot be written; copy it to a directory of yours");

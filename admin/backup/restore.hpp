@@ -32,7 +32,7 @@ RestorePlan plan_restore(const ClusterDir& old, const RestoreInput& input, const
                          std::optional<SequenceNumber> until);
 
 // Checks the manifest against `old` and the exports. Unless `as` is empty, it then adds the signature of that
-// operator, provided that the old group does not answer. Like apply_restore(), it refuses a manifest that is older than
+// operator, unless who_still_answers() names somebody. Like apply_restore(), it refuses a manifest that is older than
 // another applied restore, or that lets leases go on although slots may be lost.
 RestorePlan sign_restore(const ClusterDir& old, const RestoreInput& input, const std::string& as);
 

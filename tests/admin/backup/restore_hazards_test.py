@@ -85,6 +85,18 @@ class LateSteps(HazardTest):
         for words in (sign, apply):
             self.assertIn("lets leases and epochs go on", self.cluster.run(*words, expect=1).stderr)
 
+    def test_a_convicted_replica_that_runs_cannot_veto_but_any_other_can(self):
+        self.run_until_replica_0_is_convicted()
+        exports = self.exports(1, 2, 3)
+        sign, _ = self.planned(exports)
+        self.cluster.run("start", "--detach", "--id", "0,1")
+        self.assertIn(
+            "replica 1 of the old group still answers", self.cluster.run(*sign, dir=self.far(), expect=1).stderr
+        )
+        self.cluster.run("stop", "--id", 1)
+        self.assertNotIn("still answer", self.plan(exports)["text"])
+        self.cluster.run(*sign, dir=self.far())
+
     def test_the_exports_do_not_age_after_the_plan(self):
         if "BREAKWATER_SANITIZED" in os.environ:
             self.skipTest("a sanitizer refuses a preloaded library")
