@@ -86,7 +86,8 @@ class MetricsWriter : PrometheusWriter {
     of_members("up", "1 if the replica answered the gateway.", group_.reports);
     of_members("voting", "1 if the replica takes part in decisions.", group_.voting());
     of_members("convicted", "1 if the replica is convicted of lying.", group_.convicted(configuration_));
-    of_members("distrusted", "1 if the replica is convicted, has had a wrong state, or has an injected fault.",
+    of_members("distrusted",
+               "1 if the replica is convicted, has had a wrong state, or has a twin or an injected fault.",
                diagnosis_.distrusted);
     of_members("clock_skewed", "1 if the replica's clock is too far from the others'.", group_.skewed_clocks);
     begin("replica_info", "gauge", "The replica's role and its program's version.");

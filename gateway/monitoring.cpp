@@ -68,7 +68,10 @@ HttpResponse Monitoring::measure_write_readiness() {
   if (group_.is_forked()) return forked_response();
   if (booking_api_ != nullptr) return booking_api_->readiness();
   if (std::chrono::steady_clock::now() < proven_until_) return ready_response();
-  if (send_probe(open_again(cluster_), timeout_) != ProbeResult::answered)  // the keys may have changed
+  const ProbeResult probe = send_probe(open_again(cluster_), timeout_);  // the keys may have changed
+  if (probe == ProbeResult::key_refused)
+    return unavailable("no_key", "the group no longer accepts the gateway's key; run 'breakwater doctor'");
+  if (probe != ProbeResult::answered)
     return unavailable("no_quorum", "a command was not answered in time; run 'breakwater doctor'");
   proven_until_ = std::chrono::steady_clock::now() + kWriteProbeInterval;
   return ready_response();

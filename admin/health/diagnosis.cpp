@@ -49,6 +49,7 @@ class Diagnoser {
       else check_report(member, report->second);
       check_accusations(member);
       check_injected_behavior(id);
+      check_twins(member);
     }
     check_clocks();
     check_tables();
@@ -84,7 +85,7 @@ class Diagnoser {
     }
     if (works) {
       if (findings_.empty() && spare != quorums_.n - quorums_.live_quorum())
-        find("changing", {}, "the replicas were not all in one view just now", "run this command again");
+        find("changing", {}, "not all replicas counted as voters just now", "run this command again");
       return conclude(findings_.empty() ? Verdict::healthy : Verdict::degraded,
                       "the group works, and survives " + margin_text(margin), margin);
     }
@@ -191,10 +192,8 @@ class Diagnoser {
       find("key", {}, "the group no longer accepts the key of " + health_check_.client,
            fix + "; see 'breakwater client list'");
     } else if (has_open_ports) {
-      find("old_cluster_file", {},
-           fmt::format("replicas listen, but none answers: this cluster.toml or the key of {} may be old",
-                       health_check_.client),
-           fix);
+      find("old_cluster_file", {}, "replicas' ports are open, but no replica answers " + health_check_.client,
+           "if this cluster.toml or that client's key is old, " + fix + "; else see which programs have those ports");
     }
   }
 
@@ -244,6 +243,19 @@ class Diagnoser {
                      replacement_of(cluster_.config.replicas.at(id))));
   }
 
+  // From outside, a blocked process looks like a proxy that still tries to reach one which has ended.
+  void check_hanging_connection(const Member& member) {
+    const ReplicaId id = member.id;
+    const std::string seen =
+        fmt::format("a connection to {} port {} opens, but gets no answer", member.host, member.client_port);
+    const std::string fix = fmt::format(
+        "on its host, run: breakwater health --id {}; that shows whether its process runs and answers. If it is "
+        "healthy, check any proxy in between",
+        id.value);
+    if (is_missed(id)) find("down", id, fmt::format("the others do not hear {}; {}", named(id), seen), fix);
+    else find("hangs", id, fmt::format("{} does not answer this machine; {}", named(id), seen), fix);
+  }
+
   void check_silent_replica(const Member& member) {
     const ReplicaId id = member.id;
     const ReplicaProcess process = health_check_.processes.at(id);
@@ -261,10 +273,7 @@ class Diagnoser {
       find("name", id, fmt::format("the name {} of {} has no address on this machine", member.host, named(id)),
            "check its spelling, the name server and /etc/hosts: getent ahosts " + shell_word(member.host));
     } else if (health_check_.hanging.contains(id)) {
-      find("hangs", id, named(id) + " hangs: it accepts a connection, but does not read it",
-           fmt::format(
-               "on {}: see if its disk is frozen or has stalled (dmesg, iostat -x 1), or its process is suspended",
-               member.host));
+      check_hanging_connection(member);
     } else if (process == ReplicaProcess::runs) {
       find("no_answer", id, named(id) + " runs, but does not answer",
            fmt::format("check that port {} is open; {}", member.client_port, log_of(member)));
@@ -303,7 +312,8 @@ class Diagnoser {
       find("not_voting", id, named(id) + " has stopped voting, because it saw that agreement is at risk",
            "keep its store: the audit needs it");
     } else if (report.role == ReplicaRole::quarantined) {
-      find("wrong_state", id, fmt::format("the state of {} is wrong{}", named(id), waits),
+      find("wrong_state", id,
+           fmt::format("{} has stopped voting, because it takes its own state to be wrong{}", named(id), waits),
            "if that lasts, " + replacement_of(member));
     } else if (report.fetches_state()) {
       find("fetches_state", id, fmt::format("{} is fetching the state from its peers{}", named(id), waits),
@@ -369,8 +379,8 @@ class Diagnoser {
            audit_advice());
     }
     if (has_other_settings(id)) {
-      find("old_cluster_file", id, named(id) + " has other settings than the group: its cluster.toml differs",
-           fmt::format("on {}: take the group's cluster.toml, and restart the replica", member.host));
+      find("old_cluster_file", id, named(id) + " has other settings than the group",
+           fmt::format("on {}: take the group's cluster.toml and program, and restart the replica", member.host));
     }
   }
 
@@ -398,6 +408,17 @@ class Diagnoser {
     } else if (is_marked) {
       add("injected_fault", "was told to lie or ran a mutant, and counts as a liar until it has new keys", true);
     }
+  }
+
+  // Two processes with one key may vote for different things, as a liar does. So the member uses up a Byzantine fault.
+  void check_twins(const Member& member) {
+    if (!group_.twinned(quorums_).contains(member.id)) return;
+    byzantine_.insert(member.id);
+    distrusted_.emplace(member.id, "two processes use its key at once");
+    find("twins", member.id, fmt::format("two processes use the key of {} at once", named(member.id)),
+         fmt::format("stop the one that runs from a copy of replica-{}, and delete that copy; if you cannot tell which "
+                     "one that is, or cannot stop it, {}",
+                     member.id.value, replacement_of(member)));
   }
 
   bool has_other_settings(ReplicaId id) const {
@@ -448,27 +469,27 @@ class Diagnoser {
          command_for(cluster_.dir, "links"));
   }
 
-  // Reports the replicas that learn of decisions late, and counts them. A quorum that needed them would be as slow.
+  // Reports the replicas that execute late, and counts them. A quorum that needed them would be as slow.
   std::uint32_t check_laggards() {
     std::uint32_t count = 0;
     for (const ReplicaId id : health_check_.laggards) {
       if (has_finding(id)) continue;
       const Member& member = cluster_.config.replicas.at(id);
-      find(
-          "slow_link", id, named(id) + " learns of decisions more than a second after the others",
-          fmt::format("check delay and loss between {} and the others (ping), and the load on that host", member.host));
+      find("slow_link", id, named(id) + " had not executed the test command a second after the others",
+           fmt::format("check delay and loss between {} and the others (ping), and that host's load and disk",
+                       member.host));
       ++count;
     }
     return count;
   }
 
-  // Blames the network if the group is stuck although a quorum of replicas has no finding.
+  // Reports that the group is stuck although a quorum of replicas has no finding. The reports do not show why.
   void check_agreement() {
     const auto sound = count([&](const StatusReport& report) { return !has_finding(report.replica); });
     if (sound < quorums_.live_quorum()) return;
     const bool is_cut =
         cluster_.config.fault_injection && count([](const StatusReport& r) { return !r.cut_off.empty(); }) > 0;
-    find("no_agreement", {}, "enough replicas run, but their votes do not reach each other in time",
+    find("no_agreement", {}, "enough replicas answer and show no fault, but they decide nothing",
          is_cut ? "some links were cut on purpose: " + command_for(cluster_.dir, "links")
                 : "check the links between the replicas' hosts; over slow links, run this with a longer --timeout");
   }
@@ -484,13 +505,14 @@ class Diagnoser {
     return cluster_.config.descriptor().elects_leader && count(takes_part) >= quorums_.quorum && count(may_win) > 0;
   }
 
-  // Whether the group has stopped deciding. Silence alone does not show that, because this machine may be cut off.
+  // Whether the group has stopped deciding. Silence alone does not show that, because this machine may be cut off. Nor
+  // does a connection that hangs, because a proxy may have accepted it.
   bool is_stuck() const {
     if (health_check_.probe == ProbeResult::key_refused || health_check_.has_progressed) return false;
     std::uint32_t lost = 0;
     for (const auto& [id, process] : health_check_.processes) {
       lost += process == ReplicaProcess::gone || process == ReplicaProcess::suspended || is_missed(id) ||
-              health_check_.hanging.contains(id) || cluster_.config.replicas.at(id).is_vacant();
+              cluster_.config.replicas.at(id).is_vacant();
     }
     const bool are_all_known = lost == health_check_.processes.size();
     lost += static_cast<std::uint32_t>(count([&](const StatusReport& r) {

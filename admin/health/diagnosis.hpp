@@ -27,6 +27,8 @@ inline std::string_view name_of(Diagnosis::Verdict verdict) { return kVerdictNam
 // Believes what a replica says about itself, and what a weak quorum says about another; other claims are only quoted.
 // So f Byzantine replicas can make a working group look degraded, but never forked. If the check sent a probe (a test
 // command), they can neither make a working group look stuck, nor a stuck group healthy.
+//
+// A finding's `what` says only what was seen or reported. Possible causes belong in its `fix`, as things to check.
 Diagnosis diagnose(const HealthCheck& health_check);
 
 // The verdict on one replica, which may be a learner. Returns why it is unhealthy, or nothing.

@@ -286,6 +286,16 @@ std::set<ReplicaId> GroupStatus::convicted(const Configuration& configuration) c
   return ids;
 }
 
+std::set<ReplicaId> GroupStatus::twinned(const Quorums& quorums) const {
+  std::set<ReplicaId> ids;
+  for (const ReplicaId id : quorums.ids()) {
+    const auto says_so = [&](const StatusReport& report) { return report.twinned.contains(id); };
+    const bool says_so_itself = reports.contains(id) && says_so(reports.at(id));
+    if (says_so_itself || std::ranges::count_if(std::views::values(reports), says_so) > quorums.f) ids.insert(id);
+  }
+  return ids;
+}
+
 std::optional<std::uint32_t> GroupStatus::spare(const Quorums& quorums, const std::set<ReplicaId>& distrusted) const {
   if (!can_decide) return std::nullopt;
   std::set<ReplicaId> sound = voting();

@@ -97,6 +97,8 @@ struct GroupStatus {
   std::uint32_t absent(const Quorums& quorums) const { return quorums.n - static_cast<std::uint32_t>(voting().size()); }
   // Returns the members that the configuration or `conflict` convicts, or that a weak quorum has evidence against.
   std::set<ReplicaId> convicted(const Configuration& configuration) const;
+  // Returns the members whose key two processes use at once, according to f+1 peers or to the member itself.
+  std::set<ReplicaId> twinned(const Quorums& quorums) const;
   // Returns the highest value of the field `by` that a weak quorum, and so at least one correct replica, has reached.
   template <class Value>
   Value reached(const Quorums& quorums, Value StatusReport::* by) const {

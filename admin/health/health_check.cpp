@@ -47,7 +47,7 @@ static std::set<ReplicaId> laggards_after(GroupStatus& group, SequenceNumber slo
   }
 }
 
-// Returns the silent replicas that accept a connection but never read it, which shows a blocked event loop.
+// Returns the silent replicas at whose address something accepts a connection, but neither answers nor closes it.
 static std::set<ReplicaId> hanging_replicas(const ClusterDir& cluster, const std::set<ReplicaId>& silent) {
   constexpr std::chrono::seconds kTimeout{2};
   std::multimap<ReplicaId, std::future<bool>> checks;

@@ -39,7 +39,7 @@ struct HealthCheck {
   std::map<ReplicaId, std::string> waits = {};    // what local replicas without a report need from their host
   std::map<ReplicaId, std::string> errors = {};   // why replicas of this machine have stopped
   std::set<ReplicaId> unresolved = {};            // replicas without a report whose host name has no address here
-  std::set<ReplicaId> hanging = {};               // replicas that accept a connection but do not read it
+  std::set<ReplicaId> hanging = {};               // replicas to which a connection opens, but gets no answer
   std::set<ReplicaId> marked = {};                // see marked_byzantine()
   std::vector<Finding> local_findings = {};       // about gateways and feeds in this cluster directory
 };

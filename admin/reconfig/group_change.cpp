@@ -178,6 +178,7 @@ class Planner {
                       "host, and use --request");
       }
       const bool is_byzantine = status.convicted(cluster_.config).contains(id) ||
+                                status.twinned(cluster_.quorums()).contains(id) ||
                                 (status.reports.contains(id) && !status.reports.at(id).byzantine.empty());
       const bool takes_part = !status.reports.contains(id) || status.voting().contains(id);
       if (!reports_.at(id).votes || !takes_part || is_byzantine || !cluster_.has_store(id)) continue;
@@ -309,10 +310,11 @@ class Planner {
   // The present leader goes on leading, unless the operator names another.
   void choose_first(const GroupStatus& status) {
     const std::set<ReplicaId> convicted = plan_.next.with_standing(Standing::convicted);
+    const std::set<ReplicaId> twinned = status.twinned(cluster_.quorums());
     const auto fitness = [&](ReplicaId id) {
       const bool leads =
           status.reports.contains(id) && status.reports.at(id).role == cluster_.config.descriptor().leading_role;
-      return std::tuple(!plan_.absent.contains(id), !convicted.contains(id), stays(id), leads);
+      return std::tuple(!plan_.absent.contains(id), !convicted.contains(id), !twinned.contains(id), stays(id), leads);
     };
     const ReplicaId best = std::ranges::max(plan_.next.quorums().ids(), {}, fitness);
     if (!options_.lead) plan_.next.first = best;

@@ -53,7 +53,8 @@ std::optional<std::string> why_not_ready(const StatusReport& report, const std::
   const bool takes_part = votes(report) || report.role == ReplicaRole::candidate || (learns && !report.fetches_state());
   if (!takes_part || report.has_host_problem()) return "it waits for " + report.waiting_for;
   const auto next = report.executed < report.chosen ? ask_health(data_dir, timeout) : report;
-  return next && next->executed >= report.chosen ? std::nullopt : std::optional("it is behind its peers");
+  if (!next) return "it answered once, but not a second time";
+  return next->executed >= report.chosen ? std::nullopt : std::optional("it is behind its peers");
 }
 
 struct HealthArguments {
@@ -80,7 +81,8 @@ GroupStatus ask_replicas_here(const ClusterDir& cluster, const std::set<ReplicaI
 
 std::string why_no_report(const ClusterDir& cluster, ReplicaId id, bool runs) {
   const std::string why =
-      runs ? "its process runs, but does not answer: it is starting, hangs, or has another network namespace"
+      runs ? "its process runs, but does not answer: it may be starting, be suspended, wait for its disk, or have "
+             "another network namespace"
            : "it does not run";
   const auto error = last_error_of(cluster.replica_dir(id));
   return error ? why + ": " + *error : why;

@@ -220,7 +220,8 @@ CommandResult status_result(const HealthCheck& health_check, const Diagnosis& di
   }
 
   for (const Finding& finding : diagnosis.findings) {  // the table shows the other causes
-    if (finding.cause == "fork" || finding.cause == "state_differs" || finding.cause == "liar")
+    if (finding.cause == "fork" || finding.cause == "state_differs" || finding.cause == "liar" ||
+        finding.cause == "twins")
       text.add("WARNING: {}", finding.what);
   }
   if (is_any_gone) text.add("Start the stopped replicas: {}", start_command(cluster));

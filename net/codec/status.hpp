@@ -46,7 +46,7 @@ struct StatusReport {
   std::set<ReplicaId> silent_peers;                   // the peers that have sent nothing for some seconds
   std::map<ReplicaId, std::uint64_t> round_trips_us;  // by peer; a peer is listed exactly if its link is open
   std::uint64_t quorum_round_trip_us = 0;
-  // The peers whose key two processes use at once. It has this replica if a weak quorum of peers says so about it.
+  // The peers whose key two processes use at once. It has this replica if f+1 peers say so about it.
   std::set<ReplicaId> twinned;
   // For each peer, the first slot after which its state differed. For this replica, the slot where it was quarantined.
   std::map<ReplicaId, SequenceNumber> mismatches;

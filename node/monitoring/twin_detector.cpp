@@ -64,7 +64,7 @@ std::set<ReplicaId> TwinDetector::twinned(Clock::time_point now) const {
   std::uint32_t accusers = 0;
   for (const auto& [id, peer] : peers_) {
     if (sees_twins(id, now)) ids.insert(id);
-    if (now < peer.accuses_until && ++accusers == quorums_.weak) ids.insert(self_);
+    if (now < peer.accuses_until && ++accusers > quorums_.f) ids.insert(self_);
   }
   return ids;
 }

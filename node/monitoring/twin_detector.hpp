@@ -28,7 +28,7 @@ class TwinDetector {
 
   // Whether two processes of `peer` have run at once, and both still did a few seconds ago.
   bool sees_twins(ReplicaId peer, Clock::time_point now) const;
-  // The peers for which sees_twins() holds, and this replica if a weak quorum of peers says so about it.
+  // The peers for which sees_twins() holds, and this replica if f+1 peers say so about it.
   std::set<ReplicaId> twinned(Clock::time_point now) const;
 
  private:

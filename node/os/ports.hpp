@@ -14,8 +14,8 @@ bool can_listen(const std::string& host, std::uint16_t port);
 // Whether anybody listens at this IPv4 or IPv6 address. It returns at once only for an address of this machine.
 bool can_connect(const std::string& address, std::uint16_t port);
 
-// Whether a TLS server's host accepts a connection, but the server does not read it. A working server ends a connection
-// that does not begin with a handshake. Blocks for at most twice `timeout`, which must be positive.
+// Whether a connection opens, and then stays silent. A working TLS server ends a connection that does not begin with a
+// handshake. The silent one may be the server or a proxy. Blocks for at most twice `timeout`, which must be positive.
 bool accepts_without_reading(const std::string& address, std::uint16_t port, std::chrono::seconds timeout);
 
 // False for an IPv4 or IPv6 address.

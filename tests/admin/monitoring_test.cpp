@@ -105,7 +105,7 @@ BOOST_FIXTURE_TEST_CASE(one_byzantine_replica_gets_nobody_blamed, HealthCheckFix
   report(3).call_table_used_percent = report(3).capacity_used_percent = 100;
   BOOST_TEST(diagnose(health_check).findings.empty());
   report(3).suspects = report(3).silent_peers = {ReplicaId(0), ReplicaId(1), ReplicaId(2)};
-  report(3).with_other_settings = {ReplicaId(1)};
+  report(3).with_other_settings = report(3).twinned = {ReplicaId(1)};
   report(3).executed = SequenceNumber(1'000'000);
   const Diagnosis diagnosis = diagnose(health_check);
   BOOST_TEST(diagnosis.verdict == Verdict::degraded);
@@ -171,6 +171,38 @@ BOOST_FIXTURE_TEST_CASE(one_report_convicts_nobody_under_either_engine, HealthCh
     health_check.cluster.config.engine = engine;
     BOOST_TEST(health_check.group.convicted(health_check.cluster.config).empty(), engine);
   }
+}
+
+BOOST_FIXTURE_TEST_CASE(twins_count_as_a_liar_while_they_run_but_convict_nobody, HealthCheckFixture) {
+  report(0).twinned = {ReplicaId(2)};
+  BOOST_TEST(diagnose(health_check).verdict == Verdict::healthy);
+
+  report(1).twinned = {ReplicaId(2)};
+  const Diagnosis diagnosis = diagnose(health_check);
+  BOOST_TEST(diagnosis.verdict == Verdict::degraded);
+  BOOST_TEST(diagnosis.findings.at(0).cause == "twins");
+  BOOST_TEST(diagnosis.faults_left == 0u);
+  BOOST_TEST(problem_of(report(2), diagnosis, Quorums::byzantine(4)).has_value());
+  BOOST_TEST(gateway::metrics_text(health_check).contains(R"(breakwater_distrusted{replica="2"} 1)"));
+  BOOST_TEST(health_check.group.convicted(health_check.cluster.config).empty());
+
+  health_check.cluster.config.engine = "raft";
+  BOOST_TEST(diagnose(health_check).verdict == Verdict::compromised);
+}
+
+BOOST_FIXTURE_TEST_CASE(a_connection_that_hangs_may_end_at_a_proxy, HealthCheckFixture) {
+  silence(3);
+  health_check.hanging = {ReplicaId(3)};
+  BOOST_TEST(diagnose(health_check).findings.at(0).cause == "hangs");
+  report(0).silent_peers = report(1).silent_peers = {ReplicaId(3)};
+  BOOST_TEST(diagnose(health_check).findings.at(0).cause == "down");
+
+  health_check.probe = ProbeResult::not_sent;
+  for (std::uint32_t id = 0; id < 3; ++id) {
+    silence(id);
+    health_check.hanging.emplace(id);
+  }
+  BOOST_TEST(diagnose(health_check).verdict == Verdict::cannot_tell);
 }
 
 BOOST_AUTO_TEST_CASE(replicas_compare_their_states_though_one_is_always_ahead) {

@@ -3,8 +3,9 @@
 import shutil
 
 from admin.health.doctor import DoctorTest
+from admin.reconfig.operators import copy_without_replicas
 from gateway.api.case import ApiTest
-from rig import LONG_TIMERS, ClusterTest, Gateway, wait_until
+from rig import LONG_TIMERS, ClusterTest, Gateway, for_each_engine, wait_until
 
 
 class Judged(ClusterTest):
@@ -110,11 +111,36 @@ class CutOff(ClusterTest):
 
 class Hanging(DoctorTest):
     def test_replicas_that_hang_are_no_matter_of_keys_or_ports(self):
-        """From another machine, a suspended process looks like one that waits for a frozen disk."""
+        """From another machine, a suspended process looks like a proxy that cannot reach a working replica."""
         self.cluster.launch()
         far = shutil.copytree(self.cluster.dir, self.cluster.tmp / "far", ignore=shutil.ignore_patterns("replica-*"))
         with self.cluster.paused(*range(4)):
-            self.expect("stuck", *(("hangs", number) for number in range(4)), dir=far)
+            self.expect("cannot_tell", *(("hangs", number) for number in range(4)), dir=far)
+
+
+@for_each_engine
+class Twins(ClusterTest):
+    def test_a_second_process_with_one_key_counts_while_it_runs(self):
+        def verdicts():
+            return [self.cluster.ask(command, expect=None)["verdict"] for command in ("doctor", "status")]
+
+        def health():
+            return self.cluster.run("health", "--id", 2, expect=None).stdout
+
+        self.cluster.launch()
+        self.cluster.run("stop", "--id", 2)
+        copy = copy_without_replicas(self.cluster, "copy")
+        shutil.copytree(self.cluster.replica_dir(2), copy / "replica-2")
+        self.cluster.start()
+        twin = self.cluster.begin_replica(2, "--listen", "127.0.0.2", dir=copy)
+
+        verdict = "degraded" if self.cluster.engine == "pbft" else "compromised"
+        wait_until(lambda: verdicts() == [verdict] * 2 and "two processes" in health(), "all see the twin")
+        status = self.cluster.ask("status", expect=None)
+        self.assertEqual((status["liars"], status["convicted"]), ([2], []))
+
+        twin.kill()
+        wait_until(lambda: verdicts() == ["healthy"] * 2 and "is healthy" in health(), "all have forgotten it")
 
 
 class Counts(ApiTest):
