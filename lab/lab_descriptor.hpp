@@ -23,9 +23,6 @@ class Oracles;
 
 // What a vote is for: kind, view, slot and digest.
 using VoteKey = std::tuple<MessageKind, std::uint64_t, std::uint64_t, Digest>;
-using HashSink = std::function<void(std::uint64_t)>;
-inline std::size_t batch_bytes(const BatchPtr& batch) { return batch == nullptr ? 0 : batch->encoded.size(); }
-
 // Functions that inspect and alter an engine's messages. For a message of another engine, each acts like its default.
 struct MessageModel {
   // Every kind of message between replicas; the first proposes a batch. If the list is empty, rules may name any kind.
@@ -33,10 +30,6 @@ struct MessageModel {
   // Returns a mutated copy, or the message itself if it has no fields. A Mutation may reach more fields than `types`
   // lists. If `author` is set, that replica signs the copy, which makes it a lie. Otherwise the old signatures stay.
   MessagePtr (*mutate)(const MessagePtr&, adversary::Mutation&, const EngineFactory* author) = nullptr;
-  // Roughly the bytes of the message's batches and lists on the wire, which decide its delay on a thin link.
-  std::size_t (*variable_bytes)(const Message&) = [](const Message&) { return std::size_t{0}; };
-  // Adds the message's content to the hash that tells two simulated runs apart.
-  void (*add_to_hash)(const Message&, const HashSink&) = [](const Message&, const HashSink&) {};
   // What the message votes for, if it is a vote. The simulator uses this to delay the vote that completes a quorum.
   std::optional<VoteKey> (*vote)(const Message&) = [](const Message&) { return std::optional<VoteKey>(); };
   // The batch that the message proposes, or null. Profile::reconfig finds a configuration's last slot with it.

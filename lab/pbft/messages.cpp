@@ -127,38 +127,6 @@ MessagePtr mutate_pbft(const MessagePtr& message, Mutation& mutation, const Engi
   }
 }
 
-std::size_t pbft_bytes(const Message& message) {
-  if (dynamic_cast<const pbft::PbftMessage*>(&message) == nullptr) return 0;
-  switch (message.kind()) {
-    case MessageKind::pre_prepare: return batch_bytes(static_cast<const pbft::PrePrepare&>(message).batch);
-    case MessageKind::view_change: return static_cast<const pbft::ViewChange&>(message).encoded_body.size();
-    case MessageKind::new_view: return static_cast<const pbft::NewView&>(message).encoded_body.size();
-    case MessageKind::batch_body: return batch_bytes(static_cast<const pbft::BatchBody&>(message).batch);
-    case MessageKind::proof: return static_cast<const pbft::Proof&>(message).body.size();
-    case MessageKind::decided_slot: {
-      const auto& decided = static_cast<const pbft::DecidedSlot&>(message);
-      return batch_bytes(decided.batch) + decided.commits.entries.size() * Signature::kSize;
-    }
-    case MessageKind::stable_checkpoint:
-      return static_cast<const pbft::StableCheckpoint&>(message).votes.entries.size() * Signature::kSize;
-    case MessageKind::status: {
-      const auto& status = static_cast<const pbft::Status&>(message);
-      return status.slots.size() * 16 + status.wanted_batches.size() * 32;
-    }
-    default: return 0;
-  }
-}
-
-void hash_pbft(const Message& message, const HashSink& add) {
-  if (message.kind() == MessageKind::status) return;  // skip the slow cast for the commonest message
-  const auto* s = dynamic_cast<const pbft::StatementMessage*>(&message);
-  if (s == nullptr) return;
-  add(s->view().value);
-  add(s->sequence().value);
-  for (const std::uint8_t byte : s->digest().view().first(8)) add(byte);
-  for (const std::uint8_t byte : s->header.signature.view().first(8)) add(byte);
-}
-
 std::optional<VoteKey> pbft_vote(const Message& message) {
   const auto* vote = dynamic_cast<const pbft::StatementMessage*>(&message);
   if (vote == nullptr || vote->kind() == MessageKind::pre_prepare || vote->kind() == MessageKind::new_view) {
@@ -201,8 +169,6 @@ MessageModel pbft_messages() {
   // clang-format on
   return {.types = std::move(types),
           .mutate = mutate_pbft,
-          .variable_bytes = pbft_bytes,
-          .add_to_hash = hash_pbft,
           .vote = pbft_vote,
           .proposed_batch = proposed_batch};
 }

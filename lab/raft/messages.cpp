@@ -63,34 +63,6 @@ MessagePtr mutate_raft(const MessagePtr& message, Mutation& mutation, const Engi
                    raft::InstallSnapshot, raft::InstallSnapshotResult, raft::CommittedSlot>(message, mutation);
 }
 
-std::size_t raft_bytes(const Message& message) {
-  if (const auto* m = dynamic_cast<const raft::CommittedSlot*>(&message)) return batch_bytes(m->archived.entry.batch);
-  if (const auto* m = dynamic_cast<const raft::InstallSnapshot*>(&message)) return m->slot.size();
-  std::size_t bytes = 0;
-  if (const auto* m = dynamic_cast<const raft::AppendEntries*>(&message)) {
-    for (const raft::Entry& entry : m->entries) bytes += batch_bytes(entry.batch);
-  }
-  return bytes;
-}
-
-void hash_raft(const Message& message, const HashSink& add) {
-  const auto* m = dynamic_cast<const raft::RaftMessage*>(&message);
-  if (m == nullptr) return;  // state transfer
-  add(m->term.value);
-  if (const auto* append = dynamic_cast<const raft::AppendEntries*>(m)) {
-    add(append->previous_index.value);
-    add(append->leader_commit.value);
-    for (const raft::Entry& entry : append->entries) {
-      for (const std::uint8_t byte : digest_of(entry).view().first(8)) add(byte);
-    }
-  } else if (const auto* result = dynamic_cast<const raft::AppendEntriesResult*>(m)) {
-    add(result->success ? 1 : 0);
-    add(result->index.value);
-  } else if (const auto* vote = dynamic_cast<const raft::RequestVoteResult*>(m)) {
-    add(vote->granted ? 1 : 0);
-  }
-}
-
 std::optional<VoteKey> raft_vote(const Message& message) {
   if (const auto* vote = dynamic_cast<const raft::RequestVoteResult*>(&message)) {
     if (!vote->granted) return std::nullopt;
@@ -125,8 +97,6 @@ MessageModel raft_messages() {
   // clang-format on
   return {.types = std::move(types),
           .mutate = mutate_raft,
-          .variable_bytes = raft_bytes,
-          .add_to_hash = hash_raft,
           .vote = raft_vote};
 }
 

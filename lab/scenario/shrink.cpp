@@ -155,7 +155,6 @@ class Shrinker {
     reset(&Options::tail_percent, &Options::tail_ms);
     reset(&Options::quorum_delay_ms);
     reset(&Options::min_delay_ms, &Options::max_delay_ms);
-    reset(&Options::measures_distance);
     reset(&Options::closes_links);
     reset(&Options::hands_over);
     reset(&Options::real_crypto);

@@ -35,6 +35,7 @@ bool has_removed_rule(const Scenario& scenario) { return find_mutant(scenario.mu
 
 // Returns the encoded receipt, or no bytes unless a weak quorum has signed the answer that the client accepted.
 Bytes simulated_receipt(const sim::Group& group, const sim::Submission& submission) {
+  if (submission.request == nullptr) return {};
   const Request& request = *submission.request;
   std::map<Digest, std::vector<Certificate::Entry>> signers;  // by the root that they signed
   for (const auto& [replica, reply] : submission.replies) {
@@ -53,17 +54,13 @@ Bytes simulated_receipt(const sim::Group& group, const sim::Submission& submissi
 
 // Returns a cluster.toml with the public keys of the group's first configuration. Its addresses are placeholders.
 std::string simulated_cluster_file(const sim::Group& group) {
-  ClusterConfig config;
-  static_cast<Configuration&>(config) = group.history().entries().front().configuration;
-  config.cluster = group.id();
+  ClusterConfig config = group.cluster();
   config.fault_injection = true;  // allows a group that is smaller than a real one
   for (auto& [id, member] : config.replicas) member.key = group.crypto().public_key_of({SignerRole::replica, id.value});
 
-  // Simulated clients have no channel keys, but the file needs some.
-  for (const auto& [id, client] : group.roster().clients()) {
-    const PublicKeys unused = sim::keys_of_host(group.id(), Quorums::kIdLimit, id.value).public_keys();
-    config.clients[id] = {group.crypto().public_key_of({SignerRole::client, id.value}), client.role,
-                          adversary::name_of_client(id), unused.transport_key};
+  for (auto& [id, client] : config.clients) {
+    client.key = group.crypto().public_key_of({SignerRole::client, id.value});
+    client.name = adversary::name_of_client(id);
   }
   return breakwater::to_toml(config);
 }
@@ -217,7 +214,7 @@ class SimulatedTestbed : public Testbed {
     const sim::ClusterOptions& options = world_.options();
     if (options.descriptor().elects_leader && !options.any_first_leader && world_.now_ms() == 0 &&
         world_.host(host).id() == ReplicaId(0) && world_.host(host).is_up())
-      world_.faults().campaign(host);
+      world_.host(host).campaign();
   }
 
   // Whether this host's status counts as the group's progress. A Byzantine replica's status counts until its first lie,
@@ -225,7 +222,7 @@ class SimulatedTestbed : public Testbed {
   bool is_trusted(std::uint32_t host) const {
     const sim::ClusterOptions& options = world_.options();
     if (host >= options.hosts()) return false;
-    const bool has_lied = world_.host(host).endpoint().faults.has_lied() || options.twins.contains(host);
+    const bool has_lied = world_.host(host).faults().has_lied() || options.twins.contains(host);
     return !has_lied || options.byzantine.size() == options.hosts();
   }
 

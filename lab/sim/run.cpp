@@ -61,7 +61,10 @@ std::uint64_t Run::liveness_timeout_ms() const {
 bool Run::advance(std::uint64_t until_ms) {
   while (world_.now_ms() < until_ms && !found_) {
     world_.run_for(std::min(kTickMs, until_ms - world_.now_ms()));
-    if (!is_beyond_budget_) found_ = oracles_->violation();
+    if (is_beyond_budget_) continue;
+    found_ = oracles_->violation();
+    const bool tolerates_liars = world_.options().max_byzantine() > 0 || world_.options().byzantine.empty();
+    if (!found_ && tolerates_liars) found_ = world_.budget_violation();
   }
   return !found_;
 }

@@ -55,24 +55,25 @@ std::expected<Verified<RequestPtr>, RejectReason> HostedEngine::authenticate(
   return authenticator_->authenticate(std::move(request));
 }
 
-Bytes HostedEngine::encode(const Message& message) const {
+Bytes encode_message(const EngineDescriptor& engine, const Message& message) {
   if (const auto* about_chain = dynamic_cast<const ChainMessage*>(&message))
     return encode_chain_frame(about_chain->body);
   const auto* transfer = dynamic_cast<const TransferMessage*>(&message);
-  return transfer != nullptr ? encode_frame(*transfer) : descriptor_.encode(message);
+  return transfer != nullptr ? encode_frame(*transfer) : engine.encode(message);
 }
 
-std::expected<MessagePtr, RejectReason> HostedEngine::decode(ByteView frame, ReplicaId from) const {
+std::expected<MessagePtr, RejectReason> decode_message(const Configuration& configuration, ByteView frame, ReplicaId from) {
   if (is_chain_frame(frame)) {
     auto body = decode_chain_frame(frame);
     if (!body) return std::unexpected(body.error());
     return std::make_shared<const ChainMessage>(from, std::move(*body));
   }
+  const EngineDescriptor& engine = configuration.descriptor();
   std::expected<MessagePtr, RejectReason> message =
-      is_transfer_frame(frame) ? decode_transfer_frame(frame) : descriptor_.decode(frame, configuration_);
+      is_transfer_frame(frame) ? decode_transfer_frame(frame) : engine.decode(frame, configuration);
   // Refuse a frame with many bytes that no field refers to, or a Byzantine peer could pad useful messages at no cost.
   constexpr std::size_t kMinPaddedBytes = 2048;
-  const bool is_padded = message && frame.size() > kMinPaddedBytes && frame.size() > 2 * encode(**message).size();
+  const bool is_padded = message && frame.size() > kMinPaddedBytes && frame.size() > 2 * encode_message(engine, **message).size();
   if (is_padded) return std::unexpected(RejectReason::oversized);
   return message;
 }

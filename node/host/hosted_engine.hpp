@@ -8,6 +8,12 @@
 
 namespace breakwater {
 
+// These encode and decode frames between replicas. `message` must be one of that engine's, of state transfer, or about
+// the chain. `from` is the channel's sender.
+Bytes encode_message(const EngineDescriptor& engine, const Message& message);
+std::expected<MessagePtr, RejectReason> decode_message(const Configuration& configuration, ByteView frame,
+                                                       ReplicaId from);
+
 // It signs and checks what the engine's descriptor asks for, unless the BenchSettings say otherwise. One thread.
 class HostedEngine {
  public:
@@ -32,10 +38,10 @@ class HostedEngine {
   std::expected<Verified<RequestPtr>, RejectReason> authenticate(RequestPtr request,
                                                                  const std::optional<SignatureCheck>& check);
 
-  // These encode and decode frames between replicas. `message` must be one of this engine's, of state transfer, or
-  // about the chain. `from` is the channel's sender.
-  Bytes encode(const Message& message) const;
-  std::expected<MessagePtr, RejectReason> decode(ByteView frame, ReplicaId from = {}) const;
+  Bytes encode(const Message& message) const { return encode_message(descriptor_, message); }
+  std::expected<MessagePtr, RejectReason> decode(ByteView frame, ReplicaId from = {}) const {
+    return decode_message(configuration_, frame, from);
+  }
 
   std::uint64_t signatures_made() const { return ed25519_signer_.signatures(); }
   std::uint64_t signatures_verified() const { return ed25519_checker_.verifications() + verified_by_workers_; }

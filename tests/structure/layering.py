@@ -38,7 +38,7 @@ ONLY_USERS = {
     "sqlite3.h": ("gateway/feed/",),
     "libpq-fe.h": ("gateway/feed/",),
     "nlohmann/": (*PROCESSES, "bench/report/", "cli/"),
-    "spdlog/": (*PROCESSES, "cli/"),
+    "spdlog/": (*PROCESSES, "lab/sim/cluster/host/", "cli/"),
     "CLI/": ("cli/parser/command_line.cpp",),
     "toml++/": ("sdk/config/", "lab/scenario/"),
 }

@@ -39,7 +39,6 @@ void for_each_option(auto& o, const auto& flag, const auto& number) {
   flag("any_first_leader", o.any_first_leader);
   flag("lies_end", o.lies_end);
   flag("always_checks_properties", o.always_checks_properties);
-  flag("measures_distance", o.measures_distance);
   flag("closes_links", o.closes_links);
   flag("hands_over", o.hands_over);
   flag("whole_rounds", o.whole_rounds);

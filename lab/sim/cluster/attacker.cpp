@@ -5,11 +5,8 @@
 namespace breakwater::sim {
 
 void Attacker::replay_old(std::uint64_t how_many) {
-  for (std::size_t i = 0; i < std::min<std::size_t>(how_many, network_.old_packets().size()); ++i) {
-    Packet packet = network_.old_packets()[i];
-    // A Byzantine replica replays the old message over its current connection.
-    if (context_.options.is_byzantine(packet.from)) packet.channel = hosts_[packet.from].endpoint().channel;
-    network_.schedule(packet, context_.now_ms() + 1 + i % 5);
+  for (std::size_t i = 0; i < std::min<std::size_t>(how_many, network_.samples().size()); ++i) {
+    network_.replay(network_.samples()[i], 1 + i % 5);
     context_.took_effect(FaultKind::replay_old);
   }
 }
@@ -30,9 +27,7 @@ void Attacker::act_as_byzantine_client(std::uint64_t how) {
       case 3: {
         Request forged = *reserve(number, 930'000);
         forged.client = ClientId(1);  // another client's id under its own signature
-        // If requests are unsigned, only the channel identifies the client.
-        const ClientId channel(!context_.options.descriptor().signs || context_.options.may_change ? client : 1);
-        clients_.send_request(std::make_shared<const Request>(std::move(forged)), ReplicaId(id), channel);
+        clients_.send_request(std::make_shared<const Request>(std::move(forged)), ReplicaId(id), ClientId(client));
         break;
       }
       case 4: {  // try to take what belongs to other clients
@@ -84,15 +79,16 @@ void Attacker::impersonate(std::uint64_t how) {
     std::ranges::for_each(lab.forge_messages(how % 3, host.factory(), host.status(), new_batch), inject_to_all);
   }
   if (how % 3 != 2) return;
-  for (const Packet& packet : network_.old_packets()) {
-    if (const MessagePtr relabelled = lab.relabel(*packet.message)) inject_to_all(relabelled);
+  for (const Network::Sample& sample : network_.samples()) {
+    const MessagePtr message = sample.from->host() ? message_in(*sample.from->host(), *sample.frame.bytes) : nullptr;
+    if (const MessagePtr relabelled = message ? lab.relabel(*message) : nullptr) inject_to_all(relabelled);
   }
 }
 
 // Forges reconfigurations with stolen keys. The thief has every key that a Byzantine host ever had, and breaks into
 // every running host that knows that a configuration has ended.
 void Attacker::leak_keys() {
-  for (const Reconfiguration& genuine : group_.history().reconfigurations()) {
+  for (const Reconfiguration& genuine : std::vector(group_.history().reconfigurations())) {
     std::vector<SecretKeys> stolen_keys;
     for (const Host& host : hosts_) {
       if (host.is_byzantine()) {
@@ -103,9 +99,8 @@ void Attacker::leak_keys() {
       }
     }
     const ChainResponse forged{{forge_reconfiguration(*group_.history().named(genuine.previous), stolen_keys)}};
-    for (const Host& host : hosts_) {
-      const auto message = std::make_shared<ChainMessage>(host.id(), forged);
-      network_.schedule({host.index(), host.index(), message, {}}, context_.now_ms() + 1);
+    for (Host& host : hosts_) {
+      if (host.is_running()) host.ask([&](Reconfigurator& reconfigurator) { reconfigurator.take(forged); });
     }
     clients_.show_to_all(forged);
     context_.took_effect(FaultKind::leak_keys);

@@ -8,7 +8,7 @@ namespace breakwater::sim {
 // Each method carries out one FaultKind. Its argument is FaultEvent::value.
 class Attacker {
  public:
-  Attacker(Context& context, const Group& group, Network& network, const Hosts& hosts, Clients& clients)
+  Attacker(Context& context, const Group& group, Network& network, Hosts& hosts, Clients& clients)
       : context_(context), group_(group), network_(network), hosts_(hosts), clients_(clients) {}
 
   void replay_old(std::uint64_t how_many);
@@ -20,7 +20,7 @@ class Attacker {
   Context& context_;
   const Group& group_;
   Network& network_;
-  const Hosts& hosts_;
+  Hosts& hosts_;
   Clients& clients_;
   std::uint64_t byzantine_requests_ = 0;
 };

@@ -47,7 +47,7 @@ Caller::Caller(Context& context, Clients& clients, LateCall call)
   if (call_.holder == LateCall::Holder::byzantine_replica && context_.options.byzantine.empty())
     call_.holder = LateCall::Holder::network;
   if (call_.holder == LateCall::Holder::proxy) return;
-  first_ = clients_.hold_back(call_.client, first_commands_, start_ms_ + call_.held_ms);
+  first_ = clients_.submit_anew(call_.client, first_commands_, start_ms_ + call_.held_ms);
 }
 
 std::vector<Bytes> Caller::make_attempt() const {
@@ -71,6 +71,11 @@ void Caller::fill_table() {
 void Caller::act() {
   if (is_done_) return;
   const std::uint64_t elapsed_ms = context_.now_ms() - start_ms_;
+  if (!first_request_ && first_) {
+    first_request_ = clients_.submission(*first_).request;
+    if (first_request_ && call_.holder == LateCall::Holder::paused_replica)
+      clients_.send_request(first_request_, ReplicaId(call_.replica));
+  }
   if (!is_released_ && elapsed_ms >= call_.held_ms) release();
   if (!second_ && elapsed_ms >= call_.retry_ms) second_ = clients_.submit_commands(call_.client, make_attempt());
   if (!second_ || clients_.submission(*second_).is_open) return;
@@ -82,10 +87,10 @@ void Caller::act() {
 void Caller::release() {
   is_released_ = true;
   if (call_.holder == LateCall::Holder::proxy) first_ = clients_.submit_commands(call_.client, first_commands_);
-  for (std::uint32_t id = 0; id < context_.options.hosts(); ++id) {
+  for (std::uint32_t id = 0; first_request_ && id < context_.options.hosts(); ++id) {
     if (call_.holder == LateCall::Holder::network ||
         (call_.holder == LateCall::Holder::byzantine_replica && context_.options.is_byzantine(id)))
-      clients_.send_request(clients_.submission(*first_).request, ReplicaId(id));
+      clients_.send_request(first_request_, ReplicaId(id));
   }
 }
 

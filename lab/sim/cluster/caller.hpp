@@ -50,6 +50,7 @@ class Caller {
   std::uint64_t start_ms_;
   std::vector<Bytes> first_commands_;
   std::optional<std::size_t> first_, second_;
+  RequestPtr first_request_;  // null until its client has signed it
   bool is_released_ = false, is_done_ = false;
 };
 

@@ -1,4 +1,3 @@
-// The simulator's clients: they sign and send requests, retransmit them, and collect matching replies.
 #include "lab/sim/cluster/clients.hpp"
 
 #include <fmt/format.h>
@@ -7,100 +6,129 @@
 
 #include "crypto/batch.hpp"
 #include "lab/adversary/client_names.hpp"
+#include "lab/sim/cluster/client_process.hpp"
+#include "net/codec/hint.hpp"
 
 namespace breakwater::sim {
 
+Clients::Clients(Context& context, Group& group, Network& network, Hosts& hosts)
+    : context_(context), group_(group), network_(network), hosts_(hosts) {}
+
+Clients::~Clients() = default;
+
+// --- keys
+
 Clients::Client& Clients::client_of(ClientId id) {
   const auto known = clients_.find(id);
-  if (known != clients_.end()) return known->second;
-  return clients_.emplace(id, Client{group_.history().up_to(group_.history().entries().front())}).first->second;
+  return known != clients_.end() ? known->second : clients_[id] = {{}, first_keys_of(id)};
 }
 
-bool Clients::connects(ClientId client, const ChannelEnd& host) {
-  return !context_.options.may_change || (host.is_member && host.latest == client_of(client).chain.latest().name);
+ClientCredentials Clients::credentials_of(ClientId id) { return {id, client_of(id).key, client_of(id).secret}; }
+
+PublicKeys Clients::make_keys(std::uint64_t seed) {
+  const Bytes name = Writer().u64(seed).take();
+  const SecretKeys secret{{hash("simulated client key", name).bytes}, {hash("simulated client channel", name).bytes}};
+  return secrets_.try_emplace(secret.public_keys(), secret).first->first;
 }
 
-void Clients::give_next_key(std::uint32_t client, const PublicKey& proposed) {
-  Client& proxy = client_of(ClientId(client));
-  proxy.newest_key = proxy.key.next();
-  proxy.proposed_key = proposed;
-}
-
-void Clients::use_key(std::uint32_t client, KeyVersion version) {
-  KeyVersion& key = client_of(ClientId(client)).key;
-  key = std::max(key, version);
-  named_key_of(client);  // caches the public key while a replica that knows it is up
-}
-
-// Returns the client's key that the group approved, out of several that operators may have proposed for one version.
-// Just after all replicas have restarted, none of them can tell which one that is.
-ClientKey Clients::named_key_of(std::uint32_t client) {
-  Client& proxy = client_of(ClientId(client));
-  if (proxy.key == KeyVersion(0)) return {};
+// The delay lets the old key be refused first. Some replicas may not know the new one even then.
+void Clients::tick() {
+  constexpr std::uint64_t kNewKeyMs = 100;
+  if (!context_.options.may_change || context_.now_ms() % kNewKeyMs != 0) return;
   for (const Host& host : hosts_) {
-    const PublicKey* const key = host.roster().key_of({SignerRole::client, client, proxy.key});
-    if (key != nullptr) proxy.public_keys.try_emplace(proxy.key, *key);
+    if (!host.is_up() || host.is_byzantine()) continue;
+    for (const auto& [id, entry] : host.replica().group().clients()) {
+      if (entry.version > KeyVersion(0) || entry.is_revoked) use_entry(id, entry);
+    }
   }
-  const auto known = proxy.public_keys.find(proxy.key);
-  return {proxy.key, known == proxy.public_keys.end() ? proxy.proposed_key : known->second};
 }
 
-void Clients::ask_for_chain(std::uint32_t client) {
+void Clients::use_entry(ClientId id, const ClientEntry& entry) {
+  Client& client = client_of(id);
+  const bool has_new_key = entry.version > client.key.version && secrets_.contains(entry.keys());
+  if (!has_new_key && entry.is_revoked <= client.is_revoked) return;
+
+  client.is_revoked |= entry.is_revoked;
+  if (has_new_key) {
+    client.key = {entry.version, entry.key};
+    client.secret = secrets_.at(entry.keys());
+    client.raw = nullptr;
+  }
+  restart(id.value);
+}
+
+// --- processes
+
+ClientProcess& Clients::start_process(ClientId id, SessionId session) {
+  // Every other desk has an old cluster.toml, and must find the later configurations by itself.
+  const Chain& history = group_.history();
+  const bool is_outdated = id.value % 2 == 1 && role_of(id) != ClientRole::operator_role;
+  auto made = std::make_unique<ClientProcess>(context_, group_, network_, credentials_of(id), session,
+                                              is_outdated ? history.up_to(history.entries().front()) : history);
+  ClientProcess& process = *made;
+  processes_.push_back(std::move(made));
+
+  // The process signs its submissions in their order.
+  process.on_request = [this, &process](const RequestPtr& request) {
+    const std::vector<ByteView> commands = decode_commands(request->body).value();
+    for (const auto& [index, holder] : open_) {
+      Submission& submission = submissions_[index];
+      if (holder != &process || submission.request != nullptr) continue;
+      if (!std::ranges::equal(commands, submission.commands, std::ranges::equal)) continue;
+      submission.request = request;
+      submission.number = request->number;
+      break;
+    }
+    requests_[{&process, request->number}] = request;
+  };
+  process.on_reply = [this, &process](const Reply& reply) {
+    for (const auto& [index, holder] : open_) {
+      Submission& submission = submissions_[index];
+      if (holder == &process && submission.request != nullptr && submission.request->digest == reply.request &&
+          submission.number == reply.number && reply.status == ReplyStatus::executed)
+        submission.replies.insert_or_assign(reply.replica, reply);
+    }
+  };
+  return process;
+}
+
+ClientProcess& Clients::process_of(ClientId id, SessionId session) {
+  ClientProcess*& process = client_of(id).processes[session];
+  if (process == nullptr) process = &start_process(id, session);
+  return *process;
+}
+
+void Clients::restart(std::uint32_t client) {
   const ClientId id(client);
-  Client& proxy = client_of(id);
-  Host& host = hosts_[(client + proxy.questions++) % hosts_.size()];
-  if (!host.is_running()) return;
-  const ChainResponse answer = host.answer(ChainRequest{proxy.chain.latest().name});
-  if (!answer.reconfigurations.empty())
-    context_.scheduler.after(context_.options.max_delay_ms, [this, id, answer] { follow(id, answer); });
+  for (const auto& [session, process] : std::exchange(client_of(id).processes, {})) process->stop();
+  for (const auto& [index, process] : std::map(open_)) {
+    if (submissions_[index].client != id) continue;
+    process->stop();
+    hand_to(process_of(id, kSharedSession), index);
+  }
+}
+
+const Chain& Clients::chain_of(std::uint32_t client) {
+  return process_of(ClientId(client), kSharedSession).client().chain();
 }
 
 std::optional<GroupReport> Clients::ask(std::uint32_t client, std::uint32_t host, const GroupQuery& question) {
   Host& asked = hosts_[host];
-  if (!asked.is_running() || asked.endpoint().channel.latest != chain_of(client).latest().name) return std::nullopt;
-  return asked.answer(question);
-}
-
-void Clients::on_announcement(const ChannelEnd& from, const std::function<ChainResponse()>& announcement) {
-  for (const auto& [id, client] : clients_) {
-    if (!connects(id, from) || links_.draw_loss()) continue;
-    // A separate statement: this call and the delay both draw random numbers, and argument order varies by compiler.
-    const ChainResponse answer = announcement();
-    context_.scheduler.after(links_.draw_usual_delay_ms(), [this, to = id, answer] { follow(to, answer); });
-  }
+  if (!asked.is_running() || asked.reconfigurator().chain().latest().name != chain_of(client).latest().name)
+    return std::nullopt;
+  std::optional<GroupReport> report;
+  const bool survives = asked.ask([&](Reconfigurator& reconfigurator) { report = reconfigurator.answer(question); });
+  return survives ? report : std::nullopt;
 }
 
 void Clients::show_to_all(const ChainResponse& answer) {
-  for (const auto& [id, client] : clients_) follow(id, answer);
-}
-
-// Extends the client's chain of configurations. Replies from an earlier configuration then no longer count.
-void Clients::follow(ClientId id, const ChainResponse& answer) {
-  Chain& chain = client_of(id).chain;
-  const std::size_t before = chain.reconfigurations().size();
-  (void)chain.follow(answer.reconfigurations);  // keeps those before the first invalid one
-  if (chain.reconfigurations().size() == before) return;
-  if (context_.observer != nullptr) context_.observer->client_follows(id, chain);
-  for (const auto& [key, submission] : open_submissions_) {
-    if (submission->client != id || context_.now_ms() < submission->held_until_ms) continue;
-    submission->replies.clear();
-    send_to_all(*submission);
+  for (const auto& [id, client] : clients_) {
+    for (const auto& [session, process] : client.processes)
+      process->call([&](GroupClient& shown, auto) { shown.proxy().on_reconfigurations(answer); });
   }
 }
 
-RequestPtr Clients::make_signed_request(std::uint32_t client, std::uint64_t number, const std::vector<Bytes>& commands,
-                                        std::uint64_t nonce, ByteView acknowledged) {
-  Request request = make_request(ClientId(client), RequestNumber(number),
-                                 encode_commands(commands, nonce, named_key_of(client), acknowledged), {});
-  request.signature = group_.crypto().sign(request_statement(group_.id(), request));
-  if (context_.observer != nullptr) context_.observer->submitted(request);
-  return std::make_shared<const Request>(std::move(request));
-}
-
-RequestNumber Clients::take_number(ClientId client) {
-  const std::uint64_t position = ++next_number_[client];
-  return number_in(SessionId(static_cast<std::uint16_t>(position % context_.options.sessions)), position);
-}
+// --- submissions
 
 std::size_t Clients::submit(std::uint32_t client, booking::Command command) {
   const std::size_t index = submit_commands(client, {booking::encode(command)});
@@ -113,176 +141,119 @@ std::size_t Clients::submit_to_group(std::uint32_t client, const GroupCommand& c
 }
 
 std::size_t Clients::submit_commands(std::uint32_t client, const std::vector<Bytes>& commands) {
-  const std::size_t index = hold_back(client, commands, 0);
-  const Submission& submission = submissions_[index];
-  const ReplicaId primary = believed_primary(submission.client);
-  const Configuration& group = client_of(submission.client).chain.latest().configuration;
-  for (const auto& [id, member] : group.replicas) {
-    const bool is_lost = (index + id.value) % 5 == 0;
-    if (group.descriptor().signs && id != primary && !is_lost) send_request_auth(*submission.request, id);
-  }
-  send_request(submission.request, primary);
+  const std::size_t index = add_submission(client, commands);
+  const auto session = static_cast<std::uint16_t>(client_of(ClientId(client)).submitted++ % context_.options.sessions);
+  hand_to(process_of(ClientId(client), SessionId(session)), index);
   return index;
 }
 
-std::size_t Clients::hold_back(std::uint32_t client, const std::vector<Bytes>& commands, std::uint64_t until_ms) {
-  Submission& submission = submissions_.emplace_back();
-  submission.client = ClientId(client);
-  submission.number = take_number(submission.client);
-  // With several sessions, acknowledge even short results, so that replicas drop them and faults test that case too.
-  const RequestNumber previous(submission.number.value - context_.options.sessions);
-  Bytes acknowledged;
-  if (context_.options.sessions > 1 && !open_submissions_.contains({submission.client, previous}))
-    acknowledged.push_back(static_cast<std::uint8_t>(context_.options.sessions));
-  submission.request =
-      make_signed_request(client, submission.number.value, commands, submissions_.size(), acknowledged);
+std::size_t Clients::submit_anew(std::uint32_t client, const std::vector<Bytes>& commands, std::uint64_t until_ms) {
+  constexpr std::size_t kFirstSession = 16;  // above those of `sessions`
+  const std::size_t index = add_submission(client, commands);
+  ClientProcess& process = start_process(ClientId(client), SessionId(static_cast<std::uint16_t>(kFirstSession + index)));
+  process.holds_until_ms = until_ms;
+  hand_to(process, index);
+  return index;
+}
+
+std::size_t Clients::add_submission(std::uint32_t client, const std::vector<Bytes>& commands) {
+  Submission& submission = submissions_.emplace_back(ClientId(client), commands);
   submission.submitted_ms = context_.now_ms();
-  submission.last_sent_ms = std::max(context_.now_ms(), until_ms);
-  submission.held_until_ms = until_ms;
   submission.asked_after = answered_;
-  open_submissions_[{submission.client, submission.number}] = &submission;
   return submissions_.size() - 1;
 }
 
-ReplicaId Clients::believed_primary(ClientId client) {
-  const ChainEntry& chain_entry = client_of(client).chain.latest();
-  const LeaderHint& hint = leader_hints_[chain_entry.name];
-  if (chain_entry.configuration.descriptor().elects_leader)
-    return hint.leader.value_or(chain_entry.configuration.first);
-  const Quorums& quorums = group_.engine_of(chain_entry).quorums;
-  std::vector<ViewNumber> claims(quorums.n, ViewNumber(0));
-  for (const auto& [replica, view] : hint.views) claims[quorums.index_of(replica)] = view;
-  std::ranges::sort(claims, std::greater{});
-  return quorums.in_turn(claims[quorums.weak - 1].value);
-}
+void Clients::hand_to(ClientProcess& process, std::size_t index) {
+  constexpr std::chrono::hours kTimeout{24};
+  Submission& submission = submissions_[index];
+  open_[index] = &process;
+  submission.is_refused = client_of(submission.client).is_revoked;
+  if (submission.is_refused) return close(index);
 
-void Clients::send_request_auth(const Request& request, ReplicaId to) {
-  const ClientId client = request.client;
-  Host& host = hosts_[to.value];
-  const auto add = [this, &host, client, key = key_of(client.value), auth = request_auth_of(request)] {
-    if (host.is_up() && connects(client, host.endpoint().channel)) host.replica().add_request_auth(client, key, auth);
-  };
-  context_.scheduler.after(context_.options.min_delay_ms, add);
-}
-
-void Clients::send_request(RequestPtr request, ReplicaId to, ClientId from) {
-  for (Host& host : hosts_) {
-    if (host.id() != to) continue;
-    const auto take = [this, request, from, &host] {
-      if (connects(from, host.endpoint().channel)) host.take_request(request, from);
-    };
-    context_.scheduler.after(links_.draw_usual_delay_ms(), [this, take, request, from, &host] {
-      if (!host.is_up()) return;
-      const adversary::Delivery delivery = host.endpoint().faults.delivery_of_request(from);
-      if (context_.hooks.on_request) context_.hooks.on_request(host.index(), *request, delivery);
-      context_.scheduler.carry_out(delivery, [take, &host] { host.arrive(take); });
+  submission.request = nullptr;
+  submission.replies.clear();
+  process.call([&](GroupClient& client, Party::Clock::time_point now) {
+    client.submit(submission.commands, now, kTimeout, [this, index, &process](const RequestOutcome& outcome) {
+      if (process.is_running()) on_outcome(index, outcome);
     });
-  }
+  });
 }
 
-void Clients::tick() {
-  for (const auto& [key, submission] : open_submissions_) {
-    if (context_.now_ms() < submission->last_sent_ms + (submission->broadcast ? 600u : 300u)) continue;
-    submission->last_sent_ms = context_.now_ms();
-    submission->broadcast = true;
-    send_to_all(*submission);
-    if (!context_.options.may_change) continue;
-    for (std::uint32_t host = 0; host < context_.options.hosts(); host += 2) ask_for_chain(submission->client.value);
-  }
-}
+void Clients::on_outcome(std::size_t index, const RequestOutcome& outcome) {
+  const WorkMeter::Exemption exemption;
+  Submission& submission = submissions_[index];
+  submission.number = outcome.number;
+  submission.request = requests_.extract({open_.at(index), outcome.number}).mapped();
+  if (outcome.status == ReplyStatus::key_refused) return;  // it waits for use_entry()
+  if (outcome.status != ReplyStatus::executed) return close(index);
 
-void Clients::send_to_all(const Submission& submission) {
-  for (const auto& [id, member] : client_of(submission.client).chain.latest().configuration.replicas)
-    send_request(submission.request, id);
-}
-
-void Clients::on_reply(const ChannelEnd& from, const Reply& reply) {
-  if (!connects(reply.client, from)) return;
-  LeaderHint& hint = leader_hints_[from.latest];
-  hint.views[reply.replica] = reply.view;
-  const auto it = open_submissions_.find({reply.client, reply.number});
-  if (it == open_submissions_.end()) return;
-  Submission& submission = *it->second;
-  Client& client = client_of(submission.client);
-  const ChainEntry& chain_entry = client.chain.latest();
-  if (reply.status == ReplyStatus::redirected && reply.leader &&
-      *reply.leader != hint.leader.value_or(chain_entry.configuration.first)) {
-    hint.leader = reply.leader;
-    return send_request(submission.request, *reply.leader);
-  }
-  // While a request was held back, its client may have sent so many others that the request's number has expired.
-  const bool has_expired = reply.status == ReplyStatus::expired && submission.held_until_ms > 0;
-  if (!has_expired && reply.status != ReplyStatus::executed && reply.status != ReplyStatus::number_reused &&
-      reply.status != ReplyStatus::key_refused)
-    return;
-  if (reply.request != submission.request->digest) return;
-  submission.replies.insert_or_assign(reply.replica, reply);
-  std::size_t agreeing = 0;
-  for (const auto& [replica, other] : submission.replies) {
-    agreeing += other.status == reply.status && other.sequence == reply.sequence && other.results == reply.results;
-  }
-  const std::size_t needed = group_.engine_of(chain_entry).quorums.replies_needed();
-  if (agreeing < needed) return;
-  if (has_expired) return close(submission);
-  if (reply.status == ReplyStatus::number_reused) return ask_again(submission, take_number(submission.client));
-  if (reply.status == ReplyStatus::key_refused) {
-    // The refusal shows only that the key after this one has come into force. A still newer one may never be approved.
-    use_key(submission.client.value, std::min(client.newest_key, key_version_of(submission.request->body).next()));
-    if (key_version_of(submission.request->body) < client.key) return ask_again(submission, submission.number);
-    submission.is_refused = true;
-    return close(submission);
-  }
   const std::vector<ByteView> commands = decode_commands(submission.request->body).value();
-  const std::vector<CommandOutcome> outcomes = outcomes_of(commands, reply.results);
-  if (outcomes.empty()) return;
-  submission.status = outcomes.back().status;
-  submission.result = booking::decode_result(outcomes.back().result);
-  submission.group_result = decode_group_result(outcomes.back().result);
-  submission.results = reply.results;
-  submission.sequence = reply.sequence;
-  hint.leader = reply.replica;
+  submission.results = Results(outcome.results);
+  submission.sequence = outcome.sequence;
+  if (const std::vector<CommandOutcome> outcomes = outcomes_of(commands, submission.results); !outcomes.empty()) {
+    submission.status = outcomes.back().status;
+    submission.result = booking::decode_result(outcomes.back().result);
+    submission.group_result = decode_group_result(outcomes.back().result);
+  }
   ++answered_;
   if (context_.observer != nullptr)
-    context_.observer->answered(*submission.request, reply.sequence, reply.results, submission.asked_after);
-  close(submission);
+    context_.observer->answered(*submission.request, outcome.sequence, submission.results, submission.asked_after);
+  close(index);
 }
 
-void Clients::close(Submission& submission) {
+// A process from submit_anew() ends with its submission.
+void Clients::close(std::size_t index) {
+  Submission& submission = submissions_[index];
   submission.is_open = false;
   submission.closed_ms = context_.now_ms();
-  open_submissions_.erase({submission.client, submission.number});
-}
 
-// Sends a submission again under `number` and the current key. The old request has not run, and never will.
-void Clients::ask_again(Submission& submission, RequestNumber number) {
-  open_submissions_.erase({submission.client, submission.number});
-  const auto views = decode_commands(submission.request->body);
-  std::vector<Bytes> commands;
-  for (const ByteView command : *views) commands.emplace_back(command.begin(), command.end());
-  submission.number = number;
-  submission.request =
-      make_signed_request(submission.client.value, number.value, commands, nonce_of(submission.request->body));
-  submission.replies.clear();
-  open_submissions_[{submission.client, submission.number}] = &submission;
-  send_request(submission.request, believed_primary(submission.client));
+  ClientProcess* const process = open_.extract(index).mapped();
+  const auto& lasting = client_of(submission.client).processes;
+  if (std::ranges::none_of(lasting, [&](const auto& entry) { return entry.second == process; })) process->stop();
 }
 
 std::string Clients::unanswered() const {
   std::string text;
-  for (const auto& [key, submission] : open_submissions_) {
-    text += fmt::format("  {}: request {} with key {}, sent at {} ms, has {} replies\n",
-                        adversary::name_of_client(submission->client), submission->number.value,
-                        key_version_of(submission->request->body).value, submission->submitted_ms,
-                        submission->replies.size());
+  for (const auto& [index, process] : open_) {
+    const Submission& submission = submissions_[index];
+    const std::string state = submission.request == nullptr ? "has no request number yet"
+                                                            : fmt::format("has {} replies", submission.replies.size());
+    text += fmt::format("  {}: the command of {} ms {}\n", process->name(), submission.submitted_ms, state);
   }
   return text;
 }
 
 std::uint64_t Clients::longest_wait_ms() const {
-  std::uint64_t longest = 0;
-  for (const auto& [key, submission] : open_submissions_)
-    longest = std::max(longest, context_.now_ms() - submission->submitted_ms);
-  return longest;
+  return open_.empty() ? 0 : context_.now_ms() - submissions_[open_.begin()->first].submitted_ms;
+}
+
+// --- frames that no correct client sends
+
+RequestPtr Clients::make_signed_request(std::uint32_t client, std::uint64_t number, const std::vector<Bytes>& commands,
+                                        std::uint64_t nonce, ByteView acknowledged) {
+  const Bytes body = encode_commands(commands, nonce, client_of(ClientId(client)).key, acknowledged);
+  Request request = make_request(ClientId(client), RequestNumber(number), body, {});
+  request.signature = group_.crypto().sign(request_statement(group_.id(), request));
+  if (context_.observer != nullptr) context_.observer->submitted(request);
+  return std::make_shared<const Request>(std::move(request));
+}
+
+void Clients::send_frame(ClientId from, ReplicaId to, Frame frame) {
+  RawClient*& raw = client_of(from).raw;
+  if (raw == nullptr) {
+    auto made = std::make_unique<RawClient>(context_, group_, network_, credentials_of(from));
+    raw = made.get();
+    processes_.push_back(std::move(made));
+  }
+  raw->send(to, std::move(frame));
+}
+
+void Clients::send_request(RequestPtr request, ReplicaId to, ClientId from) {
+  send_frame(from, to, make_frame(encode_frame(*request)));
+}
+
+void Clients::send_request_auth(const Request& request, ReplicaId to) {
+  send_frame(request.client, to, make_frame(encode_frame(DirectAuth{request_auth_of(request)})));
 }
 
 }  // namespace breakwater::sim

@@ -12,7 +12,7 @@ Cluster::Cluster(ClusterOptions options) : context_(std::move(options)) {
 
 void Cluster::tick() {
   for (Host& host : hosts_) {
-    if (host.is_running()) host.tick();
+    if (host.is_running()) context_.tell(host.id(), &Observer::ticked, host.replica());
   }
   group_changes_.tick();
   faults_.tick();
@@ -21,9 +21,7 @@ void Cluster::tick() {
   context_.scheduler.after(kTickMs, [this] { tick(); });
 }
 
-void Cluster::run_for(std::uint64_t ms) {
-  context_.scheduler.run_for(ms, [this] { std::ranges::for_each(hosts_, &Host::end_round); });
-}
+void Cluster::run_for(std::uint64_t ms) { context_.scheduler.run_for(ms); }
 
 bool Cluster::run_until(const std::function<bool()>& condition, std::uint64_t limit_ms) {
   const std::uint64_t end = now_ms() + limit_ms;

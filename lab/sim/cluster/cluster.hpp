@@ -1,4 +1,4 @@
-// A group of replicas in one process: the production replica over a virtual network, disk and clock.
+// A group of replicas in one process: the nodes and clients that we ship, over a virtual network, disk and clock.
 #pragma once
 
 #include "lab/sim/cluster/fault_injection.hpp"
@@ -39,16 +39,18 @@ class Cluster {
   void observe_steps(MakeStepObserver make);
   // Checks the invariants of the correct replicas, up or down (invariants.cpp). The result is empty if they all hold.
   std::string violation() const;
+  // The first breach of the rules for budgets, as the hosts and clients check them while they run.
+  const std::optional<Violation>& budget_violation() const { return context_.budget_violation; }
 
  private:
   void tick();
 
-  // Each part knows only the parts before it. Hosts reach the clients through ClientInbox.
+  // Each part knows only the parts before it.
   Context context_;
   Group group_{context_.options};
   Network network_{context_};
   Hosts hosts_;
-  Clients clients_{context_, group_, network_.links(), hosts_};
+  Clients clients_{context_, group_, network_, hosts_};
   GroupChanges group_changes_{context_, group_.history(), hosts_, clients_};
   Faults faults_{context_, group_, network_, hosts_, clients_, group_changes_};
 };

@@ -6,6 +6,8 @@
 #include "lab/sim/cluster/options.hpp"
 #include "lab/sim/cluster/scheduler.hpp"
 #include "lab/sim/plan/faults.hpp"
+#include "core/work_meter.hpp"
+#include "lab/adversary/replica_faults.hpp"
 
 namespace breakwater::sim {
 
@@ -22,12 +24,9 @@ struct Hooks {
   std::function<void(std::uint32_t from, const Reply&, const adversary::Delivery&)> on_reply;
   // Called when any replica starts, correct or not, once Cluster::observe() has run. It may add an observer.
   std::function<void(std::uint32_t index, Replica&)> on_start;
-  std::function<void()> on_tick;  // after all replicas have ticked
+  std::function<void()> on_tick;  // every kTickMs
   // Called with each durable transaction, in the form that the disk received: with checksums.
   std::function<void(std::uint32_t index, std::span<const Record> sealed)> on_commit;
-  // Tests only. After a pause, a replica takes its waiting inputs in the order of this hook's results, not in arrival
-  // order. The argument is null for an input that is not a message from another replica.
-  std::function<int(const Message*)> order_after_pause;
 };
 
 using MakeStepObserver = std::function<std::unique_ptr<ReplicaObserver>(ReplicaId)>;
@@ -38,6 +37,14 @@ struct Context {
   std::uint64_t now_ms() const { return scheduler.now_ms(); }
   // Null for a Byzantine replica, and while nobody observes.
   Observer* observer_of(ReplicaId id) const { return options.is_byzantine(id.value) ? nullptr : observer; }
+  // Tells the observer of a replica's event. Checking it costs the replica no modelled time.
+  void tell(ReplicaId id, auto event, const auto&... arguments) const {
+    const WorkMeter::Exemption exemption;
+    if (Observer* const told = observer_of(id)) (told->*event)(id, arguments...);
+  }
+  void report(Violation found) {
+    if (!budget_violation) budget_violation = std::move(found);
+  }
   void took_effect(FaultKind kind) { ++counts[std::string(kFaultNames[static_cast<std::size_t>(kind)])]; }
   void note(const std::string& line) const {
     if (hooks.trace) hooks.trace(line);
@@ -51,6 +58,7 @@ struct Context {
   Observer* observer = nullptr;
   MakeStepObserver make_step_observer;
   std::string violation;  // set if a replica started on a damaged store, or a member cannot go on
+  std::optional<Violation> budget_violation;  // the first that the oracles of hosts and clients have reported
 };
 
 }  // namespace breakwater::sim

@@ -68,7 +68,7 @@ void Faults::apply(const FaultEvent& fault) {
     case FaultKind::freeze_clock: condition.frozen_at_us = condition.wall_clock_us(context_.now_ms()); break;
     case FaultKind::byzantine_client: return attacker_.act_as_byzantine_client(fault.value);
     case FaultKind::impersonate: return attacker_.impersonate(fault.value);
-    case FaultKind::slow_disk: host.endpoint().sync_ms = fault.value; return;  // counted at each sync
+    case FaultKind::slow_disk: condition.sync_ms = fault.value; return;  // counted at each sync
     case FaultKind::thin_link: network_.links().throttle(fault.host, fault.value); break;
     case FaultKind::roll_back:
       return context_.scheduler.after(
@@ -116,11 +116,11 @@ void Faults::set_rules(const std::vector<adversary::Rule>& rules) {
 }
 
 void Faults::give_rules(Host& host) {
-  host.endpoint().faults.set_rules(rules_, context_.options.byzantine_ids(), rule_counts_, context_.options.seed);
+  host.faults().set_rules(rules_, context_.options.byzantine_ids(), rule_counts_, context_.options.seed);
 }
 
 void Faults::end_rules() {
-  for (Host& host : hosts_) host.endpoint().faults.end_rules();
+  for (Host& host : hosts_) host.faults().end_rules();
   rules_.clear();
 }
 
@@ -135,8 +135,8 @@ void Faults::set_strategy(std::uint32_t replica, const std::string& strategy) {
 void Faults::give_strategy(Host& host) {
   const auto text = context_.options.byzantine.find(host.id().value);
   if (text == context_.options.byzantine.end() || text->second.empty())
-    return host.endpoint().faults.set_strategy(std::nullopt);
-  host.endpoint().faults.set_strategy(adversary::parse_strategy(text->second, context_.options.engine).value());
+    return host.faults().set_strategy(std::nullopt);
+  host.faults().set_strategy(adversary::parse_strategy(text->second, context_.options.engine).value());
 }
 
 void Faults::start_twin(std::uint32_t replica) {
@@ -149,7 +149,7 @@ void Faults::start_twin(std::uint32_t replica) {
 }
 
 Host& Faults::add_host(std::uint32_t id) {
-  Host& host = hosts_.emplace_back(ReplicaId(id), context_, group_, network_, clients_);
+  Host& host = hosts_.emplace_back(ReplicaId(id), context_, group_, network_);
   give_strategy(host);
   give_rules(host);
   return host;
@@ -157,24 +157,13 @@ Host& Faults::add_host(std::uint32_t id) {
 
 const Caller& Faults::call_late(const LateCall& call) {
   const Caller& caller = callers_.emplace_back(context_, clients_, call);
-  if (call.holder != LateCall::Holder::paused_replica) return caller;
-  apply({context_.now_ms(), FaultKind::pause, call.replica, 0, call.held_ms});
-  clients_.send_request(clients_.submission(caller.first()).request, ReplicaId(call.replica));
+  if (call.holder == LateCall::Holder::paused_replica)
+    apply({context_.now_ms(), FaultKind::pause, call.replica, 0, call.held_ms});
   return caller;
 }
 
 void Faults::tick() {
   for (Caller& caller : callers_) caller.act();
-}
-
-void Faults::campaign(std::uint32_t replica) {
-  for (Host& voter : hosts_) {
-    if (voter.is_up()) voter.tick();  // a vote counts only if the voter knows the time
-  }
-  Host& host = hosts_[replica];
-  const std::uint64_t sends = host.condition().sends;
-  for (std::uint64_t i = 0; i < 2 * context_.options.election_timeout_ticks && host.condition().sends == sends; ++i)
-    host.tick();
 }
 
 // Flips a bit of one stored value, or removes the record, while the replica is down. The replica must notice this at
@@ -199,7 +188,7 @@ void Faults::flip_bit(Host& host, std::uint64_t which) {
 
 // Resets a replica's disk to an older copy, but only if no promise of the replica depends on what it forgets.
 void Faults::roll_back(Host& host, const MemoryDisk& old) {
-  const GroupEngine& engine = *host.endpoint().engine;
+  const GroupEngine& engine = host.engine();
   if (context_.options.may_change || !context_.options.byzantine.empty() || !host.is_up()) return;
   if (engine.lab.rollback_barrier == nullptr || host.status().role != engine.descriptor.following_role) return;
   const std::optional<SequenceNumber> barrier = engine.lab.rollback_barrier(old, host.disk());

@@ -22,8 +22,6 @@ class Faults {
   void set_sides(const std::vector<std::uint32_t>& sides);
   // Restarts a replica that is down with an empty store and its old key, as if nothing had happened.
   void restart_with_amnesia(std::uint32_t replica);
-  // Makes the replica's first election timer end now. The caller guarantees a Raft group, and that this replica is up.
-  void campaign(std::uint32_t replica);
 
   // Gives every replica the rules of a scenario. Until they end, fired() says how often each has fired.
   void set_rules(const std::vector<adversary::Rule>& rules);

@@ -5,11 +5,15 @@
 #include "lab/sim/cluster/rosters.hpp"
 #include "lab/sim/crypto/fake_crypto.hpp"
 #include "replica/reconfig/chain.hpp"
+#include "sdk/config/cluster_config.hpp"
+#include "store/store.hpp"
 
 namespace breakwater::sim {
 
 // The engine of one configuration.
 struct GroupEngine {
+  Digest name;  // of the configuration
+  Configuration configuration;
   const EngineDescriptor& descriptor;
   const LabDescriptor& lab;
   Quorums quorums;                              // for clients and oracles; never weakened
@@ -25,6 +29,11 @@ class Group {
 
   const Digest& id() const { return id_; }
   const FakeCrypto& crypto() const { return crypto_; }
+  // Like crypto(), but it accepts any signature of a Byzantine client.
+  const SignatureScheme& colluders_scheme() const { return colluders_scheme_; }
+  // The cluster.toml with which every host begins, and what a host's store records of it.
+  const ClusterConfig& cluster() const { return cluster_; }
+  StoreIdentity identity_of(ReplicaId id) const { return {id_, id, settings_}; }
   // The longest chain of configurations that a correct replica has had.
   const Chain& history() const { return history_; }
   void extend_history(const Chain& chain) { (void)history_.follow(chain.reconfigurations()); }  // oracles report forks
@@ -32,8 +41,6 @@ class Group {
   const GroupEngine& engine_of(const ChainEntry& chain_entry);
   // Returns the engine of the configuration with this name, or that of the first configuration if there is none.
   const GroupEngine& engine_named(const Digest& name) const;
-  // `signer` must outlive the result.
-  std::unique_ptr<EngineFactory> make_factory(const ChainEntry& chain_entry, ReplicaId self, Signer& signer) const;
 
   // These describe the first configuration.
   const GroupEngine& engine() const { return engine_; }
@@ -42,14 +49,24 @@ class Group {
     return {options_.checkpoint_interval, options_.service, kLatestProtocolVersion};
   }
   const Roster& roster() const { return roster_; }
-  Roster fresh_roster() const;  // equal to roster(), but it does not share the keys that it learns
 
  private:
+  struct ColludersScheme final : SignatureScheme {
+    explicit ColludersScheme(const FakeCrypto& given) : crypto(given) {}
+    Signature sign(const SigningKey& key, const Statement& s) const override { return crypto.sign(key, s); }
+    bool verify(const PublicKey& key, const SignedStatement& s) const override;
+    std::size_t cache_entries() const override { return crypto.cache_entries(); }
+    const FakeCrypto& crypto;
+  };
+
   const ClusterOptions& options_;
   Digest id_;
   FakeCrypto crypto_;
-  Roster roster_;
-  Chain history_;
+  const ColludersScheme colluders_scheme_{crypto_};
+  const ClusterConfig cluster_;
+  const SharedSettings settings_;
+  const Roster roster_ = cluster_.roster();
+  Chain history_ = cluster_.chain();
   std::map<Digest, GroupEngine> engines_;  // by the name of the configuration
   const GroupEngine& engine_;
 };

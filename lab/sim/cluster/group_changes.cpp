@@ -20,7 +20,7 @@ bool GroupChanges::has_begun() const {
   return std::ranges::all_of(history_.latest().configuration.replicas, [&](const auto& entry) {
     const Host& host = hosts_[entry.first.value];
     return host.is_faulty(entry.second) || (host.is_up() && host.reconfigurator().member_role() == MemberRole::votes &&
-                                            host.endpoint().channel.latest == history_.latest().name);
+                                            host.reconfigurator().chain().latest().name == history_.latest().name);
   });
 }
 

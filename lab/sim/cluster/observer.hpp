@@ -6,6 +6,12 @@
 
 namespace breakwater::sim {
 
+// A property that was violated, and where. docs/testing.md lists the names of the properties.
+struct Violation {
+  std::string property;
+  std::string detail;
+};
+
 // Receives each event when it happens, from correct replicas only. `id` identifies the replica.
 class Observer {
  public:
@@ -24,7 +30,7 @@ class Observer {
   virtual void replayed(ReplicaId, const Committed&, const std::vector<Application::Answer>&) {}
   virtual void executed(ReplicaId id, const Committed& slot, const std::vector<Application::Answer>& answers) = 0;
   virtual void convicted(ReplicaId, const Conviction&) {}
-  virtual void reads_clock(AgreedTime /*wall_clock*/) {}  // before each tick
+  virtual void reads_clock(AgreedTime /*wall_clock*/) {}  // whenever a correct replica does
   virtual void ticked(ReplicaId id, const Replica& replica) = 0;
   // A client, correct or lying, signed this request.
   virtual void submitted(const Request& request) = 0;

@@ -33,10 +33,7 @@ Operator::Operator(Context& context, Hosts& hosts, Clients& clients, ReserveBudg
       reserve_budget_(std::move(reserve_budget)),
       change_(std::move(change)),
       proposal_(std::move(proposal)) {
-  if (!proposal_) return;
-  phase_ = ChangePhase::approval;
-  if (const auto* rotate = std::get_if<RotateClient>(&*proposal_))
-    clients_.give_next_key(client_id_of(rotate->name), rotate->keys.key);
+  if (proposal_) phase_ = ChangePhase::approval;
 }
 
 void Operator::go_to(ChangePhase phase) {
@@ -56,7 +53,6 @@ void Operator::fail(std::string why) {
 void Operator::act() {
   if (is_done()) return;
   const bool polls = ticks_++ % kPollTicks == 0;
-  if (polls) clients_.ask_for_chain(change_.by);
   const Chain& chain = clients_.chain_of(change_.by);
   if (changes_group() && !keys_.empty() && chain.latest().name != ends_) {
     has_succeeded_ = phase_ != ChangePhase::keys && chain.after(ends_).front().next == plan().next;
@@ -173,19 +169,17 @@ void Operator::keep_client_busy() {
 
 // The client uses its new key at once, though some replicas may not know it yet.
 void Operator::use_changed_client() {
-  if (const auto* rotate = std::get_if<RotateClient>(&*proposal_)) {
-    clients_.use_key(client_id_of(rotate->name), rotate->replaces.next());
-    submit_booking(clients_, client_id_of(rotate->name));
-  }
+  const auto* const rotate = std::get_if<RotateClient>(&*proposal_);
   const auto* const add = std::get_if<AddClient>(&*proposal_);
-  for (std::uint32_t host = 0; add != nullptr && host < context_.options.hosts(); ++host) {
+  if (rotate == nullptr && add == nullptr) return;
+
+  for (std::uint32_t host = 0; host < context_.options.hosts(); ++host) {
     const auto report = clients_.ask(change_.by, host, {.with_clients = true});
     if (!report) continue;
-    const auto added = client_named(report->clients, add->name);
-    if (added == report->clients.end()) continue;
-    clients_.use_key(added->first.value, added->second.version);
-    submit_booking(clients_, added->first.value);
-    return;
+    const auto changed = client_named(report->clients, add != nullptr ? add->name : rotate->name);
+    if (changed == report->clients.end() || changed->second.keys() != (add != nullptr ? add->keys : rotate->keys)) continue;
+    clients_.use_entry(changed->first, changed->second);
+    return submit_booking(clients_, changed->first.value);
   }
 }
 
@@ -260,10 +254,7 @@ Change draw_change(const ClusterOptions& options, const Chain& history, std::uin
 
 Proposal draw_proposal(Clients& clients, std::uint64_t seed) {
   Random random(seed);
-  const Bytes name = Writer().u64(seed).take();
-  const PublicKeys keys =
-      SecretKeys{{hash("simulated client key", name).bytes}, {hash("simulated client channel", name).bytes}}
-          .public_keys();
+  const PublicKeys keys = clients.make_keys(seed);
   const auto writer = static_cast<std::uint32_t>(random.between(1, kDesks));
   if (random.percent(25)) return AddClient{fmt::format("added-{}", seed), ClientRole::writer, keys};
   if (writer > kLastRotated) return RevokeClient{client_name(ClientId(writer))};

@@ -24,18 +24,17 @@ struct ClusterOptions {
   std::uint64_t seed = 1;
   std::uint32_t replicas = 4;
   std::uint64_t min_delay_ms = 1, max_delay_ms = 4;
-  bool measures_distance = false;  // the engines learn the mean round trip, as a process would measure it
   bool closes_links = false;       // a crash or a cut closes connections; if false, the peer only falls silent
   bool hands_over = false;         // the fault `crash` gives a leader a moment to hand over, as SIGTERM does
   std::uint32_t tail_percent = 0;  // this share of the messages takes up to tail_ms longer
   std::uint64_t tail_ms = 0;
   std::uint32_t drop_percent = 0, duplicate_percent = 0;
   std::uint64_t checkpoint_interval = 8, log_window = 32;
-  std::uint16_t sessions = 1;                      // each client uses this many sessions in turn
+  std::uint16_t sessions = 1;                      // each client has this many processes, and uses them in turn
   std::optional<std::uint64_t> archive_retention;  // in slots; if unset, no run is long enough to drop a slot
   std::uint32_t max_batch_requests = 16;
-  // If true, a replica takes all input of one millisecond before it performs any effect, as the production loop does
-  // under load. If false, it performs the effects after each message.
+  // If true, a party reads all input of one millisecond in one round, as it would under load. If false, each frame
+  // begins a round of its own, unless the party is busy.
   bool whole_rounds = false;
   bool real_crypto = false;                        // Ed25519 instead of fake signatures
   bool checks_all_invariants = true;               // off for benchmarks, as in the real program
@@ -53,7 +52,7 @@ struct ClusterOptions {
   bool always_checks_properties = false;  // a scenario ends at the oracles' first violation, also with too many liars
   // If true, strategies end with the other faults. Unless it forked, the group must then decide, and survive f crashes.
   bool lies_end = false;
-  // If false, the group keeps its first configuration, and nobody asks for later ones. It must be false with twins.
+  // If false, the group keeps its first configuration. It must be false with twins.
   bool may_change = false;
   std::uint32_t spare_hosts = 0;  // hosts that may join later; their ids follow those of the first members
   std::uint32_t operators_needed = 1;

@@ -22,10 +22,7 @@ Member member_at(ReplicaId id, const PublicKeys& keys) {
   return {id, fmt::format("host-{}", id.value), 7000, 7001, keys.key, keys.transport_key};
 }
 
-bool names_channel(const Configuration& configuration, ReplicaId id, const TransportPublicKey& key) {
-  const Member* const member = configuration.member(id);
-  return member != nullptr && member->transport_key == key;
-}
+SecretKeys first_keys_of(ClientId client) { return keys_of_host({}, Quorums::kIdLimit, client.value); }
 
 Configuration first_configuration(const ClusterOptions& options) {
   Configuration first;

@@ -8,12 +8,13 @@
 #include "crypto/hash/digest_cache.hpp"
 #include "crypto/keys.hpp"
 #include "crypto/roster.hpp"
+#include "core/work_meter.hpp"
 
 namespace breakwater::sim {
 
 // Signs and verifies for all parties. Fake signatures are digests. Only sign() creates them, and an adversary's signer
 // signs only in its own name. One thread.
-class FakeCrypto final : public SignatureChecker {
+class FakeCrypto final : public SignatureChecker, public SignatureScheme {
  public:
   // If `real` is true, uses Ed25519 with keys derived from the cluster's id and the signer's name.
   explicit FakeCrypto(Digest cluster, bool real = false) : cluster_(cluster), real_(real) {}
@@ -38,6 +39,19 @@ class FakeCrypto final : public SignatureChecker {
     verified_.insert(key);
     return true;
   }
+  // As the scheme of simulated nodes and clients, it ignores their keys. Each operation counts as one of Ed25519.
+  Signature sign(const SigningKey&, const Statement& statement) const override {
+    WorkMeter::count_curve_operation();
+    const WorkMeter::Exemption exemption;
+    return sign(statement);
+  }
+  bool verify(const PublicKey&, const SignedStatement& s) const override {
+    WorkMeter::count_curve_operation();
+    const WorkMeter::Exemption exemption;
+    return verifies(s);
+  }
+  std::size_t cache_entries() const override { return 2048; }
+
   // The public key that checks this signer's signatures, if `real` was set.
   PublicKey public_key_of(const Signatory& signer) const { return key_of(signer).public_key(); }
   // From now on, also accepts statements of the later configuration with this name.

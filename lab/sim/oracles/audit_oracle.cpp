@@ -56,7 +56,7 @@ audit::Report AuditOracle::audit_across_reconfigurations() const {
   std::vector<audit::FormerStore> former;
   for (std::uint32_t host = 0; host < world_.options().hosts(); ++host) {
     const ReplicaId id(host);
-    const auto store = Store::open(world_.host(host).disk(), {chain.group(), id});
+    const auto store = Store::open(world_.host(host).disk(), world_.group().identity_of(id));
     if (world_.host(host).condition().is_lost || !store || store->is_empty()) continue;
     const Member* const member = chain.latest().configuration.member(id);
     stores.push_back(*store);
@@ -94,14 +94,13 @@ std::optional<Violation> AuditOracle::run_across_reconfigurations() const {
 }
 
 audit::Report AuditOracle::run_audit(Disks& disks) const {
-  const Digest& cluster = world_.group().roster().cluster();
   std::map<std::uint32_t, Store> stores;
   std::map<ReplicaId, audit::AuditedStore> audited;
   for (auto& [id, disk] : disks) {
     const auto check = check_content(disk);
     if (!check || check->empty) continue;
     std::vector<std::string> problems = check->problems();
-    const auto store = Store::open(disk, {cluster, ReplicaId(id)});
+    const auto store = Store::open(disk, world_.group().identity_of(ReplicaId(id)));
     if (store) stores.emplace(id, *store);
     else problems.push_back(store.error().message);
     audited[ReplicaId(id)] = {store ? &stores.at(id) : nullptr, std::move(problems)};
@@ -197,7 +196,7 @@ MemoryDisk AuditOracle::forged_store(MemoryDisk& genuine, std::uint32_t id) cons
   for (std::uint32_t other = 0; other < world_.options().replicas; ++other)
     records.push_back(engine.lab.forge_evidence(world_, ReplicaId(other)));
   MemoryDisk disk;
-  auto store = Store::open(disk, {roster.cluster(), ReplicaId(id)});
+  auto store = Store::open(disk, world_.group().identity_of(ReplicaId(id)));
   BW_ASSERT(store && store->claim() && store->commit(records));
   return disk;
 }

@@ -15,12 +15,6 @@
 
 namespace breakwater::sim {
 
-// A property that was violated, and where. docs/testing.md lists the names of the properties.
-struct Violation {
-  std::string property;
-  std::string detail;
-};
-
 // These name a slot or a replica in the text of a violation.
 inline std::string text_of(SequenceNumber n) { return "slot " + std::to_string(n.value); }
 inline std::string text_of(ReplicaId id) { return "replica " + std::to_string(id.value); }

@@ -45,7 +45,7 @@ class Planner {
     plan_.options.view_change_timeout_cap_ticks = kTimeoutCapTicks;
     plan_.options.primary_term_ticks = kTimeoutTicks << random_.between(0, 4);
     plan_.options.whole_rounds = random_.percent(50);
-    plan_.options.sessions = seed % 3 == 1 ? 4 : 1;
+    plan_.options.sessions = seed % 3 == 1 ? 2 : 1;
     plan_.options.real_crypto = seed % 16 == 3;
     plan_.options.service = booking::hold_settings(kLongestHoldSeconds - 1, 1);  // so that both limits are reached
     if (lab_.survives_lost_stores) budget_ = plan_.options.descriptor().quorums(plan_.options.replicas).f;
@@ -112,7 +112,6 @@ class Planner {
   void draw_network() {
     ClusterOptions& o = plan_.options;
     o.max_delay_ms = random_.between(1, 60);
-    o.measures_distance = o.max_delay_ms % 2 == 0;
     o.closes_links = o.max_delay_ms % 3 != 0;
     o.hands_over = o.max_delay_ms % 5 == 0;
     if (chosen(40)) o.drop_percent = static_cast<std::uint32_t>(random_.below(31));

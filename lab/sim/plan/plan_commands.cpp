@@ -29,8 +29,8 @@ PlannedCommand site_command(const PlannedCommand& usual, Random& random) {
     case 5: return by(0, CloseVoyage{random.percent(30) ? "W" : "X"});
     case 6: return by(desk, ChangeSuite{id, voyages, std::nullopt, "A"});
     case 7: return by(desk, ChangeSuite{id, {}, suite, std::nullopt});
-    case 8: return by(desk, Party{voyages, {id, partner}, "A", {}, ttl});
-    case 9: return by(desk, Party{voyages, {id, partner}, std::nullopt, {suite, "A-7"}, ttl});
+    case 8: return by(desk, booking::Party{voyages, {id, partner}, "A", {}, ttl});
+    case 9: return by(desk, booking::Party{voyages, {id, partner}, std::nullopt, {suite, "A-7"}, ttl});
     case 10: return by(desk, Reserve{{voyages, std::nullopt, "A"}, id});
     case 11: return by(desk, Hold{{voyages, suite, std::nullopt}, id, ttl.value_or(4)});
     case 12:

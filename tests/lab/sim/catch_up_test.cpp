@@ -2,7 +2,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "lab/sim/cluster/cluster.hpp"
-#include "lab/sim/cluster/network.hpp"
+#include "lab/sim/network/network.hpp"
 #include "tests/support/assertions.hpp"
 
 namespace breakwater::sim::catch_up_test {

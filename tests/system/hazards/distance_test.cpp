@@ -13,7 +13,6 @@ BOOST_AUTO_TEST_SUITE(distance)
 static sim::ClusterOptions far_group(std::uint64_t round_trip_ms, std::map<std::uint32_t, std::string> byzantine = {}) {
   sim::ClusterOptions options = group_of(4, std::move(byzantine));
   options.min_delay_ms = options.max_delay_ms = round_trip_ms / 2;
-  options.measures_distance = true;
   options.checkpoint_interval = 128;
   options.log_window = 512;
   options.checks_all_invariants = false;

@@ -57,7 +57,6 @@ BOOST_AUTO_TEST_CASE(rotation_costs_less_than_five_percent_at_a_round_trip_of_20
   const auto answers = [](std::uint64_t term_ms, std::uint64_t hand_overs) {
     sim::ClusterOptions options = with_term(group_of(4), term_ms);
     options.min_delay_ms = options.max_delay_ms = 100;
-    options.measures_distance = true;
     options.checkpoint_interval = 128;
     options.log_window = 512;
     options.checks_all_invariants = false;

@@ -2,6 +2,7 @@
 
 #include "breakwater/booking.hpp"
 #include "crypto/batch.hpp"
+#include "replica/reconfig/codec/codec.hpp"
 
 namespace breakwater::sim {
 
@@ -28,28 +29,41 @@ Bytes invented_slot(const ChainEntry& chain_entry, SequenceNumber n, const FakeC
 
 }  // namespace
 
-MessagePtr ChainFalsifier::falsify(const MessagePtr& message, const Reconfigurator* sender) {
-  if (!lies()) return message;
-  if (const auto* answer = chain_body<CatchUpResponse>(*message)) return falsify(*answer, *sender);
-  const auto* const vote = chain_body<EndVote>(*message);
-  if (vote == nullptr) return message;
-  // Choose the same way throughout one reconfiguration, or a later copy of the vote would undo the choice.
-  Random choice(context_.options.seed + vote->slot.value * 131 + host_.index);
-  const std::uint64_t how = choice.below(4);
-  if (how == 0) return nullptr;
-  if (how == 1) return context_.random.percent(10) ? message : nullptr;
-  if (how == 2 && context_.random.percent(50)) return message;
-  ++context_.counts["false-end-vote"];
-  EndVote falsified{vote->slot.plus(context_.random.below(2)), hash("another configuration", vote->next.view()),
-                    vote->signature};
-  if (context_.random.percent(20)) {
-    const Statement statement = end_statement(host_.channel.latest, host_.id, falsified.slot, falsified.next);
-    falsified.signature = SigningKey::from_seed(keys_.current()->seed).sign(statement.encode());
+std::shared_ptr<const Bytes> ChainFalsifier::falsify(std::shared_ptr<const Bytes> frame, const Reconfigurator* sender) {
+  if (!lies() || !is_chain_frame(*frame)) return frame;
+  std::expected<ChainMessage::Body, RejectReason> body = decode_chain_frame(*frame);
+  if (!body) return frame;
+
+  if (const auto* slots = std::get_if<CatchUpResponse>(&*body); slots != nullptr && sender != nullptr) {
+    body = falsify(*slots, *sender);
+  } else if (const auto* chain = std::get_if<ChainResponse>(&*body)) {
+    body = falsify(*chain);
+  } else if (const auto* vote = std::get_if<EndVote>(&*body)) {
+    const std::optional<EndVote> falsified = falsify(*vote);
+    if (!falsified) return nullptr;
+    body = *falsified;
   }
-  return std::make_shared<ChainMessage>(host_.id, falsified);
+  return std::make_shared<const Bytes>(encode_chain_frame(*body));
 }
 
-MessagePtr ChainFalsifier::falsify(CatchUpResponse answer, const Reconfigurator& sender) {
+std::optional<EndVote> ChainFalsifier::falsify(const EndVote& vote) {
+  // Choose the same way throughout one reconfiguration, or a later copy of the vote would undo the choice.
+  Random choice(context_.options.seed + vote.slot.value * 131 + host_.index);
+  const std::uint64_t how = choice.below(4);
+  if (how == 0) return std::nullopt;
+  if (how == 1) return context_.random.percent(10) ? std::optional(vote) : std::nullopt;
+  if (how == 2 && context_.random.percent(50)) return vote;
+  ++context_.counts["false-end-vote"];
+  EndVote falsified{vote.slot.plus(context_.random.below(2)), hash("another configuration", vote.next.view()),
+                    vote.signature};
+  if (context_.random.percent(20) && keys_.current()) {
+    const Statement statement = end_statement(host_.engine->name, host_.id, falsified.slot, falsified.next);
+    falsified.signature = SigningKey::from_seed(keys_.current()->seed).sign(statement.encode());
+  }
+  return falsified;
+}
+
+CatchUpResponse ChainFalsifier::falsify(CatchUpResponse answer, const Reconfigurator& sender) {
   const Chain& chain = sender.chain();
   const ChainEntry& chain_entry = chain.of_slot(answer.after.next());
   const Reconfiguration* const reconfiguration = chain.end_of(chain_entry);
@@ -67,11 +81,10 @@ MessagePtr ChainFalsifier::falsify(CatchUpResponse answer, const Reconfigurator&
     answer.leads = true;
     ++context_.counts["lie-to-learner"];
   }
-  return std::make_shared<ChainMessage>(host_.id, std::move(answer));
+  return answer;
 }
 
 ChainResponse ChainFalsifier::falsify(ChainResponse answer) {
-  if (!lies()) return answer;
   if ((context_.options.seed + host_.index) % 3 == 0) return {};  // this host hides all reconfigurations
   if (context_.random.percent(40)) return answer;
   ++context_.counts["false-chain"];

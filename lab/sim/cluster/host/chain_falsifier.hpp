@@ -2,7 +2,7 @@
 #pragma once
 
 #include "lab/sim/cluster/group.hpp"
-#include "lab/sim/cluster/network.hpp"
+#include "lab/sim/network/network.hpp"
 #include "lab/sim/crypto/memory_key_ring.hpp"
 
 namespace breakwater::sim {
@@ -13,13 +13,14 @@ class ChainFalsifier {
   ChainFalsifier(Context& context, const Group& group, const HostEndpoint& host, const MemoryKeyRing& keys)
       : context_(context), group_(group), host_(host), keys_(keys) {}
 
-  // Returns what one receiver gets in place of `message`, or null for nothing. `sender` is null while the host starts.
-  MessagePtr falsify(const MessagePtr& message, const Reconfigurator* sender);
-  ChainResponse falsify(ChainResponse answer);
+  // Returns what one receiver gets in place of `frame`, or null for nothing. `sender` is null while the host starts.
+  std::shared_ptr<const Bytes> falsify(std::shared_ptr<const Bytes> frame, const Reconfigurator* sender);
 
  private:
   bool lies() const { return context_.options.falsifies_chain && context_.options.is_byzantine(host_.id.value); }
-  MessagePtr falsify(CatchUpResponse answer, const Reconfigurator& sender);
+  std::optional<EndVote> falsify(const EndVote& vote);
+  CatchUpResponse falsify(CatchUpResponse answer, const Reconfigurator& sender);
+  ChainResponse falsify(ChainResponse answer);
 
   Context& context_;
   const Group& group_;

@@ -3,7 +3,7 @@
 
 #include <fmt/format.h>
 
-#include "lab/sim/cluster/network.hpp"
+#include "lab/sim/network/network.hpp"
 #include "store/memory_disk.hpp"
 
 namespace breakwater::sim {
@@ -27,6 +27,7 @@ struct HostCondition {
   bool is_dying = false;  // nothing leaves the process any more, and it crashes after this round
   bool is_lost = false;   // it stays down because its store is lost or damaged
   bool was_rolled_back = false;
+  std::uint64_t sync_ms = 0;  // how long each sync of its disk takes
   std::int64_t clock_skew_us = 0;
   std::optional<std::uint64_t> frozen_at_us;
   std::uint32_t latest_protocol_version = kLatestProtocolVersion;  // of the installed program
@@ -37,7 +38,13 @@ class FaultyDisk final : public Disk {
  public:
   FaultyDisk(Context& context, const HostEndpoint& host, HostCondition& condition, MemoryDisk& disk)
       : context_(context), host_(host), condition_(condition), disk_(disk) {}
+  std::function<void(std::chrono::nanoseconds)> on_sync;  // called with the time that each transaction takes
+
   std::expected<void, StoreError> commit(std::span<const Record> records) override {
+    on_sync(std::chrono::milliseconds(condition_.sync_ms) + std::chrono::microseconds(1));
+    if (condition_.sync_ms > 0) context_.took_effect(FaultKind::slow_disk);
+
+    const WorkMeter::Exemption exemption;
     ++condition_.commits;
     if (condition_.commits_left && (*condition_.commits_left)-- == 0) inject_commit_fault(records);
     if (condition_.is_dying) return std::unexpected(StoreError{"the process died"});

@@ -1,65 +1,134 @@
-// A simulated host: starts, pauses and crashes the process that runs one production replica.
+// A simulated host: starts, drives and crashes the process that runs one Node.
 #include "lab/sim/cluster/host/host.hpp"
 
 #include <fmt/format.h>
+#include <spdlog/logger.h>
 
 #include "booking/booking_machine.hpp"
-#include "core/engine/round_trip_estimator.hpp"
+#include "lab/injection/faulty_node.hpp"
+#include "lab/sim/network/transports.hpp"
+#include "node/node.hpp"
+#include "replica/reconfig/codec/codec.hpp"
 #include "sdk/verify/proofs.hpp"
 #include "store/repair.hpp"
 
 namespace breakwater::sim {
 
-namespace {
-
-constexpr std::size_t kBufferedInputs = 4096;  // how many inputs the sockets of a paused process buffer
-
 // Passes the events of a host's replica on to the cluster's Observer.
-class Reporter final : public ReplicaObserver {
+class Host::Reporter final : public ReplicaObserver {
  public:
-  Reporter(const Context& context, const Host& host) : context_(context), host_(host) {}
+  explicit Reporter(const Host& host) : host_(host) {}
 
   void on_replay(const Committed& slot, const Answers& answers) override {
-    if (Observer* const observer = context_.observer_of(host_.id())) observer->replayed(host_.id(), slot, answers);
+    context_.tell(host_.id(), &Observer::replayed, slot, answers);
   }
   void on_read(const Request& request, const Application::Done& done) override {
     if (context_.observer != nullptr)
       context_.observer->has_read(host_.id(), host_.replica().executed(), request, done.results.list());
   }
   void on_execute(const Committed& slot, const Answers& answers) override {
-    if (is_observed()) context_.observer->executed(host_.id(), slot, answers);
+    if (host_.is_up()) context_.tell(host_.id(), &Observer::executed, slot, answers);
   }
   void on_install(SequenceNumber checkpoint) override {
-    if (is_observed()) context_.observer->installed(host_.id(), checkpoint);
+    if (host_.is_up()) context_.tell(host_.id(), &Observer::installed, checkpoint);
   }
   void on_evidence(const EvidenceFound& found) override {
-    if (!is_observed()) return;
+    if (!host_.is_up() || context_.observer_of(host_.id()) == nullptr) return;
+    const WorkMeter::Exemption exemption;
     BW_ASSERT(audit::read_evidence(found.bytes));
-    const auto verdict = host_.endpoint().engine->checker->verify(found.bytes);
-    if (verdict) context_.observer->convicted(host_.id(), *verdict);
+    if (const auto verdict = host_.engine().checker->verify(found.bytes))
+      context_.observer->convicted(host_.id(), *verdict);
   }
 
  private:
-  bool is_observed() const { return host_.is_up() && context_.observer_of(host_.id()) != nullptr; }
-
-  const Context& context_;
   const Host& host_;
+  const Context& context_ = host_.context_;
 };
 
-}  // namespace
+// The lab's plug-in, as a process has it. It also shows the oracles and the hooks what the replica sends.
+class Host::Plugin final : public FaultyNode {
+ public:
+  Plugin(ProcessHost& process_host, Host& machine) : FaultyNode(process_host, machine.faults_), machine_(machine) {}
 
-Host::Host(ReplicaId id, Context& context, Group& group, Network& network, ClientInbox& clients)
-    : context_(context),
+ private:
+  using FaultyNode::decorate;
+  void decorate(EngineParts& parts, const Assignment& assignment) override {
+    machine_.enter(assignment);
+    if (is_byzantine()) FaultyNode::decorate(parts, assignment);
+  }
+  bool is_byzantine() const override { return machine_.is_byzantine(); }
+
+  // An injected crash here falls after the replica has persisted its state, and before it sends the message.
+  void send(std::optional<ReplicaId> to, const MessagePtr& message) override {
+    HostCondition& condition = machine_.condition_;
+    ++condition.sends;
+    if (condition.sends_left && (*condition.sends_left)-- == 0) {
+      condition.is_dying = true;
+      context_.took_effect(FaultKind::crash_at_send);
+    }
+    if (condition.is_dying) return;
+
+    context_.tell(self_, &Observer::sent_message, to, *message);
+    if (context_.hooks.trace)
+      context_.note(fmt::format("  {} -> {} {}", index(), to ? std::to_string(to->value) : "all", message->name()));
+    FaultyNode::send(to, message);
+  }
+  void reply(const Reply& reply) override {
+    if (machine_.condition_.is_dying) return;
+    if (reply.signed_reply) {
+      const Digest& configuration = machine_.engine().name;
+      const Signatory signer = machine_.signer_.identity();
+      context_.tell(self_, &Observer::has_signed, reply_statement(configuration, signer, reply.sequence, reply.root));
+    }
+    FaultyNode::reply(reply);
+  }
+
+  void on_message(ReplicaId to, const Message& message, const adversary::Delivery& delivery) override {
+    if (context_.hooks.on_transmit) context_.hooks.on_transmit(index(), to.value, message, delivery);
+  }
+  void on_reply(const Reply& reply, const adversary::Delivery& delivery) override {
+    if (context_.hooks.on_reply) context_.hooks.on_reply(index(), reply, delivery);
+  }
+  void on_request(const Request& request, const adversary::Delivery& delivery) override {
+    if (context_.hooks.on_request) context_.hooks.on_request(index(), request, delivery);
+  }
+  bool watches_requests() const override { return context_.hooks.on_request != nullptr; }
+
+  std::uint32_t index() const { return machine_.index(); }
+
+  Host& machine_;
+  Context& context_ = machine_.context_;
+};
+
+// In the order of their dependencies, as in node/replica_process.cpp.
+struct Host::Process {
+  Process(Host& owner, Clocks given) : clocks(std::move(given)), reporter(owner) { log.set_level(spdlog::level::off); }
+
+  const Clocks clocks;
+  spdlog::logger log{""};
+  Metrics metrics{clocks};
+  Reporter reporter;
+  std::unique_ptr<ReplicaObserver> step_observer;
+  std::unique_ptr<StateMachine> machine;
+  std::optional<Store> store;
+  std::optional<ProcessHost> host;
+  std::unique_ptr<Reconfigurator> reconfigurator;
+  std::optional<NodeParts> parts;
+  std::optional<Node> node;
+
+  bool has_started = false;
+  bool is_stopping = false;  // it hands over, and its crash is scheduled
+  // The bytes that the node has read and not accounted for, because it dropped them at a reconfiguration.
+  std::optional<std::int64_t> forgotten_bytes = 0;
+};
+
+Host::Host(ReplicaId id, Context& context, Group& group, Network& network)
+    : Party(context),
       group_(group),
       network_(network),
-      clients_(clients),
-      endpoint_{.id = id,
-                .index = static_cast<std::uint32_t>(network.endpoints().size()),
-                .engine = &group.engine(),
-                .faults = adversary::ReplicaFaults(id),
-                .receive = [this](const Packet& packet) { arrive([=, this] { deliver(packet); }, packet.message); }},
+      endpoint_{*this, id, static_cast<std::uint32_t>(network.endpoints().size()), &group.engine()},
       is_off_(id.value >= context.options.replicas),
-      reporter_(std::make_unique<Reporter>(context, *this)),
+      random_(context.options.seed * Quorums::kIdLimit + endpoint_.index),
       signer_(group.crypto(), {SignerRole::replica, id.value}),
       keys_(group.id(), id.value, !is_off_, [this] {
         const bool may_die = condition_.commits_left && condition_.commit_fault == FaultKind::crash_at_commit;
@@ -69,52 +138,113 @@ Host::Host(ReplicaId id, Context& context, Group& group, Network& network, Clien
         }
         return !condition_.is_dying;
       }) {
-  endpoint_.faults.time_ms = [this] { return context_.now_ms(); };
-  endpoint_.faults.leadership = [this]() -> adversary::Leadership {
-    const EngineStatus now = is_up() ? status() : EngineStatus{};
-    return {now.view, now.redirect, endpoint_.engine->descriptor.elects_leader ? nullptr : &endpoint_.engine->quorums};
+  faults_->time_ms = [this] { return context_.now_ms(); };
+  faulty_disk_.on_sync = [this](std::chrono::nanoseconds time) {
+    spend(time);
+    process_->metrics.synced(time);
   };
   network.attach(endpoint_);
 }
+
+Host::~Host() = default;
+
+const Reconfigurator& Host::reconfigurator() const { return *process_->reconfigurator; }
+Replica& Host::replica() const { return process_->reconfigurator->replica(); }
+const EngineFactory& Host::factory() const { return process_->host->engine().factory(); }
+Store& Host::store() const { return *process_->store; }
+
+// --- the node's environment
+
+std::expected<std::unique_ptr<ReplicaTransport>, TransportError> Host::prepare(ReplicaTransportConfig config) {
+  return std::make_unique<VirtualReplicaTransport>(network_, endpoint_, std::move(config));
+}
+
+std::expected<std::unique_ptr<ClientTransport>, TransportError> Host::open(ClientTransportConfig config) {
+  return std::make_unique<VirtualClientTransport>(network_, *this, config);
+}
+
+// A Byzantine replica accepts a Byzantine client's bad signature, unless its lies will end with that request queued.
+const SignatureScheme& Host::signature_scheme() const {
+  const bool colludes = context_.options.byzantine.contains(index()) && !context_.options.lies_end;
+  return colludes ? group_.colluders_scheme() : group_.crypto();
+}
+
+std::unique_ptr<EngineFactory> Host::make_factory(const EngineContext& context) const {
+  const Configuration& configuration = context.chain_entry.configuration;
+  const auto make = lab_of(configuration.engine).make_factory;
+  return make != nullptr ? make(context_.options, context) : configuration.descriptor().make_factory(context);
+}
+
+std::shared_ptr<const Bytes> Host::outgoing(std::shared_ptr<const Bytes> frame) {
+  if (condition_.is_dying) return nullptr;
+  return falsifier_.falsify(std::move(frame), process_->reconfigurator.get());
+}
+
+// --- starting
 
 bool Host::start() {
   condition_.is_dying = false;
   condition_.sends_left.reset();
   condition_.commits_left.reset();
-  const auto make = context_.options.own_service.make;
-  machine_ = make != nullptr ? make() : std::make_unique<booking::BookingMachine>();
-  std::expected<Store, StoreError> store = open_checked();
-  if (!store) {
-    context_.note("  " + store.error().message);
+
+  std::expected<void, std::string> started;
+  as_party([&] { started = start_process(); });
+  if (!started) {
+    context_.note("  " + started.error());
+    refusal_ = started.error();
+    process_ = nullptr;
     return false;
   }
-  store_ = std::make_unique<Store>(*store);
-  roster_ = group_.fresh_roster();
-  if (is_byzantine()) adversary_sender_ = endpoint_.faults.decorate(*this);
-  MessageSender& message_sender = adversary_sender_ ? *adversary_sender_ : static_cast<MessageSender&>(*this);
-  Reconfigurator::Parts parts{id(), *store_, *machine_, message_sender, keys_, *this};
-  parts.max_lag = context_.options.max_lag;
-  parts.observer = reporter_.get();
-  auto reconfigurator = Reconfigurator::recover(std::move(parts), known_);
-  if (!reconfigurator) {
-    context_.note("  " + reconfigurator.error().message);
-    store_ = nullptr;
-    refusal_ = reconfigurator.error().message;
-    return false;
-  }
-  reconfigurator_ = std::move(*reconfigurator);
-  endpoint_.is_up = true;
+
+  is_up_ = true;
   attach_step_observer();
   if (context_.observer != nullptr) report_start();
+  wake();
   return true;
+}
+
+std::expected<void, std::string> Host::start_process() {
+  const auto wall = [this] {
+    const AgreedTime time(condition_.wall_clock_us(now_ms()));
+    if (Observer* const observer = context_.observer_of(id())) observer->reads_clock(time);
+    return std::chrono::system_clock::time_point(std::chrono::microseconds(time.value));
+  };
+  process_ = std::make_unique<Process>(*this, Clocks{[this] { return now(); }, wall});
+  Process& p = *process_;
+
+  const auto make = context_.options.own_service.make;
+  p.machine = make != nullptr ? make() : std::make_unique<booking::BookingMachine>();
+  const std::expected<Store, StoreError> store = open_checked();
+  if (!store) return std::unexpected(store.error().message);
+  p.store.emplace(*store);
+
+  const auto make_plugin = [this](ProcessHost& host, spdlog::logger&) { return std::make_unique<Plugin>(host, *this); };
+  p.host.emplace(group_.cluster(),
+                 ProcessHost::Options{id(), condition_.latest_protocol_version, *this, *p.store, p.clocks,
+                                      member_at(id(), {}).host, make_plugin},
+                 p.log);
+  auto recovered = Reconfigurator::recover({id(), *p.store, *p.machine, p.host->replica_sender(), keys_, *p.host,
+                                            std::nullopt, "", context_.options.max_lag, &p.reporter},
+                                           known_);
+  if (!recovered) return std::unexpected(recovered.error().message);
+  p.reconfigurator = std::move(*recovered);
+  if (auto admitted = p.host->admit(replica().group()); !admitted) return admitted;
+  p.host->transport().listen();
+
+  p.parts.emplace(NodeParts{id(), group_.cluster(), *p.store, *p.host, *p.reconfigurator, p.log, p.metrics, *p.machine});
+  p.node.emplace(*p.parts);
+  p.node->on_throttle([this](const Principal& sender) { check_throttled(sender.is_replica, sender.id); });
+  p.host->plugin()->attach(*p.node, *p.parts);
+  return {};
 }
 
 // Checks the simulated disk as a real process checks its store at startup (store/wal/store_guard.hpp).
 std::expected<Store, StoreError> Host::open_checked() {
   const auto check = check_content(*disk_);
   if (!check) return std::unexpected(check.error());
-  std::expected<Store, StoreError> store = Store::open(faulty_disk_, {group_.id(), id()});
+  std::expected<Store, StoreError> store = Store::open(faulty_disk_, group_.identity_of(id()));
   if (!store || check->sound()) return store;
+
   const auto checkpoint = checkpoint_of(*store);
   if (!checkpoint) return std::unexpected(checkpoint.error());
   const auto last = droppable_archive(*check, *checkpoint);
@@ -124,65 +254,42 @@ std::expected<Store, StoreError> Host::open_checked() {
   return store;
 }
 
-std::expected<EngineParts, std::string> Host::make_parts(const Assignment& assignment) {
-  const ChainEntry& latest = assignment.chain.latest();
+// Notes that the replica starts, or that its configuration or its role changes.
+void Host::enter(const Assignment& assignment) {
+  const WorkMeter::Exemption exemption;
   for (const ChainEntry& chain_entry : assignment.chain.entries()) group_.engine_of(chain_entry);
-  if (!is_byzantine()) {
-    group_.extend_history(assignment.chain);
-    if (context_.observer != nullptr) context_.observer->entered_configuration(id(), assignment, keys_.signing_keys());
-  }
-  if (is_up()) {
-    context_.note(fmt::format("  {} moves: configuration {} of {}", index(),
-                              assignment.chain_entry.configuration.number, latest.configuration.number));
-    if (endpoint_.channel.latest != latest.name) announce_reconfiguration(assignment.chain);
-  }
-  const TransportPublicKey key = transport_public_key(assignment.keys.transport);
-  endpoint_.channel = {latest.name, key, names_channel(latest.configuration, id(), key),
-                       assignment.member_role == MemberRole::leaves};
+  if (!is_byzantine()) group_.extend_history(assignment.chain);
+  context_.tell(id(), &Observer::entered_configuration, assignment, keys_.signing_keys());
+  endpoint_.engine = &group_.engine_of(assignment.chain_entry);
 
-  const GroupEngine& engine = group_.engine_of(assignment.chain_entry);
-  endpoint_.engine = &engine;
-  roster_ = assignment.chain_entry.roster(roster_);
-  factory_ = group_.make_factory(assignment.chain_entry, id(), signer_);
-  latest_factory_ = group_.make_factory(latest, id(), signer_);
-  authenticator_ = latest.configuration.descriptor().authenticator(*latest_factory_, checker_, group_.id());
-  EngineParts engine_parts{roster_, *factory_, nullptr, nullptr};
-  if (engine.descriptor.signs) {
-    engine_parts.signer = &signer_;
-    engine_parts.proves = [&engine](ByteView record) { return engine.read_decided(record).has_value(); };
-  }
-  if (is_byzantine()) {
-    const adversary::BranchParts branch_parts{*store_, roster_, assignment.chain_entry, engine_parts.signer};
-    engine_parts.decorate = [this, branch_parts](std::unique_ptr<Engine> correct) {
-      return endpoint_.faults.decorate(std::move(correct), branch_parts.chain_entry.configuration, *factory_,
-                                       branch_parts);
-    };
-  }
-  return engine_parts;
+  if (!is_up()) return;
+  process_->forgotten_bytes.reset();
+  context_.note(fmt::format("  {} moves: configuration {} of {}", index(), assignment.chain_entry.configuration.number,
+                            assignment.chain.latest().configuration.number));
 }
 
 void Host::attach_observer() {
   if (!is_up()) return;
   const Reconfigurator& now = reconfigurator();
   const Assignment assignment{now.chain(), now.chain_entry(), now.member_role(), {}};
-  if (!is_byzantine()) context_.observer->entered_configuration(id(), assignment, keys_.signing_keys());
+  context_.tell(id(), &Observer::entered_configuration, assignment, keys_.signing_keys());
   report_start();
 }
 
 void Host::attach_step_observer() {
   if (!context_.make_step_observer || !is_up() || is_byzantine()) return;
-  BW_ASSERT(step_observer_ == nullptr);
-  step_observer_ = context_.make_step_observer(id());
-  replica().add_observer(*step_observer_);
+  BW_ASSERT(process_->step_observer == nullptr);
+  process_->step_observer = context_.make_step_observer(id());
+  replica().add_observer(*process_->step_observer);
 }
 
 void Host::report_start() {
-  if (!is_byzantine()) context_.observer->started(id(), replica().executed());
+  context_.tell(id(), &Observer::started, replica().executed());
   if (context_.hooks.on_start) context_.hooks.on_start(index(), replica());
 }
 
 void Host::revive() {
-  if (is_stopping_) crash();
+  if (is_up() && process_->is_stopping) crash();
   if (is_up() || is_free() || start()) return;
   if (!disk_->is_full()) stop(refusal_);
 }
@@ -191,40 +298,6 @@ bool Host::try_restart() {
   context_.note(fmt::format("restart {}", index()));
   BW_ASSERT(!is_up());
   return start();
-}
-
-void Host::crash() {
-  context_.note(fmt::format("crash {}", index()));
-  endpoint_.is_up = false;
-  reconfigurator_ = nullptr;
-  step_observer_ = nullptr;
-  store_ = nullptr;
-  machine_ = nullptr;
-  buffered_.clear();
-  disk_detector_.reset();
-  paused_until_ms_ = 0;
-  is_stopping_ = false;
-}
-
-// Lets a leader begin to hand over, and crashes it a moment later: on a slow network, in the middle of the hand-over.
-void Host::hand_over_and_crash() {
-  constexpr std::uint64_t kHandOverMs = 80;
-  if (!is_leading(status().role)) return crash();
-  is_stopping_ = true;
-  ++context_.counts["leader-stopped"];
-  context_.scheduler.after(kHandOverMs, [this] {
-    if (is_stopping_) crash();
-  });
-}
-
-// The process ends by itself, and nobody starts it again.
-void Host::stop(const std::string& why) {
-  context_.note(fmt::format("  {} stops: {}", index(), why));
-  const Member* const member = group_.history().latest().configuration.member(id());
-  if (member != nullptr && !is_faulty(*member)) context_.violation = fmt::format("member {} stops: {}", index(), why);
-  ++context_.counts["switched-off"];
-  crash();
-  is_off_ = true;
 }
 
 void Host::join(const Chain& chain) {
@@ -239,117 +312,118 @@ void Host::join(const Chain& chain) {
   revive();
 }
 
+// --- running
+
+Party::Clock::time_point Host::run_round() {
+  if (!is_up()) return Clock::time_point::max();
+  Node& node = *process_->node;
+  std::optional<NodeEnd> end;
+  if (!std::exchange(process_->has_started, true)) end = node.start();
+  if (!end && process_->is_stopping) end = node.stop();
+  if (!end && !condition_.is_dying) {
+    receive_and_check(node);
+    end = node.act();
+  }
+
+  if (condition_.is_dying) crash();
+  else if (end) on_end(*end);
+  return is_up() ? node.wake_time() : Clock::time_point::max();
+}
+
+// The oracle for a node's accounts: each signature and each byte of its input must be put down to a sender.
+void Host::receive_and_check(Node& node) {
+  const InputWork before = node.accounted_work();
+  WorkMeter meter;
+  node.receive();
+  const std::size_t checked = meter.take().curve_operations;
+
+  const InputWork& after = node.accounted_work();
+  if (const std::size_t charged = after.signatures - before.signatures; charged < checked && !is_byzantine()) {
+    context_.report({"work-is-charged", fmt::format("{} has checked {} signatures in one round, and charged for {}",
+                                                    name(), checked, charged)});
+  }
+
+  // A Byzantine replica, and one under a scenario's rules, drop frames before the node sees them.
+  if (node.has_input() || is_byzantine() || faults_->has_rules()) return process_->forgotten_bytes.reset();
+  const auto unaccounted = static_cast<std::int64_t>(endpoint_.listener->counters().bytes_in - after.bytes);
+  if (unaccounted > std::exchange(process_->forgotten_bytes, unaccounted).value_or(unaccounted))
+    context_.report({"work-is-charged", fmt::format("{} has read a frame, and charged nobody for it", name())});
+}
+
+void Host::check_throttled(bool is_replica, std::uint32_t sender) {
+  const bool is_learner = !is_replica && is_learner_only(ClientId(sender));
+  const std::uint32_t id = is_learner ? sender % Quorums::kIdLimit : sender;
+  const bool lies = is_replica || is_learner ? context_.options.is_byzantine(id) : is_byzantine_client(ClientId(id));
+  if (lies || is_byzantine()) return void(++context_.counts["flooder-throttled"]);
+  context_.report({"no-innocent-throttled", fmt::format("{} drops the frames of {} {}, which is correct", name(),
+                                                        is_replica || is_learner ? "replica" : "client", id)});
+}
+
+void Host::campaign() {
+  as_party([this] { breakwater::campaign(*process_->parts, context_.options.election_timeout_ticks); });
+  wake();
+}
+
+bool Host::ask(const std::function<void(Reconfigurator&)>& work) {
+  as_party([&] { work(*process_->reconfigurator); });
+  if (condition_.is_dying) crash();
+  wake();
+  return is_up();
+}
+
+// --- ending
+
+void Host::on_end(const NodeEnd& end) {
+  if (end.cause == NodeEnd::Cause::stopped) return crash();
+  if (end.cause == NodeEnd::Cause::old_copy) {
+    ++context_.counts["old-copy-refused"];
+    condition_.is_lost = condition_.was_rolled_back;  // otherwise stopping is a violation
+  }
+  stop(end.message);
+}
+
+void Host::crash() {
+  context_.note(fmt::format("crash {}", index()));
+  is_up_ = false;
+  process_ = nullptr;
+  faults_->leadership = [] { return adversary::Leadership{}; };
+  reset_clock();
+}
+
+// Lets a leader begin to hand over, and crashes it a moment later: on a slow network, in the middle of the hand-over.
+void Host::hand_over_and_crash() {
+  constexpr std::uint64_t kHandOverMs = 130;
+  if (!is_leading(status().role)) return crash();
+  process_->is_stopping = true;
+  ++context_.counts["leader-stopped"];
+  wake();
+  context_.scheduler.after(kHandOverMs, [this] {
+    if (is_up() && process_->is_stopping) crash();
+  });
+}
+
+// The process ends by itself, and nobody starts it again.
+void Host::stop(const std::string& why) {
+  context_.note(fmt::format("  {} stops: {}", index(), why));
+  const Member* const member = group_.history().latest().configuration.member(id());
+  if (member != nullptr && !is_faulty(*member)) context_.violation = fmt::format("member {} stops: {}", index(), why);
+  ++context_.counts["switched-off"];
+  crash();
+  is_off_ = true;
+}
+
 void Host::end_faults() {
   condition_.sends_left.reset();
   condition_.commits_left.reset();
   disk_->set_full(false);
-  endpoint_.sync_ms = 0;
+  condition_.sync_ms = 0;
   condition_.clock_skew_us = 0;
   condition_.frozen_at_us.reset();
-  if (paused_until_ms_ > context_.now_ms()) resume();
+  resume();
   revive();
 }
 
-void Host::pause(std::uint64_t ms) {
-  paused_until_ms_ = context_.now_ms() + ms;
-  context_.scheduler.at(paused_until_ms_, [this] { resume(); });
-}
-
-// Ends a pause. The buffered inputs run first, in order. The missed ticks are merged into one.
-void Host::resume() {
-  paused_until_ms_ = 0;
-  const auto& rank_of = context_.hooks.order_after_pause;
-  const std::vector<BufferedInput> inputs = std::exchange(buffered_, {});
-  std::multimap<int, const BufferedInput*> ranked;  // equal keys keep their order
-  for (const BufferedInput& input : inputs) ranked.emplace(rank_of ? rank_of(input.message.get()) : 0, &input);
-  for (const auto& [rank, input] : ranked) {
-    if (is_up()) input->run();
-  }
-}
-
-void Host::arrive(std::function<void()> input, MessagePtr message) {
-  if (is_running()) input();
-  else if (is_up() && buffered_.size() < kBufferedInputs) buffered_.push_back({std::move(input), std::move(message)});
-}
-
-void Host::took_input() {
-  has_input_ = true;
-  if (!context_.options.whole_rounds) run_effects();
-}
-
-void Host::end_round() {
-  const std::uint64_t wake_time_us = is_running() ? replica().wake_time_us() : 0;
-  if (has_input_ || (wake_time_us > 0 && wake_time_us <= 1000 * context_.now_ms())) run_effects();
-}
-
-void Host::tick() {
-  const AgreedTime wall_clock(condition_.wall_clock_us(context_.now_ms()));
-  if (context_.observer_of(id()) != nullptr) context_.observer->reads_clock(wall_clock);
-  replica().verify_deferred(*authenticator_);
-  reconfigurator_->tick(wall_clock);
-  if (context_.options.may_change) poll_for_chain();
-  run_effects();
-  if (is_up() && !endpoint_.engine->descriptor.signs && status().old_copy) {
-    ++context_.counts["old-copy-refused"];
-    condition_.is_lost = condition_.was_rolled_back;  // otherwise stopping is a violation
-    stop("it takes its store for an old copy");
-  }
-  if (is_up() && context_.observer_of(id()) != nullptr) context_.observer->ticked(id(), replica());
-}
-
-// Runs the replica's pending effects (writes and sends), and ends the process if a fault kills it meanwhile.
-void Host::run_effects() {
-  has_input_ = false;
-  if (!is_up()) return;
-  Timing timing{.has_slow_disk = disk_detector_ && disk_detector_->is_slow()};
-  if (const ClusterOptions& options = context_.options; options.measures_distance) {
-    timing.round_trip_us = std::min(1000 * (options.min_delay_ms + options.max_delay_ms), RoundTripEstimator::kLongest);
-    timing.now_us = 1000 * context_.now_ms();
-  }
-  if (context_.options.closes_links) timing.closed_links = closed_links();
-  timing.is_stopping = is_stopping_;
-  replica().set_timing(timing);
-  const std::uint64_t commits = condition_.commits;
-  const auto done = reconfigurator_->run();
-  if (condition_.is_dying) crash();
-  else if (!done) stop(done.error().message);
-  else if (reconfigurator_->is_released()) stop("it is released");
-  else wait_for_syncs(condition_.commits - commits);
-  if (is_up() && replica().wake_time_us() > 0)
-    context_.scheduler.at((replica().wake_time_us() + 999) / 1000, [] {});  // end_round() then wakes it
-}
-
-// Returns the peers whose connections are closed. A link stays open while any process of that peer can be reached.
-ReplicaSet Host::closed_links() const {
-  ReplicaSet open;
-  for (const HostEndpoint* peer : network_.endpoints()) {
-    const bool is_reached = peer->is_up && !network_.links().is_cut({index(), peer->index});
-    if (is_reached || peer->id == id()) open.set(peer->id.value);
-  }
-  return ~open;
-}
-
-// Pauses the process for the syncs of its last round. Simulated peers do not report their sync times, so this tells the
-// slow-disk detector what each would report: the truth, or for a Byzantine peer a disk that takes no time.
-void Host::wait_for_syncs(std::uint64_t syncs) {
-  if (syncs == 0 || (endpoint_.sync_ms == 0 && !disk_detector_)) return;
-  const Quorums& quorums = endpoint_.engine->quorums;
-  if (!disk_detector_) disk_detector_.emplace(quorums.quorum);
-  for (const HostEndpoint* peer : network_.endpoints()) {
-    if (peer->id == id() || !quorums.has(peer->id) || !peer->is_up) continue;
-    if (network_.links().is_cut({peer->index, index()})) continue;
-    disk_detector_->heard(peer->id, 1 + (context_.options.is_byzantine(peer->id.value) ? 0 : 1000 * peer->sync_ms));
-  }
-  for (std::uint64_t i = 0; i < syncs; ++i) disk_detector_->synced(1000 * endpoint_.sync_ms);
-  if (endpoint_.sync_ms == 0 || paused_until_ms_ > context_.now_ms()) return;
-  context_.took_effect(FaultKind::slow_disk);
-  paused_until_ms_ = context_.now_ms() + syncs * endpoint_.sync_ms;
-  context_.scheduler.at(paused_until_ms_, [this] {
-    if (paused_until_ms_ != context_.now_ms()) return;
-    resume();
-    if (is_up()) tick();  // the regular ticks may all fall into a pause
-  });
-}
+// --- state
 
 bool Host::is_faulty(const Member& member) const {
   return is_byzantine() || condition_.is_lost || !keys_.made().contains(member.key);
@@ -357,7 +431,7 @@ bool Host::is_faulty(const Member& member) const {
 
 std::vector<Conviction> Host::convictions() const {
   std::vector<Conviction> out;
-  const auto scanned = store_->scan(Table::evidence, {}, [&](ByteView, ByteView value) {
+  const auto scanned = store().scan(Table::evidence, {}, [&](ByteView, ByteView value) {
     const std::optional<EvidenceSummary> evidence = audit::read_evidence(value);
     BW_ASSERT(evidence);
     const auto& checker = group_.engine_named(evidence->first.statement.cluster).checker;

@@ -1,21 +1,25 @@
-// The links of the simulated network, which can lose, delay, repeat and reorder messages, or be cut or throttled.
+// The links of the simulated network, which can lose, delay, repeat and reorder frames, or be cut or throttled.
 #pragma once
 
 #include "lab/sim/cluster/context.hpp"
+#include <array>
 
 namespace breakwater::sim {
 
-// Decides when a message between two hosts arrives, without looking at the message.
+// Decides when a frame between two hosts arrives, without looking inside it.
 class Links {
  public:
   using Link = std::pair<std::uint32_t, std::uint32_t>;  // from, to
 
-  explicit Links(Context& context) : context_(context) {}
+  // `on_change` is called when a link is cut or healed.
+  Links(Context& context, std::function<void()> on_change) : context_(context), on_change_(std::move(on_change)) {}
 
-  // Returns the arrival time of each copy of a message that is sent now. The list is empty if the message is lost. A
-  // cut link loses the message; a clogged link delays it.
-  std::vector<std::uint64_t> arrivals(Link link, std::size_t bytes);
-  bool draw_loss() { return context_.random.percent(drop_percent_); }
+  struct Arrivals {
+    std::size_t copies = 0;  // 0 if the frame is lost
+    std::array<std::uint64_t, 2> ms = {};
+  };
+  // Returns when the copies of a frame arrive that leaves at `now_ms`. A cut link loses it; a clogged link delays it.
+  Arrivals arrivals(Link link, std::size_t bytes, std::uint64_t now_ms);
   std::uint64_t draw_usual_delay_ms();
 
   void set_loss(std::uint32_t drop_percent, std::uint32_t duplicate_percent) {
@@ -26,9 +30,15 @@ class Links {
   bool is_cut(Link link) const {
     return cut_.contains(link) || (!sides_.empty() && sides_[link.first] != sides_[link.second]);
   }
-  void cut(Link link) { cut_.insert(link); }
+  void cut(Link link) {
+    cut_.insert(link);
+    on_change_();
+  }
   // Cuts all links between hosts on different sides. It replaces the sides from before; other cuts stay.
-  void set_sides(std::vector<std::uint32_t> sides) { sides_ = std::move(sides); }
+  void set_sides(std::vector<std::uint32_t> sides) {
+    sides_ = std::move(sides);
+    on_change_();
+  }
   // Adds a host, on the same side of a partition as the host `like`.
   void add_host(std::uint32_t like) {
     if (!sides_.empty()) sides_.push_back(sides_[like]);
@@ -42,6 +52,7 @@ class Links {
     cut_.clear();
     sides_.clear();
     clogged_until_ms_.clear();
+    on_change_();
   }
 
  private:
@@ -51,6 +62,7 @@ class Links {
   std::uint64_t draw_delay_ms();
 
   Context& context_;
+  const std::function<void()> on_change_;
   std::uint32_t drop_percent_ = context_.options.drop_percent;
   std::uint32_t duplicate_percent_ = context_.options.duplicate_percent;
   std::uint32_t tail_percent_ = context_.options.tail_percent;
