@@ -234,6 +234,7 @@ std::optional<RejectReason> Node::refusal_of(const FromClient& from, const Reque
   // Record the route even if the request is already pending, because the client may have reconnected.
   parts_.host.routes().asked(from.client, request.number, from.route);
   if (pool_.holds({request.client, request.number})) return RejectReason::already_pending;
+  if (!relay_budget_.allows(from.client)) return RejectReason::overloaded;
   return replica_.admit(request);
 }
 

@@ -50,6 +50,7 @@ Node::Node(NodeParts parts, std::ostream* trace_file)
   admission_queue_.on_flood = std::bind_front(&Node::on_flood, this);
   parts_.host.message_sender().on_send = [this](const Message& message) {
     if (const BatchPtr batch = message.proposed_batch()) relay_auths(*batch);
+    if (const RequestPtr request = message.relayed_client_request()) relay_budget_.relayed(*request);
     parts_.metrics.note_proposal(message);
     trace_buffer_.tracer().sent(message);
   };
@@ -101,14 +102,19 @@ void Node::resize_pool() {
 void Node::on_execute(const Committed& slot, const Answers& answers) {
   admission_queue_.executed(slot.batch, quorums_);
   for (const Application::Answer& a : answers) {
-    if (a.verdict == SessionVerdict::fresh) admission_queue_.executed(*a.request, a.work);
+    if (a.verdict != SessionVerdict::fresh) continue;
+    admission_queue_.executed(*a.request, a.work);
+    relay_budget_.executed(*a.request);
   }
   parts_.metrics.executed(slot.sequence);
   if (votes()) states_.executed(slot);
   events_.executed(slot.sequence, answers, parts_.host.clients());
 }
 
-void Node::on_read(const Request& read, const Application::Done& done) { admission_queue_.executed(read, done.work); }
+void Node::on_read(const Request& read, const Application::Done& done) {
+  admission_queue_.executed(read, done.work);
+  relay_budget_.executed(read);
+}
 
 void Node::on_deferred_verification_failed(const Message& proposal) {
   parts_.log.warn("replica {} proposed a request with a bad signature in slot {}, which its client had authenticated",
@@ -271,6 +277,7 @@ std::expected<void, StoreError> Node::tick() {
     send_echo(echo->first, echo->second);
   }
   watch_links();
+  relay_budget_.tick(nanoseconds(parts_.clocks.steady().time_since_epoch()));
 
   replica_.verify_deferred(parts_.host.engine().authenticator());
   parts_.reconfigurator.tick(parts_.clocks.wall_time());

@@ -17,6 +17,7 @@
 #include "node/monitoring/twin_detector.hpp"
 #include "node/timing_estimator.hpp"
 #include "node/verification/pool.hpp"
+#include "core/admission/relay_budget.hpp"
 
 namespace breakwater {
 
@@ -172,6 +173,7 @@ class Node final : private ReplicaObserver {
   bool peer_was_heard_ = false;                    // in this round, a peer sent something that may have effects
   std::optional<Clock::time_point> hand_over_at_;  // set if the replica led when it was told to stop
   AuthRelay auth_relay_;
+  RelayBudget relay_budget_;
   LinkWatch link_watch_;
 };
 

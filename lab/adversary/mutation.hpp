@@ -5,6 +5,7 @@
 #include <set>
 
 #include "crypto/batch.hpp"
+#include "lab/lab_descriptor.hpp"
 
 namespace breakwater::adversary {
 
@@ -80,5 +81,9 @@ class Mutation {
   std::set<std::string_view> offered_;
   bool has_changed_ = false;
 };
+
+// Changes any one of the message's fields. See MessageModel::mutate for `author`.
+MessagePtr mutated_at_random(const MessageModel& model, const MessagePtr& message, Random& random,
+                             const EngineFactory* author);
 
 }  // namespace breakwater::adversary

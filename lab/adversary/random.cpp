@@ -22,18 +22,6 @@ Mutation::Change random_change(Random& random) {
   }
 }
 
-// Changes any one of the message's fields. See MessageModel::mutate for `author`.
-MessagePtr mutated_at_random(const MessageModel& model, const MessagePtr& message, Random& random,
-                             const EngineFactory* author) {
-  Mutation survey;
-  model.mutate(message, survey, author);
-  const std::vector<std::string_view> fields(survey.offered().begin(), survey.offered().end());
-  if (fields.empty()) return message;
-  const std::string_view field = fields[random.below(fields.size())];
-  Mutation mutation(field, random_change(random));
-  return model.mutate(message, mutation, author);
-}
-
 class RandomAdversary final : public ByzantineEngine {
  public:
   explicit RandomAdversary(AdversaryParts& parts)
@@ -85,6 +73,17 @@ class RandomSender final : public ByzantineSender {
 };
 
 }  // namespace
+
+MessagePtr mutated_at_random(const MessageModel& model, const MessagePtr& message, Random& random,
+                             const EngineFactory* author) {
+  Mutation survey;
+  model.mutate(message, survey, author);
+  const std::vector<std::string_view> fields(survey.offered().begin(), survey.offered().end());
+  if (fields.empty()) return message;
+  const std::string_view field = fields[random.below(fields.size())];
+  Mutation mutation(field, random_change(random));
+  return model.mutate(message, mutation, author);
+}
 
 std::unique_ptr<Engine> make_random(AdversaryParts& parts) { return std::make_unique<RandomAdversary>(parts); }
 std::unique_ptr<MessageSender> make_random_sender(MessageSender& honest, const Strategy& strategy) {

@@ -7,6 +7,8 @@
 #include "lab/sim/oracles/audit_oracle.hpp"
 #include "lab/sim/oracles/reconfig_oracles.hpp"
 #include "lab/sim/plan/plan_changes.hpp"
+#include "net/transport/link_watch.hpp"
+#include "sdk/client/retransmission_timer.hpp"
 
 namespace breakwater::sim {
 
@@ -55,7 +57,9 @@ std::uint64_t Run::liveness_timeout_ms() const {
   const bool elects = o.descriptor().elects_leader && !o.may_change;
   const std::uint64_t ticks =
       elects ? kElections * 2 * o.election_timeout_ticks : (f + 2) * o.view_change_timeout_cap_ticks;
-  return ticks * kTickMs + kTransferMs;
+  const bool has_stalled = world_.faults().counts().contains("stall");
+  const auto stall_ms = static_cast<std::uint64_t>(std::chrono::milliseconds(LinkWatch::kLongestStall).count());
+  return ticks * kTickMs + kTransferMs + (has_stalled ? stall_ms : 0);
 }
 
 bool Run::advance(std::uint64_t until_ms) {
@@ -81,6 +85,7 @@ void Run::check_recovery() {
     advance(world_.now_ms() + kTransferMs);
   } else {
     check_liveness();
+    if (!found_ && world_.faults().counts().contains("hostile-frame")) check_calls_under_attack();
     if (!found_ && o.may_change && !o.reconfiguration_schedule) change_once_more();
     check_stores();
   }
@@ -89,6 +94,34 @@ void Run::check_recovery() {
   // always does, unless the engine signs nothing, so that the stores prove nothing.
   const bool is_audited = is_beyond_budget_ ? o.descriptor().signs : o.seed % kAuditedEvery == 0;
   if (!found_ && is_audited) found_ = AuditOracle(world_, is_beyond_budget_, oracles_->decided_twice()).run();
+}
+
+// The bound of docs/protocol.md, "Why no client starves", for a group whose timeouts may have grown to their cap. Before
+// it begins, a client waits for its first timeout. Raft has no liars, and may need its elections.
+std::uint64_t Run::call_bound_ms() const {
+  const ClusterOptions& o = world_.options();
+  const Configuration& group = world_.group().history().latest().configuration;
+  const std::uint64_t per_liar = o.primary_term_ticks + 5 * o.view_change_timeout_cap_ticks / 2;
+  const std::uint64_t ticks = group.descriptor().elects_leader
+                                  ? kElections * 2 * o.election_timeout_ticks
+                                  : group.quorums().f * per_liar + o.view_change_timeout_ticks;
+  return ticks * kTickMs + static_cast<std::uint64_t>(RetransmissionTimer::kMaxFirstTimeout.count());
+}
+
+// The links and clocks of the correct parties are sound, and the liars go on. A call of each client that has a process,
+// and one of a new process, must end within the bound.
+void Run::check_calls_under_attack() {
+  const auto sample = world_.options().own_service.sample_command;
+  const std::vector<Bytes> commands{sample != nullptr ? to_bytes(sample(0)) : booking::encode(booking::Cancel{"none"})};
+  for (std::uint32_t client = 0; client <= kDesks; ++client) world_.clients().submit_commands(client, commands);
+  world_.clients().submit_anew(1, commands);
+
+  const std::uint64_t end = world_.now_ms() + call_bound_ms();
+  while (!world_.all_answered() && world_.now_ms() < end && advance(world_.now_ms() + kTickMs)) {
+  }
+  if (found_ || world_.all_answered()) return;
+  found_ = Violation{"bounded-wait", fmt::format("calls take longer than {} ms while the liars go on\n{}{}", call_bound_ms(),
+                                                 world_.clients().unanswered(), describe_replicas())};
 }
 
 // Checks that former liars work again: with f replicas down, the group must decide more slots than a log window holds.

@@ -43,6 +43,8 @@ class Run {
 
  private:
   std::uint64_t liveness_timeout_ms() const;
+  std::uint64_t call_bound_ms() const;
+  void check_calls_under_attack();
   void change_once_more();
   void check_liveness();
   void check_former_byzantine();

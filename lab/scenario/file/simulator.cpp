@@ -139,7 +139,12 @@ constexpr FaultForm kFaultForms[] = {
     {FaultKind::change_client, "change-client", "", "operator", "seed"},
     {FaultKind::leak_keys, "leak-keys", "", "", ""},
     {FaultKind::late_attempt, "late-attempt", "replica", "", "seed"},
+    {FaultKind::hostile_frames, "hostile-frames", "replica", "", "seed"},
+    {FaultKind::stall, "stall", "replica", "", "which"},
+    {FaultKind::step_clocks, "step-clocks", "", "", "by_ms"},
 };
+// The words for each sim::Stall.
+const std::vector<std::string> kStalls = {"of-replica", "between-replicas", "of-clients", "all"};
 static_assert(std::size(kFaultForms) == sim::kFaultKinds);
 
 // The hosts on one side of a split, as a TOML list.
@@ -169,6 +174,10 @@ std::uint64_t read_fault_value(TableReader& table, const std::string& key, const
   constexpr std::int64_t kMaxSkewMs = 1'000'000'000;
   if (key == "groups") return read_split(table.require(key, "[[0, 1], [2, 3]]"), scenario);
   if (key == "by_ms") return table.require(key, "-5000").signed_number(kMaxSkewMs) * 1000;
+  if (key == "which") {
+    const auto which = table.find(key);
+    return which ? which->choice(kStalls, "set of connections") : 0;
+  }
   if (key == "ms" || key == "messages") return table.require(key, "100").number(1, kMaxScenarioMs);
   const auto value = table.find(key);
   return value ? value->number(0, UINT64_MAX) : 0;
@@ -177,7 +186,8 @@ std::uint64_t read_fault_value(TableReader& table, const std::string& key, const
 std::string fault_value(const sim::FaultEvent& fault, std::uint32_t hosts) {
   if (fault.kind == FaultKind::split)
     return toml_list({side_of(fault.value, false, hosts), side_of(fault.value, true, hosts)});
-  if (fault.kind != FaultKind::skew_clock) return toml_number(fault.value);
+  if (fault.kind == FaultKind::stall) return toml_string(kStalls[fault.value % kStalls.size()]);
+  if (fault.kind != FaultKind::skew_clock && fault.kind != FaultKind::step_clocks) return toml_number(fault.value);
   return std::to_string(static_cast<std::int64_t>(fault.value) / 1000);
 }
 
@@ -203,6 +213,7 @@ void read_simulator_table(TableReader table, Scenario& scenario, Target target) 
     else member = static_cast<T::value_type>(value->number(low, high));
   };
   for_each_option(options, flag, number);
+  find("measures_distance");  // version 2.1.0 wrote it; every node measures now
   for (const ServiceSetting& setting : kServiceKeys) {
     const Setting& limits = *std::ranges::find(all_settings(), setting.name, &Setting::name);
     // A group that may be reconfigured needs valid settings. Others may have tiny limits that a few calls reach.

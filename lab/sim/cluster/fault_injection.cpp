@@ -80,6 +80,11 @@ void Faults::apply(const FaultEvent& fault) {
       changes_.start({.by = operator_of(fault), .attempts = 1}, draw_proposal(clients_, fault.value));
       break;
     case FaultKind::leak_keys: return attacker_.leak_keys();
+    case FaultKind::hostile_frames: return attacker_.start_stream(host, fault.value);  // counted for each frame
+    case FaultKind::stall: stall(host, static_cast<Stall>(fault.value % 4)); break;
+    case FaultKind::step_clocks:
+      for (Host& each : hosts_) each.condition().clock_skew_us = static_cast<std::int64_t>(fault.value);
+      break;
     case FaultKind::late_attempt: call_late(draw_late_call(fault)); return;  // counted when the group orders it
   }
   context_.took_effect(fault.kind);
@@ -164,6 +169,7 @@ const Caller& Faults::call_late(const LateCall& call) {
 
 void Faults::tick() {
   for (Caller& caller : callers_) caller.act();
+  attacker_.tick();
 }
 
 // Flips a bit of one stored value, or removes the record, while the replica is down. The replica must notice this at
@@ -217,6 +223,16 @@ void Faults::split(std::uint64_t sides) {
     }
   }
   context_.took_effect(FaultKind::split);
+}
+
+// The adversary's own connections never stall.
+void Faults::stall(Host& host, Stall which) {
+  network_.stall([&](Party& dialer, Party& listener) {
+    const bool is_of_client = dialer.host() == nullptr;
+    if (is_of_client && dialer.is_byzantine()) return false;
+    if (which == Stall::of_one_host) return &dialer == &host || &listener == &host;
+    return which == Stall::all || is_of_client == (which == Stall::of_clients);
+  });
 }
 
 void Faults::swizzle(std::uint32_t index, std::uint64_t within_ms) {

@@ -1,7 +1,7 @@
 // Applies the faults of a plan or of a scenario to the other parts of a simulated cluster.
 #pragma once
 
-#include "lab/sim/cluster/attacker.hpp"
+#include "lab/sim/adversary/attacker.hpp"
 #include "lab/sim/cluster/caller.hpp"
 #include "lab/sim/cluster/group_changes.hpp"
 
@@ -15,6 +15,7 @@ class Faults {
   // Applies one fault of a plan now. A fault without effect, such as crashing a replica that is down, is not counted.
   void apply(const FaultEvent& fault);
   // Restarts every replica that can start. Ends partitions and message loss, fixes clocks, and cancels pending crashes.
+  // Liars go on, and stalled connections stay as they are.
   void end();
   const FaultCounts& counts() const { return context_.counts; }
 
@@ -45,6 +46,7 @@ class Faults {
   void flip_bit(Host& host, std::uint64_t which);
   void roll_back(Host& host, const MemoryDisk& old);
   void split(std::uint64_t sides);
+  void stall(Host& host, Stall which);
   void swizzle(std::uint32_t index, std::uint64_t within_ms);
 
   Context& context_;

@@ -73,6 +73,15 @@ std::string describe(const FaultEvent& event, std::uint32_t hosts) {
     case FaultKind::change_group: return "an operator begins to change the configuration";
     case FaultKind::change_client: return "an operator adds, rotates or revokes a client";
     case FaultKind::leak_keys: return "a thief forges reconfigurations with the keys of ended configurations";
+    case FaultKind::hostile_frames:
+      return fmt::format("replica {} if it lies, or else the lying clients, begin to send hostile frames", event.host);
+    case FaultKind::stall:
+      return fmt::format("{} stall, and stay open",
+                         std::array<std::string, 4>{fmt::format("the connections of replica {}", event.host),
+                                                    "the connections between the replicas",
+                                                    "the connections of the clients", "all connections"}[value % 4]);
+    case FaultKind::step_clocks:
+      return fmt::format("all clocks are off by {:+g} s", static_cast<double>(static_cast<std::int64_t>(value)) / 1e6);
     case FaultKind::late_attempt: break;
   }
   return "a caller repeats a call, and its first attempt arrives late";

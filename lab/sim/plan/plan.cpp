@@ -19,7 +19,7 @@ namespace {
 constexpr std::uint64_t kFaultPhaseMs = 16'000;
 constexpr std::uint64_t kTimeoutTicks = 50, kTimeoutCapTicks = 800;
 constexpr std::uint64_t kColludersEvery = 16;  // in Profile::mixed, one seed in this many gets f+1 liars that collude
-constexpr std::uint64_t kChangesEvery = 8, kRetriesEvery = 5, kIntermittentEvery = 16;
+constexpr std::uint64_t kChangesEvery = 8, kRetriesEvery = 5, kIntermittentEvery = 16, kHostileEvery = 7;
 constexpr std::uint64_t kTwinPartitions = 8;  // ways to divide three replicas between the fourth's two processes
 constexpr std::uint64_t kTwinViews = 4;
 constexpr std::size_t kJobs = 2;  // the jobs that clients lease; few, so that clients compete for each
@@ -55,7 +55,8 @@ class Planner {
 
   Plan make() {
     const bool is_retries = given_.profile == Profile::retries;
-    const bool is_mixed = given_.profile == Profile::mixed || given_.profile == Profile::changes || is_retries;
+    const bool is_hostile = given_.profile == Profile::hostile;
+    const bool is_mixed = given_.profile == Profile::mixed || is_hostile || given_.profile == Profile::changes || is_retries;
     const bool calm = given_.profile == Profile::calm || (is_mixed && random_.percent(8));
     brutal_ = given_.profile == Profile::brutal || (is_mixed && random_.percent(8));
     const bool may_collude = lab_.find_strategy("collude") != nullptr && given_.byzantine.empty();
@@ -79,6 +80,9 @@ class Planner {
       if (plan_.options.hands_over) restart_in_turn();
     }
     if (!given_.byzantine.empty()) plan_.options.byzantine = given_.byzantine;
+    const bool hostile_too = (is_mixed || brutal_) && plan_.options.seed % kHostileEvery == 6;
+    const bool draws_hostility = (is_hostile || hostile_too) && !plan_.is_beyond_budget && !plan_.options.lies_end;
+    if (draws_hostility) add_flooder();
     draw_commands();
     const bool changes_too = is_mixed && given_.byzantine.empty() && plan_.options.seed % kChangesEvery == 5;
     if (given_.profile == Profile::changes || (changes_too && lab_.changes_members)) plan_changes(plan_, kFaultPhaseMs);
@@ -87,6 +91,7 @@ class Planner {
     const bool retries_too = (is_mixed || brutal_) && !calm && plan_.options.seed % kRetriesEvery == 0;
     if ((is_retries || retries_too) && given_.own_service.make == nullptr && !plan_.is_beyond_budget)
       plan_late_attempts(plan_, kFaultPhaseMs);
+    if (draws_hostility) draw_hostility();
     sort_by_time(plan_.faults);
     return std::move(plan_);
   }
@@ -179,6 +184,31 @@ class Planner {
     if (kinds.empty()) return;
     const std::uint64_t count = random_.between(3, brutal_ ? 30 : 16);
     for (std::uint64_t i = 0; i < count; ++i) add(kinds[random_.below(kinds.size())]);
+  }
+
+  // Makes a replica Byzantine without a strategy, if the plan has room for one more.
+  void add_flooder() {
+    if (!may_draw_lies() || !plan_.options.byzantine.empty()) return;
+    const std::uint32_t id = any_replica();
+    plan_.options.byzantine[id] = "";
+    --budget_;
+  }
+
+  void draw_hostility() {
+    const std::map<std::uint32_t, std::string>& liars = plan_.options.byzantine;
+    for (std::uint64_t left = random_.between(1, 4); left > 0; --left) {
+      FaultEvent fault{random_.below(kFaultPhaseMs / 2), FaultKind::hostile_frames, any_replica(), 0, random_.next()};
+      if (!liars.empty() && random_.percent(60))
+        fault.host = std::next(liars.begin(), static_cast<std::ptrdiff_t>(random_.below(liars.size())))->first;
+      plan_.faults.push_back(fault);
+    }
+
+    while (random_.percent(35))
+      plan_.faults.push_back({random_.below(kFaultPhaseMs), FaultKind::stall, any_replica(), 0, random_.below(4)});
+    if (!random_.percent(25)) return;
+    const std::int64_t by_s = static_cast<std::int64_t>(random_.below(7200)) - 3600;
+    const FaultEvent step{random_.below(kFaultPhaseMs), FaultKind::step_clocks, 0, 0, static_cast<std::uint64_t>(by_s * 1'000'000)};
+    with(step, FaultKind::step_clocks, 100, 5000);
   }
 
   // A rack fails: replicas that would lead one after another go down together.

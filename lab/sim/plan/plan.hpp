@@ -48,9 +48,11 @@ std::multimap<std::uint64_t, PlannedEvent> timeline(const Plan& plan);
 //   repeat them with other delays.
 // - retries: like mixed, but callers repeat calls whose first attempt comes late. One mixed seed in five does this too.
 // - intermittent: liars come and go, and may be more than f. Under PBFT, one mixed seed in sixteen does this too.
-enum class Profile { mixed, calm, brutal, colluders, twins, changes, reconfig, retries, intermittent };
-inline constexpr std::array<std::string_view, 9> kProfileNames = {  // in the same order
-    "mixed", "calm", "brutal", "colluders", "twins", "changes", "reconfig", "retries", "intermittent"};
+// - hostile: like mixed, but liars send any frames to anybody, connections stall, and all clocks jump and return. One
+//   mixed seed in seven does this too.
+enum class Profile { mixed, calm, brutal, colluders, twins, changes, reconfig, retries, intermittent, hostile };
+inline constexpr std::array<std::string_view, 10> kProfileNames = {  // in the same order
+    "mixed", "calm", "brutal", "colluders", "twins", "changes", "reconfig", "retries", "intermittent", "hostile"};
 
 // The sizes that plans give a group of this engine, ascending. The first is the default.
 std::vector<std::uint32_t> group_sizes(std::string_view engine);

@@ -29,7 +29,8 @@ class ChainFalsifier {
 };
 
 std::vector<SecretKeys> all_keys_of(const MemoryKeyRing& ring);
-// Forges a reconfiguration that ends `chain_entry`, with the votes of all its members whose keys are among `keys`.
-Reconfiguration forge_reconfiguration(const ChainEntry& chain_entry, const std::vector<SecretKeys>& keys);
+// Forges a reconfiguration from `chain_entry` to the members of `next`, with the votes of all members whose keys are
+// among `keys`.
+Reconfiguration forge_reconfiguration(const ChainEntry& chain_entry, Configuration next, const std::vector<SecretKeys>& keys);
 
 }  // namespace breakwater::sim

@@ -1,11 +1,11 @@
-// The simulator's attacks that are no replica's strategy: Byzantine clients, forgeries, replays and stolen keys.
+// The simulator's attacks that are no replica's strategy: Byzantine clients, forgeries, replays, floods and stolen keys.
 #pragma once
 
-#include "lab/sim/cluster/clients.hpp"
+#include "lab/sim/adversary/stream.hpp"
 
 namespace breakwater::sim {
 
-// Each method carries out one FaultKind. Its argument is FaultEvent::value.
+// Each method but tick() carries out one FaultKind. Its argument is FaultEvent::value.
 class Attacker {
  public:
   Attacker(Context& context, const Group& group, Network& network, Hosts& hosts, Clients& clients)
@@ -15,6 +15,9 @@ class Attacker {
   void act_as_byzantine_client(std::uint64_t how);
   void impersonate(std::uint64_t how);
   void leak_keys();
+  void start_stream(Host& host, std::uint64_t seed);
+
+  void tick() { std::ranges::for_each(streams_, &Stream::tick); }
 
  private:
   Context& context_;
@@ -23,6 +26,7 @@ class Attacker {
   Hosts& hosts_;
   Clients& clients_;
   std::uint64_t byzantine_requests_ = 0;
+  std::deque<Stream> streams_;  // they outlast the other faults
 };
 
 }  // namespace breakwater::sim

@@ -1,4 +1,4 @@
-#include "lab/sim/cluster/attacker.hpp"
+#include "lab/sim/adversary/attacker.hpp"
 
 #include "crypto/batch.hpp"
 
@@ -9,6 +9,11 @@ void Attacker::replay_old(std::uint64_t how_many) {
     network_.replay(network_.samples()[i], 1 + i % 5);
     context_.took_effect(FaultKind::replay_old);
   }
+}
+
+void Attacker::start_stream(Host& host, std::uint64_t seed) {
+  Host* const liar = host.is_byzantine() ? &host : nullptr;
+  context_.note(streams_.emplace_back(context_, group_, network_, hosts_, clients_, liar, seed).describe());
 }
 
 // Sends a hostile request. The two Byzantine clients share no key with a correct one, so they harm only themselves.
@@ -98,7 +103,8 @@ void Attacker::leak_keys() {
         if (host.key_ring().current()) stolen_keys.push_back(*host.key_ring().current());
       }
     }
-    const ChainResponse forged{{forge_reconfiguration(*group_.history().named(genuine.previous), stolen_keys)}};
+    const ChainEntry& ended = *group_.history().named(genuine.previous);
+    const ChainResponse forged{{forge_reconfiguration(ended, ended.configuration, stolen_keys)}};
     for (Host& host : hosts_) {
       if (host.is_running()) host.ask([&](Reconfigurator& reconfigurator) { reconfigurator.take(forged); });
     }

@@ -1,0 +1,139 @@
+#include "lab/sim/adversary/stream.hpp"
+
+#include <fmt/format.h>
+
+#include "crypto/batch.hpp"
+#include "lab/sim/network/transports.hpp"
+#include "net/codec/client.hpp"
+
+namespace breakwater::sim {
+
+namespace {
+
+// These bound what a stream costs the simulator itself.
+constexpr std::size_t kMaxBytesPerTick = std::size_t{2} << 20, kMaxArchiveBytes = std::size_t{4} << 20;
+
+}  // namespace
+
+Stream::Stream(Context& context, const Group& group, Network& network, Hosts& hosts, Clients& clients, Host* liar,
+               std::uint64_t seed)
+    : context_(context),
+      group_(group),
+      network_(network),
+      hosts_(hosts),
+      clients_(clients),
+      liar_(liar),
+      random_(seed),
+      forger_(group, network, clients, liar, seed + 1) {
+  kind_ = random_.next();
+  sends_requests_ = liar == nullptr && random_.percent(40);
+  is_for_client_port_ = liar != nullptr && random_.percent(50);
+  if (random_.percent(60) && !sends_requests_) victim_ = random_.next();
+  has_other_settings_ = random_.percent(10);
+  repeats_frame_ = random_.percent(50);
+
+  // Requests that execute are slow to simulate, so they come in larger steps.
+  burst_ = std::uint64_t{1} << random_.below(victim_ || sends_requests_ ? 4 : 1);
+  every_ticks_ = (sends_requests_ ? 5 : 1) * (random_.percent(70) ? 1 : 5);
+  if (random_.percent(30)) padded_bytes_ = kMaxBytesPerTick / 8 >> random_.below(6);
+  const std::uint64_t lasts = random_.below(4);
+  ends_ms_ = lasts >= 2 ? UINT64_MAX : context.now_ms() + kTickMs + (lasts == 0 ? 0 : random_.below(5000));
+
+  for (std::size_t i = 0; sends_requests_ && i <= hosts.size(); ++i) versions_.push_back(draw_version());
+}
+
+Stream::Version Stream::draw_version() {
+  constexpr std::size_t kMostCommands = kMaxRequestBodyBytes / kMaxCommandBytes - 1;
+  const std::size_t commands = std::array<std::size_t, 3>{0, 1, kMostCommands}[random_.below(3)];
+  return {commands, random_.percent(50) ? 0 : random_.below(30), random_.percent(85)};
+}
+
+std::string Stream::describe() const {
+  const std::string what = sends_requests_ ? "different requests under one number"
+                                           : fmt::format("frames of kind {}, padded to {} bytes", kind_ % 12, padded_bytes_);
+  return fmt::format("  {}: {} {} every {} ms to {} {}, {}", liar_ != nullptr ? liar_->name() : "each lying client", burst_,
+                     what, every_ticks_ * kTickMs, victim_ ? "one" : "every", is_for_client_port_ ? "client" : "replica",
+                     ends_ms_ == UINT64_MAX ? "without end" : fmt::format("until {} ms", ends_ms_));
+}
+
+void Stream::tick() {
+  if (context_.now_ms() > ends_ms_ || ticks_++ % every_ticks_ != 0) return;
+  if (!repeats_frame_) frame_.reset();
+  if (liar_ == nullptr) send_as_clients();
+  else if (liar_->is_running()) send_as_replica();
+}
+
+const Frame& Stream::next_frame(bool is_for_client, std::uint32_t settings_checksum) {
+  if (!frame_) {
+    Bytes bytes = forger_.forge(kind_, is_for_client);
+    // New frames are padded only now and then, because that takes the simulator longer than it takes the victim.
+    if (repeats_frame_ || random_.percent(5)) bytes.resize(std::max(bytes.size(), padded_bytes_));
+    frame_ = {std::make_shared<const Bytes>(std::move(bytes)), settings_checksum + (has_other_settings_ ? 1 : 0)};
+  }
+  context_.took_effect(FaultKind::hostile_frames);
+  return *frame_;
+}
+
+void Stream::send_as_replica() {
+  VirtualReplicaTransport& transport = *liar_->host()->listener;
+  const std::uint32_t checksum = transport.config().settings_checksum;
+  if (!is_for_client_port_) {
+    std::uint64_t index = 0;
+    for (const auto& [id, peer] : transport.config().peers) {
+      if (!is_victim(index++, transport.config().peers.size())) continue;
+      for (std::uint64_t i = 0; i < burst_; ++i) transport.send_frame(id, next_frame(false, checksum));
+    }
+    return;
+  }
+
+  // One victim is all the connections of one client, or those of all learners and anonymous peers.
+  for (const std::shared_ptr<Connection>& connection : transport.client_connections()) {
+    Party& reader = *connection->down.to;
+    const bool is_chosen = connection->up.sender > kLastClient.value ? is_victim(0, 3) : is_victim(connection->up.sender, kDesks);
+    for (std::uint64_t i = 0; i < burst_ && is_chosen && !reader.is_byzantine(); ++i)
+      network_.send({connection, &connection->down}, next_frame(reader.host() == nullptr, checksum));
+  }
+}
+
+void Stream::send_as_clients() {
+  position_ += burst_;
+  for (ClientId client(kDesks + 1); is_byzantine_client(client); client = client.next()) {
+    if (sends_requests_) send_requests(client);
+    for (std::uint32_t id = 0; id < context_.options.hosts() && !sends_requests_; ++id) {
+      for (std::uint64_t i = 0; i < burst_ && is_victim(id, context_.options.replicas); ++i)
+        clients_.send_frame(client, ReplicaId(id), next_frame(false, 0));
+    }
+  }
+}
+
+void Stream::send_requests(ClientId client) {
+  const auto is_full = [](const Host& host) { return host.disk().bytes_in(Table::archive) > kMaxArchiveBytes; };
+  const bool may_be_long = std::ranges::none_of(hosts_, is_full);
+  const SessionId session(static_cast<std::uint16_t>(1 + kind_ % UINT16_MAX));
+
+  for (const Host& host : hosts_) {
+    if (!host.is_up() || host.index() >= context_.options.hosts()) continue;
+    const Version& version = is_leading(host.status().role) ? versions_.back() : versions_[host.index()];
+    if (!version.is_sent) continue;
+
+    // The commands mean nothing to the service. The body is hashed only once, and signed anew under each number.
+    const std::size_t commands = may_be_long ? version.commands : 0;
+    const auto [body, is_new] = bodies_.try_emplace({client, commands});
+    if (is_new) {
+      std::vector<Bytes> list(commands, Bytes(kMaxCommandBytes, 0xff));
+      list.push_back({0xff});
+      body->second = make_request(client, {}, encode_commands(list), {});
+    }
+    Request& request = body->second;
+    for (std::uint64_t position = position_ - burst_ + 1; position <= position_; ++position) {
+      request.number = number_in(session, position);
+      request.signature = group_.crypto().sign(request_statement(group_.id(), request));
+      if (context_.observer != nullptr) context_.observer->submitted(request);
+      const Frame frame{std::make_shared<const Bytes>(encode_frame(request))};
+      context_.scheduler.after(version.delay_ms, [this, client, to = host.id(), frame] { clients_.send_frame(client, to, frame); });
+    }
+    context_.took_effect(FaultKind::hostile_frames);
+  }
+}
+
+}  // namespace breakwater::sim

@@ -1,0 +1,57 @@
+// A Byzantine party sends frames to any of the others: once, for a while, or without end.
+#pragma once
+
+#include "lab/sim/adversary/frame_forger.hpp"
+
+namespace breakwater::sim {
+
+// One move of the adversary. A seed decides the victims, the frames, their size and their pace.
+class Stream {
+ public:
+  // The sender is `liar`, a Byzantine host. If that is null, all Byzantine clients send.
+  Stream(Context& context, const Group& group, Network& network, Hosts& hosts, Clients& clients, Host* liar,
+         std::uint64_t seed);
+
+  void tick();
+  std::string describe() const;
+
+ private:
+  // What the clients of a stream of requests tell one replica under each request number.
+  struct Version {
+    std::size_t commands = 0;  // of kMaxCommandBytes, beside a short one
+    std::uint64_t delay_ms = 0;
+    bool is_sent = true;
+  };
+
+  const Frame& next_frame(bool is_for_client, std::uint32_t settings_checksum);
+  void send_as_replica();
+  void send_as_clients();
+  void send_requests(ClientId client);
+  Version draw_version();
+  bool is_victim(std::uint64_t index, std::uint64_t count) const { return !victim_ || *victim_ % count == index; }
+
+  Context& context_;
+  const Group& group_;
+  Network& network_;
+  Hosts& hosts_;
+  Clients& clients_;
+  Host* const liar_;
+  Random random_;
+  FrameForger forger_;
+
+  std::uint64_t kind_ = 0;                // see FrameForger::forge()
+  bool sends_requests_ = false;           // signed ones, in place of forged frames
+  bool is_for_client_port_ = false;       // a liar attacks the parties that have connected there, and not its peers
+  std::optional<std::uint64_t> victim_;   // chooses one receiver; all if it is empty
+  std::size_t padded_bytes_ = 0;          // a shorter frame is padded to this size
+  bool has_other_settings_ = false;
+  bool repeats_frame_ = false;            // otherwise each burst has a new frame
+  std::uint64_t burst_ = 1, every_ticks_ = 1, ends_ms_ = 0;
+
+  std::uint64_t ticks_ = 0, position_ = 0;
+  std::optional<Frame> frame_;
+  std::vector<Version> versions_;  // by host index; the last is for whichever replica leads
+  std::map<std::pair<ClientId, std::size_t>, Request> bodies_;  // by client and Version::commands
+};
+
+}  // namespace breakwater::sim
