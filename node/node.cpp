@@ -45,7 +45,8 @@ Node::Node(NodeParts parts, std::ostream* trace_file)
     enter_configuration();
   };
   admission_queue_.on_drop = [this](RejectReason reason) { replica_.count_rejected(reason); };
-  // All anonymous peers share one key, so a bucket would let one of them shut out the others. The transport limits each.
+  // All anonymous peers share one key, so a bucket would let one of them shut out the others. The transport limits
+  // each.
   admission_queue_.unlimited = Principal::of(kAnonymousClient);
   admission_queue_.on_flood = std::bind_front(&Node::on_flood, this);
   parts_.host.message_sender().on_send = [this](const Message& message) {

@@ -7,6 +7,7 @@
 #include <optional>
 
 #include "core/admission/admission_queue.hpp"
+#include "core/admission/relay_budget.hpp"
 #include "net/transport/link_watch.hpp"
 #include "node/chain_service.hpp"
 #include "node/host/auth_relay.hpp"
@@ -17,7 +18,6 @@
 #include "node/monitoring/twin_detector.hpp"
 #include "node/timing_estimator.hpp"
 #include "node/verification/pool.hpp"
-#include "core/admission/relay_budget.hpp"
 
 namespace breakwater {
 

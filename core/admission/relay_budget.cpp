@@ -30,7 +30,8 @@ void RelayBudget::executed(const Request& request) {
 }
 
 void RelayBudget::tick(TokenBuckets::Time now) {
-  const TokenBuckets::Time tokens = (now - std::exchange(last_tick_, now)) / (kRelayShare * TokenBuckets::kTimePerToken);
+  const TokenBuckets::Time tokens =
+      (now - std::exchange(last_tick_, now)) / (kRelayShare * TokenBuckets::kTimePerToken);
   const TokenBuckets::Time share = tokens / std::max<TokenBuckets::Time>(1, std::ssize(debts_));
   for (auto debt = debts_.begin(); debt != debts_.end();) debt = repay(debt, share);
 }

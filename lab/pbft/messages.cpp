@@ -167,10 +167,7 @@ MessageModel pbft_messages() {
       {.kind = state_answer, .has_view = false},
   };
   // clang-format on
-  return {.types = std::move(types),
-          .mutate = mutate_pbft,
-          .vote = pbft_vote,
-          .proposed_batch = proposed_batch};
+  return {.types = std::move(types), .mutate = mutate_pbft, .vote = pbft_vote, .proposed_batch = proposed_batch};
 }
 
 }  // namespace breakwater::adversary

@@ -95,9 +95,7 @@ MessageModel raft_messages() {
       {.kind = state_answer, .has_view = false},
   };
   // clang-format on
-  return {.types = std::move(types),
-          .mutate = mutate_raft,
-          .vote = raft_vote};
+  return {.types = std::move(types), .mutate = mutate_raft, .vote = raft_vote};
 }
 
 }  // namespace breakwater::adversary

@@ -96,8 +96,8 @@ void Run::check_recovery() {
   if (!found_ && is_audited) found_ = AuditOracle(world_, is_beyond_budget_, oracles_->decided_twice()).run();
 }
 
-// The bound of docs/protocol.md, "Why no client starves", for a group whose timeouts may have grown to their cap. Before
-// it begins, a client waits for its first timeout. Raft has no liars, and may need its elections.
+// The bound of docs/protocol.md, "Why no client starves", for a group whose timeouts may have grown to their cap.
+// Before it begins, a client waits for its first timeout. Raft has no liars, and may need its elections.
 std::uint64_t Run::call_bound_ms() const {
   const ClusterOptions& o = world_.options();
   const Configuration& group = world_.group().history().latest().configuration;
@@ -120,8 +120,8 @@ void Run::check_calls_under_attack() {
   while (!world_.all_answered() && world_.now_ms() < end && advance(world_.now_ms() + kTickMs)) {
   }
   if (found_ || world_.all_answered()) return;
-  found_ = Violation{"bounded-wait", fmt::format("calls take longer than {} ms while the liars go on\n{}{}", call_bound_ms(),
-                                                 world_.clients().unanswered(), describe_replicas())};
+  found_ = Violation{"bounded-wait", fmt::format("calls take longer than {} ms while the liars go on\n{}{}",
+                                                 call_bound_ms(), world_.clients().unanswered(), describe_replicas())};
 }
 
 // Checks that former liars work again: with f replicas down, the group must decide more slots than a log window holds.

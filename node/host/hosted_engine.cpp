@@ -62,7 +62,8 @@ Bytes encode_message(const EngineDescriptor& engine, const Message& message) {
   return transfer != nullptr ? encode_frame(*transfer) : engine.encode(message);
 }
 
-std::expected<MessagePtr, RejectReason> decode_message(const Configuration& configuration, ByteView frame, ReplicaId from) {
+std::expected<MessagePtr, RejectReason> decode_message(const Configuration& configuration, ByteView frame,
+                                                       ReplicaId from) {
   if (is_chain_frame(frame)) {
     auto body = decode_chain_frame(frame);
     if (!body) return std::unexpected(body.error());
@@ -73,7 +74,8 @@ std::expected<MessagePtr, RejectReason> decode_message(const Configuration& conf
       is_transfer_frame(frame) ? decode_transfer_frame(frame) : engine.decode(frame, configuration);
   // Refuse a frame with many bytes that no field refers to, or a Byzantine peer could pad useful messages at no cost.
   constexpr std::size_t kMinPaddedBytes = 2048;
-  const bool is_padded = message && frame.size() > kMinPaddedBytes && frame.size() > 2 * encode_message(engine, **message).size();
+  const bool is_padded =
+      message && frame.size() > kMinPaddedBytes && frame.size() > 2 * encode_message(engine, **message).size();
   if (is_padded) return std::unexpected(RejectReason::oversized);
   return message;
 }

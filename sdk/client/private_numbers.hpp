@@ -14,7 +14,8 @@ class PrivateNumbers final : public NumberSource {
  public:
   explicit PrivateNumbers(std::function<std::uint64_t()> random);
   // Begins in the session `first`.
-  PrivateNumbers(std::function<std::uint64_t()> random, SessionId first) : random_(std::move(random)), session_(first) {}
+  PrivateNumbers(std::function<std::uint64_t()> random, SessionId first)
+      : random_(std::move(random)), session_(first) {}
 
   SessionId session() const override { return session_; }
   std::expected<std::optional<RequestNumber>, std::string> take(RequestNumber spent) override;

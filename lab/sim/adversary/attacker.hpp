@@ -1,4 +1,5 @@
-// The simulator's attacks that are no replica's strategy: Byzantine clients, forgeries, replays, floods and stolen keys.
+// The simulator's attacks that are no replica's strategy: Byzantine clients, forgeries, replays, floods and stolen
+// keys.
 #pragma once
 
 #include "lab/sim/adversary/stream.hpp"

@@ -1,14 +1,15 @@
-// Each random number is drawn in a statement of its own, or in a braced list: the order of arguments varies by compiler.
+// Each random number is drawn in a statement of its own, or in a braced list: the order of arguments varies by
+// compiler.
 #include "lab/sim/adversary/frame_forger.hpp"
 
 #include <bit>
 
 #include "lab/adversary/mutation.hpp"
+#include "net/codec/client.hpp"
 #include "net/codec/hint.hpp"
 #include "net/codec/transfer.hpp"
 #include "node/host/hosted_engine.hpp"
 #include "replica/reconfig/codec/codec.hpp"
-#include "net/codec/client.hpp"
 
 namespace breakwater::sim {
 
@@ -101,7 +102,8 @@ Bytes FrameForger::engine_message() {
   if (message == nullptr || engine.lab.messages.mutate == nullptr) return frame;
 
   const EngineFactory* const author = message->sender() == self() ? &liar_->factory() : nullptr;
-  return encode_message(engine.descriptor, *adversary::mutated_at_random(engine.lab.messages, message, random_, author));
+  return encode_message(engine.descriptor,
+                        *adversary::mutated_at_random(engine.lab.messages, message, random_, author));
 }
 
 ChainMessage::Body FrameForger::chain_message() {
@@ -169,7 +171,8 @@ Bytes FrameForger::hint() {
     case 1: return encode_frame(DirectAuth{auth, fixed<MacKey>()});
     default: {
       const ClientId client = liar_ != nullptr && victim != nullptr ? victim->client : ClientId(kDesks + 1);
-      const RelayedAuth relayed{client, ReplicaId(static_cast<std::uint32_t>(random_.below(4))), auth, random_.percent(50)};
+      const RelayedAuth relayed{client, ReplicaId(static_cast<std::uint32_t>(random_.below(4))), auth,
+                                random_.percent(50)};
       return encode_frame(RelayedAuths(size_up_to(kMaxRequestsPerBatch), relayed));
     }
   }
@@ -195,8 +198,13 @@ Bytes FrameForger::answer() {
     return encode_frame(report);
   }
 
-  Reply reply{self(), victim->client, victim->number, victim->request->digest,
-              static_cast<ReplyStatus>(random_.below(6)), view, SequenceNumber(near(status().executed.value))};
+  Reply reply{};
+  reply.client = victim->client;
+  reply.number = victim->number;
+  reply.request = victim->request->digest;
+  reply.status = static_cast<ReplyStatus>(random_.below(6));
+  reply.view = view;
+  reply.sequence = SequenceNumber(near(status().executed.value));
   if (!victim->replies.empty() && random_.percent(50)) reply = victim->replies.begin()->second;
   else if (reply.status == ReplyStatus::executed) reply.results = {bytes(size_up_to(1024))};
   reply.replica = self();

@@ -49,10 +49,12 @@ Stream::Version Stream::draw_version() {
 }
 
 std::string Stream::describe() const {
-  const std::string what = sends_requests_ ? "different requests under one number"
-                                           : fmt::format("frames of kind {}, padded to {} bytes", kind_ % 12, padded_bytes_);
-  return fmt::format("  {}: {} {} every {} ms to {} {}, {}", liar_ != nullptr ? liar_->name() : "each lying client", burst_,
-                     what, every_ticks_ * kTickMs, victim_ ? "one" : "every", is_for_client_port_ ? "client" : "replica",
+  const std::string what = sends_requests_
+                               ? "different requests under one number"
+                               : fmt::format("frames of kind {}, padded to {} bytes", kind_ % 12, padded_bytes_);
+  return fmt::format("  {}: {} {} every {} ms to {} {}, {}", liar_ != nullptr ? liar_->name() : "each lying client",
+                     burst_, what, every_ticks_ * kTickMs, victim_ ? "one" : "every",
+                     is_for_client_port_ ? "client" : "replica",
                      ends_ms_ == UINT64_MAX ? "without end" : fmt::format("until {} ms", ends_ms_));
 }
 
@@ -89,7 +91,8 @@ void Stream::send_as_replica() {
   // One victim is all the connections of one client, or those of all learners and anonymous peers.
   for (const std::shared_ptr<Connection>& connection : transport.client_connections()) {
     Party& reader = *connection->down.to;
-    const bool is_chosen = connection->up.sender > kLastClient.value ? is_victim(0, 3) : is_victim(connection->up.sender, kDesks);
+    const bool is_chosen =
+        connection->up.sender > kLastClient.value ? is_victim(0, 3) : is_victim(connection->up.sender, kDesks);
     for (std::uint64_t i = 0; i < burst_ && is_chosen && !reader.is_byzantine(); ++i)
       network_.send({connection, &connection->down}, next_frame(reader.host() == nullptr, checksum));
   }
@@ -130,7 +133,8 @@ void Stream::send_requests(ClientId client) {
       request.signature = group_.crypto().sign(request_statement(group_.id(), request));
       if (context_.observer != nullptr) context_.observer->submitted(request);
       const Frame frame{std::make_shared<const Bytes>(encode_frame(request))};
-      context_.scheduler.after(version.delay_ms, [this, client, to = host.id(), frame] { clients_.send_frame(client, to, frame); });
+      context_.scheduler.after(version.delay_ms,
+                               [this, client, to = host.id(), frame] { clients_.send_frame(client, to, frame); });
     }
     context_.took_effect(FaultKind::hostile_frames);
   }

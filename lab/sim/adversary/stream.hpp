@@ -39,13 +39,13 @@ class Stream {
   Random random_;
   FrameForger forger_;
 
-  std::uint64_t kind_ = 0;                // see FrameForger::forge()
-  bool sends_requests_ = false;           // signed ones, in place of forged frames
-  bool is_for_client_port_ = false;       // a liar attacks the parties that have connected there, and not its peers
-  std::optional<std::uint64_t> victim_;   // chooses one receiver; all if it is empty
-  std::size_t padded_bytes_ = 0;          // a shorter frame is padded to this size
+  std::uint64_t kind_ = 0;               // see FrameForger::forge()
+  bool sends_requests_ = false;          // signed ones, in place of forged frames
+  bool is_for_client_port_ = false;      // a liar attacks the parties that have connected there, and not its peers
+  std::optional<std::uint64_t> victim_;  // chooses one receiver; all if it is empty
+  std::size_t padded_bytes_ = 0;         // a shorter frame is padded to this size
   bool has_other_settings_ = false;
-  bool repeats_frame_ = false;            // otherwise each burst has a new frame
+  bool repeats_frame_ = false;  // otherwise each burst has a new frame
   std::uint64_t burst_ = 1, every_ticks_ = 1, ends_ms_ = 0;
 
   std::uint64_t ticks_ = 0, position_ = 0;

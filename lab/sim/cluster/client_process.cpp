@@ -17,8 +17,14 @@ ClientProcess::ClientProcess(Context& context, const Group& group, Network& netw
   const auto open = [this, &network](const ClientTransportConfig& config) {
     return std::make_unique<VirtualClientTransport>(network, *this, config);
   };
-  GroupClient::Parts parts{id_,    credentials.key, credentials.secret, std::move(chain), group.roster(),
-                           std::make_shared<PrivateNumbers>(random, session), open, random};
+  GroupClient::Parts parts{id_,
+                           credentials.key,
+                           credentials.secret,
+                           std::move(chain),
+                           group.roster(),
+                           std::make_shared<PrivateNumbers>(random, session),
+                           open,
+                           random};
   parts.scheme = &group.crypto();
   // Its cluster.toml is brought up to date only when the client's own discovery has failed once.
   parts.load_chain = [&group, has_tried = false]() mutable {
@@ -59,7 +65,9 @@ Party::Clock::time_point ClientProcess::run_round() {
   for (std::uint32_t id = 0; newly_throttled.any() && id < context_.options.hosts(); ++id) {
     if (!newly_throttled[id]) continue;
     if (context_.options.is_byzantine(id)) ++context_.counts["flooder-throttled"];
-    else context_.report({"no-innocent-throttled", fmt::format("{} drops the frames of replica {}, which is correct", name(), id)});
+    else
+      context_.report(
+          {"no-innocent-throttled", fmt::format("{} drops the frames of replica {}, which is correct", name(), id)});
   }
   return client_->wake_time();
 }

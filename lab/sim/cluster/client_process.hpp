@@ -47,8 +47,8 @@ class ClientProcess final : public Party {
   ReplicaSet throttled_;
 };
 
-// Connects under a client's key to the members of the group, sends any frame, and reads nothing. Tests and the adversary
-// speak through it.
+// Connects under a client's key to the members of the group, sends any frame, and reads nothing. Tests and the
+// adversary speak through it.
 class RawClient final : public Party {
  public:
   RawClient(Context& context, const Group& group, Network& network, const ClientCredentials& credentials);

@@ -150,7 +150,8 @@ std::size_t Clients::submit_commands(std::uint32_t client, const std::vector<Byt
 std::size_t Clients::submit_anew(std::uint32_t client, const std::vector<Bytes>& commands, std::uint64_t until_ms) {
   constexpr std::size_t kFirstSession = 16;  // above those of `sessions`
   const std::size_t index = add_submission(client, commands);
-  ClientProcess& process = start_process(ClientId(client), SessionId(static_cast<std::uint16_t>(kFirstSession + index)));
+  ClientProcess& process =
+      start_process(ClientId(client), SessionId(static_cast<std::uint16_t>(kFirstSession + index)));
   process.holds_until_ms = until_ms;
   hand_to(process, index);
   return index;

@@ -37,8 +37,8 @@ struct Submission {
   std::size_t asked_after = 0;  // how many answers all clients had when it was submitted
 };
 
-// Client 0 is the operator, and 1 to 16 make bookings. A client's processes start when they are first needed. They never
-// give a request up.
+// Client 0 is the operator, and 1 to 16 make bookings. A client's processes start when they are first needed. They
+// never give a request up.
 class Clients {
  public:
   Clients(Context& context, Group& group, Network& network, Hosts& hosts);
@@ -120,7 +120,7 @@ class Clients {
   std::deque<Submission> submissions_;
   std::map<std::size_t, ClientProcess*> open_;  // by index: the process that has the submission
   std::map<ClientId, Client> clients_;
-  std::map<PublicKeys, SecretKeys> secrets_;       // of make_keys()
+  std::map<PublicKeys, SecretKeys> secrets_;  // of make_keys()
   // The requests without an outcome.
   std::map<std::pair<const ClientProcess*, RequestNumber>, RequestPtr> requests_;
   std::vector<std::unique_ptr<Party>> processes_;  // also those that have ended, because the scheduler refers to them

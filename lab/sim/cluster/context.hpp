@@ -2,12 +2,12 @@
 #pragma once
 
 #include "core/random.hpp"
+#include "core/work_meter.hpp"
+#include "lab/adversary/replica_faults.hpp"
 #include "lab/sim/cluster/observer.hpp"
 #include "lab/sim/cluster/options.hpp"
 #include "lab/sim/cluster/scheduler.hpp"
 #include "lab/sim/plan/faults.hpp"
-#include "core/work_meter.hpp"
-#include "lab/adversary/replica_faults.hpp"
 
 namespace breakwater::sim {
 
@@ -57,7 +57,7 @@ struct Context {
   Hooks hooks;
   Observer* observer = nullptr;
   MakeStepObserver make_step_observer;
-  std::string violation;  // set if a replica started on a damaged store, or a member cannot go on
+  std::string violation;                      // set if a replica started on a damaged store, or a member cannot go on
   std::optional<Violation> budget_violation;  // the first that the oracles of hosts and clients have reported
 };
 

@@ -139,8 +139,7 @@ void Faults::set_strategy(std::uint32_t replica, const std::string& strategy) {
 
 void Faults::give_strategy(Host& host) {
   const auto text = context_.options.byzantine.find(host.id().value);
-  if (text == context_.options.byzantine.end() || text->second.empty())
-    return host.faults().set_strategy(std::nullopt);
+  if (text == context_.options.byzantine.end() || text->second.empty()) return host.faults().set_strategy(std::nullopt);
   host.faults().set_strategy(adversary::parse_strategy(text->second, context_.options.engine).value());
 }
 

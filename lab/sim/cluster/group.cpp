@@ -43,7 +43,8 @@ const GroupEngine& Group::engine_of(const ChainEntry& chain_entry) {
   if (const auto known = engines_.find(chain_entry.name); known != engines_.end()) return known->second;
   crypto_.admit(chain_entry.name);
   const Configuration& configuration = chain_entry.configuration;
-  GroupEngine engine{chain_entry.name, configuration, configuration.descriptor(), lab_of(configuration.engine), configuration.quorums(), nullptr};
+  GroupEngine engine{chain_entry.name,        configuration, configuration.descriptor(), lab_of(configuration.engine),
+                     configuration.quorums(), nullptr};
   if (engine.lab.make_checker != nullptr) engine.checker = engine.lab.make_checker(options_, crypto_, id_, chain_entry);
   else if (engine.descriptor.signs) engine.checker = engine.descriptor.proofs.make_checker(crypto_, id_, chain_entry);
   return engines_.emplace(chain_entry.name, std::move(engine)).first->second;

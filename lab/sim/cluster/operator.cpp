@@ -177,7 +177,8 @@ void Operator::use_changed_client() {
     const auto report = clients_.ask(change_.by, host, {.with_clients = true});
     if (!report) continue;
     const auto changed = client_named(report->clients, add != nullptr ? add->name : rotate->name);
-    if (changed == report->clients.end() || changed->second.keys() != (add != nullptr ? add->keys : rotate->keys)) continue;
+    if (changed == report->clients.end() || changed->second.keys() != (add != nullptr ? add->keys : rotate->keys))
+      continue;
     clients_.use_entry(changed->first, changed->second);
     return submit_booking(clients_, changed->first.value);
   }

@@ -1,11 +1,10 @@
 // The virtual time of a simulated cluster.
 #pragma once
 
+#include <algorithm>
+#include <cstdint>
 #include <functional>
 #include <map>
-#include <cstdint>
-#include <algorithm>
-
 
 namespace breakwater::sim {
 

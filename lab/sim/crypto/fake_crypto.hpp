@@ -4,11 +4,11 @@
 #include <map>
 #include <set>
 
+#include "core/work_meter.hpp"
 #include "crypto/hash/digest.hpp"
 #include "crypto/hash/digest_cache.hpp"
 #include "crypto/keys.hpp"
 #include "crypto/roster.hpp"
-#include "core/work_meter.hpp"
 
 namespace breakwater::sim {
 

@@ -15,7 +15,8 @@ Dialer::~Dialer() {
 
 // What was sent may still arrive.
 void Dialer::hang_up(Link& link) {
-  for (const auto& connection : std::exchange(link.connections, {})) {
+  std::ranges::move(std::exchange(link.connections, {}), std::back_inserter(link.broken));
+  for (const auto& connection : std::exchange(link.broken, {})) {
     connection->down.close();
     connection->has_ended = true;
   }
@@ -76,6 +77,7 @@ void Dialer::maintain(ReplicaId id, Link& link) {
   std::erase_if(link.connections, [&](const std::shared_ptr<Connection>& connection) {
     if (!network_.is_broken(*connection)) return false;
     connection->has_ended = true;
+    link.broken.push_back(connection);
     return true;
   });
 

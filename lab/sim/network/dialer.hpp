@@ -38,6 +38,7 @@ class Dialer {
   struct Link {
     Server server;
     std::vector<std::shared_ptr<Connection>> connections = {};
+    std::vector<std::shared_ptr<Connection>> broken = {};  // frames may still arrive on them
     std::vector<Frame> waiting = {};
     std::uint64_t paused_until_ms = 0;
   };

@@ -36,7 +36,8 @@ Links::Arrivals Links::arrivals(Link link, std::size_t bytes, std::uint64_t now_
   const auto clogged = clogged_until_ms_.find(link);
   if (clogged == clogged_until_ms_.end() || clogged->second <= now_ms) return times;
   ++context_.counts["message-clogged"];
-  for (std::uint64_t& time : std::span(times.ms).first(times.copies)) time = std::max(time, clogged->second + context_.random.below(10));
+  for (std::uint64_t& time : std::span(times.ms).first(times.copies))
+    time = std::max(time, clogged->second + context_.random.below(10));
   return times;
 }
 

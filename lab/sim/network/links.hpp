@@ -1,8 +1,8 @@
 // The links of the simulated network, which can lose, delay, repeat and reorder frames, or be cut or throttled.
 #pragma once
 
-#include "lab/sim/cluster/context.hpp"
 #include <array>
+#include "lab/sim/cluster/context.hpp"
 
 namespace breakwater::sim {
 

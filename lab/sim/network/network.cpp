@@ -71,7 +71,8 @@ void Network::send_between_hosts(const std::shared_ptr<Pipe>& pipe, const Frame&
 
   const Links::Link link{from.index, to.index};
   const Links::Arrivals arrivals = links_.arrivals(link, frame.bytes->size(), at_ms);
-  if (arrivals.copies == 0) report_loss(from, to.index, frame, links_.is_cut(link) ? "the link is cut" : "the link is lossy");
+  if (arrivals.copies == 0)
+    report_loss(from, to.index, frame, links_.is_cut(link) ? "the link is cut" : "the link is lossy");
   for (std::uint64_t when : std::span(arrivals.ms).first(arrivals.copies)) {
     if (message != nullptr && quorum_delay_ms > 0 && completes_quorum(to, *message)) {
       when += quorum_delay_ms;
@@ -88,7 +89,7 @@ void Network::schedule(const std::shared_ptr<Pipe>& pipe, const Frame& frame, st
     if (pipe->inbox != nullptr) {
       pipe->inbox->add(pipe, frame);
       pipe->to->on_input();
-    } else if (const HostEndpoint *from = pipe->from->host(), *to = pipe->to->host(); from && to && !to->listener) {
+    } else if (const HostEndpoint* from = pipe->from->host(), *to = pipe->to->host(); from && to && !to->listener) {
       report_loss(*from, to->index, frame, "the receiver is down");
     }
   });
@@ -96,7 +97,8 @@ void Network::schedule(const std::shared_ptr<Pipe>& pipe, const Frame& frame, st
 
 void Network::record(const Pipe& pipe, const Frame& frame, std::uint64_t at_ms) {
   constexpr std::size_t kSamples = 256, kSampleEvery = 7;
-  for (const std::uint64_t part : {at_ms, pipe.connection, std::uint64_t{pipe.sender}, std::uint64_t{frame.bytes->size()}})
+  for (const std::uint64_t part :
+       {at_ms, pipe.connection, std::uint64_t{pipe.sender}, std::uint64_t{frame.bytes->size()}})
     trace_hash_ = (trace_hash_ ^ part) * 0x100000001b3ull;
   if (sent_++ % kSampleEvery != 0) return;
 

@@ -218,12 +218,14 @@ std::size_t VirtualClientTransport::poll(std::chrono::milliseconds,
 void VirtualClientTransport::check_share(const Party& sender, std::chrono::nanoseconds spent) {
   constexpr int kFactor = 2;
   const std::chrono::nanoseconds all = spent_[sender.name()] += spent, open_for = party_.elapsed() - opened_at_;
-  const auto allowed = kFactor * (std::chrono::nanoseconds(2 * TokenBuckets::kCapacity) + open_for / TokenBuckets::kTimePerToken);
+  const auto allowed =
+      kFactor * (std::chrono::nanoseconds(2 * TokenBuckets::kCapacity) + open_for / TokenBuckets::kTimePerToken);
   if (all <= allowed) return;
 
   const auto ms = [](std::chrono::nanoseconds time) { return time / std::chrono::milliseconds(1); };
-  network_.report({"work-is-charged", fmt::format("the frames of {} have taken {} ms of the {} ms in which {} was connected",
-                                                  sender.name(), ms(all), ms(open_for), party_.name())});
+  network_.report(
+      {"work-is-charged", fmt::format("the frames of {} have taken {} ms of the {} ms in which {} was connected",
+                                      sender.name(), ms(all), ms(open_for), party_.name())});
 }
 
 }  // namespace breakwater::sim

@@ -45,7 +45,8 @@ enum class FaultKind : std::uint8_t {
   late_attempt,  // a caller gives up on an attempt and calls again; the first attempt arrives later
 
   // Only in hostile plans.
-  hostile_frames,  // it begins to send any frames to anybody; the lying clients do if it is correct. `value` is the seed.
+  hostile_frames,  // it begins to send any frames to anybody; the lying clients do if it is correct. `value` is the
+                   // seed.
   stall,           // open connections carry nothing more, and stay open; `value` is a Stall
   step_clocks,     // every wall clock is off by `value` us (two's complement) from now
 };
@@ -55,11 +56,12 @@ enum class Stall : std::uint8_t { of_one_host, between_hosts, of_clients, all };
 inline constexpr std::size_t kDrawnFaultKinds = 25;
 inline constexpr std::size_t kFaultKinds = 33;
 inline constexpr std::array<std::string_view, kFaultKinds> kFaultNames = {
-    "crash",      "restart",      "crash-at-send", "crash-at-commit", "commit-error", "sync-error",
-    "disk-full",  "bit-flip",     "disk-wiped",    "kill-all",        "pause",        "isolation",
-    "partition",  "one-way-link", "clog",          "swizzled-clog",   "heal",         "old-replay",
-    "clock-skew", "clock-frozen", "lying-client",  "impersonation",   "slow-disk",    "thin-link",
-    "rollback",   "disk-room",    "group-change",  "client-change",   "leaked-keys",  "late-attempt", "hostile-frame", "stall", "clock-step"};
+    "crash",         "restart",      "crash-at-send", "crash-at-commit", "commit-error", "sync-error",
+    "disk-full",     "bit-flip",     "disk-wiped",    "kill-all",        "pause",        "isolation",
+    "partition",     "one-way-link", "clog",          "swizzled-clog",   "heal",         "old-replay",
+    "clock-skew",    "clock-frozen", "lying-client",  "impersonation",   "slow-disk",    "thin-link",
+    "rollback",      "disk-room",    "group-change",  "client-change",   "leaked-keys",  "late-attempt",
+    "hostile-frame", "stall",        "clock-step"};
 
 // One fault at one moment of a plan. A host's number is its replica's id; second processes (twins) follow the others.
 struct FaultEvent {

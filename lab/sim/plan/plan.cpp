@@ -56,7 +56,8 @@ class Planner {
   Plan make() {
     const bool is_retries = given_.profile == Profile::retries;
     const bool is_hostile = given_.profile == Profile::hostile;
-    const bool is_mixed = given_.profile == Profile::mixed || is_hostile || given_.profile == Profile::changes || is_retries;
+    const bool is_mixed =
+        given_.profile == Profile::mixed || is_hostile || given_.profile == Profile::changes || is_retries;
     const bool calm = given_.profile == Profile::calm || (is_mixed && random_.percent(8));
     brutal_ = given_.profile == Profile::brutal || (is_mixed && random_.percent(8));
     const bool may_collude = lab_.find_strategy("collude") != nullptr && given_.byzantine.empty();
@@ -207,7 +208,8 @@ class Planner {
       plan_.faults.push_back({random_.below(kFaultPhaseMs), FaultKind::stall, any_replica(), 0, random_.below(4)});
     if (!random_.percent(25)) return;
     const std::int64_t by_s = static_cast<std::int64_t>(random_.below(7200)) - 3600;
-    const FaultEvent step{random_.below(kFaultPhaseMs), FaultKind::step_clocks, 0, 0, static_cast<std::uint64_t>(by_s * 1'000'000)};
+    const FaultEvent step{random_.below(kFaultPhaseMs), FaultKind::step_clocks, 0, 0,
+                          static_cast<std::uint64_t>(by_s * 1'000'000)};
     with(step, FaultKind::step_clocks, 100, 5000);
   }
 

@@ -97,13 +97,16 @@ ChainResponse ChainFalsifier::falsify(ChainResponse answer) {
     case 1: reconfiguration.votes.clear(); break;
     case 2: answer.reconfigurations.clear(); break;
     default:
-      if (chain_entry != nullptr) answer.reconfigurations = {forge_reconfiguration(*chain_entry, chain_entry->configuration, all_keys_of(keys_))};
+      if (chain_entry != nullptr)
+        answer.reconfigurations = {forge_reconfiguration(*chain_entry, chain_entry->configuration, all_keys_of(keys_))};
   }
   return answer;
 }
 
-Reconfiguration forge_reconfiguration(const ChainEntry& chain_entry, Configuration next, const std::vector<SecretKeys>& keys) {
-  Reconfiguration reconfiguration{chain_entry.name, chain_entry.base.next(), hash("another state", {}), std::move(next)};
+Reconfiguration forge_reconfiguration(const ChainEntry& chain_entry, Configuration next,
+                                      const std::vector<SecretKeys>& keys) {
+  Reconfiguration reconfiguration{chain_entry.name, chain_entry.base.next(), hash("another state", {}),
+                                  std::move(next)};
   ++reconfiguration.next.number;
   reconfiguration.next.protocol = {};
   for (const SecretKeys& secret : keys) {

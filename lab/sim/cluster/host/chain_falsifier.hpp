@@ -2,8 +2,8 @@
 #pragma once
 
 #include "lab/sim/cluster/group.hpp"
-#include "lab/sim/network/network.hpp"
 #include "lab/sim/crypto/memory_key_ring.hpp"
+#include "lab/sim/network/network.hpp"
 
 namespace breakwater::sim {
 
@@ -31,6 +31,7 @@ class ChainFalsifier {
 std::vector<SecretKeys> all_keys_of(const MemoryKeyRing& ring);
 // Forges a reconfiguration from `chain_entry` to the members of `next`, with the votes of all members whose keys are
 // among `keys`.
-Reconfiguration forge_reconfiguration(const ChainEntry& chain_entry, Configuration next, const std::vector<SecretKeys>& keys);
+Reconfiguration forge_reconfiguration(const ChainEntry& chain_entry, Configuration next,
+                                      const std::vector<SecretKeys>& keys);
 
 }  // namespace breakwater::sim

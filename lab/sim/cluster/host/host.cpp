@@ -231,7 +231,8 @@ std::expected<void, std::string> Host::start_process() {
   if (auto admitted = p.host->admit(replica().group()); !admitted) return admitted;
   p.host->transport().listen();
 
-  p.parts.emplace(NodeParts{id(), group_.cluster(), *p.store, *p.host, *p.reconfigurator, p.log, p.metrics, *p.machine});
+  p.parts.emplace(
+      NodeParts{id(), group_.cluster(), *p.store, *p.host, *p.reconfigurator, p.log, p.metrics, *p.machine});
   p.node.emplace(*p.parts);
   p.node->on_throttle([this](const Principal& sender) { check_throttled(sender.is_replica, sender.id); });
   p.host->plugin()->attach(*p.node, *p.parts);

@@ -1,4 +1,5 @@
-// One machine of a simulated cluster: a disk, keys and a clock. It is the second driver of the Node that a process runs.
+// One machine of a simulated cluster: a disk, keys and a clock. It is the second driver of the Node that a process
+// runs.
 #pragma once
 
 #include <deque>
