@@ -193,7 +193,7 @@ class Bookings(ApiTest):
         self.cluster.dir.rename(self.cluster.tmp / "former")
         self.cluster.launch()
         (self.cluster.tmp / "former/gateway-token").rename(self.cluster.dir / "gateway-token")
-        self.assertEqual(self.put(503, 1), "no_key")
+        self.assertEqual(self.put(503, 1), "bad_config")
         for path in ("/readyz", "/metrics", "/receipt"):
             self.assertEqual(self.exchange("GET", path)[0], 503, path)
         self.assertEqual([event["type"] for event in self.changes()], ["opened"])
