@@ -5,7 +5,7 @@
 
 #include "admin/files.hpp"
 #include "bench/live/attack.hpp"
-#include "bench/live/work_meter.hpp"
+#include "bench/live/group_meter.hpp"
 
 namespace breakwater {
 

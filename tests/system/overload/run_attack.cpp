@@ -9,8 +9,8 @@
 
 #include "admin/process/live_group.hpp"
 #include "bench/live/case_cluster.hpp"
+#include "bench/live/group_meter.hpp"
 #include "bench/live/load.hpp"
-#include "bench/live/work_meter.hpp"
 #include "lab/live/fault_commands.hpp"
 
 namespace breakwater::overload {

@@ -1,4 +1,4 @@
-#include "bench/live/work_meter.hpp"
+#include "bench/live/group_meter.hpp"
 
 #include <unistd.h>
 
