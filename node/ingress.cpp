@@ -86,8 +86,9 @@ bool Node::take_hint(const Sender& sender, const Principal& principal, ByteView 
 
   WorkMeter meter;
   on_hint(sender, *hint);
-  const std::size_t answer_bytes = std::holds_alternative<Echo>(*hint) ? frame.size() : 0;
-  admission_queue_.drain(principal, InputWork::measured(frame.size(), meter, answer_bytes), now_ns);
+  const bool is_echo = std::holds_alternative<Echo>(*hint);
+  has_news_ |= !is_echo;
+  admission_queue_.drain(principal, InputWork::measured(frame.size(), meter, is_echo ? frame.size() : 0), now_ns);
   return true;
 }
 
@@ -128,6 +129,7 @@ void Node::on_flood(const Principal& principal, std::int64_t time_ns) {
 }
 
 void Node::on_frame(const Principal& principal, const Input& input) {
+  has_news_ = true;
   const NetSender& sender = parts_.host.message_sender();
   const std::uint64_t answered = sender.answer_bytes();
   WorkMeter meter;
@@ -208,6 +210,7 @@ bool Node::submit(VerificationPool::Entry entry) {
 void Node::submit_verified() {
   for (auto entries = pool_.take(); !entries.empty(); entries = pool_.take()) {
     for (VerificationPool::Entry& entry : entries) {
+      has_news_ = true;
       const Principal client = Principal::of(entry.request->client);
       const std::uint64_t answered = parts_.host.message_sender().answer_bytes();
       const bool has_left = parts_.reconfigurator.member_role() == MemberRole::leaves;

@@ -159,8 +159,12 @@ bool Node::is_ready_to_stop() {
 
 Node::Clock::time_point Node::wake_time() const {
   if (has_input()) return {};
-  const std::chrono::microseconds of_engine(replica_.wake_time_us());
-  return std::min({next_tick_, transport().due(), of_engine.count() > 0 ? Clock::time_point(of_engine) : next_tick_});
+  return std::min({next_tick_, transport().due(), engine_wake_time()});
+}
+
+Node::Clock::time_point Node::engine_wake_time() const {
+  const std::chrono::microseconds time(replica_.wake_time_us());
+  return time.count() > 0 ? Clock::time_point(time) : Clock::time_point::max();
 }
 
 void Node::receive(Clock::duration timeout) {
@@ -188,7 +192,7 @@ std::optional<NodeEnd> Node::act() {
   // would execute although its deadline has passed during the pause. One tick cannot make it suspect a peer.
   const bool was_paused = parts_.clocks.steady() - next_tick_ > kPauseTicks * tick_length_;
   const bool ticks_first = was_paused && is_leading(replica_.status().role);
-  if (!ticks_first) {
+  if (!ticks_first && (has_news_ || parts_.clocks.steady() >= engine_wake_time())) {
     if (auto done = perform(); !done) return end_after(done.error());
   }
 
@@ -242,6 +246,7 @@ void Node::account(const Principal& principal, const InputWork& work, bool was_u
 }
 
 std::expected<void, StoreError> Node::perform() {
+  has_news_ = false;
   const auto now_us = static_cast<std::uint64_t>(nanoseconds(parts_.clocks.steady().time_since_epoch()) / 1000);
   replica_.set_timing({.round_trip_us = timing_estimator_.round_trip_us(),
                        .has_slow_disk = parts_.metrics.disk().is_slow(),

@@ -132,6 +132,7 @@ class Node final : private ReplicaObserver {
   bool serve(Clock::time_point end);
   void charge(const Principal& principal, bool was_useful);
   void account(const Principal& principal, const InputWork& work, bool was_useful);
+  Clock::time_point engine_wake_time() const;
   bool tick_is_due(bool drained);
   std::expected<void, StoreError> tick();
   void watch_links();
@@ -150,6 +151,7 @@ class Node final : private ReplicaObserver {
   Clock::time_point configuration_since_;
   Clock::duration tick_length_;
   Clock::time_point next_tick_;
+  bool has_news_ = false;   // the replica has had input since its effects were last performed
   bool is_drained_ = true;  // the last receive() has left no input for another round
   std::uint32_t drain_rounds_ = 0;
   EventLog events_;

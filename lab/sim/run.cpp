@@ -73,6 +73,13 @@ bool Run::advance(std::uint64_t until_ms) {
   return !found_;
 }
 
+bool Run::advance_until(const std::function<bool()>& holds, std::uint64_t limit_ms) {
+  const std::uint64_t end = world_.now_ms() + limit_ms;
+  while (!holds() && world_.now_ms() < end && advance(world_.now_ms() + kTickMs)) {
+  }
+  return holds();
+}
+
 void Run::end_faults() {
   check_stores();
   if (!found_) world_.faults().end();
@@ -85,7 +92,6 @@ void Run::check_recovery() {
     advance(world_.now_ms() + kTransferMs);
   } else {
     check_liveness();
-    if (!found_ && world_.faults().counts().contains("hostile-frame")) check_calls_under_attack();
     if (!found_ && o.may_change && !o.reconfiguration_schedule) change_once_more();
     check_stores();
   }
@@ -108,20 +114,36 @@ std::uint64_t Run::call_bound_ms() const {
   return ticks * kTickMs + static_cast<std::uint64_t>(RetransmissionTimer::kMaxFirstTimeout.count());
 }
 
-// The links and clocks of the correct parties are sound, and the liars go on. A call of each client that has a process,
-// and one of a new process, must end within the bound.
-void Run::check_calls_under_attack() {
+// The links and clocks of the correct parties are sound, and the liars go on. The calls of a gateway that starts now
+// must execute within the bound, and after a flood a request of each client too. Every correct member must then catch
+// up.
+void Run::check_progress_under_attack() {
   const auto sample = world_.options().own_service.sample_command;
   const std::vector<Bytes> commands{sample != nullptr ? to_bytes(sample(0)) : booking::encode(booking::Cancel{"none"})};
-  for (std::uint32_t client = 0; client <= kDesks; ++client) world_.clients().submit_commands(client, commands);
-  world_.clients().submit_anew(1, commands);
+  world_.clients().call_through_gateway(1, commands, 3, call_bound_ms());
+  for (std::uint32_t client = 0; client <= kDesks && world_.faults().counts().contains("flood"); ++client)
+    world_.clients().submit_commands(client, commands);
 
-  const std::uint64_t end = world_.now_ms() + call_bound_ms();
-  while (!world_.all_answered() && world_.now_ms() < end && advance(world_.now_ms() + kTickMs)) {
+  if (!advance_until([&] { return world_.all_answered(); }, call_bound_ms()) && !found_) {
+    found_ =
+        Violation{"bounded-wait", fmt::format("calls take longer than {} ms while the liars go on\n{}{}",
+                                              call_bound_ms(), world_.clients().unanswered(), describe_replicas())};
   }
-  if (found_ || world_.all_answered()) return;
-  found_ = Violation{"bounded-wait", fmt::format("calls take longer than {} ms while the liars go on\n{}{}",
-                                                 call_bound_ms(), world_.clients().unanswered(), describe_replicas())};
+
+  const SequenceNumber reached = executed_by_members().second;
+  if (!advance_until([&] { return executed_by_members().first >= reached; }, liveness_timeout_ms()) && !found_)
+    found_ = Violation{"bounded-wait", "a correct replica stays behind while the liars go on\n" + describe_replicas()};
+  world_.faults().end_streams();
+}
+
+// Returns the least and the most that the correct members have executed.
+std::pair<SequenceNumber, SequenceNumber> Run::executed_by_members() {
+  std::pair range(SequenceNumber(UINT64_MAX), SequenceNumber(0));
+  for (const auto& [id, member] : world_.group().history().latest().configuration.replicas) {
+    if (const Host& host = world_.host(id.value); host.is_up() && !host.is_faulty(member))
+      range = {std::min(range.first, host.replica().executed()), std::max(range.second, host.replica().executed())};
+  }
+  return range;
 }
 
 // Checks that former liars work again: with f replicas down, the group must decide more slots than a log window holds.
@@ -150,24 +172,18 @@ void Run::change_once_more() {
 }
 
 std::optional<std::string> Run::await_answers() {
-  const std::uint64_t end = world_.now_ms() + liveness_timeout_ms();
-  while (!world_.all_answered() && world_.now_ms() < end && advance(world_.now_ms() + kTickMs)) {
-  }
-  if (world_.all_answered()) return std::nullopt;
+  if (advance_until([&] { return world_.all_answered(); }, liveness_timeout_ms())) return std::nullopt;
   return fmt::format("not every request is answered\n{}{}", world_.clients().unanswered(), describe_replicas());
 }
 
 void Run::check_liveness() {
   const std::uint64_t limit_ms = liveness_timeout_ms();
-  const std::uint64_t operator_deadline = world_.now_ms() + kLastAttempts * limit_ms;
-  while (!world_.group_changes().are_done() && world_.now_ms() < operator_deadline &&
-         advance(world_.now_ms() + kTickMs)) {
-  }
-  if (!found_ && !world_.group_changes().are_done())
+  if (!advance_until([&] { return world_.group_changes().are_done(); }, kLastAttempts * limit_ms) && !found_)
     found_ = Violation{"liveness", "an operator still waits\n" + describe_replicas()};
-  const std::uint64_t end = world_.now_ms() + limit_ms;
   if (const auto missing = await_answers(); missing && !found_) found_ = Violation{"liveness", *missing};
-  while (!converged() && world_.now_ms() < end + limit_ms && advance(world_.now_ms() + 10 * kTickMs)) {
+  if (!found_ && world_.faults().has_streams()) check_progress_under_attack();
+  const std::uint64_t end = world_.now_ms() + limit_ms;
+  while (!converged() && world_.now_ms() < end && advance(world_.now_ms() + 10 * kTickMs)) {
   }
   if (!found_ && !converged())
     found_ = Violation{"liveness", "the correct replicas do not reach the same state\n" + describe_replicas()};

@@ -44,7 +44,9 @@ class Run {
  private:
   std::uint64_t liveness_timeout_ms() const;
   std::uint64_t call_bound_ms() const;
-  void check_calls_under_attack();
+  bool advance_until(const std::function<bool()>& holds, std::uint64_t limit_ms);
+  void check_progress_under_attack();
+  std::pair<SequenceNumber, SequenceNumber> executed_by_members();
   void change_once_more();
   void check_liveness();
   void check_former_byzantine();

@@ -140,6 +140,7 @@ constexpr FaultForm kFaultForms[] = {
     {FaultKind::leak_keys, "leak-keys", "", "", ""},
     {FaultKind::late_attempt, "late-attempt", "replica", "", "seed"},
     {FaultKind::hostile_frames, "hostile-frames", "replica", "", "seed"},
+    {FaultKind::flood, "flood", "replica", "", "seed"},
     {FaultKind::stall, "stall", "replica", "", "which"},
     {FaultKind::step_clocks, "step-clocks", "", "", "by_ms"},
 };

@@ -11,9 +11,8 @@ void Attacker::replay_old(std::uint64_t how_many) {
   }
 }
 
-void Attacker::start_stream(Host& host, std::uint64_t seed) {
-  Host* const liar = host.is_byzantine() ? &host : nullptr;
-  context_.note(streams_.emplace_back(context_, group_, network_, hosts_, clients_, liar, seed).describe());
+void Attacker::start_stream(const FaultEvent& fault) {
+  context_.note(streams_.emplace_back(context_, group_, network_, hosts_, clients_, fault).describe());
 }
 
 // Sends a hostile request. The two Byzantine clients share no key with a correct one, so they harm only themselves.

@@ -6,7 +6,7 @@
 
 namespace breakwater::sim {
 
-// Each method but tick() carries out one FaultKind. Its argument is FaultEvent::value.
+// It carries out some of the FaultKinds. A number among the arguments is FaultEvent::value.
 class Attacker {
  public:
   Attacker(Context& context, const Group& group, Network& network, Hosts& hosts, Clients& clients)
@@ -16,9 +16,13 @@ class Attacker {
   void act_as_byzantine_client(std::uint64_t how);
   void impersonate(std::uint64_t how);
   void leak_keys();
-  void start_stream(Host& host, std::uint64_t seed);
+  void start_stream(const FaultEvent& fault);
+  bool has_streams() const { return !streams_.empty() && !have_streams_ended_; }
+  void end_streams() { have_streams_ended_ = true; }
 
-  void tick() { std::ranges::for_each(streams_, &Stream::tick); }
+  void tick() {
+    if (!have_streams_ended_) std::ranges::for_each(streams_, &Stream::tick);
+  }
 
  private:
   Context& context_;
@@ -27,6 +31,7 @@ class Attacker {
   Hosts& hosts_;
   Clients& clients_;
   std::uint64_t byzantine_requests_ = 0;
+  bool have_streams_ended_ = false;
   std::deque<Stream> streams_;  // they outlast the other faults
 };
 

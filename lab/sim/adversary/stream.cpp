@@ -15,36 +15,44 @@ constexpr std::size_t kMaxBytesPerTick = std::size_t{2} << 20, kMaxArchiveBytes 
 
 }  // namespace
 
-Stream::Stream(Context& context, const Group& group, Network& network, Hosts& hosts, Clients& clients, Host* liar,
-               std::uint64_t seed)
+Stream::Stream(Context& context, const Group& group, Network& network, Hosts& hosts, Clients& clients,
+               const FaultEvent& fault)
     : context_(context),
       group_(group),
       network_(network),
       hosts_(hosts),
       clients_(clients),
-      liar_(liar),
-      random_(seed),
-      forger_(group, network, clients, liar, seed + 1) {
+      fault_(fault.kind),
+      liar_(hosts[fault.host].is_byzantine() ? &hosts[fault.host] : nullptr),
+      random_(fault.value),
+      forger_(group, network, clients, liar_, fault.value + 1) {
   kind_ = random_.next();
-  sends_requests_ = liar == nullptr && random_.percent(40);
-  is_for_client_port_ = liar != nullptr && random_.percent(50);
+  sends_requests_ = liar_ == nullptr && random_.percent(40);
+  is_for_client_port_ = liar_ != nullptr && random_.percent(50);
   if (random_.percent(60) && !sends_requests_) victim_ = random_.next();
   has_other_settings_ = random_.percent(10);
   repeats_frame_ = random_.percent(50);
 
-  // Requests that execute are slow to simulate, so they come in larger steps.
+  draw_pace();
+  for (std::size_t i = 0; sends_requests_ && i <= hosts.size(); ++i) versions_.push_back(draw_version());
+}
+
+// Requests that execute are slow to simulate, so they come in larger steps.
+void Stream::draw_pace() {
+  const std::uint64_t lasts = random_.below(4);
+  ends_ms_ = lasts >= 2 ? UINT64_MAX : context_.now_ms() + kTickMs + (lasts == 0 ? 0 : random_.below(5000));
+  every_ticks_ = sends_requests_ ? 100 : 20;
+  if (fault_ != FaultKind::flood) return;
+
   burst_ = std::uint64_t{1} << random_.below(victim_ || sends_requests_ ? 4 : 1);
   every_ticks_ = (sends_requests_ ? 5 : 1) * (random_.percent(70) ? 1 : 5);
-  if (random_.percent(30)) padded_bytes_ = kMaxBytesPerTick / 8 >> random_.below(6);
-  const std::uint64_t lasts = random_.below(4);
-  ends_ms_ = lasts >= 2 ? UINT64_MAX : context.now_ms() + kTickMs + (lasts == 0 ? 0 : random_.below(5000));
-
-  for (std::size_t i = 0; sends_requests_ && i <= hosts.size(); ++i) versions_.push_back(draw_version());
+  if (random_.percent(40)) padded_bytes_ = kMaxBytesPerTick / 8 >> random_.below(6);
 }
 
 Stream::Version Stream::draw_version() {
   constexpr std::size_t kMostCommands = kMaxRequestBodyBytes / kMaxCommandBytes - 1;
-  const std::size_t commands = std::array<std::size_t, 3>{0, 1, kMostCommands}[random_.below(3)];
+  const std::size_t commands =
+      std::array<std::size_t, 3>{0, 1, kMostCommands}[random_.below(fault_ == FaultKind::flood ? 3 : 2)];
   return {commands, random_.percent(50) ? 0 : random_.below(30), random_.percent(85)};
 }
 
@@ -70,9 +78,14 @@ const Frame& Stream::next_frame(bool is_for_client, std::uint32_t settings_check
     Bytes bytes = forger_.forge(kind_, is_for_client);
     // New frames are padded only now and then, because that takes the simulator longer than it takes the victim.
     if (repeats_frame_ || random_.percent(5)) bytes.resize(std::max(bytes.size(), padded_bytes_));
+    // Whatever a client sends in its own name is its request.
+    const auto decoded = liar_ == nullptr ? decode_client_frame(bytes) : std::unexpected(RejectReason::unknown_client);
+    const RequestPtr* const request = decoded ? std::get_if<RequestPtr>(&*decoded) : nullptr;
+    if (request != nullptr && is_byzantine_client((*request)->client) && context_.observer != nullptr)
+      context_.observer->submitted(**request);
     frame_ = {std::make_shared<const Bytes>(std::move(bytes)), settings_checksum + (has_other_settings_ ? 1 : 0)};
   }
-  context_.took_effect(FaultKind::hostile_frames);
+  context_.took_effect(fault_);
   return *frame_;
 }
 
@@ -136,7 +149,7 @@ void Stream::send_requests(ClientId client) {
       context_.scheduler.after(version.delay_ms,
                                [this, client, to = host.id(), frame] { clients_.send_frame(client, to, frame); });
     }
-    context_.took_effect(FaultKind::hostile_frames);
+    context_.took_effect(fault_);
   }
 }
 

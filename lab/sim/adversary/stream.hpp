@@ -8,9 +8,10 @@ namespace breakwater::sim {
 // One move of the adversary. A seed decides the victims, the frames, their size and their pace.
 class Stream {
  public:
-  // The sender is `liar`, a Byzantine host. If that is null, all Byzantine clients send.
-  Stream(Context& context, const Group& group, Network& network, Hosts& hosts, Clients& clients, Host* liar,
-         std::uint64_t seed);
+  // `fault` is a FaultKind::hostile_frames or a FaultKind::flood. Its host sends if that is Byzantine, and otherwise
+  // all Byzantine clients do.
+  Stream(Context& context, const Group& group, Network& network, Hosts& hosts, Clients& clients,
+         const FaultEvent& fault);
 
   void tick();
   std::string describe() const;
@@ -27,6 +28,7 @@ class Stream {
   void send_as_replica();
   void send_as_clients();
   void send_requests(ClientId client);
+  void draw_pace();
   Version draw_version();
   bool is_victim(std::uint64_t index, std::uint64_t count) const { return !victim_ || *victim_ % count == index; }
 
@@ -35,7 +37,8 @@ class Stream {
   Network& network_;
   Hosts& hosts_;
   Clients& clients_;
-  Host* const liar_;
+  const FaultKind fault_;
+  Host* const liar_;  // null if the clients send
   Random random_;
   FrameForger forger_;
 

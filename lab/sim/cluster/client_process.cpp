@@ -45,6 +45,17 @@ void ClientProcess::call(const std::function<void(GroupClient&, Clock::time_poin
   wake();
 }
 
+void ClientProcess::queue_call(CallQueue::Attempt attempt, std::uint64_t timeout_ms) {
+  if (!calls_) {
+    calls_.emplace(
+        CallQueue::Options{std::chrono::milliseconds(timeout_ms), true, context_.options.own_service.make == nullptr});
+    calls_->on_connected(now());
+  }
+  const std::chrono::system_clock::time_point wall_clock(std::chrono::microseconds(kEpochUs + 1000 * now_ms()));
+  BW_ASSERT(calls_->prepare(attempt, now(), wall_clock) && calls_->add(attempt));
+  wake();
+}
+
 // The client may be reporting an outcome just now, so the next round destroys it.
 void ClientProcess::stop() {
   is_stopping_ = true;
@@ -56,6 +67,10 @@ Party::Clock::time_point ClientProcess::run_round() {
   if (!client_) return Clock::time_point::max();
   client_->receive(now());
   client_->drive(now());
+  if (calls_) {
+    for (CallQueue::Ended& ended : calls_->take_answers(*client_, now())) ended.done(std::move(ended.answer));
+    while (calls_->send_bundle(*client_, now())) client_->drive(now());
+  }
 
   const std::size_t configurations = client_->chain().entries().size();
   if (std::exchange(known_configurations_, configurations) != configurations && context_.observer != nullptr)
@@ -69,7 +84,7 @@ Party::Clock::time_point ClientProcess::run_round() {
       context_.report(
           {"no-innocent-throttled", fmt::format("{} drops the frames of replica {}, which is correct", name(), id)});
   }
-  return client_->wake_time();
+  return calls_ ? std::min(client_->wake_time(), calls_->wake_time(*client_, now())) : client_->wake_time();
 }
 
 std::shared_ptr<const Bytes> ClientProcess::outgoing(std::shared_ptr<const Bytes> frame) {

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "lab/sim/network/transports.hpp"
-#include "sdk/client/group_client.hpp"
+#include "sdk/client/call_queue.hpp"
 
 namespace breakwater::sim {
 
@@ -26,6 +26,9 @@ class ClientProcess final : public Party {
 
   // Runs `work` on the client, which is then driven. The caller guarantees is_running() for this and for client().
   void call(const std::function<void(GroupClient&, Clock::time_point now)>& work);
+  // Gives a call to the CallQueue that the library's Client has, and so a gateway. `timeout_ms` is that of its first
+  // call.
+  void queue_call(CallQueue::Attempt attempt, std::uint64_t timeout_ms);
   const GroupClient& client() const { return *client_; }
   bool is_running() const { return client_.has_value() && !is_stopping_; }
   // Ends the process. It reports no further outcome.
@@ -41,6 +44,7 @@ class ClientProcess final : public Party {
 
   const ClientId id_;
   Random random_;
+  std::optional<CallQueue> calls_;
   std::optional<GroupClient> client_;
   bool is_stopping_ = false;
   std::size_t known_configurations_ = 0;

@@ -157,6 +157,23 @@ std::size_t Clients::submit_anew(std::uint32_t client, const std::vector<Bytes>&
   return index;
 }
 
+void Clients::call_through_gateway(std::uint32_t client, const std::vector<Bytes>& commands, int count,
+                                   std::uint64_t timeout_ms) {
+  if (client_of(ClientId(client)).is_revoked) return;
+  ClientProcess& process = start_process(ClientId(client), SessionId(UINT16_MAX));
+  for (int i = 0; i < count; ++i) {
+    const std::string key = fmt::format("gateway-{}-{}", context_.now_ms(), i);
+    open_calls_[key] = "has no answer";
+    const auto done = [this, key](const breakwater::Client::Answer& answer) {
+      // A plan may fill the table of idempotency keys on purpose.
+      if (answer.status == breakwater::Client::Status::executed || answer.error == ErrorCode::idempotency_table_full)
+        open_calls_.erase(key);
+      else open_calls_[key] = fmt::format("has ended with {}", name_of(answer.error));
+    };
+    process.queue_call({commands, {key, std::nullopt}, done}, timeout_ms);
+  }
+}
+
 std::size_t Clients::add_submission(std::uint32_t client, const std::vector<Bytes>& commands) {
   Submission& submission = submissions_.emplace_back(ClientId(client), commands);
   submission.submitted_ms = context_.now_ms();
@@ -221,6 +238,7 @@ std::string Clients::unanswered() const {
                                                             : fmt::format("has {} replies", submission.replies.size());
     text += fmt::format("  {}: the command of {} ms {}\n", process->name(), submission.submitted_ms, state);
   }
+  for (const auto& [key, state] : open_calls_) text += fmt::format("  the call {} {}\n", key, state);
   return text;
 }
 

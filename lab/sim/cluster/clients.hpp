@@ -56,9 +56,14 @@ class Clients {
   // Submits through a new process of the client. The network loses that process's requests until `until_ms`.
   std::size_t submit_anew(std::uint32_t client, const std::vector<Bytes>& commands, std::uint64_t until_ms = 0);
 
+  // Makes `count` equal calls at once, each with an idempotency key, through a new process with a CallQueue. Each stays
+  // open until it has executed. They are no submissions.
+  void call_through_gateway(std::uint32_t client, const std::vector<Bytes>& commands, int count,
+                            std::uint64_t timeout_ms);
+
   const Submission& submission(std::size_t index) const { return submissions_[index]; }
   std::size_t submissions() const { return submissions_.size(); }
-  std::size_t open_submissions() const { return open_.size(); }
+  std::size_t open_submissions() const { return open_.size() + open_calls_.size(); }
   std::string unanswered() const;         // one line for each open submission
   std::uint64_t longest_wait_ms() const;  // among the unanswered submissions
 
@@ -118,7 +123,8 @@ class Clients {
   Hosts& hosts_;
   std::size_t answered_ = 0;
   std::deque<Submission> submissions_;
-  std::map<std::size_t, ClientProcess*> open_;  // by index: the process that has the submission
+  std::map<std::size_t, ClientProcess*> open_;     // by index: the process that has the submission
+  std::map<std::string, std::string> open_calls_;  // by idempotency key: why the call has not executed
   std::map<ClientId, Client> clients_;
   std::map<PublicKeys, SecretKeys> secrets_;  // of make_keys()
   // The requests without an outcome.

@@ -80,7 +80,8 @@ void Faults::apply(const FaultEvent& fault) {
       changes_.start({.by = operator_of(fault), .attempts = 1}, draw_proposal(clients_, fault.value));
       break;
     case FaultKind::leak_keys: return attacker_.leak_keys();
-    case FaultKind::hostile_frames: return attacker_.start_stream(host, fault.value);  // counted for each frame
+    case FaultKind::hostile_frames:
+    case FaultKind::flood: return attacker_.start_stream(fault);  // counted for each frame
     case FaultKind::stall: stall(host, static_cast<Stall>(fault.value % 4)); break;
     case FaultKind::step_clocks:
       for (Host& each : hosts_) each.condition().clock_skew_us = static_cast<std::int64_t>(fault.value);

@@ -17,6 +17,8 @@ class Faults {
   // Restarts every replica that can start. Ends partitions and message loss, fixes clocks, and cancels pending crashes.
   // Liars go on, and stalled connections stay as they are.
   void end();
+  bool has_streams() const { return attacker_.has_streams(); }
+  void end_streams() { attacker_.end_streams(); }  // of hostile frames
   const FaultCounts& counts() const { return context_.counts; }
 
   // Partitions the network: each host gets a side. It replaces earlier sides, and lasts until FaultKind::heal or end().

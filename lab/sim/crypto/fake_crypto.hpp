@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 
+#include "core/random.hpp"
 #include "core/work_meter.hpp"
 #include "crypto/hash/digest.hpp"
 #include "crypto/hash/digest_cache.hpp"
@@ -12,8 +13,8 @@
 
 namespace breakwater::sim {
 
-// Signs and verifies for all parties. Fake signatures are digests. Only sign() creates them, and an adversary's signer
-// signs only in its own name. One thread.
+// Signs and verifies for all parties. A fake signature is a quick hash. Only sign() creates them, and an adversary's
+// signer signs only in its own name. One thread.
 class FakeCrypto final : public SignatureChecker, public SignatureScheme {
  public:
   // If `real` is true, uses Ed25519 with keys derived from the cluster's id and the signer's name.
@@ -23,9 +24,11 @@ class FakeCrypto final : public SignatureChecker, public SignatureScheme {
   Signature sign(const Statement& statement) const {
     const auto bytes = statement.encode();
     if (real_) return key_of(statement.signer).sign(bytes);
+    Random mixer(0);
+    for (Reader in(bytes); in.remaining() > 0;)
+      mixer = Random(mixer.next() ^ (in.remaining() >= 8 ? in.u64() : in.u8()));
     Signature out;
-    const Digest low = hash("stand-in-signature", bytes);
-    std::copy(low.bytes.begin(), low.bytes.end(), out.bytes.begin());
+    for (std::uint8_t& byte : std::span(out.bytes).first(16)) byte = static_cast<std::uint8_t>(mixer.next());
     return out;
   }
   bool verifies(const SignedStatement& s) const override {

@@ -44,8 +44,9 @@ enum class FaultKind : std::uint8_t {
   // Only in plans with callers. `value` seeds the call, and `host` may be the replica that holds its first attempt.
   late_attempt,  // a caller gives up on an attempt and calls again; the first attempt arrives later
 
-  // Only in hostile plans.
+  // Only in hostile plans. The first two outlast the other faults.
   hostile_frames,  // it begins to send any frames to anybody; the lying clients do if it is correct. `value` is the
+  flood,           // the same, with many more frames and bytes
                    // seed.
   stall,           // open connections carry nothing more, and stay open; `value` is a Stall
   step_clocks,     // every wall clock is off by `value` us (two's complement) from now
@@ -54,14 +55,14 @@ enum class FaultKind : std::uint8_t {
 // Which connections FaultKind::stall hits.
 enum class Stall : std::uint8_t { of_one_host, between_hosts, of_clients, all };
 inline constexpr std::size_t kDrawnFaultKinds = 25;
-inline constexpr std::size_t kFaultKinds = 33;
+inline constexpr std::size_t kFaultKinds = 34;
 inline constexpr std::array<std::string_view, kFaultKinds> kFaultNames = {
     "crash",         "restart",      "crash-at-send", "crash-at-commit", "commit-error", "sync-error",
     "disk-full",     "bit-flip",     "disk-wiped",    "kill-all",        "pause",        "isolation",
     "partition",     "one-way-link", "clog",          "swizzled-clog",   "heal",         "old-replay",
     "clock-skew",    "clock-frozen", "lying-client",  "impersonation",   "slow-disk",    "thin-link",
     "rollback",      "disk-room",    "group-change",  "client-change",   "leaked-keys",  "late-attempt",
-    "hostile-frame", "stall",        "clock-step"};
+    "hostile-frame", "flood",        "stall",         "clock-step"};
 
 // One fault at one moment of a plan. A host's number is its replica's id; second processes (twins) follow the others.
 struct FaultEvent {

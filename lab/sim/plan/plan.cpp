@@ -19,7 +19,8 @@ namespace {
 constexpr std::uint64_t kFaultPhaseMs = 16'000;
 constexpr std::uint64_t kTimeoutTicks = 50, kTimeoutCapTicks = 800;
 constexpr std::uint64_t kColludersEvery = 16;  // in Profile::mixed, one seed in this many gets f+1 liars that collude
-constexpr std::uint64_t kChangesEvery = 8, kRetriesEvery = 5, kIntermittentEvery = 16, kHostileEvery = 7;
+constexpr std::uint64_t kChangesEvery = 8, kRetriesEvery = 5, kIntermittentEvery = 16, kHostileEvery = 3,
+                        kFloodEvery = 47;
 constexpr std::uint64_t kTwinPartitions = 8;  // ways to divide three replicas between the fourth's two processes
 constexpr std::uint64_t kTwinViews = 4;
 constexpr std::size_t kJobs = 2;  // the jobs that clients lease; few, so that clients compete for each
@@ -81,8 +82,9 @@ class Planner {
       if (plan_.options.hands_over) restart_in_turn();
     }
     if (!given_.byzantine.empty()) plan_.options.byzantine = given_.byzantine;
-    const bool hostile_too = (is_mixed || brutal_) && plan_.options.seed % kHostileEvery == 6;
-    const bool draws_hostility = (is_hostile || hostile_too) && !plan_.is_beyond_budget && !plan_.options.lies_end;
+    const bool hostile_too = (is_mixed || brutal_) && !calm && plan_.options.seed % kHostileEvery == 0;
+    const bool floods = is_hostile || ((is_mixed || brutal_) && plan_.options.seed % kFloodEvery == 6);
+    const bool draws_hostility = (floods || hostile_too) && !plan_.is_beyond_budget && !plan_.options.lies_end;
     if (draws_hostility) add_flooder();
     draw_commands();
     const bool changes_too = is_mixed && given_.byzantine.empty() && plan_.options.seed % kChangesEvery == 5;
@@ -92,7 +94,7 @@ class Planner {
     const bool retries_too = (is_mixed || brutal_) && !calm && plan_.options.seed % kRetriesEvery == 0;
     if ((is_retries || retries_too) && given_.own_service.make == nullptr && !plan_.is_beyond_budget)
       plan_late_attempts(plan_, kFaultPhaseMs);
-    if (draws_hostility) draw_hostility();
+    if (draws_hostility) draw_hostility(floods ? FaultKind::flood : FaultKind::hostile_frames);
     sort_by_time(plan_.faults);
     return std::move(plan_);
   }
@@ -195,10 +197,10 @@ class Planner {
     --budget_;
   }
 
-  void draw_hostility() {
+  void draw_hostility(FaultKind stream) {
     const std::map<std::uint32_t, std::string>& liars = plan_.options.byzantine;
     for (std::uint64_t left = random_.between(1, 4); left > 0; --left) {
-      FaultEvent fault{random_.below(kFaultPhaseMs / 2), FaultKind::hostile_frames, any_replica(), 0, random_.next()};
+      FaultEvent fault{random_.below(kFaultPhaseMs / 2), stream, any_replica(), 0, random_.next()};
       if (!liars.empty() && random_.percent(60))
         fault.host = std::next(liars.begin(), static_cast<std::ptrdiff_t>(random_.below(liars.size())))->first;
       plan_.faults.push_back(fault);
