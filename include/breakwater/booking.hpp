@@ -383,14 +383,15 @@ struct Acquire {
   bool operator==(const Acquire&) const = default;
 };
 
-// Extends the running lease with this token, from now. Coordinators and operators only. The result is a JobView.
+// Makes the running lease with this token end `ttl_seconds` from now, even if that is sooner than before. Coordinators
+// and operators only. The result is a JobView.
 struct Renew {
   std::string job;
   Token token = 0;
   std::optional<std::uint64_t> ttl_seconds;  // if absent, the same as last time
 
   static constexpr detail::Kind kKind{10, "renew", detail::Effect::fences_others, "job",
-                                      "extend a lease, counted from now"};
+                                      "make a lease end ttl seconds from now, even if that is sooner"};
   static void fields(auto& c, const auto& visit) {
     visit(detail::field("job"), c.job);
     visit(detail::field("token", "the fencing token from `acquire`"), c.token);
