@@ -78,6 +78,8 @@ class MetricsWriter : PrometheusWriter {
     put("", diagnosis_.liars_left ? std::to_string(*diagnosis_.liars_left) : "-1");
     begin("faults_tolerated", "gauge", "How many replicas of a healthy group may crash.");
     put("", quorums_.n - quorums_.live_quorum());
+    begin("agreed_time_ahead_seconds", "gauge", "How far agreed time is ahead of the replicas' clocks.");
+    put("", as_seconds(1e3 * static_cast<double>(diagnosis_.agreed_time_ahead_ms)));
     begin("configuration", "gauge", "The number of the group's latest configuration.");
     put(label("engine", configuration_.engine), configuration_.number);
   }

@@ -86,8 +86,10 @@ class Diagnoser {
     if (works) {
       if (findings_.empty() && spare != quorums_.n - quorums_.live_quorum())
         find("changing", {}, "not all replicas counted as voters just now", "run this command again");
+      const std::string state = is_time_ahead() ? "the group refuses deadlines before its agreed time, but decides"
+                                                : "the group works";
       return conclude(findings_.empty() ? Verdict::healthy : Verdict::degraded,
-                      "the group works, and survives " + margin_text(margin), margin);
+                      state + ", and survives " + margin_text(margin), margin);
     }
     if (probe == ProbeResult::not_tried && is_electing()) {
       find("changing", {}, "the replicas have no leader just now", "run this command again");
@@ -112,7 +114,8 @@ class Diagnoser {
             .open = verdict == Verdict::stuck ? open_slot() : std::nullopt,
             .findings = findings_,
             .distrusted = distrusted_,
-            .liars = byzantine_};
+            .liars = byzantine_,
+            .agreed_time_ahead_ms = agreed_time_ahead_ms()};
   }
   void count_as_byzantine(ReplicaId id, std::string why) {
     byzantine_.insert(id);
@@ -346,20 +349,38 @@ class Diagnoser {
     }
   }
 
-  // Checks agreed time, and this machine's clock, against the replicas' clocks, which may all agree and still be wrong.
-  void check_clocks() {
-    const std::uint64_t skew_ms = cluster_.config.protocol.max_clock_skew_ms;
+  std::uint64_t agreed_time_ahead_ms() const {
     GroupStatus in_sync = group_;
     std::erase_if(in_sync.reports, [&](const auto& report) { return group_.skewed_clocks.contains(report.first); });
-    if (const auto ahead_ms = in_sync.reached(quorums_, &StatusReport::agreed_time_ahead_ms); ahead_ms > skew_ms) {
-      find("clock", {},
-           fmt::format("agreed time is {} s ahead of the replicas' clocks, so holds and leases expire that much later",
-                       ahead_ms / 1000),
-           "on each host: timedatectl set-ntp true; agreed time never goes back, so it waits for the clocks");
+    return in_sync.reached(quorums_, &StatusReport::agreed_time_ahead_ms);
+  }
+  // A lying primary may propose a time that is the allowed skew ahead of a clock that is itself that much ahead.
+  bool is_time_ahead() const {
+    return agreed_time_ahead_ms() > 2 * std::uint64_t{cluster_.config.protocol.max_clock_skew_ms};
+  }
+
+  // Checks agreed time, and this machine's clock, against the replicas' clocks, which may all agree and still be wrong.
+  void check_clocks() {
+    if (is_time_ahead()) {
+      const std::uint64_t seconds = agreed_time_ahead_ms() / 1000;
+      find(
+          "clock", {},
+          fmt::format("agreed time is {} s ahead of the replicas' clocks; until they reach it, calls with an earlier "
+                      "deadline are refused, and no hold or lease expires",
+                      seconds),
+          fmt::format("if the clocks are behind, on each host: timedatectl set-ntp true. If they are right, wait {} s, "
+                      "or restore the group, which sets agreed time back: stop all replicas, run 'breakwater store "
+                      "export' for each, and then 'breakwater group restore plan' (docs/operations.md, \"A wrong "
+                      "clock\")",
+                      seconds));
     }
+
+    const std::uint64_t skew_ms = cluster_.config.protocol.max_clock_skew_ms;
     const auto differs = [&](const auto& clock) { return std::cmp_greater(std::abs(clock.second.count()), skew_ms); };
     if (std::ranges::count_if(group_.clocks_ahead, differs) >= quorums_.quorum) {
-      find("clock", {}, "the replicas' clocks differ from this machine's, so holds and deadlines end at the wrong time",
+      find("clock", {},
+           "the replicas' clocks differ from this machine's, so holds end at the wrong time, and calls from here "
+           "may be refused for their deadline",
            "here and on each host: timedatectl set-ntp true");
     }
   }

@@ -19,6 +19,7 @@ struct Diagnosis {
   std::vector<Finding> findings;
   std::map<ReplicaId, std::string> distrusted;  // replicas that the group cannot rely on, and why
   std::set<ReplicaId> liars;                    // those of them that count as Byzantine, not merely as failed
+  std::uint64_t agreed_time_ahead_ms = 0;       // of the replicas' clocks, as a weak quorum reports it
 };
 inline constexpr std::array<std::string_view, 6> kVerdictNames = {"healthy",     "degraded", "stuck",
                                                                   "cannot_tell", "forked",   "compromised"};

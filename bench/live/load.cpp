@@ -76,6 +76,13 @@ void BenchLoad::receive(Clock::time_point until) {
       failure_.emplace(fmt::format("the group does not accept a key under {}; see: {}",
                                    (cluster_.dir / "clients").string(), command_for(cluster_.dir, "client list")));
     }
+    // Under load, a call may miss its deadline in a queue. The first call has no such excuse.
+    if (answer.error == ErrorCode::call_too_old || answer.error == ErrorCode::deadline_too_far ||
+        (answer.error == ErrorCode::deadline_passed && opened_ == 0)) {
+      failure_.emplace(
+          fmt::format("the group refuses calls with {}, so its agreed time differs from this machine's clock; see: {}",
+                      name_of(answer.error), command_for(cluster_.dir, "doctor")));
+    }
     handler(answer);
   }
 }
@@ -139,7 +146,10 @@ void BenchLoad::open_next_voyage() {
        [this, is_retry](const Client::Answer& answer) {
          is_opening_ = false;
          const std::optional<booking::Result> result = answer.result();
-         if (!result && !options_.may_get_lies) return;
+         if (!result && !options_.may_get_lies) {
+           if (!is_retry && answer.status == Client::Status::not_sent) unclosed_.erase(opened_);
+           return;
+         }
          if (options_.may_get_lies || result->accepted ||
              (is_retry && result->reason == booking::Reason::voyage_exists)) {
            if (++opened_ > options_.max_voyages) close_voyage(opened_ - options_.max_voyages - 1);

@@ -167,7 +167,7 @@ void add_replica_notes(Lines& text, const ClusterDir& cluster, const StatusRepor
   constexpr std::uint64_t kReportThresholdMs = 60'000;
   if (ahead_ms > kReportThresholdMs) {
     note(fmt::format(
-        "agreed time is {} s ahead of its clock: until its clock catches up, no hold and no lease ends by itself",
+        "agreed time is {} s ahead of its clock; 'breakwater doctor' says what that means for calls and holds",
         ahead_ms / 1000));
   }
 }

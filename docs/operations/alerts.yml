@@ -86,6 +86,13 @@ groups:
         annotations:
           summary: "The clock of replica {{ $labels.replica }} is wrong."
           runbook: monitoring.md#breakwaterclockskewed
+      - alert: BreakwaterTimeAhead
+        expr: breakwater_agreed_time_ahead_seconds > 30
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Agreed time is ahead of the clocks, so calls with a deadline are refused."
+          runbook: monitoring.md#breakwatertimeahead
       - alert: BreakwaterVotesLate
         expr: sum by (instance, peer) (rate(breakwater_missed_votes_total[5m])) > 0 and on (instance, peer) label_replace(breakwater_up == 1, "peer", "$1", "replica", "(.*)")
         for: 10m

@@ -10,8 +10,10 @@
 #include "admin/interrupts.hpp"
 #include "admin/stores/proof_file.hpp"
 #include "gateway/api/reads.hpp"
+#include "gateway/api/responses.hpp"
 #include "gateway/dashboard/page.hpp"
 #include "gateway/group_monitor.hpp"
+#include "node/os/clocks.hpp"
 
 namespace breakwater::gateway {
 
@@ -124,9 +126,18 @@ HttpResponse BookingApi::readiness() {
   }
   for (const std::uint64_t slot = monitor_.state().slot;; std::this_thread::sleep_for(std::chrono::milliseconds(5))) {
     const feed::EmbeddedLearner::Progress now = read_replica_->learner().progress();
-    if (now.has_caught_up && now.span.last >= slot) return ready_response(now.span.last);
+    if (now.has_caught_up && now.span.last >= slot) return readiness_for_deadlines(now);
     if (std::chrono::steady_clock::now() > until) return read_replica_->stale_response();
   }
+}
+
+// A request that has executed may have had no deadline. The time of its slot shows whether one would be taken.
+HttpResponse BookingApi::readiness_for_deadlines(const feed::EmbeddedLearner::Progress& progress) const {
+  const AgreedTime clock = kSystemClocks.wall_time();
+  if (const std::uint64_t seconds = progress.time.seconds_ahead_of(clock)) return clock_response(seconds, "ahead of");
+  if (const std::uint64_t seconds = progress.time.seconds_behind(clock, kWriteProbeInterval + probe_timeout_))
+    return clock_response(seconds, "behind");
+  return ready_response(progress.span.last);
 }
 
 // Whether to send a test command (probe): the last success is too old, cluster.toml has changed, or no quorum is heard.
@@ -149,7 +160,8 @@ Client::Answer BookingApi::probe() {
 }
 
 bool BookingApi::expects_to_write() const {
-  return writer_ && !monitor_.state().has_failed && read_replica_->progress().hears_quorum && read_replica_->can_read();
+  return writer_ && !monitor_.state().has_failed && read_replica_->progress().hears_quorum &&
+         read_replica_->can_read() && read_replica_->progress().time.seconds_ahead_of(kSystemClocks.wall_time()) == 0;
 }
 
 void BookingApi::close_routes(const std::vector<std::string>& methods, const std::string& why) {

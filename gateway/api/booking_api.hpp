@@ -27,8 +27,9 @@ class BookingApi {
   const HttpResponse& refusal() const { return refusal_; }
   bool takes_writes() const { return writer_.has_value(); }
   WriteMonitor::State write_state() const { return monitor_.state(); }
-  // Answers /readyz: 200 if a request of the gateway's desk (the client that books) has just executed, and the local
-  // state includes it. Without a recent request, it sends a test command. It blocks; call it from one other thread.
+  // Answers /readyz: 200 if a request of the gateway's desk (the client that books) has just executed, the local
+  // state includes it, and agreed time fits this host's clock. Without a recent request, it sends a test command. It
+  // blocks; call it from one other thread.
   HttpResponse readiness();
   // True unless the gateway knows a reason why a write would fail. It sends nothing.
   bool expects_to_write() const;
@@ -40,6 +41,7 @@ class BookingApi {
   void open_clients(HttpServer& server, const Options& options);
   void on_execute(const OwnExecution& execution);
   void close_routes(const std::vector<std::string>& methods, const std::string& why);
+  HttpResponse readiness_for_deadlines(const feed::EmbeddedLearner::Progress& progress) const;
   bool needs_probe();
   Client::Answer probe();
 

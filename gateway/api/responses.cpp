@@ -164,12 +164,28 @@ HttpResponse write_response(const booking::Command& command, bool has_key, const
   return response;
 }
 
-HttpResponse failure_response(const Client::Answer& answer) {
+namespace {
+std::string clock_advice(std::uint64_t seconds, std::string_view direction) {
+  return fmt::format(
+      "the group's agreed time is {} s {} the gateway's clock, so calls with a deadline may be refused; "
+      "'breakwater doctor' on the gateway's host names the fix",
+      seconds, direction);
+}
+}  // namespace
+
+HttpResponse clock_response(std::uint64_t seconds, std::string_view direction) {
+  return unavailable("clock", clock_advice(seconds, direction));
+}
+
+HttpResponse failure_response(const Client::Answer& answer, std::uint64_t time_ahead_s) {
   const std::string reason(name_of(answer.error));
+  const std::string advice =
+      time_ahead_s > 0 ? clock_advice(time_ahead_s, "ahead of") : "if that is a surprise, check your clock";
   if (answer.error == ErrorCode::call_too_old)
     return problem(410, reason,
                    "the group no longer knows whether this call executed, and it will not execute now; read the "
-                   "booking or the change feed to find out");
+                   "booking or the change feed to find out; " +
+                       advice);
   if (answer.status != Client::Status::not_sent)
     return problem(504, "unknown", "the write may have executed, or still may; repeat it with the same headers");
   const auto not_now = [&](const char* why) {
@@ -182,13 +198,14 @@ HttpResponse failure_response(const Client::Answer& answer) {
     case ErrorCode::deadline_passed:
       return problem(
           412, reason,
-          fmt::format("the Breakwater-Deadline has passed, and {}; if that is a surprise, check your clock",
+          fmt::format("the Breakwater-Deadline has passed, and {}; {}",
                       answer.call.idempotency_key.empty() ? "this attempt did nothing"
-                                                          : "no attempt with this key and deadline has executed"));
+                                                          : "no attempt with this key and deadline has executed",
+                      advice));
     case ErrorCode::deadline_too_far:
       return problem(400, reason,
                      "the Breakwater-Deadline is more than the group's idempotency_window ahead, so this attempt did "
-                     "nothing; give an earlier deadline, or raise that setting");
+                     "nothing; check the clocks, give an earlier deadline, or raise that setting");
     case ErrorCode::idempotency_table_full: return not_now("the group cannot remember another Idempotency-Key now");
     case ErrorCode::overloaded: return not_now("too many requests wait");
     case ErrorCode::stopping: return not_now("the gateway is stopping");

@@ -22,7 +22,9 @@ HttpResponse not_found_response(booking::Reason reason, std::uint64_t slot);
 // The response to a write that has a result. It depends only on the arguments, so every retry gets the same response.
 HttpResponse write_response(const booking::Command& command, bool has_key, const booking::Result& result,
                             std::string_view owner, std::uint64_t slot);
-// The answer to a request that has no result.
-HttpResponse failure_response(const Client::Answer& answer);
+// The answer to a request that has no result. `time_ahead_s` is from GroupTime::seconds_ahead_of().
+HttpResponse failure_response(const Client::Answer& answer, std::uint64_t time_ahead_s = 0);
+// 503 for a gateway whose clock is far from the group's agreed time. `direction` is "ahead of" or "behind".
+HttpResponse clock_response(std::uint64_t seconds, std::string_view direction);
 
 }  // namespace breakwater::gateway

@@ -28,10 +28,10 @@ WriteMonitor::State WriteMonitor::state() const {
 void WriteMonitor::note_answer(const Client::Answer& answer) {
   const std::lock_guard lock(mutex_);
   state_.has_failed = answer.status != Client::Status::executed;
-  state_.proven_until = {};
-  if (state_.has_failed) return;
+  if (state_.has_failed) state_.proven_until = {};
+  if (state_.has_failed || answer.is_repeat) return;  // a repeat names the slot of its first attempt, which may be old
   state_.proven_until = std::chrono::steady_clock::now() + kWriteProbeInterval;
-  if (!answer.is_repeat) state_.slot = answer.slot.value;
+  state_.slot = answer.slot.value;
 }
 
 }  // namespace breakwater::gateway

@@ -9,6 +9,7 @@
 #include "gateway/api/request_fields.hpp"
 #include "gateway/api/responses.hpp"
 #include "gateway/http/body.hpp"
+#include "node/os/clocks.hpp"
 
 namespace breakwater::gateway {
 
@@ -208,7 +209,7 @@ class WriteHandler {
       return finish(write, problem(422, std::string(name_of(answer.error)),
                                    "a gateway with another --operator got this call first; ask it for the outcome"));
     }
-    if (!answer.result()) return finish(write, failure_response(answer));
+    if (!answer.result()) return finish(write, failure_response(answer, time_ahead_s()));
     send_as_operator(std::move(write));
   }
   void send_as_operator(Write write) const {
@@ -221,7 +222,7 @@ class WriteHandler {
   // Two refusals lead to another call. The group remembers them by idempotency key, so all retries take the same path.
   void on_answer(Write write, const Client::Answer& answer) const {
     const std::optional<booking::Result> result = answer.result();
-    if (!result) return finish(write, mark_repeat(failure_response(answer), answer.is_repeat));
+    if (!result) return finish(write, mark_repeat(failure_response(answer, time_ahead_s()), answer.is_repeat));
     if (result->reason == booking::Reason::not_permitted && write.may_escalate) {
       HttpResponse refusal = mark_repeat(response_to(write, *result, "", answer.slot.value), answer.is_repeat);
       return escalate(std::move(write), std::move(refusal));
@@ -244,6 +245,10 @@ class WriteHandler {
       if (!owner) return finish(later, failure_response({Client::Status::unknown}));
       finish(later, mark_repeat(response_to(later, result, *owner, slot), is_repeat));
     });
+  }
+
+  std::uint64_t time_ahead_s() const {
+    return context_.read_replica.learner().progress().time.seconds_ahead_of(kSystemClocks.wall_time());
   }
 
   std::optional<std::string> owner_name(const booking::Result& result) const {

@@ -247,9 +247,12 @@ class EmbeddedLearner::Worker final : public ReplicaObserver {
     if (sources.contradict) discard_history();
 
     const AgreedTime wall_time = kSystemClocks.wall_time();
+    const ProtocolSettings& protocol = reconfigurator.chain().latest().configuration.protocol;
     readings_ = {.group_slot = replica_->status().chosen.value,
                  .fetched_bytes = replica_->fetched_bytes(),
-                 .call_table_usage = replica_->application().call_table_usage(wall_time)};
+                 .call_table_usage = replica_->application().call_table_usage(wall_time),
+                 .time = {replica_->application().now(), std::uint64_t{protocol.max_clock_skew_ms} * 1000,
+                          idempotency_window_us(protocol.service)}};
     sync_.update({.sources = sources,
                   .quorums = reconfigurator.chain().latest().configuration.quorums(),
                   .is_paused = is_paused,
@@ -292,7 +295,7 @@ class EmbeddedLearner::Worker final : public ReplicaObserver {
   void ask_for_slot_if_needed(Clock::time_point now) {
     const std::optional<AgreedTime> expiry = bookings().next_expiry();
     const bool ends_hold = keeps_running_ && sync_.status().has_caught_up && sync_.status().is_connected && expiry &&
-                           *expiry < kSystemClocks.wall_time();
+                           *expiry <= std::max(kSystemClocks.wall_time(), readings_.time.agreed);
     if (!ends_hold && now - sync_.ahead_since() <= kRetryInterval) return;
 
     next_try_ = now + kRetryInterval;

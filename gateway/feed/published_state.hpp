@@ -1,6 +1,7 @@
 // All that an embedded learner's thread shares with other threads: the bookings, the clients' names, and its progress.
 #pragma once
 
+#include "gateway/feed/group_time.hpp"
 #include "gateway/feed/journal.hpp"
 #include "gateway/feed/locked_machine.hpp"
 #include "gateway/feed/state_snapshot.hpp"
@@ -34,6 +35,7 @@ struct ReplicaReadings {
   std::uint64_t group_slot = 0;     // the last decided slot, as the members report it
   std::uint64_t fetched_bytes = 0;  // the bytes that state transfer has fetched
   double call_table_usage = 0;      // see CallTable::usage()
+  GroupTime time = {};
   bool operator==(const ReplicaReadings&) const = default;
 };
 

@@ -132,6 +132,9 @@ BOOST_FIXTURE_TEST_CASE(clocks_that_agree_may_still_keep_holds_from_expiring, He
   BOOST_TEST(diagnose(health_check).findings.empty());  // one replica may lie
   report(1).agreed_time_ahead_ms = 3'600'000;
   BOOST_TEST(diagnose(health_check).findings.at(0).what.starts_with("agreed time is 3600 s ahead"));
+  BOOST_TEST(diagnose(health_check).findings.at(0).fix.contains("group restore plan"));
+  BOOST_TEST(diagnose(health_check).summary.contains("refuses deadlines"));
+  BOOST_TEST(diagnose(health_check).agreed_time_ahead_ms == 3'600'000u);
   report(1).agreed_time_ahead_ms = 0;
   for (std::uint32_t id = 0; id < 3; ++id) health_check.group.clocks_ahead[ReplicaId(id)] = -std::chrono::hours(1);
   BOOST_TEST(diagnose(health_check).findings.at(0).cause == "clock");
