@@ -188,6 +188,23 @@ void BookingMachine::expire_holds(const CommandContext& context) {
   }
 }
 
+// A hold that was due stays due, so the new group's first command ends it, and the change feed shows that. Any other
+// hold ends at most its length from now. That is never sooner than its owner could expect by a correct clock.
+bool BookingMachine::set_time_back(AgreedTime from, const CommandContext& context) {
+  for (const auto& [expires_us, id] : ByExpiry(holds_)) {
+    Booking booking = *bookings_.find(id);
+    const std::uint64_t seconds_left = is_over(booking, from) ? 0 : booking.hold_seconds;
+    end_hold(booking);
+    booking.expires_us = std::min(expires_us, context.now.value + seconds_left * kSecond);
+    begin_hold(booking);
+    bookings_.save(booking);
+  }
+
+  tombstones_.keep_unexpired(from, context.now.plus(idempotency_window_us(context.settings)), context);
+  control_.set_time_back(from, context.now);
+  return true;
+}
+
 bool BookingMachine::is_hold_length(std::uint64_t seconds, const CommandContext& context) {
   return seconds > 0 && seconds <= context.settings.get(kMaxHoldSeconds);
 }

@@ -49,6 +49,7 @@ class BookingMachine final : public StateMachine {
   bool only_reads(ByteView command) const override;
   Applied read(ByteView command, const CommandContext& context) const override;
   bool is_overdue(AgreedTime now) const override;
+  bool set_time_back(AgreedTime from, const CommandContext& context) override;
   std::vector<Bytes> take_changed() override;
   std::optional<Bytes> leaf(ByteView key) const override;
   bool load_leaf(ByteView key, ByteView value) override;

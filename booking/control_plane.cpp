@@ -146,6 +146,13 @@ void ControlPlane::fence_all() {
   changed_.insert(epoch_key());
 }
 
+void ControlPlane::set_time_back(AgreedTime from, AgreedTime to) {
+  for (auto& [name, job] : jobs_) {
+    job.expires_us = runs(job, from) ? std::min(job.expires_us, to.value + job.ttl_seconds * 1'000'000) : 0;
+    changed_.insert(job_key(name));
+  }
+}
+
 // --- leaves
 
 bool ControlPlane::owns(ByteView key) {

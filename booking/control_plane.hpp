@@ -18,7 +18,7 @@ namespace breakwater::booking {
 //   nobody else has acquired the job. Any other token gives `stale_token`, including one that was never granted.
 // - `acquire` grants the job's next token. While a lease runs, it gives `lease_held`, even to the lease's own holder
 // (`candidate`): two processes with the same name must never share a token.
-// - `renew` counts from now. Without a ttl, it uses the previous ttl.
+// - `renew` counts from now, so a short ttl can end the lease sooner. Without a ttl, it uses the previous ttl.
 // - An epoch that differs from the expected one gives `stale_epoch`.
 // - A ttl of 0 or above kMaxTtlSeconds gives `malformed`. So does exceeding the limit on jobs or shards.
 // - In a restored group, each new token and epoch is above the floor that the restore has set.
@@ -44,6 +44,8 @@ class ControlPlane {
   void raise_floor(std::uint64_t floor);
   // Ends all leases and raises all epochs, as slots lost in the restore may have done so. Shards keep their owners.
   void fence_all();
+  // See StateMachine::set_time_back(). A lease that still ran at `from` ends at most its ttl after `to`.
+  void set_time_back(AgreedTime from, AgreedTime to);
 
   // The state as Merkle leaves; see StateMachine. owns() is true for any key with our prefixes, even a malformed one.
   static bool owns(ByteView key);

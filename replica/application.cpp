@@ -167,6 +167,30 @@ void Application::enter(const ChainEntry& chain_entry) {
   protocol_version_ = chain_entry.configuration.protocol_version;
 }
 
+bool Application::set_time_back(AgreedTime to, std::span<const BatchPtr> batches) {
+  const AgreedTime from = now_;
+  CommandContext at_start = context_of(ClientId());
+  at_start.now = to;
+  if (!machine_.set_time_back(from, at_start)) return false;
+  calls_.set_time_back(from, at_start);
+  now_ = to;
+  now_changed_ = true;
+
+  for (const BatchPtr& batch : batches) {
+    for (const RequestPtr& request : batch->requests) {
+      const CommandContext context = context_of(request->client);
+      const auto commands = decode_commands(request->body);
+      BW_ASSERT(commands);
+      for (std::span<const ByteView> rest = *commands; !rest.empty();) {
+        const std::optional<CallHeader> header = call_at(rest);
+        if (header) calls_.keep_refusing({*header, rest.subspan(1, header->commands), context}, from, context);
+        rest = rest.subspan(header ? 1 + header->commands : 1);
+      }
+    }
+  }
+  return true;
+}
+
 CommandContext Application::context_of(ClientId id) const {
   const ClientEntry* client = group_.client(id);
   return {id, client == nullptr ? ClientRole::writer : client->role, now_, kMaxExtraWork, settings_, protocol_version_};

@@ -161,6 +161,29 @@ void CallTable::remember(const Attempt& attempt, const CommandContext& context, 
   (is_full ? reserve_ : records_).add(*attempt.key, record.bytes(), expiry, context);
 }
 
+// The other records keep their expiry, because it must outlast a deadline that the record does not name.
+void CallTable::set_time_back(AgreedTime from, const CommandContext& context) {
+  for (ExpiringTable* table : {&records_, &reserve_, &far_deadlines_})
+    table->keep_unexpired(from, AgreedTime(UINT64_MAX), context);
+  windows_.set_time_back(context.now);
+  are_windows_changed_ = true;
+}
+
+void CallTable::keep_refusing(const Attempt& attempt, AgreedTime from, const CommandContext& context) {
+  if (!attempt.key || attempt.deadline < context.now || !is_late(attempt.deadline, from)) return;
+  const AgreedTime expiry = attempt.deadline.plus(idempotency_window_us(context.settings));
+  auto known = records_.find(*attempt.key, context.now);
+  if (!known) known = reserve_.find(*attempt.key, context.now);
+  if (known && known->expiry >= expiry) return;
+  // A deadline from a wrong clock may be a year ahead. Such records must leave room for the calls of that year.
+  if (is_too_far(attempt.deadline, context) && !records_.has_room(capacity_of(context) / 2, context)) return;
+
+  Writer record;
+  if (known) record.raw(known->value);
+  else record.raw(attempt.fingerprint.view().first(kFingerprintBytes)).raw(encode(CallResult{CallStatus::too_old}));
+  records_.add(*attempt.key, record.bytes(), expiry, context);
+}
+
 double CallTable::usage(const ServiceSettings& settings, AgreedTime now) const {
   return records_.usage(settings.get(kIdempotencyTableBytes), now);
 }

@@ -32,6 +32,13 @@ class CallTable {
   // `result` is the encoded CallResult for later attempts.
   void remember(const Attempt& attempt, const CommandContext& context, ByteView result);
 
+  // For a restore that sets agreed time back, from `from` to the time of the context (docs/protocol.md, "Wrong
+  // clocks"). Drops the records that had expired. Then call keep_refusing() for each attempt in the old group's last
+  // slots.
+  void set_time_back(AgreedTime from, const CommandContext& context);
+  // If the attempt's deadline had passed at `from` and lies ahead again, makes sure that its call does not execute.
+  void keep_refusing(const Attempt& attempt, AgreedTime from, const CommandContext& context);
+
   // How near the busiest client is to its limit: 0 in an empty table, and 1 when only its follow-ups still run.
   double usage(const ServiceSettings& settings, AgreedTime now) const;
 

@@ -19,6 +19,12 @@ void WindowHistory::note_deadline(AgreedTime deadline) {
   last = std::max(last, deadline);
 }
 
+// It is as if those calls had executed under a window of zero.
+void WindowHistory::set_time_back(AgreedTime to) {
+  first_slot_ = std::min(first_slot_, to);
+  last_deadlines_[0] = std::max(last_deadlines_[0], to);
+}
+
 bool WindowHistory::may_have_forgotten(AgreedTime deadline, AgreedTime now) const {
   if (deadline < first_slot_ || now <= deadline) return false;
   const std::uint64_t age_us = now.value - deadline.value;

@@ -19,6 +19,8 @@ class WindowHistory {
   bool note(std::uint64_t window_us, AgreedTime before, AgreedTime now);
   // Notes a deadline that was accepted under the present window. Only needed if it is more than one window ahead.
   void note_deadline(AgreedTime deadline);
+  // Agreed time goes back to `to`. The table may already have forgotten any call with a deadline up to that time.
+  void set_time_back(AgreedTime to);
   AgreedTime first_slot() const { return first_slot_; }
   // Whether a call with this deadline may have executed, and have expired from the table since.
   bool may_have_forgotten(AgreedTime deadline, AgreedTime now) const;

@@ -144,6 +144,7 @@ ExportFile export_sound(const ClusterDir& cluster, const ExportedStore& source, 
     if (!file && is_last_attempt) throw UserError(file.error());
     if (!file) continue;
     file->origin = origin;
+    audit::add_earlier_slots(store, chain, kSystemClocks.wall_time(), *file);
     return std::move(*file);
   }
 }

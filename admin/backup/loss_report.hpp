@@ -12,6 +12,7 @@ struct MergedExports {
   audit::LongestHistory history;
   audit::Survivors survivors;
   bool group_answers = false;  // the old group was asked, and still runs
+  AgreedTime first_time = {};  // the agreed time in `history.leaves`; below `history.time` if it was set back
 };
 
 struct LossReport {

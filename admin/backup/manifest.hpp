@@ -12,6 +12,7 @@ namespace breakwater {
 //   snapshot <its slot> <its root>
 //   until                                               (if `has_until`)
 //   fence                                               (if `fences_all`)
+//   clock <microseconds since 1970>                     (if there is a `clock`)
 //   signature <an operator's client id> <signature>     (any number of them)
 //   <an empty line, and the new cluster.toml with an id of zeros>
 struct Manifest {
@@ -21,6 +22,7 @@ struct Manifest {
   std::string toml;
   bool has_until = false;   // the plan drops the exported slots after `last_state`
   bool fences_all = false;  // slots may be lost, so the new group ends all leases and epochs of the old one
+  std::optional<AgreedTime> clock = {};  // the planner's clock, if the plan sets agreed time back
 
   // The new group's id is a digest of everything but the signatures.
   Digest id() const;

@@ -28,8 +28,9 @@ namespace breakwater {
 
 namespace {
 
+// With a `clock`, it sets agreed time back if that is ahead.
 MergedExports merge_exports(const ClusterDir& old, const RestoreInput& input, std::optional<SequenceNumber> until,
-                            AgreedTime planned_at) {
+                            AgreedTime planned_at, std::optional<AgreedTime> clock) {
   auto [chain, exports] = read_exports(input.exports, old, audit::Uncertified::accept);
   for (auto& [path, file] : exports) {
     if (file.origin.was_live) continue;
@@ -48,13 +49,14 @@ MergedExports merge_exports(const ClusterDir& old, const RestoreInput& input, st
   audit::Survivors survivors =
       audit::survivors_among(exports, group, *history, planned_at, marked_byzantine(old, chain.latest().configuration));
   MergedExports merged{old.config, std::move(*history), std::move(survivors)};
+  merged.first_time = clock ? audit::set_time_back(merged.history, exports, group, *clock) : merged.history.time;
   merged.known.move_to(chain);
   merge(merged.known.clients, merged.history.clients);
   return merged;
 }
 
 RestorePlan plan_of(Manifest manifest, const MergedExports& merged, LossReport loss) {
-  return {std::move(manifest), merged.history.decided, merged.history.time, std::move(loss)};
+  return {std::move(manifest), merged.history.decided, merged.history.time, merged.first_time, std::move(loss)};
 }
 
 // Returns the time in microseconds since 1970, as a slot number. A restored group's slots begin there, so that they
@@ -181,7 +183,7 @@ MergedExports merge_exports_for(const Manifest& manifest, const ClusterDir& old,
   const auto until = manifest.has_until ? std::optional(manifest.last_state.slot) : std::nullopt;
   // Judge the age of the exports at the time of the plan. Otherwise a slow restore could never be finished.
   const SequenceNumber planned_at = std::min(manifest.group(input.manifest).first_state.slot, slot_of_now());
-  MergedExports merged = merge_exports(old, input, until, AgreedTime(planned_at.value));
+  MergedExports merged = merge_exports(old, input, until, AgreedTime(planned_at.value), manifest.clock);
   if (FirstState{merged.history.last, merged.history.root} == manifest.last_state) return merged;
   throw UserError(
       fmt::format("these exports end at slot {}, and {} begins from another state, of slot {}; give the same "
@@ -226,7 +228,7 @@ RestorePlan plan_restore(const ClusterDir& old, const RestoreInput& input, const
   if (std::filesystem::exists(input.into) && !std::filesystem::is_empty(input.into))
     throw UserError(fmt::format("--into {} is not empty; name a new directory", input.into.string()));
   const SequenceNumber now = slot_of_now();
-  MergedExports merged = merge_exports(old, input, until, AgreedTime(now.value));
+  MergedExports merged = merge_exports(old, input, until, AgreedTime(now.value), AgreedTime(now.value));
   const ClusterConfig& known = merged.known;
   ChangeOptions without_requests = options;
   without_requests.requests.clear();
@@ -246,6 +248,7 @@ RestorePlan plan_restore(const ClusterDir& old, const RestoreInput& input, const
   const LossReport loss = report_loss_after_asking(merged, old);
   manifest.has_until = merged.history.available > merged.history.last;
   manifest.fences_all = !loss.is_nothing_lost;
+  if (merged.first_time < merged.history.time) manifest.clock = AgreedTime(now.value);
   const ClusterConfig next =
       successor_of(merged, manifest, chosen,
                    first_slot_after(last_used_slot(merged, old), now, chosen.protocol.checkpoint_interval));
@@ -268,10 +271,15 @@ RestorePlan sign_restore(const ClusterDir& old, const RestoreInput& input, const
   if (first <= last || first > std::max(last_used_slot(merged, old), slot_of_now()).plus(kMaxSlotJump))
     throw refused(input.manifest +
                   " has a first slot that does not match the current time; check the clocks, and make a new plan");
+  if (manifest.clock && merged.history.time <= kSystemClocks.wall_time()) {
+    throw refused(input.manifest +
+                  " sets agreed time back, but that time is not ahead of this machine's clock; check the clocks, and "
+                  "make a new plan");
+  }
   if (to_toml(successor_of(merged, manifest, next, first)) != manifest.toml) {
     throw refused(
         fmt::format("{} has other clients or settings than follow from {}, so nothing was signed; plan and sign with "
-                    "the latest cluster.toml",
+                    "the latest cluster.toml and the same exports",
                     input.manifest, old.cluster_file().string()));
   }
   const LossReport loss =

@@ -22,6 +22,7 @@ struct RestorePlan {
   Manifest manifest;
   SequenceNumber decided;  // the last slot known to be decided; see audit::LongestHistory
   AgreedTime time;         // the agreed time of the last slot
+  AgreedTime first_time;   // the agreed time with which the new group begins; below `time` if it is set back
   LossReport loss;
 };
 

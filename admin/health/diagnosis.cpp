@@ -86,8 +86,8 @@ class Diagnoser {
     if (works) {
       if (findings_.empty() && spare != quorums_.n - quorums_.live_quorum())
         find("changing", {}, "not all replicas counted as voters just now", "run this command again");
-      const std::string state = is_time_ahead() ? "the group refuses deadlines before its agreed time, but decides"
-                                                : "the group works";
+      const std::string state =
+          is_time_ahead() ? "the group refuses deadlines before its agreed time, but decides" : "the group works";
       return conclude(findings_.empty() ? Verdict::healthy : Verdict::degraded,
                       state + ", and survives " + margin_text(margin), margin);
     }

@@ -22,6 +22,7 @@ constexpr std::size_t kMaxEngineBytes = 32;
 constexpr std::size_t kMaxBlob = std::size_t{64} << 20;
 constexpr std::size_t kRecordsPerTransaction = 1000;
 constexpr std::uint64_t kSmallArchiveBytes = std::uint64_t{32} << 20;  // so few certificates are checked within seconds
+constexpr std::size_t kMaxEarlierBytes = kMaxExportBytes / 4;
 
 Digest sum_of(ByteView bytes) { return hash("checkpoint file", bytes); }
 
@@ -97,6 +98,10 @@ std::optional<std::string> refusal_of_slots(const ExportFile& file, const Audite
   for (const Bytes& record : file.decided) {
     n = n.next();
     if (auto refusal = refusal_of_decided(n, record, group.of_slot(n))) return refusal;
+  }
+  for (const auto& [earlier, record] : file.earlier) {
+    if (earlier > file.sequence) return "its slots are out of order";
+    if (auto refusal = refusal_of_decided(earlier, record, group.of_slot(earlier))) return refusal;
   }
   for (const auto& [later, record] : file.after_gap) {
     if (later <= n) return "its slots are out of order";
@@ -270,8 +275,10 @@ Writer encode_unsigned(const ExportFile& file) {
   }
 
   encode_origin(out, file.origin);
-  out.u64(file.after_gap.size());
-  for (const auto& [n, record] : file.after_gap) out.u64(n.value).blob(record);
+  out.u64(file.earlier.size() + file.after_gap.size());
+  for (const auto* records : {&file.earlier, &file.after_gap}) {
+    for (const auto& [n, record] : *records) out.u64(n.value).blob(record);
+  }
   return out;
 }
 
@@ -342,8 +349,10 @@ std::expected<ExportFile, std::string> decode_export(ByteView bytes) {
   }
 
   file.origin = decode_origin(in);
-  for (auto left = in.u64(); left > 0 && !in.failed(); --left)
-    file.after_gap.insert({SequenceNumber(in.u64()), read_blob()});
+  for (auto left = in.u64(); left > 0 && !in.failed(); --left) {
+    const SequenceNumber n(in.u64());
+    (n <= file.sequence ? file.earlier : file.after_gap).emplace(n, read_blob());
+  }
   if (in.flag()) file.signature = in.fixed<Signature>();
   in.fixed<Digest>();
   if (!in.finished() || !std::ranges::equal(encode(file), bytes)) return std::unexpected("it does not decode");
@@ -445,6 +454,47 @@ AgreedTime time_of_last_slot(const ExportFile& file, const Chain& chain) {
     if (slot && slot->batch != nullptr) time = std::max(time, slot->batch->time);
   }
   return time;
+}
+
+bool is_time_ahead(const ExportFile& file, const Chain& chain, AgreedTime clock) {
+  const std::uint64_t skew_us = std::uint64_t{chain.latest().configuration.protocol.max_clock_skew_ms} * 1000;
+  return clock != AgreedTime() && time_of_last_slot(file, chain) > clock.plus(skew_us);
+}
+
+std::uint64_t longest_deadline_us(const Chain& chain) {
+  std::uint64_t longest = 0;
+  for (const ChainEntry& entry : chain.entries()) {
+    const ProtocolSettings& protocol = entry.configuration.protocol;
+    const std::uint64_t skew_us = std::uint64_t{protocol.max_clock_skew_ms} * 1000;
+    longest = std::max(longest, idempotency_window_us(protocol.service) + 2 * skew_us);
+  }
+  return longest;
+}
+
+// Batches after the correction have the right time again. So an old batch ends the search only once it has passed the
+// batch that set agreed time.
+void add_earlier_slots(const Store& store, const Chain& trusted, AgreedTime now, ExportFile& file) {
+  const Chain chain = chain_with(file, trusted);
+  if (!is_time_ahead(file, chain, now)) return;
+  const AuditedGroup group(chain, {});
+  const AgreedTime agreed_time = time_of_last_slot(file, chain);
+  const std::uint64_t longest_deadline = longest_deadline_us(chain);
+
+  bool has_passed_jump = false;
+  std::size_t bytes = 0;
+  for (SequenceNumber n = file.last_decided(); n > chain.first_state().slot; n = SequenceNumber(n.value - 1)) {
+    const auto record = store.get(Table::archive, sequence_key(n));
+    if (!record || !*record || refusal_of_decided(n, **record, group.of_slot(n))) return;
+    if (n <= file.sequence) {
+      if ((bytes += (*record)->size()) > kMaxEarlierBytes) return;
+      file.earlier.emplace(n, **record);
+    }
+
+    const BatchPtr batch = group.of_slot(n).replay.format.decode_slot(**record).value().batch;
+    if (batch == nullptr) continue;
+    if (has_passed_jump && batch->time.plus(longest_deadline) <= now) return;
+    has_passed_jump |= batch->time == agreed_time;
+  }
 }
 
 Chain chain_with(const ExportFile& file, Chain trusted) {

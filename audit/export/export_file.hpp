@@ -32,6 +32,7 @@ struct ExportFile {
 
   Origin origin = {};
   std::map<SequenceNumber, Bytes> after_gap = {};  // the archive's intact records after a damaged one
+  std::map<SequenceNumber, Bytes> earlier = {};    // the archive's records up to `sequence`; see add_earlier_slots()
   std::optional<Signature> signature = {};         // of `replica`, on all of the above
 
   bool is_authentic = false;  // not stored in the file; a reader sets it if is_signed_by_member() holds
@@ -48,8 +49,8 @@ enum class Uncertified { refuse, accept };
 // Magic "breakwater checkpoint\n" | format u32 | cluster 32 | engine text | sequence u64 | root 32 | certified u8 and
 // the certificate, if so | slot blob | count u64 of leaves, a key blob and a value blob each | the reconfigurations |
 // replica u32 | voted u8 and the signature, if so | for the decided and the undecided slots a count u64 and a blob
-// each | the origin | count u64 of slots after a gap, a number u64 and a blob each | signed u8 and the signature, if
-// so | digest 32 of all before.
+// each | the origin | count u64 of the earlier slots and those after a gap, a number u64 and a blob each | signed u8
+// and the signature, if so | digest 32 of all before.
 Bytes encode(const ExportFile& file);
 // The error says briefly what is wrong with the bytes.
 std::expected<ExportFile, std::string> decode_export(ByteView bytes);
@@ -80,6 +81,10 @@ std::expected<ExportFile, StoreError> make_export(Store& store, Chain trusted,
 // refusal_of() with Uncertified::accept. Returns nothing if the store has no whole state to begin with.
 std::optional<ExportFile> make_incomplete_export(Store& store, Chain trusted);
 
+// If agreed time is ahead of the clock `now`, adds the slots since an idempotency window before the jump, as far as the
+// archive has them and 1 GiB holds them. Their calls let a restore set the time back. `file` comes from make_export().
+void add_earlier_slots(const Store& store, const Chain& trusted, AgreedTime now, ExportFile& file);
+
 // Reads a record of ExportFile::undecided. Returns nothing unless it decodes, and its proof holds in `period`.
 std::optional<StoredSlot> verified_undecided(ByteView record, const Period& period);
 
@@ -90,6 +95,12 @@ Chain chain_with(const ExportFile& file, Chain trusted);
 
 // Returns the agreed time of the last decided slot, or 0 if there is none. `chain` must come from chain_with().
 AgreedTime time_of_last_slot(const ExportFile& file, const Chain& chain);
+
+// Whether the agreed time of the last decided slot is further ahead of `clock` than correct clocks can explain.
+bool is_time_ahead(const ExportFile& file, const Chain& chain, AgreedTime clock);
+
+// How far the deadline of a call may be ahead of its batch's time, in any configuration of the chain.
+std::uint64_t longest_deadline_us(const Chain& chain);
 
 // Fills an empty store with the checkpoint, in transactions of a bounded size. The identity is written last, so a store
 // that a crash left incomplete is refused at the next start. With `votes`, the file must hold the chain's first state,

@@ -160,7 +160,60 @@ std::expected<LongestHistory, std::string> execute_from(const Export& base, cons
   }
 }
 
+// Collects the batches of the slots up to `history.last`, backwards until a slot is in no export.
+void collect_batches(const SlotMap& slots, const Exports& exports, const AuditedGroup& group, LongestHistory& history) {
+  const auto slot_at = [&](SequenceNumber n) -> std::optional<StoredSlot> {
+    if (slots.contains(n)) return slots.at(n);
+    for (const auto& [name, file] : exports) {
+      if (file.earlier.contains(n)) return group.of_slot(n).replay.format.decode_slot(file.earlier.at(n));
+    }
+    return std::nullopt;
+  };
+  SequenceNumber n = history.last;
+  for (; n > group.chain()->first_state().slot; n = SequenceNumber(n.value - 1)) {
+    const std::optional<StoredSlot> slot = slot_at(n);
+    if (!slot) break;
+    if (slot->batch != nullptr) history.batches.push_back(slot->batch);
+  }
+  std::ranges::reverse(history.batches);
+  history.has_all_batches = n.value == 0;
+}
+
+// The earliest time at which a host found agreed time ahead of its clock, and exported its store.
+std::optional<AgreedTime> first_seen_ahead(const Exports& exports, const Chain& chain) {
+  std::optional<AgreedTime> first;
+  for (const auto& [name, file] : exports) {
+    const AgreedTime made_at = file.origin.made_at;
+    if (is_time_ahead(file, chain, made_at)) first = std::min(first.value_or(made_at), made_at);
+  }
+  return first;
+}
+
+// The first time, from `present` on, that is after the deadline of every call in the slots before `history.batches`.
+AgreedTime after_unknown_calls(const LongestHistory& history, const Chain& chain, AgreedTime present) {
+  if (history.has_all_batches) return present;
+  const AgreedTime made_by = history.batches.empty() ? present : std::min(present, history.batches.front()->time);
+  return std::max(present, made_by.plus(longest_deadline_us(chain)));
+}
+
 }  // namespace
+
+AgreedTime set_time_back(LongestHistory& history, const Exports& exports, const AuditedGroup& group, AgreedTime clock) {
+  const std::optional<AgreedTime> seen_ahead = first_seen_ahead(exports, *group.chain());
+  if (!seen_ahead) return history.time;
+  const AgreedTime time = after_unknown_calls(history, *group.chain(), std::max(clock, *seen_ahead));
+  if (time >= history.time) return history.time;
+
+  const std::unique_ptr<StateMachine> machine = group.make_service();
+  const Roster founders = initial_roster(group.chain()->group(), group.latest().replay.roster.clients());
+  Application application(*machine, founders, group.periods().front().replay.execution);
+  for (const auto& [key, value] : history.leaves) application.load(key, value);  // cannot fail: an execution made them
+  application.finish_loading();
+  application.enter(*group.of_slot(history.last.next()).chain_entry);
+  if (!application.set_time_back(time, history.batches)) return history.time;
+  history.leaves = changed_leaves(std::move(history.leaves), application.take_unsaved());
+  return time;
+}
 
 std::expected<LongestHistory, std::string> longest_history(const Exports& exports, const AuditedGroup& group,
                                                            std::optional<SequenceNumber> until) {
@@ -213,6 +266,7 @@ std::expected<LongestHistory, std::string> longest_history(const Exports& export
 
   history->decided = std::min(end_of_run(*decided, base.second.sequence), history->last);
   history->available = history->ends_configuration ? history->last : available;
+  collect_batches(slots, exports, group, *history);
   history->reached = reached;
   for (const auto& [name, file] : exports) {
     if (file.origin.group_slot <= history->reached) continue;

@@ -21,6 +21,9 @@ struct LongestHistory {
   std::string claimant = {};      // the name of the export that claims `reached`, if nothing proves it
   // Slot `last` ends its configuration, and the chain lacks the next one, which may have decided more.
   bool ends_configuration = false;
+  // The batches of the slots up to `last`, in order, as far back as the exports have no gap.
+  std::vector<BatchPtr> batches = {};
+  bool has_all_batches = false;  // they begin with slot 1, so no call was made before them
 };
 
 // Executes the merged exports up to slot `until`. `exports` has at least one file, each under a name for messages, and
@@ -29,5 +32,11 @@ struct LongestHistory {
 std::expected<LongestHistory, std::string> longest_history(const std::map<std::string, ExportFile>& exports,
                                                            const AuditedGroup& group,
                                                            std::optional<SequenceNumber> until = std::nullopt);
+
+// Sets agreed time in `history.leaves` back to the present, or as near to it as is safe (docs/protocol.md, "Wrong
+// clocks"). Returns the time that the leaves then have; the other fields still describe the old group. The time stays
+// unless both `clock` and the clock of an export's host say that it is ahead.
+AgreedTime set_time_back(LongestHistory& history, const std::map<std::string, ExportFile>& exports,
+                         const AuditedGroup& group, AgreedTime clock);
 
 }  // namespace breakwater::audit

@@ -9,6 +9,17 @@ namespace {
 // An older export is no survivor, because an export cannot show that its replica has stayed down since it was made.
 constexpr std::uint64_t kMaxSurvivorAgeUs = 3'600'000'000;
 
+// The time at which the group is last known to have run. If wrong clocks have moved agreed time into the future, and
+// the export was made after that, then only the batches with a possible time tell.
+AgreedTime last_run_of(const LongestHistory& history, const ExportFile& file, const Chain& chain, AgreedTime now) {
+  if (!is_time_ahead(file, chain, now) || time_of_last_slot(file, chain) < history.time) return history.time;
+  AgreedTime last;
+  for (const BatchPtr& batch : history.batches) {
+    if (batch->time <= now) last = std::max(last, batch->time);
+  }
+  return last;
+}
+
 std::optional<std::string_view> why_votes_may_be_missing(const ExportFile& file, const AuditedGroup& group,
                                                          AgreedTime of_last_slot, AgreedTime now) {
   const Origin& origin = file.origin;
@@ -50,7 +61,7 @@ Survivors survivors_among(const std::map<std::string, ExportFile>& exports, cons
   }
 
   for (const auto& [name, file] : exports) {
-    if (const auto why = why_votes_may_be_missing(file, group, history.time, now)) {
+    if (const auto why = why_votes_may_be_missing(file, group, last_run_of(history, file, *group.chain(), now), now)) {
       survivors.others[name] = *why;
     } else if (survivors.convicted.contains(file.replica)) {
       survivors.others[name] = "its replica is convicted";

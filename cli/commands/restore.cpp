@@ -9,6 +9,7 @@
 #include "cli/commands/commands.hpp"
 #include "cli/output/group_output.hpp"
 #include "core/text/printable.hpp"
+#include "node/os/clocks.hpp"
 
 namespace breakwater::cli {
 
@@ -60,6 +61,22 @@ Lines new_group_text(const ClusterConfig& old, const ClusterConfig& next) {
   return text;
 }
 
+// Says what becomes of an agreed time that wrong clocks have moved ahead.
+void explain_time(const RestorePlan& plan, const ClusterConfig& next, Lines& text) {
+  if (plan.first_time < plan.time) {
+    text.add("That time is ahead of the clocks, so agreed time goes back to {}. What has expired stays expired.",
+             utc_text(plan.first_time.value));
+  }
+  const std::uint64_t skew_us = std::uint64_t{next.protocol.max_clock_skew_ms} * 1000;
+  if (plan.first_time <= kSystemClocks.wall_time().plus(skew_us)) return;
+  text.add(
+      "WARNING: agreed time will be ahead of this machine's clock, so the new group refuses calls with a deadline "
+      "before {}. To avoid that, correct all clocks, and export again, also a replica whose archive has the slots from "
+      "before the clocks went wrong.{}",
+      utc_text(plan.first_time.value),
+      next.service == kBookingService ? "" : " The service must implement set_time_back().");
+}
+
 CommandResult manifest_result(const RestoreArguments& a, const ClusterDir& old, const RestorePlan& plan,
                               const char* outcome) {
   const Manifest& manifest = plan.manifest;
@@ -69,6 +86,7 @@ CommandResult manifest_result(const RestoreArguments& a, const ClusterDir& old, 
   Json json = restore_json(outcome, next);
   json.update({{"sequence", manifest.last_state.slot.value},
                {"decided", plan.decided.value},
+               {"sets_time_back", plan.first_time < plan.time},
                {"nothing_lost", plan.loss.is_nothing_lost},
                {"uncertainties", plan.loss.sentences},
                {"signers", signers},
@@ -77,6 +95,7 @@ CommandResult manifest_result(const RestoreArguments& a, const ClusterDir& old, 
   Lines text = new_group_text(old.config, next);
   text.add("It continues the history up to slot {}{}.", manifest.last_state.slot.value,
            plan.time.value == 0 ? "" : ", decided at " + utc_text(plan.time.value));
+  explain_time(plan, next, text);
   for (const std::string& sentence : plan.loss.sentences) text.add("{}", sentence);
   if (next.service == kBookingService) {
     text.add("{}. New fencing tokens and epochs will be above {}.",

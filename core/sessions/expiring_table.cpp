@@ -89,14 +89,18 @@ std::uint64_t ExpiringTable::page_for(AgreedTime expiry, const Lookup& older, co
 }
 
 void ExpiringTable::add(const Digest& key, ByteView value, AgreedTime expiry, const CommandContext& context) {
-  const Record record{key_of(key), context.client, expiry, value};
-  const Lookup older = look_up(record.key);
+  append({key_of(key), context.client, expiry, value}, context);
+}
+
+void ExpiringTable::append(const Record& record, const CommandContext& context) {
+  const auto& [key, owner, expiry, value] = record;
+  const Lookup older = look_up(key);
   const std::uint64_t number = page_for(expiry, older, context);
   Page& page = pages_[number];
   page.expiry = std::max(page.expiry, expiry);
   index(record, older, number, page.records.size());
   Writer head;
-  head.fixed(record.key).u32(record.owner.value).u64(expiry.value).u32(static_cast<std::uint32_t>(value.size()));
+  head.fixed(key).u32(owner.value).u64(expiry.value).u32(static_cast<std::uint32_t>(value.size()));
   for (const ByteView part : {head.bytes(), value}) page.records.insert(page.records.end(), part.begin(), part.end());
   changed_.insert(number);
 }
@@ -160,6 +164,22 @@ bool ExpiringTable::drop_expired_page(AgreedTime now) {
   changed_.insert(number);
   pages_.erase(pages_.begin());
   return true;
+}
+
+void ExpiringTable::keep_unexpired(AgreedTime time, AgreedTime latest, const CommandContext& context) {
+  const ExpiringTable old = std::exchange(*this, ExpiringTable(prefix_, sharing_));
+  changed_ = old.changed_;
+  for (const auto& [number, page] : old.pages_) {
+    changed_.insert(number);
+    for (Reader in(page.records); in.remaining() > 0;) {
+      const std::size_t offset = page.records.size() - in.remaining();
+      Record record = read_record(in);
+      const std::optional<Location> newest = old.look_up(record.key).newest;
+      if (record.expiry < time || !newest || newest->page() != number || newest->offset != offset) continue;
+      record.expiry = std::min(record.expiry, latest);
+      append(record, context);
+    }
+  }
 }
 
 std::vector<Bytes> ExpiringTable::take_changed() {

@@ -66,6 +66,8 @@ class ExpiringTable {
   bool is_empty() const { return pages_.empty(); }
   // Drops at most one page, so that it is always quick. Returns false if the first page has not expired.
   bool drop_expired_page(AgreedTime now);
+  // Writes the whole table again, with only the records that find() returns at `time`. None expires after `latest`.
+  void keep_unexpired(AgreedTime time, AgreedTime latest, const CommandContext& context);
 
   // As in StateMachine (breakwater/state_machine.hpp).
   bool owns(ByteView key) const { return as_text(key).starts_with(prefix_); }
@@ -106,6 +108,7 @@ class ExpiringTable {
   void index(const Record& record, const Lookup& known, std::uint64_t page, std::size_t offset);
   std::uint64_t& memory_to_change(ClientId owner);
   std::uint64_t memory_above(std::uint64_t level) const;
+  void append(const Record& record, const CommandContext& context);
   void erase_superseded(const Location& location);
 
   std::string_view prefix_;

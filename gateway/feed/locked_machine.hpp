@@ -55,6 +55,9 @@ class LockedMachine final : public StateMachine {
   }
   void prefetch(std::span<const ByteView> commands) const override { machine_.prefetch(commands); }
   bool is_overdue(AgreedTime time) const override { return machine_.is_overdue(time); }
+  bool set_time_back(AgreedTime from, const CommandContext& context) override {
+    return lock_for_write().set_time_back(from, context);
+  }
   bool only_reads(ByteView command) const override { return machine_.only_reads(command); }
   Applied read(ByteView command, const CommandContext& context) const override {
     return machine_.read(command, context);

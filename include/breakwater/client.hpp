@@ -115,7 +115,8 @@ class Client {
   // to_bytes() for a TextStateMachine.
   // The call gets a random idempotency key. Its deadline is the end of the timeout, but at most half of the group's
   // idempotency_window ahead. So it executes at most once, and not after the client has given up. This machine's clock
-  // must agree with the group's to well within that time.
+  // must agree with the group's agreed time to well within that time. Otherwise every call that writes fails with
+  // deadline_passed, call_too_old or deadline_too_far, and `breakwater doctor` names the fix.
   void send(std::vector<Bytes> commands, Done done);
   // Like send() above, but with your own Call: to retry an earlier call, or to pass on your caller's idempotency key.
   void send(std::vector<Bytes> commands, Call call, Done done);

@@ -85,7 +85,7 @@ class ServiceSettings {
 struct CommandContext {
   ClientId client;  // who sent the command; the replica has authenticated it
   ClientRole role;  // that client's role
-  AgreedTime now;   // the only clock that a service may read; it never runs backwards between calls of apply()
+  AgreedTime now;   // the only clock that a service may read; within a group, it never runs backwards
   // What is left of kMaxExtraWork. A command that needs more must be refused before it does the work.
   std::uint64_t extra_work_left = kMaxExtraWork;
   // The settings of the configuration that decided this slot.
@@ -145,6 +145,10 @@ class StateMachine {
   virtual Applied read(ByteView command, const CommandContext& context) const = 0;
   // Returns true if reaching the given time changes the state in a way that read() cannot show. Reads then need a slot.
   virtual bool is_overdue(AgreedTime) const { return false; }
+  // Only a restore calls this, after wrong clocks have moved agreed time ahead: the old group ended at the given time,
+  // and the new group begins at the earlier time of the context. Change the times in the state, so that nothing that
+  // has expired comes back, and return true. With false, the state must be unchanged, and the wrong time stays.
+  virtual bool set_time_back(AgreedTime /*from*/, const CommandContext&) { return false; }
 
   // Returns the keys whose leaves were added, changed or removed since the last call: sorted, each once. Begin every
   // key with the byte 'b', because the replica keeps leaves of its own under other first bytes.

@@ -65,6 +65,21 @@ BOOST_AUTO_TEST_CASE(a_checkpoint_travels_and_is_believed) {
   BOOST_TEST(fixture.refusal(*again) == "");
 }
 
+BOOST_AUTO_TEST_CASE(earlier_slots_travel_only_while_agreed_time_is_ahead) {
+  Fixture fixture;
+  fixture.cluster.decide(3, AuditRig::batch(3600, {fixture.cluster.keys.request(kWriter, 2, reserve_of_class(12))}));
+  ExportFile file = fixture.file();
+  add_earlier_slots(fixture.cluster[0].store, fixture.chain, AgreedTime(3599 * kSecond), file);
+  BOOST_TEST(file.earlier.empty());
+
+  add_earlier_slots(fixture.cluster[0].store, fixture.chain, AgreedTime(10 * kSecond), file);
+  ExportFile again = decode_export(encode(file)).value();
+  BOOST_TEST(again.earlier.size() == 2u);
+  BOOST_TEST(fixture.refusal(again) == "");
+  again.earlier[SequenceNumber(1)] = again.earlier.at(SequenceNumber(2));  // a liar hides the calls of slot 1
+  BOOST_TEST(fixture.refusal(again) != "");
+}
+
 BOOST_AUTO_TEST_CASE(any_flipped_byte_and_any_truncation_is_refused) {
   Fixture fixture;
   const Bytes whole = encode(fixture.file());

@@ -1,4 +1,5 @@
 // For LD_PRELOAD: a host whose disk needs BW_SYNC_MS for each sync, or whose clock is BW_CLOCK_AHEAD_S ahead.
+// If BW_CLOCK_AHEAD_IF is set, the clock is ahead only while that file exists.
 // Its name server maps all names to loopback, and never answers once the file BW_NAMES_HANG_IF exists.
 #include <dlfcn.h>
 #include <netdb.h>
@@ -34,6 +35,8 @@ extern "C" int getaddrinfo(const char* name, const char* service, const addrinfo
 // The allocator calls this while it starts, and dlsym() would call the allocator.
 extern "C" int clock_gettime(clockid_t clock, timespec* time) noexcept {
   const auto result = static_cast<int>(::syscall(SYS_clock_gettime, clock, time));
-  if (clock == CLOCK_REALTIME) time->tv_sec += setting("BW_CLOCK_AHEAD_S");
+  if (clock != CLOCK_REALTIME) return result;
+  const char* const file = std::getenv("BW_CLOCK_AHEAD_IF");
+  if (file == nullptr || ::access(file, F_OK) == 0) time->tv_sec += setting("BW_CLOCK_AHEAD_S");
   return result;
 }
