@@ -55,8 +55,12 @@ void Network::send(const std::shared_ptr<Pipe>& pipe, Frame frame) {
   if (frame.bytes == nullptr) return;
   record(*pipe, frame, at_ms);
 
-  if (pipe->is_stalled) return count("frame-stalled");
-  if (pipe->from->host() != nullptr && pipe->to->host() != nullptr) return send_between_hosts(pipe, frame, at_ms);
+  const HostEndpoint *from = pipe->from->host(), *to = pipe->to->host();
+  if (pipe->is_stalled) {
+    if (from != nullptr && to != nullptr) report_loss(*from, to->index, frame, "the connection has stalled");
+    return count("frame-stalled");
+  }
+  if (from != nullptr && to != nullptr) return send_between_hosts(pipe, frame, at_ms);
   pipe->last_arrival_ms = std::max(pipe->last_arrival_ms, at_ms + links_.draw_usual_delay_ms());
   schedule(pipe, frame, pipe->last_arrival_ms);
 }
@@ -89,8 +93,8 @@ void Network::schedule(const std::shared_ptr<Pipe>& pipe, const Frame& frame, st
     if (pipe->inbox != nullptr) {
       pipe->inbox->add(pipe, frame);
       pipe->to->on_input();
-    } else if (const HostEndpoint* from = pipe->from->host(), *to = pipe->to->host(); from && to && !to->listener) {
-      report_loss(*from, to->index, frame, "the receiver is down");
+    } else if (const HostEndpoint* from = pipe->from->host(), *to = pipe->to->host(); from && to) {
+      report_loss(*from, to->index, frame, to->listener ? "the connection has ended" : "the receiver is down");
     }
   });
 }
@@ -114,7 +118,8 @@ void Network::lose(Party& from, ReplicaId to, const Frame& frame) {
   if (from.host() == nullptr || to.value >= endpoints_.size()) return;
   const WorkMeter::Exemption exemption;
   const bool is_down = endpoints_[to.value]->listener == nullptr;
-  report_loss(*from.host(), to.value, frame, is_down ? "the receiver is down" : "the link is cut");
+  const char* const why = links_.is_cut({from.host()->index, to.value}) ? "the link is cut" : "there is no connection";
+  report_loss(*from.host(), to.value, frame, is_down ? "the receiver is down" : why);
 }
 
 // Tells the hooks that a message is lost, unless it can reach the receiver's twin (a second process with the same id).
