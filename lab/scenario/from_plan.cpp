@@ -18,6 +18,7 @@ class PlanTranslator {
   explicit PlanTranslator(const sim::Plan& plan) : has_fixed_members_(!plan.options.may_change) {
     scenario_.options = plan.options;
     scenario_.options.any_first_leader = plan.options.descriptor().elects_leader;
+    scenario_.options.late_clients = true;
     scenario_.options.always_checks_properties = !plan.is_beyond_budget && exceeds_fault_bound(plan.options);
     scenario_.slots = 0;
     if (!plan.is_beyond_budget) scenario_.expect = {true, true, std::nullopt};
@@ -122,7 +123,8 @@ std::vector<std::string> describe_options(const Scenario& scenario) {
   std::vector<std::string> lines = {network};
   if (o.quorum_delay_ms > 0)
     lines.push_back(fmt::format("each vote that completes a quorum comes {} ms later", o.quorum_delay_ms));
-  for (const auto& [id, strategy] : o.byzantine) lines.push_back(fmt::format("host {} plays {}", id, strategy));
+  for (const auto& [id, strategy] : o.byzantine)
+    lines.push_back(fmt::format("host {} {}", id, strategy.empty() ? "is Byzantine" : "plays " + strategy));
   if (o.reconfiguration_schedule) lines.push_back(describe(sim::reconfiguration_schedule(*o.reconfiguration_schedule)));
   return lines;
 }

@@ -167,6 +167,7 @@ class Shrinker {
     reset(&Options::view_change_timeout_ticks, &Options::view_change_timeout_cap_ticks);
     reset(&Options::primary_term_ticks);
     reset(&Options::any_first_leader);
+    reset(&Options::late_clients);
     reset(&Options::byzantine);
     reset(&Options::may_change, &Options::spare_hosts, &Options::falsifies_chain, &Options::max_lag,
           &Options::archive_retention, &Options::reconfiguration_schedule);

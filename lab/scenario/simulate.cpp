@@ -79,6 +79,7 @@ class SimulatedTestbed : public Testbed {
     if (scenario.slots == 0 && std::ranges::all_of(scenario.steps, is_timed)) stride_ms_ = sim::kTickMs;
     world_.faults().set_rules(scenario.rules);
     for (std::uint32_t host = 0; host < world_.host_count(); ++host) campaign_if_first(host);
+    if (!options.late_clients) connect_clients(scenario);
   }
 
   std::uint64_t now_ms() const override { return world_.now_ms(); }
@@ -207,6 +208,17 @@ class SimulatedTestbed : public Testbed {
       if (auto answer = answer_to(submission)) answers.push_back(std::move(*answer));
     }
     return logged.answer_without_log(answers);
+  }
+
+  // A new client needs answers from a quorum before it sends a request. So a run in which the group stops early would
+  // show no request, and a new client would lose each race by a round trip.
+  void connect_clients(const Scenario& scenario) {
+    std::set<std::uint32_t> clients;
+    if (scenario.slots > 0) clients = {1, 2};
+    for (const Step& step : scenario.steps) {
+      if (const auto* const book = std::get_if<Book>(&step.action)) clients.insert(book->client.value);
+    }
+    for (const std::uint32_t client : clients) world_.clients().connect(client);
   }
 
   // If leaders are elected, each process that replica 0 has at the start campaigns, as real processes do.

@@ -50,6 +50,12 @@ const std::vector<Form> kForms = {
     {"step = [{at_view = 2, action = 'strategy', replica = 0, name = 'slow:delay_ms=5'}]",
      "[[step]]\nat_view = 2\naction = \"strategy\"\nreplica = 0\nname = \"slow:delay_ms=5\"\n",
      "in view 2, replica 0 plays the strategy slow:delay_ms=5"},
+    {"step = [{action = 'stall', replica = 2}]", "[[step]]\naction = \"stall\"\nreplica = 2\nwhich = \"of-replica\"\n",
+     "then the connections of replica 2 stall, and stay open"},
+    {"step = [{action = 'stall', which = 'all'}]", "[[step]]\naction = \"stall\"\nwhich = \"all\"\n",
+     "then all connections stall, and stay open"},
+    {"step = [{action = 'step-clocks', by_ms = -1500}]", "[[step]]\naction = \"step-clocks\"\nby_ms = -1500\n",
+     "then all clocks are off by -1.5 s"},
     {"step = [{action = 'book'}]",
      "[[step]]\naction = \"book\"\nclient = \"desk-1\"\ncommand = \"reserve --voyage V1 --class S --booking step-1\"\n",
      "then desk-1 sends: reserve --voyage V1 --class S --booking step-1"},
@@ -95,6 +101,12 @@ convicted = []
   BOOST_TEST(to_toml(parsed(text)) == text);
   BOOST_TEST(parsed("").options.replicas == 4u);
   BOOST_TEST(parsed("engine = 'raft'").options.replicas == 3u);
+}
+
+BOOST_AUTO_TEST_CASE(a_byzantine_spare_without_a_strategy_is_read_back) {
+  Scenario scenario = parsed("simulator = {may_change = true, spare_hosts = 1}");
+  scenario.options.byzantine[4] = "";
+  BOOST_TEST(parsed(to_toml(scenario)).options.byzantine.at(4) == "");
 }
 
 BOOST_AUTO_TEST_CASE(every_command_is_read_back) {

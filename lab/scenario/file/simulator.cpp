@@ -37,6 +37,7 @@ void for_each_option(auto& o, const auto& flag, const auto& number) {
   number("weakened_quorum", o.weakened_quorum, 2, o.replicas);
   number("reconfiguration_schedule", o.reconfiguration_schedule, 0, UINT32_MAX);
   flag("any_first_leader", o.any_first_leader);
+  flag("late_clients", o.late_clients);
   flag("lies_end", o.lies_end);
   flag("always_checks_properties", o.always_checks_properties);
   flag("closes_links", o.closes_links);
@@ -66,12 +67,13 @@ std::vector<std::string> option_lines(const sim::ClusterOptions& options) {
   std::vector<std::string> spares;
   spares.reserve(options.byzantine.size());
   for (const auto& [id, strategy] : options.byzantine)
-    spares.push_back(toml_string(fmt::format("{}={}", id, strategy)));
+    spares.push_back(toml_string(fmt::format("{}={}", id, strategy.empty() ? "none" : strategy)));
   add("lying_spares", toml_list(spares));
   return lines;
 }
 
-// Reads "ID=STRATEGY", which makes a spare host (one that may join the group later) Byzantine.
+// Reads "ID=STRATEGY", which makes a spare host (one that may join the group later) Byzantine. With the
+// strategy "none", it lies only as the steps say.
 void read_byzantine_spare(const FileValue& value, Scenario& scenario) {
   sim::ClusterOptions& options = scenario.options;
   const std::string text = value.text();
@@ -79,9 +81,11 @@ void read_byzantine_spare(const FileValue& value, Scenario& scenario) {
   const std::uint64_t id = whole_number(text.substr(0, equals)).value_or(0);
   if (equals == std::string::npos || id < options.replicas || id >= options.hosts())
     value.fail(fmt::format("'{}' names no spare host; write ID=STRATEGY, and set spare_hosts", text));
-  const auto strategy = adversary::parse_strategy(text.substr(equals + 1), scenario.options.engine);
-  if (!strategy) value.fail(strategy.error());
-  if (!options.byzantine.emplace(id, strategy->text).second)
+
+  const std::string name = text.substr(equals + 1);
+  const auto strategy = adversary::parse_strategy(name, scenario.options.engine);
+  if (!strategy && name != "none") value.fail(strategy.error());
+  if (!options.byzantine.emplace(id, strategy ? strategy->text : "").second)
     value.fail(fmt::format("host {} has two strategies; remove one", id));
 }
 
@@ -144,9 +148,15 @@ constexpr FaultForm kFaultForms[] = {
     {FaultKind::stall, "stall", "replica", "", "which"},
     {FaultKind::step_clocks, "step-clocks", "", "", "by_ms"},
 };
+static_assert(std::size(kFaultForms) == sim::kFaultKinds);
 // The words for each sim::Stall.
 const std::vector<std::string> kStalls = {"of-replica", "between-replicas", "of-clients", "all"};
-static_assert(std::size(kFaultForms) == sim::kFaultKinds);
+
+// Empty if the fault names no host.
+std::string_view host_key(const sim::FaultEvent& fault) {
+  const bool is_wide_stall = fault.kind == FaultKind::stall && fault.value % kStalls.size() != 0;
+  return is_wide_stall ? "" : std::ranges::find(kFaultForms, fault.kind, &FaultForm::kind)->host;
+}
 
 // The hosts on one side of a split, as a TOML list.
 std::string side_of(std::uint64_t sides, bool side, std::uint32_t hosts) {
@@ -199,7 +209,8 @@ void read_simulator_table(TableReader table, Scenario& scenario, Target target) 
   const auto find = [&](const std::string& key) {
     const auto value = table.find(key);
     const bool works_live = key == "checkpoint_interval" || key == "log_window" || key == "election_timeout_ticks";
-    const bool is_only_timing = key == "min_delay_ms" || key == "max_delay_ms" || key == "whole_rounds";
+    const bool is_only_timing =
+        key == "min_delay_ms" || key == "max_delay_ms" || key == "whole_rounds" || key == "late_clients";
     if (value && target == Target::live && !works_live && !is_only_timing)
       value->fail(fmt::format("only the simulator can use '{}'; remove it, or run without --live", key));
     return value;
@@ -250,13 +261,13 @@ std::vector<sim::FaultEvent> read_simulator_faults(TableReader& table, std::stri
   const auto replicas = [&](std::string_view key) {
     return read_replicas(table.require(std::string(key), "1"), scenario);
   };
-  const std::set<ReplicaId> hosts = form.host.empty() ? std::set{ReplicaId(0)} : replicas(form.host);
   const std::set<ReplicaId> receivers = form.other == "to" ? replicas(form.other) : std::set<ReplicaId>();
   sim::FaultEvent fault;
   fault.kind = form.kind;
   if (const auto which = form.other == "operator" ? table.find("operator") : std::nullopt)
     fault.other = static_cast<std::uint32_t>(which->number(0, 1));
   if (!form.value.empty()) fault.value = read_fault_value(table, std::string(form.value), scenario);
+  const std::set<ReplicaId> hosts = host_key(fault).empty() ? std::set{ReplicaId(0)} : replicas(form.host);
   if ((form.other == "operator" || form.kind == FaultKind::leak_keys) && !scenario.options.may_change)
     table.fail(fmt::format("\"{}\" needs a group that changes; add may_change = true to [simulator]", action));
 
@@ -280,7 +291,7 @@ std::string simulator_fault_keys(const sim::FaultEvent& fault, const Scenario& s
   const auto key = [&](std::string_view name, const auto& value) {
     if (!name.empty()) text += fmt::format("{} = {}\n", name, value);
   };
-  key(form.host, fault.host);
+  key(host_key(fault), fault.host);
   key(form.other, fault.other);
   key(form.value, fault_value(fault, scenario.options.hosts()));
   return text;

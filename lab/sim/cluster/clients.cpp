@@ -98,6 +98,14 @@ ClientProcess& Clients::process_of(ClientId id, SessionId session) {
   return *process;
 }
 
+// A client asks for its number only while a request waits. This request is given up before any answer can arrive.
+void Clients::connect(std::uint32_t client) {
+  process_of(ClientId(client), kSharedSession).call([](GroupClient& connecting, Party::Clock::time_point now) {
+    connecting.submit({}, now, std::chrono::nanoseconds(1), [](const RequestOutcome&) {});
+    connecting.drive(now);
+  });
+}
+
 void Clients::restart(std::uint32_t client) {
   const ClientId id(client);
   for (const auto& [session, process] : std::exchange(client_of(id).processes, {})) process->stop();

@@ -46,6 +46,9 @@ class Clients {
 
   void tick();  // gives the clients their new keys, soon after the group has approved them
 
+  // Starts the client's first process now, and lets it ask for its request number before it has a command.
+  void connect(std::uint32_t client);
+
   // Each returns the index for submission().
   std::size_t submit(std::uint32_t client, booking::Command command);
   std::size_t submit_text(std::uint32_t client, const std::string& text) {

@@ -49,6 +49,7 @@ struct ClusterOptions {
   std::uint64_t rollback_detection_ticks = 0;                     // see pbft::Config
   std::uint64_t election_timeout_ticks = 50, snapshot_lag = 256;  // of Raft
   bool any_first_leader = false;          // if false, replica 0 is the first leader of a scenario's Raft group
+  bool late_clients = false;              // if false, a scenario's clients ask for their request numbers at its start
   bool always_checks_properties = false;  // a scenario ends at the oracles' first violation, also with too many liars
   // If true, strategies end with the other faults. Unless it forked, the group must then decide, and survive f crashes.
   bool lies_end = false;

@@ -3,6 +3,7 @@
 import json
 import os
 import pathlib
+import re
 import tempfile
 import unittest
 
@@ -79,6 +80,8 @@ BAD_FILES = [
     (STEP + "action = 'partition'\ngroups = [0, 1]", 3, "list of lists"),
     (STEP + "action = 'partition'\ngroups = [[0, 1], [1, 2]]", 3, "no twin"),
     (STEP + "action = 'split'\ngroups = [[0, 1], [2]]", 3, "each replica in one group"),
+    (STEP + "action = 'stall'", 1, "needs 'replica'"),
+    (STEP + "action = 'stall'\nwhich = 'all'\nreplica = 1", 4, "has no key 'replica'"),
     (STEP + "action = 'change-group'", 1, "may_change = true"),
     (STEP + "action = 'book'\nclient = 'desk-99'", 3, "there is no client"),
     (STEP + "action = 'book'\ncommand = 'reserv'", 3, "did you mean 'reserve'?"),
@@ -109,6 +112,14 @@ def play(text, *flags):
     with tempfile.TemporaryDirectory() as folder:
         pathlib.Path(folder, "x.toml").write_text(text, encoding="utf-8")
         return run_program("scenario", "run", "x.toml", *flags, cwd=folder)
+
+
+def drawn_events(text):
+    """Returns the events that the report of this scenario draws."""
+    with tempfile.TemporaryDirectory() as folder:
+        report = pathlib.Path(folder, "x.html")
+        play(text, "--report", report)
+        return [json.loads(line) for line in re.findall(r'\{"n":\d+,"t":.*', report.read_text(encoding="utf-8"))]
 
 
 def judge(text, *keys):
@@ -213,6 +224,18 @@ class Simulated(ScenarioTest):
             "step = [{at_view = 1, action = 'heal'}]"
         ).stdout
         self.assertEqual((out.count("in term 1"), out.count("view")), (3, 0), out)
+
+    def test_a_report_shows_the_first_request_of_a_client_although_the_group_has_stopped(self):
+        steps = "{at_ms = 100, action = 'crash', replica = [2, 3]}, {after_ms = 100, action = 'book'}"
+        events = drawn_events(f"slots = 0\nstep = [{steps}]")
+        self.assertIn("request", {event["type"] for event in events})
+        lost = {(event["kind"], event["peer"], event["why"]) for event in events if event["type"] == "lost"}
+        self.assertIn(("pre-prepare", 2, "the receiver is down"), lost)
+
+    def test_a_report_shows_what_a_stalled_connection_loses(self):
+        events = drawn_events("slots = 3\nstep = [{at_slot = 1, action = 'stall', replica = 3}]")
+        lost = {(event["peer"], event["why"]) for event in events if event["type"] == "lost"}
+        self.assertIn((3, "the connection has stalled"), lost)
 
     def test_a_report_is_not_written_to_a_picture_file(self):
         for name in ["a.svg", "a.png"]:

@@ -12,9 +12,10 @@ import unittest
 from rig import IS_FULL_TIER, full_tier, run_program
 
 SEEDS = int(os.environ.get("BREAKWATER_SEEDS", 2 if IS_FULL_TIER else 1))
+COMMON_PROFILES = ("mixed", "brutal", "changes", "retries", "hostile")
 PROFILES = {
-    "pbft": ("mixed", "calm", "brutal", "colluders", "twins", "changes", "reconfig", "retries", "intermittent"),
-    "raft": ("mixed", "brutal", "changes", "retries"),
+    "pbft": (*COMMON_PROFILES, "calm", "colluders", "twins", "reconfig", "intermittent"),
+    "raft": COMMON_PROFILES,
 }
 SPLIT_BRAIN = """# A quorum of two is too small.
 slots = 12
@@ -32,6 +33,16 @@ replica = 3
 at_slot = 3
 action = "partition"
 groups = [[0, 1], [2, 3]]
+"""
+# Two liars without a strategy, and each fault of a hostile plan.
+HOSTILE = """byzantine = [3]
+slots = 0
+simulator = {may_change = true, spare_hosts = 1, lying_spares = ["4=none"]}
+step = [{action = "hostile-frames", replica = 3, seed = 1}, {action = "flood", replica = 0, seed = 2},
+        {action = "stall", replica = 1}, {action = "stall", which = "between-replicas"},
+        {action = "stall", which = "of-clients"}, {action = "stall", which = "all"},
+        {action = "step-clocks", by_ms = -5000}, {after_ms = 300, action = "recover"}]
+expect = {safe = true, live = true}
 """
 
 
@@ -112,6 +123,13 @@ class Save(InFolder):
         self.assertEqual(
             (played["as_expected"], played["violation"]["detail"]), (False, seeded["violations"][0]["detail"])
         )
+
+    def test_the_faults_of_a_hostile_plan_are_read_and_survived(self):
+        played = self.play(HOSTILE)
+        self.assertEqual((played["differences"], len({each["step"] for each in played["steps"]})), ([], 8))
+
+    def test_an_option_that_version_2_1_0_saved_is_still_read(self):
+        self.assertTrue(self.play("slots = 2\n[simulator]\nmeasures_distance = true")["as_expected"])
 
     def test_a_plan_is_printed_in_words(self):
         text = self.breakwater("sim", "--profile", "twins", "--commands", 5, "--seed", 20001).stdout
