@@ -106,7 +106,7 @@ end:
   :: d_step { WAITS_AT_END(r) && IS_IN_C(r) && !sent_end_vote[r] && (saved[r] == END || !RULE(SYNC)) -> sent_end_vote[r] = true }
   /* Reconfigurator::count_end_votes */
   :: d_step { WANTS_CERTIFICATE(r) && WAITS_AT_END(r) && (OLD_WITH(REPEATS_VOTE) == 3 || !RULE(CERTIFICATE)) -> has_certificate[r] = true }
-  /* ChainService::run_discovery */
+  /* ChainService::tick */
   :: d_step { WANTS_CERTIFICATE(r) && ((WAITS_AT_END(r) && RULE(DISCOVERY)) || MISSES_QUORUM) && ANY_WITH(HAS_MOVED) -> has_certificate[r] = true }
   /* Reconfigurator::begin_transition: one transaction */
   :: d_step { IS_IN_C(r) && has_certificate[r] -> phase[r] = switched; saved[r] = executed[r]; has_certificate[r] = false }
