@@ -10,13 +10,15 @@ namespace {
 
 class FalseRequester final : public ByzantineEngine {
  public:
-  using ByzantineEngine::ByzantineEngine;
+  explicit FalseRequester(AdversaryParts& parts)
+      : ByzantineEngine(parts), pause_ticks_(parts.strategy.own_option.value_or(0) / parts.strategy.tick_ms) {}
 
  protected:
   // Asks for a leaf beyond the end of any bucket, to make the peer search through all leaves of the bucket.
   void add_unsolicited(std::vector<Outbound>& out) override {
     const SequenceNumber checkpoint = status().stable_checkpoint;
-    if (checkpoint.value == 0 || !take_tick()) return;
+    if (checkpoint.value == 0 || !take_tick() || ticks_ < next_tick_) return;
+    next_tick_ = ticks_ + pause_ticks_;
     for (int n = 0; n < kPerTick; ++n) {
       std::vector<StateRequest::Want> wants(kMaxStateWants);
       for (auto& want : wants) want = {static_cast<std::uint32_t>(asked_++ % StateTree::kBuckets), {UINT32_MAX}};
@@ -27,7 +29,8 @@ class FalseRequester final : public ByzantineEngine {
 
  private:
   static constexpr int kPerTick = 4;
-  std::uint64_t asked_ = 0;
+  const std::uint64_t pause_ticks_;
+  std::uint64_t next_tick_ = 0, asked_ = 0;
 };
 
 }  // namespace

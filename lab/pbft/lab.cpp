@@ -85,7 +85,8 @@ constexpr StrategyEntry kPbftStrategies[] = {
      .make = make_view_change_stuffer},
     {.name = "far-behind", .summary = "keeps claiming to have decided nothing", .make = make_far_behind},
     {.name = "accuse", .summary = "hides its votes from the primary, and suspects it", .make = make_accuser},
-    {.name = "false-requests", .summary = "asks for state that does not exist", .make = make_false_requester},
+    {.name = "false-requests", .summary = "asks for state that does not exist", .option = "pause_ms=MILLISECONDS",
+     .make = make_false_requester},
     {.name = "random", .summary = "drops, repeats or changes a third of its messages", .option = "seed=NUMBER",
      .make = make_random, .sender = make_random_sender},
 };

@@ -57,7 +57,7 @@ constexpr StrategyEntry kRaftStrategies[] = {
     {.name = "lie-to-clients", .sender = make_false_reply_sender, .campaigns = true},
     {.name = "bad-transfer", .sender = make_bad_donor_sender},
     {.name = "corrupt", .make = make_raft_corrupter, .campaigns = true},
-    {.name = "false-requests", .make = make_false_requester},
+    {.name = "false-requests", .option = "pause_ms=MILLISECONDS", .make = make_false_requester},
     {.name = "random", .make = make_random, .sender = make_random_sender, .campaigns = true},
     {.name = "leave-out",
      .refused_because = "a leader that leaves out one request starves its client, as 'censor' does"},

@@ -208,6 +208,7 @@ Outcome ClientProxy::on_reply(ReplicaId from, Reply reply, Clock::time_point now
   if (routing_policy_->heard(from, reply)) redirect();
   const auto it = pending_.find(reply.number);
   if (it == pending_.end()) return Outcome::no_progress;
+  if (on_any_reply) on_any_reply(reply);
   Pending& pending = it->second;
   const bool is_outcome = reply.status != ReplyStatus::overloaded && reply.status != ReplyStatus::redirected;
   if (reply.request != pending.request.digest || !is_outcome) return Outcome::no_progress;

@@ -69,6 +69,8 @@ class ClientProxy {
   ReplicaLinks::Outcome handle_chain_frame(ReplicaId from, ByteView frame);
   // Optional. Called whenever a request has been made and signed, before it is sent.
   std::function<void(const Request&)> on_request;
+  // Optional. Called for each reply to an outstanding request, before the reply is judged.
+  std::function<void(const Reply&)> on_any_reply;
   // Continues in another configuration, and resends all waiting requests. The links must be switched already.
   void follow(std::unique_ptr<RoutingPolicy> routing_policy, Clock::time_point now);
 

@@ -15,6 +15,11 @@ void Attacker::start_stream(const FaultEvent& fault) {
   context_.note(streams_.emplace_back(context_, group_, network_, hosts_, clients_, fault).describe());
 }
 
+void Attacker::end_streams() {
+  have_streams_ended_ = true;
+  for (Host& host : hosts_) host.tamper = nullptr;
+}
+
 // Sends a hostile request. The two Byzantine clients share no key with a correct one, so they harm only themselves.
 void Attacker::act_as_byzantine_client(std::uint64_t how) {
   const auto client = static_cast<std::uint32_t>(kDesks + 1 + byzantine_requests_ % 2);

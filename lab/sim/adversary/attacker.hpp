@@ -18,7 +18,7 @@ class Attacker {
   void leak_keys();
   void start_stream(const FaultEvent& fault);
   bool has_streams() const { return !streams_.empty() && !have_streams_ended_; }
-  void end_streams() { have_streams_ended_ = true; }
+  void end_streams();
 
   void tick() {
     if (!have_streams_ended_) std::ranges::for_each(streams_, &Stream::tick);

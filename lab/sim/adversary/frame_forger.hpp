@@ -15,11 +15,12 @@ class FrameForger {
 
   // Returns a frame that is not empty. Equal values of `kind` give frames of the same kind.
   Bytes forge(std::uint64_t kind, bool is_for_client);
+  // Changes a few bytes, mostly by little.
+  Bytes damaged(Bytes frame);
 
  private:
   Bytes garbage();
   Bytes overheard(bool is_for_client);
-  Bytes damaged(Bytes frame);
   Bytes engine_message();
   ChainMessage::Body chain_message();
   Reconfiguration reconfiguration();

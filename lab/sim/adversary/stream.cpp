@@ -5,13 +5,14 @@
 #include "crypto/batch.hpp"
 #include "lab/sim/network/transports.hpp"
 #include "net/codec/client.hpp"
+#include "net/codec/frame.hpp"
 
 namespace breakwater::sim {
 
 namespace {
 
 // These bound what a stream costs the simulator itself.
-constexpr std::size_t kMaxBytesPerTick = std::size_t{2} << 20, kMaxArchiveBytes = std::size_t{4} << 20;
+constexpr std::size_t kMaxBytesPerTick = std::size_t{2} << 20, kMaxArchiveBytes = std::size_t{32} << 20;
 
 }  // namespace
 
@@ -34,6 +35,8 @@ Stream::Stream(Context& context, const Group& group, Network& network, Hosts& ho
   repeats_frame_ = random_.percent(50);
 
   draw_pace();
+  // Lies in answers that the victim has asked for: slots, parts of the state, reconfigurations and replies.
+  if (liar_ != nullptr && random_.percent(25)) liar_->tamper = [this](ByteView frame) { return tampered(frame); };
   for (std::size_t i = 0; sends_requests_ && i <= hosts.size(); ++i) versions_.push_back(draw_version());
 }
 
@@ -44,16 +47,17 @@ void Stream::draw_pace() {
   every_ticks_ = sends_requests_ ? 100 : 20;
   if (fault_ != FaultKind::flood) return;
 
-  burst_ = std::uint64_t{1} << random_.below(victim_ || sends_requests_ ? 4 : 1);
-  every_ticks_ = (sends_requests_ ? 5 : 1) * (random_.percent(70) ? 1 : 5);
-  if (random_.percent(40)) padded_bytes_ = kMaxBytesPerTick / 8 >> random_.below(6);
+  // A flood is about as fast as a token bucket allows, or up to ten times faster.
+  burst_ = sends_requests_ ? 8 >> random_.below(2) : victim_ ? 1 << random_.below(4) : 1;
+  every_ticks_ = (sends_requests_ ? 5 : 1) * (random_.percent(80) ? 1 : 5);
+  if (random_.percent(repeats_frame_ ? 80 : 0)) padded_bytes_ = (kMaxBytesPerTick >> random_.below(5)) / burst_;
 }
 
 Stream::Version Stream::draw_version() {
   constexpr std::size_t kMostCommands = kMaxRequestBodyBytes / kMaxCommandBytes - 1;
   const std::size_t commands =
       std::array<std::size_t, 3>{0, 1, kMostCommands}[random_.below(fault_ == FaultKind::flood ? 3 : 2)];
-  return {commands, random_.percent(50) ? 0 : random_.below(30), random_.percent(85)};
+  return {commands, random_.percent(70) ? 0 : random_.below(context_.options.max_delay_ms), random_.percent(85)};
 }
 
 std::string Stream::describe() const {
@@ -73,11 +77,18 @@ void Stream::tick() {
   else if (liar_->is_running()) send_as_replica();
 }
 
+std::optional<Bytes> Stream::tampered(ByteView frame) {
+  constexpr std::size_t kMaxTamperedBytes = 32 * 1024;  // so not the padded frames of a flood
+  if (context_.now_ms() > ends_ms_ || frame.size() > kMaxTamperedBytes || !random_.percent(30)) return std::nullopt;
+  ++context_.counts["frame-tampered"];
+  return forger_.damaged(Bytes(frame.begin(), frame.end()));
+}
+
 const Frame& Stream::next_frame(bool is_for_client, std::uint32_t settings_checksum) {
   if (!frame_) {
     Bytes bytes = forger_.forge(kind_, is_for_client);
-    // New frames are padded only now and then, because that takes the simulator longer than it takes the victim.
-    if (repeats_frame_ || random_.percent(5)) bytes.resize(std::max(bytes.size(), padded_bytes_));
+    const std::size_t limit = liar_ != nullptr ? wire::kMaxReplicaFrameBytes : wire::kMaxClientFrameBytes;
+    bytes.resize(std::max(bytes.size(), std::min(padded_bytes_, limit)));
     // Whatever a client sends in its own name is its request.
     const auto decoded = liar_ == nullptr ? decode_client_frame(bytes) : std::unexpected(RejectReason::unknown_client);
     const RequestPtr* const request = decoded ? std::get_if<RequestPtr>(&*decoded) : nullptr;

@@ -5,7 +5,8 @@
 
 namespace breakwater::sim {
 
-// One move of the adversary. A seed decides the victims, the frames, their size and their pace.
+// One move of the adversary. A seed decides the victims, the frames, their size and their pace. A liar may also damage
+// the frames that its own node sends. A stream must not move.
 class Stream {
  public:
   // `fault` is a FaultKind::hostile_frames or a FaultKind::flood. Its host sends if that is Byzantine, and otherwise
@@ -25,6 +26,7 @@ class Stream {
   };
 
   const Frame& next_frame(bool is_for_client, std::uint32_t settings_checksum);
+  std::optional<Bytes> tampered(ByteView frame);
   void send_as_replica();
   void send_as_clients();
   void send_requests(ClientId client);

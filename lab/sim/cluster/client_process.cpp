@@ -32,6 +32,7 @@ ClientProcess::ClientProcess(Context& context, const Group& group, Network& netw
   };
   as_party([&] { client_.emplace(std::move(parts), now()); });
 
+  client_->proxy().on_any_reply = [this](const Reply& reply) { on_reply(reply); };
   client_->proxy().on_request = [this](const Request& request) {
     if (context_.observer != nullptr) context_.observer->submitted(request);
     on_request(std::make_shared<const Request>(request));
@@ -92,12 +93,6 @@ std::shared_ptr<const Bytes> ClientProcess::outgoing(std::shared_ptr<const Bytes
   const auto decoded = decode_client_frame(*frame);
   const bool is_request = decoded && std::holds_alternative<RequestPtr>(*decoded);
   return is_request || decode_hint_frame(*frame) ? nullptr : frame;
-}
-
-void ClientProcess::on_read(ReplicaId from, ByteView frame) {
-  const auto answer = decode_answer_frame(frame);
-  const Reply* const reply = answer ? std::get_if<Reply>(&*answer) : nullptr;
-  if (reply != nullptr && reply->replica == from && !is_stopping_) on_reply(*reply);
 }
 
 RawClient::RawClient(Context& context, const Group& group, Network& network, const ClientCredentials& credentials)

@@ -40,7 +40,6 @@ class ClientProcess final : public Party {
  private:
   Clock::time_point run_round() override;
   std::shared_ptr<const Bytes> outgoing(std::shared_ptr<const Bytes> frame) override;
-  void on_read(ReplicaId from, ByteView frame) override;
 
   const ClientId id_;
   Random random_;

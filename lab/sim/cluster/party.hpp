@@ -42,8 +42,6 @@ class Party {
   virtual HostEndpoint* host() { return nullptr; }  // null for a client
   // Returns what leaves the party in place of a frame that its code sends, or null for nothing.
   virtual std::shared_ptr<const Bytes> outgoing(std::shared_ptr<const Bytes> frame) { return frame; }
-  // Called for each frame that the party is about to read as a client of a replica.
-  virtual void on_read(ReplicaId, ByteView) {}
 
  protected:
   // Returns when the next round is due without new input.

@@ -61,7 +61,11 @@ void Network::send(const std::shared_ptr<Pipe>& pipe, Frame frame) {
     return count("frame-stalled");
   }
   if (from != nullptr && to != nullptr) return send_between_hosts(pipe, frame, at_ms);
-  pipe->last_arrival_ms = std::max(pipe->last_arrival_ms, at_ms + links_.draw_usual_delay_ms());
+
+  // A Byzantine client sits next to every replica.
+  const bool is_near = from == nullptr && is_byzantine_client(ClientId(pipe->sender));
+  const std::uint64_t delay_ms = is_near ? context_.options.min_delay_ms : links_.draw_usual_delay_ms();
+  pipe->last_arrival_ms = std::max(pipe->last_arrival_ms, at_ms + delay_ms);
   schedule(pipe, frame, pipe->last_arrival_ms);
 }
 

@@ -205,7 +205,6 @@ std::size_t VirtualClientTransport::poll(std::chrono::milliseconds,
   dialer_.maintain();
   return inbox_.read(kFramesPerPoll, kBytesPerPoll, [&](Pipe& pipe, const Frame& frame) {
     const ReplicaId from(pipe.sender);
-    party_.on_read(from, *frame.bytes);
     const Party::Clock::time_point before = party_.now();
     on_frame(from, *frame.bytes);
     if (!pipe.from->is_byzantine() || party_.is_byzantine()) return;

@@ -87,7 +87,8 @@ class Planner {
     const bool draws_hostility = (floods || hostile_too) && !plan_.is_beyond_budget && !plan_.options.lies_end;
     if (draws_hostility) add_flooder();
     draw_commands();
-    const bool changes_too = is_mixed && given_.byzantine.empty() && plan_.options.seed % kChangesEvery == 5;
+    const bool changes_too = is_mixed && given_.byzantine.empty() &&
+                             (is_hostile ? plan_.options.seed % 4 == 1 : plan_.options.seed % kChangesEvery == 5);
     if (given_.profile == Profile::changes || (changes_too && lab_.changes_members)) plan_changes(plan_, kFaultPhaseMs);
     if (given_.own_service.make != nullptr) plan_own_service(plan_, given_.own_service);
     else if (is_mixed && !plan_.options.may_change && plan_.options.seed % kSitesEvery == 2) plan_site(plan_);
@@ -174,6 +175,9 @@ class Planner {
     if (strategy == "censor" || strategy == "favour") {
       return fmt::format("client={}", random_.between(1, kDesks));
     }
+    // At full speed, these two floods would take as long as twenty other seeds.
+    if (strategy == "bad-votes") return fmt::format("kb_per_s={}", random_.between(10, 100));
+    if (strategy == "false-requests") return fmt::format("pause_ms={}", random_.between(50, 500));
     if (strategy == "leave-out") return fmt::format("every={}", random_.between(2, 9));
     return {};
   }

@@ -160,19 +160,24 @@ class Adversary {
     byzantine_->move(dice);
   }
 
+  // What the liars do between two ticks.
+  void keep_lying(Dice& dice) {
+    if (byzantine_ == nullptr) return;
+    if (++ticks_ % 3 == 0) byzantine_->send_statuses();
+    for (const Dice& repeated : repeated_moves_) byzantine_->move(repeated);
+    byzantine_->use_turn(dice);
+  }
+
  private:
   static constexpr auto kDecisiveKinds = {MessageKind::prepare,     MessageKind::commit,   MessageKind::checkpoint,
                                           MessageKind::view_change, MessageKind::new_view, MessageKind::append_entries};
 
   void pass(const std::vector<ReplicaId>& ids, std::uint64_t ticks, Dice& dice) {
     for (; ticks > 0; --ticks) {
-      if (byzantine_ != nullptr && ++ticks_ % 3 == 0) byzantine_->send_statuses();
       world_.tick(ids);
       world_.settle();
       world_.check();
-      if (byzantine_ == nullptr) continue;
-      for (const Dice& repeated : repeated_moves_) byzantine_->move(repeated);
-      byzantine_->use_turn(dice);
+      keep_lying(dice);
     }
   }
 
@@ -258,11 +263,11 @@ void play(World& world, ByzantineReplicas* byzantine, Dice& setup, ByteView inpu
     world.check();
   }
 
-  trace("the faults end");
+  trace("the faults end, and the liars go on");
   world.heal();
   world.settle();
   world.check();
-  if (!world.setup().has_too_many_senders()) world.check_progress();
+  if (!world.setup().has_too_many_senders()) world.check_progress([&] { adversary.keep_lying(setup); });
 }
 
 }  // namespace breakwater::fuzz

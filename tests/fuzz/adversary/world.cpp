@@ -248,7 +248,7 @@ void World::check() {
   }
 }
 
-void World::check_progress() {
+void World::check_progress(const std::function<void()>& keep_lying) {
   constexpr std::uint64_t kPatienceTicks = 3000;  // for each request; state transfer has timers of 500 ticks
   for (std::uint64_t slot = 0; slot <= setup_.log_window; ++slot) {
     const RequestPtr request = new_request(ClientId(1));
@@ -259,6 +259,7 @@ void World::check_progress() {
       if (ticks == kPatienceTicks) fail("progress: the faults have ended, but a request does not execute everywhere");
       if (ticks == 4 * setup_.timeout_ticks && std::exchange(is_tracing, false)) fmt::print(stderr, "...\n");
       if (ticks > 0) tick(correct_);
+      keep_lying();
       for (const ReplicaId id : correct_) submit(id, request);
       settle();
       if (ticks % setup_.timeout_ticks == 0) check();

@@ -84,8 +84,9 @@ class World {
   // Fails unless memory is bounded, and no correct replica is convicted or quarantined. Agreement is checked at each
   // execution.
   void check();
-  // Fails unless all correct replicas execute more requests than a log window has slots.
-  void check_progress();
+  // Fails unless all correct replicas execute more requests than a log window has slots. `keep_lying` is called
+  // before each request and after each tick.
+  void check_progress(const std::function<void()>& keep_lying);
 
  private:
   class Host;

@@ -177,6 +177,8 @@ std::unique_ptr<EngineFactory> Host::make_factory(const EngineContext& context) 
 
 std::shared_ptr<const Bytes> Host::outgoing(std::shared_ptr<const Bytes> frame) {
   if (condition_.is_dying) return nullptr;
+  if (auto tampered = tamper ? tamper(*frame) : std::nullopt)
+    return std::make_shared<const Bytes>(std::move(*tampered));
   return falsifier_.falsify(std::move(frame), process_->reconfigurator.get());
 }
 

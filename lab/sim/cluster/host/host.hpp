@@ -45,6 +45,9 @@ class Host final : public Party, private Environment {
   // Runs `work` in the process, as if a frame had asked for it. Returns false if the process dies meanwhile.
   bool ask(const std::function<void(Reconfigurator&)>& work);
 
+  // Optional, for a Byzantine host. Returns what leaves in place of a frame, or nothing to leave it as it is.
+  std::function<std::optional<Bytes>(ByteView frame)> tamper;
+
   // --- state
 
   ReplicaId id() const { return endpoint_.id; }
