@@ -217,11 +217,11 @@ struct RotatedFixture : Fixture {
     open(*this);
     RotateClient rotation;
     rotation.name = cluster.host(1).replica().group().client(ClientId(kByzantineClient))->name;
-    rotation.keys = SecretKeys{{{77}}, {{78}}}.public_keys();
+    rotation.keys = cluster.clients().make_keys(77);
     cluster.clients().submit_to_group(0, Approve{rotation});
     BOOST_REQUIRE(settles());
     cluster.run_for(100);
-    cluster.clients().use_key(kByzantineClient, KeyVersion(1));
+    BOOST_REQUIRE(cluster.run_until([&] { return cluster.clients().key_of(kByzantineClient) == KeyVersion(1); }, 1000));
   }
   static ClusterOptions options() {
     ClusterOptions o;

@@ -57,7 +57,7 @@ BatchPtr Fixture::batch(std::uint32_t client, std::uint64_t number) {
 
 SignedStatement Fixture::sign(StatementKind kind, std::uint32_t byzantine_id, std::uint64_t view,
                               std::uint64_t sequence, const Digest& digest) {
-  const Config config = testing::simulated_config(cluster.group(), byzantine_id);
+  const Config config = testing::simulated_config(cluster, byzantine_id);
   const Statement s{
       kind,  config.cluster, config.signatory(ReplicaId(byzantine_id)), ViewNumber(view), SequenceNumber(sequence),
       digest};

@@ -132,19 +132,30 @@ BOOST_AUTO_TEST_CASE(evicted_session_forgotten) {
   fixture.check_safe_and_live();
 }
 
-// A client's counter is restored from an old copy. The client then sends the same command under the same number.
+// A client's counter is an old copy: another process has used its next numbers. The client then sends the same command
+// under the same number.
 BOOST_AUTO_TEST_CASE(request_without_nonce) {
   Fixture fixture({});
+  sim::Clients& clients = fixture.cluster.clients();
   fixture.open_voyage();
-  fixture.reserve(1, 8841);
+  const std::size_t first = fixture.reserve(1, 8840);
   fixture.settles();
-  const std::size_t cancelled = fixture.cluster.clients().submit(1, booking::Cancel{"8841"});
-  fixture.settles();
-  fixture.cluster.clients().restore_counter(1, 0);
+
+  std::uint64_t number = clients.submission(first).number.value;
+  const auto send_from_other_process = [&](const booking::Command& command) {
+    constexpr std::uint64_t kItsNonce = 7;
+    clients.send_request(clients.make_signed_request(1, ++number, booking::encode(command), kItsNonce), ReplicaId(0));
+    fixture.cluster.run_for(200);
+  };
+  send_from_other_process(booking::Reserve{{{"V"}, std::nullopt, "A"}, "8841"});
+  send_from_other_process(booking::Cancel{"8841"});
+  const Replica& primary = fixture.cluster.host(0).replica();
+  BOOST_REQUIRE(primary.application().last_position(ClientId(1), kSharedSession) == number);
+
+  const SequenceNumber cancelled = primary.executed();
   const std::size_t again = fixture.reserve(1, 8841);
   fixture.settles();
-  if (fixture.cluster.clients().submission(again).sequence <=
-      fixture.cluster.clients().submission(cancelled).sequence) {
+  if (clients.submission(again).sequence <= cancelled) {
     BOOST_ERROR("violated: linearizability: an answer is older than the question");
   }
   fixture.check_safe_and_live();

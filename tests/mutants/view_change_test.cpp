@@ -3,6 +3,7 @@
 
 #include "tests/mutants/fixture.hpp"
 #include "tests/support/assertions.hpp"
+#include "tests/support/signed_request.hpp"
 #include "tests/support/pbft_config.hpp"
 
 namespace breakwater::testing::view_change_test {
@@ -142,7 +143,7 @@ BOOST_AUTO_TEST_CASE(votes_after_asking) {
   suspicion->suspects_primary = true;
   fixture.send_as(1, {2}, suspicion);
   const std::size_t call = fixture.open_voyage();
-  fixture.cluster.clients().send_request(fixture.cluster.clients().submission(call).request, ReplicaId(2));
+  fixture.cluster.clients().send_request(wait_until_signed(fixture.cluster, call), ReplicaId(2));
   BOOST_REQUIRE(fixture.cluster.run_until([&] { return fixture.last_sent<ViewChange>(2, 1) != nullptr; }, 20'000));
   for (const std::uint32_t backup : {1u, 3u}) fixture.send_as(backup, {2}, fixture.last_sent<Prepare>(backup, 0));
   fixture.cluster.run_for(500);
@@ -156,7 +157,7 @@ BOOST_AUTO_TEST_CASE(bodies_unasked) {
   Fixture fixture(options);
   fixture.open_voyage();
   fixture.settles();
-  const Config config = testing::simulated_config(fixture.cluster.group(), 0);
+  const Config config = testing::simulated_config(fixture.cluster, 0);
   const auto signed_by = [&](std::uint32_t id, StatementKind kind, std::uint64_t n) {
     const Statement s{kind, config.cluster, config.signatory(ReplicaId(id)), ViewNumber(0), SequenceNumber(n), {}};
     return SignedStatement{s, fixture.cluster.group().crypto().sign(s)};

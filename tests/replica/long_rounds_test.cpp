@@ -4,6 +4,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "lab/sim/cluster/cluster.hpp"
+#include "node/host/hosted_engine.hpp"
 #include "tests/support/assertions.hpp"
 #include "tests/support/install_counter.hpp"
 
@@ -11,6 +12,22 @@ namespace breakwater::long_rounds_test {
 namespace {
 
 BOOST_AUTO_TEST_SUITE(long_rounds)
+
+// Frames and their senders, by rank. Those of one rank keep their order.
+using Inputs = std::multimap<int, std::pair<ReplicaId, Bytes>>;
+
+// A node would let the senders take turns, so this gives the messages to the replica itself.
+void step_in_one_round(const sim::Cluster& world, sim::Host& host, const Inputs& inputs) {
+  const sim::GroupEngine& engine = host.engine();
+  const auto authenticator = engine.descriptor.authenticator(host.factory(), world.group().crypto(), world.group().id());
+  host.ask([&](Reconfigurator& process) {
+    for (const auto& [rank, input] : inputs) {
+      const auto& [from, frame] = input;
+      const auto admitted = process.replica().admit(decode_message(engine.configuration, frame, from).value(), from);
+      if (admitted) process.replica().step(authenticator->authenticate(*admitted, from));
+    }
+  });
+}
 
 // A replica that missed more than a log window returns while the others continue. It handles messages in long rounds,
 // one kind after the other. `order` gives the order of the kinds: parts of the state, decided slots and votes.
@@ -23,10 +40,6 @@ void come_back_in_long_rounds(std::string_view engine, std::array<int, 3> order,
   if (engine == "raft") options.replicas = 3;
   const std::uint32_t away = options.replicas - 1;
   sim::Cluster world(options);
-  world.hooks().order_after_pause = [order](const Message* message) {
-    const std::string_view name = message == nullptr ? "" : message->name();
-    return order[name == "state-answer" ? 0 : name == "decided-slot" || name == "committed-slot" ? 1 : 2];
-  };
   testing::InstallCounter installs;
   const auto book = [&](std::uint64_t booking) {
     world.clients().submit(static_cast<std::uint32_t>(1 + booking % 16),
@@ -42,11 +55,24 @@ void come_back_in_long_rounds(std::string_view engine, std::array<int, 3> order,
   }
   world.host(away).restart();
   world.host(away).replica().add_observer(installs);
+
+  Inputs held;
+  world.network().filter([&](ReplicaId from, ReplicaId to, const Message& message) {
+    if (to.value != away) return true;
+    const std::string_view name = message.name();
+    const int rank = order[name == "state-answer" ? 0 : name == "decided-slot" || name == "committed-slot" ? 1 : 2];
+    held.emplace(rank, std::pair(from, encode_message(world.group().engine().descriptor, message)));
+    return false;
+  });
   for (int rounds = 0; rounds < 60; ++rounds) {
     for (int i = 0; i < 3; ++i) book(booking++);
     world.faults().apply({world.now_ms(), sim::FaultKind::pause, away, 0, round_ms});
-    world.run_for(round_ms + 2);
+    world.run_for(round_ms - 1);
+    step_in_one_round(world, world.host(away), std::exchange(held, {}));
+    world.run_for(3);
   }
+  world.network().heal();
+
   const auto is_settled = [&] {
     return world.all_answered() && world.host(away).replica().executed() == world.host(0).replica().executed();
   };

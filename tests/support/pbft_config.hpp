@@ -2,14 +2,16 @@
 #pragma once
 
 #include "lab/pbft/byzantine_signer.hpp"
-#include "lab/sim/cluster/group.hpp"
+#include "lab/sim/cluster/cluster.hpp"
 
 namespace breakwater::testing {
 
 // In the group's first configuration.
-inline pbft::Config simulated_config(const sim::Group& group, std::uint32_t id) {
+inline pbft::Config simulated_config(const sim::Cluster& world, std::uint32_t id) {
+  const sim::Group& group = world.group();
   sim::FakeSigner unused(group.crypto(), {});
-  return adversary::pbft_config_of(*group.make_factory(group.history().entries().front(), ReplicaId(id), unused));
+  const EngineContext context{group.id(), group.history().entries().front(), ReplicaId(id), unused};
+  return adversary::pbft_config_of(*group.engine().lab.make_factory(world.options(), context));
 }
 
 }  // namespace breakwater::testing

@@ -2,7 +2,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "lab/sim/cluster/cluster.hpp"
-#include "lab/sim/network/network.hpp"
+#include "node/host/hosted_engine.hpp"
 #include "tests/support/assertions.hpp"
 
 namespace breakwater::sim::catch_up_test {
@@ -58,7 +58,7 @@ struct Group {
   }
   void count_bytes_to(std::uint32_t id) {
     world.hooks().on_send = [this, id](std::uint64_t, std::uint32_t, std::uint32_t to, const Message& m) {
-      if (to == id) sent[m.kind()] += message_bytes(m);
+      if (to == id) sent[m.kind()] += encode_message(world.group().engine().descriptor, m).size();
     };
   }
   // Whether the replica gets there, and all that was sent to it is at most three times `missing`.

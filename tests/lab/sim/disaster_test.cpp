@@ -21,7 +21,7 @@ Exports fewest_survivors(Cluster& world, Random& random) {
   for (const auto& [id, member] : chain.latest().configuration.replicas) {
     if (member.is_vacant() || world.host(member.id.value).is_faulty(member) || world.host(id.value).condition().is_lost)
       continue;
-    auto store = Store::open(world.host(id.value).disk(), {chain.group(), id});
+    auto store = Store::open(world.host(id.value).disk(), world.group().identity_of(id));
     if (!store || store->is_empty()) continue;
     audit::ExportFile file = audit::make_export(*store, chain, audit::Uncertified::accept).value();
     file.origin = audit::origin_of(*store, group);

@@ -37,7 +37,7 @@ static audit::Report run_audit(Fixture& fixture) {
   }
   const audit::AuditedGroup group{
       {fixture.group().roster(), pbft::kProofFormat, fixture.group().execution_settings()},
-      pbft::make_proof_checker(fixture.group().crypto(), testing::simulated_config(fixture.group(), 0))};
+      pbft::make_proof_checker(fixture.group().crypto(), testing::simulated_config(fixture, 0))};
   return audit::run_audit(group, stores, [](auto, auto) {});
 }
 

@@ -113,7 +113,7 @@ bool Fixture::heals_and_converges() {
 
 SignedStatement Fixture::sign(StatementKind kind, std::uint32_t signer_id, std::uint64_t view, std::uint64_t sequence,
                               const Digest& digest) {
-  const Config of = testing::simulated_config(group(), signer_id);
+  const Config of = testing::simulated_config(*this, signer_id);
   const Statement s{kind,  of.cluster, of.signatory(ReplicaId(signer_id)), ViewNumber(view), SequenceNumber(sequence),
                     digest};
   return {s, host(signer_id).signer().sign(s)};
@@ -125,7 +125,7 @@ MessagePtr Fixture::pre_prepare(std::uint32_t primary, std::uint64_t view, std::
 }
 
 MessagePtr Fixture::prepare(std::uint32_t signer_id, std::uint64_t view, std::uint64_t sequence, const Digest& digest) {
-  const std::uint32_t primary = testing::simulated_config(group(), signer_id).primary_of(ViewNumber(view)).value;
+  const std::uint32_t primary = testing::simulated_config(*this, signer_id).primary_of(ViewNumber(view)).value;
   const SignedStatement answered = sign(StatementKind::pre_prepare, primary, view, sequence, digest);
   return std::make_shared<Prepare>(sign(StatementKind::prepare, signer_id, view, sequence, digest),
                                    answered.statement.signer, answered.signature);

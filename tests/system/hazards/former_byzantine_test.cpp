@@ -53,7 +53,7 @@ BOOST_DATA_TEST_CASE(all_lie_at_once, boost::unit_test::data::make({"view-flood"
 // Replica 1 does not know that the others skip it. They need its view-change for a view of their own.
 BOOST_AUTO_TEST_CASE(only_a_former_flooder_of_views_wants_to_lead) {
   Fixture fixture(where_all_may_lie());
-  for (const std::uint32_t id : {0u, 3u}) fixture.host(id).endpoint().sync_ms = 30;
+  for (const std::uint32_t id : {0u, 3u}) fixture.host(id).condition().sync_ms = 30;
   for (int i = 0; i < 2; ++i) lie_under_load(fixture, {1}, "view-flood");
   BOOST_REQUIRE(fixture.answered());
 

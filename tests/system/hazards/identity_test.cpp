@@ -46,7 +46,7 @@ BOOST_AUTO_TEST_CASE(hazard_31_signature_of_another_cluster_kind_or_view) {
   other.statement.sequence = SequenceNumber(8);
   BOOST_TEST(refused(std::make_shared<Checkpoint>(other), RejectReason::bad_signature));
   other = genuine;
-  other.statement.signer = testing::simulated_config(fixture.group(), 0).signatory(ReplicaId(0));
+  other.statement.signer = testing::simulated_config(fixture, 0).signatory(ReplicaId(0));
   BOOST_TEST(refused(std::make_shared<Commit>(other), RejectReason::bad_signature));
 
   // In the right context the signature is accepted from any sender: a second copy counts as a duplicate.

@@ -2,6 +2,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "tests/support/assertions.hpp"
+#include "tests/support/signed_request.hpp"
 #include "tests/system/hazards/fixture.hpp"
 
 using namespace breakwater;
@@ -40,9 +41,9 @@ static bool serves_with_one_way_links(Fixture& fixture, const Ids& unreachable) 
   fixture.open(64);
   fixture.rule([&](ReplicaId, ReplicaId to, const Message&) { return !unreachable.contains(to.value); });
   for (std::uint32_t i = 0; i < 20; ++i) {
-    const std::size_t call = fixture.reserve(1 + i % 8, 100 + i);
+    const RequestPtr request = testing::wait_until_signed(fixture, fixture.reserve(1 + i % 8, 100 + i));
     for (const std::uint32_t id : unreachable)
-      fixture.clients().send_request(fixture.clients().submission(call).request, ReplicaId(id));
+      fixture.clients().send_request(request, ReplicaId(id));
     fixture.run_for(1000);
   }
   return fixture.answered(1000);

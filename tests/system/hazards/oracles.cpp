@@ -145,7 +145,7 @@ Ids Fixture::convicted_by_transcript() const {
       if (a.statement.signer != b.statement.signer) continue;
       const auto body = bodies.find(b.statement.digest);
       const auto evidence = contradiction(a, b, body == bodies.end() ? ByteView() : ByteView(body->second));
-      if (evidence && verify(*evidence, group().crypto(), testing::simulated_config(group(), 0)))
+      if (evidence && verify(*evidence, group().crypto(), testing::simulated_config(*this, 0)))
         convicted.insert(evidence->accused().value);
     }
   }

@@ -159,7 +159,7 @@ BOOST_AUTO_TEST_CASE(a_raft_member_with_another_state_takes_the_right_one_into_p
 
   // Its store tells an audit that it voted in the Raft configuration, and which state it gave up there.
   const Chain& chain = world.group().history();
-  const Store store = Store::open(world.host(odd).disk(), {chain.group(), ReplicaId(odd)}).value();
+  const Store store = Store::open(world.host(odd).disk(), world.group().identity_of(ReplicaId(odd))).value();
   const MembershipRecord without_a_past{chain.latest().name, false, SequenceNumber(0)};
   BOOST_TEST(voted_in(store, without_a_past, chain).value() == std::set{chain.group()});
   const std::vector<AbandonedState> given_up = abandoned_states(store).value();
@@ -213,8 +213,7 @@ BOOST_AUTO_TEST_CASE(one_operator_cannot_add_another) {
 BOOST_AUTO_TEST_CASE(a_request_just_behind_its_keys_rotation_runs_once_under_the_new_key) {
   ReconfigCluster world(changing("pbft"));
   const Approve rotation{
-      RotateClient{sim::client_name(ClientId(5)), KeyVersion(0), SecretKeys::random().public_keys()}};
-  world.clients().give_next_key(5, std::get<RotateClient>(rotation.proposal).keys.key);
+      RotateClient{sim::client_name(ClientId(5)), KeyVersion(0), world.clients().make_keys(1)}};
   std::size_t sale = 0;
   world.decide_in_reverse([&] { world.clients().submit_to_group(0, rotation); }, [&] { sale = world.reserve(5); });
   BOOST_REQUIRE(world.settles());
@@ -229,12 +228,12 @@ BOOST_AUTO_TEST_CASE(a_request_just_behind_its_keys_rotation_runs_once_under_the
 BOOST_AUTO_TEST_CASE(a_refused_client_takes_no_key_that_was_only_proposed) {
   ReconfigCluster world(changing("pbft"));
   const Approve rotation{
-      RotateClient{sim::client_name(ClientId(5)), KeyVersion(0), SecretKeys::random().public_keys()}};
+      RotateClient{sim::client_name(ClientId(5)), KeyVersion(0), world.clients().make_keys(1)}};
   BOOST_TEST(world.ask_group(rotation) == GroupResult{});
   const std::size_t sale = world.reserve(5);
-  world.clients().use_key(5, KeyVersion(1));
-  world.clients().give_next_key(5, std::get<RotateClient>(rotation.proposal).keys.key);
+  world.clients().make_keys(2);
   BOOST_REQUIRE(world.settles());
+  BOOST_TEST(world.clients().submission(sale).result->accepted);
   BOOST_TEST(key_version_of(world.clients().submission(sale).request->body).value == 1u);
 }
 
@@ -283,9 +282,13 @@ BOOST_AUTO_TEST_CASE(a_high_term_does_not_outlast_its_configuration) {
     world.host(leader).restart();
   }
   BOOST_REQUIRE(world.changes({.add = {3}, .engine = "pbft", .first = 3}));
+  std::size_t copies_at_primary = 0;
+  world.hooks().on_request = [&](std::uint32_t to, const Request&, const auto&) { copies_at_primary += to == 3; };
   const std::size_t sale = world.reserve(1);
   BOOST_REQUIRE(world.settles());
-  BOOST_TEST(!world.clients().submission(sale).broadcast);
+  const sim::Submission& answered = world.clients().submission(sale);
+  BOOST_TEST(copies_at_primary == 1u);
+  BOOST_TEST(answered.closed_ms - answered.submitted_ms < 300u);  // before the client's timer has expired
   BOOST_TEST(world.leader() == 3u);
   BOOST_TEST(world.host(0).status().view.value == 0u);
   world.check_safe_and_live();

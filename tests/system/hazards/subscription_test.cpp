@@ -26,7 +26,7 @@ struct Following {
   SequenceNumber next_slot() { return world.host(kLearner).replica().executed().next(); }
 
   SignedStatement lie(StatementKind kind, SequenceNumber n, const Digest& digest, std::uint64_t view = 0) {
-    const pbft::Config config = testing::simulated_config(world.group(), kByzantine);
+    const pbft::Config config = testing::simulated_config(world, kByzantine);
     const Statement statement{kind, config.cluster, config.signatory(config.self), ViewNumber(view), n, digest};
     return {statement, world.host(kByzantine).signer().sign(statement)};
   }

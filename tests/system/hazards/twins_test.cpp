@@ -21,7 +21,7 @@ class Twin final : private MessageSender {
         authenticator_(fixture.group().crypto(), fixture.group().roster().cluster()) {
     store_.emplace(Store::open(disk_, {fixture.group().roster().cluster(), ReplicaId(id)}).value());
     BOOST_REQUIRE(store_->claim().has_value());
-    factory_.emplace(testing::simulated_config(fixture.group(), id), fixture.host(id).signer());
+    factory_.emplace(testing::simulated_config(fixture, id), fixture.host(id).signer());
     replica_ = Replica::recover({ReplicaId(id),
                                  *store_,
                                  machine_,

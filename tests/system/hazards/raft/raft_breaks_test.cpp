@@ -4,6 +4,7 @@
 
 #include "crypto/batch.hpp"
 #include "tests/support/assertions.hpp"
+#include "tests/support/signed_request.hpp"
 #include "tests/system/hazards/raft_fixture.hpp"
 
 using namespace breakwater;
@@ -66,7 +67,7 @@ BOOST_AUTO_TEST_CASE(hazard_08_raft_believes_a_backdated_time) {
     const AgreedTime now(sim::kEpochUs + fixture.world.now_ms() * 1000);
     const std::size_t call = fixture.reserve(2, 102);
     const BatchPtr batch = make_batch(AgreedTime(now.value + static_cast<std::uint64_t>(after_the_hold_us)),
-                                      {fixture.world.clients().submission(call).request});
+                                      {testing::wait_until_signed(fixture.world, call)});
     const ViewNumber term = fixture.world.host(0).status().view;
     fixture.broadcast_as(
         0, std::make_shared<raft::AppendEntries>(ReplicaId(0), term, SequenceNumber(3), term, SequenceNumber(4),

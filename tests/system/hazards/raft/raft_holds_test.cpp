@@ -4,6 +4,7 @@
 
 #include "crypto/batch.hpp"
 #include "tests/support/assertions.hpp"
+#include "tests/support/signed_request.hpp"
 #include "tests/system/hazards/raft_fixture.hpp"
 
 using namespace breakwater;
@@ -115,9 +116,10 @@ BOOST_AUTO_TEST_CASE(hazard_35_raft_request_numbers_far_ahead) { expect_worlds_h
 BOOST_AUTO_TEST_CASE(hazard_38_raft_last_suite_raced) {
   RaftFixture fixture;
   fixture.open();
-  for (std::uint32_t client = 1; client <= 8; ++client) {
-    const std::size_t call = fixture.reserve(client, 100 + client);
-    fixture.world.clients().send_request(fixture.world.clients().submission(call).request, ReplicaId(client % 3));
+  std::map<std::uint32_t, std::size_t> calls;
+  for (std::uint32_t client = 1; client <= 8; ++client) calls[client] = fixture.reserve(client, 100 + client);
+  for (const auto& [client, call] : calls) {
+    fixture.world.clients().send_request(testing::wait_until_signed(fixture.world, call), ReplicaId(client % 3));
   }
   BOOST_TEST(fixture.answered());
   int sold = 0;
