@@ -88,9 +88,10 @@ void ChainService::tick() {
   Reconfigurator& reconfigurator = parts_.reconfigurator;
   const std::size_t reached =
       parts_.host.transport().open_links().count() + (reconfigurator.member_role() == MemberRole::votes ? 1 : 0);
-  // Keep asking at a configuration's end: a liar may have sent its end vote to one member only, which has moved on.
-  const bool waits_at_reconfiguration =
-      reconfigurator.member_role() == MemberRole::votes && reconfigurator.replica().group().end();
+  // Keep asking at the end of the latest known configuration. A liar may have sent its end vote to one member only,
+  // which has moved on. A learner may have missed the announcement, and its links to members that leave stay open.
+  const bool waits_at_reconfiguration = reconfigurator.replica().group().end() &&
+                                        reconfigurator.chain_entry().name == reconfigurator.chain().latest().name;
   if (reached >= parts_.host.latest().quorums().live_quorum() && !waits_at_reconfiguration) reset_discovery();
   if (!any_discovery_.is_running() && now - reached_quorum_at_ >= Discovery::kAfter)
     any_discovery_.start(reconfigurator.chain(), now);
