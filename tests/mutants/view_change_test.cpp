@@ -3,8 +3,8 @@
 
 #include "tests/mutants/fixture.hpp"
 #include "tests/support/assertions.hpp"
-#include "tests/support/signed_request.hpp"
 #include "tests/support/pbft_config.hpp"
+#include "tests/support/signed_request.hpp"
 
 namespace breakwater::testing::view_change_test {
 

@@ -19,7 +19,8 @@ using Inputs = std::multimap<int, std::pair<ReplicaId, Bytes>>;
 // A node would let the senders take turns, so this gives the messages to the replica itself.
 void step_in_one_round(const sim::Cluster& world, sim::Host& host, const Inputs& inputs) {
   const sim::GroupEngine& engine = host.engine();
-  const auto authenticator = engine.descriptor.authenticator(host.factory(), world.group().crypto(), world.group().id());
+  const auto authenticator =
+      engine.descriptor.authenticator(host.factory(), world.group().crypto(), world.group().id());
   host.ask([&](Reconfigurator& process) {
     for (const auto& [rank, input] : inputs) {
       const auto& [from, frame] = input;

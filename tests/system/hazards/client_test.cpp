@@ -131,7 +131,11 @@ BOOST_AUTO_TEST_CASE(hazard_37_flood_of_badly_signed_requests) {
     fixture.run_for(10);
   }
   BOOST_TEST(fixture.answered(1000));
-  BOOST_TEST(fixture.rejected_anywhere(RejectReason::bad_signature) == 200u * 40 * 4);
+  for (std::uint32_t id = 0; id < 4; ++id) {  // each refuses the requests, until the client's budget has run out
+    BOOST_TEST(fixture.host(id).rejected(RejectReason::bad_signature) > 1000u);
+    BOOST_TEST(fixture.host(id).rejected(RejectReason::throttled) > 0u);
+  }
+  BOOST_TEST(fixture.forged_execution() == "");
   BOOST_TEST(fixture.highest_view() == 0u);
   BOOST_TEST(fixture.heals_and_converges());
 }

@@ -34,12 +34,13 @@ BOOST_AUTO_TEST_CASE(no_request_waits_for_the_slots_before_it) {
   for (const std::uint64_t round_trip : {40u, 100u, 200u}) {
     Fixture fixture(far_group(round_trip));
     fixture.open();
+    book_steadily(fixture, 1000);  // each client asks for its first request number, and the replicas measure distances
+    BOOST_REQUIRE(fixture.answered());
     BOOST_TEST(book_steadily(fixture, 3000) <= 5 * round_trip / 2 + 15);
     BOOST_TEST(fixture.highest_view() == 0u);
   }
 }
 
-// Simulated clients tell all replicas after 300 ms, so the backups time every request.
 BOOST_AUTO_TEST_CASE(a_correct_primary_stays_at_200_ms_with_one_percent_lost) {
   sim::ClusterOptions options = far_group(200);
   options.drop_percent = 1;

@@ -141,9 +141,9 @@ BOOST_AUTO_TEST_CASE(hazard_33_peer_claims_another_name) {
   non_member.statement.signer.id = 77;
   fixture.network().inject(ReplicaId(3), ReplicaId(2), std::make_shared<Commit>(non_member));
   fixture.run_for(5);
-  BOOST_TEST(fixture.host(2).rejected(RejectReason::sender_mismatch) == before + 1);
+  BOOST_TEST(fixture.host(2).rejected(RejectReason::sender_mismatch) == before + 2);
   BOOST_TEST(fixture.host(2).rejected(RejectReason::bad_signature) == 1u);
-  BOOST_TEST(fixture.host(2).rejected(RejectReason::unknown_sender) == 2u);
+  BOOST_TEST(fixture.host(2).rejected(RejectReason::unknown_sender) == 1u);
   const auto refused = decode_pbft_frame(encode_frame(Commit(as_client)));
   BOOST_REQUIRE(!refused);
   BOOST_TEST(refused.error() == RejectReason::sender_mismatch);

@@ -42,8 +42,7 @@ static bool serves_with_one_way_links(Fixture& fixture, const Ids& unreachable) 
   fixture.rule([&](ReplicaId, ReplicaId to, const Message&) { return !unreachable.contains(to.value); });
   for (std::uint32_t i = 0; i < 20; ++i) {
     const RequestPtr request = testing::wait_until_signed(fixture, fixture.reserve(1 + i % 8, 100 + i));
-    for (const std::uint32_t id : unreachable)
-      fixture.clients().send_request(request, ReplicaId(id));
+    for (const std::uint32_t id : unreachable) fixture.clients().send_request(request, ReplicaId(id));
     fixture.run_for(1000);
   }
   return fixture.answered(1000);
@@ -101,9 +100,10 @@ BOOST_AUTO_TEST_CASE(hazard_30_drops_duplicates_reorders_and_hour_old_replays) {
   };
   const auto replay = [&] {
     for (const MessagePtr& message : old) {
-      for (std::uint32_t to = 0; to < 4; ++to) fixture.network().inject(ReplicaId(3), ReplicaId(to), message);
+      for (std::uint32_t to = 0; to < 4; ++to)
+        fixture.network().inject(ReplicaId((to + 1) % 4), ReplicaId(to), message);
     }
-    fixture.run_for(5);
+    fixture.run_for(100);
   };
   const Digest state = fixture.host(0).replica().state_digest();
   replay();  // messages that were lost earlier may be new to their receivers

@@ -212,8 +212,7 @@ BOOST_AUTO_TEST_CASE(one_operator_cannot_add_another) {
 
 BOOST_AUTO_TEST_CASE(a_request_just_behind_its_keys_rotation_runs_once_under_the_new_key) {
   ReconfigCluster world(changing("pbft"));
-  const Approve rotation{
-      RotateClient{sim::client_name(ClientId(5)), KeyVersion(0), world.clients().make_keys(1)}};
+  const Approve rotation{RotateClient{sim::client_name(ClientId(5)), KeyVersion(0), world.clients().make_keys(1)}};
   std::size_t sale = 0;
   world.decide_in_reverse([&] { world.clients().submit_to_group(0, rotation); }, [&] { sale = world.reserve(5); });
   BOOST_REQUIRE(world.settles());
@@ -227,8 +226,7 @@ BOOST_AUTO_TEST_CASE(a_request_just_behind_its_keys_rotation_runs_once_under_the
 // The simulated client must not take the key of a second rotation that nobody has approved.
 BOOST_AUTO_TEST_CASE(a_refused_client_takes_no_key_that_was_only_proposed) {
   ReconfigCluster world(changing("pbft"));
-  const Approve rotation{
-      RotateClient{sim::client_name(ClientId(5)), KeyVersion(0), world.clients().make_keys(1)}};
+  const Approve rotation{RotateClient{sim::client_name(ClientId(5)), KeyVersion(0), world.clients().make_keys(1)}};
   BOOST_TEST(world.ask_group(rotation) == GroupResult{});
   const std::size_t sale = world.reserve(5);
   world.clients().make_keys(2);

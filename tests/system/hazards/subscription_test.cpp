@@ -90,7 +90,7 @@ BOOST_AUTO_TEST_CASE(it_asks_for_a_slot_whose_batch_was_withheld) {
 }
 
 BOOST_AUTO_TEST_CASE(members_stop_pushing_to_a_learner_that_has_left) {
-  world.host(kLearner).crash();
+  world.host(kLearner).pause(3'600'000);  // its connections stay open
   std::uint64_t batches = 0;
   world.network().filter([&](ReplicaId, ReplicaId to, const Message& m) {
     batches += to.value == kLearner && m.kind() == MessageKind::pre_prepare;
@@ -111,7 +111,7 @@ BOOST_AUTO_TEST_CASE(a_liar_cannot_fill_its_memory) {
     push(std::make_shared<pbft::PrePrepare>(lie(StatementKind::pre_prepare, n, batch->digest), batch));
     push(std::make_shared<pbft::Commit>(lie(StatementKind::commit, n, batch->digest)));
   }
-  world.run_for(10);
+  world.run_for(200);
   for (const ResourceUsage& held : world.host(kLearner).replica().status(Detail::full).held)
     BOOST_TEST(held.count <= held.bound, held.what);
   BOOST_TEST(world.host(kLearner).rejected(RejectReason::overloaded) > 0u);

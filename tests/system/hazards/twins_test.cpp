@@ -4,6 +4,7 @@
 #include "pbft/factory.hpp"
 #include "tests/support/assertions.hpp"
 #include "tests/support/pbft_config.hpp"
+#include "tests/support/signed_request.hpp"
 #include "tests/system/hazards/fixture.hpp"
 
 using namespace breakwater;
@@ -80,9 +81,8 @@ static void lead_two_ways(Fixture& fixture) {
     return first_side || (twin_side && from.value >= 2 && to.value >= 2);
   });
   twin.tick();
-  fixture.clients().submit(0, booking::Open{"V", "A", 1, {}});
-  const RequestPtr opening = fixture.clients().submission(0).request;
-  twin.request(opening);
+  twin.request(testing::wait_until_signed(fixture, fixture.clients().submit(0, booking::Open{"V", "A", 1, {}})));
+  fixture.run_for(fixture.options().max_delay_ms);  // so that the first copy, too, opens the voyage first
   fixture.clients().send_request(fixture.reserve_request(1, 1, 101), ReplicaId(0));
   twin.request(fixture.reserve_request(2, 1, 102));
   for (int round = 0; round < 60; ++round) {

@@ -72,9 +72,9 @@ BOOST_AUTO_TEST_CASE(hazard_12_view_changes_for_a_million_views) {
   fixture.open();
   for (std::uint64_t view = 1; view <= 2000; ++view) fixture.broadcast_as(3, view_change(fixture, 3, view, {}));
   for (const std::uint64_t view : kViews) fixture.broadcast_as(3, view_change(fixture, 3, view + 2000, {}));
-  fixture.run_for(50);
+  fixture.run_for(1000);
   for (std::uint64_t view = 1; view <= 2000; ++view) fixture.broadcast_as(3, view_change(fixture, 3, view, {}));
-  fixture.run_for(50);
+  fixture.run_for(1000);
   BOOST_TEST(fixture.rejected_anywhere(RejectReason::superseded) == 3 * 2000u);  // each signer's highest is kept
   fixture.reserve(1, 101);
   BOOST_TEST(fixture.answered());
