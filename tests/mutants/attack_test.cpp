@@ -69,7 +69,7 @@ BOOST_AUTO_TEST_CASE(client_reads_all) {
 BOOST_AUTO_TEST_CASE(relays_unbounded) {
   for (const std::string_view engine : {"pbft", "raft"}) {
     Group group(group_of(engine));
-    Clients& clients = group.world().clients();
+    sim::Clients& clients = group.world().clients();
     const std::vector<Bytes> long_commands(15, Bytes(kMaxCommandBytes, 0xff));
     std::uint64_t number = 0;
     group.repeat(50, 5000, [&] {

@@ -13,6 +13,7 @@ namespace {
 
 // These bound what a stream costs the simulator itself.
 constexpr std::size_t kMaxBytesPerTick = std::size_t{2} << 20, kMaxArchiveBytes = std::size_t{32} << 20;
+constexpr std::size_t kMaxLongRequests = 4096;  // for each receiver
 
 }  // namespace
 
@@ -48,7 +49,8 @@ void Stream::draw_pace() {
   if (fault_ != FaultKind::flood) return;
 
   // A flood is about as fast as a token bucket allows, or up to ten times faster.
-  burst_ = sends_requests_ ? 8 >> random_.below(2) : victim_ ? 1 << random_.below(4) : 1;
+  if (sends_requests_ && random_.percent(70)) last_client_ = ClientId(kLastFlooder);
+  burst_ = sends_requests_ ? 4 >> random_.below(2) : victim_ ? 1 << random_.below(4) : 1;
   every_ticks_ = (sends_requests_ ? 5 : 1) * (random_.percent(80) ? 1 : 5);
   if (random_.percent(repeats_frame_ ? 80 : 0)) padded_bytes_ = (kMaxBytesPerTick >> random_.below(5)) / burst_;
 }
@@ -64,7 +66,7 @@ std::string Stream::describe() const {
   const std::string what = sends_requests_
                                ? "different requests under one number"
                                : fmt::format("frames of kind {}, padded to {} bytes", kind_ % 12, padded_bytes_);
-  return fmt::format("  {}: {} {} every {} ms to {} {}, {}", liar_ != nullptr ? liar_->name() : "each lying client",
+  return fmt::format("{} sends {} {} every {} ms to {} {}, {}", liar_ != nullptr ? liar_->name() : "each lying client",
                      burst_, what, every_ticks_ * kTickMs, victim_ ? "one" : "every",
                      is_for_client_port_ ? "client" : "replica",
                      ends_ms_ == UINT64_MAX ? "without end" : fmt::format("until {} ms", ends_ms_));
@@ -124,7 +126,8 @@ void Stream::send_as_replica() {
 
 void Stream::send_as_clients() {
   position_ += burst_;
-  for (ClientId client(kDesks + 1); is_byzantine_client(client); client = client.next()) {
+  for (ClientId client(kDesks + 1); client <= last_client_; client = client.next()) {
+    if (!is_byzantine_client(client)) continue;
     if (sends_requests_) send_requests(client);
     for (std::uint32_t id = 0; id < context_.options.hosts() && !sends_requests_; ++id) {
       for (std::uint64_t i = 0; i < burst_ && is_victim(id, context_.options.replicas); ++i)
@@ -135,7 +138,8 @@ void Stream::send_as_clients() {
 
 void Stream::send_requests(ClientId client) {
   const auto is_full = [](const Host& host) { return host.disk().bytes_in(Table::archive) > kMaxArchiveBytes; };
-  const bool may_be_long = std::ranges::none_of(hosts_, is_full);
+  const bool may_be_long = (requests_ += burst_) <= kMaxLongRequests && std::ranges::none_of(hosts_, is_full);
+  if (!may_be_long && client.value > kDesks + kByzantineClients) return;
   const SessionId session(static_cast<std::uint16_t>(1 + kind_ % UINT16_MAX));
 
   for (const Host& host : hosts_) {

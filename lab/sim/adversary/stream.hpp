@@ -53,7 +53,9 @@ class Stream {
   bool repeats_frame_ = false;  // otherwise each burst has a new frame
   std::uint64_t burst_ = 1, every_ticks_ = 1, ends_ms_ = 0;
 
-  std::uint64_t ticks_ = 0, position_ = 0;
+  ClientId last_client_{kDesks + kByzantineClients};  // of those that send
+
+  std::uint64_t ticks_ = 0, position_ = 0, requests_ = 0;
   std::optional<Frame> frame_;
   std::vector<Version> versions_;  // by host index; the last is for whichever replica leads
   std::map<std::pair<ClientId, std::size_t>, Request> bodies_;  // by client and Version::commands

@@ -11,8 +11,7 @@ ClusterConfig make_cluster(const ClusterOptions& options, const Digest& group) {
   cluster.cluster = group;
   for (auto& [id, member] : cluster.replicas) member = member_at(id, keys_of_host(group, id.value, 0).public_keys());
 
-  const ClientId last(options.may_change ? kSecondOperator : kDesks + kByzantineClients);
-  for (ClientId id(0); id <= last; id = id.next())
+  for (ClientId id(0); id.value <= kLastFlooder; id = id.next())
     cluster.clients[id] = {{}, role_of(id), client_name(id), first_keys_of(id).channel().public_key};
   return cluster;
 }

@@ -10,8 +10,11 @@ namespace breakwater::sim {
 inline constexpr std::uint32_t kDesks = 16;            // the correct clients that book: ids 1 to 16
 inline constexpr std::uint32_t kByzantineClients = 2;  // their ids follow those of the kDesks clients
 inline constexpr std::uint32_t kCoordinators = 4;
-inline constexpr std::uint32_t kSecondOperator = 19;  // a client id; it exists only if the group may change
-inline bool is_byzantine_client(ClientId id) { return id.value > kDesks && id.value <= kDesks + kByzantineClients; }
+inline constexpr std::uint32_t kSecondOperator = 19;  // a client id
+inline constexpr std::uint32_t kLastFlooder = 25;  // the clients from kSecondOperator + 1 to here lie only in floods
+inline bool is_byzantine_client(ClientId id) {
+  return id.value > kDesks && id.value <= kLastFlooder && id.value != kSecondOperator;
+}
 ClientRole role_of(ClientId client);
 std::string client_name(ClientId client);
 
