@@ -106,10 +106,10 @@ void Node::enqueue(const FromReplica& from, ByteView frame) {
   if (quorums_.has(from.replica)) member_heard_at_ = arrival;
   if (take_hint(from.replica, peer, frame, now)) return;
 
-  // Drop votes that this replica cannot use yet, at no charge: the sender cannot know that it has not reconfigured.
+  // A learner has no use for votes, unless it has asked a member to push them.
   const bool expects_votes = votes() || parts_.reconfigurator.learner()->subscribes();
   if (!expects_votes && !is_chain_frame(frame) && !is_transfer_frame(frame))
-    return admission_queue_.waive({frame.size()});
+    return admission_queue_.drain(peer, {frame.size()}, now);
   admission_queue_.push(peer, {Bytes(frame.begin(), frame.end()), {}}, frame.size(), now);
 }
 

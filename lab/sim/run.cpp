@@ -68,7 +68,7 @@ bool Run::advance(std::uint64_t until_ms) {
     if (is_beyond_budget_) continue;
     found_ = oracles_->violation();
     const bool tolerates_liars = world_.options().max_byzantine() > 0 || world_.options().byzantine.empty();
-    if (!found_ && tolerates_liars) found_ = world_.budget_violation();
+    if (!found_ && tolerates_liars) found_ = world_.reported_violation();
   }
   return !found_;
 }

@@ -113,6 +113,28 @@ BOOST_AUTO_TEST_CASE(frames_with_other_settings_are_charged) {
   BOOST_TEST(group.count("flooder-disconnected") == 1u);
 }
 
+// No mutant: a learner once dropped the frames that it had no use for, at no charge.
+BOOST_AUTO_TEST_CASE(a_learner_has_a_budget) {
+  ClusterOptions options = group_of("pbft", {{3, ""}});
+  options.may_change = true;
+  options.spare_hosts = 1;
+  Group group(options);
+  group.world().group_changes().start({.add = {4}, .stops_before = ChangePhase::reconfigure});
+  group.advance(2000);
+
+  const Frame garbage =
+      make_frame(Bytes(4 << 20, 0xab), group.world().host(3).host()->listener->config().settings_checksum);
+  group.repeat(kTickMs, 2000, [&] {
+    for (const auto& connection : group.world().host(3).host()->listener->client_connections()) {
+      if (connection->down.to == &group.world().host(4))
+        group.world().network().send({connection, &connection->down}, garbage);
+    }
+  });
+  group.books_within(100);
+  BOOST_TEST(group.world().host(4).rejected(RejectReason::throttled) > 0u);
+  BOOST_TEST(group.count("flooder-disconnected") == 1u);
+}
+
 // No mutant: an idle group, and a replica that was suspended, replace no connection that works.
 BOOST_AUTO_TEST_CASE(links_that_answer_are_kept) {
   Group group(group_of("pbft"));

@@ -1,4 +1,5 @@
 #include "lab/sim/cluster/cluster.hpp"
+#include <fmt/format.h>
 
 namespace breakwater::sim {
 
@@ -14,11 +15,26 @@ void Cluster::tick() {
   for (Host& host : hosts_) {
     if (host.is_running()) context_.tell(host.id(), &Observer::ticked, host.replica());
   }
+  if (now_ms() % 1000 == 0) check_twin_reports();
   group_changes_.tick();
   faults_.tick();
   clients_.tick();
   if (context_.hooks.on_tick) context_.hooks.on_tick();
   context_.scheduler.after(kTickMs, [this] { tick(); });
+}
+
+// A member counts as running twice if f+1 peers say so. That must never happen to one that only restarts.
+void Cluster::check_twin_reports() {
+  std::map<ReplicaId, std::uint32_t> witnesses;
+  for (const Host& host : hosts_) {
+    if (!host.is_running() || host.is_byzantine()) continue;
+    for (const ReplicaId id : host.twinned()) ++witnesses[id];
+  }
+  for (const auto& [id, count] : witnesses) {
+    if (options().twins.contains(id.value)) ++context_.counts["twins-seen"];
+    if (options().is_byzantine(id.value) || count <= group_.history().latest().configuration.quorums().f) continue;
+    context_.report({"no-false-twins", fmt::format("{} replicas report two processes of replica {}", count, id.value)});
+  }
 }
 
 void Cluster::run_for(std::uint64_t ms) { context_.scheduler.run_for(ms); }

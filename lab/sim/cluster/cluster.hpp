@@ -39,11 +39,12 @@ class Cluster {
   void observe_steps(MakeStepObserver make);
   // Checks the invariants of the correct replicas, up or down (invariants.cpp). The result is empty if they all hold.
   std::string violation() const;
-  // The first breach of the rules for budgets, as the hosts and clients check them while they run.
-  const std::optional<Violation>& budget_violation() const { return context_.budget_violation; }
+  // The first violation that the hosts and clients have found while they ran: of the rules for budgets and twins.
+  const std::optional<Violation>& reported_violation() const { return context_.reported_violation; }
 
  private:
   void tick();
+  void check_twin_reports();
 
   // Each part knows only the parts before it.
   Context context_;

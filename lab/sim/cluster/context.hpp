@@ -43,7 +43,7 @@ struct Context {
     if (Observer* const told = observer_of(id)) (told->*event)(id, arguments...);
   }
   void report(Violation found) {
-    if (!budget_violation) budget_violation = std::move(found);
+    if (!reported_violation) reported_violation = std::move(found);
   }
   void took_effect(FaultKind kind) { ++counts[std::string(kFaultNames[static_cast<std::size_t>(kind)])]; }
   void note(const std::string& line) const {
@@ -57,8 +57,8 @@ struct Context {
   Hooks hooks;
   Observer* observer = nullptr;
   MakeStepObserver make_step_observer;
-  std::string violation;                      // set if a replica started on a damaged store, or a member cannot go on
-  std::optional<Violation> budget_violation;  // the first that the oracles of hosts and clients have reported
+  std::string violation;                        // set if a replica started on a damaged store, or a member cannot go on
+  std::optional<Violation> reported_violation;  // the first that the oracles of hosts and clients have reported
 };
 
 }  // namespace breakwater::sim

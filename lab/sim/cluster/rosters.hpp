@@ -11,7 +11,7 @@ inline constexpr std::uint32_t kDesks = 16;            // the correct clients th
 inline constexpr std::uint32_t kByzantineClients = 2;  // their ids follow those of the kDesks clients
 inline constexpr std::uint32_t kCoordinators = 4;
 inline constexpr std::uint32_t kSecondOperator = 19;  // a client id
-inline constexpr std::uint32_t kLastFlooder = 25;  // the clients from kSecondOperator + 1 to here lie only in floods
+inline constexpr std::uint32_t kLastFlooder = 25;     // the clients from kSecondOperator + 1 to here lie only in floods
 inline bool is_byzantine_client(ClientId id) {
   return id.value > kDesks && id.value <= kLastFlooder && id.value != kSecondOperator;
 }

@@ -432,6 +432,8 @@ bool Host::is_faulty(const Member& member) const {
   return is_byzantine() || condition_.is_lost || !keys_.made().contains(member.key);
 }
 
+std::set<ReplicaId> Host::twinned() const { return process_->node->check_health().twinned; }
+
 std::vector<Conviction> Host::convictions() const {
   std::vector<Conviction> out;
   const auto scanned = store().scan(Table::evidence, {}, [&](ByteView, ByteView value) {

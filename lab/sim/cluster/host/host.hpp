@@ -75,6 +75,7 @@ class Host final : public Party, private Environment {
   Store& store() const;
   EngineStatus status() const { return replica().status(); }
   std::uint64_t rejected(RejectReason why) const { return replica().counters().rejected[std::to_underlying(why)]; }
+  std::set<ReplicaId> twinned() const;          // the members that its health report says run twice
   std::vector<Conviction> convictions() const;  // from the evidence in its store
 
  private:
