@@ -136,7 +136,7 @@ void Oracles::ticked(ReplicaId id, const Replica& replica) {
       ++(status.view_change_reason == ViewChangeReason::planned_hand_over ? hand_overs_ : other_view_changes_);
     views_[id] = status.view;
   }
-  if (status.quarantined)
+  if (status.quarantined && !status.old_copy)  // an old copy stops at its next tick, and its host judges that
     violated("checkpoint-digests", fmt::format("{} is quarantined: {}", text_of(id), status.waiting_for));
   for (const ResourceUsage& held : replica.status(Detail::full).held) {
     if (held.count <= held.bound) continue;

@@ -146,7 +146,8 @@ BOOST_AUTO_TEST_CASE(a_rollback_at_any_moment_around_a_checkpoint_raises_no_fals
       fixture.reserve(1, 100 + i);
       fixture.world.run_for(25);
     }
-    BOOST_TEST(fixture.oracles.violated_properties().empty(), "rolled back after " << ms << " ms");
+    if (const auto& violation = fixture.oracles.violation())
+      BOOST_ERROR("rolled back after " << ms << " ms: " << violation->property << ": " << violation->detail);
     rollbacks += fixture.world.faults().counts().contains("rollback") ? 1 : 0;
   }
   BOOST_TEST(rollbacks > 0);
