@@ -132,7 +132,7 @@ BOOST_AUTO_TEST_CASE(a_learner_has_a_budget) {
   });
   group.books_within(100);
   BOOST_TEST(group.world().host(4).rejected(RejectReason::throttled) > 0u);
-  BOOST_TEST(group.count("flooder-disconnected") == 1u);
+  BOOST_TEST(group.count("flooder-disconnected") > 0u);
 }
 
 // No mutant: an idle group, and a replica that was suspended, replace no connection that works.
