@@ -126,16 +126,24 @@ class AttackDraw {
 
   // Makes one replica Byzantine: usually a primary, whose lies do the most harm.
   void add_byzantine(std::uint64_t views) {
-    const ReplicaId byzantine = random_.percent(70) ? ReplicaId(static_cast<std::uint32_t>(views)) : any_replica();
+    const bool splits_first_view = views == 1 && random_.percent(30);  // the view change then meets two batches
+    ReplicaId byzantine = random_.percent(70) ? ReplicaId(static_cast<std::uint32_t>(views)) : any_replica();
+    if (splits_first_view) byzantine = ReplicaId(0);
     attack_.byzantine = {byzantine};
     Replicas side, other = all_but({byzantine});
     while (side.size() + 1 < other.size()) side.insert(other.extract(pick(other)));
+    if (splits_first_view) return add_equivocation(side, other);
+
     const std::uint64_t kind = views == 0 ? random_.below(7) : pick({0, 0, 0, 0, 2, 3});
     if (kind <= 1) return add_lie(views > 0);
     if (kind == 2)
       return add(0, SetStrategy{byzantine, std::string(pick(adversary::strategy_names(attack_.options.engine)))});
     if (kind == 3) return add_fault();
     if (kind == 4) return add_twin(byzantine, side, other);
+    add_equivocation(side, other);
+  }
+
+  void add_equivocation(const Replicas& side, const Replicas& other) {
     add({.to = side,
          .messages = {MessageKind::pre_prepare, MessageKind::prepare, MessageKind::commit},
          .slot = Range{kSlot, kSlot},
