@@ -94,10 +94,12 @@ ReportJson timeline_json(const Verdict& verdict) {
   return json;
 }
 
-// The run's commands as JSON, without the last one that only tests liveness.
+// The run's commands as JSON, without the last one that only tests liveness. There may be more waits than commands,
+// because some faults of the simulator make calls of their own.
 ReportJson commands_json(const Verdict& verdict) {
+  const std::size_t count = std::min(verdict.commands.size(), verdict.timeline.waits.size());
   ReportJson all = ReportJson::array();
-  for (const SubmittedCommand& sent : std::span(verdict.commands).first(verdict.timeline.waits.size())) {
+  for (const SubmittedCommand& sent : std::span(verdict.commands).first(count)) {
     all.push_back({{"client", adversary::name_of_client(sent.client)},
                    {"booking", events::booking_of(sent.command).value_or("")},
                    {"from_ms", sent.submitted_ms},

@@ -50,7 +50,7 @@ RunResult Run::outcome() const {
 
 audit::Report Run::audit() { return AuditOracle(world_, is_beyond_budget_, oracles_->decided_twice()).report(); }
 
-// How long the healed cluster may take to answer every request.
+// How long the healed cluster may take to answer every request. A client may just have begun its longest timeout.
 std::uint64_t Run::liveness_timeout_ms() const {
   const ClusterOptions& o = world_.options();
   const std::uint32_t f = o.may_change ? Quorums::byzantine(o.hosts()).f : world_.group().quorums().f;
@@ -59,7 +59,8 @@ std::uint64_t Run::liveness_timeout_ms() const {
       elects ? kElections * 2 * o.election_timeout_ticks : (f + 2) * o.view_change_timeout_cap_ticks;
   const bool has_stalled = world_.faults().counts().contains("stall");
   const auto stall_ms = static_cast<std::uint64_t>(std::chrono::milliseconds(LinkWatch::kLongestStall).count());
-  return ticks * kTickMs + kTransferMs + (has_stalled ? stall_ms : 0);
+  const auto resend_ms = static_cast<std::uint64_t>(2 * RetransmissionTimer::kMaxFirstTimeout.count());
+  return ticks * kTickMs + kTransferMs + resend_ms + (has_stalled ? stall_ms : 0);
 }
 
 bool Run::advance(std::uint64_t until_ms) {

@@ -237,6 +237,14 @@ class Simulated(ScenarioTest):
         lost = {(event["peer"], event["why"]) for event in events if event["type"] == "lost"}
         self.assertIn((3, "the connection has stalled"), lost)
 
+    def test_a_late_attempt_gets_its_answer_and_a_report_also_under_short_timeouts(self):
+        # This seed holds the attempt for long, so that its client has backed off when the network releases it.
+        text = """slots = 0
+            simulator = {view_change_timeout_ticks = 30, view_change_timeout_cap_ticks = 60}
+            step = [{action = "late-attempt", replica = 0, seed = 310}]"""
+        self.assertEqual(judge(text, "live"), [True])
+        self.assertTrue(drawn_events(text))
+
     def test_a_report_is_not_written_to_a_picture_file(self):
         for name in ["a.svg", "a.png"]:
             done = play("slots = 3", "--report", name)
