@@ -12,8 +12,8 @@ namespace breakwater::sim {
 namespace {
 
 // These bound what a stream costs the simulator itself.
-constexpr std::size_t kMaxBytesPerTick = std::size_t{2} << 20, kMaxArchiveBytes = std::size_t{32} << 20;
-constexpr std::size_t kMaxLongRequests = 4096;  // for each receiver
+constexpr std::size_t kMaxBytesPerTick = std::size_t{2} << 20, kMaxArchiveBytes = std::size_t{24} << 20;
+constexpr std::size_t kMaxLongRequests = 4096, kMaxExecutedLongRequests = 32;  // for each receiver
 
 }  // namespace
 
@@ -138,7 +138,9 @@ void Stream::send_as_clients() {
 
 void Stream::send_requests(ClientId client) {
   const auto is_full = [](const Host& host) { return host.disk().bytes_in(Table::archive) > kMaxArchiveBytes; };
-  const bool may_be_long = (requests_ += burst_) <= kMaxLongRequests && std::ranges::none_of(hosts_, is_full);
+  const bool leader_gets_short = versions_.back().is_sent && versions_.back().commands <= 1;
+  const std::size_t most = leader_gets_short ? kMaxLongRequests : kMaxExecutedLongRequests;
+  const bool may_be_long = (requests_ += burst_) <= most && std::ranges::none_of(hosts_, is_full);
   if (!may_be_long && client.value > kDesks + kByzantineClients) return;
   const SessionId session(static_cast<std::uint16_t>(1 + kind_ % UINT16_MAX));
 
