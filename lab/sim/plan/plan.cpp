@@ -84,7 +84,10 @@ class Planner {
     if (!given_.byzantine.empty()) plan_.options.byzantine = given_.byzantine;
     const bool hostile_too = (is_mixed || brutal_) && !calm && plan_.options.seed % kHostileEvery == 0;
     const bool floods = is_hostile || ((is_mixed || brutal_) && plan_.options.seed % kFloodEvery == 6);
-    const bool draws_hostility = (floods || hostile_too) && !plan_.is_beyond_budget && !plan_.options.lies_end;
+    // With more liars than the engine survives, a violation should show what their strategy does.
+    const bool shows_strategy = !is_hostile && given_.byzantine.size() > plan_.options.max_byzantine();
+    const bool draws_hostility =
+        (floods || hostile_too) && !shows_strategy && !plan_.is_beyond_budget && !plan_.options.lies_end;
     if (draws_hostility) add_flooder();
     draw_commands();
     const bool changes_too = is_mixed && given_.byzantine.empty() &&
