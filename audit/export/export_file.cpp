@@ -368,12 +368,11 @@ std::optional<std::string> refusal_of(const ExportFile& file, const Chain& trust
   if (file.sequence.value > INT64_MAX / 4) return "its slot number is impossibly high";
   const auto carried = carried_chain(file, trusted);
   if (!carried) return carried.error();
-  // This program cannot execute slots on a state from before the group's switch to our protocol version. But if such an
-  // export also holds later slots, a restore can execute those on the state of another export.
+  // If an export with an outdated state holds slots after the switch, a restore can execute those on another's state.
   const Chain known = chain_with(file, trusted);
   const bool has_slots_for_restore =
       uncertified == Uncertified::accept && file.last_held() > known.last_outdated_slot();
-  if (file.sequence < known.last_outdated_slot() && !has_slots_for_restore)
+  if (has_outdated_state(file, known) && !has_slots_for_restore)
     return protocol_version_error(known.of_slot(file.sequence).configuration.protocol_version) +
            ", then export it again";
   const std::string& engine = carried->of_slot(file.sequence).configuration.engine;
@@ -400,6 +399,10 @@ std::optional<std::string> refusal_of(const ExportFile& file, const Chain& trust
 bool lacks_certificate(const ExportFile& file, const Chain& chain) {
   return chain.of_slot(file.sequence).configuration.descriptor().signs && !file.certificate &&
          file.sequence > chain.first_state().slot && reconfiguration_at(file.sequence, chain) == nullptr;
+}
+
+bool has_outdated_state(const ExportFile& file, const Chain& chain) {
+  return file.sequence < chain.last_outdated_slot();
 }
 
 std::expected<ExportFile, StoreError> make_export(Store& store, Chain trusted, Uncertified uncertified) {
@@ -431,8 +434,7 @@ std::optional<ExportFile> make_incomplete_export(Store& store, Chain trusted) {
 
   std::optional<ExportFile> best;
   const auto rank = [&](const ExportFile& file) {
-    return std::tuple(file.sequence >= trusted.last_outdated_slot(), file.last_decided(),
-                      !lacks_certificate(file, trusted));
+    return std::tuple(!has_outdated_state(file, trusted), file.last_decided(), !lacks_certificate(file, trusted));
   };
   for (ExportFile& file : beginnings) {
     if (!read_content(store, trusted, checkpoint, file) || !has_all_leaves(file, store, trusted)) continue;

@@ -71,6 +71,10 @@ std::optional<std::string> refusal_of(const ExportFile& file, const Chain& trust
 // `chain` must have the file's reconfigurations: see chain_with().
 bool lacks_certificate(const ExportFile& file, const Chain& chain);
 
+// Whether the file's state is from before the group's switch to a protocol version that this program runs. This program
+// cannot execute slots on such a state.
+bool has_outdated_state(const ExportFile& file, const Chain& chain);
+
 // Makes an export from a sound store, whose replica may be running. The export begins with the group's first state if
 // the store has no checkpoint, or only an uncertified one and an archive that is whole and small. Returns an error if
 // the replica has made another checkpoint meanwhile.

@@ -222,14 +222,13 @@ std::expected<LongestHistory, std::string> longest_history(const Exports& export
   SlotMap slots = *decided;
   for (const Period& period : group.periods()) slots.merge(merge_undecided(exports, group, period));
 
-  // An export whose state is from before the switch to our protocol version only supplies slots.
-  const SequenceNumber switched = group.chain()->last_outdated_slot();
-  const auto can_begin = [&](const Export& one) { return one.second.sequence >= switched; };
+  // An export with an outdated state only supplies slots.
+  const auto can_begin = [&](const Export& one) { return !has_outdated_state(one.second, *group.chain()); };
   if (std::ranges::none_of(exports, can_begin)) {
     return std::unexpected(
         fmt::format("no export has a state of slot {} or later, and this program cannot execute the earlier slots; add "
                     "such an export, or restore with Breakwater 2.1.0",
-                    switched.value));
+                    group.chain()->last_outdated_slot().value));
   }
 
   SequenceNumber available, earliest(UINT64_MAX), reached = group.latest().base();
