@@ -53,7 +53,11 @@ int change(const GlobalOptions& options, const GroupArguments& a) {
         asking.insert(read_member_request(file, session.cluster().id()).id);
       for (const std::uint32_t id : a.change_options.replace) asking.emplace(id);
 
-      const CommandResult planned = plan_result(plan, present, asking);
+      CommandResult planned = plan_result(plan, present, asking);
+      for (const std::uint32_t id : a.change_options.rotate) {
+        if (!plan.absent.contains(ReplicaId(id)))
+          planned.text.add("  replica {} gets new keys; every change also renews the keys of the other members", id);
+      }
       if (a.dry_run) options.printer().print({{{"outcome", "dry_run"}, {"change", planned.json}}, planned.text});
       else options.printer().note(planned.text);
       return !a.dry_run;
@@ -63,10 +67,20 @@ int change(const GlobalOptions& options, const GroupArguments& a) {
   });
 }
 
-void drop(const GlobalOptions& options, OperatorSession& session, const std::optional<PlannedChange>& plan) {
-  if (!plan)
-    throw refused(fmt::format("no change is under way; configuration {} is in effect",
-                              session.chain().latest().configuration.number));
+// An open proposal looks like a change to its author, but the group can drop only a change that is approved.
+std::string why_nothing_to_cancel(const PendingChanges& pending_changes, const Configuration& present) {
+  std::set<std::string> open;
+  for (const auto& [by, proposal] : pending_changes.approvals) open.insert(short_name(proposal));
+
+  std::string why = fmt::format("no change is under way; configuration {} is in effect", present.number);
+  for (const std::string& name : open) why += fmt::format("; proposal {} is open", name);
+  if (!open.empty()) why += ". A proposal cannot be cancelled, but does nothing until enough operators approve it";
+  return why;
+}
+
+void drop(const GlobalOptions& options, OperatorSession& session, const PendingChanges& pending_changes) {
+  const std::optional<PlannedChange>& plan = pending_changes.plan;
+  if (!plan) throw refused(why_nothing_to_cancel(pending_changes, session.chain().latest().configuration));
   session.approve(DropPlan{plan->digest()});
   if (session.chain().latest().name != plan->ends) {
     session.save();
@@ -111,7 +125,7 @@ int approve(const GlobalOptions& options, const GroupArguments& a) {
     const Proposal proposal = proposal_named(a.proposal, pending_changes, session);
     if (const auto* dropping = std::get_if<DropPlan>(&proposal)) {
       if (pending_changes.plan && pending_changes.plan->digest() != dropping->plan) throw refused(kSupersededMessage);
-      return drop(options, session, pending_changes.plan);
+      return drop(options, session, pending_changes);
     }
 
     const auto* const plan = std::get_if<PlannedChange>(&proposal);
@@ -202,7 +216,7 @@ void add_group_commands(Subcommand app, const GlobalOptions& options) {
 
   for_operator("cancel", "cancel a change that is approved, but not yet in effect").runs([&options, a] {
     return as_operator(options, a->as, [&](OperatorSession& session) {
-      drop(options, session, session.expect_agreed_report().pending_changes.plan);
+      drop(options, session, session.expect_agreed_report().pending_changes);
     });
   });
 

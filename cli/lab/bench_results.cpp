@@ -71,7 +71,11 @@ CommandResult export_saved(const SavedResults& a) {
     throw UserError("name what to write: --report FILE.html, --report FILE.svg or --csv FILE");
   a.files.check();
   a.files.write(read_result(a.exported));
-  return {.json = {{"report", or_null(a.files.report)}, {"csv", or_null(a.files.csv)}}};
+
+  Lines text;
+  if (a.files.report) text.add("wrote {}", *a.files.report);
+  if (a.files.csv) text.add("wrote {}", *a.files.csv);
+  return {{{"report", or_null(a.files.report)}, {"csv", or_null(a.files.csv)}}, text};
 }
 
 }  // namespace

@@ -79,7 +79,8 @@ class Results(ClusterTest):
         return list(csv.DictReader(self.read(name).splitlines(), strict=True))
 
     def page_of(self, saved):
-        self.output("bench", "export", self.save("a.json", saved), "--report", "a.html", "--csv", "a.csv")
+        said = self.output("bench", "export", self.save("a.json", saved), "--report", "a.html", "--csv", "a.csv")
+        self.assertEqual(said, "wrote a.html\nwrote a.csv\n")
         return self.read("a.html")
 
     def compare(self, old, new):

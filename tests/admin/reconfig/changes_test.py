@@ -13,7 +13,7 @@ class Maintenance(ClusterTest):
         self.cluster.launch()
         old = copy_without_replicas(self.cluster, "old")
         self.load.start()
-        self.cluster.change("--rotate", 1, "--dry-run")
+        self.assertIn("replica 1 gets new keys", self.cluster.run("group", "change", "--rotate", 1, "--dry-run").stdout)
         stolen = [file.read_text() for file in self.cluster.replica_dir(1).glob("key*")]
         self.cluster.change("--rotate", 1)
         wait_until(lambda: not list(self.cluster.replica_dir(1).glob("key.next-*")), "its unused keys are erased")

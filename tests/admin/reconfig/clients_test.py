@@ -40,6 +40,7 @@ class Clients(ClusterTest):
             for _ in range(2):  # one operator counts once
                 self.assertEqual(self.cluster.ask(*words, expect=1)["outcome"], "approvals_missing")
             (proposal,) = self.cluster.ask("group", "show")["pending"]["proposals"]
+            self.assertIn(proposal["id"], self.cluster.ask("group", "cancel", expect=1)["reason"])
             self.cluster.ask("group", "approve", proposal["id"], "--as", "second")
         self.assertEqual(self.cluster.ask("status")["n"], 4)
         self.cluster.reserve(1, "--as", "third")
