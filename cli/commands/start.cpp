@@ -10,6 +10,7 @@
 #include "cli/commands/commands.hpp"
 #include "cli/replica_arguments.hpp"
 #include "core/text/named_replicas.hpp"
+#include "core/text/plural.hpp"
 #include "lab/plugins.hpp"
 #include "sdk/client/client_proxy.hpp"
 #include "sdk/config/key_files.hpp"
@@ -104,12 +105,18 @@ Json started_json(const ClusterDir& cluster, const StartedReplicas& started, boo
   return {{"ready", is_ready}, {"started", started.count()}, {"dir", cluster.dir.string()}};
 }
 
-// With --id, the user starts only some replicas, so a missing quorum is no failure.
-CommandResult started_result(const ClusterDir& cluster, const StartedReplicas& started, std::size_t voting) {
+// Says "ready" only if the group has a quorum, and none of the started replicas has ended. Without --id, the caller has
+// waited for that quorum.
+CommandResult started_result(const ClusterDir& cluster, const StartedReplicas& started, std::size_t voting,
+                             std::size_t ended) {
   const std::uint32_t quorum = cluster.quorums().quorum;
-  if (started.only().empty() || voting >= quorum) return {started_json(cluster, started, true), Lines("ready")};
-  return {started_json(cluster, started, false),
-          Lines("running, but the group has no quorum: it needs {} replicas that vote, and has {}", quorum, voting)};
+  if (!started.only().empty() && voting < quorum) {
+    return {started_json(cluster, started, false),
+            Lines("running, but the group has no quorum: it needs {} replicas that vote, and has {}", quorum, voting)};
+  }
+  if (ended > 0)
+    return {started_json(cluster, started, false), Lines("running, but {} did not start", plural(ended, "replica"))};
+  return {started_json(cluster, started, true), Lines("ready")};
 }
 
 // Without --detach, the command stays until its replicas have exited, or stops them when it is interrupted. It also
@@ -160,7 +167,7 @@ int start(const GlobalOptions& options, const StartArguments& arguments) {
     if (std::ranges::none_of(only, [&](ReplicaId id) { return started.runs(id); })) return kUserError;
     for (const ReplicaId id : started.found_running()) warn("replica {} was running already", id.value);
   }
-  options.printer().print(started_result(cluster, started, voting));
+  options.printer().print(started_result(cluster, started, voting, exit_messages.size()));
   if (!arguments.detach) return supervise(started, options.printer());
   return exit_messages.empty() ? kDone : kUserError;
 }

@@ -191,6 +191,8 @@ class OneReplicaFails(ClusterTest):
     def test_a_replica_without_its_key_is_named_and_the_others_continue(self):
         self.cluster.init()
         (self.cluster.replica_dir(2) / "key").unlink()
-        self.assertRegex(self.cluster.run("start", "--detach", expect=2).stderr, r"\A.*replica-2/key.*\n\Z")
+        done = self.cluster.run("start", "--detach", expect=2)
+        self.assertRegex(done.stderr, r"\A.*replica-2/key.*\n\Z")
+        self.assertEqual(done.stdout, "running, but 1 replica did not start\n")
         Replay(self.cluster, 7, 20, "--desks", 2).expect_all_answered()
         self.assertEqual(sum(replica["up"] for replica in self.cluster.replicas().values()), 3)
