@@ -75,7 +75,7 @@ const History& history() {
 
 std::expected<std::unique_ptr<WalDisk>, std::string> start_on(const std::filesystem::path& store) {
   sim::Cluster world(script().options);
-  auto trusted = open_trusted(store, world.host(0).store().identity());
+  auto trusted = open_trusted(store, world.group().identity_of(ReplicaId(0)));
   if (!trusted) return std::unexpected(trusted.error().message);
   world.host(0).crash();
   world.host(0).disk().wipe();
