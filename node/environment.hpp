@@ -13,7 +13,7 @@ class Environment {
  public:
   virtual ~Environment() = default;
 
-  // The node's own connections; see ReplicaTransport::prepare(). It opens a client's connections to ask for the chain.
+  // prepare() makes the node's own transport. open() makes a client's transport, with which a node asks for the chain.
   virtual std::expected<std::unique_ptr<ReplicaTransport>, TransportError> prepare(ReplicaTransportConfig config) = 0;
   virtual std::expected<std::unique_ptr<ClientTransport>, TransportError> open(ClientTransportConfig config) = 0;
   // Whether a listener could bind this address now. Port 0 asks only about the host.

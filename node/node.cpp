@@ -6,7 +6,6 @@
 #include <algorithm>
 
 #include "node/host/shared_settings.hpp"
-#include "replica/reconfig/codec/codec.hpp"
 
 namespace breakwater {
 
@@ -46,7 +45,7 @@ Node::Node(NodeParts parts, std::ostream* trace_file)
   };
   admission_queue_.on_drop = [this](RejectReason reason) { replica_.count_rejected(reason); };
   // All anonymous peers share one key, so a bucket would let one of them shut out the others. The transport limits
-  // each.
+  // each of their connections instead.
   admission_queue_.unlimited = Principal::of(kAnonymousClient);
   admission_queue_.on_flood = std::bind_front(&Node::on_flood, this);
   parts_.host.message_sender().on_send = [this](const Message& message) {
@@ -312,7 +311,7 @@ void Node::watch_links() {
     } else if (actions.ping[peer.value] && votes()) {
       send_echo(peer, TimingEstimator::echo_at(parts_.clocks.steady()));
     } else if (actions.ping[peer.value]) {
-      transport().send(peer, encode_chain_frame(ChainRequest{parts_.reconfigurator.chain().latest().name}));
+      transport().send(peer, chain_question(parts_.reconfigurator.chain().latest()));
     }
   }
 }

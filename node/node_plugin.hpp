@@ -34,8 +34,8 @@ class NodePlugin {
   // Adds the injected faults to the replica's status.
   virtual void add_to(StatusReport& report) const = 0;
 
-  // The driver calls attach() once, before the node gets any input. The replica does nothing more when the node is
-  // gone.
+  // The driver calls attach() once, before the node gets any input. The plug-in may keep both references: it outlives
+  // the node, but nothing calls it once the node is gone.
   virtual void attach(Node& node, const NodeParts& parts) = 0;
   // The driver calls Node::answer_queries() until this returns true, and then Node::start().
   virtual bool lets_start() { return true; }

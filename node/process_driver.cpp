@@ -104,7 +104,7 @@ class ProcessDriver {
   const ProcessParts& process_;
   const std::filesystem::path data_dir_ =
       process_.cluster_file.parent_path() / fmt::format("replica-{}", parts_.self.value);
-  // Only a scenario creates this file; the mode creates none.
+  // Only a scenario creates this file. With `std::ios::in`, the stream opens it only if it exists.
   std::ofstream trace_file_{parts_.cluster.fault_injection ? data_dir_ / TraceBuffer::kFileName : "",
                             std::ios::in | std::ios::ate};
   Node node_{parts_, trace_file_.is_open() ? &trace_file_ : nullptr};

@@ -11,7 +11,7 @@ namespace breakwater {
 struct ProcessParts {
   std::filesystem::path cluster_file;
   std::function<std::optional<int>()> stop_signal;  // called once in each round
-  HealthListener* health = nullptr;  // null if the process is not only a replica; it then tells systemd nothing
+  HealthListener* health = nullptr;  // null if the node is embedded in another program; systemd then hears nothing
 };
 
 inline constexpr int kOpenStoreAgain = 75;  // an exit code, as EX_TEMPFAIL in sysexits(3)

@@ -140,8 +140,7 @@ void StartedReplicas::supervise_start(const GroupStatus& group) {
   }
 }
 
-// Asks the running replicas that `group` does not show to be up. It asks all at once, because each answer takes a
-// while.
+// Asks the running replicas that `group` does not show to be up. It asks all at once, because each answer is slow.
 std::map<ReplicaId, StatusReport> StartedReplicas::ask_health_of_unknown(const GroupStatus& group) const {
   std::map<ReplicaId, std::future<std::optional<StatusReport>>> questions;
   for (const ReplicaId id : local_) {

@@ -115,9 +115,9 @@ std::uint64_t Run::call_bound_ms() const {
   return ticks * kTickMs + static_cast<std::uint64_t>(RetransmissionTimer::kMaxFirstTimeout.count());
 }
 
-// The links and clocks of the correct parties are sound, and the liars go on. The calls of a gateway that starts now
-// must execute within the bound, and after a flood a request of each client too. Every correct member must then catch
-// up.
+// Runs when the links and clocks of the correct parties are sound again, and the liars go on. A new gateway's calls
+// must execute within call_bound_ms(). If the run has had a flood, so must one request of each correct client. Every
+// correct member must then catch up.
 void Run::check_progress_under_attack() {
   const auto sample = world_.options().own_service.sample_command;
   const std::vector<Bytes> commands{sample != nullptr ? to_bytes(sample(0)) : booking::encode(booking::Cancel{"none"})};

@@ -8,7 +8,6 @@
 
 namespace breakwater {
 
-// Any thread may call those of the system.
 struct Clocks {
   std::function<std::chrono::steady_clock::time_point()> steady;
   std::function<std::chrono::system_clock::time_point()> wall;
@@ -19,6 +18,7 @@ struct Clocks {
   std::uint64_t wall_ms() const { return wall_time().value / 1000; }  // since 1970
 };
 
+// Any thread may read these.
 inline const Clocks kSystemClocks{[] { return std::chrono::steady_clock::now(); },
                                   [] { return std::chrono::system_clock::now(); }};
 

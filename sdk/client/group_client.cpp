@@ -1,7 +1,6 @@
 #include "sdk/client/group_client.hpp"
 
 #include <algorithm>
-#include <tuple>
 
 #include "crypto/unsigned.hpp"
 #include "sdk/config/cluster_dir.hpp"

@@ -1,5 +1,4 @@
-// The simulator's attacks that are no replica's strategy: Byzantine clients, forgeries, replays, floods and stolen
-// keys.
+// The attacks that are no replica's strategy: Byzantine clients, forgeries, replays, floods and stolen keys.
 #pragma once
 
 #include "lab/sim/adversary/stream.hpp"

@@ -1,5 +1,4 @@
-// Each random number is drawn in a statement of its own, or in a braced list: the order of arguments varies by
-// compiler.
+// Draw each random number in a statement of its own, or in a braced list: compilers order arguments differently.
 #include "lab/sim/adversary/frame_forger.hpp"
 
 #include <bit>

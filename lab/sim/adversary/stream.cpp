@@ -41,7 +41,7 @@ Stream::Stream(Context& context, const Group& group, Network& network, Hosts& ho
   for (std::size_t i = 0; sends_requests_ && i <= hosts.size(); ++i) versions_.push_back(draw_version());
 }
 
-// Requests that execute are slow to simulate, so they come in larger steps.
+// Draws how long the stream lasts, and how fast it sends. Requests are slow to simulate, so their bursts are rarer.
 void Stream::draw_pace() {
   const std::uint64_t lasts = random_.below(4);
   ends_ms_ = lasts >= 2 ? UINT64_MAX : context_.now_ms() + kTickMs + (lasts == 0 ? 0 : random_.below(5000));

@@ -6,7 +6,7 @@
 namespace breakwater::sim {
 
 // One move of the adversary. A seed decides the victims, the frames, their size and their pace. A liar may also damage
-// the frames that its own node sends. A stream must not move.
+// the frames that its own node sends. Callbacks point to the object, so it must stay at its address.
 class Stream {
  public:
   // `fault` is a FaultKind::hostile_frames or a FaultKind::flood. Its host sends if that is Byzantine, and otherwise

@@ -26,8 +26,8 @@ class ClientProcess final : public Party {
 
   // Runs `work` on the client, which is then driven. The caller guarantees is_running() for this and for client().
   void call(const std::function<void(GroupClient&, Clock::time_point now)>& work);
-  // Gives a call to the CallQueue that the library's Client has, and so a gateway. `timeout_ms` is that of its first
-  // call.
+  // Makes a call through a CallQueue, as the library's Client and a gateway do. The first call's `timeout_ms` applies
+  // to all later calls too.
   void queue_call(CallQueue::Attempt attempt, std::uint64_t timeout_ms);
   const GroupClient& client() const { return *client_; }
   bool is_running() const { return client_.has_value() && !is_stopping_; }

@@ -5,7 +5,6 @@
 #include <algorithm>
 
 #include "crypto/batch.hpp"
-#include "lab/adversary/client_names.hpp"
 #include "lab/sim/cluster/client_process.hpp"
 #include "net/codec/hint.hpp"
 
@@ -98,7 +97,8 @@ ClientProcess& Clients::process_of(ClientId id, SessionId session) {
   return *process;
 }
 
-// A client asks for its number only while a request waits. This request is given up before any answer can arrive.
+// A client asks for its request number only while a request waits. So this submits an empty request, which times out
+// before any answer can arrive, and is never sent.
 void Clients::connect(std::uint32_t client) {
   process_of(ClientId(client), kSharedSession).call([](GroupClient& connecting, Party::Clock::time_point now) {
     connecting.submit({}, now, std::chrono::nanoseconds(1), [](const RequestOutcome&) {});
@@ -193,8 +193,7 @@ void Clients::hand_to(ClientProcess& process, std::size_t index) {
   constexpr std::chrono::hours kTimeout{24};
   Submission& submission = submissions_[index];
   open_[index] = &process;
-  submission.is_refused = client_of(submission.client).is_revoked;
-  if (submission.is_refused) return close(index);
+  if (client_of(submission.client).is_revoked) return close(index);
 
   submission.request = nullptr;
   submission.replies.clear();

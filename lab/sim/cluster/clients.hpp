@@ -30,7 +30,6 @@ struct Submission {
   std::optional<CallStatus> status;         // the same: the last command's status (core/sessions/call.hpp)
   Results results;                          // the same: all results, still encoded
   bool is_open = true;
-  bool is_refused = false;  // its client was revoked
   SequenceNumber sequence;
   std::map<ReplicaId, Reply> replies;  // the last of each replica, until the answer was accepted
   std::uint64_t submitted_ms = 0, closed_ms = 0;

@@ -103,11 +103,6 @@ void Dialer::maintain(ReplicaId id, Link& link) {
   }
 }
 
-Party* Dialer::peer(ReplicaId id) const {
-  const auto link = links_.find(id);
-  return link == links_.end() || link->second.connections.empty() ? nullptr : link->second.connections.front()->up.to;
-}
-
 void Dialer::stall(const std::function<bool(Party& peer)>& is_chosen) {
   for (const auto& [id, link] : links_) {
     for (const auto& connection : link.connections) {

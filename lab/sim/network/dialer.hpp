@@ -29,8 +29,6 @@ class Dialer {
   const ReplicaSet& open() const { return open_; }
   const ReplicaSet& closed() const { return closed_; }  // by their last attempt, or their last connection
   const ReplicaSet& ever_open() const { return ever_open_; }
-  // The party that listens at the other end of an open link, or null.
-  Party* peer(ReplicaId id) const;
   Party& party() const { return party_; }
   void stall(const std::function<bool(Party& peer)>& is_chosen);
 

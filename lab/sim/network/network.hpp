@@ -46,8 +46,7 @@ class Network {
 
   // --- for tests and faults
 
-  // These two bypass the sender's code, the filter and the link. The receiver takes the frame as that of replica
-  // `from`.
+  // These two bypass the sender's code, the filter and the link. The receiver takes the frame as the sender's own.
   void inject(ReplicaId from, ReplicaId to, MessagePtr message, std::uint64_t delay_ms = 1);
   void replay(const Sample& sample, std::uint64_t delay_ms);
 

@@ -44,10 +44,9 @@ enum class FaultKind : std::uint8_t {
   // Only in plans with callers. `value` seeds the call, and `host` may be the replica that holds its first attempt.
   late_attempt,  // a caller gives up on an attempt and calls again; the first attempt arrives later
 
-  // Only in hostile plans. The first two outlast the other faults.
-  hostile_frames,  // it begins to send any frames to anybody; the lying clients do if it is correct. `value` is the
+  // The first two of these outlast the other faults, and their `value` is a seed.
+  hostile_frames,  // it begins to send any frames to anybody; if it is correct, the lying clients do
   flood,           // the same, with many more frames and bytes
-                   // seed.
   stall,           // open connections carry nothing more, and stay open; `value` is a Stall
   step_clocks,     // every wall clock is off by `value` us (two's complement) from now
 };

@@ -49,8 +49,7 @@ std::multimap<std::uint64_t, PlannedEvent> timeline(const Plan& plan);
 // - retries: like mixed, but callers repeat calls whose first attempt comes late. One mixed seed in five does this too.
 // - intermittent: liars come and go, and may be more than f. Under PBFT, one mixed seed in sixteen does this too.
 // - hostile: like mixed, but liars flood anybody with any frames, connections stall, and all clocks jump and return.
-// One
-//   mixed seed in 47 does this too, and one in three does it with few frames.
+//   One mixed seed in 47 does this too, and one in three does it with few frames.
 enum class Profile { mixed, calm, brutal, colluders, twins, changes, reconfig, retries, intermittent, hostile };
 inline constexpr std::array<std::string_view, 10> kProfileNames = {  // in the same order
     "mixed", "calm", "brutal", "colluders", "twins", "changes", "reconfig", "retries", "intermittent", "hostile"};

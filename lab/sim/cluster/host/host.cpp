@@ -8,7 +8,6 @@
 #include "lab/injection/faulty_node.hpp"
 #include "lab/sim/network/transports.hpp"
 #include "node/node.hpp"
-#include "replica/reconfig/codec/codec.hpp"
 #include "sdk/verify/proofs.hpp"
 #include "store/repair.hpp"
 
@@ -48,19 +47,19 @@ class Host::Reporter final : public ReplicaObserver {
 // The lab's plug-in, as a process has it. It also shows the oracles and the hooks what the replica sends.
 class Host::Plugin final : public FaultyNode {
  public:
-  Plugin(ProcessHost& process_host, Host& machine) : FaultyNode(process_host, machine.faults_), machine_(machine) {}
+  Plugin(ProcessHost& process_host, Host& owner) : FaultyNode(process_host, owner.faults_), owner_(owner) {}
 
  private:
   using FaultyNode::decorate;
   void decorate(EngineParts& parts, const Assignment& assignment) override {
-    machine_.enter(assignment);
+    owner_.enter(assignment);
     if (is_byzantine()) FaultyNode::decorate(parts, assignment);
   }
-  bool is_byzantine() const override { return machine_.is_byzantine(); }
+  bool is_byzantine() const override { return owner_.is_byzantine(); }
 
   // An injected crash here falls after the replica has persisted its state, and before it sends the message.
   void send(std::optional<ReplicaId> to, const MessagePtr& message) override {
-    HostCondition& condition = machine_.condition_;
+    HostCondition& condition = owner_.condition_;
     ++condition.sends;
     if (condition.sends_left && (*condition.sends_left)-- == 0) {
       condition.is_dying = true;
@@ -74,10 +73,10 @@ class Host::Plugin final : public FaultyNode {
     FaultyNode::send(to, message);
   }
   void reply(const Reply& reply) override {
-    if (machine_.condition_.is_dying) return;
+    if (owner_.condition_.is_dying) return;
     if (reply.signed_reply) {
-      const Digest& configuration = machine_.engine().name;
-      const Signatory signer = machine_.signer_.identity();
+      const Digest& configuration = owner_.engine().name;
+      const Signatory signer = owner_.signer_.identity();
       context_.tell(self_, &Observer::has_signed, reply_statement(configuration, signer, reply.sequence, reply.root));
     }
     FaultyNode::reply(reply);
@@ -94,10 +93,10 @@ class Host::Plugin final : public FaultyNode {
   }
   bool watches_requests() const override { return context_.hooks.on_request != nullptr; }
 
-  std::uint32_t index() const { return machine_.index(); }
+  std::uint32_t index() const { return owner_.index(); }
 
-  Host& machine_;
-  Context& context_ = machine_.context_;
+  Host& owner_;
+  Context& context_ = owner_.context_;
 };
 
 // In the order of their dependencies, as in node/replica_process.cpp.
@@ -118,7 +117,8 @@ struct Host::Process {
 
   bool has_started = false;
   bool is_stopping = false;  // it hands over, and its crash is scheduled
-  // The bytes that the node has read and not accounted for, because it dropped them at a reconfiguration.
+  // The bytes that the node had read and not accounted for at the last check. They must not grow from one check to the
+  // next. Empty if they may have: input still waited, a reconfiguration dropped some, or the node did not see it all.
   std::optional<std::int64_t> forgotten_bytes = 0;
 };
 
@@ -333,7 +333,7 @@ Party::Clock::time_point Host::run_round() {
   return is_up() ? node.wake_time() : Clock::time_point::max();
 }
 
-// The oracle for a node's accounts: each signature and each byte of its input must be put down to a sender.
+// The oracle for a node's accounts: each signature and each byte of its input must be attributed to a sender.
 void Host::receive_and_check(Node& node) {
   const InputWork before = node.accounted_work();
   WorkMeter meter;

@@ -1,5 +1,4 @@
-// One machine of a simulated cluster: a disk, keys and a clock. It is the second driver of the Node that a process
-// runs.
+// One machine of a simulated cluster: a disk, keys and a clock. It drives the same Node as node/process_driver.hpp.
 #pragma once
 
 #include <deque>
@@ -99,7 +98,7 @@ class Host final : public Party, private Environment {
   void enter(const Assignment& assignment);
   void report_start();
   void receive_and_check(Node& node);
-  void check_throttled(bool is_replica, std::uint32_t id);
+  void check_throttled(bool is_replica, std::uint32_t sender);
   void on_end(const NodeEnd& end);
   void stop(const std::string& why);
 
