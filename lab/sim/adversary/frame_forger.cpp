@@ -119,7 +119,10 @@ ChainMessage::Body FrameForger::chain_message() {
       response.after = SequenceNumber(near(executed / 2));
       response.number = near(1);
       if (random_.percent(50)) response.checkpoint = Snapshot{SequenceNumber(near(executed)), {}, fixed<Digest>()};
-      if (random_.percent(50)) response.slots.emplace(size_up_to(kMaxSlotsPerAnswer), bytes(64));
+      if (random_.percent(50)) {
+        const Bytes slot = bytes(64);
+        response.slots.emplace(size_up_to(kMaxSlotsPerAnswer), slot);
+      }
       return response;
     }
     case 4: return GroupQuery{random_.percent(50), random_.percent(50)};
