@@ -52,6 +52,7 @@ BOOST_AUTO_TEST_CASE(old_keys_kept) {
   world.run_for(200);
   world.clients().chain_of(kLateDesk);
   world.faults().apply({.kind = FaultKind::leak_keys});
+  world.run_for(10);  // until the desk has acted on what it was shown
   if (!world.oracles.violation() || world.oracles.violated_properties().contains("one-successor"))
     world.check_safe_and_live();
 }
@@ -146,6 +147,10 @@ BOOST_AUTO_TEST_CASE(learner_runs_ahead) {
   ReconfigCluster world(changing("pbft"));
   const Reconfigure reconfigure = world.prepare({.add = {4}});
   world.decide_in_reverse([&] { world.clients().submit_to_group(0, reconfigure); }, [&] { world.reserve(1); });
+
+  // The newcomer gets the last slot before any certificate can tell it that this is the last.
+  world.network().filter([](ReplicaId, ReplicaId, const Message& m) { return chain_body<EndVote>(m) == nullptr; });
+  BOOST_TEST(world.soon([&] { return world.host(4).replica().group().end().has_value(); }));
   world.check_safe_and_live();
 }
 

@@ -1,6 +1,7 @@
 // Directed scenarios for mutants of the view change.
 #include <boost/test/unit_test.hpp>
 
+#include "node/host/hosted_engine.hpp"
 #include "tests/mutants/fixture.hpp"
 #include "tests/support/assertions.hpp"
 #include "tests/support/pbft_config.hpp"
@@ -219,13 +220,19 @@ BOOST_AUTO_TEST_CASE(votes_not_forwarded) {
   fixture.check_safe_and_live();
 }
 
-// A network slower than the first timeout: only a timeout that grows lets a view live long enough.
+// A network slower than the first timeout: only a timeout that grows lets a view live long enough. Echoes stay fast, so
+// the measured round trip does not lengthen the timeout.
 BOOST_AUTO_TEST_CASE(no_back_off) {
-  ClusterOptions options;
-  options.min_delay_ms = options.max_delay_ms = 2500;
-  Fixture fixture(options);
+  Fixture fixture({});
+  const sim::GroupEngine& engine = fixture.cluster.group().engine();
+  fixture.set_filter([&](ReplicaId from, ReplicaId to, const Message& m) {
+    const MessagePtr copy = decode_message(engine.configuration, encode_message(engine.descriptor, m), from).value();
+    fixture.cluster.network().inject(from, to, copy, 2500);
+    return false;
+  });
   fixture.open_voyage();
-  fixture.check_safe_and_live(300'000);
+  if (!fixture.settles(300'000)) BOOST_ERROR("violated: liveness: no view lives long enough");
+  fixture.check_safe_and_live();
 }
 
 BOOST_AUTO_TEST_SUITE_END()
