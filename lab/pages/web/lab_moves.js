@@ -84,10 +84,11 @@ export function withRule(file, { run, log }, copies, type, move) {
   };
 
   // A new rule must not change the past. Real processes keep other times, so it names a time only if it must: if it
-  // would match an earlier message, or if the load would prepare a race for it.
+  // would match an earlier message, if the load would prepare a race for it, or if a liar would campaign to lead earlier.
   const sentAt = Math.min(...copies.map((copy) => copy.message.t));
   const isPreparedFor = rule.action === "equivocate" && run.has_load;
-  if (isPreparedFor || allSends(log).some((event) => event.t < sentAt && matches(rule, event)))
+  const isOfLaterLeader = message.kind === "append-entries" && message.view > 1;
+  if (isPreparedFor || isOfLaterLeader || allSends(log).some((event) => event.t < sentAt && matches(rule, event)))
     rule.time_ms = `${sentAt - run.began}..`;
   return withTables(file, "rule", [...tablesNamed(file, "rule"), tableOf("rule", rule)]);
 }
