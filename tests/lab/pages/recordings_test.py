@@ -74,7 +74,8 @@ class Recordings(BrowserTest):
         self.see("#rules li", r"^Replica 0 .* It fired (once|\d+ times)\. .* It fired \d+ times\.$")
         self.see("#topic :checked", "^Slot 5: a lie$")
         self.see("#diagram .arrow", r"Replica 0 to replica 3: pre-prepare B.*A lie, by rule 1\.")
-        self.see("#diagram .mark", "has proof against 0.*new primary by ., ., . .*committed A.*accepted")
+        # The delays decide whether a backup prepares A before it has the proof. Otherwise view 1 orders a new batch.
+        self.see("#diagram .mark", "has proof against 0.*new primary by ., ., . .*committed [AC].*accepted")
         self.expect_fit_and_silence()
 
         self.browser.devtools("Browser.setDownloadBehavior", behavior="allow", downloadPath=str(self.cluster.tmp))
