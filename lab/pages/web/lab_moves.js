@@ -84,7 +84,7 @@ export function withRule(file, { run, log }, copies, type, move) {
   };
 
   // A new rule must not change the past. Real processes keep other times, so it names a time only if it must: if it
-  // would match an earlier message, if the load would prepare a race for it, or if a liar would campaign to lead earlier.
+  // would match an earlier message, if the load would prepare a race for it, or if a liar would campaign early.
   const sentAt = Math.min(...copies.map((copy) => copy.message.t));
   const isPreparedFor = rule.action === "equivocate" && run.has_load;
   const isOfLaterLeader = message.kind === "append-entries" && message.view > 1;
