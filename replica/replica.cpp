@@ -368,7 +368,8 @@ void Replica::reply_to(const std::vector<Application::Answer>& answers, Sequence
   if (parts_->signer != nullptr && status.answers) sign_results(answers, sequence);
   for (const Application::Answer& a : answers) {
     if (!status.answers && !engine_->has_relayed({a.request->client, a.request->number})) continue;
-    if (a.verdict != SessionVerdict::duplicate || !a.results.empty()) answer(a, status.view);
+    // A Byzantine primary can repeat an executed request without end. If the client asks again, resend_reply() answers.
+    if (a.verdict != SessionVerdict::duplicate) answer(a, status.view);
   }
 }
 

@@ -77,7 +77,7 @@ void FaultyNode::send_by_rules(ReplicaId to, const Message& message, ByteView fr
 }
 
 void FaultyNode::reply(const Reply& reply) {
-  const std::vector<ClientRoute> routes = host_.routes().routes_of(reply.client, reply.number);
+  const std::vector<ClientRoute> routes = host_.routes().take_routes(reply);
   if (routes.empty()) return;
   const adversary::Delivery delivery = faults_->delivery(reply);
   on_reply(reply, delivery);

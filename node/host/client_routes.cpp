@@ -27,8 +27,8 @@ void ClientRoutes::heard(ClientId client, const ClientRoute& route, SessionId se
 void ClientRoutes::asked(ClientId client, RequestNumber number, const ClientRoute& route) {
   heard(client, route, session_of(number));
   auto& askers = clients_[client][session_of(number)].askers;
+  if (askers.size() >= kNumbersKept && !askers.contains(number)) askers.erase(askers.begin());
   askers.insert_or_assign(number, route);
-  if (askers.size() > kNumbersKept) askers.erase(askers.begin());
 }
 
 void ClientRoutes::waive(ClientId client, RequestNumber number) {
@@ -52,6 +52,16 @@ std::vector<ClientRoute> ClientRoutes::routes_of(ClientId client, RequestNumber 
   if (asker == known->askers.end()) return known->recent;
   if (!asker->second) return {};
   return {*asker->second};
+}
+
+std::vector<ClientRoute> ClientRoutes::take_routes(const Reply& reply) {
+  std::vector<ClientRoute> routes = routes_of(reply.client, reply.number);
+  const bool is_outcome = reply.status != ReplyStatus::overloaded && reply.status != ReplyStatus::redirected;
+  if (routes.empty() || !is_outcome) return routes;
+
+  const bool was_asked = clients_[reply.client][session_of(reply.number)].askers.erase(reply.number) > 0;
+  if (!was_asked && reply.status != ReplyStatus::executed) routes.clear();
+  return routes;
 }
 
 }  // namespace breakwater

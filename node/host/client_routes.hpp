@@ -7,6 +7,7 @@
 
 #include "core/sessions/request_number.hpp"
 #include "net/transport/transport.hpp"
+#include "core/reply.hpp"
 
 namespace breakwater {
 
@@ -28,11 +29,14 @@ class ClientRoutes {
   // Returns the route that sent request `number`, or no route if the reply is waived or the session was never heard.
   // For a request that the client sent only to other replicas, returns the session's recent routes, oldest first.
   std::vector<ClientRoute> routes_of(ClientId client, RequestNumber number) const;
+  // Returns the routes on which to send `reply`. A final refusal goes only to a route that has asked, and only once: a
+  // Byzantine primary can propose a refused request without end, and the client charges us for each useless reply.
+  std::vector<ClientRoute> take_routes(const Reply& reply);
 
  private:
   struct Session {
     std::vector<ClientRoute> recent;                             // the most recently heard comes last
-    std::map<RequestNumber, std::optional<ClientRoute>> askers;  // who sent each request; empty if the reply is waived
+    std::map<RequestNumber, std::optional<ClientRoute>> askers;  // until the outcome; empty if the reply is waived
     std::uint64_t last_heard = 0;                                // a value of `frames_`
   };
   const Session* find(ClientId client, RequestNumber number) const;

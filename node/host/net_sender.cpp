@@ -65,7 +65,7 @@ bool NetSender::reaches(ClientId client, RequestNumber number, std::size_t bytes
 }
 
 void NetSender::reply(const Reply& reply) {
-  const std::vector<ClientRoute> routes = routes_.routes_of(reply.client, reply.number);
+  const std::vector<ClientRoute> routes = routes_.take_routes(reply);
   if (routes.empty()) return;
   const Bytes frame = encode_frame(reply);
   for (const ClientRoute& route : routes) send_frame(route, frame);

@@ -13,7 +13,7 @@ namespace breakwater {
 // Encodes each message once for all receivers. It keeps references to the routes, transport and engine. One thread.
 class NetSender final : public MessageSender {
  public:
-  explicit NetSender(const ClientRoutes& routes) : routes_(routes) {}
+  explicit NetSender(ClientRoutes& routes) : routes_(routes) {}
   std::function<void(const Message&)> on_send;  // once a message; neither hook sees messages to learners
   std::function<void(ReplicaId to, const Message&)> on_transmit;  // for each receiver
   // Call it before any other function, and for each new engine. `peers`: every other replica of the group.
@@ -40,7 +40,7 @@ class NetSender final : public MessageSender {
 
  private:
   ReplicaTransport* transport_ = nullptr;
-  const ClientRoutes& routes_;
+  ClientRoutes& routes_;
   const HostedEngine* engine_ = nullptr;
   std::vector<ReplicaId> peers_;
   std::uint64_t answer_bytes_ = 0;

@@ -35,6 +35,21 @@ BOOST_AUTO_TEST_CASE(a_retry_over_a_new_connection_moves_the_answer) {
   BOOST_TEST(names(routes.routes_of(kClient, RequestNumber(1))) == "11 ");
 }
 
+BOOST_AUTO_TEST_CASE(a_refusal_is_sent_once_for_each_time_that_the_client_asks) {
+  ClientRoutes routes;
+  for (std::uint64_t n = 1000; n < 1000 + ClientRoutes::kNumbersKept; ++n)
+    routes.asked(kClient, RequestNumber(n), route(10));
+
+  for (const ReplyStatus status : {ReplyStatus::expired, ReplyStatus::number_reused, ReplyStatus::key_refused}) {
+    Reply refusal;
+    std::tie(refusal.client, refusal.number, refusal.status) = std::tuple(kClient, RequestNumber(1), status);
+    BOOST_TEST(names(routes.take_routes(refusal)) == "");
+    routes.asked(kClient, RequestNumber(1), route(11));
+    BOOST_TEST(names(routes.take_routes(refusal)) == "11 ");
+    BOOST_TEST(names(routes.take_routes(refusal)) == "");
+  }
+}
+
 // A replica that the client did not ask executes the request too, and answers wherever the client may listen.
 BOOST_AUTO_TEST_CASE(an_unrequested_answer_goes_to_the_recent_routes) {
   ClientRoutes routes;

@@ -48,6 +48,18 @@ BOOST_AUTO_TEST_CASE(hazard_07_request_replayed_in_a_later_batch) {
   BOOST_TEST(std::ranges::count(occupied, "101", &booking::Occupied::booking) == 1);
 }
 
+// Otherwise the primary could make the client throttle every correct replica.
+BOOST_AUTO_TEST_CASE(a_replayed_request_gets_no_second_reply) {
+  Fixture fixture(group_of(4, {{0, "silent:from=4"}}));
+  std::multiset<RequestKey> answered;
+  fixture.hooks().on_reply = [&](std::uint32_t from, const Reply& reply, const adversary::Delivery&) {
+    if (from == 1) answered.emplace(reply.client, reply.number);
+  };
+  const RequestPtr old = replay_a_cancelled_reservation(fixture);
+  BOOST_TEST(fixture.host(1).replica().executed().value == 4u);
+  BOOST_TEST(answered.count({old->client, old->number}) == 1u);
+}
+
 // Sets the time back by an hour, which would revive an expired hold.
 static void backdate(Fixture& fixture) {
   fixture.open();

@@ -357,7 +357,8 @@ void Host::check_throttled(bool is_replica, std::uint32_t sender) {
   const bool is_learner = !is_replica && is_learner_only(ClientId(sender));
   const std::uint32_t id = is_learner ? sender % Quorums::kIdLimit : sender;
   const bool lies = is_replica || is_learner ? context_.options.is_byzantine(id) : is_byzantine_client(ClientId(id));
-  if (lies || is_byzantine()) return void(++context_.counts["flooder-throttled"]);
+  if (is_byzantine()) return;
+  if (lies) return void(++context_.counts["flooder-throttled"]);
   context_.report({"no-innocent-throttled", fmt::format("{} drops the frames of {} {}, which is correct", name(),
                                                         is_replica || is_learner ? "replica" : "client", id)});
 }
