@@ -5,9 +5,9 @@
 #include <optional>
 #include <vector>
 
+#include "core/reply.hpp"
 #include "core/sessions/request_number.hpp"
 #include "net/transport/transport.hpp"
-#include "core/reply.hpp"
 
 namespace breakwater {
 

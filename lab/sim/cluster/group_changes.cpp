@@ -14,6 +14,14 @@ const Operator& GroupChanges::start(Change change, std::optional<Proposal> propo
 
 void GroupChanges::tick() {
   for (Operator& each : operators_) each.act();
+
+  // The one case in which a member needs its operator: all the hosts that it knows have left the group.
+  for (Host& host : hosts_) {
+    if (!host.is_up() || host.reconfigurator().chain().latest().name == history_.latest().name) continue;
+    const auto has_left = [&](const auto& member) { return hosts_[member.first.value].is_free(); };
+    if (std::ranges::all_of(host.reconfigurator().chain().latest().configuration.replicas, has_left))
+      host.restart_with(history_);
+  }
 }
 
 bool GroupChanges::has_begun() const {

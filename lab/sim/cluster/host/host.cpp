@@ -315,6 +315,13 @@ void Host::join(const Chain& chain) {
   revive();
 }
 
+void Host::restart_with(const Chain& chain) {
+  known_ = chain;
+  ++context_.counts["cluster-file-copied"];
+  crash();
+  revive();
+}
+
 // --- running
 
 Party::Clock::time_point Host::run_round() {

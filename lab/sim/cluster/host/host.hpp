@@ -32,6 +32,8 @@ class Host final : public Party, private Environment {
   void restart() { BW_ASSERT(try_restart()); }
   // Starts an unused host as a new member: with an empty store, new keys, and this chain.
   void join(const Chain& chain);
+  // Copies a newer cluster.toml to this host, and restarts its process.
+  void restart_with(const Chain& chain);
   // Cancels pending crashes, repairs the clock and the disk, and lets the process run if it can.
   void end_faults();
 
