@@ -176,14 +176,21 @@ bool Application::set_time_back(AgreedTime to, std::span<const BatchPtr> batches
   now_ = to;
   now_changed_ = true;
 
+  AgreedTime executed_at;
   for (const BatchPtr& batch : batches) {
+    executed_at = std::max(executed_at, batch->time);
     for (const RequestPtr& request : batch->requests) {
       const CommandContext context = context_of(request->client);
       const auto commands = decode_commands(request->body);
       BW_ASSERT(commands);
       for (std::span<const ByteView> rest = *commands; !rest.empty();) {
         const std::optional<CallHeader> header = call_at(rest);
-        if (header) calls_.keep_refusing({*header, rest.subspan(1, header->commands), context}, from, context);
+        if (header) {
+          // A record lasts for a window after its slot too. If that slot had the time `from`, no record is gone.
+          CallTable::Attempt attempt(*header, rest.subspan(1, header->commands), context);
+          if (executed_at < from) attempt.deadline = std::max(attempt.deadline, executed_at);
+          calls_.keep_refusing(attempt, from, context);
+        }
         rest = rest.subspan(header ? 1 + header->commands : 1);
       }
     }

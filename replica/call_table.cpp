@@ -169,14 +169,13 @@ void CallTable::set_time_back(AgreedTime from, const CommandContext& context) {
   are_windows_changed_ = true;
 }
 
+// It adds the record even to a full table: a refused new call does less harm than an old one that executes twice.
 void CallTable::keep_refusing(const Attempt& attempt, AgreedTime from, const CommandContext& context) {
-  if (!attempt.key || attempt.deadline < context.now || !is_late(attempt.deadline, from)) return;
   const AgreedTime expiry = attempt.deadline.plus(idempotency_window_us(context.settings));
+  if (!attempt.key || !is_late(attempt.deadline, from) || expiry < context.now) return;
   auto known = records_.find(*attempt.key, context.now);
   if (!known) known = reserve_.find(*attempt.key, context.now);
   if (known && known->expiry >= expiry) return;
-  // A deadline from a wrong clock may be a year ahead. Such records must leave room for the calls of that year.
-  if (is_too_far(attempt.deadline, context) && !records_.has_room(capacity_of(context) / 2, context)) return;
 
   Writer record;
   if (known) record.raw(known->value);

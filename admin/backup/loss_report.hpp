@@ -11,8 +11,9 @@ struct MergedExports {
   ClusterConfig known;  // cluster.toml, plus later configurations and clients from the exports
   audit::LongestHistory history;
   audit::Survivors survivors;
-  bool group_answers = false;  // the old group was asked, and still runs
-  AgreedTime first_time = {};  // the agreed time in `history.leaves`; below `history.time` if it was set back
+  bool group_answers = false;      // the old group was asked, and still runs
+  AgreedTime first_time = {};      // the agreed time in `history.leaves`; below `history.time` if it was set back
+  std::string missing_slots = {};  // names the slots without which it is a risk to set the time back, if any
 };
 
 struct LossReport {

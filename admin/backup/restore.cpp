@@ -20,6 +20,7 @@
 #include "booking/control_plane.hpp"
 #include "node/os/clocks.hpp"
 #include "node/restore_marks.hpp"
+#include "replica/call_table.hpp"
 #include "sdk/config/key_files.hpp"
 #include "store/files/durable_file.hpp"
 #include "store/files/durable_tree.hpp"
@@ -27,6 +28,11 @@
 namespace breakwater {
 
 namespace {
+
+std::string missing_slots_text(SequenceNumber last_missing, const Chain& chain) {
+  if (last_missing <= chain.first_state().slot) return "the slots from before this group's last restore";
+  return fmt::format("slot {}", last_missing.value);
+}
 
 // With a `clock`, it sets agreed time back if that is ahead.
 MergedExports merge_exports(const ClusterDir& old, const RestoreInput& input, std::optional<SequenceNumber> until,
@@ -49,14 +55,28 @@ MergedExports merge_exports(const ClusterDir& old, const RestoreInput& input, st
   audit::Survivors survivors =
       audit::survivors_among(exports, group, *history, planned_at, marked_byzantine(old, chain.latest().configuration));
   MergedExports merged{old.config, std::move(*history), std::move(survivors)};
-  merged.first_time = clock ? audit::set_time_back(merged.history, exports, group, *clock) : merged.history.time;
+  const auto if_missing =
+      input.risks_double_execution ? audit::MissingSlots::risk_double_execution : audit::MissingSlots::keep_time;
+  const audit::FirstTime first = clock ? audit::set_time_back(merged.history, exports, group, *clock, if_missing)
+                                       : audit::FirstTime{merged.history.time};
+  merged.first_time = first.time;
+  if (first.lacks_slots) merged.missing_slots = missing_slots_text(merged.history.last_missing, chain);
   merged.known.move_to(chain);
   merge(merged.known.clients, merged.history.clients);
   return merged;
 }
 
 RestorePlan plan_of(Manifest manifest, const MergedExports& merged, LossReport loss) {
-  return {std::move(manifest), merged.history.decided, merged.history.time, merged.first_time, std::move(loss)};
+  return {std::move(manifest), merged.history.decided, merged.history.time,
+          merged.first_time,   std::move(loss),        merged.missing_slots};
+}
+
+double call_table_usage(const MergedExports& merged, const ServiceSettings& settings) {
+  CallTable calls;
+  for (const auto& [key, value] : merged.history.leaves) {
+    if (calls.owns(key)) calls.load_leaf(key, value);  // cannot fail: they were loaded before
+  }
+  return calls.usage(settings, merged.first_time);
 }
 
 // Returns the time in microseconds since 1970, as a slot number. A restored group's slots begin there, so that they
@@ -184,6 +204,12 @@ MergedExports merge_exports_for(const Manifest& manifest, const ClusterDir& old,
   // Judge the age of the exports at the time of the plan. Otherwise a slow restore could never be finished.
   const SequenceNumber planned_at = std::min(manifest.group(input.manifest).first_state.slot, slot_of_now());
   MergedExports merged = merge_exports(old, input, until, AgreedTime(planned_at.value), manifest.clock);
+  if (!merged.missing_slots.empty() && !input.risks_double_execution) {
+    throw refused(
+        fmt::format("{} sets agreed time back, but the exports lack {}, so a repeated call could execute twice; give "
+                    "the same exports as to 'plan', or accept that with --risk-double-execution",
+                    input.manifest, merged.missing_slots));
+  }
   if (FirstState{merged.history.last, merged.history.root} == manifest.last_state) return merged;
   throw UserError(
       fmt::format("these exports end at slot {}, and {} begins from another state, of slot {}; give the same "
@@ -249,6 +275,7 @@ RestorePlan plan_restore(const ClusterDir& old, const RestoreInput& input, const
   manifest.has_until = merged.history.available > merged.history.last;
   manifest.fences_all = !loss.is_nothing_lost;
   if (merged.first_time < merged.history.time) manifest.clock = AgreedTime(now.value);
+  const double usage = manifest.clock ? call_table_usage(merged, chosen.protocol.service) : 0;
   const ClusterConfig next =
       successor_of(merged, manifest, chosen,
                    first_slot_after(last_used_slot(merged, old), now, chosen.protocol.checkpoint_interval));
@@ -260,7 +287,9 @@ RestorePlan plan_restore(const ClusterDir& old, const RestoreInput& input, const
     std::filesystem::permissions(input.into, std::filesystem::perms::owner_all);
   for (ReplicaId id; id.value < made.size(); id = id.next()) make_founder_dir({input.into, {}}, id, made[id.value]);
   or_throw(write_new_file(input.manifest, as_bytes(manifest.text())));
-  return plan_of(std::move(manifest), merged, loss);
+  RestorePlan plan = plan_of(std::move(manifest), merged, loss);
+  plan.call_table_usage = usage;
+  return plan;
 }
 
 RestorePlan sign_restore(const ClusterDir& old, const RestoreInput& input, const std::string& as) {

@@ -13,9 +13,10 @@ namespace breakwater {
 struct RestoreInput {
   std::vector<std::string> exports;  // at least one
   std::string manifest;
-  std::filesystem::path into;  // the new cluster directory
-  const Program& program;      // executes the exported slots
-  bool trusts_state = false;   // the operator accepts a state that nothing proves
+  std::filesystem::path into;           // the new cluster directory
+  const Program& program;               // executes the exported slots
+  bool trusts_state = false;            // the operator accepts a state that nothing proves
+  bool risks_double_execution = false;  // the operator lets agreed time go back although slots are missing
 };
 
 struct RestorePlan {
@@ -24,6 +25,8 @@ struct RestorePlan {
   AgreedTime time;         // the agreed time of the last slot
   AgreedTime first_time;   // the agreed time with which the new group begins; below `time` if it is set back
   LossReport loss;
+  std::string missing_slots;    // see MergedExports
+  double call_table_usage = 0;  // of the first state, if plan_restore() sets the time back; see CallTable::usage()
 };
 
 // Writes the manifest, without signatures. The new members come from the key request files in `options.requests`.

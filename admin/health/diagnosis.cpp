@@ -370,8 +370,8 @@ class Diagnoser {
                       seconds),
           fmt::format("if the clocks are behind, on each host: timedatectl set-ntp true. If they are right, wait {} s, "
                       "or restore the group, which sets agreed time back: stop all replicas, run 'breakwater store "
-                      "export' for each, and then 'breakwater group restore plan' (docs/operations.md, \"A wrong "
-                      "clock\")",
+                      "export --id N FILE' for each, and then 'breakwater group restore plan' (docs/operations.md, "
+                      "\"A wrong clock\")",
                       seconds));
     }
 

@@ -473,14 +473,17 @@ std::uint64_t longest_deadline_us(const Chain& chain) {
   return longest;
 }
 
-// Batches after the correction have the right time again. So an old batch ends the search only once it has passed the
-// batch that set agreed time.
+// Only all slots since slot 1 prove a restore safe. An archive without slot 1 gives just those that a restore needs
+// after a single jump. Batches after the correction have the right time again, so an old batch ends that search only
+// once it has passed the batch that set agreed time.
 void add_earlier_slots(const Store& store, const Chain& trusted, AgreedTime now, ExportFile& file) {
   const Chain chain = chain_with(file, trusted);
   if (!is_time_ahead(file, chain, now)) return;
   const AuditedGroup group(chain, {});
   const AgreedTime agreed_time = time_of_last_slot(file, chain);
-  const std::uint64_t longest_deadline = longest_deadline_us(chain);
+  const std::uint64_t longest_record_us = 2 * longest_deadline_us(chain);
+  const auto first_slot = store.get(Table::archive, sequence_key(SequenceNumber(1)));
+  const bool may_have_all = first_slot && *first_slot;
 
   bool has_passed_jump = false;
   std::size_t bytes = 0;
@@ -493,8 +496,8 @@ void add_earlier_slots(const Store& store, const Chain& trusted, AgreedTime now,
     }
 
     const BatchPtr batch = group.of_slot(n).replay.format.decode_slot(**record).value().batch;
-    if (batch == nullptr) continue;
-    if (has_passed_jump && batch->time.plus(longest_deadline) <= now) return;
+    if (batch == nullptr || may_have_all) continue;
+    if (has_passed_jump && batch->time.plus(longest_record_us) <= now) return;
     has_passed_jump |= batch->time == agreed_time;
   }
 }

@@ -176,7 +176,7 @@ void collect_batches(const SlotMap& slots, const Exports& exports, const Audited
     if (slot->batch != nullptr) history.batches.push_back(slot->batch);
   }
   std::ranges::reverse(history.batches);
-  history.has_all_batches = n.value == 0;
+  history.last_missing = n;
 }
 
 // The earliest time at which a host found agreed time ahead of its clock, and exported its store.
@@ -189,30 +189,45 @@ std::optional<AgreedTime> first_seen_ahead(const Exports& exports, const Chain& 
   return first;
 }
 
-// The first time, from `present` on, that is after the deadline of every call in the slots before `history.batches`.
+// The first time, from `present` on, at which the records of all calls in missing slots have expired. That is only an
+// estimate, because the oldest batch does not limit the agreed time before it.
 AgreedTime after_unknown_calls(const LongestHistory& history, const Chain& chain, AgreedTime present) {
-  if (history.has_all_batches) return present;
+  if (history.last_missing.value == 0) return present;
   const AgreedTime made_by = history.batches.empty() ? present : std::min(present, history.batches.front()->time);
-  return std::max(present, made_by.plus(longest_deadline_us(chain)));
+  return std::max(present, made_by.plus(2 * longest_deadline_us(chain)));  // a record outlasts its deadline by a window
+}
+
+// Returns `entry` with the chain's longest idempotency window, under which any call may have executed.
+ChainEntry with_longest_window(ChainEntry entry, const Chain& chain) {
+  ServiceSettings& settings = entry.configuration.protocol.service;
+  for (const ChainEntry& other : chain.entries()) {
+    const std::uint64_t window = other.configuration.protocol.service.get(kIdempotencyWindow);
+    if (window > settings.get(kIdempotencyWindow)) settings.set(kIdempotencyWindow, window);
+  }
+  return entry;
 }
 
 }  // namespace
 
-AgreedTime set_time_back(LongestHistory& history, const Exports& exports, const AuditedGroup& group, AgreedTime clock) {
+FirstTime set_time_back(LongestHistory& history, const Exports& exports, const AuditedGroup& group, AgreedTime clock,
+                        MissingSlots if_missing) {
   const std::optional<AgreedTime> seen_ahead = first_seen_ahead(exports, *group.chain());
-  if (!seen_ahead) return history.time;
+  if (!seen_ahead) return {history.time};
   const AgreedTime time = after_unknown_calls(history, *group.chain(), std::max(clock, *seen_ahead));
-  if (time >= history.time) return history.time;
+  if (time >= history.time) return {history.time};
+  const bool lacks_slots = history.last_missing.value != 0;
+  if (lacks_slots && if_missing == MissingSlots::keep_time) return {history.time, lacks_slots};
 
+  const ChainEntry entry = with_longest_window(*group.of_slot(history.last.next()).chain_entry, *group.chain());
   const std::unique_ptr<StateMachine> machine = group.make_service();
   const Roster founders = initial_roster(group.chain()->group(), group.latest().replay.roster.clients());
   Application application(*machine, founders, group.periods().front().replay.execution);
   for (const auto& [key, value] : history.leaves) application.load(key, value);  // cannot fail: an execution made them
   application.finish_loading();
-  application.enter(*group.of_slot(history.last.next()).chain_entry);
-  if (!application.set_time_back(time, history.batches)) return history.time;
+  application.enter(entry);
+  if (!application.set_time_back(time, history.batches)) return {history.time};
   history.leaves = changed_leaves(std::move(history.leaves), application.take_unsaved());
-  return time;
+  return {time, lacks_slots};
 }
 
 std::expected<LongestHistory, std::string> longest_history(const Exports& exports, const AuditedGroup& group,

@@ -23,7 +23,7 @@ struct LongestHistory {
   bool ends_configuration = false;
   // The batches of the slots up to `last`, in order, as far back as the exports have no gap.
   std::vector<BatchPtr> batches = {};
-  bool has_all_batches = false;  // they begin with slot 1, so no call was made before them
+  SequenceNumber last_missing = {};  // the slot before those; 0 if they begin with slot 1
 };
 
 // Executes the merged exports up to slot `until`. `exports` has at least one file, each under a name for messages, and
@@ -33,10 +33,17 @@ std::expected<LongestHistory, std::string> longest_history(const std::map<std::s
                                                            const AuditedGroup& group,
                                                            std::optional<SequenceNumber> until = std::nullopt);
 
-// Sets agreed time in `history.leaves` back to the present, or as near to it as is safe (docs/protocol.md, "Wrong
-// clocks"). Returns the time that the leaves then have; the other fields still describe the old group. The time stays
-// unless both `clock` and the clock of an export's host say that it is ahead.
-AgreedTime set_time_back(LongestHistory& history, const std::map<std::string, ExportFile>& exports,
-                         const AuditedGroup& group, AgreedTime clock);
+// What a restore does if the exports lack slots, whose calls might execute again at an earlier time.
+enum class MissingSlots { keep_time, risk_double_execution };
+
+struct FirstTime {
+  AgreedTime time;           // the agreed time with which the new group begins
+  bool lacks_slots = false;  // the time could go back, but only at the risk of executing a call twice
+};
+
+// Sets agreed time in `history.leaves` back to the present, or near to it (ADR 42). The other fields still describe the
+// old group. The time stays unless both `clock` and the clock of an export's host say that it is ahead.
+FirstTime set_time_back(LongestHistory& history, const std::map<std::string, ExportFile>& exports,
+                        const AuditedGroup& group, AgreedTime clock, MissingSlots if_missing);
 
 }  // namespace breakwater::audit

@@ -20,15 +20,18 @@ struct RestoreArguments {
   std::string into, as;
   ChangeOptions change_options;
   std::optional<std::uint64_t> until;
-  bool dry_run = false, trusts_state = false;
+  bool dry_run = false, trusts_state = false, risks_double_execution = false;
 
   RestoreInput input(const GlobalOptions& options) const {
     if (files.size() < 2) throw UserError("give the files from 'store export', and then the name of the manifest");
-    return {{files.begin(), files.end() - 1}, files.back(), into, options.program, trusts_state};
+    return {
+        {files.begin(), files.end() - 1}, files.back(), into, options.program, trusts_state, risks_double_execution};
   }
   std::string command(const ClusterDir& old, std::string step, const std::string& options = "") const {
     for (const std::string& file : files) step += " " + shell_word(file);
-    return command_for(old.dir, "group restore " + step + (trusts_state ? " --trust-state" : "") + options);
+    if (trusts_state) step += " --trust-state";
+    if (risks_double_execution) step += " --risk-double-execution";
+    return command_for(old.dir, "group restore " + step + options);
   }
 };
 
@@ -63,9 +66,28 @@ Lines new_group_text(const ClusterConfig& old, const ClusterConfig& next) {
 
 // Says what becomes of an agreed time that wrong clocks have moved ahead.
 void explain_time(const RestorePlan& plan, const ClusterConfig& next, Lines& text) {
-  if (plan.first_time < plan.time) {
+  const bool goes_back = plan.first_time < plan.time, lacks_slots = !plan.missing_slots.empty();
+  if (lacks_slots && !goes_back) {
+    text.add(
+        "WARNING: that time is ahead of the clocks and stays, so the new group refuses earlier deadlines: the exports "
+        "lack {}, and a repeated call could execute twice if the time went back. Make a new plan with an export that "
+        "has the older slots, or if there is none, with --risk-double-execution (docs/operations.md, \"A wrong "
+        "clock\").",
+        plan.missing_slots);
+    return;
+  }
+
+  if (goes_back) {
     text.add("That time is ahead of the clocks, so agreed time goes back to {}. What has expired stays expired.",
              utc_text(plan.first_time.value));
+  }
+  if (lacks_slots)
+    text.add("WARNING: the exports lack {}, so a repeated call could execute twice.", plan.missing_slots);
+  if (plan.call_table_usage > 0.5) {
+    text.add(
+        "WARNING: old calls fill more than half of the idempotency table, some perhaps until {}, so new calls may get "
+        "idempotency_table_full. To avoid that, plan with a larger --set idempotency_table_bytes=BYTES.",
+        utc_text(plan.time.value));
   }
   const std::uint64_t skew_us = std::uint64_t{next.protocol.max_clock_skew_ms} * 1000;
   if (plan.first_time <= kSystemClocks.wall_time().plus(skew_us)) return;
@@ -151,6 +173,8 @@ void add_restore_commands(Subcommand group, const GlobalOptions& options) {
             "describes the new group")
         .required();
     step.add_flag("--trust-state", a->trusts_state, "accept an export's state even if no signatures prove it");
+    step.add_flag("--risk-double-execution", a->risks_double_execution,
+                  "set a wrong agreed time back even if the exports lack old slots, whose calls could execute twice");
     step.runs([&options, run] {
       return run_group_command(options, [&] { options.printer().print(run(open_cluster(options.cluster()))); });
     });

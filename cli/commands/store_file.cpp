@@ -72,6 +72,8 @@ std::uint64_t seconds_ago(AgreedTime time) {
 }
 
 std::string time_and_age(AgreedTime time) {
+  if (time > kSystemClocks.wall_time().plus(1'000'000))
+    return utc_text(time.value) + ", which is ahead of this machine's clock";
   const std::uint64_t seconds = seconds_ago(time);
   std::string age = plural(seconds, "second");
   if (seconds >= 120) age = plural(seconds / 60, "minute");

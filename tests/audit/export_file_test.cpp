@@ -3,6 +3,7 @@
 
 #include <boost/test/unit_test.hpp>
 
+#include "audit/export/longest_history.hpp"
 #include "audit/store_report.hpp"
 #include "replica/leaf_keys.hpp"
 #include "store/content_check.hpp"
@@ -78,6 +79,35 @@ BOOST_AUTO_TEST_CASE(earlier_slots_travel_only_while_agreed_time_is_ahead) {
   BOOST_TEST(fixture.refusal(again) == "");
   again.earlier[SequenceNumber(1)] = again.earlier.at(SequenceNumber(2));  // a liar hides the calls of slot 1
   BOOST_TEST(fixture.refusal(again) != "");
+}
+
+// The batch of slot 4 looks older than any record, but the clocks were behind. Earlier slots may hold live calls.
+BOOST_AUTO_TEST_CASE(time_goes_back_only_with_all_slots_or_at_the_operators_risk) {
+  Fixture fixture;
+  std::uint64_t slot = 2;
+  for (const std::uint64_t second : {7200, 3600, 1'000'000, 7210}) {
+    ++slot;
+    const RequestPtr request = fixture.cluster.keys.request(kWriter, slot, reserve_of_class(12));
+    fixture.cluster.decide(slot, AuditRig::batch(second, {request}));
+  }
+  fixture.keep_checkpoint(fixture.cluster[0], slot);
+  const AgreedTime present(7220 * kSecond), ahead(1'000'000 * kSecond);
+  ExportFile file = fixture.file();
+  file.origin.made_at = present;
+  add_earlier_slots(fixture.cluster[0].store, fixture.chain, present, file);
+  const auto first_time = [&](MissingSlots if_missing) {
+    LongestHistory history = longest_history({{"a", file}}, fixture.group).value();
+    return set_time_back(history, {{"a", file}}, fixture.group, present, if_missing);
+  };
+  BOOST_TEST(file.earlier.size() == slot);
+  BOOST_TEST(first_time(MissingSlots::keep_time).time.value == present.value);
+  BOOST_TEST(!first_time(MissingSlots::keep_time).lacks_slots);
+
+  file.earlier.erase(SequenceNumber(3));
+  BOOST_TEST(first_time(MissingSlots::keep_time).time.value == ahead.value);
+  BOOST_TEST(first_time(MissingSlots::keep_time).lacks_slots);
+  BOOST_TEST(first_time(MissingSlots::risk_double_execution).time.value == present.value);
+  BOOST_TEST(first_time(MissingSlots::risk_double_execution).lacks_slots);
 }
 
 BOOST_AUTO_TEST_CASE(any_flipped_byte_and_any_truncation_is_refused) {

@@ -29,7 +29,7 @@ def strike(service, random):
         process.end()
     for number in set(ids) - set(survivors):
         shutil.rmtree(cluster.replica_dir(number))
-    cluster.restore(list(map(cluster.export, survivors)), trusts_state=True)  # one vote cannot prove a checkpoint
+    cluster.restore(list(map(cluster.export, survivors)), flags=["--trust-state"])  # one vote cannot prove a checkpoint
     for process in service.processes:
         process.start()
     return sorted(survivors)

@@ -1,5 +1,6 @@
 // A restore sets a wrong agreed time back. Nothing that has expired revives, and no call executes twice.
 #include <boost/test/unit_test.hpp>
+#include <random>
 
 #include "booking/booking_machine.hpp"
 #include "booking/results.hpp"
@@ -23,9 +24,9 @@ Reserve reserve(const std::string& id) { return {{{"V"}, std::nullopt, "C"}, id,
 Hold hold(const std::string& id, std::uint64_t seconds) { return {{{"V"}, std::nullopt, "C"}, id, seconds}; }
 
 struct Group {
-  Group() {
+  explicit Group(const ExecutionSettings& settings = {}) {
     roster.add_client(kOperator, {PublicKey{}, ClientRole::operator_role});
-    application.emplace(machine, roster, ExecutionSettings{});
+    application.emplace(machine, roster, settings);
     run(Open{"V", "C", 20, {}});
   }
   // Executes the command in a slot of its own, whose batch has the time `clock`. Returns what the caller is told.
@@ -102,7 +103,69 @@ BOOST_FIXTURE_TEST_CASE(what_has_expired_stays_expired, Group) {
   restore(10);
   BOOST_TEST(run(Confirm{"held"}) == "hold_expired");
   BOOST_TEST(run(CheckFence{"job", 1}) == "stale_token");
-  BOOST_TEST(run(reserve("cancelled"), "key") == "accepted");  // the key and the tombstone are both gone
+  BOOST_TEST(run(reserve("cancelled"), "key") == "call_too_old");    // the outcome is gone, but the key stays used
+  BOOST_TEST(run(reserve("cancelled"), "other key") == "accepted");  // the tombstone is gone
+}
+
+BOOST_FIXTURE_TEST_CASE(a_repeat_with_a_new_deadline_does_not_execute, Group) {
+  BOOST_TEST(run(reserve("a"), "key", at(3)) == "accepted");
+  clock = at(kYear);
+  run(ShowEpoch{});
+  restore(6);
+  BOOST_TEST(run(reserve("a"), "key", at(36)) == "call_too_old");
+}
+
+BOOST_AUTO_TEST_CASE(no_record_is_left_out_for_lack_of_room) {
+  ExecutionSettings settings;
+  settings.service.set(kIdempotencyTableBytes, 4096);
+  Group group(settings);
+  const auto call = [&](std::uint64_t n) {
+    return group.run(Acquire{"job", "a", 1}, std::to_string(n), at(kYear + 2 * kWindow * n));
+  };
+  for (std::uint64_t n = 0; n < 40; ++n) {
+    group.clock = at(kYear + 2 * kWindow * n);
+    BOOST_TEST(call(n) == "accepted");
+  }
+  group.restore(10);
+  group.clock = at(kYear + 2 * kWindow * 30);
+  BOOST_TEST(call(30) == "call_too_old");
+}
+
+// The oracle: a key does not execute while agreed time is within a promise that the group has made for it.
+BOOST_AUTO_TEST_CASE(no_key_executes_twice_within_its_promised_time) {
+  for (std::uint64_t seed = 0; seed < 300; ++seed) {
+    std::mt19937_64 random(seed);
+    const auto one_of = [&](std::initializer_list<std::uint64_t> all) { return all.begin()[random() % all.size()]; };
+    struct Call {
+      AgreedTime deadline, promised;
+    };
+    std::map<std::string, Call> calls;
+    Group group;
+    std::uint64_t present = 2 * kHour, wrong_by = kHour;  // the clocks show present + wrong_by - kHour
+    for (int step = 0; step < 80; ++step) {
+      present += one_of({0, 1, 5, 60, 300});
+      if (random() % 8 == 0) wrong_by = one_of({0, kHour, kHour, kHour + kWindow, 2 * kHour, kYear});
+      if (step == 40) {
+        wrong_by = kHour;
+        if (at(present) < group.application->now()) group.restore(present);
+      }
+      const std::uint64_t second = present + wrong_by - kHour;
+      group.clock = at(second);
+
+      const std::string key = std::to_string(random() % 16);
+      Call& call = calls[key];
+      AgreedTime deadline = at(one_of({present, second}) + one_of({3, 30, 800, 2 * kWindow}));
+      if (random() % 2 == 0) deadline = random() % 4 == 0 ? AgreedTime() : call.deadline;
+      const std::string answer = group.run(Acquire{key, "a", 1}, key, deadline);
+      const AgreedTime now = group.application->now();
+      BOOST_TEST_INFO_SCOPE("seed " << seed << ", step " << step);
+      if (answer == "accepted") BOOST_REQUIRE(now.value > call.promised.value);
+      if (answer == "accepted" || answer == "repeated") {
+        const AgreedTime since = answer == "accepted" ? std::max(now, deadline) : deadline;
+        call = {deadline, std::max(call.promised, since.plus(kWindow * kSecond))};
+      }
+    }
+  }
 }
 
 BOOST_FIXTURE_TEST_CASE(what_began_under_the_wrong_time_lasts_for_its_length, Group) {

@@ -164,10 +164,11 @@ class Cluster:
         self.run("store", "export", "--id", number, file)
         return file
 
-    def restore(self, exports, *words, old=None, trusts_state=False):
+    def restore(self, exports, *words, old=None, flags=()):
         """Stops the group, and makes a new one in `dir` from a list of exports. Returns where the old directory is now.
 
         `words` are options of `group restore plan`. `old` is the exports' cluster directory, if that is an earlier one.
+        `flags` go to each step.
         """
         self.stop()
         aside = self.dir.rename(self.tmp / f"old-{len(list(self.tmp.glob('old-*')))}")
@@ -179,7 +180,7 @@ class Cluster:
                 *exports,
                 aside.with_suffix(".manifest"),
                 *more,
-                *["--trust-state"] * trusts_state,
+                *flags,
                 dir=old or aside,
             )
         return aside

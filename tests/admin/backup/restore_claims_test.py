@@ -218,7 +218,7 @@ class LongClaims(ClaimsTest):
             self.call(200, "GET", "/v1/voyages/V")
             wait_until(lambda: self.export()[1] == "", "the running gateway has all slots")
             self.gateway.kill()
-            self.cluster.restore([self.export()[0]], trusts_state=True)
+            self.cluster.restore([self.export()[0]], flags=["--trust-state"])
             self.cluster.start()
         self.assertEqual(self.cluster.reserve(13)["result"]["suite"], "C-13")
 

@@ -77,11 +77,13 @@ class WrongClock(ApiTest):
         self.expect_unready("ahead of")
         self.assertIn("breakwater doctor", self.book(410, "refused", deadline)["detail"])
         self.assertIn("agreed time", self.cluster.run("load", "--seconds", 1, expect=3).stderr)
-        self.assertIn("group restore plan", self.cluster.run("doctor", expect=None).stdout)
+        self.assertRegex(self.cluster.run("doctor", expect=None).stdout, "export --id N FILE.*group restore plan")
         alerts.expect("TimeAhead")
         self.gateway.stop()
         self.cluster.stop()
 
+        exported = self.cluster.run("store", "export", "--id", 2, self.cluster.tmp / "third").stdout
+        self.assertIn("ahead of this machine's clock", exported)
         exports = [self.cluster.export(number) for number in (0, 1)]
         plan = self.plan(exports)
         self.assertIn("agreed time goes back", plan)
@@ -112,8 +114,13 @@ class WrongClock(ApiTest):
         self.cluster.run("store", "import", "--id", 60, self.cluster.export(0))  # it keeps only the checkpoint
         exports = [self.cluster.export(60)]
         plan = self.plan(exports, "--trust-state")
-        self.assertRegex(plan, "agreed time goes back.*\nWARNING: agreed time will be ahead")
-        self.cluster.restore(exports, trusts_state=True)
+        self.assertRegex(plan, "WARNING: .* stays, .* lack slot .* --risk-double-execution")
+        self.assertNotIn("goes back", plan)
+        plan = self.plan(exports, "--trust-state", "--risk-double-execution")
+        self.assertRegex(plan, "time goes back.*\nWARNING: .* execute twice.\nWARNING: agreed time will be ahead")
+        sign = "group", "restore", "sign", *exports, self.cluster.tmp / "plan-1", "--trust-state"
+        self.assertIn("--risk-double-execution", self.cluster.run(*sign, expect=1).stderr)
+        self.cluster.restore(exports, flags=["--trust-state", "--risk-double-execution"])
         self.cluster.start()
         self.start_gateway()
         self.expect_unready("ahead of")
