@@ -78,8 +78,8 @@ class Application {
   // Makes later slots execute under this configuration's settings and protocol version. No leaf of the state changes.
   void enter(const ChainEntry& chain_entry);
   // Only a restore calls this: it makes the state begin a new group at the earlier time `to`. The calls in `batches`
-  // will not execute again; the caller guarantees that no other call of the old group has a deadline between the two
-  // times. Returns false, and changes nothing, if the service cannot set its time back.
+  // will not execute again; the caller guarantees that the record of any other call of the old group ends before
+  // `to`. Returns false, and changes nothing, if the service cannot set its time back.
   bool set_time_back(AgreedTime to, std::span<const BatchPtr> batches);
   const GroupState& group() const { return group_; }
   std::vector<ClientId> take_invalidated_clients() { return group_.take_invalidated_clients(); }

@@ -36,7 +36,7 @@ class CallTable {
   // clocks"). Drops the records that had expired. Then call keep_refusing() for each attempt in the old group's last
   // slots.
   void set_time_back(AgreedTime from, const CommandContext& context);
-  // If the attempt's deadline had passed at `from` and lies ahead again, makes sure that its call does not execute.
+  // If the attempt's deadline had passed at `from`, makes sure that its key has a record until a window after it.
   void keep_refusing(const Attempt& attempt, AgreedTime from, const CommandContext& context);
 
   // How near the busiest client is to its limit: 0 in an empty table, and 1 when only its follow-ups still run.

@@ -85,7 +85,7 @@ std::expected<ExportFile, StoreError> make_export(Store& store, Chain trusted,
 // refusal_of() with Uncertified::accept. Returns nothing if the store has no whole state to begin with.
 std::optional<ExportFile> make_incomplete_export(Store& store, Chain trusted);
 
-// If agreed time is ahead of the clock `now`, adds the slots since an idempotency window before the jump, as far as the
+// If agreed time is ahead of the clock `now`, adds the older slots that a restore needs, as far as the
 // archive has them and 1 GiB holds them. Their calls let a restore set the time back. `file` comes from make_export().
 void add_earlier_slots(const Store& store, const Chain& trusted, AgreedTime now, ExportFile& file);
 
