@@ -82,7 +82,7 @@ BOOST_AUTO_TEST_CASE(a_handshake_has_a_deadline) {
 // The flood has used up the quota of other addresses, and holds all its places. Replica 1 restarts meanwhile.
 BOOST_AUTO_TEST_CASE(a_member_gets_in_while_other_addresses_flood_the_port) {
   Group group(600'000);
-  Node& zero = group.nodes[0];
+  TestReplica& zero = group.nodes[0];
   const Bytes hello = ChannelPair(0).client.take_output();
   std::deque<TcpSocket> strangers;
   int next = 0;
@@ -101,7 +101,7 @@ BOOST_AUTO_TEST_CASE(a_member_gets_in_while_other_addresses_flood_the_port) {
 
 BOOST_AUTO_TEST_CASE(a_member_gets_in_from_another_address_than_its_own) {
   Group group;
-  Node& zero = group.nodes[0];
+  TestReplica& zero = group.nodes[0];
   zero.transport.reset();
   zero.config.peers.at(ReplicaId(1)).endpoint = "tcp://127.0.0.77:1";
   BOOST_REQUIRE(group.until([&] { return group.start(0); }));
@@ -143,7 +143,7 @@ BOOST_FIXTURE_TEST_CASE(a_name_is_resolved_again_when_connections_fail, NamedLin
 
 BOOST_AUTO_TEST_CASE(a_name_and_every_interface_are_listened_on_in_both_families) {
   Group group;
-  Node& zero = group.nodes[0];
+  TestReplica& zero = group.nodes[0];
   const auto port = static_cast<std::uint16_t>(zero.client_port);
   std::vector<std::string> hosts = {"localhost", "127.0.0.1"};
   ReplicaTransportConfig probe = group.nodes[1].config;

@@ -51,7 +51,7 @@ struct Reconfiguration : Group {
     return caller;
   }
   TestClient& connect_client(std::size_t which) { return connected(client_keys[which], key_of(zero)); }
-  static TransportPublicKey key_of(const Node& node) { return node.config.keys.public_key; }
+  static TransportPublicKey key_of(const TestReplica& node) { return node.config.keys.public_key; }
 
   template <class Done>
   bool soon(const Done& done) {
@@ -66,18 +66,18 @@ struct Reconfiguration : Group {
     const Clock::time_point end = Clock::now() + time;
     soon([&] { return Clock::now() >= end; });
   }
-  bool refuses_more(const Node& node) {
+  bool refuses_more(const TestReplica& node) {
     const std::uint64_t before = node.transport->counters().refused_handshakes;
     return soon([&] { return node.transport->counters().refused_handshakes > before; });
   }
 
   // Gives both replicas new keys on paper. Each takes them with renew().
   void plan_new_keys() {
-    for (Node& node : nodes) node.config.keys = new_transport_key_pair();
+    for (TestReplica& node : nodes) node.config.keys = new_transport_key_pair();
     zero.config.peers.at(kOne).key = key_of(one);
     one.config.peers.at(kZero).key = key_of(zero);
   }
-  static void renew(Node& node, std::string_view final_frame = "") {
+  static void renew(TestReplica& node, std::string_view final_frame = "") {
     const std::optional<TransportError> error = node.transport->renew(node.config, as_bytes(final_frame));
     BOOST_REQUIRE(!error, error.value_or(TransportError{}).message);
   }
@@ -85,7 +85,7 @@ struct Reconfiguration : Group {
     BOOST_REQUIRE(!caller.transport->renew({{kZero, {address, key_of(zero)}}}));
   }
 
-  Node &zero = nodes[0], &one = nodes[1];
+  TestReplica &zero = nodes[0], &one = nodes[1];
   const TransportKeyPair anonymous = new_transport_key_pair();
   std::shared_ptr<ClientIo> io = make_client_io();
   std::deque<TestClient> callers;
@@ -181,7 +181,7 @@ BOOST_FIXTURE_TEST_CASE(connections_go_on_under_new_keys, Reconfiguration) {
     follow(caller, zero.config.bind_clients);
     BOOST_TEST(soon([&] { return caller.has_heard(round) && zero.heard_replica(round) && one.heard_replica(round); }));
   }
-  for (const Node& node : nodes) BOOST_TEST(node.transport->counters().refused_handshakes == 0u);
+  for (const TestReplica& node : nodes) BOOST_TEST(node.transport->counters().refused_handshakes == 0u);
 }
 
 BOOST_FIXTURE_TEST_CASE(a_key_change_gives_a_connection_to_no_other_client, Reconfiguration) {

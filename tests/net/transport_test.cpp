@@ -68,7 +68,7 @@ BOOST_AUTO_TEST_CASE(replicas_and_clients_exchange_frames) {
 
 BOOST_AUTO_TEST_CASE(keys_outside_the_roster_are_refused_and_counted) {
   Group group;
-  Node& zero = group.nodes[0];
+  TestReplica& zero = group.nodes[0];
   const TransportKeyPair unauthenticated_peer = new_transport_key_pair();
   for (const int port : {zero.client_port, zero.replica_port}) {
     const std::uint64_t before = zero.transport->counters().refused_handshakes;
@@ -84,7 +84,7 @@ BOOST_AUTO_TEST_CASE(keys_outside_the_roster_are_refused_and_counted) {
 
 BOOST_AUTO_TEST_CASE(a_refused_key_is_let_in_once_the_roster_knows_it) {
   Group group;
-  Node& zero = group.nodes[0];
+  TestReplica& zero = group.nodes[0];
   const TransportKeyPair newcomer = new_transport_key_pair();
   const auto client = group.client(newcomer, zero.client_port);
   client->send(ReplicaId(0), as_bytes("hello"));
@@ -99,7 +99,7 @@ BOOST_AUTO_TEST_CASE(a_refused_key_is_let_in_once_the_roster_knows_it) {
 
 BOOST_AUTO_TEST_CASE(a_client_is_refused_at_the_replica_port) {
   Group group;
-  Node& zero = group.nodes[0];
+  TestReplica& zero = group.nodes[0];
   const auto client_at_replicas = group.client(group.client_keys[0], zero.replica_port);
   client_at_replicas->send(ReplicaId(0), as_bytes("vote of a client"));
   let_go(*client_at_replicas);
@@ -150,7 +150,7 @@ BOOST_AUTO_TEST_CASE(a_disconnected_key_is_refused_for_its_time) {
 
 BOOST_AUTO_TEST_CASE(an_oversized_frame_never_arrives) {
   Group group;
-  Node& zero = group.nodes[0];
+  TestReplica& zero = group.nodes[0];
   const auto limit = static_cast<std::size_t>(zero.config.limits.client_message_bytes);
   TransportLimits boundless;
   boundless.client_message_bytes = 64 << 20;
@@ -174,7 +174,7 @@ BOOST_AUTO_TEST_CASE(an_oversized_frame_never_arrives) {
 BOOST_AUTO_TEST_CASE(unfinished_frames_are_bounded_in_total) {
   constexpr std::uint32_t kFrameBytes = 10 << 20;
   Group group;
-  Node& zero = group.nodes[0];
+  TestReplica& zero = group.nodes[0];
   zero.transport.reset();
   zero.config.limits.client_message_bytes = kFrameBytes;
   BOOST_REQUIRE(group.until([&] { return group.start(0); }));
@@ -194,8 +194,8 @@ BOOST_AUTO_TEST_CASE(unfinished_frames_are_bounded_in_total) {
 // The node judges the checksum, after it has charged the sender for the frame.
 BOOST_AUTO_TEST_CASE(a_frame_comes_with_the_checksum_of_its_senders_settings) {
   Group group;
-  Node& zero = group.nodes[0];
-  Node& one = group.nodes[1];
+  TestReplica& zero = group.nodes[0];
+  TestReplica& one = group.nodes[1];
   std::string word = "before";
   const auto say = [&] { one.transport->send(ReplicaId(0), as_bytes(word)); };
   const auto is_heard = [&] { return zero.heard_replica(word); };
@@ -216,7 +216,7 @@ BOOST_AUTO_TEST_CASE(a_frame_comes_with_the_checksum_of_its_senders_settings) {
 
 BOOST_AUTO_TEST_CASE(a_handshake_over_the_limit_ends_its_connection) {
   Group group(60'000);  // no time-out ends it
-  Node& zero = group.nodes[0];
+  TestReplica& zero = group.nodes[0];
   Bytes record = {0x16, 3, 1, 0x40, 0, 1, 0, 0xff, 0};  // begins a ClientHello of 64 KiB
   record.resize(5 + 0x4000);
   for (const int port : {zero.replica_port, zero.client_port}) {
@@ -266,7 +266,7 @@ BOOST_AUTO_TEST_CASE(frames_to_one_receiver_travel_together) {
 // ZeroMQ's high-water mark counts messages, not bytes, and each message here has a megabyte.
 BOOST_AUTO_TEST_CASE(what_waits_for_a_client_that_never_reads_is_bounded_in_bytes) {
   Group group;
-  Node& zero = group.nodes[0];
+  TestReplica& zero = group.nodes[0];
   RawClient greedy(group, group.client_keys[0]);
   greedy.shake_hands(group);
   greedy.send(framed("all"));
@@ -288,7 +288,7 @@ BOOST_AUTO_TEST_CASE(what_waits_for_a_client_that_never_reads_is_bounded_in_byte
 // An answer that ZeroMQ is writing counts too, or many connections would hold one each.
 BOOST_AUTO_TEST_CASE(a_client_that_reads_gets_any_number_of_large_answers) {
   Group group;
-  Node& zero = group.nodes[0];
+  TestReplica& zero = group.nodes[0];
   const auto honest = group.client(group.client_keys[0], zero.client_port);
   const auto ask = [&] { honest->send(ReplicaId(0), as_bytes("one more")); };
   std::size_t bytes = 0;
@@ -309,7 +309,7 @@ BOOST_AUTO_TEST_CASE(a_client_that_reads_gets_any_number_of_large_answers) {
 // The newest connection of a key displaces the oldest, so that a returning peer always gets in.
 BOOST_AUTO_TEST_CASE(a_key_has_so_many_connections_and_no_more) {
   Group group;
-  Node& zero = group.nodes[0];
+  TestReplica& zero = group.nodes[0];
   const std::shared_ptr<ClientIo> io = make_client_io();
   std::vector<std::shared_ptr<ClientTransport>> greedy;
   for (std::size_t i = 0; i <= kClientConnectionLimits.per_key; ++i) {
@@ -327,7 +327,7 @@ BOOST_AUTO_TEST_CASE(a_key_has_so_many_connections_and_no_more) {
 // The port gets more silent connections than it has capacity for (hazard 34).
 BOOST_AUTO_TEST_CASE(silent_unauthenticated_peers_displace_each_other) {
   Group group(60'000);  // no time-out ends them
-  Node& zero = group.nodes[0];
+  TestReplica& zero = group.nodes[0];
   std::vector<TcpSocket> silent(kReplicaConnectionLimits.handshakes + 40);
   for (TcpSocket& socket : silent) socket.connect(zero.replica_port);
   BOOST_TEST(group.until([&] { return zero.transport->counters().displaced_connections >= 40; }));
@@ -337,7 +337,7 @@ BOOST_AUTO_TEST_CASE(silent_unauthenticated_peers_displace_each_other) {
 
 BOOST_AUTO_TEST_CASE(garbage_on_both_ports_is_survived) {
   Group group;
-  Node& zero = group.nodes[0];
+  TestReplica& zero = group.nodes[0];
   std::mt19937 random(7);
   const Bytes hello = ChannelPair(0).client.take_output();
   for (const int port : {zero.replica_port, zero.client_port}) {

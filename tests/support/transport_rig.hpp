@@ -98,7 +98,7 @@ struct Received {
   std::uint32_t settings_checksum = 0;  // of a replica's frame
 };
 
-struct Node {
+struct TestReplica {
   ReplicaTransportConfig config;
   int replica_port = 0, client_port = 0;
   std::unique_ptr<ReplicaTransport> transport;
@@ -126,7 +126,7 @@ struct Node {
 // Two replicas that know each other and the clients 10 and 11.
 struct Group {
   TransportKeyPair client_keys[2] = {new_transport_key_pair(), new_transport_key_pair()};
-  Node nodes[2];
+  TestReplica nodes[2];
 
   explicit Group(int handshake_ms = TransportLimits{}.handshake_ms) : handshake_ms_(handshake_ms) {
     for (int attempt = 0; attempt < 20 && !open(); ++attempt) {
@@ -138,7 +138,7 @@ struct Group {
   bool open() {
     const std::vector<int> ports = free_ports(4);
     for (std::uint32_t id = 0; id < 2; ++id) {
-      Node& node = nodes[id];
+      TestReplica& node = nodes[id];
       node.replica_port = ports[2 * id];
       node.client_port = ports[2 * id + 1];
       node.config = {};
@@ -150,7 +150,7 @@ struct Group {
       node.config.clients = {{ClientId(10), client_keys[0].public_key}, {ClientId(11), client_keys[1].public_key}};
     }
     for (std::uint32_t id = 0; id < 2; ++id) {
-      const Node& other = nodes[1 - id];
+      const TestReplica& other = nodes[1 - id];
       nodes[id].config.peers = {{ReplicaId(1 - id), {endpoint(other.replica_port), other.config.keys.public_key}}};
     }
     return start(0) && start(1);
@@ -189,7 +189,7 @@ struct Group {
       for (const auto& known : clients_) {
         if (const auto alive = known.lock()) ClientTransport::wait_any({alive.get()}, 0ms);
       }
-      for (Node& node : nodes) {
+      for (TestReplica& node : nodes) {
         if (node.transport) node.poll(5ms);
       }
     }
