@@ -5,6 +5,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
+
 #include "core/text/named_replicas.hpp"
 
 namespace breakwater {
@@ -84,6 +86,7 @@ std::optional<pid_t> health_listener_pid(const std::filesystem::path& data_dir) 
 
 std::optional<StatusReport> ask_health(const std::filesystem::path& data_dir, std::chrono::milliseconds timeout) {
   const FileDescriptor socket(::socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0));
+  timeout = std::max(timeout, std::chrono::milliseconds(1));  // to a socket, 0 means no limit
   const timeval socket_timeout{timeout.count() / 1000, timeout.count() % 1000 * 1000};
   for (const int option : {SO_SNDTIMEO, SO_RCVTIMEO})
     ::setsockopt(socket.get(), SOL_SOCKET, option, &socket_timeout, sizeof socket_timeout);

@@ -33,7 +33,20 @@ bool try_socket(const auto& call, const std::string& host, std::uint16_t port) {
 
 bool can_listen(const std::string& host, std::uint16_t port) { return try_socket(::bind, host, port); }
 
-bool can_connect(const std::string& address, std::uint16_t port) { return try_socket(::connect, address, port); }
+bool can_connect(const std::string& address, std::uint16_t port) {
+  bool is_unanswered = false;
+  const auto connect_briefly = [&](int socket, const sockaddr* to, socklen_t size) {
+    constexpr timeval kLimit{0, 100'000};
+    ::setsockopt(socket, SOL_SOCKET, SO_SNDTIMEO, &kLimit, sizeof kLimit);
+    const int result = ::connect(socket, to, size);
+    is_unanswered = result != 0 && (errno == EINPROGRESS || errno == EINTR);
+    return result;
+  };
+  if (try_socket(connect_briefly, address, port)) return true;
+
+  // A listener with a full accept queue does not answer. Neither does a firewall, but only a listener holds the port.
+  return is_unanswered && can_listen(address, 0) && !can_listen(address, port);
+}
 
 bool accepts_without_reading(const std::string& address, std::uint16_t port, std::chrono::seconds timeout) {
   const auto is_ignored = [&](int socket, const sockaddr* to, socklen_t size) {

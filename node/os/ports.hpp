@@ -11,7 +11,8 @@ namespace breakwater {
 // empty `host`, it tests every IPv4 interface.
 bool can_listen(const std::string& host, std::uint16_t port);
 
-// Whether anybody listens at this IPv4 or IPv6 address. It returns at once only for an address of this machine.
+// Whether anybody listens at this IPv4 or IPv6 address of this machine, even if it accepts nothing. Blocks for at most
+// 100 ms, which may be too short for another machine.
 bool can_connect(const std::string& address, std::uint16_t port);
 
 // Whether a connection opens, and then stays silent. A working TLS server ends a connection that does not begin with a
