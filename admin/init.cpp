@@ -143,7 +143,7 @@ void move_cluster_up(const std::filesystem::path& fresh) {
 }
 
 // `dir` may be a volume, which cannot be renamed. So the cluster is built in a directory inside it, and then moved up.
-ClusterConfig create_cluster_in(const std::filesystem::path& dir, const InitArguments& a) {
+ClusterConfig create_cluster_in(const std::filesystem::path& dir, const InitArguments& a, ConfigCheck expect_usable) {
   const FileDescriptor lock(::open(dir.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   ::flock(lock.get(), LOCK_EX);
   if (exists(dir / "cluster.toml"))
@@ -160,6 +160,7 @@ ClusterConfig create_cluster_in(const std::filesystem::path& dir, const InitArgu
   try {
     if (ignores_file_modes(fresh)) throw UserError(fmt::format("{}: {}", dir.string(), kIgnoresFileModes));
     ClusterConfig config = make_config(a, fresh);
+    if (expect_usable != nullptr) expect_usable(config);
     or_throw(save_cluster_config(fresh / "cluster.toml", config));
     move_cluster_up(fresh);
     static_cast<void>(sync_directory(dir / ".."));  // the user may have just made `dir`
@@ -229,7 +230,7 @@ std::string conflicting_options(const InitArguments& a, const ClusterConfig& mad
   return options;
 }
 
-ClusterConfig init_cluster(const std::filesystem::path& wanted, InitArguments a) {
+ClusterConfig init_cluster(const std::filesystem::path& wanted, InitArguments a, ConfigCheck expect_usable) {
   expect_supported_lmdb();
   if (a.engine.empty()) a.engine = default_engine().name;
   const EngineDescriptor* engine = find_engine(a.engine);
@@ -247,7 +248,7 @@ ClusterConfig init_cluster(const std::filesystem::path& wanted, InitArguments a)
     throw UserError(wanted.string() + " cannot be written; name a --dir that this user may write");
   if (is_new) permissions(wanted, std::filesystem::perms::owner_all);
   try {
-    return create_cluster_in(wanted, a);
+    return create_cluster_in(wanted, a, expect_usable);
   } catch (const std::exception&) {
     if (is_new) remove(wanted, error);  // only if it is empty
     throw;

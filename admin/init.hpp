@@ -28,6 +28,9 @@ std::vector<std::uint16_t> free_ports(std::size_t count);
 // Returns the options that contradict the existing cluster, such as "--desks, --hosts".
 std::string conflicting_options(const InitArguments& arguments, const ClusterConfig& made);
 // Creates the keys, the stores and last of all cluster.toml. Never overwrites a cluster. Throws UserError.
-ClusterConfig init_cluster(const std::filesystem::path& dir, InitArguments arguments);
+// `expect_usable` may refuse the new configuration by throwing, and then no cluster is left.
+using ConfigCheck = void (*)(const ClusterConfig&);
+ClusterConfig init_cluster(const std::filesystem::path& dir, InitArguments arguments,
+                           ConfigCheck expect_usable = nullptr);
 
 }  // namespace breakwater

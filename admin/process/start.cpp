@@ -41,15 +41,13 @@ std::optional<std::string> taken_address(const Member& member) {
 
 // Checks all ports before any replica starts. If this directory is a copy, and its original runs, a replica whose own
 // ports are free would vote in the original's group.
-void expect_free_ports(const ClusterDir& cluster, const std::set<ReplicaId>& ids) {
+void expect_free_ports(const ClusterConfig& config, const std::set<ReplicaId>& ids, std::string_view advice) {
   const auto deadline = std::chrono::steady_clock::now() + kHostTimeout;
   for (const ReplicaId id : ids) {
-    while (const std::optional<std::string> address = taken_address(*cluster.config.member(id))) {
+    while (const std::optional<std::string> address = taken_address(*config.member(id))) {
       if (std::chrono::steady_clock::now() >= deadline) {
-        throw UserError(fmt::format(
-            "replica {} cannot start, because another process listens on {}; nothing was started. Stop that process, "
-            "or make a new cluster with another --base-port. Never start a copy of a cluster that is in use",
-            id.value, *address));
+        throw UserError(fmt::format("replica {} cannot start, because another process listens on {}; {}", id.value,
+                                    *address, advice));
       }
       std::this_thread::sleep_for(std::chrono::milliseconds(20));
     }
@@ -84,6 +82,13 @@ std::optional<int> exit_status_of(pid_t pid) {
 
 }  // namespace
 
+void expect_free_ports_for_new_cluster(const ClusterConfig& config) {
+  std::set<ReplicaId> ids;
+  for (const auto& [id, member] : config.replicas) ids.insert(id);
+  expect_free_ports(config, ids,
+                    "no cluster was made. Stop that process, or choose other ports with --base-port or --hosts");
+}
+
 StartedReplicas::StartedReplicas(const ClusterDir& cluster, const std::set<ReplicaId>& only,
                                  const std::map<ReplicaId, std::string>& byzantine)
     : cluster_(cluster), only_(only) {
@@ -112,7 +117,9 @@ StartedReplicas::StartedReplicas(const ClusterDir& cluster, const std::set<Repli
       found_running_.insert(id);
     }
   }
-  expect_free_ports(cluster, to_start);
+  expect_free_ports(cluster.config, to_start,
+                    "nothing was started. Stop that process, or make a new cluster with another --dir and other "
+                    "ports. Never start a copy of a cluster that is in use");
   try {
     for (const ReplicaId id : to_start)
       pids_[id] = spawn_replica(cluster, id, byzantine.contains(id) ? byzantine.at(id) : "");

@@ -7,6 +7,9 @@
 
 namespace breakwater {
 
+// For a cluster that is being made: throws UserError if another process has a port of a local member.
+void expect_free_ports_for_new_cluster(const ClusterConfig& config);
+
 class StartedReplicas {
  public:
   // Starts the members in `only`, or else all local ones. "All" includes members that the last reconfiguration removed

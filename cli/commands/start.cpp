@@ -82,7 +82,7 @@ ClusterDir open_or_create_cluster(const GlobalOptions& options, const StartArgum
     if (!arguments.byzantine.empty() && !arguments.init.fault_injection)
       throw UserError("--byzantine needs a cluster with fault injection: add --fault-injection to create one");
     try {
-      init_cluster(options.cluster(), arguments.init);
+      init_cluster(options.cluster(), arguments.init, expect_free_ports_for_new_cluster);
     } catch (const UserError&) {
       if (!std::filesystem::exists(options.cluster() / "cluster.toml"))
         throw;  // if it exists, another `start` created it

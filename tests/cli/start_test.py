@@ -1,8 +1,31 @@
-"""`start` knows its own processes from those of a copied directory, which have the same keys and addresses."""
+"""`start` when other processes have its ports, such as those of a copied directory, which have the same keys too."""
 
 import shutil
+import socket
 
 from rig import ClusterTest, wait_until
+
+
+class TakenPort(ClusterTest):
+    def hold(self, port):
+        """Listens with a full accept queue, so that a further connect() gets no answer."""
+        address = ("127.0.0.1", port)
+        self.enterContext(socket.create_server(address, backlog=0))
+        self.enterContext(socket.create_connection(address))
+
+    def test_a_listener_that_accepts_nothing_blocks_no_command(self):
+        self.cluster.init()
+        port = self.cluster.first_port + 1
+        self.hold(port)
+        self.assertIn(f"listens on port {port}", self.cluster.run("start", "--detach", expect=2).stderr)
+        self.assertNotEqual(self.cluster.ask("doctor", "--timeout", 1, expect=None)["verdict"], "healthy")
+
+    def test_a_new_cluster_is_not_made_so_that_other_ports_can_be_tried(self):
+        port = self.cluster.first_port
+        self.hold(port)
+        refused = self.cluster.run("start", "--detach", "--base-port", port, expect=2)
+        self.assertIn("no cluster was made", refused.stderr)
+        self.assertIn("ready", self.cluster.run("start", "--detach", "--base-port", port + 2).stdout)
 
 
 class Copy(ClusterTest):
