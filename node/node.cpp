@@ -338,6 +338,7 @@ StatusReport Node::check_health() {
   if (votes() && hears_nobody && report.cause <= WaitCause::clock)  // a higher cause already means "not ready"
     std::tie(report.cause, report.waiting_for) = std::pair(WaitCause::members, "a message from another member");
   events_.observe_silence(report.silent_peers);
+  events_.observe_twins(report.twinned);
   events_.observe_host(report.has_host_problem() ? report.waiting_for : "");
   return report;
 }

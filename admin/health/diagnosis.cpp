@@ -436,10 +436,14 @@ class Diagnoser {
     if (!group_.twinned(quorums_).contains(member.id)) return;
     byzantine_.insert(member.id);
     distrusted_.emplace(member.id, "two processes use its key at once");
-    find("twins", member.id, fmt::format("two processes use the key of {} at once", named(member.id)),
-         fmt::format("stop the one that runs from a copy of replica-{}, and delete that copy; if you cannot tell which "
-                     "one that is, or cannot stop it, {}",
-                     member.id.value, replacement_of(member)));
+
+    std::string fix = fmt::format(
+        "first stop the one that runs from a copy of replica-{}, delete that copy, and run doctor again in 10 s, "
+        "because this finding outlasts the copy; only if you cannot tell which one is the copy, or cannot stop it, {}",
+        member.id.value, replacement_of(member));
+    if (!cluster_.config.descriptor().signs)
+      fix += "; in either case, find out if a suite was sold twice: " + audit_advice();
+    find("twins", member.id, fmt::format("two processes use the key of {} at once", named(member.id)), fix);
   }
 
   bool has_other_settings(ReplicaId id) const {

@@ -66,6 +66,22 @@ void EventLog::observe_silence(const std::set<ReplicaId>& silent_peers) {
   silent_peers_ = silent_peers;
 }
 
+void EventLog::observe_twins(const std::set<ReplicaId>& twinned) {
+  for (const ReplicaId id : twinned) {
+    if (twinned_.contains(id)) continue;
+    log_event(log_, spdlog::level::warn, "twins",
+              fmt::format("twins: two processes use the key of replica {} at once; see 'breakwater doctor'", id.value),
+              {{"member", id.value}});
+  }
+  for (const ReplicaId id : twinned_) {
+    if (twinned.contains(id)) continue;
+    log_event(log_, spdlog::level::warn, "twins_ended",
+              fmt::format("twins: two processes with the key of replica {} are no longer seen", id.value),
+              {{"member", id.value}});
+  }
+  twinned_ = twinned;
+}
+
 void EventLog::observe_host(const std::string& waiting_for) {
   if (!waiting_for.empty() && std::exchange(host_problem_, waiting_for) != waiting_for)
     log_event(log_, spdlog::level::warn, "host", "waiting for " + waiting_for, {});

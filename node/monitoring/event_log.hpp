@@ -24,6 +24,8 @@ class EventLog {
   void evidence(const EvidenceFound& found);
   // Logs each peer that has fallen silent, or is heard again.
   void observe_silence(const std::set<ReplicaId>& silent_peers);
+  // Logs each member that TwinDetector::twinned() has begun or ceased to name.
+  void observe_twins(const std::set<ReplicaId>& twinned);
   // Logs changes in what the replica waits for on its host; "" means nothing.
   void observe_host(const std::string& waiting_for);
   // Logs each request at level `debug`. Its client and number identify the request on all replicas.
@@ -35,7 +37,7 @@ class EventLog {
 
   spdlog::logger& log_;
   std::optional<EngineStatus> last_;
-  std::set<ReplicaId> silent_peers_;
+  std::set<ReplicaId> silent_peers_, twinned_;
   std::string host_problem_;  // as logged since the last summary
   std::optional<Clock::time_point> next_summary_, next_progress_;
   decltype(ReplicaCounters::rejected) logged_{};

@@ -138,9 +138,16 @@ class Twins(ClusterTest):
         wait_until(lambda: verdicts() == [verdict] * 2 and "two processes" in health(), "all see the twin")
         status = self.cluster.ask("status", expect=None)
         self.assertEqual((status["liars"], status["convicted"]), ([2], []))
+        (fix,) = (
+            each["fix"] for each in self.cluster.ask("doctor", expect=None)["findings"] if each["cause"] == "twins"
+        )
+        self.assertRegex(fix, "first stop .* run doctor again .* --replace 2")
+        self.assertEqual("breakwater audit" in fix, self.cluster.engine == "raft")
 
         twin.kill()
         wait_until(lambda: verdicts() == ["healthy"] * 2 and "is healthy" in health(), "all have forgotten it")
+        wait_until(lambda: "replica 2 are no longer seen" in self.cluster.log(0), "a peer logs the end")
+        self.assertIn("warning: twins: two processes use the key of replica 2", self.cluster.log(0))
 
 
 class Counts(ApiTest):
