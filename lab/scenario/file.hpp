@@ -18,7 +18,7 @@ std::string to_toml(const adversary::Range& range);
 
 // One plain sentence each, such as "replica 0 sends another pre-prepare for slot 5 to replica 3".
 std::string describe(const adversary::Rule& rule, std::string_view engine);
-std::string describe(const Step& step, std::string_view engine);
+std::string describe(const Step& step, const Scenario& scenario);
 // Like describe(), but the first step counts its time from the start.
 std::string describe_step(const Scenario& scenario, std::size_t index);
 

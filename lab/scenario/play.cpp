@@ -194,6 +194,7 @@ class Player {
     }
     record_progress();
     timeline_.duration_ms = testbed_.now_ms();
+    verdict_.hostile_frames = testbed_.hostile_frames();
     verdict_.live = !why_not;
     verdict_.why_not_live = why_not.value_or("");
   }
@@ -372,6 +373,8 @@ std::vector<std::string> differences(const Scenario& scenario, const Verdict& ve
   compare("safe", expect.safe, verdict.safe);
   if (!verdict.ended_at_violation()) compare("live", expect.live, verdict.live);
   else if (expect.live == true) found.emplace_back("expected live = true, but liveness was not judged");
+  if (verdict.has_other_violation() && (expect.safe == true || expect.live == true))
+    found.push_back("the run violates " + verdict.violation->property);
   if (expect.convicted && *expect.convicted != verdict.convicted) {
     found.push_back(fmt::format("expected {} to be convicted, but the audit convicts {}",
                                 named_replicas(*expect.convicted), named_replicas(verdict.convicted)));

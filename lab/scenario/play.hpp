@@ -45,6 +45,8 @@ class Testbed {
   // How often each rule has fired so far. end_rules() returns the final counts.
   virtual std::vector<std::uint64_t> fired() = 0;
   virtual std::vector<std::uint64_t> end_rules() = 0;
+  // How many frames the steps `hostile-frames` and `flood` have sent so far. Only the simulator has those steps.
+  virtual std::uint64_t hostile_frames() { return 0; }
 
   // Runs until all commands are answered, and then returns nothing. If that takes longer than a correct group needs,
   // returns the reason, or kEndedAtViolation. Calls `observe` whenever time has passed. After a success, play() submits
@@ -56,7 +58,7 @@ class Testbed {
   // are more Byzantine replicas than the protocol tolerates.
   struct Violation {
     std::string property, detail;
-    bool is_unsafe = true;  // false if it concerns liveness
+    bool is_unsafe = true;  // false if it concerns liveness, resources or monitoring
   };
   virtual std::optional<Violation> violation(const audit::Report& report) = 0;
   // One sentence for each failure that no scenario may expect, such as a correct replica that exited by itself.
@@ -71,6 +73,7 @@ struct Verdict {
   bool live = false;  // after the rules ended, every command and a new one were answered
   std::set<ReplicaId> convicted;
   std::vector<std::uint64_t> fired;  // how often each rule fired
+  std::uint64_t hostile_frames = 0;  // sent until liveness was judged
   std::size_t steps_done = 0;
   std::map<std::size_t, std::string> answers;  // in words, by the index of each `book` step that happened
   std::vector<SubmittedCommand> commands;      // of the load and the steps, in order; the last may only test liveness
@@ -88,6 +91,8 @@ struct Verdict {
   bool stalled() const { return !timeline.stalls.empty(); }
   // Whether the run was cut short by a violation. Liveness was then not judged, and `live` is false.
   bool ended_at_violation() const { return why_not_live == kEndedAtViolation; }
+  // Whether `violation` is one that neither `safe` nor `live` shows, such as `work-is-charged`.
+  bool has_other_violation() const { return violation && !violation->is_unsafe && violation->property != "liveness"; }
 };
 
 // A measured number of a run, for which a scenario's [expect] table can give a range.

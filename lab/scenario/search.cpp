@@ -39,7 +39,7 @@ Harm try_candidate(Scenario& candidate, Harm known) {
 
 Harm harm_of(const Verdict& verdict) {
   if (!verdict.audit.double_sold.empty()) return Harm::sold_twice;
-  if (!verdict.safe) return Harm::property_violated;
+  if (!verdict.safe || verdict.has_other_violation()) return Harm::property_violated;
   return verdict.live ? Harm::none : Harm::not_live;
 }
 

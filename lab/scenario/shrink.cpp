@@ -21,7 +21,8 @@ constexpr std::string_view kAborts = "the simulator aborts", kNotLive = "it is n
 std::string failure_of(const Scenario& scenario) {
   const Verdict verdict = simulate(scenario).verdict;
   if (!verdict.audit.double_sold.empty()) return "a suite is sold twice";
-  if (verdict.violation && verdict.violation->is_unsafe) return "it violates " + verdict.violation->property;
+  if (verdict.violation && (verdict.violation->is_unsafe || verdict.has_other_violation()))
+    return "it violates " + verdict.violation->property;
   if (!verdict.safe) return "it is not safe";
   if (!verdict.live) return std::string(kNotLive);
   const std::vector<std::string> unmet = differences(scenario, verdict);

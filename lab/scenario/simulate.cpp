@@ -33,6 +33,13 @@ sim::ClusterOptions world_options(const Scenario& scenario) {
 // Whether the mutant removes a rule of the protocol. The oracles check all rules, so they would raise false alarms.
 bool has_removed_rule(const Scenario& scenario) { return find_mutant(scenario.mutant).value().is_protocol_rule; }
 
+bool is_about_safety(std::string_view property) {
+  constexpr std::string_view kOthers[] = {"liveness",      "bounded-wait",          "bounded-memory",
+                                          "bounded-work",  "no-innocent-throttled", "work-is-charged",
+                                          "no-false-twins"};
+  return std::ranges::count(kOthers, property) == 0;
+}
+
 // Returns the encoded receipt, or no bytes unless a weak quorum has signed the answer that the client accepted.
 Bytes simulated_receipt(const sim::Group& group, const sim::Submission& submission) {
   if (submission.request == nullptr) return {};
@@ -138,6 +145,10 @@ class SimulatedTestbed : public Testbed {
     world_.faults().end_rules();
     return counts;
   }
+  std::uint64_t hostile_frames() override {
+    sim::FaultCounts counts = world_.faults().counts();
+    return counts["hostile-frame"] + counts["flood"];
+  }
 
   std::optional<std::string> check_liveness(const std::function<void()>& observe) override {
     const std::function<void()> trace = world_.hooks().on_tick;
@@ -162,7 +173,8 @@ class SimulatedTestbed : public Testbed {
   }
 
   std::optional<Violation> violation(const audit::Report& report) override {
-    if (const auto& found = run_.violation()) return {{found->property, found->detail, found->property != "liveness"}};
+    if (const auto& found = run_.violation())
+      return {{found->property, found->detail, is_about_safety(found->property)}};
     if (!is_judged_at_end_) return std::nullopt;
     if (const auto answer = answer_without_log()) return {{std::string(kAnswerWithoutLog), *answer}};
     if (!report.violated() && has_forked())

@@ -75,7 +75,7 @@ BOOST_DATA_TEST_CASE(what_a_user_types, boost::unit_test::data::make(kForms), fo
   BOOST_TEST(to_toml(scenario) == written);
   BOOST_TEST(to_toml(parsed(written)) == written);
   const std::string_view engine = scenario.options.engine;
-  BOOST_TEST((scenario.rules.empty() ? describe(scenario.steps[0], engine) : describe(scenario.rules[0], engine)) ==
+  BOOST_TEST((scenario.rules.empty() ? describe(scenario.steps[0], scenario) : describe(scenario.rules[0], engine)) ==
              form.words);
 }
 

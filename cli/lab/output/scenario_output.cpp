@@ -29,6 +29,11 @@ void add_indented(Lines& text, std::string more) {
   text.add("  {}", more);
 }
 
+bool sends_hostile_frames(const scenario::Step& step) {
+  const auto* const fault = std::get_if<sim::FaultEvent>(&step.action);
+  return fault != nullptr && (fault->kind == sim::FaultKind::hostile_frames || fault->kind == sim::FaultKind::flood);
+}
+
 void add_rules_and_steps(CommandResult& result, const scenario::Scenario& scenario, const scenario::Verdict& verdict) {
   Json& json = result.json;
   Lines& text = result.text;
@@ -52,6 +57,8 @@ void add_rules_and_steps(CommandResult& result, const scenario::Scenario& scenar
     if (lists_books || !scenario::is_book(scenario.steps[i])) text.add("  step {}: {}{}", i + 1, step, outcome);
   }
   if (!lists_books) text.add("  {} more steps send commands", books);
+  if (std::ranges::any_of(scenario.steps, sends_hostile_frames))
+    text.add("  the liars sent {}", plural(verdict.hostile_frames, "hostile frame"));
   if (verdict.stalled_at) text.add("  the load got no further than slot {}", verdict.stalled_at->value);
 }
 
@@ -146,6 +153,7 @@ Json verdict_json(const scenario::Verdict& verdict, const std::vector<std::strin
                {"as_expected", differences.empty()},
                {"differences", differences},
                {"steps", Json::array()},
+               {"hostile_frames", verdict.hostile_frames},
                {"audit", verdict_name(verdict.audit)},
                {"unchecked", verdict.audit.uncertainties},
                {"conflicts", conflicts},
@@ -197,6 +205,10 @@ CommandResult verdict_result(const scenario::Scenario& scenario, const scenario:
     text.add("STALLED: commands waited, and nothing was decided for {}", run_time_in_words(longest.length_ms()));
   }
   add_safety(text, verdict);
+  if (verdict.has_other_violation()) {
+    text.add("VIOLATED: {}, which is not about safety", verdict.violation->property);
+    add_indented(text, verdict.violation->detail);
+  }
   add_liveness(text, scenario, verdict);
   text.add("convicted: {}", named_replicas(verdict.convicted));
   if (!scenario.mutant.empty() && !std::ranges::includes(scenario.byzantine, verdict.convicted))

@@ -187,7 +187,7 @@ std::uint64_t read_fault_value(TableReader& table, const std::string& key, const
   if (key == "by_ms") return table.require(key, "-5000").signed_number(kMaxSkewMs) * 1000;
   if (key == "which") {
     const auto which = table.find(key);
-    return which ? which->choice(kStalls, "set of connections") : 0;
+    return which ? which->choice(kStalls, "a set of connections") : 0;
   }
   if (key == "ms" || key == "messages") return table.require(key, "100").number(1, kMaxScenarioMs);
   const auto value = table.find(key);

@@ -192,7 +192,15 @@ std::string step_keys(const Step& step, const Scenario& scenario) {
   return text;
 }
 
-std::string describe(const Step& step, std::string_view engine) {
+// Names the sender of hostile frames, which depends on who lies in this scenario.
+static std::string fault_in_words(const sim::FaultEvent& fault, const Scenario& scenario) {
+  if (fault.kind != sim::FaultKind::hostile_frames && fault.kind != sim::FaultKind::flood) return sim::describe(fault);
+  const char* const what = fault.kind == sim::FaultKind::flood ? "a flood" : "to send hostile frames";
+  const bool lies = scenario.byzantine.contains(ReplicaId(fault.host)) || scenario.options.is_byzantine(fault.host);
+  return lies ? fmt::format("replica {} begins {}", fault.host, what) : fmt::format("the lying clients begin {}", what);
+}
+
+std::string describe(const Step& step, const Scenario& scenario) {
   const auto does = [](ReplicaId id, std::string_view what) { return fmt::format("replica {} {}", id.value, what); };
   const booking::Overloaded words{
       [&](const Crash& crash) { return does(crash.replica, "crashes"); },
@@ -210,8 +218,8 @@ std::string describe(const Step& step, std::string_view engine) {
       [&](const Twin& twin) { return does(twin.replica, "gets a twin with the same key"); },
       [](const Book& book) { return book_in_words(book); },
       [](const Recover&) { return std::string("all replicas run again, and the network heals"); },
-      [](const sim::FaultEvent& fault) { return sim::describe(fault); }};
-  const std::string when = trigger_in_words(step.when, engine);
+      [&](const sim::FaultEvent& fault) { return fault_in_words(fault, scenario); }};
+  const std::string when = trigger_in_words(step.when, scenario.options.engine);
   return fmt::format("{}{} {}", when, when == "then" ? "" : ",", std::visit(words, step.action));
 }
 
@@ -219,7 +227,7 @@ std::string describe_step(const Scenario& scenario, std::size_t index) {
   Step step = scenario.steps.at(index);
   if (index == 0 && step.when.kind == Trigger::Kind::after_ms)
     step.when.kind = step.when.value == 0 ? Trigger::Kind::at_slot : Trigger::Kind::at_ms;
-  return describe(step, scenario.options.engine);
+  return describe(step, scenario);
 }
 
 }  // namespace breakwater::scenario

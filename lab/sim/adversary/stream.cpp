@@ -165,8 +165,8 @@ void Stream::send_requests(ClientId client) {
       const Frame frame{std::make_shared<const Bytes>(encode_frame(request))};
       context_.scheduler.after(version.delay_ms,
                                [this, client, to = host.id(), frame] { clients_.send_frame(client, to, frame); });
+      context_.took_effect(fault_);
     }
-    context_.took_effect(fault_);
   }
 }
 

@@ -73,10 +73,8 @@ std::string describe(const FaultEvent& event, std::uint32_t hosts) {
     case FaultKind::change_group: return "an operator begins to change the configuration";
     case FaultKind::change_client: return "an operator adds, rotates or revokes a client";
     case FaultKind::leak_keys: return "a thief forges reconfigurations with the keys of ended configurations";
-    case FaultKind::hostile_frames:
-      return fmt::format("replica {} if it lies, or else the lying clients, begin to send hostile frames", event.host);
-    case FaultKind::flood:
-      return fmt::format("replica {} if it lies, or else the lying clients, begin a flood", event.host);
+    case FaultKind::hostile_frames: return "hostile frames begin";
+    case FaultKind::flood: return "a flood begins";
     case FaultKind::stall:
       return fmt::format("{} stall, and stay open",
                          std::array<std::string, 4>{fmt::format("the connections of replica {}", event.host),

@@ -128,6 +128,21 @@ class Save(InFolder):
         played = self.play(HOSTILE)
         self.assertEqual((played["differences"], len({each["step"] for each in played["steps"]})), ([], 8))
 
+    def test_a_flood_names_its_sender_and_counts_its_frames(self):
+        for replica, words in ((3, "replica 3 begins a flood"), (0, "the lying clients begin a flood")):
+            played = self.play("byzantine = [3]\n" + step("at_ms = 100", "flood", f"replica = {replica}\nseed = 1"))
+            self.assertIn(words, played["steps"][0]["step"])
+            self.assertGreater(played["hostile_frames"], 0)
+            text = self.breakwater("scenario", "run", "x.toml").stdout
+            self.assertIn(f"the liars sent {played['hostile_frames']} hostile frame", text)
+
+    def test_a_violation_that_is_not_about_safety_fails_the_run_under_its_own_name(self):
+        played = self.play("slots = 12\nexpect = {safe = true}", "--mutant", "priced-by-hand")
+        self.assertEqual((played["safe"], played["differences"]), (True, ["the run violates work-is-charged"]))
+        text = self.breakwater("scenario", "run", "x.toml", "--mutant", "priced-by-hand").stdout
+        self.assertIn("VIOLATED: work-is-charged", text)
+        self.assertNotIn("NOT SAFE", text)
+
     def test_an_option_that_version_2_1_0_saved_is_still_read(self):
         self.assertTrue(self.play("slots = 2\n[simulator]\nmeasures_distance = true")["as_expected"])
 
