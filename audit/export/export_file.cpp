@@ -491,7 +491,8 @@ void add_earlier_slots(const Store& store, const Chain& trusted, AgreedTime now,
     const auto record = store.get(Table::archive, sequence_key(n));
     if (!record || !*record || refusal_of_decided(n, **record, group.of_slot(n))) return;
     if (n <= file.sequence) {
-      if ((bytes += (*record)->size()) > kMaxEarlierBytes) return;
+      bytes += (*record)->size();
+      if (bytes > kMaxEarlierBytes) return;
       file.earlier.emplace(n, **record);
     }
 

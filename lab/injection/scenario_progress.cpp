@@ -11,7 +11,9 @@ namespace breakwater {
 
 namespace {
 // All processes of a host have the same steady clock.
-std::uint64_t host_time_ms(Clocks clocks) { return clocks.steady().time_since_epoch() / std::chrono::milliseconds(1); }
+std::uint64_t host_time_ms(const Clocks& clocks) {
+  return clocks.steady().time_since_epoch() / std::chrono::milliseconds(1);
+}
 }  // namespace
 
 ScenarioProgress::ScenarioProgress(const std::filesystem::path& cluster_dir, std::size_t rules) {
@@ -31,11 +33,11 @@ ScenarioProgress::ScenarioProgress(const std::filesystem::path& cluster_dir, std
   rule_counts_ = adversary::RuleCounts(mapping, words + 1);
 }
 
-void ScenarioProgress::begin(Clocks clocks) {
+void ScenarioProgress::begin(const Clocks& clocks) {
   if (is_mapped()) std::atomic_ref(*start_time_ms_).store(host_time_ms(clocks));
 }
 
-std::uint64_t ScenarioProgress::elapsed_ms(Clocks clocks) const {
+std::uint64_t ScenarioProgress::elapsed_ms(const Clocks& clocks) const {
   const std::uint64_t start_ms = is_mapped() ? std::atomic_ref(*start_time_ms_).load() : 0;
   return start_ms == 0 ? 0 : host_time_ms(clocks) - start_ms;
 }

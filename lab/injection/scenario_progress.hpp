@@ -23,9 +23,9 @@ class ScenarioProgress {
   // Null if nothing is mapped.
   const adversary::RuleCounts& rule_counts() const { return rule_counts_; }
 
-  void begin(Clocks clocks);
+  void begin(const Clocks& clocks);
   // The time since any process called begin(). It is 0 before that, and if nothing is mapped.
-  std::uint64_t elapsed_ms(Clocks clocks) const;
+  std::uint64_t elapsed_ms(const Clocks& clocks) const;
 
  private:
   std::shared_ptr<std::uint64_t> start_time_ms_;  // on the host's steady clock; 0 until the scenario begins

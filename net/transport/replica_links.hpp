@@ -2,6 +2,8 @@
 // rule that replaces a silent link ("Connections"). Whoever has a ClientTransport reads it through this class.
 #pragma once
 
+#include <utility>
+
 #include "core/admission/token_buckets.hpp"
 #include "net/transport/link_watch.hpp"
 #include "net/transport/transport.hpp"

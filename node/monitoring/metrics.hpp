@@ -37,7 +37,7 @@ class Metrics {
   static constexpr std::chrono::seconds kVoteTimeout{1};
   static constexpr std::size_t kMaxProposals = 1024;
 
-  explicit Metrics(Clocks clocks) : clocks_(clocks) {}
+  explicit Metrics(Clocks clocks) : clocks_(std::move(clocks)) {}
 
   void begin_configuration(std::vector<ReplicaId> peers, SequenceNumber executed);
   // Starts a slot's timer if `message`, which this replica sent or its engine admitted, is a proposal.

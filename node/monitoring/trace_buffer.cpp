@@ -4,7 +4,7 @@ namespace breakwater {
 
 TraceBuffer::TraceBuffer(ReplicaId self, Clocks clocks, const StateMachine& machine, std::ostream* file)
     : self_(self),
-      clocks_(clocks),
+      clocks_(std::move(clocks)),
       bookings_(dynamic_cast<const booking::BookingMachine*>(&machine)),
       first_(clocks_.wall_ms() * 1000),
       ring_({.usual = kMaxEventsInReport * 3 / 4, .notable = kMaxEventsInReport / 8, .bytes = kMaxEventBytes / 3}),

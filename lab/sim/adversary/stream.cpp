@@ -51,7 +51,7 @@ void Stream::draw_pace() {
   // A flood is about as fast as a token bucket allows, or up to ten times faster.
   if (sends_requests_ && random_.percent(70)) last_client_ = ClientId(kLastFlooder);
   burst_ = sends_requests_ ? 4 >> random_.below(2) : victim_ ? 1 << random_.below(4) : 1;
-  every_ticks_ = (sends_requests_ ? 5 : 1) * (random_.percent(80) ? 1 : 5);
+  every_ticks_ = std::uint64_t{sends_requests_ ? 5U : 1U} * (random_.percent(80) ? 1 : 5);
   if (random_.percent(repeats_frame_ ? 80 : 0)) padded_bytes_ = (kMaxBytesPerTick >> random_.below(5)) / burst_;
 }
 

@@ -12,7 +12,7 @@ ClientProcess::ClientProcess(Context& context, const Group& group, Network& netw
                              const ClientCredentials& credentials, SessionId session, Chain chain)
     : Party(context),
       id_(credentials.id),
-      random_(context.options.seed * 1'000'003 + id_.value * 1009 + session.value + context.now_ms()) {
+      random_(context.options.seed * 1'000'003 + id_.value * 1009ULL + session.value + context.now_ms()) {
   const auto random = [this] { return random_.next(); };
   const auto open = [this, &network](const ClientTransportConfig& config) {
     return std::make_unique<VirtualClientTransport>(network, *this, config);
