@@ -113,6 +113,8 @@
   X(votes_far_ahead, "backups vote on a whole window behind a gap")                     \
   X(laggard_complains, "a backup that is far behind blames the primary")                \
   X(timer_not_restarted, "a timer runs on though its client was served")                \
+  X(slowness_ignored, "backups never complain of a slow primary")                       \
+  X(complaints_unlimited, "lying clients can end every tenure")                         \
   X(term_unenforced, "backups let a primary lead beyond its tenure")                    \
   X(nobody_skipped, "dead and convicted replicas get their turns to lead")              \
   X(leaves_alone, "one backup leaves a view by itself")                                 \

@@ -36,6 +36,7 @@ void Node::on_echo(ReplicaId peer, const Echo& echo) {
 
 void Node::send_echo(ReplicaId peer, Echo echo) {
   echo.sync_us = parts_.metrics.disk().last_sync();
+  echo.round_trip_us = timing_estimator_.round_trip_us();
   echo.process = parts_.process;
   echo.sees_twins = twins_.sees_twins(peer, parts_.clocks.steady());
   parts_.host.message_sender().send_frame(peer, encode_frame(echo));
@@ -50,6 +51,7 @@ void Node::on_hint(const FromClient& from, const Hint& hint) {
   if (const auto* auth = std::get_if<DirectAuth>(&hint)) {
     parts_.host.routes().asked(from.client, auth->request.number, from.route);  // the client may have several processes
     replica_.add_request_auth(from.client, version, auth->request);
+    replica_.expect_request({from.client, auth->request.number}, auth->primary);
     auth_relay_.set_key(from.client, version, session_of(auth->request.number), auth->key);
   } else if (std::holds_alternative<Echo>(hint)) {
     replica_.count_rejected(RejectReason::unexpected_message);
@@ -75,7 +77,6 @@ void Node::on_relayed_auth(const RelayedAuth& auth) {
     case AuthRelay::Verdict::authentic: break;
   }
   replica_.add_request_auth(auth.client, client->second.version, auth.request);
-  if (!auth.must_reply) parts_.host.routes().waive(auth.client, auth.request.number);
 }
 
 // Handles the frame, and charges its sender, if it is a hint.

@@ -248,7 +248,7 @@ std::expected<void, StoreError> Node::perform() {
   has_news_ = false;
   const auto now_us = static_cast<std::uint64_t>(nanoseconds(parts_.clocks.steady().time_since_epoch()) / 1000);
   replica_.set_timing({.round_trip_us = timing_estimator_.round_trip_us(),
-                       .has_slow_disk = parts_.metrics.disk().is_slow(),
+                       .is_slow_host = parts_.metrics.disk().is_slow() || timing_estimator_.has_slow_links(),
                        .now_us = now_us,
                        .closed_links = transport().closed_links(),
                        .is_stopping = hand_over_at_ && parts_.clocks.steady() >= *hand_over_at_});

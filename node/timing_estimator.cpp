@@ -27,7 +27,15 @@ TimingEstimator::Clock::duration TimingEstimator::echo_period(Clock::duration ti
 Echo TimingEstimator::echo_at(Clock::time_point now) { return {in_microseconds(now)}; }
 
 void TimingEstimator::take(ReplicaId from, const Echo& echo, Clock::time_point now) {
-  if (echo.is_answer && quorums_.has(from)) round_trips_.returned(from, echo.sent, in_microseconds(now));
+  if (!quorums_.has(from)) return;
+  if (echo.is_answer) round_trips_.returned(from, echo.sent, in_microseconds(now));
+  peer_round_trips_[from] = echo.round_trip_us;
+}
+
+bool TimingEstimator::has_slow_links() const {
+  constexpr std::uint64_t kToleratedUs = 25'000;
+  const auto is_far_nearer = [&](const auto& peer) { return peer.second != 0 && peer.second < round_trip_ / 4; };
+  return round_trip_ > kToleratedUs && std::ranges::count_if(peer_round_trips_, is_far_nearer) >= quorums_.quorum;
 }
 
 }  // namespace breakwater

@@ -23,6 +23,8 @@ class TimingEstimator {
   void take(ReplicaId from, const Echo& echo, Clock::time_point now);
   Clock::duration echo_period(Clock::duration tick_length) const;  // the time between two echoes to one peer
   std::uint64_t round_trip_us() const { return round_trip_; }
+  // Whether this replica is over 25 ms from a quorum, and a quorum of peers each report under a quarter of that.
+  bool has_slow_links() const;
 
  private:
   Quorums quorums_;
@@ -31,6 +33,7 @@ class TimingEstimator {
   Clock::time_point next_echo_;
   RoundTripEstimator round_trips_;
   std::uint64_t round_trip_ = 0;
+  std::map<ReplicaId, std::uint64_t> peer_round_trips_;  // as each member has last reported its own
 };
 
 }  // namespace breakwater

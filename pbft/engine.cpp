@@ -115,6 +115,22 @@ void PbftEngine::on_fault(Verified<Fault> fault) {
   advance_view();
 }
 
+void PbftEngine::submit(Verified<RequestPtr> request, bool) {
+  const RequestKey key{(*request)->client, (*request)->number};
+  requests_.submit(*request);
+  if (requests_.queue().holds(key)) pacemaker_.time_request(key);
+}
+
+// A client that has missed a view change still sends to the former primary. That delay is not the present primary's.
+void PbftEngine::expect_request(const RequestKey& request, ReplicaId receiver) {
+  if (receiver == view_.primary()) pacemaker_.time_request(request);
+}
+
+void PbftEngine::set_timing(const Timing& timing) {
+  clock_.set_timing(timing);
+  pacemaker_.begin_round();
+}
+
 void PbftEngine::tick(AgreedTime wall_clock) {
   const std::uint64_t passed_ticks = clock_.tick(wall_clock);
   end_rollback_check_if_over();
@@ -226,8 +242,7 @@ void PbftEngine::executed(const Committed& slot, const Execution& execution) {
   BW_ASSERT(execution.state.has_value() == config_.is_checkpoint(slot.sequence));
   decisions_.note_executed(slot.sequence);
   requests_.note_executed(slot.batch, execution);
-  deferred_.note_execution(execution);
-  pacemaker_.note_execution(execution);
+  pacemaker_.note_execution(slot.batch, execution);
   deliver();
   if (!execution.state) return;
 
@@ -241,6 +256,7 @@ void PbftEngine::installed(bool ok) {
   if (!ok) return deliver();  // the installation failed: deliver the slots decided meanwhile
 
   requests_.clear();
+  pacemaker_.forget_requests();
   end_rollback_check_if_over();
   checkpoints_.resume_voting();  // signs the installed root, also if the replica was voting all along
   deliver();

@@ -22,12 +22,13 @@ class PbftEngine final : public Engine {
   std::optional<RejectReason> admit(const RequestHead& request) const override;
   bool step(Verified<MessagePtr> message) override;
   void on_fault(Verified<Fault> fault) override;
-  void submit(Verified<RequestPtr> request, bool) override { requests_.submit(*request); }
-  bool add_request_auth(ClientId client, KeyVersion key, const RequestAuth& request_auth) override {
-    return deferred_.add_request_auth(client, key, request_auth);
+  void submit(Verified<RequestPtr> request, bool) override;
+  void add_request_auth(ClientId client, KeyVersion key, const RequestAuth& request_auth) override {
+    deferred_.add_request_auth(client, key, request_auth);
   }
+  void expect_request(const RequestKey& request, ReplicaId receiver) override;
   void tick(AgreedTime wall_clock) override;
-  void set_timing(const Timing& timing) override { clock_.set_timing(timing); }
+  void set_timing(const Timing& timing) override;
   void end_at(SequenceNumber last) override { decisions_.end_at(last); }
   Ready finish_round() override;
   void persisted(const Persisted& transaction) override;

@@ -15,7 +15,7 @@ void ElectionTimer::restart(ViewNumber term) {
   const std::uint64_t timeout = clock_.election_timeout();
   Random jitter((term.value << 20) ^ (campaigns_ << 8) ^ config_.self.value);
   deadline_ = clock_.now() + timeout + jitter.below(timeout);
-  if (clock_.timing().has_slow_disk) deadline_ += 2 * timeout;  // every other replica campaigns first
+  if (clock_.timing().is_slow_host) deadline_ += 2 * timeout;  // every other replica campaigns first
   if (is_leader_disconnected()) expire_early(timeout / 4);
 }
 

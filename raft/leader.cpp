@@ -95,7 +95,7 @@ void Leader::answer_confirmed_reads() {
 
 // --- leadership transfer
 
-// A leader hands over before its process stops, or if its slow disk would set the pace. It stops proposing, answers
+// A leader hands over before its process stops, or if its slow host would set the pace. It stops proposing, answers
 // what it has proposed, and tells a follower that has every entry to campaign. If it still leads after an election
 // timeout, it proposes some more entries, and then tries another follower. Returns whether it must not propose now.
 bool Leader::transfer_if_unfit() {

@@ -48,6 +48,11 @@ class Application {
   // Like cached_answer(), but returns only the size of the results in bytes, because the answer may be long.
   std::optional<std::size_t> cached_result_bytes(const Request& request) const;
 
+  // Whether a request with this client and number can still execute.
+  bool can_execute(const RequestKey& request) const {
+    return sessions_.classify(request.first, request.second, {}) == SessionVerdict::fresh;
+  }
+
   // See SessionTable.
   SpentNumbers spent(ClientId client) const { return sessions_.spent(client); }
   std::uint64_t last_position(ClientId client, SessionId session) const {

@@ -72,12 +72,17 @@ std::expected<MessagePtr, RejectReason> Replica::screen(MessagePtr message, std:
   return message;
 }
 
-bool Replica::add_request_auth(ClientId client, KeyVersion key, const RequestAuth& request_auth) {
+// An authenticator may arrive after its request has executed, and nothing would then end the wait.
+void Replica::expect_request(const RequestKey& request, ReplicaId receiver) {
+  if (!is_paused() && application_.can_execute(request)) engine_->expect_request(request, receiver);
+}
+
+void Replica::add_request_auth(ClientId client, KeyVersion key, const RequestAuth& request_auth) {
   const ClientEntry* const entry = is_paused() ? nullptr : group().client(client);
-  if (entry == nullptr) return false;
+  if (entry == nullptr) return;
   // An operator's signature is always checked at once. So the engine gets the authenticator without its digest.
   const bool may_defer = entry->role != ClientRole::operator_role || mutant(Mutant::operator_deferred);
-  return engine_->add_request_auth(client, key, may_defer ? request_auth : RequestAuth{request_auth.number, {}});
+  engine_->add_request_auth(client, key, may_defer ? request_auth : RequestAuth{request_auth.number, {}});
 }
 
 void Replica::verify_deferred(const GateAuthenticator& gate) {
@@ -231,7 +236,11 @@ std::vector<Bytes> Replica::read_slots(SequenceNumber first, SequenceNumber last
 }
 
 void Replica::serve(const ArchiveRead& read) {
+  if (read.is_demanded && !quota_.allows(read.to)) return count_rejected(RejectReason::throttled);
+
+  SequenceNumber slot = read.first;
   for (const Bytes& record : read_slots(read.first, read.last, read.window)) {
+    if (read.is_demanded) quota_.note_slot(read.to, std::exchange(slot, slot.next()), record.size());
     if (const MessagePtr message = parts_->factory.slot_message(record)) send({read.to, message, std::nullopt});
   }
 }
@@ -241,13 +250,29 @@ bool Replica::answer_peer(const Message& request) {
   constexpr std::size_t kEmptyAnswerCost = 16 * 1024;
   const ReplicaId peer = request.sender();
   const bool is_allowed = quota_.allows(peer);
-  std::expected<std::size_t, StoreError> cost;
-  if (const auto* question = chain_body<CatchUpRequest>(request)) cost = answer_learner(peer, *question, is_allowed);
-  else cost = transfer_.answer(static_cast<const StateRequest&>(request), is_allowed);
-  if (!cost) failure_ = cost.error();  // damaged data is never served; run() reports it
-  if (is_allowed) quota_.charge(peer, kEmptyAnswerCost + cost.value_or(0));
+  const auto* const question = chain_body<CatchUpRequest>(request);
+  const std::size_t cost = question != nullptr
+                               ? answer_learner(peer, *question, is_allowed)
+                               : answer_state_request(static_cast<const StateRequest&>(request), is_allowed);
+  if (is_allowed) quota_.charge(peer, kEmptyAnswerCost + cost);
   else count_rejected(RejectReason::throttled);
   return is_allowed;
+}
+
+// Returns the bytes that were read and sent.
+std::size_t Replica::answer_state_request(const StateRequest& request, bool with_parts) {
+  const auto answer = transfer_.answer(request, with_parts);
+  if (!answer) {
+    failure_ = answer.error();  // damaged data is never served; run() reports it
+    return 0;
+  }
+
+  // A correct peer knows the digests of a bucket's leaves, so it asks for none that does not exist.
+  const auto lacks_leaves = [](const StateAnswer::Given& given) { return given.leaves.empty(); };
+  if (request.part == StatePart::leaves && std::ranges::any_of(answer->message->given, lacks_leaves))
+    quota_.charge_as_repeat(request.sender(), answer->cost);
+  else quota_.note_state(request.sender(), answer->cost, parts_->store.bytes_in(Table::leaves));
+  return answer->cost;
 }
 
 // If the disk has no space for fetched data, the replica pauses, as it does for a transaction of its engine.

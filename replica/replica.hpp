@@ -86,8 +86,9 @@ class Replica final : private EffectHandler {
   // Answers from the session table, passes the request to the engine, or redirects the client.
   // Returns whether the engine took it.
   bool request(Verified<RequestPtr> request);
-  // Passes on a client's request authenticator; see Engine::add_request_auth(). Returns whether it was useful.
-  bool add_request_auth(ClientId client, KeyVersion key, const RequestAuth& request_auth);
+  // These pass on what a client's request authenticator says; see the methods of the same names in Engine.
+  void expect_request(const RequestKey& request, ReplicaId receiver);
+  void add_request_auth(ClientId client, KeyVersion key, const RequestAuth& request_auth);
   // Checks the client signatures that the engine had put off, and now wants checked. Call it before each tick.
   void verify_deferred(const GateAuthenticator& gate);
   void tick(AgreedTime wall_clock);
@@ -152,6 +153,7 @@ class Replica final : private EffectHandler {
   bool answer_peer(const Message& request);
   std::size_t answer_learner(ReplicaId learner, const CatchUpRequest& question, bool with_data);
   void push_to_subscribers(const MessagePtr& message);
+  std::size_t answer_state_request(const StateRequest& request, bool with_parts);
   std::vector<Bytes> read_slots(SequenceNumber first, SequenceNumber last, std::size_t window);
 
   std::expected<SequenceNumber, PersistError> persist(std::span<const Record> records) override;

@@ -33,8 +33,8 @@ endforeach()
 foreach(suite unit pbft hazards disk codec mutants)
   add_test(NAME ${suite} COMMAND test_${suite} --color_output=no)
 endforeach()
-add_test(NAME sim COMMAND test_sim --color_output=no --run_test=!swarm/every_seed_*)
-add_test(NAME sim_long COMMAND test_sim --color_output=no --run_test=swarm/every_seed_*)
+add_test(NAME sim COMMAND test_sim --color_output=no --run_test=!swarm/every_seed_*:!throughput)
+add_test(NAME sim_long COMMAND test_sim --color_output=no --run_test=swarm/every_seed_*:throughput)
 
 # Only scripts/test --full builds the target `full_tier`, and runs the tests with that label.
 add_custom_target(full_tier)

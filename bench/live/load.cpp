@@ -3,9 +3,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cmath>
 
 #include "admin/interrupts.hpp"
 #include "admin/process/live_group.hpp"
+#include "core/sessions/sessions.hpp"
 #include "core/text/plural.hpp"
 #include "sdk/config/key_files.hpp"
 
@@ -23,16 +25,45 @@ BenchLoad::BenchLoad(const ClusterDir& cluster, LoadOptions options) : cluster_(
   for (const auto& [id, client] : cluster.config.clients) {
     const bool may_book = client.role != ClientRole::reader && client.name != *name;
     if (desks_.size() < options_.clients && may_book && local_client_name(cluster.dir, {{id, client}}))
-      desks_.push_back({client_named(client.name)});
+      desks_.push_back({client.name, client_named(client.name)});
   }
-  if (desks_.empty()) desks_.push_back({client_named(*name)});
+  if (desks_.empty()) desks_.push_back({*name, client_named(*name)});
+  await_first_answers();
+}
 
+void BenchLoad::await_first_answers() {
   bool is_silent = false;
   const Handler note = [&](const Client::Answer& answer) { is_silent |= answer.status != Client::Status::executed; };
   call(*operator_, {booking::encode(booking::ShowEpoch{})}, note);
   for (const Desk& desk : desks_) call(*desk.client, {booking::encode(booking::ShowEpoch{})}, note);
   drain();
-  if (is_silent) throw ExperimentFailed("the group did not answer in time; see: " + command_for(cluster.dir, "status"));
+  if (is_silent)
+    throw ExperimentFailed("the group did not answer in time; see: " + command_for(cluster_.dir, "status"));
+}
+
+// A client has only so many calls in flight. At a long round trip, that would limit the rate, and look like saturation.
+// So each key gets more clients, until they can hold twice the calls that are in flight if the group keeps up.
+void BenchLoad::add_clients_for(double commands_per_s) {
+  constexpr double kCommandsOfClient = 1024;  // its first congestion window
+  constexpr std::size_t kMaxDesks = 128, kMaxDesksOfKey = kMaxSessions / 2;
+  const double with_headers = commands_per_s * (options_.bundle + 1) / options_.bundle;
+  const double in_flight = with_headers * std::chrono::duration<double>(idle_latency_).count();
+  const auto wanted = static_cast<std::size_t>(std::ceil(2 * in_flight / kCommandsOfClient));
+  if (!options_.bundling || wanted <= desks_.size()) return;
+
+  std::set<std::string> names;
+  for (const Desk& desk : desks_) names.insert(desk.name);
+  const std::size_t most = std::min(kMaxDesks, names.size() * kMaxDesksOfKey);
+  // A window grows to four times its first size.
+  if (wanted > 4 * most) {
+    throw UserError(fmt::format(
+        "{} clients cannot keep {:.0f} commands a second in flight at a latency of {} ms; offer at most {:.0f}", most,
+        commands_per_s, idle_latency_ / std::chrono::milliseconds(1),
+        commands_per_s * static_cast<double>(4 * most) / static_cast<double>(wanted)));
+  }
+  for (std::size_t next = 0; desks_.size() < std::min(wanted, most); ++next)
+    desks_.push_back({desks_[next].name, client_named(desks_[next].name)});
+  await_first_answers();
 }
 
 std::unique_ptr<Client> BenchLoad::client_named(const std::string& name) {
@@ -89,9 +120,7 @@ void BenchLoad::receive(Clock::time_point until) {
 
 void BenchLoad::step(Clock::time_point until) {
   if (was_interrupted()) throw ExperimentFailed("interrupted");
-  // The next voyage opens when half of this one is sold, so that no booking waits for it.
-  const bench::Workload& workload = options_.workload;
-  if (is_running_ && workload.voyage_of(next_command_ + workload.suites / 2) >= opened_) open_next_voyage();
+  if (is_running_) open_voyages();
   std::optional<Clock::time_point> due = next_due();
   for (; due && *due <= std::min(until, Clock::now()); due = next_due())
     book(open_loop_per_s_ > 0 ? *due : Clock::now());
@@ -101,16 +130,24 @@ void BenchLoad::step(Clock::time_point until) {
 
 void BenchLoad::open_first_voyage() {
   if (opened_ > 0) return;
-  open_next_voyage();
+  const Clock::time_point asked = Clock::now();
+  open_voyages();
   drain();
+  idle_latency_ = Clock::now() - asked;
   if (opened_ == 0) throw ExperimentFailed("the group did not open a voyage in time");
 }
 
 BenchLoad::Clock::time_point BenchLoad::begin(std::uint32_t calls_in_flight, double open_loop_per_s) {
   open_first_voyage();
-  is_running_ = true;
   calls_wanted_ = calls_in_flight;
   open_loop_per_s_ = open_loop_per_s;
+  if (open_loop_per_s > 0) {
+    add_clients_for(open_loop_per_s);
+    open_voyages();
+    drain();
+  }
+
+  is_running_ = true;
   calls_since_begin_ = 0;
   return begun_ = Clock::now();
 }
@@ -138,26 +175,40 @@ void BenchLoad::drain() {
   while (awaited_ > 0) step(Clock::time_point::max());
 }
 
-// Opens the next voyage. On a retry, "exists already" counts as success: the unanswered attempt may have executed.
-void BenchLoad::open_next_voyage() {
-  if (std::exchange(is_opening_, true)) return;
-  const bool is_retry = !unclosed_.insert(opened_).second;
-  call(*operator_, {booking::encode(options_.workload.opening(opened_))},
-       [this, is_retry](const Client::Answer& answer) {
-         is_opening_ = false;
-         const std::optional<booking::Result> result = answer.result();
-         if (!result && !options_.may_get_lies) {
-           if (!is_retry && answer.status == Client::Status::not_sent) unclosed_.erase(opened_);
-           return;
-         }
-         if (options_.may_get_lies || result->accepted ||
+// Keeps enough voyages open that no booking waits for one: half a voyage, and what an open loop sells while three calls
+// take their turns. One call opens all that are lacking.
+void BenchLoad::open_voyages() {
+  constexpr std::size_t kMaxVoyagesAtOnce = 32;
+  const bench::Workload& workload = options_.workload;
+  const double while_opening = 3 * open_loop_per_s_ * std::chrono::duration<double>(idle_latency_).count();
+  const std::uint64_t last = workload.voyage_of(next_command_ + workload.suites / 2 + std::llround(while_opening));
+  if (last < opened_ || std::exchange(is_opening_, true)) return;
+
+  std::vector<Bytes> commands;
+  std::vector<bool> are_retries;
+  for (std::uint64_t voyage = opened_; voyage <= last && commands.size() < kMaxVoyagesAtOnce; ++voyage) {
+    commands.push_back(booking::encode(workload.opening(voyage)));
+    are_retries.push_back(!unclosed_.insert(voyage).second);
+  }
+  call(*operator_, std::move(commands), [this, first = opened_, are_retries](const Client::Answer& answer) {
+    is_opening_ = false;
+    for (std::size_t i = 0; i < are_retries.size(); ++i)
+      note_opening(first + i, are_retries[i], answer, answer.result(i));
+  });
+}
+
+// On a retry, "exists already" counts as success: the unanswered attempt may have executed.
+void BenchLoad::note_opening(std::uint64_t voyage, bool is_retry, const Client::Answer& answer,
+                             const std::optional<booking::Result>& result) {
+  if (!result && !options_.may_get_lies) {
+    if (!is_retry && answer.status == Client::Status::not_sent) unclosed_.erase(voyage);
+  } else if (options_.may_get_lies || result->accepted ||
              (is_retry && result->reason == booking::Reason::voyage_exists)) {
-           if (++opened_ > options_.max_voyages) close_voyage(opened_ - options_.max_voyages - 1);
-           return;
-         }
-         unclosed_.erase(opened_);  // somebody else opened it, so we must not close it
-         failure_.emplace(fmt::format("the group refused to open a voyage: {}", name_of(result->reason)));
-       });
+    if (voyage == opened_ && ++opened_ > options_.max_voyages) close_voyage(opened_ - options_.max_voyages - 1);
+  } else {
+    unclosed_.erase(voyage);  // somebody else opened it, so we must not close it
+    failure_.emplace(fmt::format("the group refused to open a voyage: {}", name_of(result->reason)));
+  }
 }
 
 void BenchLoad::close_voyage(std::uint64_t voyage) {
@@ -170,7 +221,7 @@ void BenchLoad::close_voyage(std::uint64_t voyage) {
 
 // Returns when the next call is due, or nothing if it must wait for an answer.
 std::optional<BenchLoad::Clock::time_point> BenchLoad::next_due() const {
-  const std::size_t limit = open_loop_per_s_ > 0 ? Client::kMaxWaiting : calls_wanted_;
+  const std::size_t limit = open_loop_per_s_ > 0 ? desks_.size() * Client::kMaxWaiting : calls_wanted_;
   const bool has_voyage = options_.workload.voyage_of(next_command_ + options_.bundle - 1) < opened_;
   if (!is_running_ || !has_voyage || in_flight_.size() >= limit) return std::nullopt;
   if (open_loop_per_s_ == 0)

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <condition_variable>
+#include <deque>
 #include <map>
 #include <mutex>
 #include <set>
@@ -39,7 +40,7 @@ struct LoadOptions {
   bool bundling = true;          // as in ClientOptions
   bool idempotency_keys = true;  // off on a user's group, where they would fill the table that its own calls need
   bool may_get_lies = false;     // the group may lie, so any answer to opening a voyage counts as success
-  std::uint32_t clients = kDefaultClients;    // the most clients that share the bookings
+  std::uint32_t clients = kDefaultClients;    // the most keys that share the bookings
   std::chrono::milliseconds timeout{20'000};  // of each call
   std::chrono::milliseconds ramp_up{0};       // closed loop: the time to reach all calls in flight
   std::uint64_t max_voyages = UINT64_MAX;     // beyond this many voyages, the load closes the oldest
@@ -61,7 +62,8 @@ class BenchLoad {
   // Does nothing if a voyage was opened before.
   void open_first_voyage();
   // Opens the first voyage, and starts the load. With `open_loop_per_s` commands a second, it ignores
-  // `calls_in_flight`. Returns the time at which the first call is due.
+  // `calls_in_flight`, and connects as many clients as that rate needs; it throws UserError if those are too many.
+  // Returns the time at which the first call is due.
   Clock::time_point begin(std::uint32_t calls_in_flight, double open_loop_per_s = 0);
   // Runs the load until `until`. Calls `meanwhile` at least every few milliseconds.
   void run_until(Clock::time_point until, const std::function<void()>& meanwhile = {});
@@ -86,16 +88,21 @@ class BenchLoad {
  private:
   using Handler = std::function<void(const Client::Answer&)>;
   struct Desk {
+    std::string name;  // of its key, which other desks may share
     std::unique_ptr<Client> client;
     std::uint32_t in_flight = 0;
   };
 
   std::unique_ptr<Client> client_named(const std::string& name);
+  void await_first_answers();
+  void add_clients_for(double commands_per_s);
   // Like Client::send(), but `handler` runs inside receive().
   void call(Client& client, std::vector<Bytes> commands, Handler handler);
   void receive(Clock::time_point until);
   void step(Clock::time_point until);
-  void open_next_voyage();
+  void open_voyages();
+  void note_opening(std::uint64_t voyage, bool is_retry, const Client::Answer& answer,
+                    const std::optional<booking::Result>& result);
   void close_voyage(std::uint64_t voyage);
   std::optional<Clock::time_point> next_due() const;
   void book(Clock::time_point due);
@@ -108,6 +115,7 @@ class BenchLoad {
   std::uint32_t calls_wanted_ = 0;
   double open_loop_per_s_ = 0;  // 0 in a closed loop
   Clock::time_point begun_;
+  Clock::duration idle_latency_{};  // of the call that opened the first voyage, in a group without this load
   std::uint64_t calls_since_begin_ = 0, next_command_ = 0, expected_answers_ = 0;
   std::uint64_t awaited_ = 0;                             // unanswered calls of any kind
   std::map<std::uint64_t, Clock::time_point> in_flight_;  // when each booking call was due, by its first command
@@ -126,7 +134,7 @@ class BenchLoad {
   // The clients come last, so that their threads end first.
   std::string operator_name_;
   std::unique_ptr<Client> operator_;
-  std::vector<Desk> desks_;
+  std::deque<Desk> desks_;
 };
 
 }  // namespace breakwater

@@ -12,8 +12,10 @@
 #include "cli/lab/output/scenario_output.hpp"
 #include "cli/lab/simulator_options.hpp"
 #include "cli/replica_arguments.hpp"
+#include "lab/pbft/slowest.hpp"
 #include "lab/scenario/mutants.hpp"
 #include "lab/scenario/simulate.hpp"
+#include "lab/sim/slowness_search.hpp"
 #include "lab/sim/workers.hpp"
 #include "lab/trace/sim_tracer.hpp"
 #include "lab/trace/step_recorder.hpp"
@@ -37,7 +39,7 @@ struct SimArguments {
   std::string trace, save, steps, mutant;
   std::vector<std::string> byzantine;
   std::string program;  // this program's name, quoted for a shell
-  bool first = false;
+  bool first = false, slowness = false;
   bool can_save = true;  // a scenario file holds only booking commands
 };
 
@@ -296,6 +298,34 @@ CommandResult run_many(const GlobalOptions& options, const SimArguments& a) {
           totals.failures.empty() ? kDone : kRefused};
 }
 
+CommandResult run_slowness_search(const GlobalOptions& options, const SimArguments& a) {
+  const std::uint32_t replicas = plan_options(a, options.program).replicas;
+  if (lab_of(a.engine).find_strategy("slowest") == nullptr || replicas == 0 || !options.program.books())
+    throw UserError(
+        "--slowness needs a PBFT group of one size that serves bookings; leave out --engine and --replicas");
+
+  std::optional<ProgressLine> progress(std::in_place, "trials", std::nullopt);
+  std::uint64_t trials = 0;
+  double least = 1;
+  const std::vector<sim::SlowAttack> worst = sim::search_slowness(replicas, [&](const sim::SlowAttack& tried) {
+    least = std::min(least, tried.kept);
+    progress->show(++trials, fmt::format("the worst so far keeps {:.2f}", least));
+  });
+  progress.reset();
+
+  Json attacks = Json::array();
+  Lines text;
+  text.add("the share of their rate that correct clients keep over a rotation of {} replicas, after {}:", replicas,
+           plural(trials, "trial"));
+  for (const sim::SlowAttack& attack : worst) {
+    const std::string_view clients = sim::kClientAttackTexts[static_cast<std::size_t>(attack.clients)];
+    const std::string moves = adversary::SlowMoves::from_digits(attack.moves).describe();
+    attacks.push_back({{"kept", attack.kept}, {"clients", clients}, {"strategy", attack.strategy()}, {"moves", moves}});
+    text.add("  {:.2f} if {}\n       {}: each liar {}", attack.kept, clients, attack.strategy(), moves);
+  }
+  return {{{"replicas", replicas}, {"trials", trials}, {"attacks", attacks}}, text, kDone};
+}
+
 }  // namespace
 
 void add_sim_command(Subcommand app, const GlobalOptions& options) {
@@ -327,6 +357,10 @@ void add_sim_command(Subcommand app, const GlobalOptions& options) {
       "the specification");
   a->can_save = options.program.books();
   command.add_flag("--first", a->first, "stop at the first violation");
+  command
+      .add_flag("--slowness", a->slowness,
+                "run no seeds, but search for the attack that keeps the least throughput; this takes minutes")
+      .excludes(seeds);
 
   command.runs([&options, a] {
     if (!a->trace.empty() && !a->seed) throw UserError("--trace needs --seed N");
@@ -336,6 +370,9 @@ void add_sim_command(Subcommand app, const GlobalOptions& options) {
     if (!a->steps.empty()) make_steps_directory(a->steps);
     a->mutant = choose_mutant(a->mutant);
     scenario::switch_mutant(a->mutant);
+    if (a->slowness && (a->seed || !a->byzantine.empty()))
+      throw UserError("--slowness chooses its own faults; leave out --seed and --byzantine");
+    if (a->slowness) return run_slowness_search(options, *a);
     return a->seed ? run_one(options, *a, *a->seed) : run_many(options, *a);
   });
 }

@@ -19,7 +19,8 @@ std::optional<std::uint64_t> Batcher::quantum_for(const RequestQueue& requests) 
 // so its time can be measured only in the next round.
 void Batcher::end_slots(const RequestQueue& requests, std::uint64_t open, std::uint64_t now_us) {
   if (decided_slot_opened_us_ && now_us > ended_at_us_) {
-    slot_time_us_ = (3 * slot_time_us_ + std::min(now_us - *decided_slot_opened_us_, 4 * tick_us_)) / 4;
+    const std::uint64_t longest_us = 4 * std::max(tick_us_, slot_time_us_);  // so that one stall matters little
+    slot_time_us_ = (3 * slot_time_us_ + std::min(now_us - *decided_slot_opened_us_, longest_us)) / 4;
     decided_slot_opened_us_.reset();
     ended_at_us_ = now_us;
   }
@@ -38,6 +39,12 @@ void Batcher::end_slots(const RequestQueue& requests, std::uint64_t open, std::u
   if (open == 0 && !lingers_since_us_ && now_us > ended_at_us_ + slot_time_us_) expected_ = 0;
 }
 
+// Whether a slot spends its time on the network, so that more open slots cost nothing. The round trip alone does not
+// tell: in a large group on few processors, an echo waits for a processor too. There a slot takes many round trips.
+bool Batcher::is_distant(const Timing& timing) const {
+  return timing.round_trip_ticks(tick_us_) > 0 && slot_time_us_ < 2 * timing.round_trip_us + tick_us_;
+}
+
 // Returns how long the queued requests should wait for more, or nothing if they must wait for a slot's decision.
 std::optional<std::uint64_t> Batcher::linger_time_us(const RequestQueue& requests, std::uint64_t open,
                                                      const Timing& timing) const {
@@ -46,8 +53,8 @@ std::optional<std::uint64_t> Batcher::linger_time_us(const RequestQueue& request
   // Two equal groups of clients would alternate for ever and never share a slot. So while a slot is open, wait for one
   // more request than expected. Never wait for more than half a batch.
   const std::size_t expected = std::min(expected_ + (open > 0 && expected_ > 1 ? 1 : 0), max_batch_requests_ / 2);
-  const bool is_far = timing.round_trip_ticks(tick_us_) > 0, is_complete = is_far || has(expected);
-  if (open == 0) return is_complete ? 0 : std::min(slot_time_us_ / 2, tick_us_);
+  const bool is_far = is_distant(timing), is_complete = is_far || has(expected);
+  if (open == 0) return is_complete ? 0 : slot_time_us_ / 2;
   // A client with a backlog would put its share into every free slot, and light clients would wait behind all those.
   const auto has_backlog = [&](const auto& client) {
     return requests.unproposed_work_of(client.first) >= max_batch_requests_ * kMinRequestWork;

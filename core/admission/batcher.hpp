@@ -13,7 +13,7 @@
 namespace breakwater {
 
 // Every slot costs a round of votes. So a primary lingers: it waits briefly for the next requests of the clients that
-// it has just answered, for at most half of a slot's time or one tick (docs/protocol.md, "Lingering"). Each recently
+// it has just answered, for at most half of a slot's time (docs/protocol.md, "Lingering"). Each recently
 // active client gets an equal share of a batch, the quantum. Times are values of Timing::now_us. One thread.
 class Batcher {
  public:
@@ -36,6 +36,7 @@ class Batcher {
     std::multiset<ClientId> clients;  // the client of each request; empty if requests were left in the queue
   };
   std::uint64_t max_open(const Timing& timing) const { return max_open(pipeline_, timing.round_trip_ticks(tick_us_)); }
+  bool is_distant(const Timing& timing) const;
   std::optional<std::uint64_t> quantum_for(const RequestQueue& requests) const;
   void end_slots(const RequestQueue& requests, std::uint64_t open, std::uint64_t now_us);
   std::optional<std::uint64_t> linger_time_us(const RequestQueue& requests, std::uint64_t open,

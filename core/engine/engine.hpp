@@ -57,13 +57,16 @@ class Engine {
   // EngineFactory::serves_reads. The request may then appear in Ready::answer instead of a slot (dissertation 6.4).
   virtual void submit(Verified<RequestPtr> request, bool is_read) = 0;
   // Records a request authenticator: a client's note, over its own channel, that it has sent a request. The check of
-  // that request's signature can then wait. `key` is the version of the channel's key. Returns whether it was useful.
-  virtual bool add_request_auth(ClientId, KeyVersion /*key*/, const RequestAuth&) { return false; }
+  // that request's signature can then wait. `key` is the version of the channel's key.
+  virtual void add_request_auth(ClientId, KeyVersion /*key*/, const RequestAuth&) {}
+  // Reports that a client claims, over its own channel, to have just sent `receiver` a request that has not executed.
+  // A backup can then time the primary. The claim may be false.
+  virtual void expect_request(const RequestKey&, ReplicaId /*receiver*/) {}
   // Advances all timers by one tick; they advance only here. Call it every Config::tick_us microseconds. `wall_clock`
   // is in microseconds since the Unix epoch. A primary proposes it as agreed time, and a backup checks proposals
   // against it (OSDI '99, section 4.6). After a pause, the caller drains its input and ticks once.
   virtual void tick(AgreedTime wall_clock) = 0;
-  // Passes what the process has measured: round trip, disk speed, closed links. Optional; repeated in each round.
+  // Passes what the process has measured: time, round trip, closed links. Optional; repeated in each round.
   virtual void set_timing(const Timing&) {}
   // Ends the configuration at slot `last`, which is executing or has executed. No later slot is proposed, handed out,
   // archived or read from. The engine still votes and answers, and its next effects archive all slots up to `last`.

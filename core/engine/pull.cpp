@@ -81,10 +81,26 @@ bool Pull::answered(ReplicaId donor, std::uint64_t number) {
 void DonorQuota::tick() {
   std::erase_if(debts_, [](const auto& debt) { return debt.second <= kBytesPerTick; });
   for (auto& [peer, debt] : debts_) debt -= kBytesPerTick;
+  for (auto& [peer, given] : given_)
+    given.state_cost -= std::min<std::uint64_t>(given.state_cost, kBytesPerTick / kRepeatPrice);
 }
 
 void DonorQuota::charge(ReplicaId peer, std::size_t bytes) {
   if (!mutant(Mutant::askers_not_charged)) debts_[peer] += bytes;
+}
+
+void DonorQuota::note_slot(ReplicaId peer, SequenceNumber slot, std::size_t bytes) {
+  SequenceNumber& last = given_[peer].last_slot;
+  if (slot <= last) charge_as_repeat(peer, bytes);
+  else last = slot;
+}
+
+// A whole transfer reads a leaf for its digest, reads it again, and sends it. It also searches every bucket.
+void DonorQuota::note_state(ReplicaId peer, std::size_t cost, std::uint64_t state_bytes) {
+  constexpr std::uint64_t kCostOfSearches = std::uint64_t{32} << 20;
+  std::uint64_t& so_far = given_[peer].state_cost;
+  if (so_far > 4 * state_bytes + kCostOfSearches) charge_as_repeat(peer, cost);
+  so_far += cost;
 }
 
 }  // namespace breakwater

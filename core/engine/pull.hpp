@@ -62,17 +62,32 @@ class Pull {
   std::uint32_t window_ = kMinWindowBytes;
 };
 
-// Limits a donor's answers to each peer to kBytesPerTick on average, because a Byzantine peer can ask without end.
+// Limits a donor's answers to each peer to kBytesPerTick on average, because a Byzantine peer can ask without end. A
+// correct peer needs each slot and each part of the state about once. So whatever goes beyond that costs kRepeatPrice
+// times as much, which slows only a liar.
 class DonorQuota {
  public:
   static constexpr std::size_t kBytesPerTick = 256 * 1024;
+  static constexpr std::size_t kRepeatPrice = 16;
 
   void tick();
   bool allows(ReplicaId peer) const { return !debts_.contains(peer) || debts_.at(peer) < kBytesPerTick; }
   void charge(ReplicaId peer, std::size_t bytes);
 
+  // These add the price of repeats to what charge() takes. Call note_slot() for each archived slot that is sent.
+  void note_slot(ReplicaId peer, SequenceNumber slot, std::size_t bytes);
+  // Call for each answer with parts of a state of `state_bytes`. `cost` is the bytes that were read and sent.
+  void note_state(ReplicaId peer, std::size_t cost, std::uint64_t state_bytes);
+  void charge_as_repeat(ReplicaId peer, std::size_t bytes) { charge(peer, (kRepeatPrice - 1) * bytes); }
+
  private:
+  struct Given {
+    SequenceNumber last_slot;
+    std::uint64_t state_cost = 0;  // it decays at the rate at which repeats are served
+  };
+
   std::map<ReplicaId, std::size_t> debts_;
+  std::map<ReplicaId, Given> given_;
 };
 
 }  // namespace breakwater

@@ -19,6 +19,7 @@ enum class ViewChangeReason : std::uint8_t {
   primary_left,  // the primary has asked for a later view
   primary_disconnected,
   others_left,
+  primary_slow,
   election,  // Raft
 };
 
@@ -36,6 +37,7 @@ constexpr std::string_view name_of(ViewChangeReason reason) {
     case ViewChangeReason::primary_left: return "its primary has left it";
     case ViewChangeReason::primary_disconnected: return "the connection to its primary closed";
     case ViewChangeReason::others_left: return "others left it";
+    case ViewChangeReason::primary_slow: return "its primary was slower than usual";
     case ViewChangeReason::election: return "an election";
   }
   return "";

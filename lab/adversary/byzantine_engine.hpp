@@ -24,8 +24,11 @@ class ForwardingEngine : public Engine {
   bool step_read(Verified<MessagePtr> relayed) override { return correct_->step_read(std::move(relayed)); }
   bool has_relayed(const RequestKey& request) const override { return correct_->has_relayed(request); }
   void submit(Verified<RequestPtr> request, bool is_read) override { correct_->submit(std::move(request), is_read); }
-  bool add_request_auth(ClientId client, KeyVersion key, const RequestAuth& request_auth) override {
-    return correct_->add_request_auth(client, key, request_auth);
+  void add_request_auth(ClientId client, KeyVersion key, const RequestAuth& request_auth) override {
+    correct_->add_request_auth(client, key, request_auth);
+  }
+  void expect_request(const RequestKey& request, ReplicaId receiver) override {
+    correct_->expect_request(request, receiver);
   }
   void tick(AgreedTime wall_clock) override { correct_->tick(wall_clock); }
   void set_timing(const Timing& timing) override { correct_->set_timing(timing); }

@@ -16,7 +16,7 @@ namespace breakwater::adversary {
 
 // The other files of this folder define these.
 EngineMaker make_censor, make_favourer, make_relayed_only, make_forger, make_bad_view_changer, make_bad_new_viewer,
-    make_bad_voter, make_view_change_stuffer, make_far_behind, make_accuser;
+    make_bad_voter, make_view_change_stuffer, make_far_behind, make_accuser, make_slowest;
 std::unique_ptr<Engine> make_pbft_rule_engine(AdversaryParts& parts, Lies lies);
 MessageModel pbft_messages();
 
@@ -89,6 +89,8 @@ constexpr StrategyEntry kPbftStrategies[] = {
      .make = make_false_requester},
     {.name = "random", .summary = "drops, repeats or changes a third of its messages", .option = "seed=NUMBER",
      .make = make_random, .sender = make_random_sender},
+    {.name = "slowest", .summary = "leads as slowly as its backups tolerate", .option = "moves=DIGITS",
+     .make = make_slowest, .overstays = true},
 };
 // clang-format on
 

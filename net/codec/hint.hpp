@@ -21,18 +21,19 @@ struct Echo {
   std::uint64_t sync_us = 0;            // how long the sending replica's last disk sync took; 0 if there was none
   std::uint64_t process = 0;            // the identity of the sending process; see NodeParts
   bool sees_twins = false;              // the sender hears two processes with the receiver's key
+  std::uint64_t round_trip_us = 0;      // from the sending replica to a quorum; 0 if it is unknown
 };
 // A request authenticator that the client sends straight to a backup, so that its channel authenticates it.
 struct DirectAuth {
   RequestAuth request;
-  MacKey key = {};  // the key for the MACs of this session's RelayedAuth to this backup
+  MacKey key = {};         // the key for the MACs of this session's RelayedAuth to this backup
+  ReplicaId primary = {};  // the replica to which the client sends the request
 };
 // A request authenticator that reaches a backup through the primary, so a MAC authenticates it.
 struct RelayedAuth {
   ClientId client;
   ReplicaId backup;
   RequestAuth request;
-  bool must_reply = true;
   Digest mac = {};
 
   Digest expected_mac(const MacKey& key) const;  // over all other fields

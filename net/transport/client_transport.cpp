@@ -1,9 +1,11 @@
 // A client's connections: a link to the clients' listener of each replica.
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
+#include <mutex>
 #include <system_error>
 
 #include "core/assert.hpp"
@@ -12,6 +14,25 @@
 #include "store/files/system_errors.hpp"
 
 namespace breakwater {
+
+namespace {
+
+// The clients of one process share a context, because each context has two threads. It ends with its last client. A
+// forked child lacks those threads, so it makes a context of its own.
+std::shared_ptr<zmq::context_t> shared_context() {
+  static std::mutex mutex;
+  static std::weak_ptr<zmq::context_t> current;
+  static pid_t owner = 0;
+
+  const std::lock_guard lock(mutex);
+  std::shared_ptr<zmq::context_t> context = owner == ::getpid() ? current.lock() : nullptr;
+  if (context != nullptr) return context;
+  current = context = std::make_shared<zmq::context_t>(start_context(1));
+  owner = ::getpid();
+  return context;
+}
+
+}  // namespace
 
 // Waits for many sockets with epoll. ZeroMQ's own poll asks each in turn, which is too slow for hundreds of clients.
 class ClientIo {
@@ -47,7 +68,7 @@ class ClientIo {
   }
   void interrupt() const { ::eventfd_write(interruption_.descriptor, 1); }
 
-  zmq::context_t context = start_context(1);
+  const std::shared_ptr<zmq::context_t> context = shared_context();
   Resolver resolver;
 
  private:
@@ -139,7 +160,7 @@ std::optional<TransportError> ZmqClientTransport::renew(std::map<ReplicaId, Clie
   for (const auto& [id, server] : servers_) {
     if (links_.contains(id)) continue;
     auto link = Link::open(
-        {io_->context, io_->resolver, identity_, limits_, counters_, options},
+        {*io_->context, io_->resolver, identity_, limits_, counters_, options},
         {server.endpoint, server.key, static_cast<std::size_t>(limits_.replica_message_bytes), server.accepts_any_key});
     if (!link) {
       failure = link.error();

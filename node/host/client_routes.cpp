@@ -31,13 +31,6 @@ void ClientRoutes::asked(ClientId client, RequestNumber number, const ClientRout
   askers.insert_or_assign(number, route);
 }
 
-void ClientRoutes::waive(ClientId client, RequestNumber number) {
-  if (find(client, number) == nullptr) return;
-  auto& askers = clients_[client][session_of(number)].askers;
-  askers.try_emplace(number);
-  if (askers.size() > kNumbersKept) askers.erase(askers.begin());
-}
-
 const ClientRoutes::Session* ClientRoutes::find(ClientId client, RequestNumber number) const {
   const auto sessions = clients_.find(client);
   if (sessions == clients_.end()) return nullptr;
@@ -50,8 +43,7 @@ std::vector<ClientRoute> ClientRoutes::routes_of(ClientId client, RequestNumber 
   if (known == nullptr) return {};
   const auto asker = known->askers.find(number);
   if (asker == known->askers.end()) return known->recent;
-  if (!asker->second) return {};
-  return {*asker->second};
+  return {asker->second};
 }
 
 std::vector<ClientRoute> ClientRoutes::take_routes(const Reply& reply) {

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <map>
-#include <optional>
 #include <vector>
 
 #include "core/reply.hpp"
@@ -23,10 +22,8 @@ class ClientRoutes {
   void heard(ClientId client, const ClientRoute& route, SessionId session = kSharedSession);
   // Records that `route` sent request `number`. The answer goes to the last route that sent it.
   void asked(ClientId client, RequestNumber number, const ClientRoute& route);
-  // The client wants no reply to request `number` from this replica, unless it sends that request here itself.
-  void waive(ClientId client, RequestNumber number);
 
-  // Returns the route that sent request `number`, or no route if the reply is waived or the session was never heard.
+  // Returns the route that sent request `number`, or no route if the session was never heard.
   // For a request that the client sent only to other replicas, returns the session's recent routes, oldest first.
   std::vector<ClientRoute> routes_of(ClientId client, RequestNumber number) const;
   // Returns the routes on which to send `reply`. A final refusal goes only to a route that has asked, and only once: a
@@ -35,9 +32,9 @@ class ClientRoutes {
 
  private:
   struct Session {
-    std::vector<ClientRoute> recent;                             // the most recently heard comes last
-    std::map<RequestNumber, std::optional<ClientRoute>> askers;  // until the outcome; empty if the reply is waived
-    std::uint64_t last_heard = 0;                                // a value of `frames_`
+    std::vector<ClientRoute> recent;              // the most recently heard comes last
+    std::map<RequestNumber, ClientRoute> askers;  // until the outcome
+    std::uint64_t last_heard = 0;                 // a value of `frames_`
   };
   const Session* find(ClientId client, RequestNumber number) const;
 

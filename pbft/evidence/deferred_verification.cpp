@@ -17,23 +17,15 @@ std::size_t bytes_held(const PrePrepare& proposal) {
 std::size_t ring_index(RequestNumber number) { return (number.value + session_of(number).value) % kSessionWindow; }
 }  // namespace
 
-bool RequestAuthTable::add(ClientId client, KeyVersion key, const RequestAuth& request_auth) {
-  ClientState& own = clients_[client];
-  own.ring[ring_index(request_auth.number)] = {request_auth.fingerprint, request_auth.number, key};
-  if (own.unanswered >= 2 * kSessionWindow) return false;
-  ++own.unanswered;
-  return true;
-}
-
-void RequestAuthTable::executed(ClientId client) {
-  const auto own = clients_.find(client);
-  if (own != clients_.end() && own->second.unanswered > 0) --own->second.unanswered;
+void RequestAuthTable::add(ClientId client, KeyVersion key, const RequestAuth& request_auth) {
+  std::vector<Received>& ring = rings_.try_emplace(client, kSessionWindow).first->second;
+  ring[ring_index(request_auth.number)] = {request_auth.fingerprint, request_auth.number, key};
 }
 
 bool RequestAuthTable::covers(const Request& request) const {
-  const auto own = clients_.find(request.client);
-  if (own == clients_.end()) return false;
-  const Received& received = own->second.ring[ring_index(request.number)];
+  const auto ring = rings_.find(request.client);
+  if (ring == rings_.end()) return false;
+  const Received& received = ring->second[ring_index(request.number)];
   return received.number == request.number &&
          (received.key == key_version_of(request.body) || mutant(Mutant::auth_for_any_key)) &&
          (received.fingerprint == request_auth_of(request).fingerprint || mutant(Mutant::auth_for_any_body));
@@ -91,10 +83,6 @@ std::optional<NewViewPtr> DeferredVerificationQueue::new_view_of(const SignedSta
   if (taken_ && taken_->proposal.header.statement == proposal.statement) return taken_->new_view;
   const auto entry = find(proposal);
   return entry == entries_.end() ? std::nullopt : std::optional((*entry)->new_view);
-}
-
-void DeferredVerification::note_execution(const Execution& execution) {
-  for (const auto& [client, number] : execution.fresh) request_auths_.executed(client);
 }
 
 MessagePtr DeferredVerification::defer(const PrePrepare& m) const {

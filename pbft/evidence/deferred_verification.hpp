@@ -15,13 +15,11 @@
 
 namespace breakwater::pbft {
 
-// The latest request authenticators of each client. An authenticator starts no timer and is never relayed. One thread.
+// The latest request authenticators of each client. One thread.
 class RequestAuthTable {
  public:
-  // Stores an authenticator. `key` is the version of the client key that authenticated the channel. Returns false if
-  // the client sends far more authenticators than it has requests executed.
-  bool add(ClientId client, KeyVersion key, const RequestAuth& request_auth);
-  void executed(ClientId client);
+  // Stores an authenticator. `key` is the version of the client key that authenticated the channel.
+  void add(ClientId client, KeyVersion key, const RequestAuth& request_auth);
   // Whether the client sent an authenticator for exactly this request and signature, under the request's key version.
   bool covers(const Request& request) const;
 
@@ -31,11 +29,8 @@ class RequestAuthTable {
     RequestNumber number;
     KeyVersion key;
   };
-  struct ClientState {
-    std::vector<Received> ring = std::vector<Received>(kSessionWindow);  // indexed by request number
-    std::uint64_t unanswered = 0;  // authenticators received minus requests executed; at most twice the ring's size
-  };
-  std::map<ClientId, ClientState> clients_;  // only clients of the group
+  // Only clients of the group. Each has a ring of kSessionWindow entries, indexed by request number.
+  std::map<ClientId, std::vector<Received>> rings_;
 };
 
 // Proposals with client signatures that this replica has not checked yet. When full, it drops the oldest. One thread.
@@ -79,10 +74,9 @@ class DeferredVerification {
                        Outbox& outbox)
       : config_(config), clock_(clock), view_(view), log_(log), outbox_(outbox), queue_(config.secret) {}
 
-  bool add_request_auth(ClientId client, KeyVersion key, const RequestAuth& request_auth) {
-    return request_auths_.add(client, key, request_auth);
+  void add_request_auth(ClientId client, KeyVersion key, const RequestAuth& request_auth) {
+    request_auths_.add(client, key, request_auth);
   }
-  void note_execution(const Execution& execution);
   // For a proposal that came over its primary's channel. Returns a copy that marks the signatures which can wait, or
   // null if none can.
   MessagePtr defer(const PrePrepare& m) const;

@@ -16,7 +16,7 @@ void Pacemaker::tick(std::uint64_t passed_ticks) {
   if (view_.is_changing()) return;
   const std::uint64_t quarter_timeout = timers_.timeout() / 4 + 1;
   if (has_work()) tenure_.working_ticks += std::min(passed_ticks, quarter_timeout);
-  if (!mode_.may_sign() || is_behind_by(config_.pipeline + clock_.max_open_slots())) return;
+  if (!mode_.may_sign() || is_behind_by(config_.pipeline + clock_.max_open_slots())) return latency_.forget_requests();
 
   // A relayed request may be lost or refused, so it is relayed again at every quarter of the timeout.
   std::vector<ClientId> clients = requests_.queue().waiting_clients();
@@ -25,7 +25,12 @@ void Pacemaker::tick(std::uint64_t passed_ticks) {
   requests_.relay_all_of(clients);
 }
 
-void Pacemaker::note_execution(const Execution& execution) {
+void Pacemaker::time_request(const RequestKey& request) {
+  if (!view_.is_changing() && !view_.is_primary()) latency_.time(request);
+}
+
+void Pacemaker::note_execution(const BatchPtr& batch, const Execution& execution) {
+  latency_.note_execution(batch, execution);
   if (mutant(Mutant::timer_reset_by_any)) timers_.tick({});
   if (mutant(Mutant::timer_not_restarted)) return;
   for (const auto& [client, number] : execution.fresh) timers_.served(client);
@@ -49,7 +54,12 @@ bool Pacemaker::is_new_view_late() const {
   return view_.is_changing() && deadline && *deadline <= clock_.ticks() + timers_.timeout() * 3 / 4;
 }
 
+// A short view is marked whatever ended it. One misled backup and f liars can end a view without this replica's help.
 void Pacemaker::close_view(ViewChangeReason reason) {
+  const bool was_short = tenure_.working_ticks < leading_ticks() * 3 / 4;
+  if (!view_.is_changing() && (was_short || latency_.was_tenure_slow())) budget_.mark(view_.number());
+  latency_.close_tenure(view_.primary());
+
   timers_.close_view(is_new_view_late() || timers_.has_expired());
   tenure_ = {};
   tenure_.asked_at = clock_.ticks();
@@ -109,8 +119,16 @@ ViewChangeReason Pacemaker::complaint() const {
   if (fault_detector_.primary_fault() != PrimaryFault::none || is_barred_from_leading(view_.primary()))
     return primary_lies;
   if (timers_.has_expired()) return request_timeout;
+  if (complains_of_slowness()) return primary_slow;
   const bool overstays = tenure_.working_ticks >= leading_ticks() + timers_.timeout() / 2;
   return overstays && !mutant(Mutant::term_unenforced) ? primary_overstays : none;
+}
+
+// A primary that inherits a waiting client gets the whole timeout to serve it. Otherwise lying clients could end each
+// correct tenure before that client's turn.
+bool Pacemaker::complains_of_slowness() const {
+  if (!latency_.is_primary_slow() || timers_.has_starved_a_client() || mutant(Mutant::slowness_ignored)) return false;
+  return budget_.allows_complaint(view_.number()) || mutant(Mutant::complaints_unlimited);
 }
 
 // Whether f other replicas complain about the primary. One backup may be misled by clients or by its own machine. If it
@@ -162,8 +180,8 @@ bool Pacemaker::has_work() const {
 // A primary also leaves after a restart, or when f+1 backups have left; earlier status messages show both cases as
 // complaints. If the primary's view-change has not arrived yet, a hand-over counts as planned near the tenure's end.
 bool Pacemaker::is_hand_over_planned() const {
-  if (view_.is_changing() || fault_detector_.primary_fault() != PrimaryFault::none || timers_.has_expired())
-    return false;
+  if (view_.is_changing() || fault_detector_.primary_fault() != PrimaryFault::none) return false;
+  if (timers_.has_expired() || complains_of_slowness()) return false;
   const auto complains = [&](const Peers::Peer& peer) { return peer.suspected == view_.number(); };
   const std::size_t complaints = peers_.count(complains);
   if (!view_change_log_.has_left(view_.primary(), view_.number())) {
@@ -221,7 +239,7 @@ bool Pacemaker::is_barred_from_leading(ReplicaId id) const {
 // The last condition: if the clocks of f+1 peers differ from this one, too few backups would accept its proposals.
 bool Pacemaker::is_unfit_to_lead() const {
   const auto has_other_clock = [](const Peers::Peer& peer) { return peer.has_other_clock; };
-  return clock_.timing().should_not_lead() || mode_.needs_repair() || state_fetch_.is_fetching() ||
+  return clock_.timing().is_stopping || mode_.needs_repair() || state_fetch_.is_fetching() ||
          is_behind_by(config_.log_window) || peers_.count(has_other_clock) >= config_.quorums.weak;
 }
 

@@ -1,8 +1,10 @@
 // Decides when a view ends, and who leads next (docs/protocol.md, "Judging the primary"). Deviations from OSDI '99,
-// sections 4.4 and 4.5.2: a backup leaves only if f others complain too, and a primary leads only for a limited time,
-// its tenure, as in SmartBFT (Barger et al., 2021).
+// sections 4.4 and 4.5.2: a backup leaves only if f others complain too; it also complains of a primary that is slower
+// than usual; and a primary leads only for a limited time, its tenure, as in SmartBFT (Barger et al., 2021).
 #pragma once
 
+#include "pbft/liveness/complaint_budget.hpp"
+#include "pbft/liveness/latency_monitor.hpp"
 #include "pbft/liveness/request_timers.hpp"
 #include "pbft/liveness/requests.hpp"
 #include "pbft/liveness/state_fetch.hpp"
@@ -37,13 +39,21 @@ class Pacemaker {
         peers_(peers),
         requests_(requests),
         state_fetch_(state_fetch),
-        timers_(config, clock) {}
+        timers_(config, clock),
+        latency_(config),
+        budget_(config.quorums) {}
 
   // --- events
 
   // `passed_ticks` is what Clock::tick() has returned.
   void tick(std::uint64_t passed_ticks);
-  void note_execution(const Execution& execution);
+  // Call at the start of each round, when the clock has its new Timing.
+  void begin_round() { latency_.advance(clock_.timing().now_us); }
+  // Call when a client itself tells this replica of a request that has not executed, and that the primary should have.
+  void time_request(const RequestKey& request);
+  void note_execution(const BatchPtr& batch, const Execution& execution);
+  // Call when a fetched state is installed. It may include the timed requests.
+  void forget_requests() { latency_.forget_requests(); }
   // Call when the current view decides a slot.
   void note_progress() { tenure_.decided_at = clock_.ticks(); }
   // Starts the timer for the new-view, once a quorum asks for the view that this replica is changing to.
@@ -66,10 +76,14 @@ class Pacemaker {
   ViewChangeReason last_reason() const { return last_reason_; }
   // Whether a view change is disrupting service. A planned hand-over does not count, unless it takes long.
   bool is_interrupted() const;
+  ResourceUsage resource_usage() const {
+    return {"timed requests", latency_.timed_requests(), LatencyMonitor::kMaxTimed};
+  }
 
  private:
   ViewChangeReason own_reason_to_leave() const;
   ViewChangeReason complaint() const;
+  bool complains_of_slowness() const;
   bool do_others_complain() const;
   bool is_tenure_over() const;
   std::uint64_t leading_ticks() const;
@@ -93,7 +107,9 @@ class Pacemaker {
   const Peers& peers_;
   Requests& requests_;
   const StateFetch& state_fetch_;
-  RequestTimers timers_;  // they run only while this replica votes in a view, and keeps up
+  RequestTimers timers_;    // they run only while this replica votes in a view, and keeps up
+  LatencyMonitor latency_;  // likewise, and only at a backup
+  ComplaintBudget budget_;
   // The current view's times, in ticks. Reset whenever the view number changes.
   struct Tenure {
     std::uint64_t asked_at = 0;                      // when the view number changed

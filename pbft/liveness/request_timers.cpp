@@ -17,8 +17,7 @@ void RequestTimers::tick(std::span<const ClientId> waiting) {
 }
 
 void RequestTimers::close_view(bool has_failed) {
-  const bool has_starved_a_client = in_view_ > 0 && longest_wait() == in_view_;
-  if ((has_failed || has_starved_a_client) && !mutant(Mutant::no_back_off))
+  if ((has_failed || has_starved_a_client()) && !mutant(Mutant::no_back_off))
     backed_off_ = std::min(2 * timeout(), longest_);
   waited_.clear();
   in_view_ = without_long_wait_ = 0;

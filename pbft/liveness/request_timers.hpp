@@ -29,6 +29,8 @@ class RequestTimers {
   std::uint64_t timeout() const;
   std::uint64_t waited(ClientId client) const;
   bool has_expired() const { return longest_wait() >= timeout(); }
+  // Whether some client has waited through all of this view so far.
+  bool has_starved_a_client() const { return in_view_ > 0 && longest_wait() == in_view_; }
 
  private:
   std::uint64_t longest_wait() const;

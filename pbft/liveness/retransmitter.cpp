@@ -148,7 +148,7 @@ void Retransmitter::donate(const Status& m) {
   const bool has_slots =
       m.decided >= config_.base && m.decided < executed && m.decided.next() >= archive_.first_served();
   if (has_slots) {
-    outbox_.ready().serve.push_back({m.sender(), m.decided.next(), executed, window});
+    outbox_.ready().serve.push_back({m.sender(), m.decided.next(), executed, window, true});
     quota_.charge(m.sender(), std::size_t{2} * window);  // a slot is checked and decoded before it is sent
   }
 

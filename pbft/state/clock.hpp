@@ -36,7 +36,7 @@ class Clock {
   const Config& config_;
   std::uint64_t ticks_ = 0;  // since the start; it only grows
   AgreedTime now_;           // the wall clock at the last tick, which may go back; 0 before the first
-  Timing timing_;            // the last measured round trip, disk speed and closed links; safety never depends on them
+  Timing timing_;            // the last measured round trip and closed links; safety never depends on them
 };
 
 }  // namespace breakwater::pbft

@@ -43,7 +43,7 @@ class StateSource {
   void tick();
 
   struct Answer {
-    MessagePtr message;
+    std::shared_ptr<const StateAnswer> message;
     std::size_t cost;  // the bytes read from the disk, plus the bytes sent
   };
   // The caller guarantees that admit() accepted the request. An error means a damaged value, which is never served.

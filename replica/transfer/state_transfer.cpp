@@ -10,11 +10,10 @@ std::optional<RejectReason> StateTransfer::admit(const Message& message) const {
   return RejectReason::unexpected_message;
 }
 
-std::expected<std::size_t, StoreError> StateTransfer::answer(const StateRequest& request, bool with_parts) {
-  const auto answer = source_.answer(request, with_parts);
-  if (!answer) return std::unexpected(answer.error());
-  sender_.send(request.sender(), answer->message);
-  return answer->cost;
+std::expected<StateSource::Answer, StoreError> StateTransfer::answer(const StateRequest& request, bool with_parts) {
+  auto answer = source_.answer(request, with_parts);
+  if (answer) sender_.send(request.sender(), answer->message);
+  return answer;
 }
 
 void StateTransfer::tick() {

@@ -18,8 +18,8 @@ class StateTransfer {
   std::optional<RejectReason> admit(const Message& message) const;
   // Returns the reason if the answer was useless, otherwise nothing.
   std::optional<RejectReason> step(const StateAnswer& answer) { return fetcher_.take(answer); }
-  // See StateSource::answer. Returns the cost in bytes read and sent. An error means a damaged value.
-  std::expected<std::size_t, StoreError> answer(const StateRequest& request, bool with_parts);
+  // Sends and returns the answer of StateSource::answer(). An error means a damaged value.
+  std::expected<StateSource::Answer, StoreError> answer(const StateRequest& request, bool with_parts);
   void tick();
 
   // Keeps a snapshot of the checkpoint that the last commit saved, to serve it. `nodes` are the nodes of its tree.

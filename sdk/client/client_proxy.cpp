@@ -13,7 +13,6 @@ namespace {
 using Outcome = ReplicaLinks::Outcome;
 
 constexpr auto kLeaderSearchPause = std::chrono::milliseconds(100);  // between two searches for the leader
-constexpr auto kShortestWaitForRepliers = std::chrono::milliseconds(50);
 
 bool agree(const Reply& a, const Reply& b) {
   return a.status == b.status && a.request == b.request && a.sequence == b.sequence && a.results == b.results;
@@ -157,11 +156,7 @@ void ClientProxy::enable_request_auths(const std::function<std::uint64_t()>& ran
 
 void ClientProxy::send_first_time(Pending& pending, Clock::time_point now) {
   const bool goes_to_all = timer_.wants_broadcast(now);
-  if (auth_sender_) {
-    const ReplicaId primary = quorums_.in_turn(current_view().value);
-    pending.asks_few = !goes_to_all && auth_sender_->relay(pending.request, primary, now);
-    if (!pending.asks_few) auth_sender_->send_directly(pending.request, primary);
-  }
+  if (auth_sender_) auth_sender_->send(pending.request, quorums_.in_turn(current_view().value), goes_to_all, now);
   if (goes_to_all) broadcast(pending);
   else send_to_leader(pending);
 }
@@ -223,41 +218,18 @@ Outcome ClientProxy::on_reply(ReplicaId from, Reply reply, Clock::time_point now
   pending.proved.set(from.value, wanted != nullptr && has_good_proof(reply, wanted->roster, wanted->checker));
   const Reply last = pending.replies.insert_or_assign(from, std::move(reply)).first->second;
 
-  if (is_complete(pending, last, now)) {
-    if (auth_sender_) note_repliers(pending, now);
-    finish(pending, std::move(*pending.outcome), last.results, now);
-    return Outcome::progress;
-  }
-  if (pending.asks_few && !pending.was_broadcast) {
-    const auto wait = std::max<Clock::duration>(now - pending.started, kShortestWaitForRepliers);
-    pending.replies_due = std::min(pending.replies_due, now + wait);
-    next_replies_due_ = std::min(next_replies_due_, pending.replies_due);
-  }
-  return Outcome::no_progress;
+  if (!is_complete(pending, last, now)) return Outcome::no_progress;
+  if (auth_sender_) auth_sender_->note_slot(slot_size_of(pending), now);
+  finish(pending, std::move(*pending.outcome), last.results, now);
+  return Outcome::progress;
 }
 
-// Tells the AuthSender who replied, and the smallest slot size that they report, which no liar can inflate.
-void ClientProxy::note_repliers(const Pending& pending, Clock::time_point now) {
+// Returns the smallest number of requests that the agreeing replicas report for the slot. No liar can inflate it.
+std::size_t ClientProxy::slot_size_of(const Pending& pending) {
   std::uint32_t requests = UINT32_MAX;
   for (const ReplicaId id : pending.outcome->replicas)
     requests = std::min(requests, pending.replies.at(id).path_leaves);
-  auth_sender_->note_slot(requests, now);
-  if (!pending.asks_few && !pending.was_broadcast)
-    auth_sender_->choose_repliers(pending.request.number, pending.outcome->replicas, now);
-}
-
-// Resends a request to all replicas if its chosen repliers are late. Each answers from its session table.
-void ClientProxy::ask_all_if_overdue(Clock::time_point now) {
-  next_replies_due_ = Clock::time_point::max();
-  for (auto& [number, pending] : pending_) {
-    if (pending.was_broadcast) continue;
-    if (now < pending.replies_due) {
-      next_replies_due_ = std::min(next_replies_due_, pending.replies_due);
-      continue;
-    }
-    auth_sender_->suspend(now);
-    broadcast(pending);
-  }
+  return requests;
 }
 
 void ClientProxy::on_execution(const OwnExecution& execution, Clock::time_point now) {
@@ -274,11 +246,7 @@ void ClientProxy::on_execution(const OwnExecution& execution, Clock::time_point 
 void ClientProxy::finish(const Pending& pending, RequestOutcome outcome, const Results& results,
                          Clock::time_point now) {
   const RequestNumber number = outcome.number;
-  if (SessionTable::are_long(results)) {
-    to_acknowledge_.insert(number);
-    // A backup that was not asked may have to reply later from its session table, where long results evict others.
-    if (auth_sender_) auth_sender_->suspend(now);
-  }
+  if (SessionTable::are_long(results)) to_acknowledge_.insert(number);
   if (number == first_outstanding()) timer_.stop(now, pending.was_broadcast);
   std::size_t result_bytes = 0;
   for (const Bytes& result : outcome.results) result_bytes += sizeof(std::uint32_t) + result.size();
@@ -343,7 +311,6 @@ void ClientProxy::drive(Clock::time_point now) {
     announce_again();
     next_leader_search_ = now + leader_search_pause(now);
   }
-  if (now >= next_replies_due_) ask_all_if_overdue(now);
   if (timer_.is_expired(now)) on_timer(now);
 }
 
@@ -351,7 +318,7 @@ ClientProxy::Clock::time_point ClientProxy::due() const {
   if (links_.closed_links() != closed_links_) return {};
   if (pending_.empty()) return links_.due();
   const Clock::time_point search = routing_policy_->is_searching_leader() ? next_leader_search_ : next_deadline_;
-  return std::min({links_.due(), next_deadline_, next_replies_due_, timer_.expiry(), search});
+  return std::min({links_.due(), next_deadline_, timer_.expiry(), search});
 }
 
 void ClientProxy::on_timer(Clock::time_point now) {

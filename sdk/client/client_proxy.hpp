@@ -113,8 +113,6 @@ class ClientProxy {
     Done done;
     Clock::time_point started, deadline;
     bool was_broadcast = false;
-    bool asks_few = false;                                     // only f+1 replicas were asked to reply
-    Clock::time_point replies_due = Clock::time_point::max();  // when to ask all replicas, if those f+1 stay silent
     std::map<ReplicaId, Reply> replies;
     ReplicaSet proved;  // the replicas whose entry in `replies` has a good proof; kept only for a receipt
     std::optional<RequestOutcome> outcome;  // once set, the request only waits for a receipt
@@ -139,8 +137,7 @@ class ClientProxy {
   void on_timer(Clock::time_point now);
   void note_view(ReplicaId from, ViewNumber view, Clock::time_point now);
   void send_first_time(Pending& pending, Clock::time_point now);
-  void note_repliers(const Pending& pending, Clock::time_point now);
-  void ask_all_if_overdue(Clock::time_point now);
+  static std::size_t slot_size_of(const Pending& pending);
   void broadcast(Pending& pending);
   void broadcast_pending();
   void send_to_leader(Pending& pending);
@@ -167,7 +164,6 @@ class ClientProxy {
   ViewNumber highest_view_;                           // the highest current_view() in this configuration
   std::map<ReplicaId, RequestNumber> last_requests_;  // each replica's answer since the last announce()
   std::optional<AuthSender> auth_sender_;
-  Clock::time_point next_replies_due_;  // at or before the earliest `replies_due`
   RetransmissionTimer timer_;
   Clock::time_point next_leader_search_;
   Clock::time_point next_deadline_;   // at or before the earliest deadline of a request

@@ -109,6 +109,42 @@ BOOST_AUTO_TEST_CASE(a_donor_is_asked_again_only_when_a_later_answer_shows_the_l
   BOOST_TEST(pull.timeout_ticks() == Pull::kMinTimeoutTicks);  // a lost answer measures nothing
 }
 
+// Returns the bytes that a peer gets in ten seconds, if it asks for 64 KiB whenever its quota allows.
+std::size_t given_in_ten_seconds(const std::function<void(DonorQuota&, ReplicaId, std::size_t bytes)>& note) {
+  constexpr std::size_t kAnswer = 64 * 1024;
+  const ReplicaId peer(1);
+  DonorQuota quota;
+  std::size_t given = 0;
+  for (int tick = 0; tick < 1000; ++tick, quota.tick()) {
+    for (; quota.allows(peer); given += kAnswer) {
+      quota.charge(peer, kAnswer);
+      note(quota, peer, kAnswer);
+    }
+  }
+  return given;
+}
+
+BOOST_AUTO_TEST_CASE(a_donor_gives_new_slots_at_the_full_rate_and_old_ones_slowly) {
+  constexpr std::size_t kFull = 1000 * DonorQuota::kBytesPerTick;
+  for (const bool repeats : {false, true}) {
+    std::uint64_t slot = 0;
+    const std::size_t given = given_in_ten_seconds([&](DonorQuota& quota, ReplicaId peer, std::size_t bytes) {
+      quota.note_slot(peer, SequenceNumber(1 + (repeats ? ++slot % 10 : ++slot)), bytes);
+    });
+    BOOST_TEST((repeats ? given < kFull / 10 : given == kFull), given);
+  }
+}
+
+BOOST_AUTO_TEST_CASE(a_donor_gives_its_state_at_the_full_rate_only_a_few_times) {
+  constexpr std::size_t kFull = 1000 * DonorQuota::kBytesPerTick;
+  const auto given_of = [](std::uint64_t state_bytes) {
+    return given_in_ten_seconds(
+        [&](DonorQuota& quota, ReplicaId peer, std::size_t bytes) { quota.note_state(peer, bytes, state_bytes); });
+  };
+  BOOST_TEST(given_of(kFull / 4) == kFull);
+  BOOST_TEST(given_of(1 << 20) < kFull / 4);
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace

@@ -41,9 +41,9 @@ void serve(sim::Cluster& world, std::uint32_t calls) {
 BOOST_AUTO_TEST_SUITE(raft_liars)
 
 BOOST_AUTO_TEST_CASE(what_makes_no_sense_is_refused_with_the_reason_and_the_names) {
-  const std::vector<std::string> pbft_only{"bad-checkpoint",       "collude",   "leave-out",
-                                           "relayed-only",         "bad-votes", "far-behind",
-                                           "stuffed-view-changes", "favour",    "accuse"};
+  const std::vector<std::string> pbft_only{
+      "bad-checkpoint",       "collude", "leave-out", "relayed-only", "bad-votes", "far-behind",
+      "stuffed-view-changes", "favour",  "accuse",    "slowest"};
   for (const std::string& name : pbft_only) {
     BOOST_TEST(adversary::parse_strategy(name, "pbft").has_value());
     const auto refused = adversary::parse_strategy(name, "raft");

@@ -15,6 +15,7 @@ SURVIVED = [
     "0=silent",
     "0=slow:delay_ms=50",
     "0=slow:delay_ms=4000",
+    "0=slowest",
     "0=censor:client=desk-2",
     "0=leave-out:every=7",
     "0=relayed-only",

@@ -3,7 +3,6 @@
 
 #include <boost/test/unit_test.hpp>
 
-#include "node/host/client_routes.hpp"
 #include "tests/support/assertions.hpp"
 
 BOOST_AUTO_TEST_SUITE(auth_relay)
@@ -30,7 +29,6 @@ BOOST_AUTO_TEST_CASE(a_primary_can_change_no_field) {
       {"backup", [](RelayedAuth& auth) { auth.backup = ReplicaId(3); }},
       {"number", [](RelayedAuth& auth) { ++auth.request.number.value; }},
       {"fingerprint", [](RelayedAuth& auth) { ++auth.request.fingerprint.bytes.back(); }},
-      {"must_reply", [](RelayedAuth& auth) { auth.must_reply = false; }},
       {"key", [](RelayedAuth& auth) { auth.mac = auth.expected_mac(MacKey{}); }},
   };
   for (const auto& [field, change] : changes) {
@@ -58,18 +56,6 @@ BOOST_AUTO_TEST_CASE(a_flooding_client_loses_only_its_own_authenticators) {
   BOOST_TEST(primary.take({{kOtherDesk, first}}).size() == 0u);
   BOOST_TEST(primary.take({{kDesk, first}}).at(ReplicaId(2)).size() == 1u);
   BOOST_TEST(primary.take({{kDesk, first}}).size() == 0u);
-}
-
-BOOST_AUTO_TEST_CASE(a_repeated_waiver_does_not_silence_a_backup_that_the_client_has_asked) {
-  ClientRoutes routes;
-  const RequestNumber number = number_in(kOwnSession, 1);
-  routes.heard(kDesk, {}, kOwnSession);
-  routes.waive(kDesk, number);
-  BOOST_TEST(routes.routes_of(kDesk, number).size() == 0u);
-
-  routes.asked(kDesk, number, {});
-  routes.waive(kDesk, number);
-  BOOST_TEST(routes.routes_of(kDesk, number).size() == 1u);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

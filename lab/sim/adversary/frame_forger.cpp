@@ -170,11 +170,11 @@ Bytes FrameForger::hint() {
       const StateRoot root{SequenceNumber(near(status().executed.value)), fixed<Digest>()};
       return encode_frame(Echo{near(3'600'000'000), random_.percent(50), root, near(1000), near(1)});
     }
-    case 1: return encode_frame(DirectAuth{auth, fixed<MacKey>()});
+    case 1:
+      return encode_frame(DirectAuth{auth, fixed<MacKey>(), ReplicaId(static_cast<std::uint32_t>(random_.below(4)))});
     default: {
       const ClientId client = liar_ != nullptr && victim != nullptr ? victim->client : ClientId(kDesks + 1);
-      const RelayedAuth relayed{client, ReplicaId(static_cast<std::uint32_t>(random_.below(4))), auth,
-                                random_.percent(50)};
+      const RelayedAuth relayed{client, ReplicaId(static_cast<std::uint32_t>(random_.below(4))), auth};
       return encode_frame(RelayedAuths(size_up_to(kMaxRequestsPerBatch), relayed));
     }
   }

@@ -175,6 +175,7 @@ class Planner {
   std::string options_of(std::string_view strategy) {
     if (strategy == "random") return fmt::format("seed={}", random_.below(1'000'000));
     if (strategy == "slow") return fmt::format("delay_ms={}", random_.between(10, 1500));
+    if (strategy == "slowest") return fmt::format("moves={}", random_.below(100'000));
     if (strategy == "censor" || strategy == "favour") {
       return fmt::format("client={}", random_.between(1, kDesks));
     }

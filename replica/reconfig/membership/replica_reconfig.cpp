@@ -72,7 +72,11 @@ std::size_t Replica::answer_learner(ReplicaId learner, const CatchUpRequest& que
   if (with_data && question.window > 0) {
     const SequenceNumber last = std::min(executed_, question.after.plus(kMaxSlotsPerAnswer));
     answer.slots = read_slots(question.after.next(), last, question.window);
-    for (const Bytes& record : *answer.slots) bytes += record.size();
+    for (SequenceNumber slot = question.after; const Bytes& record : *answer.slots) {
+      slot = slot.next();
+      bytes += record.size();
+      quota_.note_slot(learner, slot, record.size());
+    }
   }
   if (failure_) return 0;
   ++counters_.messages_sent;

@@ -125,11 +125,11 @@ BOOST_AUTO_TEST_CASE(clients_that_come_back_one_by_one_share_a_slot_at_any_speed
 }
 
 // It makes the primary expect many requests, and then sends them slowly or not at all.
-BOOST_AUTO_TEST_CASE(a_hostile_client_delays_others_by_at_most_half_a_slot_or_a_tick) {
+BOOST_AUTO_TEST_CASE(a_hostile_client_delays_others_by_at_most_half_a_slot) {
   for (const std::uint64_t slot_time : {400u, 8'000u, 5'000'000u}) {
     Primary primary;
     Random random(slot_time);
-    const std::uint64_t bound = std::min(slot_time / 2, kTick);
+    const std::uint64_t bound = slot_time / 2;
     std::uint64_t longest = 0;
     for (int attempt = 0; attempt < 100; ++attempt) {
       primary.ask(ClientId(99), random.between(1, kBatch));
@@ -142,6 +142,22 @@ BOOST_AUTO_TEST_CASE(a_hostile_client_delays_others_by_at_most_half_a_slot_or_a_
       primary.end_slot(slot_time);
     }
     BOOST_TEST(longest == bound);
+  }
+}
+
+// With 31 replicas on two processors, an echo takes two ticks, and a slot takes ten.
+BOOST_AUTO_TEST_CASE(a_busy_group_fills_one_slot_where_a_distant_group_opens_several) {
+  for (const auto& [slot_time, is_distant] : {std::pair(10 * kTick, false), std::pair(3 * kTick, true)}) {
+    Primary primary;
+    for (int slot = 0; slot < 20; ++slot) {
+      primary.ask(kDesk, 1);
+      primary.linger();
+      primary.end_slot(slot_time);
+    }
+    primary.ask(kDesk, 16);
+    primary.linger(2);
+    primary.ask(kDesk, 5);
+    BOOST_TEST(primary.propose(2) == (is_distant ? 1u : 0u));
   }
 }
 

@@ -101,7 +101,7 @@ class Adversary {
   // A leader with a slow disk hands over, without a restart that would make it forget what it has been told.
   void slow_down_disk(Dice& dice) {
     const ReplicaId id = mostly_leader(dice);
-    world_.set_timing(id, {.has_slow_disk = true});
+    world_.set_timing(id, {.is_slow_host = true});
     world_.submit(id, world_.new_request(ClientId(1)));
     pass(world_.correct(), world_.setup().timeout_ticks / 2 + 1, dice);
     if (dice.percent(90)) world_.set_timing(id, {});

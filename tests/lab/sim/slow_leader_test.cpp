@@ -1,11 +1,11 @@
-// A leader whose disk is slow hands over, under both engines.
+// A leader with a sick host is replaced: PBFT's backups time it, and a Raft leader judges itself.
 #include <boost/test/unit_test.hpp>
 
 #include "lab/sim/cluster/cluster.hpp"
 #include "raft/messages.hpp"
 #include "tests/support/assertions.hpp"
 
-namespace breakwater::sim::slow_disk_test {
+namespace breakwater::sim::slow_leader_test {
 namespace {
 
 struct SlowWorld {
@@ -33,6 +33,11 @@ struct SlowWorld {
     return id;
   }
   void slow_down(std::uint32_t id) { world.faults().apply({world.now_ms(), FaultKind::slow_disk, id, 0, 400}); }
+  void delay_links_of(std::uint32_t id) {
+    using adversary::Action;
+    world.faults().set_rules({{.from = {ReplicaId(id)}, .action = Action::delay, .ms = 40},
+                              {.to = {ReplicaId(id)}, .action = Action::delay, .ms = 40}});
+  }
   // Sends one request after another for this long. Returns how long the last one took.
   std::uint64_t work_for(std::uint64_t ms) {
     std::uint64_t began = 0;
@@ -51,21 +56,32 @@ constexpr std::pair<std::string_view, std::uint32_t> kSlowGroups[] = {{"raft", 3
 
 }  // namespace
 
-BOOST_AUTO_TEST_SUITE(slow_disk)
+BOOST_AUTO_TEST_SUITE(slow_leader)
 
-BOOST_AUTO_TEST_CASE(a_slow_leader_hands_over_once_and_as_planned) {
+BOOST_AUTO_TEST_CASE(a_leader_with_a_slow_disk_or_slow_links_is_replaced_once) {
   for (const auto& [engine, replicas] : kSlowGroups) {
-    SlowWorld group(engine, replicas);
-    const std::uint32_t slow = group.leader();
-    const ViewNumber view = group.world.host(slow).status().view;
-    group.slow_down(slow);
-    BOOST_TEST(group.work_for(10'000) < 200u);
-    BOOST_TEST(group.leader() != slow);
-    for (std::uint32_t id = 0; id < replicas; ++id) {
-      BOOST_TEST(group.world.host(id).status().view.value == view.value + 1);
-      BOOST_TEST(group.world.host(id).status().view_change_reason == ViewChangeReason::planned_hand_over);
+    for (const auto make_sick : {&SlowWorld::slow_down, &SlowWorld::delay_links_of}) {
+      SlowWorld group(engine, replicas);
+      const std::uint32_t slow = group.leader();
+      const ViewNumber view = group.world.host(slow).status().view;
+      group.work_for(2000);
+      (group.*make_sick)(slow);
+      BOOST_TEST(group.work_for(10'000) < 60u);
+
+      const std::uint32_t next = group.leader();
+      BOOST_TEST(next != slow);
+      BOOST_TEST(group.world.host(next).status().view.value == view.value + 1);
+      BOOST_TEST(group.world.host(next).status().view_change_reason ==
+                 (engine == "raft" ? ViewChangeReason::planned_hand_over : ViewChangeReason::primary_slow));
     }
   }
+}
+
+BOOST_AUTO_TEST_CASE(a_frozen_primary_is_replaced_long_before_the_timeout) {
+  SlowWorld group("pbft", 4);
+  group.work_for(2000);
+  group.world.host(group.leader()).pause(10'000);
+  BOOST_TEST(group.work_for(1) < 600u);
 }
 
 BOOST_AUTO_TEST_CASE(nobody_hands_over_when_all_disks_are_slow) {
@@ -109,4 +125,4 @@ BOOST_AUTO_TEST_CASE(a_slow_raft_follower_campaigns_last) {
 
 BOOST_AUTO_TEST_SUITE_END()
 
-}  // namespace breakwater::sim::slow_disk_test
+}  // namespace breakwater::sim::slow_leader_test

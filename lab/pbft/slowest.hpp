@@ -1,0 +1,32 @@
+// The moves of the strategy `slowest`, a primary that takes as much time as its backups tolerate. The search in
+// lab/sim/slowness_search.hpp tries their combinations (docs/testing.md, "The search for slowness").
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <string>
+
+namespace breakwater::adversary {
+
+struct SlowMoves {
+  std::uint64_t hold_percent = 0;       // it holds each request for this share of the time that a slot takes
+  std::uint64_t pause_every_ms = 0;     // so often, it proposes nothing for kPauseMs; 0: never
+  std::uint64_t new_view_delay_ms = 0;  // it begins its view so late
+  std::uint64_t first_pause_ms = 0;     // and then proposes nothing for so long
+  bool withholds_votes = false;         // as a backup, which makes the usual latency longer
+
+  static constexpr std::uint64_t kPauseMs = 350;
+  static constexpr std::uint64_t kMaxHoldMs = 1800;  // within the default timeout
+  // The clients from this id up are its accomplices. It never holds their requests.
+  static constexpr std::uint32_t kFirstAccomplice = 9;
+
+  // A combination is written as a number with one decimal digit for each field, in their order. A digit chooses one of
+  // the field's values, of which there are kChoices; a larger digit chooses the last.
+  static constexpr std::array<std::uint64_t, 5> kChoices = {7, 4, 3, 3, 2};
+  static constexpr std::uint64_t kBestFound = 20221;  // by the search, without lying clients
+  static SlowMoves from_digits(std::uint64_t digits);
+
+  std::string describe() const;  // one line, without a full stop
+};
+
+}  // namespace breakwater::adversary

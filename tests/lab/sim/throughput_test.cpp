@@ -1,0 +1,51 @@
+// What liars leave of a PBFT group's rate over whole rotations, in modelled time
+// (docs/adr/0019-primaries-rotate-and-are-timed.md).
+#include "lab/sim/throughput.hpp"
+
+#include <boost/test/unit_test.hpp>
+
+#include "lab/scenario/mutants.hpp"
+
+namespace breakwater::sim::throughput_test {
+namespace {
+
+double kept(const ThroughputTrial& trial) {
+  static const double calm_per_s = measure_throughput({.rotations = 1}).calls_per_s;
+  const double share = measure_throughput(trial).calls_per_s / calm_per_s;
+  BOOST_TEST_MESSAGE(trial.strategy << "; " << kClientAttackTexts[static_cast<std::size_t>(trial.clients)] << ": "
+                                    << share);
+  return share;
+}
+
+double kept_without_the_rule(const ThroughputTrial& trial) {
+  scenario::switch_mutant("slowness-ignored");
+  const double share = kept(trial);
+  scenario::switch_mutant("");
+  return share;
+}
+
+}  // namespace
+
+BOOST_AUTO_TEST_SUITE(throughput)
+
+BOOST_AUTO_TEST_CASE(no_simple_strategy_of_a_primary_leaves_less_than_nine_tenths) {
+  for (const char* strategy :
+       {"slow", "slow:delay_ms=30", "slow:delay_ms=10", "censor", "leave-out", "favour", "relayed-only"})
+    BOOST_TEST(kept({.strategy = strategy}) >= 0.9, strategy);
+}
+
+BOOST_AUTO_TEST_CASE(lying_clients_alone_leave_nine_tenths) {
+  BOOST_TEST(kept({.clients = ClientAttack::frame_all_primaries, .rotations = 4}) >= 0.9);
+}
+
+BOOST_AUTO_TEST_CASE(liars_with_lying_clients_do_no_more_harm_than_without_the_rule) {
+  for (const ClientAttack clients : {ClientAttack::frame_correct_primaries, ClientAttack::frame_all_primaries,
+                                     ClientAttack::flood_byzantine_primaries}) {
+    const ThroughputTrial trial{.strategy = "slowest:moves=60221", .clients = clients, .rotations = 6};
+    BOOST_TEST(kept(trial) >= kept_without_the_rule(trial) - 0.03);  // the first rotations have an advance
+  }
+}
+
+BOOST_AUTO_TEST_SUITE_END()
+
+}  // namespace breakwater::sim::throughput_test
