@@ -189,7 +189,7 @@ BOOST_AUTO_TEST_CASE(f_slow_primaries_are_replaced_in_every_rotation) {
 }
 
 BOOST_AUTO_TEST_CASE(whatever_is_marked_at_most_f_of_n_views_are_cut_and_the_budget_returns) {
-  for (std::uint64_t seed = 0; seed < 60; ++seed) {
+  for (std::uint32_t seed = 0; seed < 60; ++seed) {
     const Quorums quorums = Quorums::byzantine(4 + 3 * (seed % 3));
     constexpr std::uint64_t kRotations = 50;
     ComplaintBudget budget(quorums);

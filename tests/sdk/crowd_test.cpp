@@ -104,7 +104,7 @@ BOOST_AUTO_TEST_CASE(each_backup_gets_a_sample_of_its_own_with_its_key) {
     BOOST_REQUIRE(relayed.size() == 3u);
     const std::size_t direct = crowd.transport.sent.size() - 2;
     for (std::size_t i = 0; i < direct; ++i) {
-      const ReplicaId backup = crowd.transport.sent[i].first;
+      const ReplicaId backup(crowd.transport.sent[i].first);
       const RelayedAuth& own = relayed.at(backup.value - 1);
       BOOST_TEST(are_equal_macs(own.mac, own.expected_mac(crowd.hint<DirectAuth>(i).key)));
       ++sampled[backup];
