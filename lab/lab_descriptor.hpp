@@ -39,6 +39,14 @@ struct MessageModel {
   const adversary::MessageType* find(MessageKind kind) const;
 };
 
+// An attack on throughput, and what it achieves.
+struct SlowAttack {
+  double kept;                 // the share of the rate of a group without an attack that correct clients get
+  std::string strategy;        // of f replicas, as --byzantine takes it
+  std::string moves, clients;  // what each of them does, and what clients do, in words
+};
+using OnSlowAttack = std::function<void(const SlowAttack&)>;
+
 // An engine's support for the lab. It lives as long as the program. Only `engine` is required: the lab skips a feature
 // whose function is null. Every EngineFactory that a function gets is one of this engine.
 struct LabDescriptor {
@@ -91,6 +99,12 @@ struct LabDescriptor {
   MessagePtr (*relabel)(const Message&) = nullptr;
   // Returns a record of Table::evidence that an audit must not believe. If this is set, `encode_slot` must be too.
   Record (*forge_evidence)(const sim::Cluster&, ReplicaId accused) = nullptr;
+
+  // --- the search for slowness (docs/testing.md)
+
+  // Returns the worst attack found for each thing that clients may do. Calls `on_trial` after each of about a hundred
+  // trials, which take seconds each. The result follows from `replicas`. The caller has called crypto_init().
+  std::vector<SlowAttack> (*search_slowness)(std::uint32_t replicas, const OnSlowAttack& on_trial) = nullptr;
 
   // --- what follows from the members above
 

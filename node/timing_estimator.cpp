@@ -17,6 +17,12 @@ std::optional<std::pair<ReplicaId, Echo>> TimingEstimator::tick(Clock::time_poin
   next_echo_ = now + kEchoInterval;
   const std::uint64_t us = in_microseconds(now);
   round_trip_ = round_trips_.to_quorum(quorums_, peers_.size(), us);
+
+  constexpr std::uint64_t kToleratedUs = 25'000;
+  const auto is_far_quicker = [&](const auto& peer) { return peer.second < round_trip_ / 4; };
+  const bool is_slow =
+      round_trip_ > kToleratedUs && std::ranges::count_if(peer_delays_us_, is_far_quicker) >= quorums_.quorum;
+  slow_echoes_ = is_slow ? std::min(slow_echoes_ + 1, kSlowEchoes) : 0;
   return std::pair(peers_[turn_++ % peers_.size()], Echo{us});
 }
 
@@ -29,13 +35,7 @@ Echo TimingEstimator::echo_at(Clock::time_point now) { return {in_microseconds(n
 void TimingEstimator::take(ReplicaId from, const Echo& echo, Clock::time_point now) {
   if (!quorums_.has(from)) return;
   if (echo.is_answer) round_trips_.returned(from, echo.sent, in_microseconds(now));
-  peer_round_trips_[from] = echo.round_trip_us;
-}
-
-bool TimingEstimator::has_slow_links() const {
-  constexpr std::uint64_t kToleratedUs = 25'000;
-  const auto is_far_nearer = [&](const auto& peer) { return peer.second != 0 && peer.second < round_trip_ / 4; };
-  return round_trip_ > kToleratedUs && std::ranges::count_if(peer_round_trips_, is_far_nearer) >= quorums_.quorum;
+  if (echo.round_trip_us > 0) peer_delays_us_[from] = echo.round_trip_us + echo.sync_us;
 }
 
 }  // namespace breakwater

@@ -23,17 +23,22 @@ class TimingEstimator {
   void take(ReplicaId from, const Echo& echo, Clock::time_point now);
   Clock::duration echo_period(Clock::duration tick_length) const;  // the time between two echoes to one peer
   std::uint64_t round_trip_us() const { return round_trip_; }
-  // Whether this replica is over 25 ms from a quorum, and a quorum of peers each report under a quarter of that.
-  bool has_slow_links() const;
+  // Whether this replica has been over 25 ms from a quorum for 5 s, while a quorum of peers need under a quarter of
+  // that.
+  bool has_slow_links() const { return slow_echoes_ >= kSlowEchoes; }
 
  private:
+  static constexpr std::uint32_t kSlowEchoes = 50;  // a queue on the leader's links must not end its term at once
+
   Quorums quorums_;
   std::vector<ReplicaId> peers_;
   std::size_t turn_ = 0;
   Clock::time_point next_echo_;
   RoundTripEstimator round_trips_;
   std::uint64_t round_trip_ = 0;
-  std::map<ReplicaId, std::uint64_t> peer_round_trips_;  // as each member has last reported its own
+  // Each member's own round trip and sync, as it has last reported them. A sync counts, because it delays our echoes.
+  std::map<ReplicaId, std::uint64_t> peer_delays_us_;
+  std::uint32_t slow_echoes_ = 0;  // how many echoes in a row were sent while this replica was far slower than those
 };
 
 }  // namespace breakwater

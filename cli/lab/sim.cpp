@@ -12,10 +12,8 @@
 #include "cli/lab/output/scenario_output.hpp"
 #include "cli/lab/simulator_options.hpp"
 #include "cli/replica_arguments.hpp"
-#include "lab/pbft/slowest.hpp"
 #include "lab/scenario/mutants.hpp"
 #include "lab/scenario/simulate.hpp"
-#include "lab/sim/slowness_search.hpp"
 #include "lab/sim/workers.hpp"
 #include "lab/trace/sim_tracer.hpp"
 #include "lab/trace/step_recorder.hpp"
@@ -300,14 +298,15 @@ CommandResult run_many(const GlobalOptions& options, const SimArguments& a) {
 
 CommandResult run_slowness_search(const GlobalOptions& options, const SimArguments& a) {
   const std::uint32_t replicas = plan_options(a, options.program).replicas;
-  if (lab_of(a.engine).find_strategy("slowest") == nullptr || replicas == 0 || !options.program.books())
-    throw UserError(
-        "--slowness needs a PBFT group of one size that serves bookings; leave out --engine and --replicas");
+  const auto search = lab_of(a.engine).search_slowness;
+  if (search == nullptr)
+    throw user_error("--slowness: nobody replaces a slow liar under {}; leave out --engine", a.engine);
+  if (replicas == 0) throw UserError("--slowness needs a group of one size; give --replicas a number");
 
   std::optional<ProgressLine> progress(std::in_place, "trials", std::nullopt);
   std::uint64_t trials = 0;
   double least = 1;
-  const std::vector<sim::SlowAttack> worst = sim::search_slowness(replicas, [&](const sim::SlowAttack& tried) {
+  const std::vector<SlowAttack> worst = search(replicas, [&](const SlowAttack& tried) {
     least = std::min(least, tried.kept);
     progress->show(++trials, fmt::format("the worst so far keeps {:.2f}", least));
   });
@@ -317,11 +316,10 @@ CommandResult run_slowness_search(const GlobalOptions& options, const SimArgumen
   Lines text;
   text.add("the share of their rate that correct clients keep over a rotation of {} replicas, after {}:", replicas,
            plural(trials, "trial"));
-  for (const sim::SlowAttack& attack : worst) {
-    const std::string_view clients = sim::kClientAttackTexts[static_cast<std::size_t>(attack.clients)];
-    const std::string moves = adversary::SlowMoves::from_digits(attack.moves).describe();
-    attacks.push_back({{"kept", attack.kept}, {"clients", clients}, {"strategy", attack.strategy()}, {"moves", moves}});
-    text.add("  {:.2f} if {}\n       {}: each liar {}", attack.kept, clients, attack.strategy(), moves);
+  for (const SlowAttack& attack : worst) {
+    attacks.push_back(
+        {{"kept", attack.kept}, {"clients", attack.clients}, {"strategy", attack.strategy}, {"moves", attack.moves}});
+    text.add("  {:.2f} if {}\n       {}: each liar {}", attack.kept, attack.clients, attack.strategy, attack.moves);
   }
   return {{{"replicas", replicas}, {"trials", trials}, {"attacks", attacks}}, text, kDone};
 }

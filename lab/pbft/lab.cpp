@@ -19,6 +19,7 @@ EngineMaker make_censor, make_favourer, make_relayed_only, make_forger, make_bad
     make_bad_voter, make_view_change_stuffer, make_far_behind, make_accuser, make_slowest;
 std::unique_ptr<Engine> make_pbft_rule_engine(AdversaryParts& parts, Lies lies);
 MessageModel pbft_messages();
+std::vector<SlowAttack> search_slowness(std::uint32_t replicas, const OnSlowAttack& on_trial);
 
 namespace {
 
@@ -203,6 +204,7 @@ const LabDescriptor& pbft_lab() {
       .forge_messages = forge_messages,
       .relabel = prepare_as_commit,
       .forge_evidence = forge_evidence,
+      .search_slowness = search_slowness,
   };
   return lab;
 }

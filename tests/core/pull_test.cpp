@@ -131,7 +131,8 @@ BOOST_AUTO_TEST_CASE(a_donor_gives_new_slots_at_the_full_rate_and_old_ones_slowl
     const std::size_t given = given_in_ten_seconds([&](DonorQuota& quota, ReplicaId peer, std::size_t bytes) {
       quota.note_slot(peer, SequenceNumber(1 + (repeats ? ++slot % 10 : ++slot)), bytes);
     });
-    BOOST_TEST((repeats ? given < kFull / 10 : given == kFull), given);
+    if (repeats) BOOST_TEST(given < kFull / 10);
+    else BOOST_TEST(given == kFull);
   }
 }
 

@@ -182,8 +182,8 @@ BOOST_AUTO_TEST_CASE(repeated_body_judged) {
   fixture.check_safe_and_live();
 }
 
-// A client that authenticates a badly signed request must not get a correct primary replaced.
-BOOST_AUTO_TEST_CASE(a_bad_signature_with_authenticators_for_all_replaces_no_primary) {
+// A client that authenticates a badly signed request makes a correct primary look slow, but only once.
+BOOST_AUTO_TEST_CASE(a_bad_signature_with_authenticators_for_all_costs_one_view_change) {
   Fixture fixture({});
   open(fixture);
   const RequestPtr request = badly_signed(fixture);
@@ -192,7 +192,7 @@ BOOST_AUTO_TEST_CASE(a_bad_signature_with_authenticators_for_all_replaces_no_pri
   fixture.cluster.run_for(30'000);
   for (std::uint32_t id = 0; id < 4; ++id) {
     const EngineStatus status = fixture.cluster.host(id).replica().status();
-    BOOST_TEST(status.view == ViewNumber(0));
+    BOOST_TEST(status.view == ViewNumber(1));
     BOOST_TEST(status.executed == SequenceNumber(1));
   }
 }

@@ -1,7 +1,7 @@
 // Directed scenarios for the mutants of timing the primary.
 #include <boost/test/unit_test.hpp>
 
-#include "lab/sim/throughput.hpp"
+#include "lab/pbft/throughput.hpp"
 
 namespace breakwater::sim::slowness_test {
 

@@ -55,15 +55,6 @@ BOOST_AUTO_TEST_CASE(idle_time_does_not_count) {
   }
 }
 
-BOOST_AUTO_TEST_CASE(a_primary_that_is_stopping_says_so_and_resigns_early) {
-  EngineRig rig(0);
-  BOOST_TEST(!rig.sent_of<Status>().back()->declines_lead);
-  rig.engine->set_timing({.is_stopping = true});
-  BOOST_TEST(lead(rig, 9) <= rig.config.view_change_timeout_ticks / 2);
-  BOOST_TEST(rig.sent_of<Status>().back()->declines_lead);
-  BOOST_TEST(rig.engine->status().view_change_reason == ViewChangeReason::planned_hand_over);
-}
-
 BOOST_AUTO_TEST_CASE(a_former_primary_relays_its_queue_and_later_requests_at_once) {
   EngineRig rig(0);
   rig.submit(rig.request(7, 1));

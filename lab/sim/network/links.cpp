@@ -24,6 +24,7 @@ Links::Arrivals Links::arrivals(Link link, std::size_t bytes, std::uint64_t now_
     ++context_.counts["message-lost"];
     return {};
   }
+  for (const auto& [host, ms] : extra_delay_ms_) now_ms += host == link.first || host == link.second ? ms : 0;
   if (is_thin(link.second)) {
     Bottleneck& queue = thin_.at(link.second);
     queue.free_at_us = std::max(queue.free_at_us, 1000 * now_ms) + 8000 * bytes / queue.kbit_per_s;

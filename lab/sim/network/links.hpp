@@ -44,10 +44,13 @@ class Links {
     if (!sides_.empty()) sides_.push_back(sides_[like]);
   }
   void clog(Link link, std::uint64_t for_ms) { clogged_until_ms_[link] = context_.now_ms() + for_ms; }
+  // Adds a delay to each frame to or from this host, between replicas.
+  void slow_down(std::uint32_t host, std::uint64_t by_ms) { extra_delay_ms_[host] = by_ms; }
   // Limits the bandwidth to this host: its links then share one queue, and keep their order. 0 removes the limit.
   void throttle(std::uint32_t to, std::uint64_t kbit_per_s) { thin_[to].kbit_per_s = kbit_per_s; }
   bool is_thin(std::uint32_t to) const { return thin_.contains(to) && thin_.at(to).kbit_per_s > 0; }
   void heal() {
+    extra_delay_ms_.clear();
     thin_.clear();
     cut_.clear();
     sides_.clear();
@@ -69,7 +72,8 @@ class Links {
   std::set<Link> cut_;
   std::vector<std::uint32_t> sides_;  // by host index; empty without a partition
   std::map<Link, std::uint64_t> clogged_until_ms_;
-  std::map<std::uint32_t, Bottleneck> thin_;  // by receiver
+  std::map<std::uint32_t, Bottleneck> thin_;               // by receiver
+  std::map<std::uint32_t, std::uint64_t> extra_delay_ms_;  // by host
 };
 
 }  // namespace breakwater::sim

@@ -98,7 +98,7 @@ class Adversary {
 
   void fill_disk(Dice& dice) { world_.disk(any(dice)).set_full(true); }
 
-  // A leader with a slow disk hands over, without a restart that would make it forget what it has been told.
+  // A Raft leader with a slow disk hands over, without a restart that would make it forget what it has been told.
   void slow_down_disk(Dice& dice) {
     const ReplicaId id = mostly_leader(dice);
     world_.set_timing(id, {.is_slow_host = true});

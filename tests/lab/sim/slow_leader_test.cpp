@@ -33,11 +33,7 @@ struct SlowWorld {
     return id;
   }
   void slow_down(std::uint32_t id) { world.faults().apply({world.now_ms(), FaultKind::slow_disk, id, 0, 400}); }
-  void delay_links_of(std::uint32_t id) {
-    using adversary::Action;
-    world.faults().set_rules({{.from = {ReplicaId(id)}, .action = Action::delay, .ms = 40},
-                              {.to = {ReplicaId(id)}, .action = Action::delay, .ms = 40}});
-  }
+  void delay_links_of(std::uint32_t id) { world.network().links().slow_down(id, 40); }
   // Sends one request after another for this long. Returns how long the last one took.
   std::uint64_t work_for(std::uint64_t ms) {
     std::uint64_t began = 0;

@@ -1,6 +1,6 @@
 // What liars leave of a PBFT group's rate over whole rotations, in modelled time
 // (docs/adr/0019-primaries-rotate-and-are-timed.md).
-#include "lab/sim/throughput.hpp"
+#include "lab/pbft/throughput.hpp"
 
 #include <boost/test/unit_test.hpp>
 

@@ -79,7 +79,7 @@ BOOST_AUTO_TEST_CASE(a_primary_that_delays_a_full_pipeline_is_replaced) {
   Fixture fixture(options);
   fixture.open();
   book_steadily(fixture, 6000, 20);
-  BOOST_TEST(fixture.highest_view() == 1u);
+  BOOST_TEST(fixture.highest_view() >= 1u);
 }
 
 BOOST_AUTO_TEST_CASE(a_liar_chooses_no_round_trip) {

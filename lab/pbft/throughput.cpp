@@ -1,4 +1,4 @@
-#include "lab/sim/throughput.hpp"
+#include "lab/pbft/throughput.hpp"
 
 #include "lab/pbft/slowest.hpp"
 #include "lab/sim/cluster/cluster.hpp"
