@@ -1,4 +1,4 @@
-// The only source of randomness: a seeded generator, for simulations and for replicas that lie at random. An engine
+// The only source of randomness: a seeded generator, for simulations, for random lies and for secret samples. An engine
 // seeds it from its own state or settings (as in raft/election_timer.cpp), so the engine stays deterministic.
 #pragma once
 

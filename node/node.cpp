@@ -277,9 +277,14 @@ std::expected<void, StoreError> Node::tick() {
   report_.reset();
   chain_service_.tick();
   if (auto kept = save_settings(); !kept) return kept;
+  const bool had_slow_links = timing_estimator_.has_slow_links();
   if (auto echo = timing_estimator_.tick(parts_.clocks.steady()); echo && votes()) {
     echo->second.state = states_.next_root(replica_.executed());
     send_echo(echo->first, echo->second);
+  }
+  if (timing_estimator_.has_slow_links() && !had_slow_links) {
+    parts_.log.warn("this replica is {} ms from a quorum, and far slower than its peers, so it would lead badly",
+                    timing_estimator_.round_trip_us() / 1000);
   }
   watch_links();
   relay_budget_.tick(nanoseconds(parts_.clocks.steady().time_since_epoch()));

@@ -38,7 +38,7 @@ class TimingEstimator {
   std::uint64_t round_trip_ = 0;
   // Each member's own round trip and sync, as it has last reported them. A sync counts, because it delays our echoes.
   std::map<ReplicaId, std::uint64_t> peer_delays_us_;
-  std::uint32_t slow_echoes_ = 0;  // how many echoes in a row were sent while this replica was far slower than those
+  std::uint32_t slow_echoes_ = 0;  // consecutive echoes at which this replica's links were slow
 };
 
 }  // namespace breakwater

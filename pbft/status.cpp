@@ -83,7 +83,6 @@ std::vector<ResourceUsage> PbftEngine::resource_usage() const {
                                      {"view-changes", view_change_log_.records().size(), config_.quorums.n},
                                      {"decided slots ahead", decisions_.waiting(), kMaxCatchUpSlots},
                                      {"work of requests", requests_.queue().work(), kMaxWaitingWork},
-                                     pacemaker_.resource_usage(),
                                      {"peers", peers_.all().size(), config_.quorums.n},
                                      early_.resource_usage(),
                                      fault_detector_.evidence().held_count(),

@@ -236,11 +236,11 @@ std::vector<Bytes> Replica::read_slots(SequenceNumber first, SequenceNumber last
 }
 
 void Replica::serve(const ArchiveRead& read) {
-  if (read.is_demanded && !quota_.allows(read.to)) return count_rejected(RejectReason::throttled);
+  if (read.is_charged && !quota_.allows(read.to)) return count_rejected(RejectReason::throttled);
 
   SequenceNumber slot = read.first;
   for (const Bytes& record : read_slots(read.first, read.last, read.window)) {
-    if (read.is_demanded) quota_.note_slot(read.to, std::exchange(slot, slot.next()), record.size());
+    if (read.is_charged) quota_.note_slot(read.to, std::exchange(slot, slot.next()), record.size());
     if (const MessagePtr message = parts_->factory.slot_message(record)) send({read.to, message, std::nullopt});
   }
 }
@@ -270,7 +270,7 @@ std::size_t Replica::answer_state_request(const StateRequest& request, bool with
   // A correct peer knows the digests of a bucket's leaves, so it asks for none that does not exist.
   const auto lacks_leaves = [](const StateAnswer::Given& given) { return given.leaves.empty(); };
   if (request.part == StatePart::leaves && std::ranges::any_of(answer->message->given, lacks_leaves))
-    quota_.charge_as_repeat(request.sender(), answer->cost);
+    quota_.add_repeat_surcharge(request.sender(), answer->cost);
   else quota_.note_state(request.sender(), answer->cost, parts_->store.bytes_in(Table::leaves));
   return answer->cost;
 }

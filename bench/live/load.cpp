@@ -9,6 +9,7 @@
 #include "admin/process/live_group.hpp"
 #include "core/sessions/sessions.hpp"
 #include "core/text/plural.hpp"
+#include "sdk/client/congestion_window.hpp"
 #include "sdk/config/key_files.hpp"
 
 namespace breakwater {
@@ -42,26 +43,25 @@ void BenchLoad::await_first_answers() {
 }
 
 // A client has only so many calls in flight. At a long round trip, that would limit the rate, and look like saturation.
-// So each key gets more clients, until they can hold twice the calls that are in flight if the group keeps up.
+// So each key gets more clients, until their first windows hold twice the calls that are in flight if the group keeps
+// up. Without bundling, the case fixes the number of clients.
 void BenchLoad::add_clients_for(double commands_per_s) {
-  constexpr double kCommandsOfClient = 1024;  // its first congestion window
   constexpr std::size_t kMaxDesks = 128, kMaxDesksOfKey = kMaxSessions / 2;
   const double with_headers = commands_per_s * (options_.bundle + 1) / options_.bundle;
   const double in_flight = with_headers * std::chrono::duration<double>(idle_latency_).count();
-  const auto wanted = static_cast<std::size_t>(std::ceil(2 * in_flight / kCommandsOfClient));
-  if (!options_.bundling || wanted <= desks_.size()) return;
+  const double wanted = std::ceil(2 * in_flight / CongestionWindow::kFirstLimit);
+  if (!options_.bundling || wanted <= static_cast<double>(desks_.size())) return;
 
-  std::set<std::string> names;
-  for (const Desk& desk : desks_) names.insert(desk.name);
-  const std::size_t most = std::min(kMaxDesks, names.size() * kMaxDesksOfKey);
-  // A window grows to four times its first size.
-  if (wanted > 4 * most) {
+  std::set<std::string> keys;
+  for (const Desk& desk : desks_) keys.insert(desk.name);
+  const auto most = static_cast<double>(std::min(kMaxDesks, keys.size() * kMaxDesksOfKey));
+  if (wanted > 2 * most) {
     throw UserError(fmt::format(
         "{} clients cannot keep {:.0f} commands a second in flight at a latency of {} ms; offer at most {:.0f}", most,
-        commands_per_s, idle_latency_ / std::chrono::milliseconds(1),
-        commands_per_s * static_cast<double>(4 * most) / static_cast<double>(wanted)));
+        commands_per_s, idle_latency_ / std::chrono::milliseconds(1), commands_per_s * 2 * most / wanted));
   }
-  for (std::size_t next = 0; desks_.size() < std::min(wanted, most); ++next)
+
+  for (std::size_t next = 0; static_cast<double>(desks_.size()) < std::min(wanted, most); ++next)
     desks_.push_back({desks_[next].name, client_named(desks_[next].name)});
   await_first_answers();
 }
@@ -120,7 +120,7 @@ void BenchLoad::receive(Clock::time_point until) {
 
 void BenchLoad::step(Clock::time_point until) {
   if (was_interrupted()) throw ExperimentFailed("interrupted");
-  if (is_running_) open_voyages();
+  if (is_running_) open_next_voyage();
   std::optional<Clock::time_point> due = next_due();
   for (; due && *due <= std::min(until, Clock::now()); due = next_due())
     book(open_loop_per_s_ > 0 ? *due : Clock::now());
@@ -131,7 +131,7 @@ void BenchLoad::step(Clock::time_point until) {
 void BenchLoad::open_first_voyage() {
   if (opened_ > 0) return;
   const Clock::time_point asked = Clock::now();
-  open_voyages();
+  open_next_voyage();
   drain();
   idle_latency_ = Clock::now() - asked;
   if (opened_ == 0) throw ExperimentFailed("the group did not open a voyage in time");
@@ -143,8 +143,11 @@ BenchLoad::Clock::time_point BenchLoad::begin(std::uint32_t calls_in_flight, dou
   open_loop_per_s_ = open_loop_per_s;
   if (open_loop_per_s > 0) {
     add_clients_for(open_loop_per_s);
-    open_voyages();
-    drain();
+    const Clock::time_point deadline = Clock::now() + options_.timeout;
+    while (opened_ <= last_voyage_wanted() && Clock::now() < deadline) {
+      open_next_voyage();
+      step(deadline);
+    }
   }
 
   is_running_ = true;
@@ -175,40 +178,46 @@ void BenchLoad::drain() {
   while (awaited_ > 0) step(Clock::time_point::max());
 }
 
-// Keeps enough voyages open that no booking waits for one: half a voyage, and what an open loop sells while three calls
-// take their turns. One call opens all that are lacking.
-void BenchLoad::open_voyages() {
-  constexpr std::size_t kMaxVoyagesAtOnce = 32;
-  const bench::Workload& workload = options_.workload;
+// Returns the last voyage that should be open now: half a voyage ahead, plus what an open loop sells in three
+// latencies.
+std::uint64_t BenchLoad::last_voyage_wanted() const {
   const double while_opening = 3 * open_loop_per_s_ * std::chrono::duration<double>(idle_latency_).count();
-  const std::uint64_t last = workload.voyage_of(next_command_ + workload.suites / 2 + std::llround(while_opening));
-  if (last < opened_ || std::exchange(is_opening_, true)) return;
+  return options_.workload.voyage_of(next_command_ + options_.workload.suites / 2 + std::llround(while_opening));
+}
 
-  std::vector<Bytes> commands;
-  std::vector<bool> are_retries;
-  for (std::uint64_t voyage = opened_; voyage <= last && commands.size() < kMaxVoyagesAtOnce; ++voyage) {
-    commands.push_back(booking::encode(workload.opening(voyage)));
-    are_retries.push_back(!unclosed_.insert(voyage).second);
-  }
-  call(*operator_, std::move(commands), [this, first = opened_, are_retries](const Client::Answer& answer) {
-    is_opening_ = false;
-    for (std::size_t i = 0; i < are_retries.size(); ++i)
-      note_opening(first + i, are_retries[i], answer, answer.result(i));
-  });
+// Opens the next voyage that is wanted, if any. One slot cannot open two full voyages, so openings keep a distance.
+void BenchLoad::open_next_voyage() {
+  constexpr std::chrono::milliseconds kBetweenOpenings{25};
+  std::uint64_t voyage = opened_;
+  while (openings_.contains(voyage)) ++voyage;
+  if (voyage > last_voyage_wanted() || (!openings_.empty() && Clock::now() < last_opening_ + kBetweenOpenings)) return;
+
+  openings_[voyage] = false;
+  last_opening_ = Clock::now();
+  const bool is_retry = !unclosed_.insert(voyage).second;
+  call(*operator_, {booking::encode(options_.workload.opening(voyage))},
+       [=, this](const Client::Answer& answer) { note_opening(voyage, is_retry, answer); });
 }
 
 // On a retry, "exists already" counts as success: the unanswered attempt may have executed.
-void BenchLoad::note_opening(std::uint64_t voyage, bool is_retry, const Client::Answer& answer,
-                             const std::optional<booking::Result>& result) {
-  if (!result && !options_.may_get_lies) {
-    if (!is_retry && answer.status == Client::Status::not_sent) unclosed_.erase(voyage);
-  } else if (options_.may_get_lies || result->accepted ||
-             (is_retry && result->reason == booking::Reason::voyage_exists)) {
-    if (voyage == opened_ && ++opened_ > options_.max_voyages) close_voyage(opened_ - options_.max_voyages - 1);
-  } else {
-    unclosed_.erase(voyage);  // somebody else opened it, so we must not close it
-    failure_.emplace(fmt::format("the group refused to open a voyage: {}", name_of(result->reason)));
+void BenchLoad::note_opening(std::uint64_t voyage, bool is_retry, const Client::Answer& answer) {
+  const std::optional<booking::Result> result = answer.result();
+  const bool is_open = result && (result->accepted || (is_retry && result->reason == booking::Reason::voyage_exists));
+  const bool shared_a_slot = result && result->reason == booking::Reason::too_much_at_once;
+  if (is_open || (options_.may_get_lies && !shared_a_slot)) {
+    openings_[voyage] = true;
+    while (openings_.contains(opened_) && openings_.at(opened_)) {
+      openings_.erase(opened_);
+      if (++opened_ > options_.max_voyages) close_voyage(opened_ - options_.max_voyages - 1);
+    }
+    return;
   }
+
+  openings_.erase(voyage);
+  if (!is_retry && (shared_a_slot || answer.status == Client::Status::not_sent)) unclosed_.erase(voyage);
+  if (!result || shared_a_slot) return;
+  unclosed_.erase(voyage);  // somebody else opened it, so we must not close it
+  failure_.emplace(fmt::format("the group refused to open a voyage: {}", name_of(result->reason)));
 }
 
 void BenchLoad::close_voyage(std::uint64_t voyage) {

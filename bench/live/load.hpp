@@ -100,9 +100,9 @@ class BenchLoad {
   void call(Client& client, std::vector<Bytes> commands, Handler handler);
   void receive(Clock::time_point until);
   void step(Clock::time_point until);
-  void open_voyages();
-  void note_opening(std::uint64_t voyage, bool is_retry, const Client::Answer& answer,
-                    const std::optional<booking::Result>& result);
+  std::uint64_t last_voyage_wanted() const;
+  void open_next_voyage();
+  void note_opening(std::uint64_t voyage, bool is_retry, const Client::Answer& answer);
   void close_voyage(std::uint64_t voyage);
   std::optional<Clock::time_point> next_due() const;
   void book(Clock::time_point due);
@@ -120,7 +120,8 @@ class BenchLoad {
   std::uint64_t awaited_ = 0;                             // unanswered calls of any kind
   std::map<std::uint64_t, Clock::time_point> in_flight_;  // when each booking call was due, by its first command
   std::uint64_t opened_ = 0;                              // the voyages below this number were opened
-  bool is_opening_ = false;
+  std::map<std::uint64_t, bool> openings_;  // the later voyages that were asked for, and whether they are open
+  Clock::time_point last_opening_;
   std::set<std::uint64_t> unclosed_;  // the voyages that may be open
   std::optional<UserError> failure_;
   bench::Window window_;

@@ -299,8 +299,7 @@ CommandResult run_many(const GlobalOptions& options, const SimArguments& a) {
 CommandResult run_slowness_search(const GlobalOptions& options, const SimArguments& a) {
   const std::uint32_t replicas = plan_options(a, options.program).replicas;
   const auto search = lab_of(a.engine).search_slowness;
-  if (search == nullptr)
-    throw user_error("--slowness: nobody replaces a slow liar under {}; leave out --engine", a.engine);
+  if (search == nullptr) throw user_error("--slowness: {} does not replace a slow liar; leave out --engine", a.engine);
   if (replicas == 0) throw UserError("--slowness needs a group of one size; give --replicas a number");
 
   std::optional<ProgressLine> progress(std::in_place, "trials", std::nullopt);
@@ -357,10 +356,16 @@ void add_sim_command(Subcommand app, const GlobalOptions& options) {
   command.add_flag("--first", a->first, "stop at the first violation");
   command
       .add_flag("--slowness", a->slowness,
-                "run no seeds, but search for the attack that keeps the least throughput; this takes minutes")
+                "run no seeds, but search for the attack that leaves correct clients the least throughput; this takes "
+                "minutes")
       .excludes(seeds);
 
   command.runs([&options, a] {
+    const SimArguments unset;
+    const bool plans_seeds =
+        a->seed || a->first || !a->byzantine.empty() || a->profile != unset.profile || a->commands != unset.commands;
+    if (a->slowness && (plans_seeds || !(a->trace + a->save + a->steps).empty()))
+      throw UserError("--slowness chooses its own load and faults; give it only --replicas and --mutant");
     if (!a->trace.empty() && !a->seed) throw UserError("--trace needs --seed N");
     if (!a->save.empty() && !a->seed) throw UserError("--save needs --seed N");
     if (!a->save.empty() && !a->can_save)
@@ -368,8 +373,6 @@ void add_sim_command(Subcommand app, const GlobalOptions& options) {
     if (!a->steps.empty()) make_steps_directory(a->steps);
     a->mutant = choose_mutant(a->mutant);
     scenario::switch_mutant(a->mutant);
-    if (a->slowness && (a->seed || !a->byzantine.empty()))
-      throw UserError("--slowness chooses its own faults; leave out --seed and --byzantine");
     if (a->slowness) return run_slowness_search(options, *a);
     return a->seed ? run_one(options, *a, *a->seed) : run_many(options, *a);
   });

@@ -81,25 +81,31 @@ bool Pull::answered(ReplicaId donor, std::uint64_t number) {
 void DonorQuota::tick() {
   std::erase_if(debts_, [](const auto& debt) { return debt.second <= kBytesPerTick; });
   for (auto& [peer, debt] : debts_) debt -= kBytesPerTick;
-  for (auto& [peer, given] : given_)
-    given.state_cost -= std::min<std::uint64_t>(given.state_cost, kBytesPerTick / kRepeatPrice);
+  for (auto& [peer, given] : given_) {
+    for (std::uint64_t* const count : {&given.slot_bytes, &given.state_cost})
+      *count -= std::min<std::uint64_t>(*count, kBytesPerTick / kRepeatPrice);
+  }
 }
 
 void DonorQuota::charge(ReplicaId peer, std::size_t bytes) {
   if (!mutant(Mutant::askers_not_charged)) debts_[peer] += bytes;
 }
 
+// A peer that has had little of late may begin anew at an earlier slot: it may have lost an answer or its store, or its
+// id may have a new owner.
 void DonorQuota::note_slot(ReplicaId peer, SequenceNumber slot, std::size_t bytes) {
-  SequenceNumber& last = given_[peer].last_slot;
-  if (slot <= last) charge_as_repeat(peer, bytes);
-  else last = slot;
+  Given& given = given_[peer];
+  const bool may_begin_anew = given.slot_bytes < std::uint64_t{4} * kMaxWindowBytes;
+  if (slot > given.last_slot || may_begin_anew) given.last_slot = slot;
+  else add_repeat_surcharge(peer, bytes);
+  given.slot_bytes += bytes;
 }
 
 // A whole transfer reads a leaf for its digest, reads it again, and sends it. It also searches every bucket.
 void DonorQuota::note_state(ReplicaId peer, std::size_t cost, std::uint64_t state_bytes) {
   constexpr std::uint64_t kCostOfSearches = std::uint64_t{32} << 20;
   std::uint64_t& so_far = given_[peer].state_cost;
-  if (so_far > 4 * state_bytes + kCostOfSearches) charge_as_repeat(peer, cost);
+  if (so_far > 4 * state_bytes + kCostOfSearches) add_repeat_surcharge(peer, cost);
   so_far += cost;
 }
 

@@ -64,7 +64,7 @@ class Pull {
 
 // Limits a donor's answers to each peer to kBytesPerTick on average, because a Byzantine peer can ask without end. A
 // correct peer needs each slot and each part of the state about once. So whatever goes beyond that costs kRepeatPrice
-// times as much, which slows only a liar.
+// times as much.
 class DonorQuota {
  public:
   static constexpr std::size_t kBytesPerTick = 256 * 1024;
@@ -78,12 +78,13 @@ class DonorQuota {
   void note_slot(ReplicaId peer, SequenceNumber slot, std::size_t bytes);
   // Call for each answer with parts of a state of `state_bytes`. `cost` is the bytes that were read and sent.
   void note_state(ReplicaId peer, std::size_t cost, std::uint64_t state_bytes);
-  void charge_as_repeat(ReplicaId peer, std::size_t bytes) { charge(peer, (kRepeatPrice - 1) * bytes); }
+  void add_repeat_surcharge(ReplicaId peer, std::size_t bytes) { charge(peer, (kRepeatPrice - 1) * bytes); }
 
  private:
+  // Both counts decay at the rate at which repeats are served.
   struct Given {
-    SequenceNumber last_slot;
-    std::uint64_t state_cost = 0;  // it decays at the rate at which repeats are served
+    SequenceNumber last_slot;  // the highest, since the peer last began anew
+    std::uint64_t slot_bytes = 0, state_cost = 0;
   };
 
   std::map<ReplicaId, std::size_t> debts_;

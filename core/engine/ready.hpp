@@ -48,9 +48,9 @@ struct Execution {
 struct ArchiveRead {
   ReplicaId to;
   SequenceNumber first;
-  SequenceNumber last;       // inclusive
-  std::uint32_t window;      // the handler stops once the slots that it has sent reach this many bytes
-  bool is_demanded = false;  // a peer that may lie has chosen the slots, so they count against its DonorQuota
+  SequenceNumber last;      // inclusive
+  std::uint32_t window;     // the handler stops once the slots that it has sent reach this many bytes
+  bool is_charged = false;  // a peer that may lie has chosen the slots, so they count against its DonorQuota
 };
 
 // Identifies a checkpoint, but does not hold its state (OSDI '99, section 4.3; dissertation, chapter 5).

@@ -12,17 +12,10 @@
 namespace breakwater::adversary {
 
 SlowMoves SlowMoves::from_digits(std::uint64_t digits) {
-  const auto choose = [&](std::initializer_list<std::uint64_t> values) {
-    const std::uint64_t digit = std::exchange(digits, digits / 10) % 10;
-    return values.begin()[std::min<std::uint64_t>(digit, values.size() - 1)];
-  };
-  SlowMoves moves;  // the last digit comes first
-  moves.withholds_votes = choose({0, 1}) == 1;
-  moves.first_pause_ms = choose({0, kPauseMs, kMaxHoldMs});
-  moves.new_view_delay_ms = choose({0, 400, kMaxHoldMs});
-  moves.pause_every_ms = choose({0, 4000, 2000, 1100});
-  moves.hold_percent = choose({0, 20, 40, 60, 100, 300, 1'000'000});
-  return moves;
+  std::array<std::uint64_t, 5> chosen{};
+  for (std::size_t field = chosen.size(); field-- > 0; digits /= 10)
+    chosen[field] = kValues[field][std::min<std::size_t>(digits % 10, kValues[field].size() - 1)];
+  return {chosen[0], chosen[1], chosen[2], chosen[3], chosen[4] == 1};
 }
 
 std::string SlowMoves::describe() const {

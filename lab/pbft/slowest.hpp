@@ -5,14 +5,15 @@
 #include <array>
 #include <cstdint>
 #include <string>
+#include <vector>
 
 namespace breakwater::adversary {
 
 struct SlowMoves {
   std::uint64_t hold_percent = 0;       // it holds each request for this share of the time that a slot takes
-  std::uint64_t pause_every_ms = 0;     // so often, it proposes nothing for kPauseMs; 0: never
-  std::uint64_t new_view_delay_ms = 0;  // it begins its view so late
-  std::uint64_t first_pause_ms = 0;     // and then proposes nothing for so long
+  std::uint64_t pause_every_ms = 0;     // the period of its pauses of kPauseMs; 0: none
+  std::uint64_t new_view_delay_ms = 0;  // the delay of its new-view
+  std::uint64_t first_pause_ms = 0;     // the pause before its first proposal
   bool withholds_votes = false;         // as a backup, which makes the usual latency longer
 
   static constexpr std::uint64_t kPauseMs = 350;
@@ -21,9 +22,13 @@ struct SlowMoves {
   static constexpr std::uint32_t kFirstAccomplice = 9;
 
   // A combination is written as a number with one decimal digit for each field, in their order. A digit chooses one of
-  // the field's values, of which there are kChoices; a larger digit chooses the last.
-  static constexpr std::array<std::uint64_t, 5> kChoices = {7, 4, 3, 3, 2};
-  static constexpr std::uint64_t kBestFound = 20221;  // by the search, without lying clients
+  // that field's values below; a larger digit chooses the last.
+  static inline const std::array<std::vector<std::uint64_t>, 5> kValues = {{{0, 20, 40, 60, 100, 300, 1'000'000},
+                                                                            {0, 4000, 2000, 1100},
+                                                                            {0, 400, kMaxHoldMs},
+                                                                            {0, kPauseMs, kMaxHoldMs},
+                                                                            {0, 1}}};
+  static constexpr std::uint64_t kBestFound = 32201;  // by the search, without lying clients
   static SlowMoves from_digits(std::uint64_t digits);
 
   std::string describe() const;  // one line, without a full stop

@@ -16,9 +16,9 @@ namespace {
 std::uint64_t descend(std::uint64_t best, const std::function<double(std::uint64_t)>& cost) {
   for (std::uint64_t before = UINT64_MAX; std::exchange(before, best) != best;) {
     std::uint64_t place = 1;
-    for (const std::uint64_t choices : std::views::reverse(SlowMoves::kChoices)) {
+    for (const auto& values : std::views::reverse(SlowMoves::kValues)) {
       const std::uint64_t others = best - best / place % 10 * place;
-      for (std::uint64_t digit = 0; digit < choices; ++digit) {
+      for (std::uint64_t digit = 0; digit < values.size(); ++digit) {
         if (cost(others + digit * place) < cost(best)) best = others + digit * place;
       }
       place *= 10;
@@ -33,8 +33,8 @@ std::vector<SlowAttack> search_slowness(std::uint32_t replicas, const OnSlowAtta
   const double calm_per_s = sim::measure_throughput({replicas}).calls_per_s;
 
   std::vector<SlowAttack> worst;
-  std::uint64_t best =
-      0;  // each search goes on from where the last has ended, because most moves help with any clients
+  // Each search goes on from where the last has ended, because most moves help with any clients.
+  std::uint64_t best = 0;
   for (std::size_t clients = 0; clients < sim::kClientAttackTexts.size(); ++clients) {
     std::map<std::uint64_t, SlowAttack> tried;
     const auto kept_by = [&](std::uint64_t moves) {

@@ -62,12 +62,12 @@ class Load {
     const Quorums quorums = Quorums::byzantine(world_.options().replicas);
     const ReplicaId primary = quorums.in_turn(view_.value);
     const bool is_accomplice = world_.options().is_byzantine(primary.value);
-    const bool frames = !is_accomplice || attack_ == ClientAttack::frame_all_primaries;
+    const bool blames = !is_accomplice || attack_ == ClientAttack::blame_all_primaries;
     const bool floods =
-        frames ? world_.now_ms() < view_began_ms_ + kFloodMs : attack_ == ClientAttack::flood_byzantine_primaries;
+        blames ? world_.now_ms() < view_began_ms_ + kFloodMs : attack_ == ClientAttack::flood_byzantine_primaries;
 
     for (std::uint32_t i = 0; floods && i < kLyingClients; ++i) call_again(kFirstLyingClient + i, 100);
-    if (!frames || floods || world_.now_ms() % kAuthEveryMs != 0) return;
+    if (!blames || floods || world_.now_ms() % kAuthEveryMs != 0) return;
     const DirectAuth auth{{number_in(SessionId(1), world_.now_ms()), {}}, {}, primary};
     for (const ReplicaId id : quorums.ids())
       world_.clients().send_frame(ClientId(kFirstLyingClient), id, make_frame(encode_frame(auth)));

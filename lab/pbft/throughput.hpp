@@ -8,17 +8,17 @@
 
 namespace breakwater::sim {
 
-// What eight lying clients do. To *frame* a primary, they send a second of large requests, which raises the usual
+// What eight lying clients do. To *blame* a primary, they send a second of large requests, which raises the usual
 // throughput, and then authenticators for requests that they never send.
 enum class ClientAttack : std::uint8_t {
   none,
-  frame_correct_primaries,
-  frame_all_primaries,
+  blame_correct_primaries,
+  blame_all_primaries,
   flood_byzantine_primaries
 };
 inline constexpr std::array<std::string_view, 4> kClientAttackTexts = {
-    "no client lies", "lying clients frame each correct primary", "lying clients frame every primary",
-    "lying clients frame each correct primary, and keep each Byzantine one busy"};
+    "no client lies", "lying clients blame each correct primary", "lying clients blame every primary",
+    "lying clients blame each correct primary, and keep each Byzantine one busy"};
 
 struct ThroughputTrial {
   std::uint32_t replicas = 4;

@@ -69,7 +69,7 @@ constexpr StrategyEntry kRaftStrategies[] = {
     {.name = "stuffed-view-changes", .refused_because = "its candidates prove nothing"},
     {.name = "far-behind", .refused_because = "its replicas report their progress only to the leader"},
     {.name = "accuse", .refused_because = "its replicas do not complain about their leader"},
-    {.name = "slowest", .refused_because = "nobody would replace its leader, however slow, as with 'slow'"},
+    {.name = "slowest", .refused_because = "its followers tolerate any delay, so 'slow' does the same"},
 };
 
 std::unique_ptr<EngineFactory> make_raft_factory(const sim::ClusterOptions& options, const EngineContext& context) {

@@ -25,6 +25,11 @@ void Pacemaker::tick(std::uint64_t passed_ticks) {
   requests_.relay_all_of(clients);
 }
 
+void Pacemaker::begin_round() {
+  const Slot* const next = log_.find(decisions_.delivered().next());
+  latency_.advance(clock_.timing().now_us, next != nullptr && next->has_body());
+}
+
 void Pacemaker::time_request(const RequestKey& request) {
   if (!view_.is_changing() && !view_.is_primary()) latency_.time(request);
 }
@@ -58,7 +63,7 @@ bool Pacemaker::is_new_view_late() const {
 void Pacemaker::close_view(ViewChangeReason reason) {
   const bool was_short = tenure_.working_ticks < leading_ticks() * 3 / 4;
   if (!view_.is_changing() && (was_short || latency_.was_tenure_slow())) budget_.mark(view_.number());
-  latency_.close_tenure(view_.primary());
+  latency_.close_tenure(view_.primary(), was_short);
 
   timers_.close_view(is_new_view_late() || timers_.has_expired());
   tenure_ = {};

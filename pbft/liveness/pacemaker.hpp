@@ -48,7 +48,7 @@ class Pacemaker {
   // `passed_ticks` is what Clock::tick() has returned.
   void tick(std::uint64_t passed_ticks);
   // Call at the start of each round, when the clock has its new Timing.
-  void begin_round() { latency_.advance(clock_.timing().now_us); }
+  void begin_round();
   // Call when a client itself tells this replica of a request that has not executed, and that the primary should have.
   void time_request(const RequestKey& request);
   void note_execution(const BatchPtr& batch, const Execution& execution);
@@ -76,9 +76,6 @@ class Pacemaker {
   ViewChangeReason last_reason() const { return last_reason_; }
   // Whether a view change is disrupting service. A planned hand-over does not count, unless it takes long.
   bool is_interrupted() const;
-  ResourceUsage resource_usage() const {
-    return {"timed requests", latency_.timed_requests(), LatencyMonitor::kMaxTimed};
-  }
 
  private:
   ViewChangeReason own_reason_to_leave() const;

@@ -148,7 +148,8 @@ void Retransmitter::donate(const Status& m) {
   const bool has_slots =
       m.decided >= config_.base && m.decided < executed && m.decided.next() >= archive_.first_served();
   if (has_slots) {
-    outbox_.ready().serve.push_back({m.sender(), m.decided.next(), executed, window, true});
+    outbox_.ready().serve.push_back(
+        {.to = m.sender(), .first = m.decided.next(), .last = executed, .window = window, .is_charged = true});
     quota_.charge(m.sender(), std::size_t{2} * window);  // a slot is checked and decoded before it is sent
   }
 

@@ -15,6 +15,7 @@ class CongestionWindow {
  public:
   using Clock = std::chrono::steady_clock;
   static constexpr std::size_t kMaxRequests = 128;
+  static constexpr std::size_t kFirstLimit = std::size_t{4} * kMaxCommandsPerRequest;
 
   // What the window must know of a request when it ends.
   struct Sent {
@@ -61,7 +62,6 @@ class CongestionWindow {
  private:
   static constexpr Clock::duration kTarget = std::chrono::milliseconds(400);  // of queueing delay, on a fast network
   static constexpr double kSlowStartHeadroom = 0.875;  // the delay is below an eighth of the target
-  static constexpr std::size_t kFirstLimit = std::size_t{4} * kMaxCommandsPerRequest;
 
   // If latency stays high even with the smallest window, the group is slower or further away, so raise the base. Load
   // from other clients looks the same, so the base is bounded: otherwise clients would drive each other's base up.

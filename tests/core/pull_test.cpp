@@ -131,8 +131,18 @@ BOOST_AUTO_TEST_CASE(a_donor_gives_new_slots_at_the_full_rate_and_old_ones_slowl
     const std::size_t given = given_in_ten_seconds([&](DonorQuota& quota, ReplicaId peer, std::size_t bytes) {
       quota.note_slot(peer, SequenceNumber(1 + (repeats ? ++slot % 10 : ++slot)), bytes);
     });
-    if (repeats) BOOST_TEST(given < kFull / 10);
+    if (repeats) BOOST_TEST(given < kFull / 8);
     else BOOST_TEST(given == kFull);
+  }
+}
+
+BOOST_AUTO_TEST_CASE(a_new_owner_of_an_id_begins_anew_at_the_full_rate) {
+  const ReplicaId peer(1);
+  DonorQuota quota;
+  for (int owner = 0; owner < 2; ++owner) {
+    for (std::uint64_t slot = 1; slot <= 100; ++slot) quota.note_slot(peer, SequenceNumber(slot), 100'000);
+    BOOST_TEST(quota.allows(peer));
+    for (int tick = 0; tick < 1000; ++tick) quota.tick();
   }
 }
 

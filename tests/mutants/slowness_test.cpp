@@ -14,8 +14,8 @@ BOOST_AUTO_TEST_CASE(slowness_ignored) {
 }
 
 BOOST_AUTO_TEST_CASE(complaints_unlimited) {
-  const Throughput framed = measure_throughput({.clients = ClientAttack::frame_all_primaries, .rotations = 1});
-  if (framed.views_per_s > 0.1) BOOST_ERROR("violated: liveness: lying clients keep the views turning");
+  const Throughput blamed = measure_throughput({.clients = ClientAttack::blame_all_primaries, .rotations = 1});
+  if (blamed.views_per_s > 0.1) BOOST_ERROR("violated: liveness: lying clients keep the views turning");
 }
 
 BOOST_AUTO_TEST_SUITE_END()

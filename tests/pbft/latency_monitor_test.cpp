@@ -16,15 +16,16 @@ struct Load {
   std::uint32_t clients;
   std::uint64_t latency_ms;
   std::uint32_t first_client = 1;
+  bool is_voting = true;  // the backup holds the proposal all that time
 };
 constexpr Load kCalm{4, 4};
 
 struct Backup {
   Backup() { pass(1); }
 
-  void pass(std::uint64_t ms) {
+  void pass(std::uint64_t ms, bool is_voting = false) {
     for (; ms > 0 && !slow_at_ms; --ms) {
-      monitor.advance(1000 * ++now_ms);
+      monitor.advance(1000 * ++now_ms, is_voting);
       if (monitor.is_primary_slow()) slow_at_ms = now_ms;
     }
   }
@@ -35,7 +36,7 @@ struct Backup {
           std::make_shared<const Request>(Request{ClientId(client), RequestNumber(++number), {}, {}, {}}));
       monitor.time({ClientId(client), RequestNumber(number)});
     }
-    monitor.advance(1000 * now_ms);
+    monitor.advance(1000 * now_ms, load.is_voting);
     return requests;
   }
   void execute(std::vector<RequestPtr> requests, bool are_fresh = true) {
@@ -50,13 +51,13 @@ struct Backup {
     const std::uint64_t began = now_ms;
     while (now_ms < began + ms && !slow_at_ms) {
       std::vector<RequestPtr> requests = ask(load);
-      pass(load.latency_ms);
+      pass(load.latency_ms, load.is_voting);
       execute(std::move(requests));
     }
     return slow_at_ms.transform([&](std::uint64_t at) { return at - began; });
   }
   void next_view() {
-    monitor.close_tenure(config.primary_of(ViewNumber(view++)));
+    monitor.close_tenure(config.primary_of(ViewNumber(view++)), slow_at_ms.has_value());
     slow_at_ms.reset();
   }
 
@@ -70,7 +71,7 @@ struct Backup {
 
 BOOST_AUTO_TEST_SUITE(latency_monitor)
 
-BOOST_AUTO_TEST_CASE(a_primary_is_slow_only_if_both_latency_and_throughput_are_worse) {
+BOOST_AUTO_TEST_CASE(a_primary_is_slow_if_the_load_does_not_explain_its_latency) {
   struct Row {
     const char* what;
     Load before, after;
@@ -82,6 +83,8 @@ BOOST_AUTO_TEST_CASE(a_primary_is_slow_only_if_both_latency_and_throughput_are_w
       {"twice as slow", kCalm, {4, 8}, 1800},
       {"within the tolerance", kCalm, {4, 5}, {}},
       {"a rush", kCalm, {100, 80}, {}},
+      {"a deeper queue at the same rate", {100, 20}, {1000, 200}, {}},
+      {"a primary that idles, at the same rate", {100, 20}, {1000, 200, 1, false}, 800},
       {"the end of a rush", {100, 80}, kCalm, {}},
       {"a slow primary in a rush", {100, 20}, {100, 200}, 700},
       {"a group that has always been slow", {4, 1500}, {4, 1500}, {}},
@@ -95,6 +98,20 @@ BOOST_AUTO_TEST_CASE(a_primary_is_slow_only_if_both_latency_and_throughput_are_w
     BOOST_TEST(found.has_value() == row.found_within_ms.has_value(), row.what);
     BOOST_TEST(found.value_or(0) <= row.found_within_ms.value_or(0), row.what << ": " << found.value_or(0));
   }
+}
+
+// The slots follow each other as usual, but each has been held back.
+BOOST_FIXTURE_TEST_CASE(a_delay_is_found_although_the_clients_keep_their_rate, Backup) {
+  serve(kCalm, 2000);
+  std::deque<std::vector<RequestPtr>> held;
+  for (int slot = 0; slot < 250; ++slot) {
+    held.push_back(ask(kCalm));
+    pass(kCalm.latency_ms, true);
+    if (held.size() < 10) continue;
+    execute(held.front());
+    held.pop_front();
+  }
+  BOOST_TEST(slow_at_ms.has_value());
 }
 
 BOOST_FIXTURE_TEST_CASE(a_successor_that_never_proposes_is_judged_by_its_predecessors, Backup) {
@@ -153,17 +170,19 @@ BOOST_FIXTURE_TEST_CASE(a_request_that_can_no_longer_execute_is_not_awaited, Bac
   BOOST_TEST(!monitor.is_primary_slow());
 }
 
-BOOST_FIXTURE_TEST_CASE(requests_that_never_come_take_bounded_memory_for_a_bounded_time, Backup) {
-  for (int i = 0; i < 100; ++i) ask({1000, 0});
-  BOOST_TEST(monitor.timed_requests() == LatencyMonitor::kMaxTimed);
-  pass(config.view_change_timeout_ticks * config.tick_us / 1000);
-  BOOST_TEST(monitor.timed_requests() == 0u);
+BOOST_FIXTURE_TEST_CASE(a_request_that_never_comes_is_forgotten_with_its_debt, Backup) {
+  serve(kCalm, 2000);
+  ask({1, 0});
+  for (int ms = 0; ms < 3000; ++ms) monitor.advance(1000 * ++now_ms, false);
+  BOOST_TEST(!monitor.is_primary_slow());
+  BOOST_TEST(monitor.was_tenure_slow());
 }
 
 BOOST_FIXTURE_TEST_CASE(a_tenure_that_starves_a_client_behind_the_work_of_others_is_remembered, Backup) {
   serve(kCalm, 18'000);
   next_view();
   for (int round = 0; round < 180; ++round) {
+    for (int claim = 0; claim < 1000; ++claim) monitor.time({ClientId(9), RequestNumber(++number)});  // never sent
     const std::vector<RequestPtr> held = ask(kCalm);
     serve({.clients = 8, .latency_ms = 4, .first_client = 9}, 100);
     execute(held);
@@ -173,6 +192,17 @@ BOOST_FIXTURE_TEST_CASE(a_tenure_that_starves_a_client_behind_the_work_of_others
 
   next_view();
   serve({1, 4}, 18'000);  // fewer calls are no starvation
+  BOOST_TEST(!monitor.was_tenure_slow());
+}
+
+BOOST_FIXTURE_TEST_CASE(a_liar_that_favours_one_client_does_not_make_its_successor_look_slow, Backup) {
+  constexpr Load kCrowd{64, 20};
+  serve(kCrowd, 18'000);
+  next_view();
+  ask({.clients = 63, .latency_ms = 0, .first_client = 2});
+  BOOST_TEST(serve({1, 4}, 18'000).has_value());
+  next_view();
+  serve(kCrowd, 18'000);
   BOOST_TEST(!monitor.was_tenure_slow());
 }
 

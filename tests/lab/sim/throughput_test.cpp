@@ -35,11 +35,11 @@ BOOST_AUTO_TEST_CASE(no_simple_strategy_of_a_primary_leaves_less_than_nine_tenth
 }
 
 BOOST_AUTO_TEST_CASE(lying_clients_alone_leave_nine_tenths) {
-  BOOST_TEST(kept({.clients = ClientAttack::frame_all_primaries, .rotations = 4}) >= 0.9);
+  BOOST_TEST(kept({.clients = ClientAttack::blame_all_primaries, .rotations = 4}) >= 0.9);
 }
 
 BOOST_AUTO_TEST_CASE(liars_with_lying_clients_do_no_more_harm_than_without_the_rule) {
-  for (const ClientAttack clients : {ClientAttack::frame_correct_primaries, ClientAttack::frame_all_primaries,
+  for (const ClientAttack clients : {ClientAttack::blame_correct_primaries, ClientAttack::blame_all_primaries,
                                      ClientAttack::flood_byzantine_primaries}) {
     const ThroughputTrial trial{.strategy = "slowest:moves=60221", .clients = clients, .rotations = 6};
     BOOST_TEST(kept(trial) >= kept_without_the_rule(trial) - 0.03);  // the first rotations have an advance
