@@ -15,11 +15,19 @@ const Operator& GroupChanges::start(Change change, std::optional<Proposal> propo
 void GroupChanges::tick() {
   for (Operator& each : operators_) each.act();
 
-  // The one case in which a member needs its operator: all the hosts that it knows have left the group.
+  // The one case in which a member needs its operator: each host that it knows has left the group, or has missed the
+  // change too and is no member any more.
+  const auto is_outdated = [&](const Host& host) {
+    return host.is_up() && host.reconfigurator().chain().latest().name != history_.latest().name;
+  };
+  const auto cannot_tell = [&](const auto& member) {
+    const Host& known = hosts_[member.first.value];
+    return known.is_free() || (is_outdated(known) && !history_.latest().configuration.replicas.contains(member.first));
+  };
   for (Host& host : hosts_) {
-    if (!host.is_up() || host.reconfigurator().chain().latest().name == history_.latest().name) continue;
-    const auto has_left = [&](const auto& member) { return hosts_[member.first.value].is_free(); };
-    if (std::ranges::all_of(host.reconfigurator().chain().latest().configuration.replicas, has_left))
+    const bool is_member = history_.latest().configuration.replicas.contains(host.id());
+    if (is_outdated(host) && is_member &&
+        std::ranges::all_of(host.reconfigurator().chain().latest().configuration.replicas, cannot_tell))
       host.restart_with(history_);
   }
 }
