@@ -49,7 +49,8 @@ std::unique_ptr<EngineFactory> make_factory(const EngineContext& context) {
   config.view_change_timeout_ticks = p.ticks(p.view_change_timeout_ms);
   config.view_change_timeout_cap_ticks = p.ticks(p.view_change_timeout_cap_ms);
   config.primary_term_ticks = p.ticks(p.primary_term_ms);
-  config.status_interval_ticks = p.ticks(100);
+  // Each status goes to all peers. So a large group sends them less often, and no replica gets over 100 in a second.
+  config.status_interval_ticks = p.ticks(std::max<std::uint32_t>(100, 10 * config.quorums.n));
   config.idle_status_interval_ticks = p.ticks(1000);
   return std::make_unique<PbftFactory>(std::move(config), context.signer);
 }
