@@ -111,6 +111,12 @@ void Node::enqueue(const FromReplica& from, ByteView frame) {
   const bool expects_votes = votes() || parts_.reconfigurator.learner()->subscribes();
   if (!expects_votes && !is_chain_frame(frame) && !is_transfer_frame(frame))
     return admission_queue_.drain(peer, {frame.size()}, now);
+
+  // A request for state is slow to decode. But while this replica is behind, the frame may be an answer that it needs.
+  if (replica_.is_overdrawn(from.replica) && !admission_queue_.is_behind && is_transfer_frame(frame)) {
+    replica_.count_rejected(RejectReason::throttled);
+    return admission_queue_.drain(peer, {frame.size()}, now);
+  }
   admission_queue_.push(peer, {Bytes(frame.begin(), frame.end()), {}}, frame.size(), now);
 }
 

@@ -86,6 +86,8 @@ class Replica final : private EffectHandler {
   // Answers from the session table, passes the request to the engine, or redirects the client.
   // Returns whether the engine took it.
   bool request(Verified<RequestPtr> request);
+  // See DonorQuota::is_overdrawn().
+  bool is_overdrawn(ReplicaId peer) const { return quota_.is_overdrawn(peer); }
   // These pass on what a client's request authenticator says; see the methods of the same names in Engine.
   void expect_request(const RequestKey& request, ReplicaId receiver);
   void add_request_auth(ClientId client, KeyVersion key, const RequestAuth& request_auth);

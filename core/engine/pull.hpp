@@ -73,6 +73,8 @@ class DonorQuota {
   void tick();
   bool allows(ReplicaId peer) const { return !debts_.contains(peer) || debts_.at(peer) < kBytesPerTick; }
   void charge(ReplicaId peer, std::size_t bytes);
+  // Whether the peer owes more than one answer can cost without a surcharge. Its requests are then not worth reading.
+  bool is_overdrawn(ReplicaId peer) const { return debts_.contains(peer) && debts_.at(peer) > kOverdrawnBytes; }
 
   // These add the price of repeats to what charge() takes. Call note_slot() for each archived slot that is sent.
   void note_slot(ReplicaId peer, SequenceNumber slot, std::size_t bytes);
@@ -81,6 +83,8 @@ class DonorQuota {
   void add_repeat_surcharge(ReplicaId peer, std::size_t bytes) { charge(peer, (kRepeatPrice - 1) * bytes); }
 
  private:
+  static constexpr std::size_t kOverdrawnBytes = std::size_t{4} * kMaxWindowBytes;
+
   // Both counts decay at the rate at which repeats are served.
   struct Given {
     SequenceNumber last_slot;  // the highest, since the peer last began anew

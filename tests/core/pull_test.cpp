@@ -136,6 +136,15 @@ BOOST_AUTO_TEST_CASE(a_donor_gives_new_slots_at_the_full_rate_and_old_ones_slowl
   }
 }
 
+BOOST_AUTO_TEST_CASE(only_a_surcharge_overdraws_a_peer) {
+  const ReplicaId peer(1);
+  DonorQuota quota;
+  quota.charge(peer, DonorQuota::kBytesPerTick + 3 * kMaxWindowBytes);  // the most that one answer reads and sends
+  BOOST_TEST(!quota.is_overdrawn(peer));
+  quota.add_repeat_surcharge(peer, kMaxWindowBytes);
+  BOOST_TEST(quota.is_overdrawn(peer));
+}
+
 BOOST_AUTO_TEST_CASE(a_new_owner_of_an_id_begins_anew_at_the_full_rate) {
   const ReplicaId peer(1);
   DonorQuota quota;
