@@ -34,6 +34,12 @@ BOOST_AUTO_TEST_CASE(no_simple_strategy_of_a_primary_leaves_less_than_nine_tenth
     BOOST_TEST(kept({.strategy = strategy}) >= 0.9, strategy);
 }
 
+BOOST_AUTO_TEST_CASE(the_best_attack_found_does_more_harm_than_those) {
+  const double share = kept({.strategy = "slowest"});
+  BOOST_TEST(share < 0.9);
+  BOOST_TEST(share > 0.75);
+}
+
 BOOST_AUTO_TEST_CASE(lying_clients_alone_leave_nine_tenths) {
   BOOST_TEST(kept({.clients = ClientAttack::blame_all_primaries, .rotations = 4}) >= 0.9);
 }
