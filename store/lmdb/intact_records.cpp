@@ -37,20 +37,20 @@ void keep_one_meta_page(std::span<std::uint8_t> mapped, std::size_t kept) {
 
 // Visits the leaf nodes from the last key to the first, and skips damaged pages.
 void visit_intact_nodes(const lmdb::PageFile& file, const lmdb::Meta& meta, const lmdb::Tree& tree,
-                        const std::function<void(const lmdb::Node&)>& visit) {
+                        const std::function<void(const lmdb::PageNode&)>& visit) {
   std::set<std::uint64_t> seen;
   for (std::vector<std::uint64_t> waiting{tree.root}; !waiting.empty();) {
     const auto page = file.page(meta, waiting.back());
     waiting.pop_back();
     if (!page || !seen.insert(page->number).second) continue;
     if (page->is_leaf) std::ranges::for_each(std::views::reverse(page->nodes), visit);
-    else std::ranges::transform(page->nodes, std::back_inserter(waiting), &lmdb::Node::child);
+    else std::ranges::transform(page->nodes, std::back_inserter(waiting), &lmdb::PageNode::child);
   }
 }
 
 std::vector<Record> intact_records_of(const lmdb::PageFile& file, const lmdb::Meta& meta) {
   std::map<Table, lmdb::Tree> trees;
-  visit_intact_nodes(file, meta, meta.main, [&](const lmdb::Node& node) {
+  visit_intact_nodes(file, meta, meta.main, [&](const lmdb::PageNode& node) {
     Reader in(node.data);
     if (const std::optional<Table> table = table_of(as_text(node.key))) trees[*table] = lmdb::read_tree(in);
   });
@@ -59,7 +59,7 @@ std::vector<Record> intact_records_of(const lmdb::PageFile& file, const lmdb::Me
   for (const auto& named : trees) {
     const Table table = named.first;
     std::size_t bytes = 0;
-    visit_intact_nodes(file, meta, named.second, [&](const lmdb::Node& node) {
+    visit_intact_nodes(file, meta, named.second, [&](const lmdb::PageNode& node) {
       if (table == Table::archive && bytes > kMaxIntactArchiveBytes) return;
       const auto value = file.value(meta, node);
       if (!value || !unseal_value(table, node.key, *value)) return;

@@ -25,8 +25,9 @@ class TreeWalker {
   }
 
   std::optional<Damage> run() {
-    if (auto fault = walk(meta_.main, "main", kFlat, [&](const Node& node) { return named_tree(node); })) return fault;
-    if (auto fault = walk(meta_.free, "the free list", kNumbers, [&](const Node& node) { return freed(node); })) {
+    if (auto fault = walk(meta_.main, "main", kFlat, [&](const PageNode& node) { return named_tree(node); }))
+      return fault;
+    if (auto fault = walk(meta_.free, "the free list", kNumbers, [&](const PageNode& node) { return freed(node); })) {
       return fault;
     }
     const auto lost = std::ranges::find(used_, false);
@@ -44,7 +45,7 @@ class TreeWalker {
 
  private:
   enum Keys { kFlat, kNumbers };  // ordered as bytes, or as numbers of 8 bytes
-  using Visit = std::function<std::optional<Damage>(const Node&)>;
+  using Visit = std::function<std::optional<Damage>(const PageNode&)>;
   struct Counted {
     std::uint64_t branches = 0, leaves = 0, overflow = 0, entries = 0;
   };
@@ -97,7 +98,7 @@ class TreeWalker {
     if (auto fault = misordered(*page, keys, bounds)) return fault;
     ++(page->is_leaf ? counted.leaves : counted.branches);
     for (std::size_t i = 0; i < page->nodes.size(); ++i) {
-      const Node& node = page->nodes[i];
+      const PageNode& node = page->nodes[i];
       std::optional<Damage> fault;
       if (page->is_leaf) {
         ++counted.entries;
@@ -115,7 +116,7 @@ class TreeWalker {
   }
 
   std::optional<Damage> misordered(const Page& page, Keys keys, const Bounds& bounds) const {
-    const Node* before = nullptr;
+    const PageNode* before = nullptr;
     for (std::size_t i = page.is_leaf ? 0 : 1; i < page.nodes.size(); ++i) {
       const ByteView key = page.nodes[i].key;
       if (keys == kNumbers && key.size() != sizeof(std::uint64_t)) return fault_at(page.number, "a key has a bad size");
@@ -128,7 +129,7 @@ class TreeWalker {
     return std::nullopt;
   }
 
-  std::optional<Damage> count_overflow(const Node& node, Counted& counted) {
+  std::optional<Damage> count_overflow(const PageNode& node, Counted& counted) {
     std::uint64_t pages = 0;
     const auto value = file_.value(meta_, node, &pages);
     if (!value) return value.error();
@@ -136,15 +137,15 @@ class TreeWalker {
     return pages == 0 ? std::nullopt : use(Reader(node.data).u64(), pages);
   }
 
-  std::optional<Damage> named_tree(const Node& node) {
+  std::optional<Damage> named_tree(const PageNode& node) {
     const std::string name(as_text(node.key));
     const std::optional<Table> table = table_of(name);
-    if (node.flags != Node::kIsTree || node.data.size() != Tree::kSize || !table) {
+    if (node.flags != PageNode::kIsTree || node.data.size() != Tree::kSize || !table) {
       return fmt::format("the file has a table '{}', which this program does not use", to_hex(node.key));
     }
     Reader in(node.data);
-    return walk(read_tree(in), name, kFlat, [&](const Node& record) -> std::optional<Damage> {
-      if ((record.flags & Node::kIsTree) != 0) return fmt::format("a record of {} is a tree", name);
+    return walk(read_tree(in), name, kFlat, [&](const PageNode& record) -> std::optional<Damage> {
+      if ((record.flags & PageNode::kIsTree) != 0) return fmt::format("a record of {} is a tree", name);
       const auto value = file_.value(meta_, record);
       if (!value) return value.error();
       if (!log_.contains(ByTableAndKey::Key(*table, as_text(record.key)))) content_.add(*table, record.key, *value);
@@ -152,12 +153,12 @@ class TreeWalker {
     });
   }
 
-  std::optional<Damage> freed(const Node& node) {
+  std::optional<Damage> freed(const PageNode& node) {
     const auto list = file_.value(meta_, node);
     if (!list) return list.error();
     Reader in(*list);
     const std::uint64_t transaction = Reader(node.key).u64(), count = in.u64();
-    if (node.flags > Node::kInOverflow || transaction > meta_.transaction || in.failed() ||
+    if (node.flags > PageNode::kInOverflow || transaction > meta_.transaction || in.failed() ||
         in.remaining() % sizeof(std::uint64_t) != 0 || count > in.remaining() / sizeof(std::uint64_t)) {
       return fmt::format("the free list's record of transaction {} is malformed", transaction);
     }
@@ -187,7 +188,7 @@ std::expected<std::optional<ByteView>, Damage> meta_value(const PageFile& file, 
   if (!*table) return std::nullopt;
   Reader in((*table)->data);
   const Tree tree = read_tree(in);
-  if ((*table)->flags != Node::kIsTree || !in.finished()) return std::unexpected("table meta has no tree");
+  if ((*table)->flags != PageNode::kIsTree || !in.finished()) return std::unexpected("table meta has no tree");
   const auto record = file.find(meta, tree, key);
   if (!record) return std::unexpected(record.error());
   if (!*record) return std::nullopt;

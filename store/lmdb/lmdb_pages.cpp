@@ -144,18 +144,18 @@ std::expected<Page, Damage> PageFile::page(const Meta& meta, std::uint64_t numbe
       return wrong("a node lies outside it");
     Reader in(bytes->subspan(at));
     const std::uint16_t lo = in.u16(), hi = in.u16(), flags = in.u16(), key_bytes = in.u16();
-    Node node{flags, in.raw(key_bytes), {}, 0, 0};
+    PageNode node{flags, in.raw(key_bytes), {}, 0, 0};
     std::size_t size = kNodeHeaderBytes + key_bytes;
     if (page.is_leaf) {
       node.data_bytes = lo | std::uint32_t{hi} << 16;
-      node.data = in.raw((flags & Node::kInOverflow) != 0 ? sizeof(std::uint64_t) : node.data_bytes);
+      node.data = in.raw((flags & PageNode::kInOverflow) != 0 ? sizeof(std::uint64_t) : node.data_bytes);
       size += node.data.size();
     } else {
       node.child = lo | std::uint64_t{hi} << 16 | std::uint64_t{flags} << 32;
     }
     if (in.failed()) return wrong("a node ends outside it");
     if (key_bytes > kMaxKeyBytes || (key_bytes == 0 && (page.is_leaf || i != 0))) return wrong("a key has a bad size");
-    if (page.is_leaf && flags > Node::kIsTree) return wrong("a node is of an unknown kind");
+    if (page.is_leaf && flags > PageNode::kIsTree) return wrong("a node is of an unknown kind");
     size_at[at / 2] = static_cast<std::uint16_t>(even(size));
     page.nodes.push_back(node);
   }
@@ -163,9 +163,9 @@ std::expected<Page, Damage> PageFile::page(const Meta& meta, std::uint64_t numbe
   return page;
 }
 
-std::expected<ByteView, Damage> PageFile::value(const Meta& meta, const Node& node, std::uint64_t* pages) const {
+std::expected<ByteView, Damage> PageFile::value(const Meta& meta, const PageNode& node, std::uint64_t* pages) const {
   if (pages != nullptr) *pages = 0;
-  if ((node.flags & Node::kInOverflow) == 0) return node.data;
+  if ((node.flags & PageNode::kInOverflow) == 0) return node.data;
   const std::uint64_t first = Reader(node.data).u64();
   const auto start = bytes_of(meta, first, 1);
   if (!start) return std::unexpected(start.error());
@@ -182,22 +182,23 @@ std::expected<ByteView, Damage> PageFile::value(const Meta& meta, const Node& no
   return all->subspan(kHeaderBytes, node.data_bytes);
 }
 
-std::expected<std::optional<Node>, Damage> PageFile::find(const Meta& meta, const Tree& tree, ByteView key) const {
+std::expected<std::optional<PageNode>, Damage> PageFile::find(const Meta& meta, const Tree& tree, ByteView key) const {
   std::uint64_t number = tree.root;
-  if (number == kNoPage) return std::optional<Node>{};
+  if (number == kNoPage) return std::optional<PageNode>{};
   for (std::size_t depth = 0; depth < kMaxDepth; ++depth) {
     const auto at = page(meta, number);
     if (!at) return std::unexpected(at.error());
     if (at->nodes.empty()) return std::unexpected(fault_at(number, "it is empty"));
     const auto first = at->is_leaf ? at->nodes.begin() : std::next(at->nodes.begin());
-    const auto after = std::partition_point(
-        first, at->nodes.end(), [&](const Node& node) { return !std::ranges::lexicographical_compare(key, node.key); });
+    const auto after = std::partition_point(first, at->nodes.end(), [&](const PageNode& node) {
+      return !std::ranges::lexicographical_compare(key, node.key);
+    });
     if (!at->is_leaf) {
       number = std::prev(after)->child;
       continue;
     }
-    if (after == at->nodes.begin() || !std::ranges::equal(std::prev(after)->key, key)) return std::optional<Node>{};
-    return std::optional<Node>(*std::prev(after));
+    if (after == at->nodes.begin() || !std::ranges::equal(std::prev(after)->key, key)) return std::optional<PageNode>{};
+    return std::optional<PageNode>(*std::prev(after));
   }
   return std::unexpected(fault_at(number, "its tree is too deep"));
 }

@@ -5,8 +5,8 @@
 // Page: number u64, pad u16, flags u16; then lower u16 and upper u16 (branch, leaf), or the page count u32 (overflow);
 // 16 bytes in total. A branch or leaf continues with the offsets (u16) of its nodes, up to `lower`. The nodes fill
 // [upper, page size) without a gap, and each has an even size.
-// Node: lo u16, hi u16, flags u16, key size u16, key, data. In a leaf, lo and hi give the size of the data. The flags
-// say whether the value is a table's root, or is in overflow pages (then the data is the first page number). In a
+// PageNode: lo u16, hi u16, flags u16, key size u16, key, data. In a leaf, lo and hi give the size of the data. The
+// flags say whether the value is a table's root, or is in overflow pages (then the data is the first page number). In a
 // branch, lo, hi and flags give the child's page number, and the first key is unused.
 // Pages 0 and 1 are the meta pages: transaction n writes page n modulo 2. A free-list record holds the transaction that
 // freed the pages, their count, and their numbers (u64, descending).
@@ -39,7 +39,7 @@ struct Meta {
   std::uint64_t transaction = 0;
 };
 
-struct Node {
+struct PageNode {
   std::uint16_t flags;  // only in a leaf
   ByteView key;
   ByteView data;             // only in a leaf; points into the page
@@ -53,7 +53,7 @@ struct Node {
 struct Page {
   std::uint64_t number;
   bool is_leaf;
-  std::vector<Node> nodes;
+  std::vector<PageNode> nodes;
 };
 
 // What is wrong, in one line.
@@ -71,9 +71,9 @@ class PageFile {
 
   std::expected<Page, Damage> page(const Meta& meta, std::uint64_t number) const;
   // Returns the value of a leaf node. `pages` receives the number of its overflow pages, which may be 0.
-  std::expected<ByteView, Damage> value(const Meta& meta, const Node& node, std::uint64_t* pages = nullptr) const;
+  std::expected<ByteView, Damage> value(const Meta& meta, const PageNode& node, std::uint64_t* pages = nullptr) const;
   // Looks up a key in a tree that is ordered by bytes. Returns nothing if it is absent. Other keys are not checked.
-  std::expected<std::optional<Node>, Damage> find(const Meta& meta, const Tree& tree, ByteView key) const;
+  std::expected<std::optional<PageNode>, Damage> find(const Meta& meta, const Tree& tree, ByteView key) const;
 
  private:
   explicit PageFile(ByteView file) : file_(file) {}

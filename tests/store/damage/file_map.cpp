@@ -45,7 +45,7 @@ class Mapping {
     mark(at, at + meta.page_bytes, Area::gap);
     mark(at, at + 16, Area::page_header);
     mark(at + 16, at + 16 + 2 * page.nodes.size(), Area::node_offsets);
-    for (const Node& node : page.nodes) {
+    for (const PageNode& node : page.nodes) {
       const auto key = static_cast<std::size_t>(node.key.data() - bytes_.data());
       mark(key - 8, key, Area::node_header);
       mark(node.key, Area::key);
@@ -54,11 +54,11 @@ class Mapping {
         continue;
       }
       mark(node.data, Area::value);
-      if ((node.flags & Node::kIsTree) != 0) {
+      if ((node.flags & PageNode::kIsTree) != 0) {
         Reader in(node.data);
         tree(read_tree(in).root);
       }
-      if ((node.flags & Node::kInOverflow) == 0) continue;
+      if ((node.flags & PageNode::kInOverflow) == 0) continue;
       std::uint64_t pages = 0;
       const ByteView value = file_.value(meta, node, &pages).value();
       const std::size_t first = Reader(node.data).u64() * meta.page_bytes;
