@@ -23,8 +23,7 @@ class TimingEstimator {
   void take(ReplicaId from, const Echo& echo, Clock::time_point now);
   Clock::duration echo_period(Clock::duration tick_length) const;  // the time between two echoes to one peer
   std::uint64_t round_trip_us() const { return round_trip_; }
-  // Whether this replica has been over 25 ms from a quorum for 5 s, while a quorum of peers need under a quarter of
-  // that.
+  // Whether, for 5 s, its round trip has been over 25 ms, and four times the delays of a quorum of peers.
   bool has_slow_links() const { return slow_echoes_ >= kSlowEchoes; }
 
  private:

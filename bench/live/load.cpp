@@ -42,6 +42,18 @@ void BenchLoad::await_first_answers() {
     throw ExperimentFailed("the group did not answer in time; see: " + command_for(cluster_.dir, "status"));
 }
 
+// Returns the shortest of a few calls, because a busy machine may delay one.
+BenchLoad::Clock::duration BenchLoad::measure_latency() {
+  Clock::duration shortest = Clock::duration::max();
+  for (int attempt = 0; attempt < 3; ++attempt) {
+    const Clock::time_point asked = Clock::now();
+    call(*desks_.front().client, {booking::encode(booking::ShowEpoch{})}, [](const Client::Answer&) {});
+    drain();
+    shortest = std::min(shortest, Clock::now() - asked);
+  }
+  return shortest;
+}
+
 // A client has only so many calls in flight. At a long round trip, that would limit the rate, and look like saturation.
 // So each key gets more clients, until their first windows hold twice the calls that are in flight if the group keeps
 // up. Without bundling, the case fixes the number of clients.
@@ -130,10 +142,8 @@ void BenchLoad::step(Clock::time_point until) {
 
 void BenchLoad::open_first_voyage() {
   if (opened_ > 0) return;
-  const Clock::time_point asked = Clock::now();
   open_next_voyage();
   drain();
-  idle_latency_ = Clock::now() - asked;
   if (opened_ == 0) throw ExperimentFailed("the group did not open a voyage in time");
 }
 
@@ -142,6 +152,7 @@ BenchLoad::Clock::time_point BenchLoad::begin(std::uint32_t calls_in_flight, dou
   calls_wanted_ = calls_in_flight;
   open_loop_per_s_ = open_loop_per_s;
   if (open_loop_per_s > 0) {
+    if (idle_latency_ == Clock::duration::zero()) idle_latency_ = measure_latency();
     add_clients_for(open_loop_per_s);
     const Clock::time_point deadline = Clock::now() + options_.timeout;
     while (opened_ <= last_voyage_wanted() && Clock::now() < deadline) {
@@ -178,8 +189,7 @@ void BenchLoad::drain() {
   while (awaited_ > 0) step(Clock::time_point::max());
 }
 
-// Returns the last voyage that should be open now: half a voyage ahead, plus what an open loop sells in three
-// latencies.
+// Voyages open ahead of the bookings: by half a voyage, plus what an open loop sells in three latencies.
 std::uint64_t BenchLoad::last_voyage_wanted() const {
   const double while_opening = 3 * open_loop_per_s_ * std::chrono::duration<double>(idle_latency_).count();
   return options_.workload.voyage_of(next_command_ + options_.workload.suites / 2 + std::llround(while_opening));
@@ -206,11 +216,8 @@ void BenchLoad::note_opening(std::uint64_t voyage, bool is_retry, const Client::
   const bool shared_a_slot = result && result->reason == booking::Reason::too_much_at_once;
   if (is_open || (options_.may_get_lies && !shared_a_slot)) {
     openings_[voyage] = true;
-    while (openings_.contains(opened_) && openings_.at(opened_)) {
-      openings_.erase(opened_);
-      if (++opened_ > options_.max_voyages) close_voyage(opened_ - options_.max_voyages - 1);
-    }
-    return;
+    while (openings_.contains(opened_) && openings_.at(opened_)) openings_.erase(opened_++);
+    return close_old_voyages();
   }
 
   openings_.erase(voyage);
@@ -218,6 +225,12 @@ void BenchLoad::note_opening(std::uint64_t voyage, bool is_retry, const Client::
   if (!result || shared_a_slot) return;
   unclosed_.erase(voyage);  // somebody else opened it, so we must not close it
   failure_.emplace(fmt::format("the group refused to open a voyage: {}", name_of(result->reason)));
+}
+
+void BenchLoad::close_old_voyages() {
+  const std::uint64_t in_use =
+      options_.workload.voyage_of(in_flight_.empty() ? next_command_ : in_flight_.begin()->first);
+  while (opened_ - closed_ > options_.max_voyages && closed_ < in_use) close_voyage(closed_++);
 }
 
 void BenchLoad::close_voyage(std::uint64_t voyage) {

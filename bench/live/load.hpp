@@ -43,7 +43,7 @@ struct LoadOptions {
   std::uint32_t clients = kDefaultClients;    // the most keys that share the bookings
   std::chrono::milliseconds timeout{20'000};  // of each call
   std::chrono::milliseconds ramp_up{0};       // closed loop: the time to reach all calls in flight
-  std::uint64_t max_voyages = UINT64_MAX;     // beyond this many voyages, the load closes the oldest
+  std::uint64_t max_voyages = UINT64_MAX;     // beyond this many voyages, the load closes the oldest that are sold
 };
 
 // In a closed loop, each answer leads to a new call. In an open loop, calls are due at a fixed rate, whether or not
@@ -95,6 +95,7 @@ class BenchLoad {
 
   std::unique_ptr<Client> client_named(const std::string& name);
   void await_first_answers();
+  Clock::duration measure_latency();
   void add_clients_for(double commands_per_s);
   // Like Client::send(), but `handler` runs inside receive().
   void call(Client& client, std::vector<Bytes> commands, Handler handler);
@@ -103,6 +104,7 @@ class BenchLoad {
   std::uint64_t last_voyage_wanted() const;
   void open_next_voyage();
   void note_opening(std::uint64_t voyage, bool is_retry, const Client::Answer& answer);
+  void close_old_voyages();
   void close_voyage(std::uint64_t voyage);
   std::optional<Clock::time_point> next_due() const;
   void book(Clock::time_point due);
@@ -115,11 +117,12 @@ class BenchLoad {
   std::uint32_t calls_wanted_ = 0;
   double open_loop_per_s_ = 0;  // 0 in a closed loop
   Clock::time_point begun_;
-  Clock::duration idle_latency_{};  // of the call that opened the first voyage, in a group without this load
+  Clock::duration idle_latency_{};  // of a call without this load; zero until an open loop begins
   std::uint64_t calls_since_begin_ = 0, next_command_ = 0, expected_answers_ = 0;
   std::uint64_t awaited_ = 0;                             // unanswered calls of any kind
   std::map<std::uint64_t, Clock::time_point> in_flight_;  // when each booking call was due, by its first command
   std::uint64_t opened_ = 0;                              // the voyages below this number were opened
+  std::uint64_t closed_ = 0;                // those below this number were closed, because of `max_voyages`
   std::map<std::uint64_t, bool> openings_;  // the later voyages that were asked for, and whether they are open
   Clock::time_point last_opening_;
   std::set<std::uint64_t> unclosed_;  // the voyages that may be open

@@ -206,6 +206,13 @@ class RunningGroup(ClusterTest):
         endless.send_signal(signal.SIGINT)
         self.assertGreater(json.loads(cluster.finish(endless, expect=None).stdout)["accepted"], 0)
 
+    def test_an_open_loop_has_more_calls_in_flight_than_one_client_holds(self):
+        self.cluster.launch("--fault-injection")
+        self.cluster.run("links", "--delay-ms", 100)  # no call is answered within the 0.5 s of this load
+        loaded = self.cluster.ask("load", "--rate", 20000, "--seconds", 0.5)
+        self.assertGreater(loaded["accepted"], 4096)
+        self.assertFalse(loaded["refused"])
+
     @full_tier
     def test_bench_gives_up_on_a_group_that_falls_silent(self):
         cluster = self.cluster
