@@ -88,9 +88,9 @@ void LatencyMonitor::forget_requests() {
 
 // --- judging
 
-// Latency may grow as much as throughput does, so a rush causes no debt. In a saturated group, latency grows at the
-// usual throughput. But so it does under a slow primary whose clients call at a fixed rate. The difference is that a
-// saturated group has large slots, and spends much of its time voting on them.
+// Latency may grow as much as throughput does, so a rush causes no debt. It also grows at the usual throughput if
+// requests queue behind other slots. But so it does under a slow primary whose clients call at a fixed rate. The
+// difference is that a group with a queue spends much of its time voting, and that a long queue makes large slots.
 void LatencyMonitor::repay(const TimedSlot& slot) {
   const auto waiting_us = static_cast<double>(clock_us_ - std::exchange(last_slot_us_, clock_us_));
   const auto voting_us = static_cast<double>(std::exchange(voting_us_, 0));
@@ -103,8 +103,9 @@ void LatencyMonitor::repay(const TimedSlot& slot) {
   const auto compare_with = [&](const TenureStatistics& baseline) {
     const double at_usual_throughput = slot.work * baseline.waiting_us / baseline.work;
     const double at_usual_latency = std::max(waiting_us, at_usual_throughput) * baseline.latency_us() / slot.latency_us;
-    const double if_saturated = slot.is_large ? std::min(at_usual_throughput, 3 * voting_us) : 0;
-    repaid_us = std::min(repaid_us, baseline.tolerance() * std::max(at_usual_latency, if_saturated));
+    const bool may_have_queued = slot.is_large || slot.latency_us <= 3 * baseline.latency_us();
+    const double if_queued = may_have_queued ? std::min(at_usual_throughput, 3 * voting_us) : 0;
+    repaid_us = std::min(repaid_us, baseline.tolerance() * std::max(at_usual_latency, if_queued));
     usual_latency_us = std::min(usual_latency_us, baseline.latency_us());
   };
   compare_with(tenure_);

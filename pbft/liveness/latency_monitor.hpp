@@ -44,7 +44,7 @@ class LatencyMonitor {
   struct TimedSlot {
     double work = 0;        // in units of work_of()
     double latency_us = 0;  // of the oldest timed request
-    bool is_large = false;  // as the slots of a saturated group are
+    bool is_large = false;  // as slots are when many requests queue
   };
   // What one client got in one tenure.
   struct Service {

@@ -28,6 +28,12 @@ double kept_without_the_rule(const ThroughputTrial& trial) {
 
 BOOST_AUTO_TEST_SUITE(throughput)
 
+// The clients fall into step with each other and out of it again, which nearly doubles the latency that backups see.
+BOOST_AUTO_TEST_CASE(a_calm_group_changes_its_view_only_as_planned) {
+  constexpr double kShortestTenureS = 14.4;
+  BOOST_TEST(measure_throughput({.rotations = 4}).views_per_s < 1 / kShortestTenureS);
+}
+
 BOOST_AUTO_TEST_CASE(no_simple_strategy_of_a_primary_leaves_less_than_nine_tenths) {
   for (const char* strategy :
        {"slow", "slow:delay_ms=30", "slow:delay_ms=10", "censor", "leave-out", "favour", "relayed-only"})
