@@ -90,8 +90,8 @@ constexpr StrategyEntry kPbftStrategies[] = {
      .make = make_false_requester},
     {.name = "random", .summary = "drops, repeats or changes a third of its messages", .option = "seed=NUMBER",
      .make = make_random, .sender = make_random_sender},
-    {.name = "slowest", .summary = "leads as slowly as its backups tolerate; 'sim --slowness' finds its moves", .option = "moves=NUMBER",
-     .make = make_slowest, .overstays = true},
+    {.name = "slowest", .summary = "leads as slowly as its backups tolerate; 'sim --slowness' finds its moves",
+     .option = "moves=NUMBER", .make = make_slowest, .overstays = true},
 };
 // clang-format on
 
