@@ -15,19 +15,19 @@ const Operator& GroupChanges::start(Change change, std::optional<Proposal> propo
 void GroupChanges::tick() {
   for (Operator& each : operators_) each.act();
 
-  // The one case in which a member needs its operator: each host that it knows has left the group, or has missed the
-  // change too and is no member any more.
+  // The one case in which a member needs its operator: each other host that it knows has left the group, or has missed
+  // the change too and is no member any more.
   const auto is_outdated = [&](const Host& host) {
     return host.is_up() && host.reconfigurator().chain().latest().name != history_.latest().name;
   };
-  const auto cannot_tell = [&](const auto& member) {
-    const Host& known = hosts_[member.first.value];
-    return known.is_free() || (is_outdated(known) && !history_.latest().configuration.replicas.contains(member.first));
-  };
+  const auto is_member = [&](ReplicaId id) { return history_.latest().configuration.replicas.contains(id); };
   for (Host& host : hosts_) {
-    const bool is_member = history_.latest().configuration.replicas.contains(host.id());
-    if (is_outdated(host) && is_member &&
-        std::ranges::all_of(host.reconfigurator().chain().latest().configuration.replicas, cannot_tell))
+    if (!is_outdated(host) || !is_member(host.id())) continue;
+    const auto cannot_tell = [&](const auto& other) {
+      const Host& known = hosts_[other.first.value];
+      return &known == &host || known.is_free() || (is_outdated(known) && !is_member(other.first));
+    };
+    if (std::ranges::all_of(host.reconfigurator().chain().latest().configuration.replicas, cannot_tell))
       host.restart_with(history_);
   }
 }

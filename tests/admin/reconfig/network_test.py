@@ -35,6 +35,12 @@ def has_frame(output):
     return len(output) >= 8 and 0 < struct.unpack_from("<I", output)[0] <= len(output) - 8
 
 
+def is_listening(port):
+    """Whether a socket listens on this port of 127.0.0.1. It opens no connection."""
+    with open("/proc/net/tcp", encoding="ascii") as sockets:
+        return f"0100007F:{port:04X} 00000000:0000 0A" in sockets.read()
+
+
 class Network(ClusterTest):
     def members(self):
         return tomllib.loads((self.cluster.dir / "cluster.toml").read_text())["replica"]
@@ -136,6 +142,8 @@ class Network(ClusterTest):
             key = self.pem_of(f"replica-{member['id']}")
             for port in (member["client_port"], member["replica_port"]):
                 self.openssl("s_server", "-accept", f"127.0.0.1:{port}", "-cert", key).stdin.write(b"welcome\n")
+                # It serves one connection at a time. If it started late, a client's discovery could take that one.
+                wait_until(lambda port=port: is_listening(port), "openssl listens")
 
         for words in (("book", "show", "--booking", "b", "--timeout", 20), ("replica", "--id", 0)):
             said = self.cluster.run(*words, expect=2)
