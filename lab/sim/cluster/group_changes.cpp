@@ -15,14 +15,14 @@ const Operator& GroupChanges::start(Change change, std::optional<Proposal> propo
 void GroupChanges::tick() {
   for (Operator& each : operators_) each.act();
 
-  // The one case in which a member needs its operator: each other host that it knows has left the group, or has missed
+  // The one case in which a host needs its operator: each other host that it knows has left the group, or has missed
   // the change too and is no member any more.
   const auto is_outdated = [&](const Host& host) {
     return host.is_up() && host.reconfigurator().chain().latest().name != history_.latest().name;
   };
   const auto is_member = [&](ReplicaId id) { return history_.latest().configuration.replicas.contains(id); };
   for (Host& host : hosts_) {
-    if (!is_outdated(host) || !is_member(host.id())) continue;
+    if (!is_outdated(host)) continue;
     const auto cannot_tell = [&](const auto& other) {
       const Host& known = hosts_[other.first.value];
       return &known == &host || known.is_free() || (is_outdated(known) && !is_member(other.first));
