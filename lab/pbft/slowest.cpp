@@ -5,9 +5,8 @@
 
 #include <deque>
 #include <map>
-#include <variant>
 
-#include "lab/pbft/adversary.hpp"
+#include "lab/pbft/request_holder.hpp"
 
 namespace breakwater::adversary {
 
@@ -32,46 +31,34 @@ std::string SlowMoves::describe() const {
 
 namespace {
 
-class Slowest final : public PbftAdversary {
+class Slowest final : public RequestHolder {
  public:
   explicit Slowest(AdversaryParts& parts)
-      : PbftAdversary(parts),
+      : RequestHolder(parts),
         moves_(SlowMoves::from_digits(parts.strategy.own_option.value_or(SlowMoves::kBestFound))) {}
-
-  void submit(Verified<RequestPtr> request, bool is_read) override {
-    const RequestPtr input = *request;
-    if (is_held(*input)) hold(std::move(request));
-    else PbftAdversary::submit(std::move(request), is_read);
-  }
-  bool step(Verified<MessagePtr> message) override {
-    const RequestPtr request = (*message)->relayed_client_request();
-    if (request == nullptr || !is_held(*request)) return PbftAdversary::step(std::move(message));
-    hold(std::move(message));
-    return true;
-  }
 
   void set_timing(const Timing& timing) override {
     now_us_ = timing.now_us;
-    PbftAdversary::set_timing(timing);
+    RequestHolder::set_timing(timing);
 
     for (Held& held : held_) {
       if (!held.since_us) held.since_us = now_us_;
     }
     while (!held_.empty() && (release_time_us() <= now_us_ || !is_lying_primary())) {
-      std::visit([this](auto& input) { pass_on(std::move(input)); }, held_.front().input);
+      pass_on(std::move(held_.front().input));
       held_.pop_front();
     }
   }
   std::uint64_t wake_time_us() const override {
     const std::uint64_t own = held_.empty() || !held_.front().since_us ? 0 : release_time_us();
-    const std::uint64_t correct = PbftAdversary::wake_time_us();
+    const std::uint64_t correct = RequestHolder::wake_time_us();
     return own == 0 || correct == 0 ? own + correct : std::min(own, correct);
   }
 
   void executed(const Committed& slot, const Execution& execution) override {
     if (const auto proposed = proposed_at_us_.extract(slot.sequence); !proposed.empty())
       slot_us_ = (7 * slot_us_ + std::min(now_us_ - proposed.mapped(), 2 * slot_us_ + 1000)) / 8;
-    PbftAdversary::executed(slot, execution);
+    RequestHolder::executed(slot, execution);
   }
 
  protected:
@@ -99,7 +86,7 @@ class Slowest final : public PbftAdversary {
 
  private:
   struct Held {
-    std::variant<Verified<RequestPtr>, Verified<MessagePtr>> input;
+    Input input;
     std::optional<std::uint64_t> since_us = {};  // set in the round that has brought it
   };
 
@@ -110,15 +97,13 @@ class Slowest final : public PbftAdversary {
     proposed_at_us_.clear();
   }
 
-  bool is_held(const Request& request) const {
+  bool is_held(const Request& request) const override {
     return request.client.value < SlowMoves::kFirstAccomplice && is_lying_primary();
   }
-  void hold(decltype(Held::input) input) {
+  void hold(ClientId, Input input) override {
     constexpr std::size_t kMaxHeld = 4096;  // a client repeats a request that is dropped
     if (held_.size() < kMaxHeld) held_.push_back({std::move(input)});
   }
-  void pass_on(Verified<RequestPtr> request) { PbftAdversary::submit(std::move(request), false); }
-  void pass_on(Verified<MessagePtr> message) { PbftAdversary::step(std::move(message)); }
 
   // When the oldest held request goes to the engine. A pause is the end of each period of `pause_every_ms`.
   std::uint64_t release_time_us() const {
